@@ -24,6 +24,7 @@ enum class Kind : std::uint8_t {
     kDeclareQueues = 9,
     kPutDocument = 10,
     kDeleteDocument = 11,
+    kRaiseLevel = 12,
 };
 
 class Encoder {
@@ -34,6 +35,9 @@ public:
         out.number(3, command.voters_per_set);
         for (const NewNode& node : command.founders) {
             out.text(4, encode_record(node));
+        }
+        if (command.level != 0) {
+            out.number(5, command.level);
         }
         return Kind::kCreateCluster;
     }
@@ -94,6 +98,11 @@ public:
         out.number(3, command.expected);
         return Kind::kDeleteDocument;
     }
+    Kind operator()(const RaiseLevel& command) {
+        out.number(1, command.level);
+        out.number(2, command.in_force);
+        return Kind::kRaiseLevel;
+    }
 
     FieldWriter out;
 };
@@ -114,6 +123,8 @@ Took take_field(const Field& field, CreateCluster& out) {
         case 4:
             return took(out.founders.size() < kNodesMax &&
                         decode_record(field.bytes, out.founders.emplace_back()));
+        case 5:
+            return took(field.integer(out.level));
         default:
             return Took::kUnknown;
     }
@@ -210,6 +221,17 @@ Took take_field(const Field& field, DeleteDocument& out) {
     }
 }
 
+Took take_field(const Field& field, RaiseLevel& out) {
+    switch (field.tag) {
+        case 1:
+            return took(field.integer(out.level));
+        case 2:
+            return took(field.flag(out.in_force));
+        default:
+            return Took::kUnknown;
+    }
+}
+
 template <typename T>
 std::optional<Command> decode_as(std::string_view fields) {
     T command;
@@ -256,6 +278,8 @@ std::optional<Command> decode_command(std::string_view bytes) {
             return decode_as<PutDocument>(fields);
         case Kind::kDeleteDocument:
             return decode_as<DeleteDocument>(fields);
+        case Kind::kRaiseLevel:
+            return decode_as<RaiseLevel>(fields);
     }
     return std::nullopt;
 }

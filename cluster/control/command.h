@@ -29,6 +29,7 @@ struct CreateCluster {
     std::uint32_t sets = 1;
     std::uint32_t voters_per_set = 3;  // Odd.
     std::vector<NewNode> founders;
+    std::uint32_t level = 0;  // The highest that all founders know.
 };
 
 // A node with this uuid that is there already keeps its id; its name, address and roles are
@@ -93,8 +94,17 @@ struct DeleteDocument {
     std::uint64_t expected = kAnyDocument;
 };
 
-using Command = std::variant<CreateCluster, AddNode, UpdateNode, DrainNode, RemoveNode, SetMembers,
-                             PutRules, ActivateRules, DeclareQueues, PutDocument, DeleteDocument>;
+// A level is first required of every member's program, and comes into force when every member has
+// written that into its data directory (cluster/node/upgrade.h). Levels never fall.
+struct RaiseLevel {
+    std::uint32_t level = 0;
+    bool in_force = false;
+    bool operator==(const RaiseLevel&) const = default;
+};
+
+using Command =
+    std::variant<CreateCluster, AddNode, UpdateNode, DrainNode, RemoveNode, SetMembers, PutRules,
+                 ActivateRules, DeclareQueues, PutDocument, DeleteDocument, RaiseLevel>;
 
 std::string encode(const Command& command);
 

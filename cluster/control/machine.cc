@@ -161,6 +161,7 @@ Outcome Machine::on(const CreateCluster& command) {
     model_.cluster_id = command.cluster_id;
     model_.sets = command.sets;
     model_.voters_per_set = command.voters_per_set;
+    model_.level = model_.level_required = command.level;
     model_.slots = SlotMap::even(GroupId(kControlGroup.value() + 1), command.sets);
     for (std::uint32_t group = 0; group <= command.sets; ++group) {
         model_.groups[GroupId(group)];
@@ -395,6 +396,14 @@ Outcome Machine::on(const DeleteDocument& command) {
     }
     model_.documents.erase(found);
     ++model_.documents_revision;
+    return {};
+}
+
+Outcome Machine::on(const RaiseLevel& command) {
+    model_.level_required = std::max(model_.level_required, command.level);
+    if (command.in_force) {
+        model_.level = std::max(model_.level, command.level);
+    }
     return {};
 }
 

@@ -70,6 +70,7 @@ private:
     Outcome on(const DeclareQueues& command);
     Outcome on(const PutDocument& command);
     Outcome on(const DeleteDocument& command);
+    Outcome on(const RaiseLevel& command);
     [[nodiscard]] bool is_member(NodeId node) const;
     [[nodiscard]] bool is_created_by(const CreateCluster& command) const;
     void trim_rules();

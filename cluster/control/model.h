@@ -132,6 +132,10 @@ struct Model {
     std::map<std::string, Queue> queues;
     Documents documents;
     std::uint64_t documents_revision = 0;  // of the last change of any
+    // The level of behaviour in force (core/message/level.h), and the one that every member's
+    // program must know. The second rises first; from then on there is no way back.
+    std::uint32_t level = 0;
+    std::uint32_t level_required = 0;
     std::string extra;
     bool operator==(const Model&) const = default;
 };

@@ -9,6 +9,9 @@ namespace causeway::control {
 namespace {
 
 constexpr std::uint8_t kSnapshotFormat = 1;
+// The same fields, once a level is required. Programs that know of no required level refuse this
+// format, and so do not start on data that has moved on.
+constexpr std::uint8_t kSnapshotFormatWithLevel = 2;
 
 enum Tag : std::uint64_t {
     kApplied = 1,
@@ -25,6 +28,8 @@ enum Tag : std::uint64_t {
     kQueue = 12,
     kDocument = 13,
     kDocumentsRevision = 14,
+    kLevelInForce = 15,
+    kLevelRequired = 16,
 };
 
 std::string encode_removed(const RemovedNode& node) {
@@ -154,6 +159,10 @@ Took take_field(const Field& field, Model& out) {
             return took(field.number(out.active_rules));
         case kDocumentsRevision:
             return took(field.number(out.documents_revision));
+        case kLevelInForce:
+            return took(field.integer(out.level));
+        case kLevelRequired:
+            return took(field.integer(out.level_required));
         default:
             return take_list_item(field, out);
     }
@@ -191,15 +200,21 @@ std::string Machine::snapshot() const {
     if (model_.documents_revision != 0) {
         out.number(kDocumentsRevision, model_.documents_revision);
     }
+    const bool with_level = model_.level_required != 0;
+    if (with_level) {
+        out.number(kLevelInForce, model_.level);
+        out.number(kLevelRequired, model_.level_required);
+    }
     out.fields(model_.extra);
-    std::string bytes(1, static_cast<char>(kSnapshotFormat));
+    std::string bytes(1,
+                      static_cast<char>(with_level ? kSnapshotFormatWithLevel : kSnapshotFormat));
     bytes += out.take();
     return bytes;
 }
 
 bool Machine::restore(std::string_view snapshot) {
     if (snapshot.empty() || snapshot.size() > kSnapshotBytesMax ||
-        static_cast<std::uint8_t>(snapshot[0]) != kSnapshotFormat) {
+        (snapshot[0] != kSnapshotFormat && snapshot[0] != kSnapshotFormatWithLevel)) {
         return false;
     }
     Model model;

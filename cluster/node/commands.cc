@@ -290,39 +290,39 @@ void Group::declare_dead(StreamId stream) {
 }
 
 // Whoever is away may come back with an older program.
-bool Group::all_know_edition() const {
+bool Group::all_know_level() const {
     const raft::Configuration& members = replica_.raft().configuration();
     const auto knows = [this](NodeId node) {
-        const auto found = view_.editions.find(node);
-        return node == view_.self || (found != view_.editions.end() && found->second >= kEdition);
+        const auto found = view_.levels.find(node);
+        return node == view_.self || (found != view_.levels.end() && found->second >= view_.level);
     };
     return std::all_of(members.voters.begin(), members.voters.end(), knows) &&
            std::all_of(members.learners.begin(), members.learners.end(), knows);
 }
 
 bool Group::performs_alike(NodeId node) const {
-    if (applied_limits_.edition == 0 || node == view_.self) {
+    if (applied_limits_.level == 0 || node == view_.self) {
         return true;
     }
-    const auto known = view_.editions.find(node);
-    return known != view_.editions.end() && known->second >= applied_limits_.edition;
+    const auto known = view_.levels.find(node);
+    return known != view_.levels.end() && known->second >= applied_limits_.level;
 }
 
 void Group::propose_limits() {
     StateLimits wanted = view_.limits;
     wanted.events = view_.router.events();
-    wanted.edition = std::max(applied_limits_.edition, proposed_edition_);
-    if (wanted.edition < kEdition && all_know_edition()) {
-        wanted.edition = kEdition;
+    wanted.level = std::max(applied_limits_.level, proposed_level_);
+    if (wanted.level < view_.level && all_know_level()) {
+        wanted.level = view_.level;
     }
-    if (wanted.edition == 0) {
+    if (wanted.level == 0) {
         wanted.all_inboxes_bytes_max = StateLimits{}.all_inboxes_bytes_max;
     }
     if (wanted == proposed_limits_.value_or(applied_limits_)) {
         return;
     }
     proposed_limits_ = wanted;
-    proposed_edition_ = wanted.edition;
+    proposed_level_ = wanted.level;
     scratch_.clear();
     encode(CommandHeader{}, wanted, scratch_);
     propose(scratch_);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/node/address.h"
+#include "cluster/node/upgrade.h"
 
 namespace causeway::node {
 namespace {
@@ -120,6 +121,9 @@ void Control::on_connected(NodeId peer) { group_.on_peer_reset(peer); }
 
 void Control::on_disconnected(NodeId peer) {
     calls_.on_disconnected(peer);
+    if (const auto heard = heard_.find(peer); heard != heard_.end()) {
+        heard->second.report.finish_in_ms.reset();  // it may come back with another program
+    }
     if (led_.node == peer) {
         led_.node = NodeId{};
     }
@@ -141,6 +145,7 @@ void Control::fetch(NodeId from) {
 }
 
 void Control::on_changed() {
+    core_.view().level = model().level;
     const auto cores = std::count_if(model().nodes.begin(), model().nodes.end(),
                                      [](const auto& node) { return node.second.roles.core; });
     if (cores != 0) {
@@ -258,6 +263,10 @@ void Control::lead() {
             order(step);
         }
     }
+    // Not by propose(), which tries again when these reports are old.
+    if (const auto raise = raise_due(model(), reports)) {
+        group_.propose(*raise, [](const std::optional<control::Outcome>&) {});
+    }
     if (const auto transfer = balance_.next(model(), reports, now())) {
         order(*transfer);
     }
@@ -269,29 +278,32 @@ void Control::ask_all() {
             continue;
         }
         calls_.call(id, "report", "", kCallMs, [this, id = id](bool ok, std::string_view body) {
-            auto report = ok ? decode_report(body) : std::nullopt;
-            if (report && report->id == id) {
+            auto report = ok ? report_from(id, body) : std::nullopt;
+            if (report) {
                 heard_[id] = Heard{std::move(*report), now()};
             }
         });
     }
 }
 
-// When every founder was heard: from then on it is known by its data directory.
+// When every founder is heard: from then on it is known by its data directory.
 void Control::create() {
     control::CreateCluster command;
     command.cluster_id = options_.cluster.empty() ? "alone" : options_.cluster;
     command.sets = options_.sets;
     command.voters_per_set = options_.voters_per_set;
+    command.level = options_.level;
     std::uint64_t id = 0;
     for (const ControlOptions::Founder& founder : options_.founders) {
         const std::uint64_t uuid = core_.uuid_of(NodeId(++id));
-        if (uuid == 0) {
+        if (uuid == 0 || !core_.hears(NodeId(id))) {
             return;
         }
+        command.level = std::min(command.level, level_of(NodeId(id)));
         command.founders.push_back(
             control::NewNode{uuid_text(uuid), founder.name, founder.address, founder.roles, ""});
     }
+    command.level = command.level < kLevelOfClusterLevels ? 0 : command.level;
     if (!command.founders.empty() && !std::exchange(creating_, true)) {
         group_.propose(command,
                        [this](const std::optional<control::Outcome>&) { creating_ = false; });
@@ -306,6 +318,25 @@ void Control::order(const Order& order) {
     }
 }
 
+std::uint32_t Control::level_of(NodeId node) const {
+    if (node == options_.self) {
+        return options_.level;
+    }
+    const auto said = core_.view().levels.find(node);
+    return said == core_.view().levels.end() ? 0 : said->second;
+}
+
+std::optional<NodeReport> Control::report_from(NodeId node, std::string_view body) const {
+    auto report = decode_report(body);
+    if (!report || report->id != node) {
+        return std::nullopt;
+    }
+    if (report->level == 0) {  // a program of level 1 says so only in its handshake
+        report->level = std::min(level_of(node), kLevelOfClusterLevels - 1);
+    }
+    return report;
+}
+
 NodeReport Control::own_report() const {
     NodeReport report;
     report.id = options_.self;
@@ -315,12 +346,19 @@ NodeReport Control::own_report() const {
     report.disk_low = core_.view().disk_low;
     report.control_applied = model().applied;
     report.rules_active = rules_active_;
+    report.level = options_.level;
+    report.level_marked = level_marked_;
+    if (const MonoMs wait_ms = options_.finish_upgrade_ms; wait_ms != 0) {
+        report.finish_in_ms = wait_ms - std::min(wait_ms, now() - started_at_);
+    }
     const auto hears = [this](NodeId id) { return core_.hears(id); };
     if (group_.replica() != nullptr) {
         report.groups.push_back(report_of(control::kControlGroup, *group_.replica(), hears));
+        report.groups.back().level = model().level;
     }
     for (const auto& [id, group] : core_.groups()) {
         report.groups.push_back(report_of(id, group->replica(), hears));
+        report.groups.back().level = group->level();
     }
     return report;
 }

@@ -41,7 +41,9 @@ struct ControlOptions {
     std::vector<Founder> founders;
     std::uint32_t sets = 1;
     std::uint32_t voters_per_set = 3;
-    MonoMs balance_ms = 30'000;  // 0: leaderships are not spread
+    MonoMs balance_ms = 30'000;    // 0: leaderships are not spread
+    std::uint32_t level = kLevel;  // as in NodeOptions
+    MonoMs finish_upgrade_ms = 3'600'000;
 };
 
 // The call by which the programs of two nodes speak, beside the control group.
@@ -102,6 +104,8 @@ public:
     void ask_nodes(const std::string& question,
                    absl::AnyInvocable<void(std::vector<NodeAnswer>)> take);
     void set_rules_active(std::uint64_t version);
+    // The data directory takes no program below this level any more.
+    void set_level_marked(std::uint32_t level) { level_marked_ = level; }
 
 private:
     struct Proposal {
@@ -114,6 +118,8 @@ private:
     [[nodiscard]] NodeId leader() const;
     [[nodiscard]] MonoMs now() const { return clock_.mono_ms(); }
     [[nodiscard]] NodeReport own_report() const;
+    [[nodiscard]] std::uint32_t level_of(NodeId node) const;
+    [[nodiscard]] std::optional<NodeReport> report_from(NodeId node, std::string_view body) const;
     void lead();
     void create();
     void ask_all();
@@ -143,6 +149,8 @@ private:
     Balance balance_;
     LeaderIs led_;  // the control group, as its leader says itself
     std::uint64_t rules_active_ = 0;
+    std::uint32_t level_marked_ = 0;
+    MonoMs started_at_ = now();
 
     // The leader's.
     bool creating_ = false;

@@ -227,9 +227,9 @@ void Control::view(absl::AnyInvocable<void(ClusterView)> take) {
         }
         ++all->missing;
         calls_.call(id, "report", "", kAnswerMs,
-                    [all, one_less, id = id](bool ok, std::string_view body) {
-                        auto report = ok ? decode_report(body) : std::nullopt;
-                        if (report && report->id == id) {
+                    [this, all, one_less, id = id](bool ok, std::string_view body) {
+                        auto report = ok ? report_from(id, body) : std::nullopt;
+                        if (report) {
                             all->view.reports.emplace(id, std::move(*report));
                         }
                         one_less();

@@ -30,6 +30,7 @@ void ControlGroup::hold(const replica::ReplicaOptions& options, const raft::Star
                         const raft::LogReader& reader, control::Machine machine) {
     machine_ = std::move(machine);
     saved_ = machine_.model().applied;
+    saved_level_ = machine_.model().level_required;
     replica_ = std::make_unique<replica::Replica>(options, start, reader, *this);
     publish(machine_);
 }
@@ -90,9 +91,11 @@ void ControlGroup::tick() {
     const Index applied = machine_.model().applied;
     // At once that there is a cluster: a node that starts again need not wait to hear of it.
     const bool first = saved_.value() == 0 && !machine_.model().cluster_id.empty();
+    // And that a level is required: the image is what keeps the oldest programs from starting.
+    const bool raised = machine_.model().level_required > saved_level_;
     const bool many = applied.value() >= saved_.value() + kSaveEntries;
     const bool old = changed_at_ != 0 && clock_.mono_ms() - changed_at_ >= kSaveMs;
-    if (applied > saved_ && !saving_ && !to_install_ && (first || many || old)) {
+    if (applied > saved_ && !saving_ && !to_install_ && (first || raised || many || old)) {
         save("");
     }
 }
@@ -177,6 +180,7 @@ void ControlGroup::on_role(GroupId, bool serving) {
 void ControlGroup::save(std::string origin) {
     saving_ = true;
     changed_at_ = 0;
+    saved_level_ = machine_.model().level_required;
     control_.save_control(
         ControlImage{true, machine_.model().applied, std::move(origin), machine_.snapshot()});
 }

@@ -118,7 +118,8 @@ private:
 
     bool saving_ = false;
     Index saved_;
-    MonoMs changed_at_ = 0;  // 0: everything is saved
+    std::uint32_t saved_level_ = 0;  // required by the image that was last given to the disk
+    MonoMs changed_at_ = 0;          // 0: everything is saved
 
     Offer offer_;
     std::map<NodeId, replica::SnapshotSender> senders_;

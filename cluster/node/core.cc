@@ -233,8 +233,8 @@ void Core::on_disconnected(NodeId peer) {
     view_.ports.tell_loops(PeerReset{peer});
 }
 
-void Core::on_peer_up(NodeId id, std::uint64_t uuid, std::uint64_t boot, std::uint32_t edition) {
-    view_.editions[id] = edition;
+void Core::on_peer_up(NodeId id, std::uint64_t uuid, std::uint64_t boot, std::uint32_t level) {
+    view_.levels[id] = level;
     Peer& peer = peers_[id];
     peer.uuid = uuid;
     peer.boot = boot;
@@ -254,7 +254,7 @@ bool Core::leaves_behind(NodeId peer) const {
 }
 
 void Core::on_peer_down(NodeId id) {
-    view_.editions.erase(id);
+    view_.levels.erase(id);
     Peer& peer = peers_[id];
     peer.up = false;
     peer.down_at = view_.clock.mono_ms();

@@ -93,7 +93,7 @@ public:
     // A replica of the peer stands still, since its program is too old: see performs_alike().
     [[nodiscard]] bool leaves_behind(NodeId peer) const;
     void on_peer_up(NodeId peer, std::uint64_t uuid, std::uint64_t boot,
-                    std::uint32_t edition = kEdition);
+                    std::uint32_t level = kLevel);
     void on_peer_down(NodeId peer);
     // The answer to Ports' list_streams, every second while the set is led here.
     void on_streams(GroupId group, const std::vector<state::LiveStream>& streams);

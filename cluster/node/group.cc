@@ -107,7 +107,7 @@ void Group::on_role(GroupId group, bool serving) {
         const std::uint64_t first = (replica_.term().value() << 32U) + 1;
         if (next_seq_ < first) {
             next_seq_ = first;
-            proposed_edition_ = 0;
+            proposed_level_ = 0;
         }
         propose_layout();
         propose_limits();

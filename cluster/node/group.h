@@ -51,7 +51,8 @@ struct NodeView {
         bool all = false;  // too many to name
     };
     std::map<GroupId, Changed> changed_records{};
-    std::map<NodeId, std::uint32_t> editions{};  // kEdition of the peers that are there
+    std::map<NodeId, std::uint32_t> levels{};  // the highest that each peer that is there knows
+    std::uint32_t level = kLevel;              // in force in the cluster: sets rise to it
 };
 
 // Who speaks: a gateway loop, of the node whose random number and boot these are.
@@ -84,6 +85,7 @@ public:
     // Who leads as far as the replica knows: 0 nobody.
     [[nodiscard]] LeaderIs leader() const;
     [[nodiscard]] MonoMs serving_since() const { return serving_since_; }
+    [[nodiscard]] std::uint32_t level() const { return applied_limits_.level; }
     // The set's time at this moment, which may be long after its last entry. Leader only.
     [[nodiscard]] SetMs now();
 
@@ -126,7 +128,7 @@ public:
     void hold(bool held);
     // Effect: proposes something that changes nothing, so that there is an entry behind the last.
     void nudge() { propose_step(); }
-    // The node's program performs entries as this replica does: it knows the edition applied here.
+    // The node's program performs entries as this replica does: it knows the level applied here.
     // Who does not would drift apart, so the set neither tells it anything nor hears it.
     [[nodiscard]] bool performs_alike(NodeId node) const;
     // Nothing of the leader's waits to be committed or applied.
@@ -205,7 +207,7 @@ private:
     void propose_self(const state::SelfItem& item);
     std::uint64_t route_self(const state::SelfItem& item);
     std::uint64_t route_event(const state::SelfItem& item);
-    [[nodiscard]] bool all_know_edition() const;
+    [[nodiscard]] bool all_know_level() const;
     // What apply decides by: the limits, and the events that the rules ask for.
     void propose_limits();
 
@@ -240,7 +242,7 @@ private:
     std::deque<std::variant<state::SelfItem, Behind>> in_order_;
     std::uint64_t reign_ = 0;                     // counts how often the role changed
     std::optional<StateLimits> proposed_limits_;  // by this leader
-    std::uint32_t proposed_edition_ = 0;          // in this term; it may not be applied yet
+    std::uint32_t proposed_level_ = 0;            // in this term; it may not be applied yet
     GroupCounters counters_;
     std::string scratch_;
     std::string outputs_;

@@ -7,6 +7,7 @@
 #include "cluster/link/links.h"
 #include "cluster/node/control.h"
 #include "cluster/node/identity.h"
+#include "cluster/node/upgrade.h"
 #include "cluster/wire/codec.h"
 #include "core/io/loop.h"
 #include "core/io/timer.h"
@@ -143,6 +144,7 @@ Result<NodeId> join(const JoinOptions& options) {
     link.server = options.link_server;
     link.client = options.link_client;
     link.seed = options.random;
+    link.features = level_features(options.level);
     io::Loop loop;
     io::Timer limit(loop, [&loop] { loop.stop(); });
     limit.start(options.limit_ms);

@@ -17,6 +17,7 @@ struct ssl_ctx_st;
 namespace causeway::node {
 
 struct JoinOptions {
+    std::uint32_t level = 0;  // the highest that the program knows
     std::string data_dir;
     std::string name;     // as the certificate has it
     std::string address;  // ADDRESS:PORT for other nodes

@@ -65,6 +65,11 @@ struct NodeOptions {
     // A line that the operator should see: a node refused, no room on the disk. Core loop; must not
     // block.
     std::function<void(const std::string& line)> note;
+    std::uint32_t level = kLevel;  // the highest that the program knows
+    // So long after its start this node agrees that the level rises by itself; 0: never.
+    MonoMs finish_upgrade_ms = 3'600'000;
+    // The cluster requires a higher level. Must end the process; empty: the node's Fatal does.
+    std::function<void(const std::string& line)> too_old;
     std::uint32_t sets = 1;    // fixed for the life of the cluster
     std::uint64_t random = 1;  // for a new node's identity and the election timeouts
     wal::LogOptions log;

@@ -20,6 +20,9 @@ enum NodeTag : std::uint64_t {
     kControlApplied = 6,
     kRulesActive = 7,
     kGroup = 8,
+    kProgramLevel = 9,
+    kLevelMarked = 10,
+    kFinishIn = 11,
 };
 enum GroupTag : std::uint64_t {
     kGroupId = 1,
@@ -34,6 +37,7 @@ enum GroupTag : std::uint64_t {
     kVoter = 10,
     kLearner = 11,
     kMember = 12,
+    kGroupLevel = 13,
 };
 enum MemberTag : std::uint64_t {
     kMemberId = 1,
@@ -91,6 +95,7 @@ std::string encode(const GroupReport& group) {
     out.number(kLast, group.last.value());
     out.number(kConfigurationAt, group.configuration_at.value());
     out.number(kSettled, group.settled);
+    out.number(kGroupLevel, group.level);
     for (const NodeId id : group.voters) {
         out.number(kVoter, id.value());
     }
@@ -142,6 +147,8 @@ bool decode(std::string_view bytes, GroupReport& out) {
                 return took(field.id(out.configuration_at));
             case kSettled:
                 return took(field.flag(out.settled));
+            case kGroupLevel:
+                return took(field.integer(out.level));
             default:
                 return take_list(field, out);
         }
@@ -159,6 +166,11 @@ std::string encode(const NodeReport& report) {
     out.number(kDiskLow, report.disk_low);
     out.number(kControlApplied, report.control_applied.value());
     out.number(kRulesActive, report.rules_active);
+    out.number(kProgramLevel, report.level);
+    out.number(kLevelMarked, report.level_marked);
+    if (report.finish_in_ms) {
+        out.number(kFinishIn, *report.finish_in_ms);
+    }
     for (const GroupReport& group : report.groups) {
         out.text(kGroup, encode(group));
     }
@@ -183,6 +195,12 @@ std::optional<NodeReport> decode_report(std::string_view bytes) {
                 return took(field.id(out.control_applied));
             case kRulesActive:
                 return took(field.number(out.rules_active));
+            case kProgramLevel:
+                return took(field.integer(out.level));
+            case kLevelMarked:
+                return took(field.integer(out.level_marked));
+            case kFinishIn:
+                return took(field.number(out.finish_in_ms.emplace()));
             case kGroup:
                 return took(out.groups.size() < kGroupsMax &&
                             decode(field.bytes, out.groups.emplace_back()));

@@ -37,6 +37,7 @@ struct GroupReport {
     std::vector<NodeId> voters;
     std::vector<NodeId> learners;
     std::vector<MemberReport> members;  // on the leader only
+    std::uint32_t level = 0;            // at which this replica performs entries
     bool operator==(const GroupReport&) const = default;
 };
 
@@ -49,6 +50,10 @@ struct NodeReport {
     Index control_applied;           // of the control state it knows
     std::uint64_t rules_active = 0;  // version its router evaluates; 0: its own files
     std::vector<GroupReport> groups;
+    std::uint32_t level = 0;         // the highest that its program knows
+    std::uint32_t level_marked = 0;  // its data directory takes no program below this
+    // For so long this node keeps the way back open; nullopt: until an operator says otherwise.
+    std::optional<MonoMs> finish_in_ms;
     bool operator==(const NodeReport&) const = default;
 };
 

@@ -5,6 +5,8 @@
 #include <future>
 #include <utility>
 
+#include "cluster/node/level_mark.h"
+#include "cluster/node/upgrade.h"
 #include "cluster/wire/codec.h"
 #include "core/replica/snapshot_install.h"
 
@@ -61,6 +63,9 @@ void Node::Runtime::drop_loop_parts() {
 Result<> Node::Runtime::open() {
     files_ = options_.files;
     if (auto opened = open_disk(options_.data_dir, posix_files_, files_); !opened) {
+        return opened;
+    }
+    if (auto opened = open_level_mark(); !opened) {
         return opened;
     }
     auto identity = read_identity(*files_, options_.data_dir, options_.random);
@@ -212,7 +217,7 @@ Result<> Node::Runtime::open_links() {
     options.name = options_.name;
     options.host = options_.host;
     options.port = options_.port;
-    options.features = edition_words();
+    options.features = level_features(options_.level);
     auto links = link::Links::open(loop_, options, *this);
     if (!links) {
         return tl::unexpected(links.error());
@@ -261,6 +266,10 @@ Result<> Node::Runtime::open_set(GroupId set) {
     auto machine = std::make_unique<state::Machine>(*held.kv);
     if (auto loaded = machine->load(); !loaded) {
         return refuse(OpenFault::kDamage, loaded.error().message);
+    }
+    if (const std::uint32_t level = machine->limits().level; level > options_.level) {
+        return refuse(OpenFault::kConfiguration,
+                      too_old_for("the data in " + options_.data_dir, level, options_.level));
     }
     const auto bootstrap = this->bootstrap();
     if (!replica::knows(writer_->log(), set) && held.kv->applied().value() == 0) {

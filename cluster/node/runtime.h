@@ -148,6 +148,11 @@ private:
     Result<> open_links();
     Result<> open_sets();
     Result<> open_set(GroupId set);
+    // runtime_level.cc
+    Result<> open_level_mark();
+    void end_if_too_old(const control::Model& model);
+    void keep_level_mark();
+    [[nodiscard]] std::optional<std::string> why_too_old(const link::Remote& peer) const;
     // runtime_control.cc
     Result<> open_membership();
     Result<> take_shape();
@@ -160,7 +165,6 @@ private:
     void add_set(GroupId set, const raft::Start& start, Held& held,
                  std::unique_ptr<state::Machine> machine);
     [[nodiscard]] bool has_links() const { return options_.link_server != nullptr; }
-    static std::vector<std::string> edition_words();
     [[nodiscard]] std::vector<link::PeerAddress> peers_of(const control::Model& model) const;
     [[nodiscard]] bool is_known_by_name() const;
     void watch_links();
@@ -219,6 +223,11 @@ private:
     std::unique_ptr<wal::PosixDisk> posix_files_;
     wal::Disk* files_ = nullptr;  // the data directory's own small files
     Membership membership_;
+    struct {
+        std::uint32_t level = 0;  // on the disk
+        bool writing = false;
+        bool failed = false;
+    } mark_;
     OpenFault open_fault_ = OpenFault::kNotNow;
     std::unique_ptr<replica::WalReader> control_reader_;
     std::unique_ptr<Control> control_;

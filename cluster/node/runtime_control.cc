@@ -95,6 +95,8 @@ Result<> Node::Runtime::open_control() {
     options.address = address_text(options_.host, options_.port);
     options.roles = control::Roles{options_.gateway, options_.core};
     options.version = options_.version;
+    options.level = options_.level;
+    options.finish_upgrade_ms = options_.finish_upgrade_ms;
     options.cluster = options_.cluster;
     options.sets = options_.sets;
     options.voters_per_set = options_.voters_per_set;
@@ -195,6 +197,7 @@ void Node::Runtime::write_image(const std::string& bytes, Index applied, bool re
 }
 
 void Node::Runtime::control_changed(const SharedModel& model) {
+    end_if_too_old(*model);
     if (!control_) {
         return;  // it is being made
     }

@@ -61,6 +61,7 @@ void Node::Runtime::note_losses(const replica::Applied& applied) {
 void Node::Runtime::on_maintenance() {
     watch_disk();
     watch_links();
+    keep_level_mark();
     if (const auto line = loss_log_.line(clock_.mono_ms()); line && options_.note) {
         options_.note(*line);
     }

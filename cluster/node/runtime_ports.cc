@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/node/upgrade.h"
 #include "cluster/wire/codec.h"
 
 namespace causeway::node {
@@ -15,15 +16,6 @@ namespace {
 constexpr std::size_t kCrowdedBytes = 16U << 20;
 
 }  // namespace
-
-// A node names each edition that it knows (docs/formats/wire.md, "Hello").
-std::vector<std::string> Node::Runtime::edition_words() {
-    std::vector<std::string> words;
-    for (std::uint32_t edition = 1; edition <= kEdition; ++edition) {
-        words.push_back("state-edition-" + std::to_string(edition));
-    }
-    return words;
-}
 
 // --- Ports -------------------------------------------------------------------------------------
 
@@ -196,17 +188,15 @@ void Node::Runtime::on_peer_up(const link::Remote& peer) {
                                     peer.name);
         return;
     }
+    if (const auto why = why_too_old(peer)) {
+        links_->reject(peer.id, *why);
+        return;
+    }
     peers_in_[peer.id] = peer.uuid;
     if (peer.place.port != 0) {
         control_->hear_address(peer.id, peer.boot, address_text(peer.place.host, peer.place.port));
     }
-    std::uint32_t edition = 0;
-    for (const std::string& word : edition_words()) {
-        const bool known =
-            std::find(peer.features.begin(), peer.features.end(), word) != peer.features.end();
-        edition += known ? 1 : 0;
-    }
-    core_->on_peer_up(peer.id, peer.uuid, peer.boot, edition);
+    core_->on_peer_up(peer.id, peer.uuid, peer.boot, level_of_features(peer.features));
     if (core_->leaves_behind(peer.id) && options_.note) {
         options_.note(peer.name +
                       " runs an older version than the one its data has moved on to: its copies of "
@@ -234,6 +224,10 @@ void Node::Runtime::on_frame(NodeId from, std::uint8_t type, SharedBytes body) {
 
 void Node::Runtime::on_call(link::ConnectionId connection, const link::Remote& from,
                             wire::Call call) {
+    if (const auto why = why_too_old(from)) {
+        reply(connection, wire::Reply{call.id, false, *why});
+        return;
+    }
     if (call.method == kAskMethod && answerer_ && from.id &&
         control_->belongs(from.id, from.uuid)) {
         answerer_(call.body, [this, connection, id = call.id](std::string text) {

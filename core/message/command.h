@@ -22,6 +22,7 @@
 #include "core/base/encoding.h"
 #include "core/base/time.h"
 #include "core/message/event.h"
+#include "core/message/level.h"
 
 namespace causeway {
 
@@ -264,15 +265,6 @@ struct SelfPublish {
     std::uint64_t rule_version = 0;
 };
 
-// The way in which apply performs what versions of the program perform differently. Replicas stay
-// the same only if each knows the edition that an entry is performed by. So it is in the log: a set
-// rises to a newer one when all its replicas know it (Group::propose_limits()), and what was logged
-// before is replayed as it was performed.
-// 0: of versions that knew of no editions. 1: inboxes share a bound, retained messages wait for
-// room in them, clients are told what was dropped (core/state/room.cc); wills are published with
-// the command that ends their connection, former owners have a last word (core/state/sessions.cc).
-inline constexpr std::uint32_t kEdition = 1;
-
 // What apply decides by. Part of the replicated state. The values here are those of a set before
 // its first kSetLimits: logs are replayed by them, so they never change. What a configuration
 // leaves out is in gateway/causeway/config.h.
@@ -294,9 +286,9 @@ struct StateLimits {
     std::uint64_t waiting_subscribes_max = 16'384;
     std::uint64_t records_max = 10'000'000;
     std::uint64_t records_bytes_max = 8ULL << 30;
-    EventMask events = 0;  // no limit, but decided with them: the events that are made
-    std::uint32_t edition = 0;
-    // Of the set's inboxes together. Only in editions from 1.
+    EventMask events = 0;     // no limit, but decided with them: the events that are made
+    std::uint32_t level = 0;  // at which the entries behind it are performed (level.h)
+    // Of the set's inboxes together. Only in levels from 1.
     std::uint64_t all_inboxes_bytes_max = ~std::uint64_t{0};
 
     friend bool operator==(const StateLimits&, const StateLimits&) = default;

@@ -158,8 +158,8 @@ void encode(const CommandHeader& header, const StateLimits& command, std::string
     writer.varint(command.events);
     writer.varint(command.records_max);
     writer.varint(command.records_bytes_max);
-    if (command.edition != 0) {
-        writer.varint(command.edition);
+    if (command.level != 0) {
+        writer.varint(command.level);
         writer.varint(command.all_inboxes_bytes_max);
     }
 }
@@ -191,7 +191,7 @@ bool decode(ByteReader& in, StateLimits& out) {
         out.records_bytes_max = in.varint();
     }
     if (!in.at_end()) {
-        out.edition = get_u32(in);
+        out.level = get_u32(in);
         out.all_inboxes_bytes_max = in.varint();
     }
     return !in.failed();

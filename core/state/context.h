@@ -169,8 +169,8 @@ struct Context {
     }
 
     [[nodiscard]] SetMs now() const { return meta.time; }
-    // The set performs its entries by this edition or a later one (kEdition).
-    [[nodiscard]] bool since(std::uint32_t edition) const { return meta.limits.edition >= edition; }
+    // The set performs its entries by this level or a later one (kLevel).
+    [[nodiscard]] bool since(std::uint32_t level) const { return meta.limits.level >= level; }
     [[nodiscard]] Counters& counters() { return meta.counters; }
     // Whether the rules ask for this event, and it can be made now.
     [[nodiscard]] bool wants(EventKind kind) const {

@@ -327,7 +327,7 @@ void Publisher::publish_will(std::uint64_t n) {
     context_.entry = entry;
 }
 
-// A will of edition 0: the rules have seen it before anybody else.
+// A will of level 0: the rules have seen it before anybody else.
 void Publisher::publish_late_will(const SharedBytes& record, std::string_view outputs) {
     Item item;
     decode(record.view(), item);

@@ -17,6 +17,7 @@
 #include "gateway/causeway/config_paths.h"
 #include "gateway/causeway/http_client.h"
 #include "gateway/causeway/link_tls.h"
+#include "gateway/causeway/program.h"
 #include "gateway/causeway/random_number.h"
 
 namespace causeway::root {
@@ -281,6 +282,7 @@ int join(const ClusterArguments& arguments) {
     }
     const ClusterConfig& cluster = config->cluster;
     node::JoinOptions options;
+    options.level = program_level();
     options.data_dir = config->data_dir;
     options.name = config->node_id;
     options.address = cluster.address.text();

@@ -221,6 +221,7 @@ std::string read_cluster(const Json& json, ClusterConfig& out) {
     section.number("sets", out.sets, 1, kSetsMax);
     section.number("replicas", out.replicas, 1, kReplicasMax);
     section.number("balance_leaders_after_s", out.balance_leaders_after_s, 0, 86'400);
+    section.number("finish_upgrade_after_s", out.finish_upgrade_after_s, 0, 365 * 86'400);
     section.number("kept_entries", out.kept_entries, 0, 100'000'000);
     section.endpoint("address", out.address);
     section.text("certificate", out.certificate);

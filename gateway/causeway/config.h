@@ -137,6 +137,7 @@ struct ClusterConfig {
     std::uint32_t sets = 1;
     std::uint32_t replicas = 3;  // voters of a set
     std::uint32_t balance_leaders_after_s = 30;
+    std::uint32_t finish_upgrade_after_s = 3'600;
     std::uint64_t kept_entries = 20'000;
     std::vector<ClusterNodeConfig> nodes;  // that the cluster begins with, the same list on each
     std::vector<Endpoint> seeds;           // members, for a node that joins

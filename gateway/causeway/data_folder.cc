@@ -21,7 +21,8 @@ constexpr fs::perms kOthersPass = fs::perms::group_exec | fs::perms::others_exec
 // What the hub keeps in its data directory. Whatever else is there belongs to somebody who put it
 // there, and may be for others.
 constexpr const char* kFolders[] = {"wal", "store", "audit", "last-good"};
-constexpr const char* kFiles[] = {"identity", "membership", "control", "api-token", "ports.json"};
+constexpr const char* kFiles[] = {"identity", "membership", "control",
+                                  "level",    "api-token",  "ports.json"};
 
 // True: nobody but the owner may use it now.
 bool close_to_others(const fs::path& path, fs::perms taken = kOthers) {

@@ -9,6 +9,7 @@
 #include "gateway/bench/cli.h"
 #include "gateway/causeway/commands.h"
 #include "gateway/causeway/http_client.h"
+#include "gateway/causeway/program.h"
 #include "gateway/causeway/standard_output.h"
 
 int main(int argc, char** argv) {
@@ -16,7 +17,7 @@ int main(int argc, char** argv) {
     causeway::io::count_tls_heap();
     CLI::App app{"Causeway: an MQTT device-access hub whose PUBACK means durable.", "causeway"};
     app.require_subcommand(1);
-    app.set_version_flag("--version", std::string("causeway ") + CAUSEWAY_VERSION);
+    app.set_version_flag("--version", "causeway " + causeway::root::program_version());
     app.footer(
         "Examples:\n"
         "  causeway serve                         a complete hub on this machine, data in ./data\n"

@@ -27,6 +27,7 @@
 #include "gateway/causeway/listeners_tls.h"
 #include "gateway/causeway/missing_rights.h"
 #include "gateway/causeway/own_rules.h"
+#include "gateway/causeway/program.h"
 #include "gateway/causeway/program_log.h"
 #include "gateway/causeway/random_number.h"
 #include "gateway/causeway/readiness.h"
@@ -286,7 +287,14 @@ Result<> Hub::join_cluster(node::NodeOptions& options) {
     options.name = config_.node_id;
     options.gateway = config_.gateway_role;
     options.core = config_.core_role;
-    options.version = CAUSEWAY_VERSION;
+    options.version = program_version();
+    options.level = program_level();
+    options.finish_upgrade_ms = MonoMs{cluster.finish_upgrade_after_s} * 1000;
+    options.too_old = [](const std::string& line) {
+        spdlog::error("stopping: {}", line);
+        end_log();
+        std::_Exit(kExitConfiguration);
+    };
     options.voters_per_set = cluster.replicas;
     options.balance_ms = MonoMs{cluster.balance_leaders_after_s} * 1000;
     if (cluster.address.port != 0) {

@@ -366,15 +366,15 @@ TEST_F(CoreTest, ASetKeepsToTheOldestProgramOfItsReplicas) {
     ping(2, 0);
     run(2 * kSecondMs);
     ASSERT_TRUE(core_->group(kSet)->serving());
-    EXPECT_EQ(limits().edition, 0U);
+    EXPECT_EQ(limits().level, 0U);
     EXPECT_EQ(limits().all_inboxes_bytes_max, StateLimits{}.all_inboxes_bytes_max);
     core_->on_peer_down(NodeId(2));
-    EXPECT_EQ(limits().edition, 0U) << "nobody knows with what program it comes back";
+    EXPECT_EQ(limits().level, 0U) << "nobody knows with what program it comes back";
     core_->on_peer_up(NodeId(2), 2, 2);
-    EXPECT_EQ(limits().edition, kEdition);
+    EXPECT_EQ(limits().level, kLevel);
     EXPECT_EQ(limits().all_inboxes_bytes_max, kAll);
     core_->on_peer_down(NodeId(2));
-    EXPECT_EQ(limits().edition, kEdition);
+    EXPECT_EQ(limits().level, kLevel);
 }
 
 // Its data would drift apart: it does not know what the others do.
@@ -384,7 +384,7 @@ TEST_F(CoreTest, WhoComesBackWithAnOlderProgramIsToldNothing) {
     ping(2, 0);
     run(5 * kSecondMs);
     ASSERT_TRUE(core_->group(kSet)->serving());
-    ASSERT_EQ(state_->machine().limits().edition, kEdition);
+    ASSERT_EQ(state_->machine().limits().level, kLevel);
     EXPECT_FALSE(core_->leaves_behind(voter_));
     const auto heard = [&] {
         heard_by_voter_ = 0;
@@ -405,14 +405,14 @@ TEST_F(CoreTest, WhoComesBackWithAnOlderProgramIsToldNothing) {
 }
 
 // It was proposed to all when all knew it: what is logged behind it must not take it back.
-TEST_F(CoreTest, AnEditionThatIsProposedStaysWhoeverLeavesBeforeItIsApplied) {
+TEST_F(CoreTest, ALevelThatIsProposedStaysWhoeverLeavesBeforeItIsApplied) {
     core_->on_peer_up(NodeId(2), 2, 1, 0);
     learner_ = NodeId(2);
     lead_the_set();
     ping(2, 0);
     run(3 * kSecondMs);
     ASSERT_TRUE(core_->group(kSet)->serving());
-    ASSERT_EQ(state_->machine().limits().edition, 0U);
+    ASSERT_EQ(state_->machine().limits().level, 0U);
     log_hangs_ = true;
     core_->on_peer_up(NodeId(2), 2, 2);
     run(kSecondMs);
@@ -420,7 +420,7 @@ TEST_F(CoreTest, AnEditionThatIsProposedStaysWhoeverLeavesBeforeItIsApplied) {
     run(kSecondMs);
     log_hangs_ = false;
     run(kSecondMs);
-    EXPECT_EQ(state_->machine().limits().edition, kEdition);
+    EXPECT_EQ(state_->machine().limits().level, kLevel);
 }
 
 // A leader that could not hand over serves again in its term, and what it proposed before is

@@ -354,7 +354,7 @@ TEST(Command, LimitsAreAllThere) {
     limits.records_max = 16;
     limits.records_bytes_max = 17;
     const std::string before = encoded(limits);
-    limits.edition = 18;
+    limits.level = 18;
     limits.all_inboxes_bytes_max = 19;
     EXPECT_EQ(decoded<StateLimits>(encoded(limits), CommandKind::kSetLimits), limits);
     EXPECT_EQ(encoded(limits).size(), before.size() + 2) << "older versions wrote nothing of these";
@@ -426,7 +426,7 @@ TEST(Command, CutShortAnywhereIsRefused) {
     small.peer_messages_max = small.peer_bytes_max = small.fences_max = 1;
     small.waiting_subscribes_max = 1;
     small.records_max = small.records_bytes_max = 1;
-    small.edition = 1;
+    small.level = 1;
     small.all_inboxes_bytes_max = 1;
     const std::string limits = encoded(small);
     // Without the last nine, five, four or two it is what an older version wrote.

@@ -21,7 +21,7 @@ class Front : public ::testing::Test {
 protected:
     Front() { limits(StateLimits{}); }
     void limits(StateLimits limits) {
-        limits.edition = kEdition;
+        limits.level = kLevel;
         rig.limits(limits);
     }
     void send(int count, std::uint32_t delay_s = 0) {

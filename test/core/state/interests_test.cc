@@ -320,7 +320,7 @@ class LateWill : public InterestsTest {
 protected:
     LateWill() {
         StateLimits limits = sets.rig(1).machine().limits();
-        limits.edition = kEdition;
+        limits.level = kLevel;
         sets.limits(limits);
     }
     // A connection whose will is for a topic of set 2.
@@ -393,7 +393,7 @@ TEST(LateWills, AreWrittenDownAlikeAfterARestart) {
     const auto table = [](Rig::Mode mode) {
         Sets sets{3, mode};
         StateLimits limits = sets.rig(1).machine().limits();
-        limits.edition = kEdition;
+        limits.level = kLevel;
         sets.limits(limits);
         const std::string client = sets.key_in(1, 1);
         const std::string body = make_body("", "gone");

@@ -1,7 +1,7 @@
 // Logs that an older version performed, with a hash of its table after each entry. A replica that
 // runs beside that version, or that replays its log, must come to the same table each time.
 //
-// edition_0.bin: of the last version that knew of no editions (docs/formats/commands.md), random
+// level_0.bin: of the last version that knew of no levels (docs/formats/commands.md), random
 // entries as of workload.h. Format: logs, each varint count, { string entry, u64 hash }.
 #include <fstream>
 #include <iterator>
@@ -25,7 +25,7 @@ std::uint64_t hash_of(const sim::MemoryKv& kv) {
 }
 
 TEST(OlderLog, GivesTheSameTableAfterEachEntry) {
-    std::ifstream file(CAUSEWAY_SOURCE_DIR "/test/core/state/edition_0.bin", std::ios::binary);
+    std::ifstream file(CAUSEWAY_SOURCE_DIR "/test/core/state/level_0.bin", std::ios::binary);
     const std::string bytes((std::istreambuf_iterator<char>(file)), {});
     ByteReader in(bytes);
     std::uint64_t entries = 0;

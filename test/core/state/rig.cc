@@ -300,7 +300,7 @@ void Rig::limits(const StateLimits& limits) { run(0, limits); }
 
 void Rig::rise() {
     StateLimits risen = machine_->limits();
-    risen.edition = kEdition;
+    risen.level = kLevel;
     limits(risen);
 }
 

@@ -78,7 +78,7 @@ public:
     // Steps until no long work is left.
     void settle();
     void limits(const StateLimits& limits);
-    // Effect: the set rises to the newest edition, as its leader has it do.
+    // Effect: the set rises to the newest level, as its leader has it do.
     void rise();
 
     [[nodiscard]] SetMs now() const { return now_; }

@@ -21,9 +21,9 @@ class RoomTest : public StateTest {
 protected:
     StreamId s = rig.hello(1);
 
-    void inbox_limit(std::uint64_t messages, std::uint32_t edition = kEdition) {
+    void inbox_limit(std::uint64_t messages, std::uint32_t level = kLevel) {
         StateLimits limits;
-        limits.edition = edition;
+        limits.level = level;
         limits.inbox_messages_max = messages;
         rig.limits(limits);
     }
@@ -63,7 +63,7 @@ TEST_P(Room, ALoweredLimitIsReachedInBoundedParts) {
 // Who has little keeps it, whatever others have left behind.
 TEST_P(Room, AllInboxesShareABound) {
     StateLimits limits;
-    limits.edition = kEdition;
+    limits.level = kLevel;
     limits.inbox_bytes_max = 100 * kMiB;
     limits.all_inboxes_bytes_max = 60 * kMiB;
     rig.limits(limits);
@@ -328,7 +328,7 @@ TEST_P(Dropped, IsNotToldToWhoDidNotAsk) {
     EXPECT_THAT(rig.delivered(s), ElementsAre("2 n3 q1 t=3"));
 }
 
-// A replica whose program knows of no editions does all of it so, and must stay the same.
+// A replica whose program knows of no levels does all of it so, and must stay the same.
 TEST_P(Room, IsMadeAsOlderVersionsDoUntilAllKnowBetter) {
     const std::uint64_t epoch = rig.open(s, "c", 1);
     rig.subscribe(s, epoch, "t", 1);
@@ -363,7 +363,7 @@ TEST_P(Room, RetainedMessagesDoNotWaitForItInOlderVersions) {
 TEST(Bodies, BeyondABoundEachItemHoldsItsOwn) {
     sim::MemoryKv kv;
     Context context{kv, {}, nullptr, nullptr, false, false, {}, {}};
-    context.meta.limits.edition = kEdition;
+    context.meta.limits.level = kLevel;
     Items items(context, 2);
     const ItemMessage message{"t", "c", "body", 0};
     const std::uint64_t first = items.put_body(message, 2);

@@ -382,8 +382,8 @@ TEST_P(Wills, StandBeforeWhatTheNextConnectionSays) {
     EXPECT_THAT(rig.delivered(watcher), ElementsAre("9 n0 q0 will=online retain"));
 }
 
-// Of replicas whose program knows of no editions, and of what they left when the set has risen.
-TEST_P(Wills, OfEditionZeroArePublishedWhenTheRulesHaveSeenThem) {
+// Of replicas whose program knows of no levels, and of what they left when the set has risen.
+TEST_P(Wills, OfLevelZeroArePublishedWhenTheRulesHaveSeenThem) {
     const StreamId watcher = rig.hello(3);
     const std::uint64_t watch = rig.open(watcher, "watcher", 9);
     rig.subscribe(watcher, watch, "will", 1);

@@ -266,7 +266,7 @@ void Workload::refused(std::string& out) {
 
 void Workload::limits(std::string& out) {
     StateLimits command;
-    command.edition = random_.chance(1, 4) ? 0 : kEdition;
+    command.level = random_.chance(1, 4) ? 0 : kLevel;
     if (!large_) {
         command.sessions_max = 4 + random_.below(4);
         command.subscriptions_per_session_max = 2 + random_.below(4);

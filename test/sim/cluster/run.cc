@@ -140,7 +140,7 @@ Fleet::Gateway ClusterRun::pick_gateway() {
 bool ClusterRun::risen() {
     for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
         const bool one = std::any_of(nodes_.begin(), nodes_.end(), [&](const auto& node) {
-            return node->alive() && node->machine(GroupId(set)).limits().edition >= kEdition;
+            return node->alive() && node->machine(GroupId(set)).limits().level >= kLevel;
         });
         if (!one) {
             return false;

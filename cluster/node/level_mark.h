@@ -1,0 +1,26 @@
+// The file `level` of a data directory: which level a program must know to open it. It is read
+// before anything else, and its form never changes (docs/formats/levels.md). Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/base/result.h"
+
+namespace causeway::node {
+
+inline constexpr std::string_view kLevelMarkFile = "level";
+
+// `version`: of the program that writes it.
+std::string encode_level_mark(std::uint32_t level, std::string_view version);
+
+// The level in the file. Error: it is above `known`, or the text is no mark; one line with the
+// remedy.
+Result<std::uint32_t> check_level_mark(std::string_view text, const std::string& data_dir,
+                                       std::uint32_t known);
+
+// Why a program of level `known` may not work with `what`.
+std::string too_old_for(std::string_view what, std::uint32_t required, std::uint32_t known);
+
+}  // namespace causeway::node

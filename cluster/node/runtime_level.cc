@@ -1,0 +1,75 @@
+// The runtime's part in levels of behaviour: the mark in the data directory, and what becomes of a
+// program that is too old, this one or a peer's (docs/formats/levels.md).
+#include <utility>
+
+#include "cluster/node/level_mark.h"
+#include "cluster/node/runtime.h"
+#include "cluster/node/upgrade.h"
+#include "cluster/node/whole_file.h"
+
+namespace causeway::node {
+
+Result<> Node::Runtime::open_level_mark() {
+    const auto text = read_whole(*files_, kLevelMarkFile);
+    if (!text) {
+        return tl::unexpected(text.error());
+    }
+    if (*text) {
+        const auto level = check_level_mark(**text, options_.data_dir, options_.level);
+        if (!level) {
+            return refuse(OpenFault::kConfiguration, level.error().message);
+        }
+        mark_.level = *level;
+    }
+    return {};
+}
+
+// The program was put back between the look at all programs and the command that required more.
+void Node::Runtime::end_if_too_old(const control::Model& model) {
+    if (model.level_required > options_.level) {
+        const Fatal& end = options_.too_old ? options_.too_old : fatal_;
+        end(too_old_for("its cluster", model.level_required, options_.level));
+    }
+}
+
+void Node::Runtime::keep_level_mark() {
+    control_->set_level_marked(mark_.level);
+    const std::uint32_t level = control_->model().level_required;
+    if (level <= mark_.level || std::exchange(mark_.writing, true)) {
+        return;
+    }
+    apply_thread_.run_there([this, level] {
+        loop_.post([this, level,
+                    written = write_whole(*files_, kLevelMarkFile,
+                                          encode_level_mark(level, options_.version))] {
+            mark_.writing = false;
+            mark_.level = written ? level : mark_.level;
+            const bool failed_before = std::exchange(mark_.failed, !written);
+            if (!options_.note) {
+                return;
+            }
+            if (written && identity_.boot > 1) {
+                options_.note("from now on the data needs a program that knows level " +
+                              std::to_string(level));
+            } else if (!written && !failed_before) {
+                options_.note("the upgrade waits until " + options_.data_dir +
+                              "/level can be written: " + written.error().message);
+            }
+        });
+    });
+}
+
+// A member is heard until the level is in force, so that it learns that it is too old.
+std::optional<std::string> Node::Runtime::why_too_old(const link::Remote& peer) const {
+    const control::Model& model = control_->model();
+    const std::uint32_t required = peer.id ? model.level : model.level_required;
+    const std::uint32_t known = level_of_features(peer.features);
+    if (known >= required) {
+        return std::nullopt;
+    }
+    return "the program of " + peer.name + " knows levels up to " + std::to_string(known) +
+           " and the cluster requires level " + std::to_string(required) + ": install version " +
+           options_.version + " there";
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,17 @@
+// Levels of behaviour (docs/formats/levels.md). Replicas stay the same only if all of them perform
+// an entry in the same way, whichever version of the program each runs. So whatever a version does
+// or writes differently belongs to a level, and the level is in the log: what was logged before it
+// rose is replayed as it was performed.
+#pragma once
+
+#include <cstdint>
+
+namespace causeway {
+
+// From this level on the control group holds the level of the cluster, and sets follow it.
+inline constexpr std::uint32_t kLevelOfClusterLevels = 2;
+
+// The highest level of these sources. They perform every level below it, too.
+inline constexpr std::uint32_t kLevel = 2;
+
+}  // namespace causeway
