@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/node/group.h"
+#include "core/base/seeded_bug.h"
 
 namespace causeway::node {
 
@@ -290,11 +291,11 @@ void Group::declare_dead(StreamId stream) {
 }
 
 // Whoever is away may come back with an older program.
-bool Group::all_know_level() const {
+bool Group::all_know(std::uint32_t level) const {
     const raft::Configuration& members = replica_.raft().configuration();
-    const auto knows = [this](NodeId node) {
+    const auto knows = [this, level](NodeId node) {
         const auto found = view_.levels.find(node);
-        return node == view_.self || (found != view_.levels.end() && found->second >= view_.level);
+        return node == view_.self || (found != view_.levels.end() && found->second >= level);
     };
     return std::all_of(members.voters.begin(), members.voters.end(), knows) &&
            std::all_of(members.learners.begin(), members.learners.end(), knows);
@@ -312,8 +313,9 @@ void Group::propose_limits() {
     StateLimits wanted = view_.limits;
     wanted.events = view_.router.events();
     wanted.level = std::max(applied_limits_.level, proposed_level_);
-    if (wanted.level < view_.level && all_know_level()) {
-        wanted.level = view_.level;
+    const std::uint32_t in_force = CAUSEWAY_BUG(kRiseBeforeTheCluster) ? kLevel : view_.level;
+    if (wanted.level < in_force && all_know(in_force)) {
+        wanted.level = in_force;
     }
     if (wanted.level == 0) {
         wanted.all_inboxes_bytes_max = StateLimits{}.all_inboxes_bytes_max;

@@ -207,7 +207,7 @@ private:
     void propose_self(const state::SelfItem& item);
     std::uint64_t route_self(const state::SelfItem& item);
     std::uint64_t route_event(const state::SelfItem& item);
-    [[nodiscard]] bool all_know_level() const;
+    [[nodiscard]] bool all_know(std::uint32_t level) const;
     // What apply decides by: the limits, and the events that the rules ask for.
     void propose_limits();
 

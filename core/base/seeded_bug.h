@@ -37,6 +37,7 @@ enum class SeededBug : std::uint8_t {
     kAcceptBehindRefused,        // core/state: a publish behind a refused one is accepted.
     kCommandsBeforeOwnTerm,      // core/raft: commands before the empty entry is applied.
     kWillAfterTheRules,          // core/state: a will is published when the rules have seen it.
+    kRiseBeforeTheCluster,       // cluster/node: a set rises as soon as its replicas know a level.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/node/address.h"
+#include "cluster/node/upgrade.h"
 #include "gateway/api/json_body.h"
 
 namespace causeway::api {
@@ -67,6 +68,7 @@ Json node_json(const node::ClusterView& view, const control::Node& node) {
               {"replicas", replicas},      {"leads", leads}};
     if (alive) {
         json["version"] = report->second.version;
+        json["level"] = report->second.level;
         json["boot"] = report->second.boot;
         json["disk_low"] = report->second.disk_low;
         json["rules"] = report->second.rules_active;
@@ -85,6 +87,10 @@ Json set_json(const node::ClusterView& view, GroupId group, const control::Membe
         }
         json["replicas"] = replicas;
         return json;
+    }
+    if (const auto leader = view.reports.find(leading->leader);
+        leader != view.reports.end() && leader->second.level >= kLevelOfClusterLevels) {
+        json["level"] = leading->level;  // older programs do not say
     }
     json["term"] = leading->term.value();
     json["commit_index"] = leading->commit.value();
@@ -177,6 +183,21 @@ Json problems(const node::ClusterView& view) {
     return lines;
 }
 
+// Null: none is under way.
+Json upgrade_json(const node::Upgrade& upgrade) {
+    if (upgrade.stage == node::UpgradeStage::kNone) {
+        return nullptr;
+    }
+    const char* stage = upgrade.stage == node::UpgradeStage::kReplacing ? "replacing"
+                        : upgrade.stage == node::UpgradeStage::kReady   ? "ready"
+                                                                        : "finishing";
+    Json json{{"stage", stage}, {"level", upgrade.target}, {"waits_for", upgrade.waits_for}};
+    if (upgrade.finish_in_ms) {
+        json["finishes_in_s"] = (*upgrade.finish_in_ms + 999) / 1000;
+    }
+    return json;
+}
+
 // `notes`: for the audit log.
 io::HttpResponse response_of(const node::Answer& answer,
                              std::vector<std::pair<std::string, std::string>> notes) {
@@ -214,15 +235,18 @@ void ClusterApi::handle(const io::HttpRequest& request, io::HttpResponder respon
     }
     const std::string_view action = path.substr(path.rfind('/') + 1);
     if (action != "transfer" && action != "drain" && action != "remove" &&
-        action != "move-address") {
-        responder.respond(
-            error(404, "use transfer, drain, remove or move-address behind /v1/cluster/"));
+        action != "move-address" && action != "finish-upgrade") {
+        responder.respond(error(
+            404,
+            "use transfer, drain, remove, move-address or finish-upgrade behind /v1/cluster/"));
     } else if (request.method != "POST") {
         responder.respond(not_allowed(request, "POST"));
     } else if (action == "transfer") {
         transfer(request, std::move(responder));
     } else if (action == "drain") {
         drain(request, std::move(responder));
+    } else if (action == "finish-upgrade") {
+        finish_upgrade(request, std::move(responder));
     } else if (action == "move-address") {
         move_address(request, std::move(responder));
     } else {
@@ -241,11 +265,14 @@ void ClusterApi::show(io::HttpResponder responder) {
             sets.push_back(set_json(view, group, members));
         }
         const Json wrong = problems(view);
+        const node::Upgrade upgrade = node::upgrade_of(view.model, view.reports);
         responder.respond(ok(Json{{"cluster", view.name},
                                   {"asked", view.self.value()},
                                   {"control_leader", view.control_leader.value()},
                                   {"healthy", wrong.empty()},
                                   {"rules", view.model.active_rules},
+                                  {"level", upgrade.level},
+                                  {"upgrade", upgrade_json(upgrade)},
                                   {"nodes", nodes},
                                   {"sets", sets},
                                   {"under_way", under_way(view)},
@@ -344,6 +371,32 @@ void ClusterApi::move_address(const io::HttpRequest& request, io::HttpResponder 
                 responder.respond(response_of(
                     answer, {{"node", member}, {"address", address}, {"before", before}}));
             });
+    });
+}
+
+void ClusterApi::finish_upgrade(const io::HttpRequest& request, io::HttpResponder responder) {
+    if (const auto body = parse_body(request, {}); !body) {
+        responder.respond(body.error());
+        return;
+    }
+    node_.view(loop_, [this,
+                       responder = std::move(responder)](const node::ClusterView& view) mutable {
+        const node::Upgrade upgrade = node::upgrade_of(view.model, view.reports);
+        if (upgrade.stage == node::UpgradeStage::kReplacing) {
+            std::string why = "level " + std::to_string(upgrade.target) + " needs every node";
+            for (const std::string& line : upgrade.waits_for) {
+                why += "; " + line;
+            }
+            responder.respond(error(kConflict, why));
+        } else if (upgrade.stage != node::UpgradeStage::kReady) {
+            responder.respond(ok(Json{{"done", "it is decided already"}}));
+        } else {
+            node_.propose(loop_, control::RaiseLevel{upgrade.target, false},
+                          [level = std::to_string(upgrade.target),
+                           responder = std::move(responder)](const node::Answer& answer) mutable {
+                              responder.respond(response_of(answer, {{"level", level}}));
+                          });
+        }
     });
 }
 

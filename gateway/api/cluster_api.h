@@ -22,6 +22,7 @@ private:
     void drain(const io::HttpRequest& request, io::HttpResponder responder);
     void remove(const io::HttpRequest& request, io::HttpResponder responder);
     void move_address(const io::HttpRequest& request, io::HttpResponder responder);
+    void finish_upgrade(const io::HttpRequest& request, io::HttpResponder responder);
 
     io::Loop& loop_;
     node::Node& node_;

@@ -6,7 +6,7 @@ add_library(gateway_causeway STATIC
   own_rules.cc password.cc
   product_commands.cc program_log.cc queue_commands.cc readiness.cc rotate.cc rules_cluster_commands.cc
   rules_commands.cc rules_directory.cc rules_offline.cc serve.cc serve_check.cc serve_command.cc served_tls.cc
-  sinks.cc standard_output.cc standing.cc terminal.cc token_commands.cc)
+  sinks.cc standard_output.cc standing.cc terminal.cc token_commands.cc upgrade_commands.cc upgrade_plan.cc)
 target_compile_definitions(gateway_causeway PUBLIC CAUSEWAY_VERSION="${PROJECT_VERSION}")
 target_link_libraries(gateway_causeway PUBLIC
   certs cluster_node gateway_access gateway_api gateway_audit gateway_auth gateway_bench gateway_callout gateway_net gateway_registry gateway_router rules_engine rules_runner

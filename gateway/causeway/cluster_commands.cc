@@ -19,6 +19,7 @@
 #include "gateway/causeway/link_tls.h"
 #include "gateway/causeway/program.h"
 #include "gateway/causeway/random_number.h"
+#include "gateway/causeway/upgrade_plan.h"
 
 namespace causeway::root {
 namespace {
@@ -67,8 +68,8 @@ std::string name_of(const Json& view, const Json& id) {
 // --- status ------------------------------------------------------------------------------------
 
 void print_nodes(const Json& view) {
-    std::printf("%-4s %-16s %-22s %-13s %-9s %-10s %8s %6s\n", "ID", "NODE", "ADDRESS", "ROLES",
-                "STATE", "VERSION", "REPLICAS", "LEADS");
+    std::printf("%-4s %-16s %-22s %-13s %-9s %-10s %8s %6s %6s\n", "ID", "NODE", "ADDRESS", "ROLES",
+                "STATE", "VERSION", "REPLICAS", "LEADS", "LEVEL");
     for (const Json& node : view["nodes"]) {
         std::string roles;
         for (const Json& role : node["roles"]) {
@@ -79,12 +80,13 @@ void print_nodes(const Json& view) {
                             : node["draining"].get<bool>()  ? "draining"
                             : node.value("disk_low", false) ? "disk low"
                                                             : "alive";
-        std::printf("%-4llu %-16s %-22s %-13s %-9s %-10s %8llu %6llu\n",
+        std::printf("%-4llu %-16s %-22s %-13s %-9s %-10s %8llu %6llu %6s\n",
                     node["id"].get<unsigned long long>(), node["name"].get<std::string>().c_str(),
                     node["address"].get<std::string>().c_str(), roles.c_str(), state,
                     node.value("version", std::string("-")).c_str(),
                     node["replicas"].get<unsigned long long>(),
-                    node["leads"].get<unsigned long long>());
+                    node["leads"].get<unsigned long long>(),
+                    node.contains("level") ? node["level"].dump().c_str() : "-");
     }
 }
 
@@ -128,6 +130,9 @@ int status(const ClusterArguments& arguments) {
     }
     print_nodes(view);
     print_sets(view);
+    if (const std::string level = level_text(view); !level.empty()) {
+        std::printf("\n%s", level.c_str());
+    }
     for (const auto& [key, title] :
          {std::pair{"under_way", "Under way"}, {"problems", "Problems"}}) {
         if (!view[key].empty()) {
@@ -381,6 +386,7 @@ void add_cluster_commands(CLI::App& app, int& exit_code) {
                      "Drain a node and take it out of the cluster", remove);
     add_node_command(cluster, arguments, exit_code, "repair",
                      "Give up a dead node's replicas, so that it can join again, empty", repair);
+    add_upgrade_commands(*cluster, exit_code);
 }
 
 }  // namespace causeway::root

@@ -21,6 +21,8 @@ void add_token_commands(CLI::App& app, int& exit_code);
 void add_audit_commands(CLI::App& app, int& exit_code);
 void add_queue_commands(CLI::App& app, int& exit_code);
 void add_cluster_commands(CLI::App& app, int& exit_code);
+// Under `causeway cluster`.
+void add_upgrade_commands(CLI::App& cluster, int& exit_code);
 // Last: it knows what was added before it is asked, but `app` must outlive it.
 void add_completion_command(CLI::App& app, int& exit_code);
 

@@ -23,6 +23,7 @@ std::string read_node(const Json& json, Config& out) {
     section.text("id", out.node_id);
     section.text("data_dir", out.data_dir);
     section.flag("keep_last_good", out.keep_last_good);
+    section.number("finish_upgrade_after_s", out.finish_upgrade_after_s, 0, 365 * 86'400);
     if (const Json* roles = section.take("roles")) {
         const auto has = [&](const char* role) {
             return roles->is_array() &&
@@ -221,7 +222,6 @@ std::string read_cluster(const Json& json, ClusterConfig& out) {
     section.number("sets", out.sets, 1, kSetsMax);
     section.number("replicas", out.replicas, 1, kReplicasMax);
     section.number("balance_leaders_after_s", out.balance_leaders_after_s, 0, 86'400);
-    section.number("finish_upgrade_after_s", out.finish_upgrade_after_s, 0, 365 * 86'400);
     section.number("kept_entries", out.kept_entries, 0, 100'000'000);
     section.endpoint("address", out.address);
     section.text("certificate", out.certificate);

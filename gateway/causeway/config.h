@@ -137,7 +137,6 @@ struct ClusterConfig {
     std::uint32_t sets = 1;
     std::uint32_t replicas = 3;  // voters of a set
     std::uint32_t balance_leaders_after_s = 30;
-    std::uint32_t finish_upgrade_after_s = 3'600;
     std::uint64_t kept_entries = 20'000;
     std::vector<ClusterNodeConfig> nodes;  // that the cluster begins with, the same list on each
     std::vector<Endpoint> seeds;           // members, for a node that joins
@@ -189,6 +188,7 @@ struct Config {
     bool keep_last_good = true;  // copies of the files it runs with, for a start with broken ones
     bool gateway_role = true;    // it serves clients
     bool core_role = true;       // it holds sets
+    std::uint32_t finish_upgrade_after_s = 3'600;  // 0: only by command
     std::vector<ListenerConfig> listeners;
     bool api_enabled = true;
     Endpoint api{"127.0.0.1", 8080};

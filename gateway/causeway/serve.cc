@@ -289,7 +289,7 @@ Result<> Hub::join_cluster(node::NodeOptions& options) {
     options.core = config_.core_role;
     options.version = program_version();
     options.level = program_level();
-    options.finish_upgrade_ms = MonoMs{cluster.finish_upgrade_after_s} * 1000;
+    options.finish_upgrade_ms = MonoMs{config_.finish_upgrade_after_s} * 1000;
     options.too_old = [](const std::string& line) {
         spdlog::error("stopping: {}", line);
         end_log();

@@ -11,13 +11,16 @@
 #include <spdlog/spdlog.h>
 
 #include "certs/peer_tls.h"
+#include "cluster/node/level_mark.h"
 #include "core/base/one_line.h"
 #include "core/io/loop.h"
+#include "core/io/text_file.h"
 #include "gateway/causeway/api_tls.h"
 #include "gateway/causeway/auth_setup.h"
 #include "gateway/causeway/kept_files.h"
 #include "gateway/causeway/link_tls.h"
 #include "gateway/causeway/listeners_tls.h"
+#include "gateway/causeway/program.h"
 #include "gateway/causeway/rules_directory.h"
 #include "rules/runner/runner.h"
 
@@ -32,6 +35,7 @@ public:
         for (const std::string& line : config_.warnings) {
             warn("configuration", line);
         }
+        check_level();
         check_rules();
         check_listeners();
         check_auth();
@@ -96,6 +100,18 @@ private:
         const auto links = certs::PeerTls::open(peer_tls_config(config_.cluster));
         if (take(links ? Result<>() : tl::unexpected(links.error()), "cluster")) {
             warn("cluster", links->warnings(now_s_, kWarnDays));
+        }
+    }
+    void check_level() {
+        constexpr std::size_t kMarkBytesMax = 4'096;
+        const auto mark = io::read_text(config_.data_dir + "/" + std::string(node::kLevelMarkFile),
+                                        kMarkBytesMax);
+        if (!mark) {
+            return;  // no level is required yet
+        }
+        if (const auto level = node::check_level_mark(*mark, config_.data_dir, program_level());
+            !level) {
+            refuse("data", level.error().message);
         }
     }
     void check_rules() {

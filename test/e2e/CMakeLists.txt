@@ -39,6 +39,10 @@ foreach(name auth cluster cluster_faults commands device_cli http membership mov
            COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py $<TARGET_FILE:causeway>)
   set_tests_properties(e2e_${name} PROPERTIES TIMEOUT 600 LABELS e2e)
 endforeach()
+add_test(NAME e2e_upgrade
+         COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/upgrade_test.py $<TARGET_FILE:causeway>
+                 $<TARGET_FILE:causeway_next> --checker $<TARGET_FILE:history_check>)
+set_tests_properties(e2e_upgrade PROPERTIES TIMEOUT 600 LABELS e2e)
 # Needs root for network namespaces and mounts; says so and is skipped where it may not.
 add_test(NAME e2e_nemesis
          COMMAND ${DEBIAN_PYTHON} ${PROJECT_SOURCE_DIR}/scripts/nemesis --program $<TARGET_FILE:causeway>

@@ -1,6 +1,6 @@
 causeway_test(cluster_streams_test SOURCES streams_test.cc DEPS cluster_node)
 causeway_test(cluster_steward_test SOURCES steward_test.cc DEPS cluster_node)
-causeway_test(cluster_control_node_test SOURCES control_test.cc DEPS cluster_node)
+causeway_test(cluster_control_node_test SOURCES control_test.cc upgrade_test.cc DEPS cluster_node)
 causeway_test(cluster_loss_log_test SOURCES loss_log_test.cc DEPS cluster_node)
 causeway_test(cluster_core_test SOURCES core_test.cc DEPS cluster_node)
 causeway_test(cluster_disk_watch_test SOURCES disk_watch_test.cc DEPS cluster_node)

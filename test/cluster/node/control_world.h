@@ -116,6 +116,8 @@ public:
     void stop();
     // Effect: the data directory is empty, and so another one.
     void wipe();
+    // As Node::Runtime does: marks the required level, or ends if its program is too old for it.
+    void mind_level();
 
     NodeId id;
     bool founder;
@@ -124,6 +126,11 @@ public:
     // Durable.
     std::unique_ptr<MemoryLog> log = std::make_unique<MemoryLog>();
     std::optional<ControlImage> image;
+    std::uint32_t level_marked = 0;
+    bool disk_full = false;  // for the mark
+    // The program of the next start, and its configuration.
+    std::uint32_t level = kLevel;
+    MonoMs finish_upgrade_ms = 3'600'000;
     // The process; null: it does not run.
     std::unique_ptr<Core> core;
     std::unique_ptr<Control> control;
@@ -200,7 +207,7 @@ public:
         for (auto& other : nodes) {
             if (other.get() != &one && linked(one, *other)) {
                 for (auto [to, from] : {std::pair{&one, other.get()}, {other.get(), &one}}) {
-                    to->core->on_peer_up(from->id, from->uuid, from->boot);
+                    to->core->on_peer_up(from->id, from->uuid, from->boot, from->level);
                     to->core->on_connected(from->id);
                 }
             }
@@ -217,6 +224,7 @@ public:
             if (one->core) {
                 one->core->on_tick();
                 one->core->end_turn();
+                one->mind_level();
             }
         }
     }
@@ -294,6 +302,8 @@ inline void TestNode::start() {
     made.address = "host:" + std::to_string(id.value());
     made.roles = {true, true};
     made.cluster = "test";
+    made.level = level;
+    made.finish_upgrade_ms = finish_upgrade_ms;
     for (std::uint64_t other = 1; founder && other <= world_.founders(); ++other) {
         made.founders.push_back(
             {"n" + std::to_string(other), "host:" + std::to_string(other), {true, true}});
@@ -314,8 +324,8 @@ inline void TestNode::start() {
         log->append(batch);
     }
     if (founder || !log->is_new()) {
-        fresh->group().hold(options(), log->start(machine.model().applied), *log,
-                            std::move(machine));
+        const raft::Start from = log->start(machine.model().applied);
+        fresh->group().hold(options(), from, *log, std::move(machine));
     }
     control = std::move(fresh);
     control->begin();
@@ -331,6 +341,16 @@ inline void TestNode::stop() {
             other->core->on_disconnected(id);
         }
     }
+}
+
+inline void TestNode::mind_level() {
+    const std::uint32_t required = std::max(level_marked, control->model().level_required);
+    if (required > level) {
+        stop();
+        return;
+    }
+    level_marked = disk_full ? level_marked : required;
+    control->set_level_marked(level_marked);
 }
 
 inline void TestNode::wipe() {

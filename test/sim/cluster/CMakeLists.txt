@@ -1,6 +1,6 @@
 # Whole clusters on one thread, from one seed: see world.h and run.h.
 set(simulator app.cc checker.cc device.cc device_packets.cc faults.cc gateway.cc network.cc node.cc
-    node_applied.cc population.cc run.cc totals.cc ../disk/sim_disk.cc
+    node_applied.cc population.cc run.cc totals.cc upgrade.cc ../disk/sim_disk.cc
     ../history/delivery_check.cc ../history/register_check.cc)
 # One compilation: most of its time goes into headers.
 set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
@@ -16,7 +16,7 @@ foreach(module core_base core_message core_raft core_state core_wal core_replica
   get_target_property(folder ${module} SOURCE_DIR)
   list(FILTER sources INCLUDE REGEX "^[a-z_0-9]+\\.cc$")
   list(FILTER sources EXCLUDE REGEX
-       "^(posix_disk|write_behind_disk|writer|apply_thread|hello|gateway_link|identity|node|runtime[a-z_]*|calls|control[a-z_]*|join|report|steward|whole_file)\\.cc$")
+       "^(posix_disk|write_behind_disk|writer|apply_thread|hello|gateway_link|identity|node|runtime[a-z_]*|calls|control[a-z_]*|join|report|steward|upgrade|level_mark|whole_file)\\.cc$")
   set(apart ${sources})
   list(FILTER apart INCLUDE REGEX "^(peer|item|interests)\\.cc$")
   list(REMOVE_ITEM sources ${apart})
@@ -63,6 +63,7 @@ add_test(NAME cluster_sim_sanitized COMMAND cluster_sim_sanitized --seeds 20)
 # the check that is there for it.
 foreach(bug acknowledge_before_fsync vote_before_durable applied_index_not_atomic missed_directory_fsync
         deduplicate_by_packet_id pubrel_before_pubrec_applied pubcomp_before_release
-        suback_before_interest accept_behind_refused commands_before_own_term will_after_the_rules)
+        suback_before_interest accept_behind_refused commands_before_own_term will_after_the_rules
+        rise_before_the_cluster)
   add_test(NAME cluster_sim_${bug} COMMAND cluster_sim --bug ${bug} --seeds 300)
 endforeach()

@@ -49,6 +49,7 @@ constexpr struct {
     {"accept_behind_refused", SeededBug::kAcceptBehindRefused, {"order"}},
     {"commands_before_own_term", SeededBug::kCommandsBeforeOwnTerm, {"own term"}},
     {"will_after_the_rules", SeededBug::kWillAfterTheRules, {"presence"}},
+    {"rise_before_the_cluster", SeededBug::kRiseBeforeTheCluster, {"level"}},
 };
 
 bool plant(const std::string& name) {

@@ -33,7 +33,7 @@ public:
     virtual Gateway pick_gateway() = 0;
     // A will with a delay was delivered.
     virtual void will_delivered(std::uint64_t id) = 0;
-    // Whether every set performs entries by its newest level: before that wills have no place.
+    // Whether every set performs entries at level 1 or above: before that wills have no place.
     [[nodiscard]] virtual bool risen() = 0;
     History history;
     // A will, or the first word of a connection: whose, on which connection, and when that began.

@@ -22,6 +22,8 @@ struct FaultTotals {
     std::uint64_t damages = 0;              // a bit of a log
     std::uint64_t crashes_in_transfer = 0;  // of a snapshot, on either side
     std::uint64_t crashes_in_install = 0;   // between the new table and the log that knows of it
+    std::uint64_t programs_put_back = 0;
+    std::uint64_t upgrades_finished = 0;
 };
 
 class Faults {

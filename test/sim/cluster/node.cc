@@ -201,6 +201,7 @@ void SimNode::start() {
     options.slots = SlotMap::even(GroupId(1), settings_.sets);
     process_->core = std::make_unique<node::Core>(options, *this, router_, *this);
     process_->core->view().limits.inbox_messages_max = 100'000;
+    process_->core->view().level = cluster_level_;
     for (const auto& [set, kv] : kvs_) {
         if (!open_set(set)) {
             return;
@@ -566,7 +567,7 @@ void SimNode::on_disconnected(NodeId peer) {
 }
 void SimNode::on_peer_up(NodeId peer) {
     const SimNode& other = *(*peers_)[peer.value() - 1];
-    process_->core->on_peer_up(peer, other.uuid_, other.boot_);
+    process_->core->on_peer_up(peer, other.uuid_, other.boot_, other.program_level_);
     turn();
 }
 void SimNode::on_peer_down(NodeId peer) {

@@ -105,6 +105,10 @@ public:
     void slow_disk(TimeUs extra) { disk_extra_ = extra; }
     void set_rate(std::uint64_t per_mille) { rate_ = per_mille; }
     void transfer(GroupId set, NodeId to);
+    // The highest level that its program knows, and the one that it takes to be in force.
+    void set_program_level(std::uint32_t level) { program_level_ = level; }
+    [[nodiscard]] std::uint32_t program_level() const { return program_level_; }
+    void set_cluster_level(std::uint32_t level);
 
     [[nodiscard]] bool alive() const override { return process_ != nullptr; }
     [[nodiscard]] bool frozen() const { return frozen_; }
@@ -251,6 +255,8 @@ private:
     std::unique_ptr<SimDisk> disk_;
     std::map<GroupId, MemoryKv> kvs_;
     std::uint64_t uuid_;
+    std::uint32_t program_level_ = kLevel;
+    std::uint32_t cluster_level_ = kLevel;
     std::uint64_t boot_ = 0;
 
     std::unique_ptr<Process> process_;

@@ -85,7 +85,18 @@ void SimNode::run_apply() {
     });
 }
 
+void SimNode::set_cluster_level(std::uint32_t level) {
+    cluster_level_ = level;
+    if (alive()) {
+        process_->core->view().level = level;
+    }
+}
+
 void SimNode::on_applied(replica::Applied& applied) {
+    if (applied.limits.level > program_level_) {
+        world_.fail("level: node " + std::to_string(id_.value()) +
+                    " performs entries of a level that its program does not know");
+    }
     tell_core(
         [this, applied = std::move(applied)]() mutable { process_->core->on_applied(applied); });
 }

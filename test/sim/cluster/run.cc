@@ -6,6 +6,7 @@
 
 #include "test/sim/cluster/app.h"
 #include "test/sim/cluster/population.h"
+#include "test/sim/cluster/upgrade.h"
 #include "test/sim/history/delivery_check.h"
 #include "test/sim/history/register_check.h"
 
@@ -64,6 +65,7 @@ private:
     std::unique_ptr<Network> network_;
     std::vector<std::unique_ptr<SimNode>> nodes_;
     std::unique_ptr<Faults> faults_;
+    std::unique_ptr<RollingUpgrade> upgrade_;  // null: one program all the time
     std::vector<std::unique_ptr<SimDevice>> devices_;
     QueueCheck queue_{world_, history};
     std::vector<std::unique_ptr<SimApp>> apps_;
@@ -84,6 +86,10 @@ ClusterRun::ClusterRun(const RunOptions& options) : options_(options), world_(op
         network_->add(NodeId(id), *nodes_.back());
     }
     faults_ = std::make_unique<Faults>(world_, *network_, nodes_, settings_);
+    if (options.seed % 4 == 0) {
+        upgrade_ = std::make_unique<RollingUpgrade>(world_, nodes_, faults_->totals,
+                                                    world_.random.below(kLevel));
+    }
     make_devices();
 }
 
@@ -140,7 +146,7 @@ Fleet::Gateway ClusterRun::pick_gateway() {
 bool ClusterRun::risen() {
     for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
         const bool one = std::any_of(nodes_.begin(), nodes_.end(), [&](const auto& node) {
-            return node->alive() && node->machine(GroupId(set)).limits().level >= kLevel;
+            return node->alive() && node->machine(GroupId(set)).limits().level >= 1;
         });
         if (!one) {
             return false;
@@ -152,6 +158,9 @@ bool ClusterRun::risen() {
 // --- phase 2 -----------------------------------------------------------------------------------
 
 void ClusterRun::heal() {
+    if (upgrade_) {
+        upgrade_->stop();
+    }
     faults_->heal();
     const TimeUs until = world_.now() + kLinksWithin;
     while (world_.failure.empty() && !network_->whole() && world_.now() < until) {

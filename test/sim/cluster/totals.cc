@@ -12,7 +12,9 @@ std::string RunTotals::text() const {
         << nodes.crashes_in_commit << " in a commit), " << faults.cuts << " cuts, "
         << faults.freezes << " freezes, " << faults.transfers << " transfers, "
         << faults.clock_jumps << " clock jumps, " << faults.full_disks << " full disks ("
-        << nodes.stalls << " stalls), " << faults.damages << " damaged logs\n"
+        << nodes.stalls << " stalls), " << faults.damages << " damaged logs, "
+        << faults.programs_put_back << " programs put back, " << faults.upgrades_finished
+        << " upgrades finished\n"
         << log.leaders << " leaders, " << log.entries << " entries, " << log.applied << " applied, "
         << log.truncations << " truncations, " << nodes.compactions << " compactions, "
         << nodes.syncs << " syncs, " << nodes.frames << " frames\n"
@@ -59,6 +61,8 @@ std::string RunTotals::too_few() const {
     if (runs < 100) {
         return out.str();
     }
+    at_least("programs put back", faults.programs_put_back, 5);
+    at_least("upgrades finished", faults.upgrades_finished, 5);
     at_least("crashes in a transfer", faults.crashes_in_transfer, 5);
     at_least("crashes around an install", faults.crashes_in_install, 5);
     at_least("snapshots installed before the log knew", nodes.snapshots_recorded_late, 1);
