@@ -1,4 +1,4 @@
 causeway_library(cluster_control
-  SOURCES command.cc fields.h machine.cc records.cc records.h snapshot.cc
+  SOURCES archives.h command.cc fields.h machine.cc record_fields.h snapshot.cc
   HEADERS command.h machine.h model.h
   DEPS core_base core_message)

@@ -6,6 +6,7 @@
 
 #include "cluster/node/group.h"
 #include "core/base/seeded_bug.h"
+#include "core/message/command_parts.h"
 
 namespace causeway::node {
 
@@ -154,9 +155,8 @@ void Group::take_command(std::string_view command, StreamId stream) {
     if (decode(in, fields) && view_.router.interested(fields.topic)) {
         version = view_.router.route(fields, now(), outputs_);
     }
-    scratch_.clear();
-    append_routed_publish(command, outputs_, version, scratch_);
-    append_frame(scratch_, entry);
+    frame_in_place(
+        entry, [&](std::string& out) { append_routed_publish(command, outputs_, version, out); });
 }
 
 // Those that a client sent before `next`, or all: what they retain must not undo what comes behind.
@@ -202,9 +202,8 @@ void Group::route_unlogged(std::string_view command) {
     publish.epoch = 0;
     publish.username = {};
     publish.peer_host = {};
-    scratch_.clear();
-    encode(CommandHeader{}, publish, scratch_);
-    append_frame(scratch_, replica_.open_entry(now()));
+    frame_in_place(replica_.open_entry(now()),
+                   [&](std::string& out) { encode(CommandHeader{}, publish, out); });
 }
 
 // --- the leader's own --------------------------------------------------------------------------

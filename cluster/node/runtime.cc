@@ -197,8 +197,13 @@ void Node::Runtime::open_mailboxes() {
 Result<> Node::Runtime::open_links() {
     outgoing_ = std::make_unique<io::Mailbox<Outgoing>>(loop_, [this](std::vector<Outgoing>& all) {
         applied_->drain();  // the same for loops of other nodes
-        for (const Outgoing& outgoing : all) {
-            if (links_) {
+        // A link keeps large frames where they were written; small ones are cheaper to copy.
+        constexpr std::size_t kCopiedBytesMax = 4096;
+        for (Outgoing& outgoing : all) {
+            if (links_ && outgoing.frames.size() > kCopiedBytesMax) {
+                const SharedBytes frames = SharedBytes::take(std::move(outgoing.frames));
+                links_->send(outgoing.to, absl::MakeConstSpan(&frames, 1));
+            } else if (links_) {
                 links_->send(outgoing.to, outgoing.frames);
             }
         }

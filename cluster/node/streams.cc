@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/message/command_parts.h"
 
 namespace causeway::node {
 namespace {
@@ -143,10 +144,8 @@ bool Streams::submit_unlogged(std::string_view key, const Publish& publish) {
     // It has no number: this is the next one, which it comes before.
     CommandHeader place;
     place.seq = stream.first + stream.waiting.size();
-    scratch_.clear();
-    encode(place, publish, scratch_);
-    append_frame(scratch_, stream.unlogged);
-    stream.unlogged_bytes += scratch_.size() + sizeof(std::uint32_t);
+    stream.unlogged_bytes +=
+        frame_in_place(stream.unlogged, [&](std::string& out) { encode(place, publish, out); });
     return has_room(stream);
 }
 
@@ -239,15 +238,12 @@ std::string Streams::take_unlogged(Stream& stream) {
 void Streams::encode_unsent(Stream& stream, std::string& frames) {
     std::size_t at = stream.waiting.size() - stream.unsent;
     while (at < stream.waiting.size() && frames.size() < kFrameBytes) {
-        const auto& [tag, behind, command] = stream.waiting[at];
-        scratch_.clear();
-        ByteWriter writer(scratch_);
-        writer.u8(static_cast<std::uint8_t>(command.front()));
-        writer.varint(stream.id);
-        writer.varint(stream.first + at);
-        writer.varint(behind);
-        writer.raw(std::string_view{command}.substr(1));
-        append_frame(scratch_, frames);
+        const Waiting& waiting = stream.waiting[at];
+        const auto kind = static_cast<CommandKind>(waiting.command.front());
+        frame_in_place(frames, [&](std::string& out) {
+            encode_header({kind, stream.id, stream.first + at, waiting.behind}, out);
+            out.append(waiting.command, 1);
+        });
         ++at;
     }
     stream.sent = std::max(stream.sent, stream.first + at - 1);

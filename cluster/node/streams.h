@@ -192,7 +192,6 @@ private:
     MonoMs acks_since_ = 0;  // 0: no acknowledgement waits
     std::uint64_t unlogged_dropped_ = 0;
     std::uint64_t streams_lost_ = 0;
-    std::string scratch_;
 };
 
 }  // namespace causeway::node

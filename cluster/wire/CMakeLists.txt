@@ -11,7 +11,7 @@ add_custom_command(
 set_source_files_properties(${generated}/cluster/wire/hello.pb.cc PROPERTIES COMPILE_OPTIONS "-w")
 
 causeway_library(cluster_wire
-  SOURCES codec.cc codec_raft.cc fields.h frame_reader.cc hello.cc
+  SOURCES codec.cc frame_fields.h frame_reader.cc hello.cc open_frame.h
           ${generated}/cluster/wire/hello.pb.cc
   HEADERS codec.h frame_reader.h frames.h hello.h
   DEPS core_base core_message core_raft absl::function_ref

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "cluster/wire/codec.h"
-#include "cluster/wire/fields.h"
 #include "cluster/wire/hello.pb.h"
+#include "cluster/wire/open_frame.h"
 #include "core/base/check.h"
 
 namespace causeway::wire {

@@ -1,4 +1,5 @@
 causeway_library(core_message
-  SOURCES command.cc command_queue.cc event.cc output.cc peer.cc slots.cc topic.cc
-  HEADERS body.h command.h command_fields.h event.h level.h outbox.h output.h own_topic.h peer.h queue_name.h records.h router.h slots.h submitter.h topic.h trie.h
+  SOURCES command.cc content.cc event.cc slots.cc topic.cc
+  HEADERS body.h command.h command_fields.h command_parts.h content_fields.h
+          event.h level.h outbox.h output.h own_topic.h peer.h queue_name.h records.h router.h slots.h submitter.h topic.h trie.h
   DEPS core_base absl::any_invocable absl::inlined_vector absl::flat_hash_map absl::flat_hash_set absl::function_ref absl::hash absl::strings)

@@ -1,48 +1,322 @@
-// Fields that the encodings of all commands share. Private to core/message.
+// The descriptions (core/base/flat.h) of the commands of a set: docs/formats/commands.md. For the
+// codec of core/message and test/formats only.
 #pragma once
 
 #include <cstdint>
-#include <string>
+#include <vector>
 
-#include "core/base/encoding.h"
+#include "core/base/flat.h"
 #include "core/message/command.h"
+#include "core/message/command_parts.h"
+#include "core/message/peer.h"
 
-namespace causeway::command_fields {
+namespace causeway {
 
-// A list longer than this is not one of our makers': refuse before reserving memory.
-inline constexpr std::uint64_t kListMax = 65536;
+// A list longer than this is not one of our makers'.
+inline constexpr std::size_t kCommandListMax = 65536;
 
-// In the byte of flags of a message.
-inline constexpr std::uint8_t kQosMask = 0x03;
-inline constexpr std::uint8_t kQosMax = 2;
-inline constexpr std::uint8_t kRetainFlag = 0x04;
-
-inline void put_header(CommandKind kind, const CommandHeader& header, std::string& out) {
-    ByteWriter writer(out);
-    writer.u8(static_cast<std::uint8_t>(kind));
-    writer.varint(header.stream);
-    writer.varint(header.seq);
-    writer.varint(header.behind);
+void fields(auto& a, flat::Is<EntryHead> auto& v) {
+    a.constant("version", kEntryVersion);
+    a.fixed("set time in ms", v.time);
 }
 
-inline bool get_bool(ByteReader& in) { return in.u8() != 0; }
-
-inline std::uint32_t get_u32(ByteReader& in) {
-    const std::uint64_t value = in.varint();
-    if (value > 0xFFFFFFFF) {
-        in.fail();
-    }
-    return static_cast<std::uint32_t>(value);
+void fields(auto& a, flat::Is<CommandHeader> auto& v) {
+    a.fixed("kind", v.kind);
+    a.varint("stream", v.stream);
+    a.varint("seq", v.seq);
+    a.varint("behind", v.behind);
 }
 
-// Reads a list's length; fails when the bytes left cannot hold that many items.
-inline std::uint64_t get_count(ByteReader& in) {
-    const std::uint64_t count = in.varint();
-    if (count > kListMax || count > in.rest().size()) {
-        in.fail();
-        return 0;
-    }
-    return count;
+// --- streams and the leader's own ---------------------------------------------------------------
+
+void fields(auto& a, flat::Is<Hello> auto& v) {
+    a.fixed("node", v.node);
+    a.fixed("boot", v.boot);
+    a.varint("loop", v.loop);
+    a.fixed("nonce", v.nonce);
 }
 
-}  // namespace causeway::command_fields
+void fields(auto& a, flat::Is<GatewayDown> auto& v) { a.varint("stream", v.stream); }
+
+void fields(auto& a, flat::Is<LeaderStep> auto& v) {
+    a.trailing("quiet", v.quiet, [&] { a.boolean("quiet", v.quiet); });
+}
+
+void fields(auto& a, flat::Is<Refused> auto& v) {
+    a.fixed("result", v.code);
+    a.trailing("it stands for a device's publish", v.packet_id != 0 || v.publisher != 0, [&] {
+        a.varint("epoch", v.epoch);
+        a.fixed("packet id (QoS 2, else 0)", v.packet_id);
+        a.fixed("hash of the client id with the epoch as seed", v.publisher);
+    });
+}
+
+void fields(auto& a, flat::Is<StateLimits> auto& v) {
+    a.varint("sessions max", v.sessions_max);
+    a.varint("subscriptions per session max", v.subscriptions_per_session_max);
+    a.varint("session expiry max in s", v.session_expiry_max_s);
+    a.varint("inbox messages max", v.inbox_messages_max);
+    a.varint("inbox bytes max", v.inbox_bytes_max);
+    a.varint("retained messages max", v.retained_messages_max);
+    a.varint("retained bytes max", v.retained_bytes_max);
+    a.varint("queue messages max", v.queue_messages_max);
+    a.varint("queue bytes max", v.queue_bytes_max);
+    a.varint("outbox messages max", v.outbox_messages_max);
+    a.varint("outbox bytes max", v.outbox_bytes_max);
+    a.appended([&] {
+        a.varint("peer messages max", v.peer_messages_max);
+        a.varint("peer bytes max", v.peer_bytes_max);
+        a.varint("fences max", v.fences_max);
+        a.varint("waiting subscribes max", v.waiting_subscribes_max);
+    });
+    a.appended([&] { a.varint("mask of the events that are made", v.events); });
+    a.appended([&] {
+        a.varint("records max", v.records_max);
+        a.varint("records bytes max", v.records_bytes_max);
+    });
+    a.since(1, [&] {
+        a.varint("level", v.level);
+        a.varint("all inboxes bytes max", v.all_inboxes_bytes_max);
+    });
+}
+
+// --- sessions -----------------------------------------------------------------------------------
+
+void fields(auto& a, flat::Is<WillView> auto& v) {
+    a.string("topic", v.topic);
+    a.string("body", v.body);
+    a.varint("delay in s", v.delay_s);
+    a.varint("message expiry in s", v.expiry_s);
+    a.packed(flat::bits<0x03>("QoS", v.qos));
+    a.check("QoS ≤ 2", v.qos <= 2);
+    a.boolean("retain", v.retain);
+}
+
+void fields(auto& a, flat::Is<Open> auto& v) {
+    a.string("client id", v.client_id);
+    a.string("username", v.username);
+    a.fixed("nonce", v.nonce);
+    a.varint("session expiry interval in s", v.session_expiry_interval_s);
+    a.fixed("receive maximum", v.receive_maximum);
+    a.boolean("clean start", v.clean_start);
+    bool has_will = v.will.has_value();
+    a.boolean("has will", has_will);
+    a.optional("has will", has_will, v.will);
+}
+
+void fields(auto& a, flat::Is<Close> auto& v) {
+    a.varint("epoch", v.epoch);
+    a.fixed("reason (0 normal, 1 with will, 2 lost)", v.reason);
+    a.check("one of these", v.reason <= CloseReason::kLost);
+    bool changes = v.session_expiry_interval_s.has_value();
+    a.boolean("new session expiry", changes);
+    a.optional("new session expiry", changes, v.session_expiry_interval_s);
+}
+
+void fields(auto& a, flat::Is<Release> auto& v) {
+    a.varint("epoch", v.epoch);
+    a.fixed("packet id", v.packet_id);
+}
+
+void fields(auto& a, flat::Is<SubscriptionRequest> auto& v) {
+    a.string("filter", v.filter);
+    a.varint("identifier", v.identifier);
+    a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x08>("no local", v.no_local),
+             flat::bits<0x10>("retain as published", v.retain_as_published),
+             flat::bits<0xE0>("retain handling", v.retain_handling));
+    a.check("QoS and retain handling ≤ 2", v.qos <= 2 && v.retain_handling <= 2);
+}
+
+void fields(auto& a, flat::Is<Subscribe> auto& v) {
+    a.varint("epoch", v.epoch);
+    a.list("subscriptions", v.filters, kCommandListMax);
+}
+
+void fields(auto& a, flat::Is<Unsubscribe> auto& v) {
+    a.varint("epoch", v.epoch);
+    a.list("filters", v.filters, kCommandListMax);
+}
+
+void fields(auto& a, flat::Is<AckRange> auto& v) {
+    a.varint("epoch", v.epoch);
+    a.varint("first n", v.first);
+    a.varint("last n (inclusive)", v.last);
+}
+
+void fields(auto& a, flat::Is<Ack> auto& v) { a.list("ranges", v.ranges, kCommandListMax); }
+
+void fields(auto& a, flat::Is<Received> auto& v) {
+    a.varint("epoch", v.epoch);
+    a.varint("n", v.n);
+}
+
+// --- publishing ---------------------------------------------------------------------------------
+
+// Always the last tag, so that the leader can cut it off.
+inline constexpr std::uint8_t kTagRouterContext = 3;
+
+// The tags that the leader adds for what the rules made of a message, and `more`.
+void routed_tags(auto& a, auto& v, const auto&... more) {
+    a.tags(flat::tag(1, !v.outputs.empty(), [&](auto& in) { in.rest("route outputs", v.outputs); }),
+           flat::tag(2, v.rule_version != 0,
+                     [&](auto& in) { in.varint("rule version", v.rule_version); }),
+           more...);
+}
+
+void fields_before_tags(auto& a, flat::Is<Publish> auto& v) {
+    a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain),
+             flat::bits<0x08>("outputs only", v.outputs_only));
+    a.check("QoS ≤ 2", v.qos <= 2);
+    a.varint("epoch (0: no device)", v.epoch);
+    a.fixed("packet id", v.packet_id);
+    a.varint("message expiry in s (0: none)", v.expiry_s);
+    a.string("client id", v.client_id);
+    a.string("topic", v.topic);
+    a.string("body", v.body);
+}
+
+void fields(auto& a, flat::Is<Publish> auto& v) {
+    fields_before_tags(a, v);
+    const auto groups = [&](auto& in) { in.rest("shared subscriptions", v.groups); };
+    const auto context = [&](auto& in) {
+        in.string("username", v.username);
+        in.string("peer host", v.peer_host);
+    };
+    routed_tags(a, v, flat::tag(4, !v.groups.empty(), groups),
+                flat::tag(kTagRouterContext, !v.username.empty() || !v.peer_host.empty(), context));
+}
+
+void fields(auto& a, flat::Is<SelfPublish> auto& v) {
+    a.varint("n", v.n);
+    routed_tags(a, v);
+}
+
+// --- queues, outboxes and records ---------------------------------------------------------------
+
+void fields(auto& a, flat::Is<QueueDeclare> auto& v) {
+    a.string("queue", v.queue);
+    a.varint("messages max", v.messages_max);
+    a.varint("bytes max", v.bytes_max);
+    a.varint("visibility timeout in s", v.visibility_timeout_s);
+    a.varint("retention in s", v.retention_s);
+    a.varint("receive count max", v.receive_count_max);
+    a.string("dead letter queue", v.dead_letter);
+}
+
+void fields(auto& a, flat::Is<QueueSend> auto& v) {
+    a.string("queue", v.queue);
+    a.string("key", v.key);
+    a.string("body", v.body);
+    a.varint("delay in s", v.delay_s);
+}
+
+void fields(auto& a, flat::Is<QueueReceive> auto& v) {
+    a.string("queue", v.queue);
+    a.varint("max", v.max);
+    a.varint("visibility timeout in s (0: the queue's)", v.visibility_timeout_s);
+}
+
+void fields(auto& a, flat::Is<QueueReceipt> auto& v) {
+    a.varint("n", v.n);
+    a.varint("lease", v.lease);
+}
+
+void fields(auto& a, flat::Is<QueueAck> auto& v) {
+    a.string("queue", v.queue);
+    a.list("receipts", v.receipts, kCommandListMax);
+}
+
+void fields(auto& a, flat::Is<OutboxDone> auto& v) {
+    a.string("sink", v.sink);
+    a.varint("n", v.n);
+    a.boolean("delivered", v.delivered);
+    a.string("reason", v.reason);
+    a.string("dead letter queue", v.dead_letter);
+}
+
+void fields(auto& a, flat::Is<RecordPut> auto& v) {
+    a.string("key", v.key);
+    a.fixed("expected revision (0: no record, all ones: any)", v.expected);
+    a.string("value", v.value);
+}
+
+void fields(auto& a, flat::Is<RecordDelete> auto& v) {
+    a.string("key", v.key);
+    a.fixed("expected revision", v.expected);
+}
+
+// --- between sets -------------------------------------------------------------------------------
+
+// Group 0 is the control group.
+void set_field(auto& a, const char* name, flat::Is<GroupId> auto& set) {
+    a.varint(name, set);
+    a.check("not 0", set.value() != 0);
+}
+
+// A SetLayout as it is written: runs of slots that have one owner.
+struct LayoutRuns {
+    struct Run {
+        GroupId owner;
+        std::uint64_t slots = 0;
+    };
+    GroupId self;
+    std::vector<Run> runs;
+};
+
+void fields(auto& a, flat::Is<LayoutRuns::Run> auto& v) {
+    set_field(a, "owner", v.owner);
+    a.varint("slots", v.slots);
+    a.check("1 to 1,024", v.slots != 0 && v.slots <= kSlots);
+}
+
+void fields(auto& a, flat::Is<LayoutRuns> auto& v) {
+    set_field(a, "this set", v.self);
+    a.list("runs", v.runs, kSlots);
+    a.check("1,024 slots together", [&] {
+        std::uint64_t slots = 0;
+        for (const LayoutRuns::Run& run : v.runs) {
+            slots += run.slots;
+        }
+        return slots == kSlots;
+    });
+}
+
+void fields(auto& a, flat::Is<PeerItems> auto& v) {
+    set_field(a, "from", v.from);
+    a.varint("first", v.first);
+    a.string("items", v.items);
+}
+
+void fields(auto& a, flat::Is<PeerAcked> auto& v) {
+    set_field(a, "set", v.set);
+    a.varint("upto", v.upto);
+}
+
+inline constexpr flat::Kinds kCommandKinds{
+    flat::Kind<Hello>(CommandKind::kHello, "hello"),
+    flat::Kind<GatewayDown>(CommandKind::kGatewayDown, "gateway down"),
+    flat::Kind<Open>(CommandKind::kOpen, "open"),
+    flat::Kind<Close>(CommandKind::kClose, "close"),
+    flat::Kind<Publish>(CommandKind::kPublish, "publish"),
+    flat::Kind<Release>(CommandKind::kRelease, "release"),
+    flat::Kind<Subscribe>(CommandKind::kSubscribe, "subscribe"),
+    flat::Kind<Unsubscribe>(CommandKind::kUnsubscribe, "unsubscribe"),
+    flat::Kind<Ack>(CommandKind::kAck, "ack"),
+    flat::Kind<Received>(CommandKind::kReceived, "received"),
+    flat::Kind<LeaderStep>(CommandKind::kStep, "step"),
+    flat::Kind<SelfPublish>(CommandKind::kSelfPublish, "self publish"),
+    flat::Kind<QueueDeclare>(CommandKind::kQueueDeclare, "queue declare"),
+    flat::Kind<QueueSend>(CommandKind::kQueueSend, "queue send"),
+    flat::Kind<QueueReceive>(CommandKind::kQueueReceive, "queue receive"),
+    flat::Kind<QueueAck>(CommandKind::kQueueAck, "queue ack"),
+    flat::Kind<OutboxDone>(CommandKind::kOutboxDone, "outbox done"),
+    flat::Kind<Refused>(CommandKind::kRefused, "refused"),
+    flat::Kind<StateLimits>(CommandKind::kSetLimits, "set limits"),
+    flat::Kind<LayoutRuns>(CommandKind::kSetLayout, "set layout"),
+    flat::Kind<PeerItems>(CommandKind::kPeerItems, "peer items"),
+    flat::Kind<PeerAcked>(CommandKind::kPeerAcked, "peer acked"),
+    flat::Kind<RecordPut>(CommandKind::kRecordPut, "record put"),
+    flat::Kind<RecordDelete>(CommandKind::kRecordDelete, "record delete"),
+};
+
+}  // namespace causeway

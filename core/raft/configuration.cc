@@ -6,32 +6,12 @@
 #include <string>
 #include <utility>
 
-#include "core/base/encoding.h"
+#include "core/base/flat_reader.h"
+#include "core/base/flat_writer.h"
+#include "core/raft/stored_fields.h"
 
 namespace causeway::raft {
 namespace {
-
-constexpr std::uint8_t kVersion = 1;
-
-void write_ids(ByteWriter& writer, const NodeIds& ids) {
-    writer.varint(ids.size());
-    for (const NodeId id : ids) {
-        writer.u64(id.value());
-    }
-}
-
-NodeIds read_ids(ByteReader& reader) {
-    NodeIds ids;
-    const std::uint64_t count = reader.varint();
-    if (count > kMembersMax) {
-        reader.fail();
-        return ids;
-    }
-    for (std::uint64_t i = 0; i < count; ++i) {
-        ids.push_back(NodeId(reader.u64()));
-    }
-    return ids;
-}
 
 bool ascends(const NodeIds& ids) {
     return std::adjacent_find(ids.begin(), ids.end(), std::greater_equal<>()) == ids.end();
@@ -55,20 +35,13 @@ bool Configuration::has_learner(NodeId id) const {
 
 SharedBytes encode(const Configuration& configuration) {
     std::string out;
-    ByteWriter writer(out);
-    writer.u8(kVersion);
-    write_ids(writer, configuration.voters);
-    write_ids(writer, configuration.learners);
+    flat::write(configuration, out);
     return SharedBytes::copy(out);
 }
 
 std::optional<Configuration> decode_configuration(std::string_view bytes) {
-    ByteReader reader(bytes);
-    const std::uint8_t version = reader.u8();
     Configuration configuration;
-    configuration.voters = read_ids(reader);
-    configuration.learners = read_ids(reader);
-    if (!reader.done() || version != kVersion || !well_formed(configuration)) {
+    if (!flat::read_exactly(bytes, configuration)) {
         return std::nullopt;
     }
     return configuration;

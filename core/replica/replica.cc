@@ -4,8 +4,11 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/flat_reader.h"
+#include "core/base/flat_writer.h"
 #include "core/base/seeded_bug.h"
 #include "core/message/command.h"
+#include "core/raft/stored_fields.h"
 #include "core/replica/snapshot_install.h"
 
 namespace causeway::replica {
@@ -235,19 +238,12 @@ std::optional<wal::Batch> Replica::compact(Index upto) {
 
 std::string encode_hard_state(const raft::HardState& state) {
     std::string out;
-    ByteWriter writer(out);
-    writer.u64(state.term.value());
-    writer.u64(state.vote.value());
-    writer.u64(state.commit.value());
+    flat::write(state, out);
     return out;
 }
 
 bool decode_hard_state(std::string_view in, raft::HardState& out) {
-    ByteReader reader(in);
-    out.term = Term(reader.u64());
-    out.vote = NodeId(reader.u64());
-    out.commit = Index(reader.u64());
-    return reader.done();
+    return flat::read_exactly(in, out);
 }
 
 }  // namespace causeway::replica

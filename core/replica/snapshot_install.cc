@@ -1,36 +1,23 @@
 #include "core/replica/snapshot_install.h"
 
-#include "core/base/encoding.h"
+#include "core/base/flat_reader.h"
+#include "core/base/flat_writer.h"
+#include "core/raft/stored_fields.h"
 #include "core/replica/replica.h"
 
 namespace causeway::replica {
-namespace {
-
-constexpr std::uint8_t kMetaVersion = 1;
-
-}  // namespace
 
 std::string encode(const raft::SnapshotMeta& meta) {
     std::string out;
-    ByteWriter writer(out);
-    writer.u8(kMetaVersion);
-    writer.u64(meta.index.value());
-    writer.u64(meta.term.value());
-    writer.raw(raft::encode(meta.configuration).view());
+    flat::write(meta, out);
     return out;
 }
 
 std::optional<raft::SnapshotMeta> decode_snapshot_meta(std::string_view bytes) {
-    ByteReader in(bytes);
-    const std::uint8_t version = in.u8();
     raft::SnapshotMeta meta;
-    meta.index = Index(in.u64());
-    meta.term = Term(in.u64());
-    auto configuration = raft::decode_configuration(in.rest());
-    if (in.failed() || version != kMetaVersion || !configuration) {
+    if (!flat::read_exactly(bytes, meta)) {
         return std::nullopt;
     }
-    meta.configuration = *std::move(configuration);
     return meta;
 }
 

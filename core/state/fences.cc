@@ -25,16 +25,14 @@ bool Fences::load() {
     const std::string prefix = key_of(Table::kFence);
     context_.kv.scan(prefix, after_prefix(prefix),
                      [&](std::string_view key, std::string_view value) {
-                         ByteReader reader(value);
                          if (key.size() == 1) {
-                             led_since_ = reader.varint();
-                             ok = reader.done();
+                             FenceLeaderRow leader;
+                             ok = decode(value, leader);
+                             led_since_ = leader.led_since;
                              return ok;
                          }
                          Fence fence;
-                         fence.epoch = reader.varint();
-                         fence.at = reader.varint();
-                         ok = !reader.failed();
+                         ok = decode(value, fence);
                          by_time_.emplace(fence.at, key.substr(1));
                          by_client_.emplace(key.substr(1), fence);
                          return ok;
@@ -71,7 +69,7 @@ void Fences::new_leader() {
 
 void Fences::keep_leader() {
     std::string value;
-    ByteWriter(value).varint(led_since_);
+    encode(FenceLeaderRow{led_since_}, value);
     context_.kv.put(key_of(Table::kFence), value);
 }
 
@@ -89,9 +87,7 @@ void Fences::note(std::string_view client_id, std::uint64_t epoch) {
     by_client_.emplace(client_id, Fence{epoch, context_.now()});
     by_time_.emplace(context_.now(), client_id);
     std::string value;
-    ByteWriter writer(value);
-    writer.varint(epoch);
-    writer.varint(context_.now());
+    encode(Fence{epoch, context_.now()}, value);
     context_.kv.put(key_of(Table::kFence, client_id), value);
 }
 

@@ -12,6 +12,7 @@
 #include <absl/container/btree_set.h>
 
 #include "core/state/context.h"
+#include "core/state/rows.h"
 
 namespace causeway::state {
 
@@ -28,10 +29,7 @@ public:
     [[nodiscard]] std::size_t size() const { return by_client_.size(); }
 
 private:
-    struct Fence {
-        std::uint64_t epoch = 0;
-        SetMs at = 0;  // of a publish at most kRefreshMs before the last one
-    };
+    using Fence = FenceRow;
     void note(std::string_view client_id, std::uint64_t epoch);
     void forget_oldest();
     void keep_leader();

@@ -15,12 +15,8 @@ bool FormerOwners::load() {
     const std::string prefix = key_of(Table::kFormerOwner);
     context_.kv.scan(prefix, after_prefix(prefix),
                      [&](std::string_view key, std::string_view value) {
-                         ByteReader reader(value);
                          Former former;
-                         former.epoch = reader.varint();
-                         former.stream = static_cast<StreamId>(reader.varint());
-                         former.until = reader.varint();
-                         ok = !reader.failed();
+                         ok = decode(value, former);
                          remember(ByteReader(key.substr(1)).key_u64(), former);
                          return ok;
                      });
@@ -36,10 +32,7 @@ void FormerOwners::remember(std::uint64_t session, const Former& former) {
 void FormerOwners::await(std::uint64_t session, std::uint64_t epoch, StreamId stream) {
     const Former former{epoch, stream, context_.now() + kLastWordMs};
     std::string value;
-    ByteWriter writer(value);
-    writer.varint(former.epoch);
-    writer.varint(former.stream);
-    writer.varint(former.until);
+    encode(former, value);
     context_.kv.put(key_of(Table::kFormerOwner, session), value);
     remember(session, former);
 }

@@ -12,6 +12,7 @@
 
 #include "core/message/output.h"
 #include "core/state/context.h"
+#include "core/state/rows.h"
 
 namespace causeway::state {
 
@@ -34,11 +35,7 @@ public:
     [[nodiscard]] std::uint64_t session_of(std::uint64_t epoch, StreamId stream) const;
 
 private:
-    struct Former {
-        std::uint64_t epoch = 0;
-        StreamId stream = 0;
-        SetMs until = 0;
-    };
+    using Former = FormerOwnerRow;
     void remember(std::uint64_t session, const Former& former);
 
     Context& context_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/state/rows.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
@@ -21,9 +22,9 @@ bool Groups::load() {
     const std::string prefix = key_of(Table::kGroup);
     context_.kv.scan(prefix, after_prefix(prefix),
                      [&](std::string_view key, std::string_view value) {
-                         ByteReader reader(value);
-                         loaded_[std::string(key.substr(1))] = reader.varint();
-                         ok = !reader.failed();
+                         GroupRow row;
+                         ok = decode(value, row);
+                         loaded_[std::string(key.substr(1))] = row.last;
                          return ok;
                      });
     return ok;
@@ -37,7 +38,7 @@ void Groups::flush() {
             continue;
         }
         value.clear();
-        ByteWriter(value).varint(group->last);
+        encode(GroupRow{group->last}, value);
         context_.kv.put(key_of(Table::kGroup, filter), value);
         group->dirty = false;
     }

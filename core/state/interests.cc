@@ -4,69 +4,11 @@
 #include <functional>
 #include <utility>
 
+#include "core/state/rows.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
 namespace {
-
-// A record that says more than this is not ours.
-constexpr std::uint64_t kListMax = 65536;
-
-void put_asked(const AskedSets& asked, ByteWriter& writer) {
-    writer.varint(asked.size());
-    for (const Asked& one : asked) {
-        writer.varint(one.set.value());
-        writer.varint(one.n);
-    }
-}
-
-void get_asked(ByteReader& in, AskedSets& asked) {
-    const std::uint64_t count = in.varint();
-    if (count > kListMax) {
-        in.fail();
-    }
-    for (std::uint64_t i = 0; i < count && !in.failed(); ++i) {
-        const GroupId set(static_cast<std::uint32_t>(in.varint()));
-        asked.push_back(Asked{set, in.varint()});
-    }
-}
-
-void encode(const WaitingSubscribe& waiting, std::string& out) {
-    ByteWriter writer(out);
-    writer.varint(waiting.session);
-    writer.u64(waiting.nonce);
-    writer.varint(waiting.epoch);
-    writer.varint(waiting.seq);
-    writer.varint(waiting.deadline);
-    writer.string(waiting.detail);
-    writer.varint(waiting.filters.size());
-    for (const WaitingFilter& filter : waiting.filters) {
-        writer.varint(filter.at);
-        writer.string(filter.filter);
-        put_asked(filter.on, writer);
-    }
-}
-
-bool decode(std::string_view in, WaitingSubscribe& out) {
-    ByteReader reader(in);
-    out.session = reader.varint();
-    out.nonce = reader.u64();
-    out.epoch = reader.varint();
-    out.seq = reader.varint();
-    out.deadline = reader.varint();
-    out.detail = std::string(reader.string());
-    const std::uint64_t count = reader.varint();
-    for (std::uint64_t i = 0; i < count && !reader.failed(); ++i) {
-        WaitingFilter& filter = out.filters.emplace_back();
-        filter.at = static_cast<std::uint32_t>(reader.varint());
-        filter.filter = std::string(reader.string());
-        get_asked(reader, filter.on);
-        if (filter.at >= out.detail.size()) {
-            reader.fail();
-        }
-    }
-    return !reader.failed();
-}
 
 AskedSets::const_iterator at_set(const AskedSets& asked, GroupId set) {
     return std::find_if(asked.begin(), asked.end(),
@@ -79,9 +21,7 @@ bool Interests::load() {
     bool ok = true;
     const std::string asked = key_of(Table::kAsked);
     context_.kv.scan(asked, after_prefix(asked), [&](std::string_view key, std::string_view value) {
-        ByteReader reader(value);
-        get_asked(reader, asked_[std::string(key.substr(1))]);
-        ok = !reader.failed();
+        ok = decode(value, asked_[std::string(key.substr(1))]);
         return ok;
     });
     const std::string waiting = key_of(Table::kWaiting);
@@ -122,8 +62,7 @@ void Interests::keep(std::string_view filter, AskedSets told) {
         return;
     }
     std::string value;
-    ByteWriter writer(value);
-    put_asked(told, writer);
+    encode(told, value);
     context_.kv.put(key, value);
     asked_.insert_or_assign(std::string(filter), std::move(told));
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/seeded_bug.h"
+#include "core/message/command_parts.h"
 #include "core/state/item.h"
 #include "core/state/machine_parts.h"
 #include "core/state/tables.h"
@@ -50,10 +51,8 @@ void Machine::apply(Index index, const SharedBytes& entry, Outputs& out) {
         return;
     }
     p.context.begin_entry(entry, out);
-    const std::uint8_t version = in.u8();
-    const SetMs time = in.u64();
-    if (version == kEntryVersion && !in.failed()) {
-        p.context.meta.time = std::max(p.context.meta.time, time);
+    if (EntryHead head; decode(in, head)) {
+        p.context.meta.time = std::max(p.context.meta.time, head.time);
         std::string_view command;
         while (next_frame(in, command)) {
             p.apply_command(command);
@@ -148,9 +147,9 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
                 in, [&](const Hello& command) { return hello(command, result.detail); });
             break;
         case CommandKind::kGatewayDown: {
-            const auto id = static_cast<StreamId>(in.varint());
-            if (!in.failed() && streams.declare_dead(id)) {
-                gateway_down(id);
+            GatewayDown down;
+            if (decode(in, down) && streams.declare_dead(down.stream)) {
+                gateway_down(down.stream);
             }
             break;
         }
@@ -163,9 +162,11 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
             result.code = with<SelfPublish>(
                 in, [&](const SelfPublish& command) { return publisher.self_publish(command); });
             break;
-        case CommandKind::kStep:
-            step(!in.at_end() && in.u8() != 0);
+        case CommandKind::kStep: {
+            LeaderStep asked;
+            step(decode(in, asked) && asked.quiet);
             break;
+        }
         case CommandKind::kRefused:
             result.code = with<Refused>(in, [&](const Refused& command) {
                 return publisher.refuse(command, header.stream);

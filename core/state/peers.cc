@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/state/rows.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
@@ -33,13 +34,7 @@ bool Peers::load() {
         prefix, after_prefix(prefix), [&](std::string_view key, std::string_view value) {
             Peer peer;
             peer.set = GroupId(static_cast<std::uint32_t>(ByteReader(key.substr(1)).key_u64()));
-            ByteReader reader(value);
-            for (std::uint64_t* number :
-                 {&peer.queue, &peer.tail, &peer.acked, &peer.messages, &peer.bytes,
-                  &peer.evictable, &peer.passed, &peer.trimmed, &peer.accepted}) {
-                *number = reader.varint();
-            }
-            ok = !reader.failed();
+            ok = decode(value, peer);
             peers_.emplace(peer.set, peer);
             return ok;
         });
@@ -100,12 +95,7 @@ void Peers::flush() {
     for (const GroupId set : dirty_) {
         Peer& peer = peers_.at(set);
         value.clear();
-        ByteWriter writer(value);
-        for (const std::uint64_t number :
-             {peer.queue, peer.tail, peer.acked, peer.messages, peer.bytes, peer.evictable,
-              peer.passed, peer.trimmed, peer.accepted}) {
-            writer.varint(number);
-        }
+        encode(peer, value);
         context_.kv.put(key_of(Table::kPeer, set.value()), value);
         peer.dirty = false;
     }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/state/rows.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
@@ -16,37 +17,6 @@ constexpr std::size_t kReceiveBytesMax = 1U << 20;
 std::string name_key(QueueKind kind, std::string_view name) {
     std::string key(1, static_cast<char>(kind));
     return key.append(name);
-}
-
-void encode(const Queue& queue, std::string& out) {
-    ByteWriter writer(out);
-    writer.varint(queue.id);
-    for (const std::uint64_t number : {queue.tail, queue.cursor, queue.messages, queue.leased,
-                                       queue.bytes, queue.sent, queue.acknowledged, queue.expired,
-                                       queue.dead_lettered, queue.messages_max, queue.bytes_max}) {
-        writer.varint(number);
-    }
-    writer.varint(queue.visibility_timeout_s);
-    writer.varint(queue.retention_s);
-    writer.varint(queue.receive_count_max);
-    writer.string(queue.dead_letter);
-    writer.varint(queue.timer_at);
-}
-
-bool decode(std::string_view in, Queue& out) {
-    ByteReader reader(in);
-    out.id = reader.varint();
-    for (std::uint64_t* number :
-         {&out.tail, &out.cursor, &out.messages, &out.leased, &out.bytes, &out.sent,
-          &out.acknowledged, &out.expired, &out.dead_lettered, &out.messages_max, &out.bytes_max}) {
-        *number = reader.varint();
-    }
-    out.visibility_timeout_s = static_cast<std::uint32_t>(reader.varint());
-    out.retention_s = static_cast<std::uint32_t>(reader.varint());
-    out.receive_count_max = static_cast<std::uint32_t>(reader.varint());
-    out.dead_letter = std::string(reader.string());
-    out.timer_at = reader.varint();
-    return !reader.failed();
 }
 
 // A rule puts many in a row into one queue.

@@ -12,13 +12,6 @@ std::uint64_t record_bytes(std::string_view key, std::string_view value) {
     return key.size() + value.size() + kAround;
 }
 
-bool decode(std::string_view in, std::uint64_t& revision, std::string_view& value) {
-    ByteReader reader(in);
-    revision = reader.varint();
-    value = reader.rest();
-    return !reader.failed();
-}
-
 }  // namespace
 
 bool Records::load() {
@@ -26,11 +19,7 @@ bool Records::load() {
     if (!context_.kv.get(key_of(Table::kRecordTotals), record)) {
         return true;
     }
-    ByteReader in(record);
-    totals_.next_revision = in.varint();
-    totals_.count = in.varint();
-    totals_.bytes = in.varint();
-    return !in.failed();
+    return decode(record, totals_);
 }
 
 void Records::flush() {
@@ -39,18 +28,14 @@ void Records::flush() {
     }
     dirty_ = false;
     record_.clear();
-    ByteWriter writer(record_);
-    writer.varint(totals_.next_revision);
-    writer.varint(totals_.count);
-    writer.varint(totals_.bytes);
+    encode(totals_, record_);
     context_.kv.put(key_of(Table::kRecordTotals), record_);
 }
 
 Records::Held Records::find(std::string_view key) {
     Held held;
     // A record that does not decode counts as none: the next put replaces it.
-    if (!context_.kv.get(key_of(Table::kRecord, key), scratch_) ||
-        !decode(scratch_, held.revision, held.value)) {
+    if (!context_.kv.get(key_of(Table::kRecord, key), scratch_) || !decode(scratch_, held)) {
         return {};
     }
     return held;
@@ -86,9 +71,7 @@ ResultCode Records::put(const RecordPut& command, std::string& detail) {
     totals_.count += fresh ? 1 : 0;
     const std::uint64_t revision = totals_.next_revision++;
     record_.clear();
-    ByteWriter writer(record_);
-    writer.varint(revision);
-    writer.raw(command.value);
+    encode(RecordRow{revision, command.value}, record_);
     context_.kv.put(key_of(Table::kRecord, command.key), record_);
     ByteWriter(detail).varint(revision);
     changed(command.key);
@@ -125,10 +108,11 @@ RecordsFound Records::read(const RecordQuery& query) const {
             return false;
         }
         Record record;
-        std::string_view bare;
-        if (decode(value, record.revision, bare)) {
+        RecordRow row;
+        if (decode(value, row)) {
             record.key = key.substr(1);
-            record.value = bare;
+            record.revision = row.revision;
+            record.value = row.value;
             bytes += key.size() + value.size();
             found.records.push_back(std::move(record));
         }

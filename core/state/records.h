@@ -9,6 +9,7 @@
 
 #include "core/message/records.h"
 #include "core/state/context.h"
+#include "core/state/rows.h"
 
 namespace causeway::state {
 
@@ -29,15 +30,8 @@ public:
     [[nodiscard]] std::uint64_t bytes() const { return totals_.bytes; }
 
 private:
-    struct Totals {
-        std::uint64_t next_revision = 1;
-        std::uint64_t count = 0;
-        std::uint64_t bytes = 0;
-    };
-    struct Held {
-        std::uint64_t revision = 0;
-        std::string_view value;
-    };
+    using Totals = RecordTotalsRow;
+    using Held = RecordRow;
     // The views live in scratch_, until the next call. revision 0: there is none.
     Held find(std::string_view key);
     void changed(std::string_view key);

@@ -6,26 +6,11 @@
 
 #include "core/message/body.h"
 #include "core/message/topic.h"
+#include "core/state/rows.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
 namespace {
-
-struct Record {
-    std::string_view body;
-    std::string_view client_id;
-    SetMs expires_at = 0;
-    std::uint8_t qos = 0;
-};
-
-bool decode(std::string_view in, Record& out) {
-    ByteReader reader(in);
-    out.qos = reader.u8();
-    out.expires_at = reader.varint();
-    out.client_id = reader.string();
-    out.body = reader.string();
-    return !reader.failed();
-}
 
 std::uint64_t size_of(std::string_view topic, std::string_view body) {
     return topic.size() + body.size() + 32;
@@ -60,7 +45,9 @@ std::string_view literal_prefix(std::string_view filter) {
 void Retained::load() {
     std::string record;
     if (context_.kv.get(key_of(Table::kRetainedDue), record)) {
-        timer_at_ = ByteReader(record).varint();
+        RetainedTimerRow timer;
+        decode(record, timer);
+        timer_at_ = timer.at;
         context_.timers.insert(Timer{timer_at_, Timer::Kind::kRetained, 0});
     }
 }
@@ -76,7 +63,7 @@ void Retained::arm(SetMs at) {
     }
     context_.timers.insert(Timer{at, Timer::Kind::kRetained, 0});
     std::string record;
-    ByteWriter(record).varint(at);
+    encode(RetainedTimerRow{at}, record);
     context_.kv.put(key_of(Table::kRetainedDue), record);
 }
 
@@ -107,7 +94,7 @@ void Retained::add_need(std::string_view topic, std::string_view body, RetainedN
     }
     std::uint64_t held = 0;
     std::string record;
-    Record old;
+    RetainedRow old;
     if (context_.kv.get(key_of(Table::kRetained, topic), record) && decode(record, old)) {
         held = size_of(topic, old.body);
     } else {
@@ -127,7 +114,7 @@ bool Retained::has_room(const RetainedNeed& need) const {
 bool Retained::erase(std::string_view topic) {
     std::string record;
     const std::string key = key_of(Table::kRetained, topic);
-    Record old;
+    RetainedRow old;
     if (!context_.kv.get(key, record) || !decode(record, old)) {
         return false;
     }
@@ -146,11 +133,7 @@ void Retained::put(const Outgoing& message) {
         return;
     }
     scratch_.clear();
-    ByteWriter writer(scratch_);
-    writer.u8(message.qos);
-    writer.varint(message.expires_at);
-    writer.string(message.client_id);
-    writer.string(message.body);
+    encode(RetainedRow{message.body, message.client_id, message.expires_at, message.qos}, scratch_);
     context_.kv.put(key_of(Table::kRetained, message.topic), scratch_);
     ++context_.meta.retained_messages;
     context_.meta.retained_bytes += size_of(message.topic, message.body);
@@ -223,7 +206,7 @@ std::uint32_t Retained::visit_slice(WorkItem& item, std::uint32_t budget, bool& 
         return !more;
     });
     for (const auto& [topic, value] : found) {
-        Record record;
+        RetainedRow record;
         if (!decode(value, record)) {
             continue;
         }

@@ -3,21 +3,15 @@
 #include <optional>
 
 #include "core/base/encoding.h"
+#include "core/base/flat_reader.h"
+#include "core/base/flat_writer.h"
 #include "core/base/hash.h"
+#include "core/state/chunk_fields.h"
 
 namespace causeway::state {
 namespace {
 
-constexpr std::uint8_t kChunkVersion = 1;
 constexpr std::size_t kChecksumBytes = 8;
-
-std::size_t varint_bytes(std::uint64_t value) {
-    std::size_t bytes = 1;
-    while (value >>= 7) {
-        ++bytes;
-    }
-    return bytes;
-}
 
 // Behind the checksum and the number; checksum, version, records and their order are checked.
 struct Opened {
@@ -29,25 +23,25 @@ struct Opened {
 
 Result<Opened> open_chunk(std::string_view chunk) {
     ByteReader in(chunk);
-    const std::uint64_t checksum = in.u64();
-    if (in.failed() || checksum != hash64(in.rest())) {
+    ChunkHead head;
+    const bool known = flat::read<flat::Refuse::kOutOfRange>(in, head);
+    if (chunk.size() < kChecksumBytes || head.checksum != hash64(chunk.substr(kChecksumBytes))) {
         return fail("a damaged chunk");
     }
-    const std::uint8_t version = in.u8();
-    Opened opened;
-    opened.number = in.varint();
-    opened.records = in.rest();
-    if (in.failed() || version != kChunkVersion) {
+    if (!known) {
         return fail("a chunk of an unknown version");
     }
+    Opened opened;
+    opened.number = head.number;
+    opened.records = in.rest();
     while (!in.at_end()) {
-        const std::string_view key = in.string();
-        in.string();
-        if (in.failed() || (opened.first && key <= opened.last)) {
+        ChunkRecord record;
+        if (!flat::read<flat::Refuse::kOutOfRange>(in, record) ||
+            (opened.first && record.key <= opened.last)) {
             return fail("a malformed chunk");
         }
-        opened.first = opened.first.value_or(key);
-        opened.last = key;
+        opened.first = opened.first.value_or(record.key);
+        opened.last = record.key;
     }
     return opened;
 }
@@ -57,22 +51,16 @@ Result<Opened> open_chunk(std::string_view chunk) {
 ChunkWriter::ChunkWriter(std::string& out, std::uint64_t number, std::size_t bytes_max)
     : out_(out), bytes_max_(bytes_max) {
     out_.clear();
-    ByteWriter writer(out_);
-    writer.u64(0);
-    writer.u8(kChunkVersion);
-    writer.varint(number);
+    flat::write(ChunkHead{0, number}, out_);
     head_bytes_ = out_.size();
 }
 
 bool ChunkWriter::add(std::string_view key, std::string_view value) {
-    const std::size_t bytes =
-        varint_bytes(key.size()) + key.size() + varint_bytes(value.size()) + value.size();
-    if (out_.size() > head_bytes_ && out_.size() + bytes > bytes_max_) {
+    const ChunkRecord record{key, value};
+    if (out_.size() > head_bytes_ && out_.size() + flat::size_of(record) > bytes_max_) {
         return false;
     }
-    ByteWriter writer(out_);
-    writer.string(key);
-    writer.string(value);
+    flat::write(record, out_);
     return true;
 }
 
@@ -97,8 +85,9 @@ Result<> ChunkSequence::take(std::string_view chunk, Visitor visitor) {
     }
     ByteReader in(opened->records);
     while (!in.at_end()) {
-        const std::string_view key = in.string();
-        visitor(key, in.string());
+        ChunkRecord record;
+        flat::read<flat::Refuse::kOutOfRange>(in, record);
+        visitor(record.key, record.value);
     }
     if (opened->first) {
         has_records_ = true;

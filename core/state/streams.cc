@@ -2,46 +2,10 @@
 
 #include <algorithm>
 
+#include "core/state/rows.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
-namespace {
-
-void encode(const Stream& stream, std::string& out) {
-    ByteWriter writer(out);
-    writer.u64(stream.node);
-    writer.u64(stream.boot);
-    writer.varint(stream.loop);
-    writer.varint(stream.nonce);
-    writer.varint(stream.applied);
-    writer.varint(stream.died_at);
-    writer.varint(stream.not_ok.size());
-    for (const Stream::NotOk& one : stream.not_ok) {
-        writer.varint(one.seq);
-        writer.u8(static_cast<std::uint8_t>(one.code));
-        writer.u64(one.publisher);
-    }
-}
-
-bool decode(std::string_view in, Stream& out) {
-    ByteReader reader(in);
-    out.node = reader.u64();
-    out.boot = reader.u64();
-    out.loop = static_cast<std::uint32_t>(reader.varint());
-    out.nonce = reader.varint();
-    out.applied = reader.varint();
-    out.died_at = reader.varint();
-    const std::uint64_t count = reader.varint();
-    for (std::uint64_t i = 0; i < count && !reader.failed(); ++i) {
-        Stream::NotOk& one = out.not_ok.emplace_back();
-        one.seq = reader.varint();
-        one.code = static_cast<ResultCode>(reader.u8());
-        one.publisher = reader.u64();
-    }
-    return !reader.failed();
-}
-
-}  // namespace
 
 bool Streams::load() {
     bool ok = true;

@@ -4,12 +4,11 @@
 #include <tuple>
 #include <utility>
 
+#include "core/state/rows.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
 namespace {
-
-constexpr std::uint8_t kParkedFlag = 0x80;
 
 // What it waits for: a set or a session.
 std::uint64_t owner_of(const WorkItem& item) {
@@ -45,22 +44,11 @@ bool WorkList::load() {
     const std::string prefix = key_of(Table::kWork);
     context_.kv.scan(prefix, after_prefix(prefix),
                      [&](std::string_view key, std::string_view value) {
-                         ByteReader reader(value);
                          WorkItem item;
                          item.seq = ByteReader(key.substr(1)).key_u64();
-                         const std::uint8_t kind = reader.u8();
-                         item.kind = static_cast<WorkItem::Kind>(kind & ~kParkedFlag);
-                         item.id = reader.varint();
-                         item.after = reader.varint();
-                         item.text = std::string(reader.string());
-                         item.after_text = std::string(reader.string());
-                         item.identifier = static_cast<std::uint32_t>(reader.varint());
-                         item.options = reader.u8();
-                         if (!reader.at_end()) {
-                             item.set = GroupId(static_cast<std::uint32_t>(reader.varint()));
-                         }
-                         ok = !reader.failed();
-                         if ((kind & kParkedFlag) != 0) {
+                         bool parked = false;
+                         ok = decode(value, item, parked);
+                         if (parked) {
                              parked_.insert(std::move(item));
                          } else {
                              list_of(item.kind).push_back(std::move(item));
@@ -84,18 +72,7 @@ const WorkItem& WorkList::front() const {
 
 void WorkList::write(const WorkItem& item, bool parked) {
     std::string value;
-    ByteWriter writer(value);
-    writer.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(item.kind) |
-                                        (parked ? kParkedFlag : 0)));
-    writer.varint(item.id);
-    writer.varint(item.after);
-    writer.string(item.text);
-    writer.string(item.after_text);
-    writer.varint(item.identifier);
-    writer.u8(item.options);
-    if (item.set) {
-        writer.varint(item.set.value());
-    }
+    encode(item, parked, value);
     context_.kv.put(key_of(Table::kWork, item.seq), value);
 }
 

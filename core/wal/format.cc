@@ -6,44 +6,52 @@
 
 #include "core/base/check.h"
 #include "core/base/encoding.h"
+#include "core/base/flat_reader.h"
+#include "core/base/flat_writer.h"
 #include "core/base/hash.h"
+#include "core/wal/record_fields.h"
 
 namespace causeway::wal {
 namespace {
 
 constexpr std::size_t kBufferAlign = 4096;
+// Each checksum covers what is behind it, so they are filled in last.
 constexpr std::size_t kHeaderCheckAt = 8;
 constexpr std::size_t kLengthAt = 12;
-constexpr std::size_t kBatchAt = 16;
-constexpr std::size_t kLsnAt = 24;
-constexpr std::size_t kTermAt = 32;
-constexpr std::size_t kIndexAt = 40;
-constexpr std::size_t kEpochAt = 48;
-constexpr std::size_t kGroupAt = 52;
-constexpr std::size_t kOrdinalAt = 56;
-constexpr std::size_t kKindAt = 60;
-constexpr std::size_t kFlagsAt = 61;
-constexpr std::size_t kZeroAt = 62;
-constexpr std::uint8_t kLastBit = 0x80;
 
 template <typename T>
 void store(char* at, T value) {
     std::memcpy(at, &value, sizeof(T));
 }
-template <typename T>
-T load(const char* at) {
-    T value{};
-    std::memcpy(&value, at, sizeof(T));
-    return value;
+
+// A header has one size, so where these are inlined (gnu::flatten) only loads and stores are left.
+void store_header(char* record, const RecordHeader& header) {
+    const Checksums later;
+    flat::Overwrite sink{record};
+    flat::Writer writer(sink);
+    fields(writer, header, later);
+}
+bool load_header(const char* record, RecordHeader& header, Checksums& checksums) {
+    ByteReader in({record, kHeaderBytes});
+    flat::Reader<flat::Refuse::kOutOfRange> reader(in);
+    fields(reader, header, checksums);
+    return in.done();
 }
 
-Kind kind_at(const char* record) {
-    return static_cast<Kind>(load<std::uint8_t>(record + kKindAt) & ~kLastBit & 0xFF);
+// Recovery asks this of every 8 bytes behind the log's end, so it looks at two bytes
+// before anything is decoded.
+bool may_be_header(std::string_view bytes) {
+    constexpr std::size_t kKindAt = 60;
+    if (bytes.size() < kHeaderBytes) {
+        return false;
+    }
+    const int kind = bytes[kKindAt] & 0x7F;
+    return kind != 0 && kind <= kKindMax && bytes[kHeaderBytes - 1] == 0;
 }
 
 // A segment's first record must be readable without knowing whose log it is: it says so.
-std::uint64_t seed_of(const char* record, std::uint64_t log_id) {
-    return kind_at(record) == Kind::kSegment ? 0 : log_id;
+std::uint64_t seed_of(const RecordHeader& header, std::uint64_t log_id) {
+    return header.kind == Kind::kSegment ? 0 : log_id;
 }
 
 std::uint32_t header_check(const char* record, std::uint64_t seed) {
@@ -86,35 +94,34 @@ void RecordBuffer::prepend(std::string_view front) {
     std::memcpy(memory_.get(), front.data(), front.size());
 }
 
-void put_record(RecordBuffer& out, const RecordHeader& header, std::string_view payload) {
+[[gnu::flatten]] void put_record(RecordBuffer& out, const RecordHeader& header,
+                                 std::string_view payload) {
     char* at = out.extend(record_bytes(payload.size()));
-    store(at + kLengthAt, static_cast<std::uint32_t>(payload.size()));
-    store(at + kTermAt, header.term);
-    store(at + kIndexAt, header.index);
-    store(at + kEpochAt, header.epoch);
-    store(at + kGroupAt, header.group);
-    store(at + kKindAt, static_cast<std::uint8_t>(header.kind));
-    store(at + kFlagsAt, header.flags);
+    RecordHeader sized = header;
+    sized.length = static_cast<std::uint32_t>(payload.size());
+    store_header(at, sized);
     if (!payload.empty()) {
         std::memcpy(at + kHeaderBytes, payload.data(), payload.size());
     }
 }
 
-std::uint64_t seal(char* bytes, std::size_t size, std::uint64_t batch, std::uint64_t first_lsn,
-                   std::uint64_t log_id) {
+[[gnu::flatten]] std::uint64_t seal(char* bytes, std::size_t size, std::uint64_t batch,
+                                    std::uint64_t first_lsn, std::uint64_t log_id) {
     std::uint32_t ordinal = 0;
     for (std::size_t at = 0; at < size; ++ordinal) {
         char* record = bytes + at;
-        const auto length = load<std::uint32_t>(record + kLengthAt);
+        RecordHeader header;
+        Checksums unset;
+        load_header(record, header, unset);
+        const std::uint32_t length = header.length;
         at += record_bytes(length);
         CW_CHECK(at <= size);
-        const bool last = at == size;
-        store(record + kBatchAt, batch);
-        store(record + kLsnAt, first_lsn + ordinal);
-        store(record + kOrdinalAt, ordinal);
-        const auto kind = static_cast<std::uint8_t>(kind_at(record));
-        store(record + kKindAt, static_cast<std::uint8_t>(kind | (last ? kLastBit : 0)));
-        const std::uint64_t seed = seed_of(record, log_id);
+        header.batch = batch;
+        header.lsn = first_lsn + ordinal;
+        header.ordinal = ordinal;
+        header.last = at == size;
+        store_header(record, header);
+        const std::uint64_t seed = seed_of(header, log_id);
         store(record + kHeaderCheckAt, header_check(record, seed));
         store(record,
               hash64({record + kHeaderCheckAt, kHeaderBytes - kHeaderCheckAt + length}, seed));
@@ -122,29 +129,14 @@ std::uint64_t seal(char* bytes, std::size_t size, std::uint64_t batch, std::uint
     return ordinal;
 }
 
-std::optional<RecordHeader> decode_header(std::string_view bytes, std::uint64_t log_id) {
-    if (bytes.size() < kHeaderBytes) {
-        return std::nullopt;
+[[gnu::flatten]] std::optional<RecordHeader> decode_header(std::string_view bytes,
+                                                           std::uint64_t log_id) {
+    std::optional<RecordHeader> header;
+    Checksums checksums;
+    if (!may_be_header(bytes) || !load_header(bytes.data(), header.emplace(), checksums) ||
+        checksums.header != header_check(bytes.data(), seed_of(*header, log_id))) {
+        header.reset();
     }
-    const char* record = bytes.data();
-    const auto kind = static_cast<std::uint8_t>(kind_at(record));
-    if (kind == 0 || kind > kKindMax || load<std::uint16_t>(record + kZeroAt) != 0 ||
-        load<std::uint32_t>(record + kHeaderCheckAt) !=
-            header_check(record, seed_of(record, log_id))) {
-        return std::nullopt;
-    }
-    RecordHeader header;
-    header.length = load<std::uint32_t>(record + kLengthAt);
-    header.batch = load<std::uint64_t>(record + kBatchAt);
-    header.lsn = load<std::uint64_t>(record + kLsnAt);
-    header.term = load<std::uint64_t>(record + kTermAt);
-    header.index = load<std::uint64_t>(record + kIndexAt);
-    header.epoch = load<std::uint32_t>(record + kEpochAt);
-    header.group = load<std::uint32_t>(record + kGroupAt);
-    header.ordinal = load<std::uint32_t>(record + kOrdinalAt);
-    header.kind = static_cast<Kind>(kind);
-    header.last = (load<std::uint8_t>(record + kKindAt) & kLastBit) != 0;
-    header.flags = load<std::uint8_t>(record + kFlagsAt);
     return header;
 }
 
@@ -155,7 +147,7 @@ std::optional<RecordView> decode_record(std::string_view bytes, std::uint64_t lo
     }
     const std::string_view covered =
         bytes.substr(kHeaderCheckAt, kHeaderBytes - kHeaderCheckAt + header->length);
-    if (load<std::uint64_t>(bytes.data()) != hash64(covered, seed_of(bytes.data(), log_id))) {
+    if (ByteReader(bytes).u64() != hash64(covered, seed_of(*header, log_id))) {
         return std::nullopt;
     }
     return RecordView{*header, bytes.substr(kHeaderBytes, header->length)};
@@ -163,22 +155,14 @@ std::optional<RecordView> decode_record(std::string_view bytes, std::uint64_t lo
 
 std::string encode_segment_head(const SegmentHead& head) {
     std::string out;
-    ByteWriter writer(out);
-    writer.u32(head.version);
-    writer.u32(head.seq);
-    writer.u64(head.log_id);
-    writer.u64(head.block_bytes);
+    flat::write(head, out);
     return out;
 }
 
 std::optional<SegmentHead> decode_segment_head(std::string_view payload) {
-    ByteReader reader(payload);
     SegmentHead head;
-    head.version = reader.u32();
-    head.seq = reader.u32();
-    head.log_id = reader.u64();
-    head.block_bytes = reader.u64();
-    return reader.failed() ? std::nullopt : std::optional(head);
+    return flat::read<flat::Refuse::kOutOfRange>(payload, head) ? std::optional(head)
+                                                                : std::nullopt;
 }
 
 std::string segment_name(std::uint32_t seq) {

@@ -1,6 +1,8 @@
 #include "core/wal/group_table.h"
 
-#include "core/base/encoding.h"
+#include "core/base/flat_reader.h"
+#include "core/base/flat_writer.h"
+#include "core/wal/record_fields.h"
 
 namespace causeway::wal {
 namespace {
@@ -91,10 +93,11 @@ GroupTable::Outcome GroupTable::compact(Group& group, const RecordHeader& header
 
 GroupTable::Outcome GroupTable::head(const RecordView& record, const Place& place) {
     const RecordHeader& header = record.header;
-    ByteReader reader(record.payload);
-    const Index last(reader.u64());
+    GroupHead stated;
+    const bool whole = flat::read_exactly(record.payload, stated);
+    const Index last = stated.last;
     const CompactionPoint compaction{Index(header.index), Term(header.term)};
-    if (!reader.done() || last < compaction.index) {
+    if (!whole || last < compaction.index) {
         return refuse("a malformed head of a group");
     }
     const auto it = groups_.find(header.group);
@@ -162,7 +165,7 @@ void GroupTable::put_heads(RecordBuffer& out) const {
         header.term = group.compaction.term.value();
         header.epoch = group.epoch.value();
         last.clear();
-        ByteWriter(last).u64(group.last.value());
+        flat::write(GroupHead{group.last}, last);
         put_record(out, header, last);
 
         RecordHeader state;

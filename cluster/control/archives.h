@@ -1,0 +1,189 @@
+// The archives for records of tagged fields (fields.h). As in core/base/flat.h, a record has one
+// description; here each field has a tag, and its form follows from its type: a number, a flag,
+// text or another record. Names are for docs/formats only. Private to cluster/control.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "cluster/control/fields.h"
+#include "core/base/flat_reader.h"
+#include "core/base/flat_writer.h"
+
+namespace causeway::control {
+
+template <typename T>
+inline constexpr bool kIsNumber = std::is_integral_v<T> || requires {
+    typename T::rep;
+};
+
+// Writes to a flat::Append, or counts with a flat::Count. A record inside another is counted first
+// and then written in place.
+template <typename Sink>
+class TaggedWriter {
+public:
+    explicit TaggedWriter(Sink& sink) : sink_(sink) {}
+
+    void field(std::uint64_t tag, const char*, const auto& value) {
+        flat::Count count;
+        TaggedWriter<flat::Count>(count).content(value);
+        sink_.varint(tag);
+        sink_.varint(count.size);
+        content(value);
+    }
+    // A number that is left out when it is 0.
+    void unless_zero(std::uint64_t tag, const char* name, std::uint64_t value) {
+        if (value != 0) {
+            field(tag, name, value);
+        }
+    }
+    // Bytes of another codec: encode(value) gives them, decode(bytes, value) may refuse them.
+    void embedded(std::uint64_t tag, const char* name, const auto& value, auto encode,
+                  auto /*decode*/) {
+        field(tag, name, encode(value));
+    }
+    // The tag once for each item. A reader refuses more than `count_max`.
+    void repeated(std::uint64_t tag, const char* name, const auto& items,
+                  std::size_t /*count_max*/) {
+        for (const auto& item : items) {
+            field(tag, name, item);
+        }
+    }
+    // The same for the values of a map, whose keys are key_of(value). A reader refuses a key twice.
+    void values(std::uint64_t tag, const char* name, const auto& map, std::size_t /*count_max*/,
+                auto /*key_of*/) {
+        for (const auto& entry : map) {
+            field(tag, name, entry.second);
+        }
+    }
+    // The same for a map whose pairs of key and value have a description.
+    void entries(std::uint64_t tag, const char* name, const auto& map, std::size_t count_max) {
+        repeated(tag, name, map, count_max);
+    }
+    // Fields that were added at `level`; `written` must be false while the cluster is below it.
+    void since(std::uint32_t /*level*/, bool written, auto describe) {
+        if (written) {
+            describe();
+        }
+    }
+    // Last of all: the fields that a reader did not know, as they came.
+    void unknown(const std::string& extra) { sink_.raw(extra); }
+
+    // A field without its tag and size.
+    template <typename T>
+    void content(const T& value) {
+        if constexpr (kIsNumber<T>) {
+            sink_.varint(flat::integer_of(value));
+        } else if constexpr (std::is_same_v<T, std::string>) {
+            sink_.raw(value);
+        } else {
+            fields(*this, value);
+        }
+    }
+
+private:
+    Sink& sink_;
+};
+
+// Effect: appends the record's fields.
+void write_tagged(const auto& record, std::string& out) {
+    flat::Append sink(out);
+    TaggedWriter<flat::Append>(sink).content(record);
+}
+
+// Effect: fills the members whose tags are in `bytes`. False: damaged.
+template <typename T>
+bool read_tagged(std::string_view bytes, T& record);
+
+// Gives one field to the member that a description has for its tag.
+class TaggedReader {
+public:
+    // `whole`: the field with its tag and size.
+    TaggedReader(const Field& field, std::string_view whole) : field_(field), whole_(whole) {}
+    [[nodiscard]] bool failed() const { return took_ == Took::kBad; }
+
+    void field(std::uint64_t tag, const char*, auto& value) {
+        if (tag == field_.tag) {
+            took_ = took(take(value));
+        }
+    }
+    void unless_zero(std::uint64_t tag, const char* name, auto& value) { field(tag, name, value); }
+    void embedded(std::uint64_t tag, const char*, auto& value, auto /*encode*/, auto decode) {
+        if (tag == field_.tag) {
+            took_ = took(decode(field_.bytes, value));
+        }
+    }
+    void repeated(std::uint64_t tag, const char*, auto& items, std::size_t count_max) {
+        if (tag == field_.tag) {
+            took_ = took(items.size() < count_max && take(items.emplace_back()));
+        }
+    }
+    template <typename Map>
+    void values(std::uint64_t tag, const char*, Map& map, std::size_t count_max, auto key_of) {
+        if (tag == field_.tag) {
+            typename Map::mapped_type value;
+            const bool sound = map.size() < count_max && take(value);
+            auto key = key_of(value);
+            took_ = took(sound && map.emplace(std::move(key), std::move(value)).second);
+        }
+    }
+    template <typename Map>
+    void entries(std::uint64_t tag, const char*, Map& map, std::size_t count_max) {
+        if (tag == field_.tag) {
+            std::pair<typename Map::key_type, typename Map::mapped_type> entry;
+            took_ =
+                took(map.size() < count_max && take(entry) && map.emplace(std::move(entry)).second);
+        }
+    }
+    void since(std::uint32_t /*level*/, bool /*written*/, auto describe) { describe(); }
+    void unknown(std::string& extra) const {
+        if (took_ == Took::kUnknown) {
+            extra.append(whole_);
+        }
+    }
+
+private:
+    template <typename T>
+    bool take(T& value) const {
+        if constexpr (std::is_same_v<T, bool>) {
+            return field_.flag(value);
+        } else if constexpr (std::is_integral_v<T>) {
+            return field_.integer(value);
+        } else if constexpr (kIsNumber<T>) {
+            return field_.id(value);
+        } else if constexpr (std::is_same_v<T, std::string>) {
+            value = field_.bytes;
+            return true;
+        } else {
+            return read_tagged(field_.bytes, value);
+        }
+    }
+
+    const Field& field_;
+    std::string_view whole_;
+    Took took_ = Took::kUnknown;
+};
+
+template <typename T>
+bool read_tagged(std::string_view bytes, T& record) {
+    ByteReader in(bytes);
+    while (!in.at_end()) {
+        const char* from = in.rest().data();
+        const Field field{flat::take_varint(in), flat::take_string(in)};
+        if (in.failed()) {
+            return false;
+        }
+        TaggedReader reader(field, {from, in.rest().data()});
+        fields(reader, record);
+        if (reader.failed()) {
+            return false;
+        }
+    }
+    return true;
+}
+
+}  // namespace causeway::control

@@ -1,0 +1,194 @@
+// The descriptions (archives.h) of the control group's commands and snapshot:
+// docs/formats/control.md. Tags are for ever: a field that goes out of use leaves its number
+// behind. For cluster/control and test/formats only.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "cluster/control/command.h"
+#include "cluster/control/model.h"
+#include "core/base/flat.h"
+#include "core/message/level.h"
+
+namespace causeway::control {
+
+// --- records ------------------------------------------------------------------------------------
+
+// What a NewNode does not know becomes part of its Node, so the two share their tags.
+void new_node_fields(auto& a, auto& v) {
+    a.field(1, "uuid (16 bytes)", v.uuid);
+    a.field(2, "name", v.name);
+    a.field(3, "address", v.address);
+    a.field(4, "gateway", v.roles.gateway);
+    a.field(5, "core", v.roles.core);
+}
+
+void fields(auto& a, flat::Is<NewNode> auto& v) {
+    new_node_fields(a, v);
+    a.unknown(v.extra);
+}
+
+void fields(auto& a, flat::Is<Node> auto& v) {
+    new_node_fields(a, v);
+    a.field(6, "id", v.id);
+    a.field(7, "draining", v.draining);
+    a.unless_zero(8, "last start whose word about the address was heard", v.boot);
+    a.unknown(v.extra);
+}
+
+void fields(auto& a, flat::Is<RemovedNode> auto& v) {
+    a.field(1, "uuid", v.uuid);
+    a.field(2, "id", v.id);
+}
+
+void fields(auto& a, flat::Is<Members> auto& v) {
+    a.field(1, "index of the configuration in the group's log", v.at);
+    a.repeated(2, "voter", v.voters, kMembersMax);
+    a.repeated(3, "learner", v.learners, kMembersMax);
+}
+
+// An entry of Model::groups.
+template <typename Group>
+requires flat::Is<typename Group::second_type, Members>
+void fields(auto& a, Group& v) {
+    a.field(1, "id", v.first);
+    a.field(2, "members", v.second);
+}
+
+void fields(auto& a, flat::Is<RuleFile> auto& v) {
+    a.field(1, "name", v.name);
+    a.field(2, "text", v.text);
+}
+
+void fields(auto& a, flat::Is<RuleVersion> auto& v) {
+    a.field(1, "version", v.version);
+    a.repeated(2, "rule file", v.files, kRuleFilesMax);
+    a.field(3, "author", v.author);
+    a.field(4, "comment", v.comment);
+    a.field(5, "wall clock in ms", v.at_ms);
+    a.unknown(v.extra);
+}
+
+void fields(auto& a, flat::Is<Queue> auto& v) {
+    a.field(1, "name", v.name);
+    a.field(2, "messages max", v.messages_max);
+    a.field(3, "bytes max", v.bytes_max);
+    a.field(4, "visibility timeout in s", v.visibility_timeout_s);
+    a.field(5, "retention in s", v.retention_s);
+    a.field(6, "receive count max", v.receive_count_max);
+    a.field(7, "dead letter queue", v.dead_letter);
+    a.unknown(v.extra);
+}
+
+void fields(auto& a, flat::Is<Document> auto& v) {
+    a.field(1, "kind", v.kind);
+    a.field(2, "name", v.name);
+    a.field(3, "revision", v.revision);
+    a.field(4, "text", v.text);
+    a.unknown(v.extra);
+}
+
+// --- the snapshot -------------------------------------------------------------------------------
+
+std::string encode_slots(const SlotMap& slots);
+bool decode_slots(std::string_view bytes, SlotMap& out);
+
+void fields(auto& a, flat::Is<Model> auto& v) {
+    a.field(1, "applied index", v.applied);
+    a.field(2, "cluster id", v.cluster_id);
+    a.field(3, "sets", v.sets);
+    a.field(4, "voters per set", v.voters_per_set);
+    a.field(5, "next node id", v.next_node);
+    a.values(6, "node", v.nodes, kNodesMax, [](const Node& node) { return node.id; });
+    a.repeated(7, "removed node (oldest first)", v.removed, kRemovedNodesMax);
+    a.entries(8, "group", v.groups, kSetsMax + 1);
+    a.embedded(9, "owner of each of the 1,024 slots, as varints", v.slots, encode_slots,
+               decode_slots);
+    a.repeated(10, "rule version (ascending)", v.rules, kRuleVersionsMax + 1);
+    a.field(11, "active rule version (0: none)", v.active_rules);
+    a.values(12, "queue", v.queues, kQueuesMax, [](const Queue& queue) { return queue.name; });
+    a.values(13, "document", v.documents, kDocumentsMax,
+             [](const Document& document) { return std::pair(document.kind, document.name); });
+    a.unless_zero(14, "revision of the last change of a document", v.documents_revision);
+    a.since(kLevelOfClusterLevels, v.level_required != 0, [&] {
+        a.field(15, "level in force", v.level);
+        a.field(16, "level required", v.level_required);
+    });
+    a.unknown(v.extra);
+}
+
+// --- commands -----------------------------------------------------------------------------------
+
+void fields(auto& a, flat::Is<CreateCluster> auto& v) {
+    a.field(1, "cluster id", v.cluster_id);
+    a.field(2, "sets", v.sets);
+    a.field(3, "voters per set", v.voters_per_set);
+    a.repeated(4, "new node (the founders get the ids 1, 2, 3 …)", v.founders, kNodesMax);
+    a.since(kLevelOfClusterLevels, v.level != 0, [&] { a.field(5, "level", v.level); });
+}
+
+void fields(auto& a, flat::Is<AddNode> auto& v) { a.field(1, "new node", v.node); }
+
+void fields(auto& a, flat::Is<UpdateNode> auto& v) {
+    a.field(1, "node id", v.node);
+    a.field(2, "address", v.address);
+    a.unless_zero(3, "start at which the node itself says so (0: an operator does)", v.boot);
+}
+
+void fields(auto& a, flat::Is<DrainNode> auto& v) {
+    a.field(1, "node id", v.node);
+    a.field(2, "draining", v.draining);
+}
+
+void fields(auto& a, flat::Is<RemoveNode> auto& v) { a.field(1, "node id", v.node); }
+
+void fields(auto& a, flat::Is<SetMembers> auto& v) {
+    a.field(1, "group", v.group);
+    a.field(2, "members", v.members);
+}
+
+void fields(auto& a, flat::Is<PutRules> auto& v) { a.field(1, "rule version", v.rules); }
+
+void fields(auto& a, flat::Is<ActivateRules> auto& v) { a.field(1, "version", v.version); }
+
+void fields(auto& a, flat::Is<DeclareQueues> auto& v) {
+    a.repeated(1, "queue", v.declare, kQueuesMax);
+    a.repeated(2, "name to remove (removals are done first)", v.remove, kQueuesMax);
+}
+
+void fields(auto& a, flat::Is<PutDocument> auto& v) {
+    a.field(1, "kind", v.kind);
+    a.field(2, "name", v.name);
+    a.field(3, "expected revision (0: none is there, all ones: any)", v.expected);
+    a.field(4, "text", v.text);
+}
+
+void fields(auto& a, flat::Is<DeleteDocument> auto& v) {
+    a.field(1, "kind", v.kind);
+    a.field(2, "name", v.name);
+    a.field(3, "expected revision", v.expected);
+}
+
+void fields(auto& a, flat::Is<RaiseLevel> auto& v) {
+    a.field(1, "level", v.level);
+    a.field(2, "in force", v.in_force);
+}
+
+inline constexpr flat::Kinds kControlKinds{
+    flat::Kind<CreateCluster>(1, "CreateCluster"),
+    flat::Kind<AddNode>(2, "AddNode"),
+    flat::Kind<UpdateNode>(3, "UpdateNode"),
+    flat::Kind<DrainNode>(4, "DrainNode"),
+    flat::Kind<RemoveNode>(5, "RemoveNode"),
+    flat::Kind<SetMembers>(6, "SetMembers"),
+    flat::Kind<PutRules>(7, "PutRules"),
+    flat::Kind<ActivateRules>(8, "ActivateRules"),
+    flat::Kind<DeclareQueues>(9, "DeclareQueues"),
+    flat::Kind<PutDocument>(10, "PutDocument"),
+    flat::Kind<DeleteDocument>(11, "DeleteDocument"),
+    flat::Kind<RaiseLevel>(12, "RaiseLevel"),
+};
+
+}  // namespace causeway::control

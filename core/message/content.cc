@@ -1,0 +1,55 @@
+// The codec of what content_fields.h describes; declared in command.h, event.h, output.h and
+// peer.h.
+#include "core/base/flat_reader.h"
+#include "core/base/flat_writer.h"
+#include "core/message/content_fields.h"
+
+namespace causeway {
+
+void append_route_output(const RouteOutput& output, std::string& out) { flat::write(output, out); }
+bool next_route_output(ByteReader& in, RouteOutput& out) {
+    if (in.at_end()) {
+        return false;
+    }
+    out.tags = {};
+    return flat::read<flat::Refuse::kOverflow>(in, out);
+}
+
+void encode(const OpenAnswer& answer, std::string& out) { flat::write(answer, out); }
+bool decode(std::string_view in, OpenAnswer& out) {
+    return flat::read<flat::Refuse::kOverflow>(in, out);
+}
+
+void append_queue_message(const QueueMessage& message, std::string& out) {
+    flat::write(message, out);
+}
+bool next_queue_message(ByteReader& in, QueueMessage& out) {
+    return !in.at_end() && flat::read<flat::Refuse::kNothingMore>(in, out);
+}
+
+void encode(const Event& event, std::string& out) { flat::write(event, out); }
+bool decode(std::string_view in, Event& out) {
+    out = Event{};
+    return flat::read<flat::Refuse::kNothingMore>(in, out);
+}
+
+void encode(const PeerItem& item, std::string& out) { flat::write(item, out); }
+bool decode(std::string_view in, PeerItem& out) {
+    out = PeerItem{};
+    return flat::read<flat::Refuse::kOverflow>(in, out);
+}
+
+void append_peer_item(std::uint64_t n, std::string_view item, std::string& out) {
+    flat::write(NumberedPeerItem{n, item}, out);
+}
+bool next_peer_item(ByteReader& in, std::uint64_t& n, std::string_view& item) {
+    NumberedPeerItem next;
+    if (in.at_end() || !flat::read<flat::Refuse::kOverflow>(in, next)) {
+        return false;
+    }
+    n = next.n;
+    item = next.item;
+    return true;
+}
+
+}  // namespace causeway

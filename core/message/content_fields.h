@@ -1,0 +1,102 @@
+// The descriptions (core/base/flat.h) of what commands, results and items carry inside their
+// strings: docs/formats/commands.md. For the codec of core/message and test/formats only.
+#pragma once
+
+#include "core/base/flat.h"
+#include "core/message/event.h"
+#include "core/message/output.h"
+#include "core/message/peer.h"
+#include "core/message/topic.h"
+
+namespace causeway {
+
+void fields(auto& a, flat::Is<RouteOutput> auto& v) {
+    a.fixed("kind (1 queue, 2 republish, 3 sink)", v.kind);
+    a.check("one of these", v.kind >= RouteKind::kQueue && v.kind <= RouteKind::kSink);
+    a.string("target", v.target);
+    a.string("key", v.key);
+    a.string("body", v.body);
+    a.varint("delay in s", v.delay_s);
+    bool has_tags = !v.tags.empty();
+    a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain),
+             flat::bits<0x08>("has tags", has_tags));
+    a.check("QoS ≤ 2", v.qos <= 2);
+    a.when("has tags", has_tags, [&] { a.string("tags (a string each)", v.tags); });
+}
+
+void fields(auto& a, flat::Is<OpenAnswer> auto& v) {
+    a.varint("epoch", v.epoch);
+    a.varint("granted session expiry in s", v.session_expiry_interval_s);
+    a.boolean("session present", v.session_present);
+}
+
+void fields(auto& a, flat::Is<QueueMessage> auto& v) {
+    a.varint("n", v.n);
+    a.varint("lease", v.lease);
+    a.varint("sent at", v.sent_at);
+    a.varint("first received at", v.first_received_at);
+    a.varint("visible at", v.visible_at);
+    a.varint("receive count", v.receive_count);
+    a.string("key", v.key);
+    a.string("topic", v.topic);
+    a.string("client id", v.client_id);
+    a.string("reason", v.reason);
+    a.string("tags", v.tags);
+    a.string("body", v.body);
+}
+
+void fields(auto& a, flat::Is<Event> auto& v) {
+    a.fixed("kind (as in core/message/event.h)", v.kind);
+    a.check("one of these", flat::integer_of(v.kind) < kEventNames.size());
+    a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain),
+             flat::bits<0x08>("session present", v.session_present),
+             flat::bits<0x10>("clean start", v.clean_start),
+             flat::bits<0x20>("the queue is a sink", v.is_sink));
+    a.check("QoS ≤ 2", v.qos <= 2);
+    a.varint("session epoch", v.session_epoch);
+    a.varint("session expiry interval in s", v.session_expiry_interval_s);
+    a.string("username", v.username);
+    a.string("reason", v.reason);
+    a.string("publisher's client id", v.from_client_id);
+    a.string("queue", v.queue);
+    a.string("dead letter queue", v.dead_letter);
+    a.string("key", v.key);
+}
+
+struct NumberedPeerItem {
+    std::uint64_t n = 0;
+    std::string_view item;
+};
+
+void fields(auto& a, flat::Is<NumberedPeerItem> auto& v) {
+    a.varint("n", v.n);
+    a.string("item", v.item);
+}
+
+void fields(auto& a, flat::Is<PeerItem> auto& v) {
+    using Kind = PeerItemKind;
+    a.fixed("kind", v.kind);
+    a.check("1 to 7", v.kind >= Kind::kMessage && v.kind <= Kind::kGroup);
+    const bool plain = v.kind == Kind::kMessage || v.kind == Kind::kPublish;
+    a.when("kind 5 or 6", v.kind == Kind::kRetainedAsk || v.kind == Kind::kRetained,
+           [&] { a.varint("session", v.session); });
+    a.when("kind 3 to 7", !plain, [&] {
+        a.string("filter", v.filter);
+        a.check("a valid filter", [&] { return valid_topic_filter(v.filter); });
+    });
+    a.when("kind 1, 2, 6 or 7", plain || v.kind == Kind::kRetained || v.kind == Kind::kGroup, [&] {
+        a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain),
+                 flat::bits<0x08>("retain only", v.retain_only),
+                 flat::bits<0x10>("made by a rule of an event", v.from_event),
+                 flat::bits<0x20>("the client's will", v.will));
+        a.check("QoS ≤ 2", v.qos <= 2);
+        a.varint("expires at", v.expires_at);
+        a.varint("publisher epoch", v.publisher_epoch);
+        a.string("client id", v.client_id);
+        a.string("topic", v.topic);
+        a.check("a valid topic", [&] { return valid_topic_name(v.topic); });
+        a.string("body", v.body);
+    });
+}
+
+}  // namespace causeway

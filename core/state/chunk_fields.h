@@ -1,0 +1,33 @@
+// The descriptions (core/base/flat.h) of a snapshot's chunk: docs/formats/snapshot.md. For
+// snapshot.cc and test/formats only.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "core/base/flat.h"
+
+namespace causeway::state {
+
+struct ChunkHead {
+    std::uint64_t checksum = 0;
+    std::uint64_t number = 0;
+};
+
+void fields(auto& a, flat::Is<ChunkHead> auto& v) {
+    a.fixed("XXH3-64 of all of the chunk behind this field", v.checksum);
+    a.constant("version", std::uint8_t{1});
+    a.varint("number of the chunk", v.number);
+}
+
+struct ChunkRecord {
+    std::string_view key;
+    std::string_view value;
+};
+
+void fields(auto& a, flat::Is<ChunkRecord> auto& v) {
+    a.string("key", v.key);
+    a.string("value", v.value);
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,305 @@
+// The descriptions (core/base/flat.h) of the values in a set's tables: docs/formats/state.md. For
+// rows.cc and test/formats only.
+#pragma once
+
+#include "core/base/flat.h"
+#include "core/state/interests.h"
+#include "core/state/queues.h"
+#include "core/state/rows.h"
+#include "core/state/session.h"
+#include "core/state/streams.h"
+#include "core/state/work.h"
+
+namespace causeway::state {
+
+// A row that says more than this is not ours.
+inline constexpr std::size_t kRowListMax = 65536;
+
+// --- the set ------------------------------------------------------------------------------------
+
+struct CounterField {
+    const char* name;
+    std::uint64_t Counters::*member;
+};
+// The counters that the meta row has at every level, in its order. A new one goes behind them,
+// under since(), and into Counters::operator+=.
+inline constexpr CounterField kCounterFields[] = {
+    {"inbox made", &Counters::inbox_made},
+    {"inbox acknowledged", &Counters::inbox_acknowledged},
+    {"inbox expired", &Counters::inbox_expired},
+    {"inbox evicted", &Counters::inbox_evicted},
+    {"inbox session ended", &Counters::inbox_session_ended},
+    {"queue made", &Counters::queue_made},
+    {"queue acknowledged", &Counters::queue_acknowledged},
+    {"queue expired", &Counters::queue_expired},
+    {"queue dead lettered", &Counters::queue_dead_lettered},
+    {"queue evicted", &Counters::queue_evicted},
+    {"sink made", &Counters::sink_made},
+    {"sink delivered", &Counters::sink_delivered},
+    {"sink dead lettered", &Counters::sink_dead_lettered},
+    {"sink evicted", &Counters::sink_evicted},
+    {"self made", &Counters::self_made},
+    {"self done", &Counters::self_done},
+    {"publishes", &Counters::publishes},
+    {"publishes refused", &Counters::publishes_refused},
+    {"retained evicted", &Counters::retained_evicted},
+    {"peer made", &Counters::peer_made},
+    {"peer acknowledged", &Counters::peer_acknowledged},
+    {"peer evicted", &Counters::peer_evicted},
+    {"peer accepted", &Counters::peer_accepted},
+    {"peer done", &Counters::peer_done},
+    {"peer expired", &Counters::peer_expired},
+    {"peer invalid", &Counters::peer_invalid},
+    {"subscribes timed out", &Counters::subscribes_timed_out},
+    {"fences evicted", &Counters::fences_evicted},
+    {"inbox handed over", &Counters::inbox_handed_over},
+    {"events dropped", &Counters::events_dropped},
+};
+
+// Limits are kept as the whole command that sets them.
+std::string encode_limits(const StateLimits& limits);
+bool decode_limits(std::string_view in, StateLimits& out);
+
+void fields(auto& a, flat::Is<Meta> auto& v) {
+    a.constant("version", std::uint8_t{1});
+    a.varint("time", v.time);
+    a.varint("next epoch", v.next_epoch);
+    a.varint("next id (of sessions, queues and leases)", v.next_id);
+    a.varint("next body", v.next_body);
+    a.varint("next work", v.next_work);
+    a.varint("next stream", v.next_stream);
+    a.varint("retained messages", v.retained_messages);
+    a.varint("retained bytes", v.retained_bytes);
+    a.embedded("limits (a whole set limits command)", v.limits, encode_limits, decode_limits);
+    for (const CounterField& counter : kCounterFields) {
+        a.appended([&] { a.varint(counter.name, v.counters.*counter.member); });
+    }
+}
+
+void fields(auto& a, flat::Is<Stream::NotOk> auto& v) {
+    a.varint("seq", v.seq);
+    a.fixed("result", v.code);
+    a.fixed("whose refused publish (0: none)", v.publisher);
+}
+
+void fields(auto& a, flat::Is<Stream> auto& v) {
+    a.fixed("node", v.node);
+    a.fixed("boot", v.boot);
+    a.varint("loop", v.loop);
+    a.varint("nonce", v.nonce);
+    a.varint("last seq applied", v.applied);
+    a.varint("died at (0: alive)", v.died_at);
+    a.list("results that were not ok", v.not_ok, flat::kAnyCount);
+}
+
+void fields(auto& a, flat::Is<WorkItem> auto& v, bool& parked) {
+    a.packed(flat::bits<0x7F>("kind", v.kind), flat::bits<0x80>("parked", parked));
+    a.varint("id (a stream for detach, else a session)", v.id);
+    a.varint("after", v.after);
+    a.string("text", v.text);
+    a.string("after text", v.after_text);
+    a.varint("identifier", v.identifier);
+    a.fixed("options", v.options);
+    a.trailing("not 0", v.set.value() != 0, [&] { a.varint("set", v.set); });
+}
+
+// --- sessions -----------------------------------------------------------------------------------
+
+void fields(auto& a, flat::Is<Will> auto& v) {
+    a.string("topic", v.topic);
+    a.string("body", v.body);
+    a.varint("delay in s", v.delay_s);
+    a.varint("message expiry in s", v.expiry_s);
+    a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain));
+}
+
+void fields(auto& a, flat::Is<Inbox> auto& v) {
+    a.varint("tail", v.tail);
+    a.varint("cursor", v.cursor);
+    a.varint("pushed", v.pushed);
+    a.boolean("pumping", v.pumping);
+}
+
+void fields(auto& a, flat::Is<Session> auto& v) {
+    bool has_will = v.will != nullptr;
+    bool has_inbox = v.inbox != nullptr;
+    a.packed(flat::bits<0x01>("attached", v.attached),
+             flat::bits<0x02>("present was answered", v.present),
+             flat::bits<0x04>("has will", has_will), flat::bits<0x08>("has inbox", has_inbox),
+             flat::bits<0x10>("was sent QoS 1 or 2 past an inbox", v.direct));
+    a.string("client id", v.client_id);
+    a.varint("epoch", v.epoch);
+    a.varint("stream", v.stream);
+    a.fixed("nonce", v.nonce);
+    a.varint("expiry in s (0xFFFFFFFF: never)", v.expiry_s);
+    a.fixed("receive maximum", v.receive_maximum);
+    a.varint("expires at", v.expires_at);
+    a.varint("will at", v.will_at);
+    a.optional("has will", has_will, v.will);
+    a.optional("has inbox", has_inbox, v.inbox);
+    a.list("QoS 2 packet ids received and not released", v.incoming, flat::kAnyCount,
+           [&](auto& id) { a.fixed("", id); });
+    a.when("has inbox", has_inbox, [&] {
+        a.trailing("any were dropped", v.inbox->dropped != 0, [&] {
+            a.varint("messages dropped for want of room", v.inbox->dropped);
+            a.varint("of them told", v.inbox->told);
+            a.varint("told before which n (its lower half)", v.inbox->told_before);
+        });
+    });
+}
+
+void fields(auto& a, flat::Is<Subscription> auto& v) {
+    a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("no local", v.no_local),
+             flat::bits<0x08>("retain as published", v.retain_as_published));
+    a.varint("identifier (0: none)", v.identifier);
+    a.trailing("not 0", v.waiting != 0,
+               [&] { a.varint("newest SUBSCRIBE for it that waits", v.waiting); });
+}
+
+void fields(auto& a, flat::Is<FormerOwnerRow> auto& v) {
+    a.varint("epoch", v.epoch);
+    a.varint("stream", v.stream);
+    a.varint("until", v.until);
+}
+
+void fields(auto& a, flat::Is<GroupRow> auto& v) {
+    a.varint("last member chosen (a session id, or another set with bit 63 set)", v.last);
+}
+
+// --- messages -----------------------------------------------------------------------------------
+
+void fields(auto& a, flat::Is<ItemMessage> auto& v) {
+    a.varint("expires at", v.expires_at);
+    a.string("topic", v.topic);
+    a.string("client id", v.client_id);
+    a.string("body", v.body);
+}
+
+void fields(auto& a, flat::Is<Item> auto& v) {
+    bool has_group = !v.group.empty();
+    bool shares_body = v.body_id != 0;
+    bool queued = v.sent_at != 0 || v.visible_at != 0 || v.lease != 0 || !v.key.empty() ||
+                  !v.reason.empty() || v.receive_count != 0;
+    bool has_event = !v.event.empty();
+    bool has_tags = !v.tags.empty();
+    bool has_size = v.body_bytes != 0;
+    bool more = v.from_event || has_event || has_tags || has_size || v.published;
+
+    a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain),
+             flat::bits<0x08>("received", v.received), flat::bits<0x10>("has group", has_group),
+             flat::bits<0x20>("shares body", shares_body), flat::bits<0x40>("queued", queued),
+             flat::bits<0x80>("more", more));
+    a.list("subscription identifiers", v.subscription_ids, kRowListMax);
+    a.when("has group", has_group, [&] { a.string("shared subscription it came by", v.group); });
+    a.when("shares body", shares_body, [&] { a.varint("body id", v.body_id); });
+    a.when("not shares body", !shares_body, [&] { fields(a, v.message); });
+    a.when("queued", queued, [&] {
+        a.string("key", v.key);
+        a.string("reason", v.reason);
+        a.varint("sent at", v.sent_at);
+        a.varint("visible at", v.visible_at);
+        a.varint("first received at", v.first_received_at);
+        a.varint("lease", v.lease);
+        a.varint("receive count", v.receive_count);
+    });
+    a.when("more", more, [&] {
+        a.packed(flat::bits<0x01>("made by a rule of an event", v.from_event),
+                 flat::bits<0x02>("has event", has_event), flat::bits<0x04>("has tags", has_tags),
+                 flat::bits<0x08>("has size", has_size),
+                 flat::bits<0x10>("published", v.published));
+        a.when("has event", has_event, [&] { a.string("event", v.event); });
+        a.when("has tags", has_tags, [&] { a.string("tags (a string each)", v.tags); });
+        a.when("has size", has_size, [&] { a.varint("size of the shared body", v.body_bytes); });
+    });
+}
+
+void fields(auto& a, flat::Is<RetainedRow> auto& v) {
+    a.fixed("QoS", v.qos);
+    a.varint("expires at", v.expires_at);
+    a.string("client id", v.client_id);
+    a.string("body", v.body);
+}
+
+void fields(auto& a, flat::Is<RetainedTimerRow> auto& v) {
+    a.varint("time of the next look", v.at);
+}
+
+void fields(auto& a, flat::Is<Queue> auto& v) {
+    a.varint("id", v.id);
+    a.varint("tail", v.tail);
+    a.varint("cursor", v.cursor);
+    a.varint("messages", v.messages);
+    a.varint("leased", v.leased);
+    a.varint("bytes", v.bytes);
+    a.varint("sent", v.sent);
+    a.varint("acknowledged", v.acknowledged);
+    a.varint("expired", v.expired);
+    a.varint("dead lettered", v.dead_lettered);
+    a.varint("messages max", v.messages_max);
+    a.varint("bytes max", v.bytes_max);
+    a.varint("visibility timeout in s", v.visibility_timeout_s);
+    a.varint("retention in s", v.retention_s);
+    a.varint("receive count max", v.receive_count_max);
+    a.string("dead letter queue", v.dead_letter);
+    a.varint("timer at (of the retention)", v.timer_at);
+}
+
+// --- other sets ---------------------------------------------------------------------------------
+
+void fields(auto& a, flat::Is<Peer> auto& v) {
+    a.varint("queue id of the items", v.queue);
+    a.varint("tail", v.tail);
+    a.varint("acknowledged", v.acked);
+    a.varint("messages", v.messages);
+    a.varint("bytes", v.bytes);
+    a.varint("evictable messages", v.evictable);
+    a.varint("no evictable item up to", v.passed);
+    a.varint("no item up to", v.trimmed);
+    a.varint("accepted (the position of the stream from that set)", v.accepted);
+}
+
+void fields(auto& a, flat::Is<FenceRow> auto& v) {
+    a.varint("epoch", v.epoch);
+    a.varint("time of a publish at most 10 s before the last", v.at);
+}
+
+void fields(auto& a, flat::Is<FenceLeaderRow> auto& v) {
+    a.varint("time (0: none yet)", v.led_since);
+}
+
+void fields(auto& a, flat::Is<Asked> auto& v) {
+    a.varint("set", v.set);
+    a.varint("n of the item that said so", v.n);
+}
+
+void fields(auto& a, flat::Is<AskedSets> auto& v) { a.list("sets asked", v, kRowListMax); }
+
+void fields(auto& a, flat::Is<WaitingSubscribe> auto& v) {
+    a.varint("session", v.session);
+    a.fixed("nonce", v.nonce);
+    a.varint("epoch", v.epoch);
+    a.varint("seq of the command", v.seq);
+    a.varint("deadline", v.deadline);
+    a.string("detail", v.detail);
+    a.list("filters", v.filters, flat::kAnyCount, [&](auto& one) {
+        a.varint("place in the command", one.at);
+        a.check("below the size of the detail", one.at < v.detail.size());
+        a.string("filter", one.filter);
+        fields(a, one.on);
+    });
+}
+
+// --- records ------------------------------------------------------------------------------------
+
+void fields(auto& a, flat::Is<RecordRow> auto& v) {
+    a.varint("revision", v.revision);
+    a.rest("value", v.value);
+}
+
+void fields(auto& a, flat::Is<RecordTotalsRow> auto& v) {
+    a.varint("next revision", v.next_revision);
+    a.varint("records", v.count);
+    a.varint("their bytes (key, value and 16 each)", v.bytes);
+}
+
+}  // namespace causeway::state

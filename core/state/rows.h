@@ -1,0 +1,86 @@
+// The values of a set's tables as bytes and back; row_fields.h describes them. The functions for
+// meta, sessions, subscriptions and items are declared beside their types. Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/state/peers.h"
+
+namespace causeway::state {
+
+struct Queue;
+struct Stream;
+struct WaitingSubscribe;
+struct WorkItem;
+
+struct FenceRow {
+    std::uint64_t epoch = 0;
+    SetMs at = 0;  // of a publish at most kRefreshMs (fences.cc) before the last one
+};
+struct FenceLeaderRow {
+    SetMs led_since = 0;
+};
+struct FormerOwnerRow {
+    std::uint64_t epoch = 0;
+    StreamId stream = 0;
+    SetMs until = 0;
+};
+struct GroupRow {
+    std::uint64_t last = 0;
+};
+struct RecordRow {
+    std::uint64_t revision = 0;
+    std::string_view value;
+};
+struct RecordTotalsRow {
+    std::uint64_t next_revision = 1;
+    std::uint64_t count = 0;
+    std::uint64_t bytes = 0;
+};
+struct RetainedRow {
+    std::string_view body;
+    std::string_view client_id;
+    SetMs expires_at = 0;
+    std::uint8_t qos = 0;
+};
+struct RetainedTimerRow {
+    SetMs at = 0;
+};
+
+// Each appends one value.
+void encode(const Stream& row, std::string& out);
+void encode(const Queue& row, std::string& out);
+void encode(const Peer& row, std::string& out);
+void encode(const WaitingSubscribe& row, std::string& out);
+void encode(const AskedSets& row, std::string& out);
+void encode(const ItemMessage& row, std::string& out);
+void encode(const FenceRow& row, std::string& out);
+void encode(const FormerOwnerRow& row, std::string& out);
+void encode(const RecordTotalsRow& row, std::string& out);
+void encode(const RecordRow& row, std::string& out);
+void encode(const RetainedRow& row, std::string& out);
+void encode(const RetainedTimerRow& row, std::string& out);
+void encode(const GroupRow& row, std::string& out);
+void encode(const FenceLeaderRow& row, std::string& out);
+void encode(const WorkItem& row, bool parked, std::string& out);
+
+// False: damaged. Views point into `in`; members that the value does not hold stay as they are.
+bool decode(std::string_view in, Stream& out);
+bool decode(std::string_view in, Queue& out);
+bool decode(std::string_view in, Peer& out);
+bool decode(std::string_view in, WaitingSubscribe& out);
+bool decode(std::string_view in, AskedSets& out);
+bool decode(std::string_view in, ItemMessage& out);
+bool decode(std::string_view in, FenceRow& out);
+bool decode(std::string_view in, FormerOwnerRow& out);
+bool decode(std::string_view in, RecordTotalsRow& out);
+bool decode(std::string_view in, RecordRow& out);
+bool decode(std::string_view in, RetainedRow& out);
+bool decode(std::string_view in, RetainedTimerRow& out);
+bool decode(std::string_view in, GroupRow& out);
+bool decode(std::string_view in, FenceLeaderRow& out);
+bool decode(std::string_view in, WorkItem& out, bool& parked);
+
+}  // namespace causeway::state

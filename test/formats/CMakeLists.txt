@@ -1,0 +1,10 @@
+# What holds for the records of all modules: their bytes, and their tables in docs/formats.
+add_library(format_samples STATIC samples.cc)
+target_link_libraries(format_samples PUBLIC cluster_control cluster_wire core_replica)
+causeway_test(formats_test SOURCES archives_test.cc golden_test.cc DEPS format_samples)
+
+add_executable(format_tables format_tables.cc)
+target_link_libraries(format_tables PRIVATE cluster_control cluster_wire core_state core_wal)
+# It runs for milliseconds: optimizing it would only make the build longer.
+target_compile_options(format_tables PRIVATE -O0)
+add_test(NAME formats_documented COMMAND format_tables ${PROJECT_SOURCE_DIR}/docs/formats)

@@ -1,0 +1,178 @@
+// format_tables FOLDER [--write]: compares the tables in the pages of docs/formats with the
+// descriptions in the code, or writes them anew. Exit status 1: one is stale or has no place.
+#include <fstream>
+#include <iostream>
+#include <sstream>
+
+#include "cluster/control/record_fields.h"
+#include "cluster/wire/frame_fields.h"
+#include "core/message/command_fields.h"
+#include "core/message/content_fields.h"
+#include "core/raft/stored_fields.h"
+#include "core/state/chunk_fields.h"
+#include "core/state/row_fields.h"
+#include "core/wal/record_fields.h"
+#include "test/formats/describer.h"
+
+namespace causeway::formats {
+namespace {
+
+template <typename T, typename Archive = Describer>
+Archive described(auto... more) {
+    T record{};
+    Archive archive;
+    fields(archive, record, more...);
+    return archive;
+}
+
+template <typename T, typename Archive = Describer>
+std::string row(const std::string& name, auto... more) {
+    return "| " + name + " | " + described<T, Archive>(more...).text() + " |\n";
+}
+
+template <typename T>
+std::string tagged(const std::string& name) {
+    return row<T, TaggedDescriber>(name);
+}
+
+std::string records(const std::vector<std::string>& rows) {
+    return "| record | fields |\n|---|---|\n" + joined(rows, "");
+}
+
+template <typename Archive, typename T>
+std::string kind_row(const flat::Kind<T>& kind, std::set<int>& numbers) {
+    if (!numbers.insert(kind.number).second) {
+        const std::string problem = std::to_string(kind.number) + " is the number of two kinds";
+        throw std::logic_error(problem);
+    }
+    return row<T, Archive>(std::to_string(kind.number) + " " + kind.name);
+}
+
+template <typename Archive = Describer, typename... T>
+std::string kinds(const std::string& title, const flat::Kinds<T...>& all) {
+    std::set<int> numbers;
+    return "| " + title + " | fields |\n|---|---|\n" +
+           joined({kind_row<Archive, T>(all, numbers)...}, "");
+}
+
+std::string state_rows() {
+    return records({
+        row<state::Meta>("meta"),
+        row<state::Stream>("stream"),
+        row<state::Session>("session"),
+        row<state::Subscription>("subscription"),
+        row<state::Item>("item"),
+        row<Event>("event, in an item"),
+        row<state::ItemMessage>("body"),
+        row<state::RetainedRow>("retained"),
+        row<state::RetainedTimerRow>("retained due, without time and topic"),
+        row<state::Queue>("queue"),
+        row<state::WorkItem>("work", false),
+        row<state::Peer>("peer"),
+        row<state::FenceRow>("fence"),
+        row<state::FenceLeaderRow>("fence, without a client id"),
+        row<state::AskedSets>("asked"),
+        row<state::WaitingSubscribe>("waiting"),
+        row<state::GroupRow>("group"),
+        row<state::FormerOwnerRow>("former owner"),
+        row<state::RecordRow>("record"),
+        row<state::RecordTotalsRow>("record totals"),
+    });
+}
+
+std::string control_records() {
+    return records({
+        tagged<control::NewNode>("new node"),
+        tagged<control::Node>("node"),
+        tagged<control::RemovedNode>("removed node"),
+        tagged<std::pair<GroupId, control::Members>>("group"),
+        tagged<control::Members>("members"),
+        tagged<control::RuleVersion>("rule version"),
+        tagged<control::RuleFile>("rule file"),
+        tagged<control::Queue>("queue"),
+        tagged<control::Document>("document"),
+    });
+}
+
+struct Table {
+    std::string page;
+    std::string name;
+    std::string text;
+};
+
+std::vector<Table> tables() {
+    return {
+        {"commands.md", "heads",
+         records({row<EntryHead>("entry head"), row<CommandHeader>("command header")})},
+        {"commands.md", "commands", kinds("kind", kCommandKinds)},
+        {"commands.md", "route output", records({row<RouteOutput>("route output")})},
+        {"commands.md", "details",
+         records({row<OpenAnswer>("open answer"), row<QueueMessage>("queue message")})},
+        {"commands.md", "peer items",
+         records({row<NumberedPeerItem>("numbered item"), row<PeerItem>("item")})},
+        {"state.md", "rows", state_rows()},
+        {"snapshot.md", "chunk",
+         records({row<state::ChunkHead>("head"), row<state::ChunkRecord>("record")})},
+        {"snapshot.md", "origin", records({row<raft::SnapshotMeta>("origin")})},
+        {"wal.md", "header",
+         "| offset | field |\n|---|---|\n" +
+             described<wal::RecordHeader>(wal::Checksums{}).rows_with_offsets()},
+        {"wal.md", "payloads",
+         records({row<wal::SegmentHead>("segment"), row<raft::HardState>("hard state"),
+                  row<raft::Configuration>("configuration"), row<wal::GroupHead>("group head")})},
+        {"wire.md", "frames", kinds("type", wire::kFrameKinds)},
+        {"wire.md", "raft messages", kinds("raft kind", raft::kMessageKinds)},
+        {"control.md", "commands", kinds<TaggedDescriber>("kind", control::kControlKinds)},
+        {"control.md", "records", control_records()},
+        {"control.md", "snapshot", records({tagged<control::Model>("snapshot")})},
+    };
+}
+
+// Whether the page has the table as it should be, afterwards.
+bool visit(const std::string& folder, const Table& table, bool write) {
+    const std::string path = folder + "/" + table.page;
+    std::ostringstream read;
+    read << std::ifstream(path).rdbuf();
+    std::string page = read.str();
+    const std::string begin = "<!-- format_tables: " + table.name + " -->\n";
+    const std::string end = "<!-- end -->\n";
+    const std::size_t from = page.find(begin);
+    const std::size_t to = page.find(end, from);
+    if (to == std::string::npos) {
+        std::cerr << path << " has no place for a table: add the lines\n" << begin << end;
+        return false;
+    }
+    const std::string wanted = begin + table.text;
+    if (page.compare(from, to - from, wanted) == 0) {
+        return true;
+    }
+    if (!write) {
+        std::cerr << path << ": the table '" << table.name
+                  << "' is not what the code describes: run this program again with --write\n";
+        return false;
+    }
+    if (!(std::ofstream(path) << page.replace(from, to - from, wanted) << std::flush)) {
+        std::cerr << path << " cannot be written\n";
+        return false;
+    }
+    return true;
+}
+
+}  // namespace
+}  // namespace causeway::formats
+
+int main(int argc, char** argv) try {
+    const bool write = argc == 3 && std::string_view(argv[2]) == "--write";
+    if (argc != 2 && !write) {
+        std::cerr << "usage: format_tables docs/formats [--write]\n";
+        return 2;
+    }
+    bool fresh = true;
+    for (const auto& table : causeway::formats::tables()) {
+        fresh = causeway::formats::visit(argv[1], table, write) && fresh;
+    }
+    return fresh ? 0 : 1;
+} catch (const std::exception& error) {
+    std::cerr << "a description cannot be read back: " << error.what() << '\n';
+    return 1;
+}

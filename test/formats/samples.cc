@@ -1,0 +1,443 @@
+// Within a sample, fields of one type differ, so that two that change places change its bytes.
+#include "test/formats/samples.h"
+
+#include <memory>
+#include <utility>
+
+#include "cluster/control/machine.h"
+#include "cluster/wire/codec.h"
+#include "core/message/command_parts.h"
+#include "core/replica/replica.h"
+#include "core/replica/snapshot_install.h"
+#include "core/state/interests.h"
+#include "core/state/queues.h"
+#include "core/state/rows.h"
+#include "core/state/session.h"
+#include "core/state/snapshot.h"
+#include "core/state/streams.h"
+#include "core/state/work.h"
+#include "core/wal/format.h"
+
+namespace causeway::formats {
+namespace {
+
+using Samples = std::vector<Sample>;
+
+constexpr std::uint64_t kTime = 1'700'000'000'123;
+constexpr std::uint64_t kNonce = 0x8877665544332211;
+constexpr std::string_view kBody =
+    R"({"temperature":21.5,"humidity":40,"battery":3.71,"door":"closed"})";
+constexpr CommandHeader kHeader{{}, 7, 70'000, 3};
+
+// write(value, out) and read(bytes, value) are the codec.
+template <typename T>
+void add(Samples& all, const char* name, T value, auto write, auto read) {
+    const auto kept = std::make_shared<T>(std::move(value));
+    all.push_back({name, [=](std::string& out) { write(*kept, out); },
+                   [=](const SharedBytes& bytes, std::string* again) {
+                       T got{};
+                       const bool sound = read(bytes.view(), got);
+                       if (sound && again != nullptr) {
+                           write(got, *again);
+                       }
+                       return sound;
+                   }});
+}
+
+// For a decoder that returns an optional.
+auto unwrapped(auto decode) {
+    return [=](std::string_view bytes, auto& out) {
+        auto got = decode(bytes);
+        if (got) {
+            out = std::move(*got);
+        }
+        return got.has_value();
+    };
+}
+
+// For a decoder that takes a ByteReader.
+auto from_front(auto decode) {
+    return [=](std::string_view bytes, auto& out) {
+        ByteReader in(bytes);
+        return decode(in, out);
+    };
+}
+
+template <typename T>
+void plain(Samples& all, const char* name, T value) {
+    add(
+        all, name, std::move(value), [](const T& v, std::string& out) { encode(v, out); },
+        [](std::string_view in, T& v) { return decode(in, v); });
+}
+
+void encode(const CommandHeader&, const GatewayDown& down, std::string& out) {
+    encode_gateway_down(down.stream, out);
+}
+void encode(const CommandHeader& header, const LeaderStep& step, std::string& out) {
+    encode_step(header.seq, out, step.quiet);
+}
+
+template <typename T>
+void command(Samples& all, const char* name, T value) {
+    add(
+        all, name, std::pair(kHeader, std::move(value)),
+        [](const auto& v, std::string& out) { encode(v.first, v.second, out); },
+        from_front([](ByteReader& in, auto& v) {
+            return decode_header(in, v.first) && decode(in, v.second);
+        }));
+}
+
+void add_commands(Samples& all) {
+    command(all, "command/hello", Hello{1, 2, 300, kNonce});
+    command(all, "command/gateway_down", GatewayDown{300});
+    command(all, "command/open", Open{"plant/dev7", "user", kNonce, 3600, 20, true, {}});
+    command(all, "command/open_will",
+            Open{"c", "u", 1, 2, 3, false, WillView{"t", "b", 4, 5, 2, true}});
+    command(all, "command/close", Close{300, CloseReason::kLost, {}});
+    command(all, "command/close_expiry", Close{300, CloseReason::kNormal, kNeverExpires});
+    command(all, "command/publish",
+            Publish{300, "plant/dev7", "plant/dev7/up", kBody, 0, 0, 1, false, false, "", 0, "",
+                    "user", "127.0.0.1"});
+    command(all, "command/publish_tags",
+            Publish{1, "c", "t", "b", 60, 513, 2, true, false, "outputs", 300, "groups", "u", ""});
+    command(all, "command/publish_outputs_only",
+            Publish{0, "c", "t", "b", 0, 0, 0, false, true, "o", 0, "", "", ""});
+    command(all, "command/release", Release{300, 513});
+    command(all, "command/subscribe",
+            Subscribe{300, {{"a/+", 400, 1, true, false, 2}, {"b/#", 0, 2, false, true, 1}}});
+    command(all, "command/unsubscribe", Unsubscribe{300, {"a/+", "b/#"}});
+    command(all, "command/ack", Ack{{{300, 1, 2}, {301, 70'000, 70'009}}});
+    command(all, "command/received", Received{300, 2});
+    command(all, "command/step", LeaderStep{false});
+    command(all, "command/step_quiet", LeaderStep{true});
+    command(all, "command/self_publish", SelfPublish{300, "outputs", 2});
+    command(all, "command/queue_declare", QueueDeclare{"q", 1000, 1ULL << 33, 3, 4, 5, "dead"});
+    command(all, "command/queue_send", QueueSend{"q", "key", kBody, 300});
+    command(all, "command/queue_receive", QueueReceive{"q", 10, 300});
+    command(all, "command/queue_ack", QueueAck{"q", {{1, 2}, {300, 400}}});
+    command(all, "command/outbox_done", OutboxDone{"sink", 300, true, "why", "dead"});
+    command(all, "command/refused", Refused{ResultCode::kStale});
+    command(all, "command/refused_publish", Refused{ResultCode::kQuotaExceeded, 300, 513, kNonce});
+    command(all, "command/limits_level_0", StateLimits{});
+    command(all, "command/limits_level_1",
+            StateLimits{2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 1, 20});
+    SetLayout layout{GroupId(2), SlotMap::even(GroupId(1), 1)};
+    layout.slots.assign(Slot(500), GroupId(2));
+    command(all, "command/layout", layout);
+    command(all, "command/peer_items", PeerItems{GroupId(2), 300, "items"});
+    command(all, "command/peer_acked", PeerAcked{GroupId(2), 300});
+    command(all, "command/record_put", RecordPut{"key", 300, "value"});
+    command(all, "command/record_delete", RecordDelete{"key", kAnyRevision});
+    add(
+        all, "command/entry_head", EntryHead{kTime},
+        [](EntryHead v, std::string& out) { begin_entry(v.time, out); },
+        from_front([](ByteReader& in, EntryHead& v) { return decode(in, v); }));
+}
+
+void add_contents(Samples& all) {
+    add(all, "content/route_queue",
+        RouteOutput{RouteKind::kQueue, "q", "key", kBody, 300, 0, false, "tags"},
+        append_route_output, from_front(next_route_output));
+    add(all, "content/route_republish",
+        RouteOutput{RouteKind::kRepublish, "t", "", "b", 0, 2, true, ""}, append_route_output,
+        from_front(next_route_output));
+    add(all, "content/queue_message",
+        QueueMessage{1, 2, kTime, 4, 5, 6, "key", "t", "c", "why", "tags", kBody},
+        append_queue_message, from_front(next_queue_message));
+    plain(all, "content/open_answer", OpenAnswer{300, 3600, true});
+    plain(all, "content/event",
+          Event{EventKind::kRuleFailed, 0, "", 300, "u", "why", true, false, 60, "", "", "from", 2,
+                true, "q", false, "dead", "key"});
+    plain(all, "content/event_flags",
+          Event{EventKind::kClientConnack, 0, "", 1, "", "", true, false, 0, "", "", "", 1, false,
+                "", true, "", ""});
+    unsigned kind = 0;
+    for (const char* name : {"content/peer_message", "content/peer_publish",
+                             "content/peer_interest", "content/peer_no_interest",
+                             "content/peer_ask", "content/peer_retained", "content/peer_group"}) {
+        ++kind;
+        plain(all, name,
+              PeerItem{static_cast<PeerItemKind>(kind), "a/b", "body", "c", kTime, 300, 2,
+                       kind == 1, kind == 2, kind == 6, kind == 7, "a/+", 400});
+    }
+    add(
+        all, "content/numbered_item", std::pair<std::uint64_t, std::string_view>(300, "item"),
+        [](const auto& v, std::string& out) { append_peer_item(v.first, v.second, out); },
+        from_front([](ByteReader& in, auto& v) { return next_peer_item(in, v.first, v.second); }));
+}
+
+void add_sessions_and_items(Samples& all) {
+    const auto session = [](bool attached, bool present) {
+        return state::Session{0,  "plant/dev7", 300,     2,         kNonce, 3600,
+                              20, attached,     present, !attached, false,  kTime,
+                              5,  {},           {},      {},        {}};
+    };
+    plain(all, "row/session", session(false, false));
+    state::Session full = session(true, false);
+    full.inbox = std::make_unique<state::Inbox>(state::Inbox{300, 200, 250, 0, {}});
+    plain(all, "row/session_inbox", std::exchange(full, session(true, true)));
+    full.inbox =
+        std::make_unique<state::Inbox>(state::Inbox{9, 7, 8, 0, {}, 0, 0, 0, 6, 5, 4, 0, true});
+    full.will = std::make_unique<state::Will>(state::Will{"t", "b", 10, 11, 2, true});
+    full.incoming = {1, 513};
+    plain(all, "row/session_all", std::move(full));
+    plain(all, "row/subscription", state::Subscription{"", 300, 1, true, false, 0});
+    plain(all, "row/subscription_waiting", state::Subscription{"", 0, 2, false, true, 300});
+
+    state::Item item;
+    item.message = {"plant/dev7/up", "plant/dev7", kBody, kTime};
+    item.qos = 1;
+    plain(all, "row/item", item);
+    plain(all, "row/body", item.message);
+    plain(all, "row/item_shared",
+          state::Item{
+              {}, 300, 400, 2, false, true, {1, 500}, "$share/g/t", false, "", false, "", "", ""});
+    plain(all, "row/item_queued",
+          state::Item{{"t", "c", "b", 0},
+                      0,
+                      0,
+                      0,
+                      true,
+                      false,
+                      {},
+                      "",
+                      true,
+                      "",
+                      false,
+                      "key",
+                      "tags",
+                      "why",
+                      kTime,
+                      2,
+                      3,
+                      4,
+                      5});
+    plain(all, "row/item_self",
+          state::Item{{"t", "c", "b", 0},
+                      0,
+                      0,
+                      0,
+                      false,
+                      false,
+                      {},
+                      "",
+                      false,
+                      "event",
+                      true,
+                      "",
+                      "tags",
+                      ""});
+}
+
+void add_rows(Samples& all) {
+    const state::Counters counters{1,  2,  3,  4,  5,  6,  7,  8,  9,  10, 11, 12, 13, 14, 15,
+                                   16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30};
+    plain(all, "row/meta", state::Meta{kTime, 2, 3, 4, 5, 6, 7, 8, {}, counters});
+    plain(all, "row/stream",
+          state::Stream{0, 1, 2, 3, 4, 70'000, kTime, {{300, ResultCode::kStale, kNonce}}});
+    plain(all, "row/queue", state::Queue{1,  {}, "", 70'000, 3,  4,  5,      6,     7,     8, 9,
+                                         10, 11, 12, 13,     14, 15, "dead", kTime, false, 0, {}});
+    plain(all, "row/peer", state::Peer{{}, 1, 70'000, 3, 4, 5, 6, 7, 8, 9});
+    const state::AskedSets asked{{GroupId(2), 300}, {GroupId(3), 4}};
+    plain(all, "row/asked", asked);
+    plain(all, "row/waiting",
+          state::WaitingSubscribe{0, 1, kNonce, 3, 4, kTime, "ab", {{1, "a/+", asked}}});
+    plain(all, "row/fence", state::FenceRow{300, kTime});
+    plain(all, "row/fence_leader", state::FenceLeaderRow{kTime});
+    plain(all, "row/former_owner", state::FormerOwnerRow{300, 2, kTime});
+    plain(all, "row/group", state::GroupRow{1ULL << 63 | 2});
+    plain(all, "row/record", state::RecordRow{300, "value"});
+    plain(all, "row/record_totals", state::RecordTotalsRow{300, 2, 70'000});
+    plain(all, "row/retained", state::RetainedRow{kBody, "c", kTime, 1});
+    plain(all, "row/retained_timer", state::RetainedTimerRow{kTime});
+    for (const bool parked : {false, true}) {
+        const state::WorkItem work{0,
+                                   state::WorkItem::Kind::kPeerReplay,
+                                   300,
+                                   2,
+                                   "a/+",
+                                   "a/b",
+                                   3,
+                                   1,
+                                   GroupId(parked ? 4 : 0)};
+        add(
+            all, parked ? "row/work_parked" : "row/work", std::pair(work, parked),
+            [](const auto& v, std::string& out) { state::encode(v.first, v.second, out); },
+            [](std::string_view in, auto& v) { return decode(in, v.first, v.second); });
+    }
+}
+
+raft::SnapshotMeta origin() {
+    return {Index(70'000), Term(5), {{NodeId(1), NodeId(2)}, {NodeId(3)}}};
+}
+
+void add_stored(Samples& all) {
+    const auto write_batch = [buffer = std::make_shared<wal::RecordBuffer>()](
+                                 const wal::RecordView& v, std::string& out) {
+        buffer->clear();
+        put_record(*buffer, v.header, v.payload);
+        put_record(*buffer, v.header, {});
+        wal::seal(buffer->data(), buffer->size(), v.header.batch, v.header.lsn, kNonce);
+        out.append(buffer->view());
+    };
+    add(all, "stored/wal_batch",
+        wal::RecordView{{0, 1, 2, 3, 4, 5, 6, 0, wal::Kind::kCopy, false, 7}, kBody}, write_batch,
+        unwrapped([](std::string_view in) { return wal::decode_record(in, kNonce); }));
+    add(
+        all, "stored/segment", wal::SegmentHead{1, 2, kNonce, 4096},
+        [](const auto& v, std::string& out) { out += encode_segment_head(v); },
+        unwrapped(wal::decode_segment_head));
+    add(
+        all, "stored/hard_state", raft::HardState{Term(1), NodeId(2), Index(3)},
+        [](const auto& v, std::string& out) { out += replica::encode_hard_state(v); },
+        replica::decode_hard_state);
+    add(
+        all, "stored/configuration", origin().configuration,
+        [](const auto& v, std::string& out) { out += raft::encode(v).view(); },
+        unwrapped(raft::decode_configuration));
+    add(
+        all, "stored/origin", origin(),
+        [](const auto& v, std::string& out) { out += replica::encode(v); },
+        unwrapped(replica::decode_snapshot_meta));
+    using Pairs = std::vector<std::pair<std::string_view, std::string_view>>;
+    add(
+        all, "stored/chunk", Pairs{{"a", kBody}, {"b", ""}},
+        [](const Pairs& v, std::string& out) {
+            state::ChunkWriter writer(out, 0, 1024);
+            for (const auto& [key, value] : v) {
+                writer.add(key, value);
+            }
+            writer.seal();
+        },
+        [](std::string_view in, Pairs& v) {
+            const auto take = [&](std::string_view key, std::string_view value) {
+                v.emplace_back(key, value);
+            };
+            return state::ChunkSequence().take(in, take).has_value();
+        });
+}
+
+bool read_frame(const SharedBytes& bytes, std::string* again) {
+    ByteReader head(bytes.view());
+    head.u32();
+    const auto got = wire::decode(head.u8(), bytes.slice(wire::kFrameHeadBytes));
+    if (got && again != nullptr) {
+        append(*got, *again);
+    }
+    return got.has_value();
+}
+
+void frame(Samples& all, const char* name, const wire::Frame& value) {
+    all.push_back({name, [value](std::string& out) { append(value, out); }, read_frame});
+}
+
+void add_raft_frames(Samples& all) {
+    const auto message = [&](const char* name, const decltype(raft::Message::body)& body) {
+        frame(all, name, wire::RaftFrame{GroupId(1), {NodeId(2), NodeId(3), Term(4), body}});
+    };
+    const raft::Entry entry{Term(6), Index(70'001), raft::EntryKind::kCommand,
+                            SharedBytes::copy(kBody)};
+    message("frame/vote_request", raft::VoteRequest{Index(300), Term(5), true, false});
+    message("frame/vote_response", raft::VoteResponse{false, true});
+    message("frame/append_request",
+            raft::AppendRequest{Index(70'000), Term(5), Index(69'999), {entry}});
+    message("frame/append_response",
+            raft::AppendResponse{Index(70'000), true, Index(300), Term(5)});
+    message("frame/heartbeat", raft::Heartbeat{});
+    message("frame/heartbeat_response", raft::HeartbeatResponse{Index(300)});
+    message("frame/install_snapshot", raft::InstallSnapshot{origin()});
+    message("frame/timeout_now", raft::TimeoutNow{});
+}
+
+void add_frames(Samples& all) {
+    const GroupId set(1);
+    const SharedBytes body = SharedBytes::copy(kBody);
+    frame(all, "frame/snapshot_chunk", wire::SnapshotChunk{set, origin(), 300, 2, true, body});
+    frame(all, "frame/snapshot_ack", wire::SnapshotAck{set, 300, 2, true});
+    frame(all, "frame/open_stream", wire::OpenStream{set, 2, 3});
+    frame(all, "frame/attach_stream", wire::AttachStream{set, 2, 3, 4, Index(300)});
+    frame(all, "frame/commands", wire::Commands{set, 2, 3, 4, std::string(kBody), "unlogged"});
+    frame(all, "frame/stream_opened", wire::StreamOpened{set, 2, 3, 4, Index(300)});
+    frame(all, "frame/welcome", wire::Welcome{set, 2, 3, 300});
+    frame(all, "frame/stream_refused",
+          wire::StreamRefused{set, 4, 3, wire::StreamRefused::Reason::kDead, NodeId(5)});
+    StreamOutputs outputs;
+    outputs.stream = 4;
+    outputs.time = kTime;
+    outputs.results = {{70'000, ResultCode::kOk, ""}, {70'001, ResultCode::kConflict, "detail"}};
+    outputs.messages = {{SharedBytes::copy("a/b"), body, 5}};
+    outputs.deliveries = {{kNonce, 300, 6, 0, 1, true, false, false, {7, 400}},
+                          {1, 2, 3, 0, 2, false, true, false, {}},
+                          {1, 2, 4, 9, 0, false, false, true, {}}};
+    outputs.takeovers = {{8, 9}};
+    outputs.settled = {{10, 11, 12, "late"}};
+    outputs.unlogged_bytes_done = 13;
+    outputs.dead = true;
+    frame(all, "frame/stream_news", wire::StreamNews{set, 2, 3, Index(300), outputs, 14});
+    frame(all, "frame/ping", wire::Ping{kTime, {{set, Term(2), Index(300)}}});
+    frame(all, "frame/peer_items", wire::PeerItems{set, GroupId(2), 300, "items", Term(3)});
+    frame(all, "frame/peer_items_ack", wire::PeerItemsAck{set, GroupId(2), 300});
+    frame(all, "frame/call", wire::Call{300, "method", "body"});
+    frame(all, "frame/reply", wire::Reply{300, true, "body"});
+    frame(all, "frame/queues_ready", wire::QueuesReady{{"a", "b", "c"}});
+    frame(all, "frame/read_records", wire::ReadRecords{set, 2, 3, 4, {"key", true, "after", 300}});
+    frame(all, "frame/records_read",
+          wire::RecordsRead{set, 2, 3, 4, {Index(300), true, {{"key", 5, "value"}}}});
+    frame(all, "frame/records_changed", wire::RecordsChanged{set, Index(300), {"a", "b", "c"}});
+}
+
+void add_control(Samples& all) {
+    control::Machine machine;
+    const auto apply = [&](const char* name, const control::Command& one) {
+        add(
+            all, name, one, [](const auto& v, std::string& out) { out += control::encode(v); },
+            unwrapped(control::decode_command));
+        machine.apply(machine.model().applied.next(), control::encode(one));
+    };
+    const auto snapshot = [&](const char* name) {
+        add(
+            all, name, machine, [](const auto& v, std::string& out) { out += v.snapshot(); },
+            [](std::string_view in, auto& v) { return v.restore(in); });
+    };
+    const std::string unknown = "\x63\x01?";
+    const control::NewNode first{"0123456789abcdef", "one", "one:1", {true, true}, unknown};
+    apply("control/create_cluster", control::CreateCluster{"cluster", 2, 1, {first}});
+    apply("control/add_node",
+          control::AddNode{{"fedcba9876543210", "two", "two:2", {true, false}, ""}});
+    apply("control/update_node", control::UpdateNode{NodeId(2), "two:3", 0});
+    apply("control/update_node_itself", control::UpdateNode{NodeId(1), "one:3", 300});
+    apply("control/drain_node", control::DrainNode{NodeId(2), true});
+    apply("control/set_members",
+          control::SetMembers{GroupId(1), {Index(300), {NodeId(1)}, {NodeId(2)}}});
+    apply("control/set_voters", control::SetMembers{GroupId(1), {Index(301), {NodeId(1)}, {}}});
+    apply("control/remove_node", control::RemoveNode{NodeId(2)});
+    apply("control/put_rules",
+          control::PutRules{{1, {{"a.sql", "text"}}, "author", "comment", kTime, unknown}});
+    apply("control/activate_rules", control::ActivateRules{1});
+    apply("control/declare_queues",
+          control::DeclareQueues{{{"q", 1000, 1ULL << 33, 3, 4, 5, "dead", unknown}}, {"gone"}});
+    apply("control/put_document",
+          control::PutDocument{"kind", "name", control::kAnyDocument, "text"});
+    apply("control/delete_document", control::DeleteDocument{"kind", "other", 300});
+    snapshot("control/snapshot");
+    apply("control/create_cluster_level_2", control::CreateCluster{"other", 4, 3, {first}, 2});
+    apply("control/raise_level", control::RaiseLevel{2, false});
+    snapshot("control/snapshot_level_2");
+}
+
+}  // namespace
+
+std::vector<Sample> samples() {
+    Samples all;
+    add_commands(all);
+    add_contents(all);
+    add_sessions_and_items(all);
+    add_rows(all);
+    add_stored(all);
+    add_raft_frames(all);
+    add_frames(all);
+    add_control(all);
+    return all;
+}
+
+}  // namespace causeway::formats
