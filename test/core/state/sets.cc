@@ -225,7 +225,7 @@ std::string Sets::interests_differ() {
     std::map<std::uint32_t, Pairs> held;
     for (auto& [id, set] : sets_) {
         for (const auto& [key, value] : set->rig->kv().committed()) {
-            const auto number = [&] {
+            const auto number = [&key = key] {
                 return ByteReader(std::string_view(key).substr(1)).key_u64();
             };
             if (key[0] == static_cast<char>(Table::kInterest)) {
