@@ -57,7 +57,7 @@ foreach(module
     cluster/wire cluster/control cluster/placement cluster/link cluster/node
     certs
     rules/sql rules/engine rules/sink rules/runner
-    gateway/mqtt gateway/session gateway/auth gateway/access gateway/audit gateway/registry gateway/net gateway/callout gateway/router gateway/api gateway/bench gateway/causeway)
+    gateway/mqtt gateway/session gateway/auth gateway/access gateway/audit gateway/registry gateway/net gateway/callout gateway/router gateway/backup gateway/api gateway/bench gateway/causeway)
   if(EXISTS ${PROJECT_SOURCE_DIR}/${module}/CMakeLists.txt)
     add_subdirectory(${module})
   endif()

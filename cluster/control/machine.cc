@@ -136,6 +136,14 @@ void Machine::advance(Index index) {
     model_.applied = index;
 }
 
+void Machine::forget_cluster() {
+    model_.cluster_id.clear();
+    model_.next_node = NodeId(1);
+    model_.nodes.clear();
+    model_.removed.clear();
+    model_.groups.clear();
+}
+
 bool Machine::is_created_by(const CreateCluster& command) const {
     return model_.cluster_id == command.cluster_id && model_.sets == command.sets &&
            model_.voters_per_set == command.voters_per_set;
@@ -158,10 +166,12 @@ Outcome Machine::on(const CreateCluster& command) {
         command.voters_per_set % 2 == 0 || command.voters_per_set > kVotersMax || !core) {
         return refuse(Code::kInvalid);
     }
+    if (model_.sets == 0) {  // else it was restored, and has the level of its backup
+        model_.level = model_.level_required = command.level;
+    }
     model_.cluster_id = command.cluster_id;
     model_.sets = command.sets;
     model_.voters_per_set = command.voters_per_set;
-    model_.level = model_.level_required = command.level;
     model_.slots = SlotMap::even(GroupId(kControlGroup.value() + 1), command.sets);
     for (std::uint32_t group = 0; group <= command.sets; ++group) {
         model_.groups[GroupId(group)];

@@ -57,6 +57,9 @@ public:
     // Effect: replaces the state. False: damaged, or of a format this version does not read;
     // nothing is changed.
     bool restore(std::string_view snapshot);
+    // Effect: the cluster is not created yet, and has no nodes; rules, queues, documents and the
+    // level stay. For a new cluster that begins with the backup of another.
+    void forget_cluster();
 
 private:
     Outcome on(const CreateCluster& command);

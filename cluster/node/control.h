@@ -58,6 +58,7 @@ public:
             ControlPorts& control);
 
     [[nodiscard]] ControlGroup& group() { return group_; }
+    [[nodiscard]] Calls& calls() { return calls_; }
     [[nodiscard]] const control::Model& model() const { return group_.model(); }
     // Effect: what the disk held is known, and who may lead is settled. Once, before any event.
     void begin();

@@ -30,6 +30,7 @@ void ControlGroup::hold(const replica::ReplicaOptions& options, const raft::Star
                         const raft::LogReader& reader, control::Machine machine) {
     machine_ = std::move(machine);
     saved_ = machine_.model().applied;
+    saved_cluster_ = !machine_.model().cluster_id.empty();
     saved_level_ = machine_.model().level_required;
     replica_ = std::make_unique<replica::Replica>(options, start, reader, *this);
     publish(machine_);
@@ -90,7 +91,7 @@ void ControlGroup::tick() {
     tick_snapshots();
     const Index applied = machine_.model().applied;
     // At once that there is a cluster: a node that starts again need not wait to hear of it.
-    const bool first = saved_.value() == 0 && !machine_.model().cluster_id.empty();
+    const bool first = !saved_cluster_ && !machine_.model().cluster_id.empty();
     // And that a level is required: the image is what keeps the oldest programs from starting.
     const bool raised = machine_.model().level_required > saved_level_;
     const bool many = applied.value() >= saved_.value() + kSaveEntries;
@@ -179,6 +180,7 @@ void ControlGroup::on_role(GroupId, bool serving) {
 
 void ControlGroup::save(std::string origin) {
     saving_ = true;
+    saved_cluster_ = !machine_.model().cluster_id.empty();
     changed_at_ = 0;
     saved_level_ = machine_.model().level_required;
     control_.save_control(

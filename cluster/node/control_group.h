@@ -118,6 +118,7 @@ private:
 
     bool saving_ = false;
     Index saved_;
+    bool saved_cluster_ = false;     // what is saved says that there is a cluster
     std::uint32_t saved_level_ = 0;  // required by the image that was last given to the disk
     MonoMs changed_at_ = 0;          // 0: everything is saved
 

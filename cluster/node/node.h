@@ -35,6 +35,9 @@ struct ssl_ctx_st;
 
 namespace causeway::node {
 
+struct BackupFiles;
+struct CutRequest;
+
 // One node of the cluster, as every node's configuration names it.
 struct Member {
     NodeId id;  // from 1
@@ -45,7 +48,8 @@ struct Member {
 
 struct NodeOptions {
     std::string data_dir;
-    NodeId self{1};  // of `members`; a node that joined is who it was given to be
+    std::string restored_from;  // the id of the backup that it was made from; empty: none
+    NodeId self{1};             // of `members`; a node that joined is who it was given to be
     // Those the cluster begins with, this one too, with the ids 1, 2, 3 …, the same list on each;
     // empty: this node alone, or one that joined.
     std::vector<Member> members;
@@ -230,6 +234,12 @@ public:
     // thread.
     void ask_nodes(io::Loop& loop, std::string question,
                    absl::AnyInvocable<void(std::vector<NodeAnswer>)> take);
+
+    // --- backups (backup_cut.h), any thread ----------------------------------------------------
+    // Effect: `take` is called on `loop` with what BackupTaker::take() answers.
+    void backup(io::Loop& loop, const CutRequest& request,
+                absl::AnyInvocable<void(Result<std::string>)> take);
+    void set_backup_files(const BackupFiles& files);
 
     // The boot clock and the wall clock the node runs on.
     [[nodiscard]] Clock& clock() const;

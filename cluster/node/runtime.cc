@@ -100,6 +100,7 @@ Result<> Node::Runtime::open() {
     if (auto opened = open_links(); !opened) {
         return opened;
     }
+    open_backups();
     apply_thread_.start();
     thread_ = std::thread([this] { run(); });
     return {};
@@ -223,6 +224,7 @@ Result<> Node::Runtime::open_links() {
     options.host = options_.host;
     options.port = options_.port;
     options.features = level_features(options_.level);
+    add_origin_word(options.features);
     auto links = link::Links::open(loop_, options, *this);
     if (!links) {
         return tl::unexpected(links.error());

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "cluster/link/links.h"
+#include "cluster/node/backup_taker.h"
 #include "cluster/node/control.h"
 #include "cluster/node/core.h"
 #include "cluster/node/disk_watch.h"
@@ -67,6 +68,8 @@ public:
     void ask_nodes(io::Loop& loop, std::string question,
                    absl::AnyInvocable<void(std::vector<NodeAnswer>)> take);
     void watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocuments)> take);
+    void backup(io::Loop& loop, const CutRequest& request, CutAnswered take);
+    void set_backup_files(const BackupFiles& files);
     [[nodiscard]] Clock& clock() const { return clock_; }
     [[nodiscard]] const std::vector<GroupId>& sets() const { return sets_; }
 
@@ -153,6 +156,11 @@ private:
     void end_if_too_old(const control::Model& model);
     void keep_level_mark();
     [[nodiscard]] std::optional<std::string> why_too_old(const link::Remote& peer) const;
+    // runtime_backup.cc
+    void open_backups();
+    void on_backup_call(link::ConnectionId connection, const wire::Call& call);
+    void add_origin_word(std::vector<std::string>& words) const;
+    bool rejects_origin(const link::Remote& peer);
     // runtime_control.cc
     Result<> open_membership();
     Result<> take_shape();
@@ -231,6 +239,8 @@ private:
     OpenFault open_fault_ = OpenFault::kNotNow;
     std::unique_ptr<replica::WalReader> control_reader_;
     std::unique_ptr<Control> control_;
+    std::unique_ptr<BackupSource> backup_source_;
+    std::unique_ptr<BackupTaker> backup_taker_;
     std::unique_ptr<io::Timer> save_again_;
     absl::AnyInvocable<void(const control::RuleVersion&)> rules_watcher_;
     std::uint64_t rules_told_ = 0;

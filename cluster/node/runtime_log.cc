@@ -61,6 +61,7 @@ void Node::Runtime::note_losses(const replica::Applied& applied) {
 void Node::Runtime::on_maintenance() {
     watch_disk();
     watch_links();
+    backup_source_->on_tick();
     keep_level_mark();
     if (const auto line = loss_log_.line(clock_.mono_ms()); line && options_.note) {
         options_.note(*line);
@@ -105,6 +106,7 @@ void Node::Runtime::on_flushed(GroupId set, Index applied) {
     const std::uint64_t kept =
         has_links() && !writer_->status().log.over_limit ? options_.kept_entries : 0;
     upto -= std::min(upto, kept);
+    upto = std::min(upto, backup_source_->compaction_limit(group).value());
     // The machine drops its cache first, then the log forgets.
     if (auto batch = replica.compact(Index(upto))) {
         append(set, 0, std::move(*batch));

@@ -192,6 +192,9 @@ void Node::Runtime::on_peer_up(const link::Remote& peer) {
         links_->reject(peer.id, *why);
         return;
     }
+    if (rejects_origin(peer)) {
+        return;
+    }
     peers_in_[peer.id] = peer.uuid;
     if (peer.place.port != 0) {
         control_->hear_address(peer.id, peer.boot, address_text(peer.place.host, peer.place.port));
@@ -236,6 +239,10 @@ void Node::Runtime::on_call(link::ConnectionId connection, const link::Remote& f
                 reply(connection, wire::Reply{id, fits, fits ? text : "the answer is too long"});
             });
         });
+        return;
+    }
+    if (call.method == kBackupMethod && from.id && control_->belongs(from.id, from.uuid)) {
+        on_backup_call(connection, call);
         return;
     }
     control_->on_call(connection, from.id, from.name, from.uuid, call);

@@ -434,6 +434,12 @@ void Machine::publish_unlogged_from_peer(const Publish& publish, const SharedByt
     parts_->publish_unlogged(publish, owner, out, true);
 }
 
+void Machine::skip_numbers(Index index, std::uint64_t count) {
+    parts_->applied = index;
+    parts_->context.meta.next_id += count;
+    parts_->queues.skip_numbers(count);
+}
+
 void Machine::commit() {
     Parts& p = *parts_;
     if (p.applied <= p.context.kv.applied()) {

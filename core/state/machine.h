@@ -89,6 +89,11 @@ public:
     // The same with what another set named this one for: to the connections of this set only.
     void publish_unlogged_from_peer(const Publish& publish, const SharedBytes& owner, Outputs& out);
 
+    // Effect: in the place of the entry at `index`, so many numbers of leases and of the items of
+    // each queue and outbox are left out. For a restored state: the cluster it was copied from has
+    // used them since, and those who saw them would take new messages for old ones.
+    void skip_numbers(Index index, std::uint64_t count);
+
     // Effect: writes what changed since the last commit, as one step with the last applied index.
     void commit();
 

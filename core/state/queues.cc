@@ -86,6 +86,15 @@ Queue& Queues::open(QueueKind kind, std::string_view name) {
     return opened;
 }
 
+void Queues::skip_numbers(std::uint64_t count) {
+    for (const auto& [name, queue] : by_name_) {
+        if (queue->kind != QueueKind::kSelf) {
+            queue->tail += count;
+            mark(*queue);
+        }
+    }
+}
+
 Queue* Queues::find(QueueKind kind, std::string_view name) {
     const auto found = by_name_.find(name_key(kind, name));
     return found == by_name_.end() ? nullptr : found->second.get();

@@ -74,6 +74,8 @@ public:
     [[nodiscard]] Queue* find(std::uint64_t id);
 
     void declare(const QueueDeclare& command);
+    // See Machine::skip_numbers().
+    void skip_numbers(std::uint64_t count);
 
     // Whether `messages` more with `bytes` bytes fit.
     [[nodiscard]] bool has_room(QueueKind kind, std::string_view name, std::uint64_t messages,

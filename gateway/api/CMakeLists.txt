@@ -1,7 +1,7 @@
 causeway_library(gateway_api
-  SOURCES api.cc audit_api.cc changes.cc cluster_api.cc devices_api.cc devices_import.cc devices_replace.cc documents_api.cc guard.cc json_body.cc
+  SOURCES api.cc audit_api.cc backup_api.cc changes.cc cluster_api.cc devices_api.cc devices_import.cc devices_replace.cc documents_api.cc guard.cc json_body.cc
           memory.cc messages_api.cc metrics.cc node_part.cc record_client.cc refusals.cc register_api.cc rules_api.cc rules_trial.cc secrets.cc time_text.cc whole_lists.cc
   HEADERS api.h guard.h memory.h messages_api.h metrics.h node_part.h record_client.h refusals.h register_api.h secrets.h time_text.h
   DEPS core_base core_message core_io cluster_node gateway_access gateway_audit gateway_auth gateway_net
        gateway_registry rules_engine rules_runner absl::flat_hash_map
-  PRIVATE_DEPS absl::hash OpenSSL::Crypto PkgConfig::json prometheus-cpp::core absl::strings)
+  PRIVATE_DEPS gateway_backup absl::hash OpenSSL::Crypto PkgConfig::json prometheus-cpp::core absl::strings)

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "gateway/api/audit_api.h"
+#include "gateway/api/backup_api.h"
 #include "gateway/api/cluster_api.h"
 #include "gateway/api/devices_api.h"
 #include "gateway/api/documents_api.h"
@@ -177,6 +178,9 @@ void Api::handle(io::HttpRequest request, io::HttpResponder responder,
     if (below(path, "/v1/audit")) {
         answer_audit(loop_, log_, request, std::move(responder));
         return;
+    }
+    if (below(path, "/v1/backups")) {
+        return answer_backups(loop_, node_, request, std::move(responder));
     }
     if (path == "/v1/publish") {
         messages_.publish(request, std::move(responder), who);

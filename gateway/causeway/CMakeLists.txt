@@ -1,6 +1,6 @@
 # All of the program but main.cc and program.cc, so that tests link what is compiled already.
 add_library(gateway_causeway STATIC
-  api_json.cc api_server.cc api_tls.cc api_url.cc audit_commands.cc auth_setup.cc cert_commands.cc
+  api_json.cc api_server.cc api_tls.cc api_url.cc audit_commands.cc auth_setup.cc backup_commands.cc cert_commands.cc
   cluster_commands.cc completion.cc config.cc config_listeners.cc config_paths.cc config_watch.cc data_folder.cc
   device_commands.cc device_import.cc http_client.cc kept_files.cc link_tls.cc listeners_tls.cc missing_rights.cc
   own_rules.cc password.cc
@@ -9,7 +9,7 @@ add_library(gateway_causeway STATIC
   sinks.cc standard_output.cc standing.cc terminal.cc token_commands.cc upgrade_commands.cc upgrade_plan.cc)
 target_compile_definitions(gateway_causeway PUBLIC CAUSEWAY_VERSION="${PROJECT_VERSION}")
 target_link_libraries(gateway_causeway PUBLIC
-  certs cluster_node gateway_access gateway_api gateway_audit gateway_auth gateway_bench gateway_callout gateway_net gateway_registry gateway_router rules_engine rules_runner
+  certs cluster_node gateway_access gateway_api gateway_audit gateway_auth gateway_backup gateway_bench gateway_callout gateway_net gateway_registry gateway_router rules_engine rules_runner
   core_curl PkgConfig::json spdlog::spdlog)
 add_library(gateway_causeway_main OBJECT main.cc)
 target_link_libraries(gateway_causeway_main PUBLIC gateway_causeway)

@@ -19,6 +19,7 @@ void add_device_commands(CLI::App& app, int& exit_code);
 // Tokens and bans.
 void add_token_commands(CLI::App& app, int& exit_code);
 void add_audit_commands(CLI::App& app, int& exit_code);
+void add_backup_commands(CLI::App& app, int& exit_code);
 void add_queue_commands(CLI::App& app, int& exit_code);
 void add_cluster_commands(CLI::App& app, int& exit_code);
 // Under `causeway cluster`.

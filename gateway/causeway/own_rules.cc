@@ -41,6 +41,7 @@ Result<OwnRules::Set> OwnRules::read() {
         return fail(fault_);
     }
     fault_.clear();
+    sources_ = *sources;
     version_ = (*set)->version();
     if (sources->empty()) {  // as meant, or the disk is away
         spdlog::warn("rules: there is no *.json below {}: no rule is evaluated", dir_);
@@ -111,6 +112,7 @@ Result<OwnRules::Set> OwnRules::compile(const std::vector<rules::SourceFile>& so
     if (!set) {
         return fail(rules::to_string(set.error().front()));
     }
+    sources_ = sources;
     version_ = (*set)->version();
     return std::move(*set);
 }

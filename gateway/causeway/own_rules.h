@@ -33,6 +33,8 @@ public:
     // by `git pull`, is no set.
     [[nodiscard]] bool are_still();
     [[nodiscard]] Standing standing() const;
+    // The files of the last set that was good.
+    [[nodiscard]] const std::vector<rules::SourceFile>& sources() const { return sources_; }
 
 private:
     Result<std::vector<rules::SourceFile>> read_files();
@@ -51,6 +53,7 @@ private:
     std::uint64_t version_ = 0;       // of the last that was good
     bool emptied_ = false;            // there were files, and no rule file is left
     std::string fault_;
+    std::vector<rules::SourceFile> sources_;
 };
 
 }  // namespace causeway::root

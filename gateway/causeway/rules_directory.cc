@@ -163,6 +163,12 @@ Result<std::vector<rules::SourceFile>> read_rules(const std::string& dir, bool l
     return sources;
 }
 
+std::string name_below(const std::string& dir, const std::string& path) {
+    const fs::path below = fs::path(path).lexically_relative(dir);
+    const bool is_below = !below.empty() && !below.string().starts_with('.');
+    return is_below ? below : fs::path(path).filename();
+}
+
 bool holds_rules(const std::string& dir) {
     const auto files = Walk().run(dir);
     return files && !files->empty();

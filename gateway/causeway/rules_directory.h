@@ -21,6 +21,9 @@ namespace causeway::root {
 Result<std::vector<rules::SourceFile>> read_rules(const std::string& dir,
                                                   bool linked_folders = true);
 
+// The path of one of them from `dir` on; its file name if `dir` is that file.
+std::string name_below(const std::string& dir, const std::string& path);
+
 // Whether there are any. False also where the folder cannot be read.
 bool holds_rules(const std::string& dir);
 

@@ -11,6 +11,8 @@
 #include <spdlog/spdlog.h>
 
 #include "certs/context.h"
+#include "cluster/node/backup_cut.h"
+#include "cluster/node/backup_origin.h"
 #include "cluster/node/node.h"
 #include "core/io/clock.h"
 #include "core/io/signals.h"
@@ -31,6 +33,7 @@
 #include "gateway/causeway/program_log.h"
 #include "gateway/causeway/random_number.h"
 #include "gateway/causeway/readiness.h"
+#include "gateway/causeway/rules_directory.h"
 #include "gateway/causeway/sinks.h"
 #include "gateway/causeway/standing.h"
 #include "gateway/net/gateway.h"
@@ -86,7 +89,7 @@ public:
     void run();
 
 private:
-    Result<> open_node();
+    Result<> open_node(const std::string& restored_from);
     Result<> join_cluster(node::NodeOptions& options);
     Result<> open_gateway();
     Result<> open_api();
@@ -101,6 +104,7 @@ private:
                 reach(false)};
     }
     void take_rules(const control::RuleVersion& version);
+    void offer_to_backups(bool own_rules);
     void reload_rules(bool always);
     void reload();
     void publish_sys();
@@ -172,6 +176,15 @@ Result<> Hub::open() {
         spdlog::warn("{}", *open_to_others);
     }
     exit_status_ = kExitConfiguration;
+    const auto origin = node::read_backup_origin(config_.data_dir);
+    if (!origin) {
+        return tl::unexpected(origin.error());
+    }
+    if (!origin->id.empty()) {
+        spdlog::info("the data began with backup {}, and has its {} sets", origin->id,
+                     origin->sets);
+        config_.cluster.sets = origin->sets;
+    }
     // A node alone leads as soon as it runs, and what waited there is for the rules.
     std::error_code unknown;
     auto loaded = own_rules_.open(std::filesystem::exists(config_.data_dir + "/identity", unknown));
@@ -179,11 +192,12 @@ Result<> Hub::open() {
         return tl::unexpected(loaded.error());
     }
     router_.activate(*loaded);
-    if (auto opened = open_node(); !opened) {
+    if (auto opened = open_node(origin->id); !opened) {
         return opened;
     }
     readiness_.clear();  // the directory is ours alone now
     spdlog::info("data in {}", std::filesystem::absolute(config_.data_dir, unknown).string());
+    offer_to_backups(true);
     if (*loaded) {
         activate(std::move(*loaded), true);
     }
@@ -227,9 +241,10 @@ Result<> Hub::open_api() {
     return {};
 }
 
-Result<> Hub::open_node() {
+Result<> Hub::open_node(const std::string& restored_from) {
     node::NodeOptions options;
     options.data_dir = config_.data_dir;
+    options.restored_from = restored_from;
     options.random = seed_;
     options.log.segment_bytes = config_.wal.segment_bytes;
     options.log.bytes_max = config_.wal.bytes_max;
@@ -391,6 +406,7 @@ void Hub::activate(std::shared_ptr<const rules::RuleSet> set, bool own_files) {
                                                 queue.max_receive_count, queue.dead_letter});
     }
     node_->declare_queues(std::move(queues));
+    offer_to_backups(own_files);
     // Sinks first: a delivery the new rules owe finds its sink.
     sinks_.use(set, reach(own_files));
     for (const rules::Diagnostic& warning : set->warnings()) {
@@ -399,6 +415,16 @@ void Hub::activate(std::shared_ptr<const rules::RuleSet> set, bool own_files) {
     spdlog::info("rules: version {:016x} with {} rules, {} sinks is active", set->version(),
                  set->rules().size(), set->sinks().size());
     router_.activate(std::move(set));
+}
+
+void Hub::offer_to_backups(bool own_rules) {
+    node::BackupFiles files{{}, config_.data_dir + "/audit"};
+    if (own_rules) {
+        for (const rules::SourceFile& file : own_rules_.sources()) {
+            files.rules.push_back({name_below(config_.rules_dir, file.path), file.text});
+        }
+    }
+    node_->set_backup_files(files);
 }
 
 // What the cluster has decided goes before the directory of this node.

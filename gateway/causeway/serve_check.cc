@@ -11,6 +11,7 @@
 #include <spdlog/spdlog.h>
 
 #include "certs/peer_tls.h"
+#include "cluster/node/backup_origin.h"
 #include "cluster/node/level_mark.h"
 #include "core/base/one_line.h"
 #include "core/io/loop.h"
@@ -36,6 +37,9 @@ public:
             warn("configuration", line);
         }
         check_level();
+        if (const auto origin = node::read_backup_origin(config_.data_dir); !origin) {
+            refuse("data", origin.error().message);
+        }
         check_rules();
         check_listeners();
         check_auth();

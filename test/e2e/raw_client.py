@@ -53,7 +53,7 @@ class RawClient:
         try:
             while self.busy():
                 try:
-                    with socket.create_connection(("127.0.0.1", self.port), timeout=5) as self.socket:
+                    with socket.create_connection((self.host, self.port), timeout=5) as self.socket:
                         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                         self.buffer = b""
                         if self._connect():
@@ -84,6 +84,7 @@ class RawClient:
         return True
 
     began = False
+    host = "127.0.0.1"
 
     def _read(self):
         while True:

@@ -1,0 +1,166 @@
+// A cut: the state of every set of a cluster at one instant, which a backup then copies at leisure
+// (docs/decisions/0024-backup.md). Here is what nodes say of one, as values and as bytes
+// (docs/formats/backup.md), and when one is sound. Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/result.h"
+
+namespace causeway::node {
+
+// Each record names its members once, in each(): with the tag they have between nodes, and the key
+// they have in JSON.
+
+// The numbered streams between a set and another one.
+struct CutStream {
+    std::uint64_t set = 0;
+    std::uint64_t made = 0;      // items for the other set
+    std::uint64_t acked = 0;     // of them, deleted here because it has applied them
+    std::uint64_t accepted = 0;  // items of the other set that were applied here
+
+    bool operator==(const CutStream&) const = default;
+    template <typename Self, typename Visit>
+    static void each(Self& self, Visit visit) {
+        visit(1, "set", self.set);
+        visit(2, "made", self.made);
+        visit(3, "acked", self.acked);
+        visit(4, "accepted", self.accepted);
+    }
+};
+
+// What a set holds. A restore must arrive at the same.
+struct CutContent {
+    std::uint64_t level = 0;
+    std::uint64_t sessions = 0;
+    std::uint64_t subscriptions = 0;
+    std::uint64_t inbox_messages = 0;
+    std::uint64_t retained_messages = 0;
+    std::uint64_t queue_messages = 0;
+    std::uint64_t outbox_messages = 0;
+    std::uint64_t devices = 0;
+    std::vector<CutStream> streams;
+
+    bool operator==(const CutContent&) const = default;
+    template <typename Self, typename Visit>
+    static void each(Self& self, Visit visit) {
+        visit(1, "level", self.level);
+        visit(2, "sessions", self.sessions);
+        visit(3, "subscriptions", self.subscriptions);
+        visit(4, "inbox_messages", self.inbox_messages);
+        visit(5, "retained_messages", self.retained_messages);
+        visit(6, "queue_messages", self.queue_messages);
+        visit(7, "outbox_messages", self.outbox_messages);
+        visit(8, "devices", self.devices);
+        visit(9, "streams", self.streams);
+    }
+};
+
+struct CutSet {
+    std::uint64_t set = 0;   // 0: the control group
+    std::uint64_t node = 0;  // that led it, in `term`, with these voters
+    std::uint64_t term = 0;
+    std::vector<std::uint64_t> voters;
+    std::uint64_t index = 0;  // the last entry that is in the cut
+    std::uint64_t since = 0;  // the entries behind this one are copied; 0: the whole state is
+    CutContent content;
+
+    template <typename Self, typename Visit>
+    static void each(Self& self, Visit visit) {
+        visit(1, "set", self.set);
+        visit(2, "node", self.node);
+        visit(3, "term", self.term);
+        visit(4, "voters", self.voters);
+        visit(5, "index", self.index);
+        visit(6, "since", self.since);
+        visit(7, "content", self.content);
+    }
+};
+
+// A file that one node has for itself: "nodes/n1/audit/audit-00000001.jsonl".
+struct CutFile {
+    std::uint64_t node = 0;
+    std::string name;
+
+    template <typename Self, typename Visit>
+    static void each(Self& self, Visit visit) {
+        visit(1, "node", self.node);
+        visit(2, "name", self.name);
+    }
+};
+
+// The whole, or one node's share of it.
+struct Cut {
+    std::string id;
+    std::string cluster;
+    std::uint64_t at_ms = 0;    // wall clock
+    std::uint64_t held_ms = 0;  // so long at most did sets stand still for it
+    std::vector<CutSet> sets;   // of the whole: 0, 1, 2 …
+    std::vector<CutFile> files;
+    std::vector<std::string> missing_nodes;  // whose files are not in it
+
+    template <typename Self, typename Visit>
+    static void each(Self& self, Visit visit) {
+        visit(1, "id", self.id);
+        visit(2, "cluster", self.cluster);
+        visit(3, "at_ms", self.at_ms);
+        visit(4, "held_ms", self.held_ms);
+        visit(5, "sets", self.sets);
+        visit(6, "files", self.files);
+        visit(7, "missing_nodes", self.missing_nodes);
+    }
+};
+
+enum class CutStep : std::uint8_t { kOpen = 1, kHold, kRelease, kRead, kTouch, kEnd };
+
+struct CutRequest {
+    CutStep step{};
+    std::string id;
+    // kOpen: increments are to follow. kEnd: the backup is whole, so keep the log behind it.
+    bool keep_log = false;
+    std::string base;  // kOpen: the backup to go on from; empty: none
+    std::string part;  // kRead: which, and where the piece before said to go on
+    std::uint64_t at = 0;
+    std::vector<std::uint64_t> indexes;  // kEnd: of the cut, by set
+
+    template <typename Self, typename Visit>
+    static void each(Self& self, Visit visit) {
+        visit(1, "step", self.step);
+        visit(2, "id", self.id);
+        visit(3, "keep_log", self.keep_log);
+        visit(4, "base", self.base);
+        visit(5, "part", self.part);
+        visit(6, "at", self.at);
+        visit(7, "indexes", self.indexes);
+    }
+};
+
+// What a node has for a backup beside its sets.
+struct BackupFiles {
+    struct Text {
+        std::string name;  // a relative path
+        std::string text;
+    };
+    std::vector<Text> rules;  // of its own folder, while it evaluates them
+    std::string audit_dir;
+};
+
+std::string encode(const Cut& cut);
+std::string encode(const CutRequest& request);
+// False: damaged. Fields that are not known are skipped.
+bool decode(std::string_view bytes, Cut& out);
+bool decode(std::string_view bytes, CutRequest& out);
+
+// "control", "sets/3/state" or "sets/3/log".
+std::string part_of(const CutSet& set);
+// "nodes/n1": always two levels of a path, whatever the name is.
+std::string folder_of_node(std::string_view name);
+
+// Whether `sets` are the control group and sets 1, 2 …, and every stream between two of them goes
+// on without a gap and without a number that is given twice.
+Result<> check_sets(const std::vector<CutSet>& sets);
+
+}  // namespace causeway::node

@@ -1,0 +1,5 @@
+causeway_library(gateway_backup
+  SOURCES archive.cc certificates.cc create.cc files.cc folder.cc manifest.cc restore.cc restore_sets.cc
+  HEADERS archive.h certificates.h create.h files.h folder.h manifest.h restore.h restore_sets.h
+  DEPS core_base cluster_node gateway_auth
+  PRIVATE_DEPS OpenSSL::Crypto PkgConfig::json)

@@ -1,0 +1,51 @@
+// Builds the store of a new node from the states and logs in backups. The same backups give the
+// same tables on every node. Waits for the disk, but not for space on it.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "cluster/node/backup_cut.h"
+#include "core/state/machine.h"
+#include "core/store/store.h"
+
+namespace causeway::backup {
+
+// What a group's log goes on behind: a snapshot at `index` that the nodes 1 … `nodes` all have.
+std::string origin_at(std::uint64_t index, std::size_t nodes);
+
+class SetsRestorer {
+public:
+    // `last`: the cut that the sets are brought to; it must outlive this.
+    SetsRestorer(std::string directory, const node::Cut& last, std::size_t nodes)
+        : directory_(std::move(directory)), last_(last), nodes_(nodes) {}
+
+    Result<> open(const std::function<void(const std::string& line)>& fatal);
+    // Effect: takes the next piece of the set's state, or of a log that goes on behind what it has.
+    Result<> add(const node::CutSet& set, std::string_view piece, bool last);
+    // Effect: the sets are ready for a new cluster, and durable. Error: one does not hold what the
+    // backup says.
+    Result<> finish();
+
+private:
+    Result<> add_state(const node::CutSet& set, std::string_view piece, bool last);
+    Result<> add_log(std::string_view piece);
+    Result<> load(const node::CutSet& set);
+    Result<> commit();
+    Result<> flush();
+    [[nodiscard]] Result<> check_space() const;
+    [[nodiscard]] tl::unexpected<Error> full() const;
+
+    std::string directory_;
+    const node::Cut& last_;
+    std::size_t nodes_;
+    std::unique_ptr<store::Store> store_;
+    // Of the set whose turn it is.
+    std::unique_ptr<state::SnapshotInstaller> installer_;
+    std::unique_ptr<state::Kv> kv_;
+    std::unique_ptr<state::Machine> machine_;
+};
+
+}  // namespace causeway::backup
