@@ -150,7 +150,11 @@ void Node::Runtime::read_outbox(GroupId set, std::string sink, std::uint64_t aft
     loop_.post([this, set, sink = std::move(sink), after, bytes_max,
                 take = std::move(take)]() mutable {
         Group* group = core_->group(set);
-        const SetMs now = group != nullptr && group->serving() ? group->now() : 0;
+        if (group == nullptr) {
+            take({}, 0);  // a node that joined need not hold the set
+            return;
+        }
+        const SetMs now = group->serving() ? group->now() : 0;
         apply_thread_.ask(set, [sink = std::move(sink), after, bytes_max, now,
                                 take = std::move(take)](replica::SetState& state) mutable {
             std::vector<OwedDelivery> owed;
