@@ -363,6 +363,8 @@ void Node::watch_queues(io::Loop& loop, std::shared_ptr<const std::atomic<std::s
     runtime_->watch_queues(loop, std::move(waiters), std::move(ready));
 }
 
+void Node::ping(io::Task done) { runtime_->ping(std::move(done)); }
+
 void Node::status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> take) {
     runtime_->status(loop, std::move(take));
 }

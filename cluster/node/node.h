@@ -197,6 +197,8 @@ public:
     void watch_queues(io::Loop& loop, std::shared_ptr<const std::atomic<std::size_t>> waiters,
                       absl::AnyInvocable<void(const std::vector<std::string>&)> ready);
 
+    // Effect: `done` runs on the core loop, in its next turn. Any thread.
+    void ping(io::Task done);
     // Effect: `take` is called on `loop` with the status. Any thread.
     void status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> take);
     // Effect: `take` is called on `loop` with the sets that have a replica here. Any thread.

@@ -56,6 +56,7 @@ public:
                            bool again);
     void watch_queues(io::Loop& loop, std::shared_ptr<const std::atomic<std::size_t>> waiters,
                       absl::AnyInvocable<void(const std::vector<std::string>&)> ready);
+    void ping(io::Task done) { loop_.post(std::move(done)); }
     void status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> take);
     void queues(io::Loop& loop, absl::AnyInvocable<void(std::vector<SetQueues>)> take);
     [[nodiscard]] std::uint64_t id() const { return identity_.id; }

@@ -3,7 +3,7 @@ add_library(gateway_causeway STATIC
   api_json.cc api_server.cc api_tls.cc api_url.cc audit_commands.cc auth_setup.cc backup_commands.cc cert_commands.cc
   cluster_commands.cc completion.cc config.cc config_listeners.cc config_paths.cc config_watch.cc data_folder.cc
   device_commands.cc device_import.cc http_client.cc kept_files.cc link_tls.cc listeners_tls.cc missing_rights.cc
-  own_rules.cc password.cc
+  own_rules.cc password.cc service_manager.cc watchdog.cc
   product_commands.cc program_log.cc queue_commands.cc readiness.cc rotate.cc rules_cluster_commands.cc
   rules_commands.cc rules_directory.cc rules_offline.cc serve.cc serve_check.cc serve_command.cc served_tls.cc
   sinks.cc standard_output.cc standing.cc terminal.cc token_commands.cc upgrade_commands.cc upgrade_plan.cc)

@@ -1,21 +1,14 @@
 #include "gateway/causeway/readiness.h"
 
-#include <sys/socket.h>
-#include <sys/un.h>
-#include <unistd.h>
-
-#include <algorithm>
-#include <cerrno>
 #include <cstddef>
-#include <cstdlib>
 #include <filesystem>
-#include <string_view>
 #include <system_error>
 
 #include <spdlog/spdlog.h>
 #include <nlohmann/json.hpp>
 
 #include "gateway/causeway/data_folder.h"
+#include "gateway/causeway/service_manager.h"
 
 namespace causeway::root {
 namespace {
@@ -24,32 +17,6 @@ constexpr std::uint64_t kLookMs = 10;
 constexpr std::uint64_t kLookLateMs = 250;
 constexpr std::uint32_t kAloneWaitMs = 10'000;
 constexpr std::uint32_t kClusterWaitMs = 2'000;
-
-// Tells the service manager, if one asked for it («sd_notify(3)»): what waits for the hub goes on.
-void notify_service_manager() {
-    const char* name = std::getenv("NOTIFY_SOCKET");
-    const std::string_view path = name == nullptr ? std::string_view{} : name;
-    sockaddr_un to{};
-    if (path.empty() || path.size() >= sizeof(to.sun_path)) {
-        return;
-    }
-    to.sun_family = AF_UNIX;
-    std::copy(path.begin(), path.end(), to.sun_path);
-    if (path.front() == '@') {
-        to.sun_path[0] = '\0';  // an abstract name
-    }
-    const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + path.size());
-    constexpr std::string_view kReady = "READY=1";
-    const int socket = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (socket < 0 || ::sendto(socket, kReady.data(), kReady.size(), MSG_NOSIGNAL,
-                               reinterpret_cast<const sockaddr*>(&to), size) < 0) {
-        spdlog::warn("{}: the service manager cannot be told that the hub is ready: {}", path,
-                     std::generic_category().message(errno));
-    }
-    if (socket >= 0) {
-        ::close(socket);
-    }
-}
 
 }  // namespace
 
@@ -126,7 +93,7 @@ void Readiness::tell_ports() {
     if (auto written = write_private(file_, ports_); !written) {
         spdlog::error("{}", written.error().message);
     }
-    notify_service_manager();
+    notify_service_manager("READY=1");
 }
 
 }  // namespace causeway::root

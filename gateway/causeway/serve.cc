@@ -34,8 +34,10 @@
 #include "gateway/causeway/random_number.h"
 #include "gateway/causeway/readiness.h"
 #include "gateway/causeway/rules_directory.h"
+#include "gateway/causeway/service_manager.h"
 #include "gateway/causeway/sinks.h"
 #include "gateway/causeway/standing.h"
+#include "gateway/causeway/watchdog.h"
 #include "gateway/net/gateway.h"
 #include "gateway/registry/directory.h"
 #include "gateway/router/rule_metrics.h"
@@ -128,6 +130,7 @@ private:
         return static_cast<std::int64_t>(clock_.wall_ms() / 1000);
     }
     [[nodiscard]] std::string more_metrics();
+    void start_watchdog();
     void stop();
 
     Config config_;
@@ -160,6 +163,7 @@ private:
     // what it asks for during the start is done when the loop runs.
     io::SignalWatcher reload_signal_;
     Readiness readiness_;
+    Watchdog watchdog_{admin_};
     std::uint64_t cluster_rules_ = 0;  // the version the cluster has active; 0: the directory's
     std::string cluster_rules_fault_;  // of a newer one
     MonoMs started_at_ = 0;
@@ -493,6 +497,17 @@ std::vector<Standing> Hub::standings() const {
     return all;
 }
 
+// Threads that wait for the disk are not watched: a restart does not help a slow or full one.
+void Hub::start_watchdog() {
+    watchdog_.watch("the core loop", [this](io::Task done) { node_->ping(std::move(done)); });
+    watchdog_.watch("the sink loop", [this](io::Task done) { sinks_.ping(std::move(done)); });
+    watchdog_.watch("a gateway loop", [this](io::Task done) {
+        gateway_->status(admin_,
+                         [done = std::move(done)](const net::ShardStatus&) mutable { done(); });
+    });
+    watchdog_.start(watchdog_limit_ms());
+}
+
 void Hub::run() {
     stop_signals_ = std::make_unique<io::SignalWatcher>(
         admin_, std::initializer_list<int>{SIGTERM, SIGINT}, [this](int) {
@@ -514,7 +529,9 @@ void Hub::run() {
         sys_timer_.start(interval_ms, interval_ms);
     }
     readiness_.start(*gateway_, api_.get());
+    start_watchdog();
     admin_.run();
+    notify_service_manager("STOPPING=1");
     stop();
 }
 
@@ -548,6 +565,10 @@ int serve(const Config& config, const ConfigOptions& options) {
             status != kExitConfiguration && !rights.empty()) {
             status = kExitConfiguration;
             line += "; " + rights;
+        } else if (line.ends_with("address already in use")) {
+            line +=
+                "; stop the program that has the port (`ss -ltnp` names it), or choose another "
+                "port in the configuration";
         }
         std::cerr << "causeway: cannot start: " << line << std::endl;
         // The node's threads may run; nothing was promised to anyone yet.

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "cluster/node/node.h"
@@ -27,6 +28,9 @@ public:
     void use(std::shared_ptr<const rules::RuleSet> set, rules::SinkReach reach);
     // Effect: they are made anew if a file that they read has changed, or `always`.
     void refresh(bool always);
+
+    // Effect: `done` runs on the sink loop, in its next turn.
+    void ping(io::Task done) { loop_.post(std::move(done)); }
 
     void start();
     // Effect: what is in flight is cut and still owed; the thread has ended.
