@@ -77,7 +77,8 @@ void add_publish_options(CLI::App& app, PublishOptions& publish) {
             publish.payload_bytes = static_cast<std::uint32_t>(text.size());
         },
         "The payload of every message instead; then nothing can be counted at subscribers");
-    app.add_option("--qos", publish.qos, "QoS of the messages")->capture_default_str();
+    app.add_option("--qos", publish.qos, "QoS of the messages")
+        ->default_str(std::to_string(publish.qos));
     app.add_option("--inflight", publish.inflight,
                    "Unacknowledged messages per publisher (QoS 1 and 2)")
         ->capture_default_str();
@@ -133,7 +134,8 @@ void add_sub(CLI::App& bench, int& exit_code) {
     app.add_option("--filter", subscribe.filter,
                    "Topic filter, also $share/group/filter; %i is the subscriber's number")
         ->capture_default_str();
-    app.add_option("--sub-qos", subscribe.qos, "QoS of the subscriptions")->capture_default_str();
+    app.add_option("--sub-qos", subscribe.qos, "QoS of the subscriptions")
+        ->default_str(std::to_string(subscribe.qos));
     app.add_option("--client-id", subscribe.client_id, "Subscriber's client id")
         ->capture_default_str();
     app.add_option("--expect", subscribe.expected,
@@ -168,7 +170,8 @@ void add_mem(CLI::App& bench, int& exit_code, Fetch fetch) {
     app.add_option("--client-id", subscribe.client_id, "Client id; %i is its number")
         ->capture_default_str();
     app.add_option("--filter", subscribe.filter, "Topic filter")->capture_default_str();
-    app.add_option("--sub-qos", subscribe.qos, "QoS of the subscriptions")->capture_default_str();
+    app.add_option("--sub-qos", subscribe.qos, "QoS of the subscriptions")
+        ->default_str(std::to_string(subscribe.qos));
     add_client_options(app, options->client);
     add_run_options(app, options->run);
     app.footer(

@@ -18,19 +18,30 @@ struct Words {
     std::vector<std::string> words;
 };
 
-void collect(const CLI::App& app, const std::string& path, std::vector<Words>& out) {
-    Words here{path, {}};
+// To CLI11 a group of options is a subcommand without a name.
+void add_words(const CLI::App& app, std::vector<std::string>& words) {
     for (const CLI::App* sub : app.get_subcommands([](const CLI::App*) { return true; })) {
-        here.words.push_back(sub->get_name());
+        if (sub->get_name().empty()) {
+            add_words(*sub, words);
+        } else {
+            words.push_back(sub->get_name());
+        }
     }
     for (const CLI::Option* option : app.get_options()) {
         for (const std::string& name : option->get_lnames()) {
-            here.words.push_back("--" + name);
+            words.push_back("--" + name);
         }
     }
+}
+
+void collect(const CLI::App& app, const std::string& path, std::vector<Words>& out) {
+    Words here{path, {}};
+    add_words(app, here.words);
     std::sort(here.words.begin(), here.words.end());
+    here.words.erase(std::unique(here.words.begin(), here.words.end()), here.words.end());
     out.push_back(std::move(here));
-    for (const CLI::App* sub : app.get_subcommands([](const CLI::App*) { return true; })) {
+    const auto is_named = [](const CLI::App* sub) { return !sub->get_name().empty(); };
+    for (const CLI::App* sub : app.get_subcommands(is_named)) {
         collect(*sub, path.empty() ? sub->get_name() : path + " " + sub->get_name(), out);
     }
 }
@@ -41,6 +52,10 @@ std::string joined(const std::vector<std::string>& words) {
         out += (out.empty() ? "" : " ") + word;
     }
     return out;
+}
+
+std::string quoted_command(const Words& one) {
+    return one.path.empty() ? "causeway" : "'causeway " + one.path + "'";
 }
 
 // The words that are subcommands decide; files are completed beside the options.
@@ -72,17 +87,54 @@ std::string bash_script(const std::vector<Words>& all) {
     return out;
 }
 
-std::string fish_script(const std::vector<Words>& all) {
-    std::string out = "# fish completion of causeway: causeway completion fish | source\n";
+// Works both as the file _causeway in $fpath and through eval.
+std::string zsh_script(const std::vector<Words>& all) {
+    std::string out =
+        "#compdef causeway\n"
+        "_causeway() {\n"
+        "    local at=causeway word\n"
+        "    local -A after=(\n";
     for (const Words& one : all) {
-        std::string condition = "__fish_use_subcommand";
-        if (!one.path.empty()) {
-            condition = "string match -q -- 'causeway " + one.path + "*' (commandline -cp)";
-        }
+        out += "        " + quoted_command(one) + " '" + joined(one.words) + "'\n";
+    }
+    return out +
+           "    )\n"
+           "    for word in ${words[2,CURRENT-1]}; do\n"
+           "        word=\"$at $word\"\n"
+           "        [[ -n ${after[$word]} ]] && at=$word\n"
+           "    done\n"
+           "    local -a offered=(${=after[$at]})\n"
+           "    [[ $PREFIX == -* ]] || offered=(${offered:#-*})\n"
+           "    compadd -a offered || _files\n"
+           "}\n"
+           "if [[ ${funcstack[1]} == _causeway ]]; then\n"
+           "    _causeway \"$@\"\n"
+           "else\n"
+           "    compdef _causeway causeway\n"
+           "fi\n";
+}
+
+std::string fish_script(const std::vector<Words>& all) {
+    std::string out =
+        "# fish completion of causeway: causeway completion fish | source\n"
+        "function __causeway_at\n"
+        "    set -l known";
+    for (const Words& one : all) {
+        out += " " + quoted_command(one);
+    }
+    out +=
+        "\n"
+        "    set -l at causeway\n"
+        "    for word in (commandline -opc)\n"
+        "        contains -- \"$at $word\" $known; and set at \"$at $word\"\n"
+        "    end\n"
+        "    test $at = $argv[1]\n"
+        "end\n";
+    for (const Words& one : all) {
         for (const std::string& word : one.words) {
             const bool option = word.starts_with("--");
-            out += "complete -c causeway -n \"" + condition + "\" " +
-                   (option ? "-l " + word.substr(2) : "-a " + word) + "\n";
+            out += "complete -c causeway -n \"__causeway_at " + quoted_command(one) + "\" " +
+                   (option ? "-l " + word.substr(2) : "-f -a " + word) + "\n";
         }
     }
     return out;
@@ -103,9 +155,7 @@ void add_completion_command(CLI::App& app, int& exit_code) {
         if (*shell == "fish") {
             std::cout << fish_script(all);
         } else {
-            // zsh reads the script of bash with its own emulation.
-            std::cout << (*shell == "zsh" ? "autoload -U +X bashcompinit && bashcompinit\n" : "")
-                      << bash_script(all);
+            std::cout << (*shell == "zsh" ? zsh_script(all) : bash_script(all));
         }
         exit_code = 0;
     });

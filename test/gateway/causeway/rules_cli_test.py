@@ -158,7 +158,7 @@ class Tools(unittest.TestCase):
         done = subprocess.run(["bash", "-c", ask], capture_output=True, text=True, check=True)
         self.assertEqual(done.stdout.split("\n")[:2], ["explain", "--input"])
         self.assertIn("complete -c causeway", self.run_tool("completion", "fish").stdout)
-        self.assertIn("bashcompinit", self.run_tool("completion", "zsh").stdout)
+        self.assertIn("#compdef causeway", self.run_tool("completion", "zsh").stdout)
         self.run_tool("completion", "cmd", code=2)
 
 
