@@ -54,11 +54,9 @@ std::string one_line(std::string_view text) {
     line.reserve(text.size());
     while (!text.empty()) {
         const Character next = first_of(text);
-        if (next.size == 0) {
-            line += '?';
-        } else if (is_blank(next.code)) {
+        if (next.size != 0 && is_blank(next.code)) {
             line += ' ';
-        } else if (is_control(next.code)) {
+        } else if (next.size == 0 || is_control(next.code)) {
             line += '?';
         } else {
             line.append(text.substr(0, next.size));

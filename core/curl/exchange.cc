@@ -73,7 +73,7 @@ bool Exchange::set_up(const Call& call, std::string_view body) {
     add_header("Expect:");  // No waiting for «100 Continue».
     for (const auto& [name, value] : call.headers) {
         // "Name;" is how libcurl is told of a header without a value.
-        add_header(value.empty() ? name + ";" : name + ": " + value);
+        add_header(value.empty() ? name + ";" : (name + ": ").append(value));
     }
     set(CURLOPT_HTTPHEADER, headers_.get());
     set_body(call.method, body);

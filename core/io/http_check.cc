@@ -34,7 +34,7 @@ void split_target(HttpRequest& request) {
 bool take_absolute_target(HttpRequest& request) {
     const std::size_t scheme = request.target.find("://");
     if (scheme == std::string::npos ||
-        !is_one_of(std::string_view(request.target).substr(0, scheme),
+        !is_one_of(std::string_view{request.target}.substr(0, scheme),
                    std::array<std::string_view, 2>{"http", "https"})) {
         return false;
     }

@@ -15,8 +15,8 @@ using rocksdb::IOStatus;
 
 class PrivateFileSystem final : public rocksdb::FileSystemWrapper {
 public:
-    explicit PrivateFileSystem(std::shared_ptr<rocksdb::FileSystem> below)
-        : FileSystemWrapper(std::move(below)) {}
+    explicit PrivateFileSystem(const std::shared_ptr<rocksdb::FileSystem>& below)
+        : FileSystemWrapper(below) {}
     [[nodiscard]] const char* Name() const override { return "CausewayPrivate"; }
 
     IOStatus NewWritableFile(const std::string& name, const FileOptions& options,

@@ -266,9 +266,9 @@ Result<std::shared_ptr<const Jwks>> Jwks::parse(std::string_view json_text) {
         if (fault.empty()) {
             jwks->keys_.push_back(std::move(key));
         } else if (jwks->passed_over_.size() < kJwksKeysMax) {
-            jwks->passed_over_.push_back(
-                path + (key.id.empty() ? "" : " (kid \"" + shown(std::move(key.id)) + "\")") + " " +
-                fault);
+            const std::string kid =
+                key.id.empty() ? " " : " (kid \"" + shown(std::move(key.id)) + "\") ";
+            jwks->passed_over_.push_back((path + kid).append(fault));
         }
         if (jwks->keys_.size() > kJwksKeysMax) {
             return fail("keys: at most " + std::to_string(kJwksKeysMax));

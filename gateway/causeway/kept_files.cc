@@ -42,6 +42,7 @@ std::optional<std::string> read(const std::string& path) {
 
 std::vector<std::string> paths_of(const std::vector<std::string*>& files) {
     std::vector<std::string> paths;
+    paths.reserve(files.size());
     for (const std::string* file : files) {
         paths.push_back(*file);
     }

@@ -66,8 +66,9 @@ std::string OwnRules::what_is_away() const {
     for (const std::string& link : links_away(dir_)) {
         for (const std::string& path : paths_) {
             if (path.starts_with(link + "/")) {
-                return path + " is gone, for " + link +
-                       " leads nowhere: mount what it leads to, or remove the link";
+                return (path + " is gone, for ")
+                    .append(link)
+                    .append(" leads nowhere: mount what it leads to, or remove the link");
             }
         }
     }

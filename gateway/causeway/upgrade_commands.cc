@@ -105,6 +105,18 @@ void print_plan(const UpgradeArguments& arguments, const Json& view, const std::
     }
 }
 
+// False: the request failed, and asking again later will not help.
+bool post_or_defer(const std::string& url, const Json& body) {
+    const HttpAnswer answer = send_request("POST", url, body.dump());
+    return answer.status == 409 || answer.status == 503 || good(answer);
+}
+
+bool ask_for_handovers(const std::string& api, const StopPlan& plan) {
+    return std::all_of(plan.handovers.begin(), plan.handovers.end(), [&api](const Handover& one) {
+        return post_or_defer(api + "/v1/cluster/transfer", {{"set", one.set}, {"node", one.to}});
+    });
+}
+
 int plan_upgrade(const UpgradeArguments& arguments) {
     Patience patience(arguments.wait_s);
     std::string next;
@@ -131,15 +143,8 @@ int plan_upgrade(const UpgradeArguments& arguments) {
             print_plan(arguments, view, version, next, plan);
             return 0;
         }
-        for (std::size_t i = 0; plan.waits_for.empty() && i < plan.handovers.size(); ++i) {
-            const Handover& handover = plan.handovers[i];
-            const HttpAnswer answer =
-                send_request("POST", arguments.api + "/v1/cluster/transfer",
-                             Json{{"set", handover.set}, {"node", handover.to}}.dump());
-            const bool not_now = answer.status == 409 || answer.status == 503;
-            if (!not_now && !good(answer)) {
-                return 2;
-            }
+        if (plan.waits_for.empty() && !ask_for_handovers(arguments.api, plan)) {
+            return 2;
         }
         if (!patience.wait_for(plan.waits_for.empty() ? next + " hands its leaderships over"
                                                       : plan.waits_for.front())) {
@@ -180,12 +185,9 @@ int finish_upgrade(const UpgradeArguments& arguments) {
             std::cerr << level_text(view);
             return 1;
         }
-        if (stage == "ready") {
-            const HttpAnswer answer =
-                send_request("POST", arguments.api + "/v1/cluster/finish-upgrade", "{}");
-            if (answer.status != 409 && answer.status != 503 && !good(answer)) {
-                return 2;
-            }
+        if (stage == "ready" &&
+            !post_or_defer(arguments.api + "/v1/cluster/finish-upgrade", Json::object())) {
+            return 2;
         }
         Json reasons = upgrade.value("waits_for", Json::array());
         reasons = reasons.empty() ? view.at("problems") : reasons;

@@ -55,7 +55,8 @@ def test_secrets_that_do_not_arrive_are_no_success():
             done = refused(words, *command, stdout=full)
             assert "No space left" in done.stderr, done
         # It stops, and says whose secrets nobody knows and where to go on.
-        done = refused("lines 1 to 2", "device", "import", "-", "--generate", "--batch", "2", "--parallel", "1", *api, stdout=full,
+        done = refused("lines 1 to 2", "device", "import", "-", "--generate", "--batch", "2", "--parallel", "1", *api,
+                       stdout=full,
                        given=lines("b", "c", "d", "e", "f"))
         assert "--from-line 3" in done.stderr, done
         assert [device["name"] for device in hub.get("/v1/devices?max=9")[1]["devices"]] == ["a", "b", "c"]
@@ -65,7 +66,8 @@ def test_messages_that_nobody_got_are_not_acknowledged():
     with Hub(PROGRAM) as hub, open("/dev/full", "wb") as full:
         for payload in ("one", "two"):
             assert run("queue", "send", "jobs", payload, "--api", hub.api).returncode == 0
-        receive = ("queue", "receive", "jobs", "--max", "2", "--visibility-timeout", "1", "--wait", "30", "--api", hub.api)
+        receive = ("queue", "receive", "jobs", "--max", "2", "--visibility-timeout", "1", "--wait", "30", "--api",
+                   hub.api)
         refused("nothing is acknowledged", *receive, stdout=full)
         # A reader that has gone, for a program that systemd runs: SIGPIPE is ignored.
         ours, theirs = os.pipe()
@@ -80,14 +82,17 @@ def test_messages_that_nobody_got_are_not_acknowledged():
 def test_output_that_nobody_wants_is_no_fault():
     with tempfile.TemporaryDirectory() as folder, Hub(PROGRAM) as hub:
         pathlib.Path(folder, "rules.json").write_text(json.dumps(RULE))
-        closed = subprocess.run(["sh", "-c", 'exec "$@" <&- >&- 2>&-', "sh", PROGRAM, "rules", "check", folder], timeout=60)
+        closed = subprocess.run(["sh", "-c", 'exec "$@" <&- >&- 2>&-', "sh", PROGRAM, "rules", "check", folder],
+                                timeout=60)
         assert closed.returncode == 0, closed
         # Nothing else gets the numbers of the three.
         config = json.dumps({**hub.config, "node": {"data_dir": folder + "/data"}})
         pathlib.Path(folder, "config.json").write_text(config)
-        other = subprocess.Popen(["sh", "-c", 'exec "$@" <&- >&- 2>&-', "sh", PROGRAM, "serve", "--config", folder + "/config.json"])
+        other = subprocess.Popen(["sh", "-c", 'exec "$@" <&- >&- 2>&-', "sh", PROGRAM, "serve", "--config",
+                                  folder + "/config.json"])
         try:
-            wait_until("it serves", lambda: other.poll() is not None or pathlib.Path(folder, "data/ports.json").exists(), 60)
+            wait_until("it serves",
+                       lambda: other.poll() is not None or pathlib.Path(folder, "data/ports.json").exists(), 60)
             assert {os.readlink(f"/proc/{other.pid}/fd/{number}") for number in range(3)} == {"/dev/null"}
         finally:
             other.send_signal(signal.SIGTERM)
@@ -128,7 +133,8 @@ def test_a_hub_says_that_its_rules_are_gone():
     with Hub(PROGRAM, rules=[RULE]) as hub:
         (hub.rules / "rules.json").unlink()
         wait_until("it says so", lambda: f"no *.json below {hub.rules}" in hub.log_text())
-        wait_until("health says so", lambda: any("holds none any more" in line for line in hub.get("/healthz")[1]["problems"]))
+        wait_until("health says so",
+                   lambda: any("holds none any more" in line for line in hub.get("/healthz")[1]["problems"]))
         (hub.rules / "none.json").write_text("[]")
         wait_until("it is meant", lambda: not hub.get("/healthz")[1]["problems"])
 
@@ -160,7 +166,8 @@ def test_devices_come_from_pipes_and_not_from_folders():
         writer.join()
         assert done.returncode == 0 and "2 devices are there" in done.stderr, done
         # A password as PowerShell writes it to a file is not taken for another one.
-        refused("save it as UTF-8", "device", "password", "pump/a", "--api", hub.api, given="a horse\r\n".encode("utf-16"))
+        refused("save it as UTF-8", "device", "password", "pump/a", "--api", hub.api,
+                given="a horse\r\n".encode("utf-16"))
         assert "passwords" not in hub.get("/v1/devices/pump/a")[1]
 
 
@@ -190,7 +197,8 @@ class Plain(http.server.BaseHTTPRequestHandler):
 
 
 class Tls:
-    """A server that asks for a client certificate of `ca`, if it has one, and keeps what comes before and instead of TLS."""
+    """A server that asks for a client certificate of `ca`, if it has one, and keeps what comes before and instead
+    of TLS."""
 
     def __init__(self, certs, version, ca=None):
         self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -237,8 +245,11 @@ def test_a_token_goes_in_the_clear_only_where_nothing_else_is_spoken():
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Plain)
     server.seen = []
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    ask = lambda host, port, **options: run("queue", "list", "--api", f"{host}:{port}", **options)
-    # On loopback, and without a token, as it is written. libcurl takes hub.localhost for this machine, the program for another.
+
+    def ask(host, port, **options):
+        return run("queue", "list", "--api", f"{host}:{port}", **options)
+    # On loopback, and without a token, as it is written. libcurl takes hub.localhost for this machine, the program
+    # for another.
     assert ask("127.0.0.1", server.server_port, env=environment).returncode == 0
     assert ask("hub.localhost", server.server_port).returncode == 0
     assert server.seen == [("/v1/queues", "Bearer a-token"), ("/v1/queues", None)], server.seen
@@ -255,7 +266,8 @@ def test_a_token_goes_in_the_clear_only_where_nothing_else_is_spoken():
         done = ask("hub.localhost", hub.port, env=environment)
         assert done.returncode == 2 and "--api-ca" in done.stderr and "https://hub.localhost" in done.stderr, done
         assert len(hub.clear) == 1 and b"a-token" not in hub.clear[0], hub.clear
-        assert ask("hub.localhost", hub.port, env={**environment, "CAUSEWAY_API_CA": f"{folder}/ca.crt"}).returncode == 0
+        assert ask("hub.localhost", hub.port,
+                   env={**environment, "CAUSEWAY_API_CA": f"{folder}/ca.crt"}).returncode == 0
         assert len(hub.clear) == 1, hub.clear
         hub.listener.close()
 
@@ -273,7 +285,8 @@ def test_whose_certificate_is_wrong():
             ask = ("queue", "list", "--api", f"https://127.0.0.1:{hub.port}")
             trusting = (*ask, "--api-ca", f"{folder}/hub/ca.crt")
             assert run(*trusting, "--api-cert", mine + ".crt").returncode == 0
-            for own in ((), ("--api-cert", foreign + ".crt"), ("--api-cert", mine + ".crt", "--api-key", foreign + ".key"),
+            for own in ((), ("--api-cert", foreign + ".crt"),
+                        ("--api-cert", mine + ".crt", "--api-key", foreign + ".key"),
                         ("--api-cert", mine + ".crt", "--api-key", folder + "/none")):
                 done = refused("--api-cert", *trusting, *own)
                 assert "--api-ca" not in done.stderr, done

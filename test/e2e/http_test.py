@@ -1,4 +1,5 @@
-"""HTTP in both directions: what the API makes of requests, and what the hub asks of others: sinks and the callback of logins.
+"""HTTP in both directions: what the API makes of requests, and what the hub asks of others: sinks and the callback
+of logins.
 
 Usage: http_test.py PATH_OF_CAUSEWAY [TEST...]
 """
@@ -14,10 +15,12 @@ from hub import Hook, Hub, run_tests, wait_until
 PROGRAM = sys.argv[1]
 
 RESOURCES = {
-    "GET": ["/healthz", "/metrics", "/v1/queues", "/v1/memory", "/v1/cluster", "/v1/audit", "/v1/rules/metrics", "/v1/products",
+    "GET": ["/healthz", "/metrics", "/v1/queues", "/v1/memory", "/v1/cluster", "/v1/audit", "/v1/rules/metrics",
+            "/v1/products",
             "/v1/devices"],
     "POST": ["/v1/publish", "/v1/queues/q/messages", "/v1/queues/q/receive", "/v1/queues/q/ack", "/v1/cluster/transfer",
-             "/v1/cluster/drain", "/v1/cluster/remove", "/v1/cluster/move-address", "/v1/rules/activate", "/v1/rules/test",
+             "/v1/cluster/drain", "/v1/cluster/remove", "/v1/cluster/move-address", "/v1/rules/activate",
+             "/v1/rules/test",
              "/v1/devices/import", "/v1/devices/p/d/rotate"],
     "GET PUT": ["/v1/rules"],
     "GET POST": ["/v1/tokens"],
@@ -70,16 +73,19 @@ def test_the_address_of_the_api_as_people_write_it():
         hub.post("/v1/queues/jobs/messages", {"payload": "one"})
         for api in (hub.api, hub.api + "/", hub.api.removeprefix("http://")):
             for command in (["queue", "list"], ["cluster", "status"], ["rules", "status"],
-                            ["bench", "mem", "--sessions", "2", "--steps", "2", "--settle", "0", "--port", str(hub.tcp)]):
+                            ["bench", "mem", "--sessions", "2", "--steps", "2", "--settle", "0", "--port",
+                             str(hub.tcp)]):
                 done = subprocess.run([PROGRAM, *command, "--api", api], capture_output=True, text=True, timeout=60)
                 assert done.returncode == 0, (api, command, done)
-        done = subprocess.run([PROGRAM, "queue", "list", "--api", "ftp://hub"], capture_output=True, text=True, timeout=60)
+        done = subprocess.run([PROGRAM, "queue", "list", "--api", "ftp://hub"], capture_output=True, text=True,
+                              timeout=60)
         assert done.returncode == 2 and "ftp://hub" in done.stderr, done
 
 
 def test_what_a_sink_gives_up_is_in_the_log():
     hooks = {f"s{status}": Hook(lambda calls, status=status: status) for status in (401, 404, 301)}
-    sinks = [{"sink": name, "type": "http", "url": hook.url + "/in?key=do-not-tell", "headers": {"Authorization": "Bearer do-not-tell"}}
+    sinks = [{"sink": name, "type": "http", "url": hook.url + "/in?key=do-not-tell",
+              "headers": {"Authorization": "Bearer do-not-tell"}}
              for name, hook in hooks.items()]
     rule = {"id": "r", "sql": "SELECT VALUE payload FROM 'in'", "actions": [{"http": {"sink": name}} for name in hooks]}
     with Hub(PROGRAM, [*sinks, rule]) as hub:
@@ -87,7 +93,9 @@ def test_what_a_sink_gives_up_is_in_the_log():
         for number in range(3):
             publisher.publish("in", str(number))
         wait_until("all are asked", lambda: all(len(hook.calls) == 3 for hook in hooks.values()))
-        lines = lambda name: [line for line in hub.log_text().splitlines() if f"sink {name}: gave up" in line]
+
+        def lines(name):
+            return [line for line in hub.log_text().splitlines() if f"sink {name}: gave up" in line]
         wait_until("all are told", lambda: all(lines(name) for name in hooks))
         for name, hook in hooks.items():
             assert len(lines(name)) == 1, lines(name)

@@ -27,7 +27,8 @@ def configure(node, port, listed):
     path = node.folder / "config.json"
     config = json.loads(path.read_text())
     config["cluster"]["nodes"] = [
-        {"id": i, "name": f"n{number}", "address": f"{cluster.node(number).host}:{port if number == node.number else at}"}
+        {"id": i, "name": f"n{number}",
+         "address": f"{cluster.node(number).host}:{port if number == node.number else at}"}
         for i, (number, at) in enumerate(sorted(listed.items()), 1)]
     path.write_text(json.dumps(config))
 
@@ -79,7 +80,8 @@ def test_every_node_lists_all_queues_and_counts():
         assert listed(node) == want, listed(node)
         status, rule = node.get("/v1/rules/all/metrics")
         assert status == 200 and rule["matched"] == SETS and rule["actions"][0]["sent"] == SETS, rule
-    shown = subprocess.run([cluster.program, "queue", "list", "--api", cluster.node(3).api], capture_output=True, text=True)
+    shown = subprocess.run([cluster.program, "queue", "list", "--api", cluster.node(3).api], capture_output=True,
+                           text=True)
     assert shown.returncode == 0 and all(queue in shown.stdout for queue in want), shown
     status = subprocess.run([cluster.program, "rules", "status", "--api", cluster.node(3).api], capture_output=True,
                             text=True)

@@ -50,7 +50,9 @@ def test_a_hub_that_ran_starts_again_whatever_became_of_its_files():
 
         rules.write_text("[{")
         certificate.write_text("no certificate")
-        problems = lambda: [line.split(":")[0] for line in hub.get("/healthz")[1]["problems"]]
+
+        def problems():
+            return [line.split(":")[0] for line in hub.get("/healthz")[1]["problems"]]
         wait_until("health has both", lambda: problems() == ["rules", "listener 1"])
         code, said = serve(hub, "--check")
         assert code == 1 and "rules.json:1:" in said and str(certificate) in said, (code, said)
@@ -75,7 +77,9 @@ def test_a_configuration_that_would_not_start_again_is_told():
     with Hub(PROGRAM, []) as hub:
         path = hub.folder / "config.json"
         good = path.read_text()
-        problems = lambda: hub.get("/healthz")[1]["problems"]
+
+        def problems():
+            return hub.get("/healthz")[1]["problems"]
         path.write_text(good.replace("listeners", "listenres"))
         wait_until("health has it", lambda: [line for line in problems() if line.startswith("configuration: ")])
         assert hub.get("/healthz")[0] == 200 and hub.metrics()['causeway_files_refused{part="configuration"}'] == 1
@@ -87,14 +91,17 @@ def test_a_configuration_that_would_not_start_again_is_told():
 
 def test_the_check_says_what_ends_soon():
     with Hub(PROGRAM, []).with_tls() as hub:
-        subprocess.run([PROGRAM, "cert", "issue-server", "--dir", str(hub.certificates.dir), "--force", "--days", "3", "--name",
+        subprocess.run([PROGRAM, "cert", "issue-server", "--dir", str(hub.certificates.dir), "--force", "--days", "3",
+                        "--name",
                         "localhost"], check=True, capture_output=True)
         code, said = serve(hub, "--check")
-        assert code == 0 and "warning: listeners[1]: certificate" in said and f"data in {hub.data}" in said, (code, said)
+        assert code == 0 and "warning: listeners[1]: certificate" in said and f"data in {hub.data}" in said, \
+            (code, said)
         (hub.rules / "rules.json").write_text(json.dumps(
-            [{"sink": "hook", "type": "http", "url": "http://127.0.0.1:1/", "headers": {"X": {"file": "secrets/none"}}}]))
+            [{"sink": "hook", "type": "http", "url": "http://127.0.0.1:1/",
+              "headers": {"X": {"file": "secrets/none"}}}]))
         code, said = serve(hub, "--check")
-        assert code == 1 and f"sink hook: " in said and f"{hub.folder}/secrets/none" in said, (code, said)
+        assert code == 1 and "sink hook: " in said and f"{hub.folder}/secrets/none" in said, (code, said)
 
 
 def test_a_renewed_secret_of_a_sink_counts():
@@ -112,7 +119,8 @@ def test_a_renewed_secret_of_a_sink_counts():
 
         publisher = Client().connect(hub)
         publisher.publish("in", "0")
-        wait_until("health has the sink", lambda: [line for line in hub.get("/healthz")[1]["problems"] if "sinks: " in line])
+        wait_until("health has the sink",
+                   lambda: [line for line in hub.get("/healthz")[1]["problems"] if "sinks: " in line])
         mount("first")
         (hub.folder / "secrets/token").symlink_to("..data/token")
         wait_until("what was owed went out", lambda: hook.calls)
@@ -207,7 +215,8 @@ def refused(hub, **options):
     """A start that must not succeed: its exit status and the one line that it says."""
     path = hub.folder / "config.json"
     path.write_text(json.dumps(hub.config))
-    done = subprocess.run([PROGRAM, "serve", "--config", str(path)], capture_output=True, text=True, timeout=60, **options)
+    done = subprocess.run([PROGRAM, "serve", "--config", str(path)], capture_output=True, text=True, timeout=60,
+                          **options)
     lines = done.stderr.strip().splitlines()
     assert len(lines) == 1, done
     return done.returncode, lines[0]

@@ -51,7 +51,7 @@ public:
 
 class NodeTest : public ::testing::Test, public SubmitterEvents {
 protected:
-    ~NodeTest() override { stop(); }
+    void TearDown() override { stop(); }
     void start() {
         NodeOptions options;
         options.data_dir = directory_.path();

@@ -26,6 +26,7 @@ protected:
     }
     void send(int count, std::uint32_t delay_s = 0) {
         std::vector<std::string> commands;
+        commands.reserve(count);
         for (int i = 0; i < count; ++i) {
             commands.push_back(rig.numbered(0, QueueSend{"q", "", "x", delay_s}));
         }
@@ -49,6 +50,7 @@ protected:
     }
     void publish(std::string_view topic, int count) {
         std::vector<std::string> commands;
+        commands.reserve(count);
         for (int i = 0; i < count; ++i) {
             commands.push_back(rig.publish_command(topic, "x", 1));
         }

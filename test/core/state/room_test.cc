@@ -237,7 +237,7 @@ TEST(Losses, NameSoManyClientsAndCountTheRest) {
     sum.add(losses);
     EXPECT_THAT(sum.clients, SizeIs(InboxLosses::kClientsMax));
     EXPECT_EQ(sum.clients[0].messages, 4U);
-    EXPECT_EQ(sum.others, 2 * 2 * (20 - InboxLosses::kClientsMax));
+    EXPECT_EQ(sum.others, (20 - InboxLosses::kClientsMax) * 2 * 2);
 }
 
 // A client that wants to know subscribes to it; any version of MQTT will do.

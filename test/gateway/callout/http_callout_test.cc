@@ -17,7 +17,6 @@ namespace {
 using auth::CalloutAnswer;
 using rules::answer;
 using rules::HttpServer;
-using rules::SeenRequest;
 
 struct HttpCalloutTest : testing::Test {
     CalloutAnswer ask(auth::Callout& callout, const std::string& password = "secret") {

@@ -21,13 +21,13 @@ protected:
         base = fs::canonical(::mkdtemp(name.data()));
         data = base / "data";
     }
-    ~DataFolder() override { fs::remove_all(base); }
+    void TearDown() override { fs::remove_all(base); }
 
     static void make(const fs::path& file) {
         fs::create_directories(file.parent_path());
         std::ofstream(file) << "x";
-        fs::permissions(file, fs::perms(0644));
-        fs::permissions(file.parent_path(), fs::perms(0755));
+        fs::permissions(file, static_cast<fs::perms>(0644));
+        fs::permissions(file.parent_path(), static_cast<fs::perms>(0755));
     }
     static unsigned mode(const fs::path& path) {
         return static_cast<unsigned>(fs::status(path).permissions());
@@ -65,13 +65,13 @@ TEST_F(DataFolder, WhatAnEarlierVersionMadeIsClosedToOthers) {
 TEST_F(DataFolder, OthersReachTheCaAndNothingElse) {
     make(data / "identity");
     make(data / "certs/ca.crt");
-    fs::permissions(data, fs::perms(0755));
+    fs::permissions(data, static_cast<fs::perms>(0755));
     EXPECT_EQ(open_data_folder(data), "");
     EXPECT_EQ(mode(data), 0711U);
     EXPECT_EQ(mode(data / "identity"), 0600U);
     EXPECT_EQ(mode(data / "certs"), 0755U);
     EXPECT_EQ(mode(data / "certs/ca.crt"), 0644U);
-    fs::permissions(data, fs::perms(0700));
+    fs::permissions(data, static_cast<fs::perms>(0700));
     EXPECT_EQ(open_data_folder(data), "");
     EXPECT_EQ(mode(data), 0700U) << "who closed it meant it";
 }
@@ -88,7 +88,7 @@ TEST_F(DataFolder, WhatIsNotTheHubsKeepsItsRights) {
 
 TEST_F(DataFolder, OneForEverybodyStaysSo) {
     fs::create_directory(data);
-    fs::permissions(data, fs::perms(01777));
+    fs::permissions(data, static_cast<fs::perms>(01777));
     EXPECT_EQ(open_data_folder(data), "");
     EXPECT_EQ(mode(data), 01777U);
 }

@@ -16,7 +16,8 @@ public:
     TestFolder() {
         std::string name = std::filesystem::path(testing::TempDir()) / "root.XXXXXX";
         path_ = ::mkdtemp(name.data());
-        std::filesystem::permissions(path_, std::filesystem::perms(0755));  // for AsNobody
+        std::filesystem::permissions(path_,
+                                     static_cast<std::filesystem::perms>(0755));  // for AsNobody
     }
     ~TestFolder() { std::filesystem::remove_all(path_); }
     TestFolder(const TestFolder&) = delete;

@@ -26,7 +26,7 @@ protected:
     }
     void close(const std::string& name, int mode) const {
         std::filesystem::permissions(folder_.write("data/" + name, "x"),
-                                     std::filesystem::perms(mode));
+                                     static_cast<std::filesystem::perms>(mode));
     }
     [[nodiscard]] std::string found() const {
         const AsNobody nobody;
@@ -45,20 +45,20 @@ TEST_F(MissingRights, AreNoneWhereAStartMayHaveAll) {
 
 TEST_F(MissingRights, AreThoseOnDataOfAnotherUser) {
     close("wal/wal-00000001.log", 0);
-    std::filesystem::permissions(folder_ / "data/wal", std::filesystem::perms(0777));
+    std::filesystem::permissions(folder_ / "data/wal", static_cast<std::filesystem::perms>(0777));
     EXPECT_THAT(found(), StartsWith((folder_ / "data/wal/wal-00000001.log") + " cannot be used: "));
     if (::geteuid() == 0) {
         EXPECT_THAT(found(), HasSubstr("chown -R 65534 " + (folder_ / "data")));
     }
-    std::filesystem::permissions(folder_ / "data", std::filesystem::perms(0));
+    std::filesystem::permissions(folder_ / "data", static_cast<std::filesystem::perms>(0));
     EXPECT_THAT(found(), StartsWith((folder_ / "data") + " cannot be used: "));
-    std::filesystem::permissions(folder_ / "data", std::filesystem::perms(0700));
+    std::filesystem::permissions(folder_ / "data", static_cast<std::filesystem::perms>(0700));
 }
 
 TEST_F(MissingRights, AreThoseToMakeTheFolder) {
     config_.data_dir = folder_ / "closed/data";
     std::filesystem::create_directory(folder_ / "closed");
-    std::filesystem::permissions(folder_ / "closed", std::filesystem::perms(0555));
+    std::filesystem::permissions(folder_ / "closed", static_cast<std::filesystem::perms>(0555));
     EXPECT_THAT(found(), HasSubstr("install -d -m 700 -o "));
 }
 

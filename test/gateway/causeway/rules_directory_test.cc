@@ -23,7 +23,7 @@ protected:
         std::string name = testing::TempDir() + "/rules.XXXXXX";
         folder_ = ::mkdtemp(name.data());
     }
-    ~RulesDirectory() override { fs::remove_all(folder_); }
+    void TearDown() override { fs::remove_all(folder_); }
 
     void write(const std::string& name, const std::string& text) const {
         fs::create_directories((folder_ / name).parent_path());
@@ -103,21 +103,21 @@ TEST_F(RulesDirectory, ALinkThatLeadsNowhereIsNamed) {
 
 // Such a folder was good before links to folders were followed.
 TEST_F(RulesDirectory, WhatCannotBeReachedAndHasNoNameOfARuleFileIsPassedOver) {
-    fs::permissions(folder_, fs::perms(0755));  // for AsNobody
+    fs::permissions(folder_, static_cast<fs::perms>(0755));  // for AsNobody
     folder_ /= "rules";
     write("a.json", "a");
     write("notes/README", "x");
     write("../closed/c.json", "c");
     link("site", "../closed");
-    fs::permissions(folder_ / "notes", fs::perms(0644));
-    fs::permissions(folder_ / "../closed", fs::perms(0));
+    fs::permissions(folder_ / "notes", static_cast<fs::perms>(0644));
+    fs::permissions(folder_ / "../closed", static_cast<fs::perms>(0));
     {
         const AsNobody nobody;
         EXPECT_THAT(read(), ElementsAre("a.json=a"));
         EXPECT_THAT(links_away(folder_.string()), ElementsAre((folder_ / "site").string()));
     }
-    fs::permissions(folder_ / "notes", fs::perms(0755));
-    fs::permissions(folder_ / "../closed", fs::perms(0755));
+    fs::permissions(folder_ / "notes", static_cast<fs::perms>(0755));
+    fs::permissions(folder_ / "../closed", static_cast<fs::perms>(0755));
     folder_ = folder_.parent_path();
 }
 

@@ -1,5 +1,5 @@
-"""scripts/causeway.service against what it stands on: its user is made by the file beside it, and the exit statuses after
-which it does not start the hub again are those that the manual says do not pass.
+"""scripts/causeway.service against what it stands on: its user is made by the file beside it, and the exit statuses
+after which it does not start the hub again are those that the manual says do not pass.
 
 Usage: service_unit_test.py ROOT_OF_SOURCES
 """

@@ -43,6 +43,7 @@ private:
 
 }  // namespace causeway::sim
 
+// NOLINTNEXTLINE(misc-definitions-in-headers): one file of a program includes this header.
 extern "C" int fsync(int fd) {
     causeway::sim::WatchedSyncs::instance().add(fd);
     return static_cast<int>(::syscall(SYS_fsync, fd));

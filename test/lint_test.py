@@ -1,0 +1,71 @@
+"""scripts/lint on a small tree without git: it finds what is planted in new files and leaves old ones alone."""
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+
+
+class Lint(unittest.TestCase):
+    def setUp(self):
+        self.tree = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.write("scripts/lint_exempt.txt", "scripts/lint\nscripts/lint_tidy.py\ncore/old.h\nold.py\n")
+        self.write("build/dev/compile_commands.json", "[]")
+        for name in (".clang-format", ".clang-tidy", "scripts/lint", "scripts/lint_tidy.py"):
+            shutil.copy(ROOT / name, self.tree / name)
+
+    def write(self, name, text):
+        (self.tree / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.tree / name).write_text(text)
+
+    def lint(self, status, *arguments):
+        done = subprocess.run([self.tree / "scripts/lint", *arguments], capture_output=True, text=True,
+                              env={**os.environ, "XDG_CACHE_HOME": str(self.tree / ".cache")})
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def test_old_files_and_names_that_clash_are_no_findings(self):
+        self.write("old.py", "import os")
+        self.write("core/old.h", "inline  int BadName() { return 1; }\n")
+        for name in "abc":
+            self.write(f"core/{name}.cc", '#include "core/old.h"\n\nint main() { return BadName(); }\n')
+        self.assertIn("tidy: 3 new files, clean", self.lint(0))
+
+    def test_findings_have_their_own_file_and_line_each_time(self):
+        self.write("core/a.cc", "int  good() { return 1; }\n")
+        self.write("core/b.cc", "int bad() {\n    int* none = nullptr;\n    return *none;\n}\n")
+        self.write("test/c.h", "int BadName();\n")
+        self.write("test/d.cc", "int broken() { return unknown; }\n")
+        for _ in range(2):
+            said = self.lint(1)
+            for finding in ("core/a.cc:1:.*clang-format", "core/b.cc:3:.*NullDereference", "test/c.h:1:.*BadName",
+                            "test/d.cc:1:.*unknown"):
+                self.assertRegex(said, finding)
+
+    def test_a_clean_file_is_checked_again_when_its_header_changes(self):
+        self.write("core/old.h", "inline int parts() { return 1; }\n")
+        self.write("core/a.cc", '#include "old.h"\n\nint share() { return 6 / parts(); }\n')
+        self.lint(0)
+        self.write("core/old.h", "inline int parts() { return 0; }\n")
+        self.assertRegex(self.lint(1), "core/a.cc:3:.*DivideZero")
+
+    def test_python_needs_types_outside_tests(self):
+        self.write("test/a.py", "import os\n\n\ndef same(x):\n    return x\n")
+        self.write("scripts/tool", "#!/usr/bin/env python3\ndef same(x):\n    return x\n")
+        (self.tree / "scripts/tool").chmod(0o755)
+        said = self.lint(1)
+        self.assertRegex(said, "test/a.py:1:.*F401")
+        self.assertRegex(said, "scripts/tool:2:.*no-untyped-def")
+        self.assertNotIn("test/a.py:4", said)
+
+    def test_what_cannot_be_checked_does_not_pass(self):
+        self.write("gateway/a.ts", "export const a = 1;\n")
+        self.assertIn("no package.json", self.lint(1))
+        self.assertIn("no such file", self.lint(2, "nowhere.cc"))
+
+
+if __name__ == "__main__":
+    unittest.main()
