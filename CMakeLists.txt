@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(causeway VERSION 0.1.0 LANGUAGES CXX)
+project(causeway VERSION 1.0.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -62,6 +62,7 @@ foreach(module
     add_subdirectory(${module})
   endif()
 endforeach()
+include(scripts/cmake/install.cmake)
 
 if(CAUSEWAY_TESTS)
   enable_testing()

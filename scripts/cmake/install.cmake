@@ -1,0 +1,21 @@
+# What `cmake --install` puts where. The package is made of the same rules (scripts/packaging/CMakeLists.txt), for the
+# program that CAUSEWAY_PROGRAM names.
+get_filename_component(causeway_root ${CMAKE_CURRENT_LIST_DIR}/../.. ABSOLUTE)
+if(TARGET causeway)
+  set(CAUSEWAY_PROGRAM $<TARGET_FILE:causeway>)
+  install(TARGETS causeway DESTINATION bin)
+else()
+  install(PROGRAMS ${CAUSEWAY_PROGRAM} DESTINATION bin RENAME causeway)
+endif()
+
+install(FILES ${causeway_root}/scripts/causeway.sysusers DESTINATION lib/sysusers.d RENAME causeway.conf)
+install(PROGRAMS ${causeway_root}/scripts/packaging/setup DESTINATION share/causeway)
+install(FILES ${causeway_root}/scripts/packaging/causeway.json DESTINATION share/causeway)
+install(DIRECTORY ${causeway_root}/docs/examples DESTINATION share/causeway)
+install(PROGRAMS ${causeway_root}/scripts/show_hooks DESTINATION share/causeway/examples)
+install(DIRECTORY ${causeway_root}/docs DESTINATION share/doc/causeway)
+install(FILES ${causeway_root}/README.md ${causeway_root}/ARCHITECTURE.md ${causeway_root}/CHANGELOG.md
+        DESTINATION share/doc/causeway)
+
+install(CODE "set(causeway_root [[${causeway_root}]])\nset(causeway_program [[${CAUSEWAY_PROGRAM}]])")
+install(SCRIPT ${CMAKE_CURRENT_LIST_DIR}/install_generated.cmake)

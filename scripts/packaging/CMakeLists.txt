@@ -1,0 +1,43 @@
+# The Debian packages of a program that is already built; scripts/package runs this. It is a project of its own so
+# that packaging never starts a compiler.
+cmake_minimum_required(VERSION 3.25)
+execute_process(COMMAND ${CAUSEWAY_PROGRAM} --version OUTPUT_VARIABLE said COMMAND_ERROR_IS_FATAL ANY)
+if(NOT said MATCHES "^causeway ([0-9.]+)")
+  message(FATAL_ERROR "${CAUSEWAY_PROGRAM} is not causeway: its --version says ${said}")
+endif()
+project(causeway VERSION ${CMAKE_MATCH_1} LANGUAGES NONE)
+include(../cmake/install.cmake)
+
+set(CPACK_PACKAGE_CONTACT "Causeway maintainers <maintainers@causeway.invalid>")
+if(DEFINED ENV{DEBFULLNAME} AND DEFINED ENV{DEBEMAIL})
+  set(CPACK_PACKAGE_CONTACT "$ENV{DEBFULLNAME} <$ENV{DEBEMAIL}>")
+endif()
+string(TIMESTAMP now "%a, %d %b %Y %H:%M:%S +0000" UTC)
+file(WRITE ${PROJECT_BINARY_DIR}/changelog
+     "causeway (${PROJECT_VERSION}) bookworm; urgency=medium\n\n"
+     "  * The changes are in /usr/share/doc/causeway/CHANGELOG.md.\n\n -- ${CPACK_PACKAGE_CONTACT}  ${now}\n")
+execute_process(COMMAND gzip -9nf ${PROJECT_BINARY_DIR}/changelog COMMAND_ERROR_IS_FATAL ANY)
+install(FILES copyright ${PROJECT_BINARY_DIR}/changelog.gz DESTINATION share/doc/causeway)
+
+set(CPACK_GENERATOR DEB)
+set(CPACK_SET_DESTDIR ON)
+set(CPACK_INSTALL_PREFIX /usr)
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "MQTT device-access hub that acknowledges only what is durable")
+set(CPACK_DEBIAN_PACKAGE_DESCRIPTION
+"Devices connect over MQTT 3.1, 3.1.1 or 5.0. Rules written in SQL route what
+they publish to queues, topics and HTTP sinks. A message and all that the rules
+made of it are on disk before the device gets its acknowledgement, on one node
+or on a majority of a cluster.")
+set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
+set(CPACK_DEBIAN_PACKAGE_SECTION net)
+set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_PACKAGE_DEPENDS "procps, systemd-standalone-sysusers | systemd-sysusers")  # procps: the unit's kill
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS ca-certificates)
+set(CPACK_DEBIAN_PACKAGE_SUGGESTS "curl, mosquitto-clients, python3")
+set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA conffiles postinst prerm postrm)
+list(TRANSFORM CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA PREPEND ${PROJECT_SOURCE_DIR}/)
+set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
+set(CPACK_DEBIAN_DEBUGINFO_PACKAGE ON)
+find_program(CPACK_OBJCOPY_EXECUTABLE objcopy REQUIRED)
+find_program(CPACK_READELF_EXECUTABLE readelf REQUIRED)
+include(CPack)

@@ -1,0 +1,220 @@
+"""The life of the package on a Debian with only its base packages. Each step goes on from the one before.
+
+Usage: package_test.py PATH_OF_CAUSEWAY
+"""
+import functools
+import json
+import os
+import pathlib
+import re
+import shutil
+import sys
+import tempfile
+
+from clean_debian import Debian, can_boot, run
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "test/e2e"))
+from hub import run_tests, wait_until  # noqa: E402
+
+CONFIG = "/etc/causeway/causeway.json"
+DROP_INS = "/etc/systemd/system/causeway.service.d"
+INSTALL = "apt install ./causeway_*.deb"
+UPGRADE = "dpkg --install causeway_*.deb"  # the same version goes through the same steps as a newer one
+
+
+def lines_to_type(text):
+    lines = re.findall(r"^    (\S.*)$", text, re.MULTILINE)
+    assert lines, text
+    return lines
+
+
+def section(page, title):
+    return (ROOT / page).read_text().split(f"\n## {title}\n")[1].split("\n## ")[0]
+
+
+def type_in(debian, lines):
+    """What the lines print. Those that go on in the background print into /root/background."""
+    return debian.sh("\n".join(re.sub(" &$", " >>/root/background 2>&1 &", line) for line in lines))
+
+
+def unit(debian, name):
+    return debian.sh(f"systemctl show --value -p {name} causeway").strip()
+
+
+def until(debian, line):
+    wait_until(line, lambda: debian.sh(f"{line} && echo true || sleep 0.2").endswith("true\n"), 120)
+
+
+def has_its_data(debian):
+    until(debian, "causeway cluster status")
+    assert 'causeway_queue_messages{queue="readings"} 1\n' in debian.sh("curl -s http://127.0.0.1:8080/metrics")
+    debian.sh("cmp first-ca.crt /etc/causeway/certs/ca.crt")
+
+
+def the_first_installation_starts_and_says_what_to_type(debian):
+    said = type_in(debian, lines_to_type(section("README.md", "Install")))
+    assert "Causeway is running" in said and unit(debian, "UnitFileState") == "enabled", said
+    assert "received PUBACK" in type_in(debian, lines_to_type(said.split("Causeway is running")[1]))
+    listening = re.findall(r": (\w+):\w+ \S+ 0A ", debian.sh("cat /proc/net/tcp*"))
+    assert set(listening) == {"0100007F"}, listening
+    process = debian.sh(f"cat /proc/{unit(debian, 'MainPID')}/status")
+    assert f"Uid:\t{debian.sh('id -u causeway').strip()}\t" in process and "NoNewPrivs:\t1" in process, process
+    debian.sh("runuser -u causeway -- test -r /etc/causeway/certs/ca.key", 1)
+    debian.sh("! mosquitto_pub -h localhost -p 8883 --cafile /etc/causeway/certs/ca.crt -t a -m b -q 1")
+    debian.sh("systemd-analyze security --offline=true --threshold=15 /lib/systemd/system/causeway.service")
+    debian.sh("cp /etc/causeway/certs/ca.crt first-ca.crt")
+
+
+def the_lines_of_the_readme_work(debian):
+    copy_rules, *rest = lines_to_type(section("README.md", "A first message in one minute"))
+    debian.sh(copy_rules)
+    until(debian, "causeway queue list | grep alarms")
+    said = type_in(debian, rest)
+    assert 'alarm/7 {"device":"7","t":31,' in said and '"status":"ok"' in said, said
+    until(debian, "grep 'POST /hook/hot/7 .*7 is at 31 degrees' background")
+
+
+def the_lines_of_the_manual_work(debian):
+    for title in ("Configure", "Watch"):
+        type_in(debian, lines_to_type(section("docs/operating.md", title)))
+    debian.sh("systemctl reload causeway")
+    assert json.loads(debian.sh("curl -s http://127.0.0.1:8080/healthz"))["problems"] == []
+    metrics = debian.sh("curl -s http://127.0.0.1:8080/metrics")
+    for name in re.findall(r"`(causeway_\w+)`", section("docs/operating.md", "Watch")):
+        assert name in metrics, name
+
+
+def the_watchdog_restarts_a_hub_that_hangs(debian):
+    assert unit(debian, "WatchdogUSec") == "30s"
+    debian.write(f"{DROP_INS}/quick.conf", "[Service]\nWatchdogSec=4\n")
+    debian.sh("systemctl daemon-reload; systemctl restart causeway")
+    fed = set()
+    wait_until("it is fed", lambda: fed.add(unit(debian, "WatchdogTimestampMonotonic")) or len(fed) > 2, 120)
+    debian.sh("systemctl kill --signal=STOP causeway")
+    until(debian, "journalctl -u causeway | grep 'Watchdog timeout'")
+    debian.sh(f"rm {DROP_INS}/quick.conf; systemctl daemon-reload")
+    has_its_data(debian)
+
+
+def an_upgrade_does_not_stop_a_hub_that_could_not_start_again(debian):
+    before, config = unit(debian, "MainPID"), debian.path(CONFIG).read_text()
+    debian.write(CONFIG, config.replace("rules_dir", "rules_folder"))
+    said = debian.sh(UPGRADE)
+    assert "NOT restarted" in said and "rules_folder" in said and unit(debian, "MainPID") == before, said
+    debian.write(CONFIG, config)
+
+
+def an_upgrade_does_not_start_a_hub_that_was_stopped(debian):
+    debian.sh(f"systemctl stop causeway; {UPGRADE}")
+    assert unit(debian, "ActiveState") == "inactive"
+    debian.sh("systemctl start causeway")
+
+
+def removal_keeps_data_and_configuration(debian):
+    debian.sh("apt remove causeway")
+    assert unit(debian, "MainPID") == "0" and not debian.path("/usr/bin/causeway").exists()
+    debian.sh(INSTALL)
+    has_its_data(debian)
+    assert "0.0.0.0:8883" in debian.path(CONFIG).read_text()
+
+
+def a_purge_keeps_the_data_and_a_taken_port_is_named(debian):
+    assert "are kept" in debian.sh("apt purge causeway")
+    type_in(debian, ["python3 -m http.server --bind 127.0.0.1 8883 &", "echo $! >other.pid"])
+    until(debian, "curl -s http://127.0.0.1:8883/")
+    said = debian.sh(INSTALL)
+    assert "NOT running" in said and "127.0.0.1:8883: address already in use; stop the program" in said, said
+    debian.sh("kill $(cat other.pid)")
+    has_its_data(debian)
+
+
+def join_two_more_nodes(debian):
+    debian.sh("systemctl stop causeway; mv /var/lib/causeway /var/lib/causeway-alone")
+    nodes = [{"id": n, "name": f"n{n}", "address": f"127.0.0.1:700{n}"} for n in (1, 2, 3)]
+    config = json.loads(debian.path(CONFIG).read_text())
+    for n in (1, 2, 3):
+        own = f"/etc/causeway/certs/nodes/n{n}"
+        debian.sh(f"causeway cert issue-node --dir /etc/causeway/certs --name n{n};"
+                  f"chown root:causeway {own}.key; chmod 640 {own}.key")
+        config["node"]["id"] = f"n{n}"
+        config["cluster"] = {"name": "test", "nodes": nodes, "balance_leaders_after_s": 0, "certificate": f"{own}.crt",
+                             "private_key": f"{own}.key", "ca": "/etc/causeway/certs/ca.crt"}
+        if n > 1:
+            config["node"]["data_dir"] = f"/root/n{n}"
+            config["listeners"][0]["bind"], config["api"]["bind"] = "127.0.0.1:0", f"127.0.0.1:808{n}"
+        debian.write(CONFIG if n == 1 else f"/root/n{n}.json", json.dumps(config))
+    type_in(debian, ["causeway serve --config n2.json &", "causeway serve --config n3.json &",
+                     "systemctl daemon-reload", "systemctl start causeway"])
+
+
+def an_upgrade_hands_the_leadership_over_first(debian):
+    seen = "/var/lib/causeway-output/at-the-end"
+    debian.write(f"{DROP_INS}/look.conf", f"[Service]\nExecStopPost=-curl -s -o {seen} http://127.0.0.1:8082/healthz\n")
+    join_two_more_nodes(debian)
+
+    def another_led_when_the_old_program_ended():
+        until(debian, "causeway cluster status && causeway cluster transfer 1 n1")
+        until(debian, """curl -s http://127.0.0.1:8082/healthz | grep '"leader":1'""")
+        before = unit(debian, "MainPID")
+        assert "Causeway is running" in debian.sh(UPGRADE) and unit(debian, "MainPID") != before
+        return json.loads(debian.path(seen).read_text())["sets"][0]["leader"] in (2, 3)
+    # A stop waits for the handover only so long, which a loaded machine can exceed.
+    assert any(another_led_when_the_old_program_ended() for _ in range(3))
+    until(debian, "causeway cluster status")
+
+
+def a_purge_deletes_the_data_when_asked(debian):
+    debian.sh("CAUSEWAY_PURGE_DATA=yes apt purge causeway")
+    for name in ("/var/lib/causeway", "/etc/causeway", "/etc/systemd/system/multi-user.target.wants/causeway.service"):
+        assert not os.path.lexists(debian.path(name)), name
+
+
+def without_systemd_it_says_how_to_start(debian):
+    start, *rest = lines_to_type(debian.sh(INSTALL).split("systemd does not run here")[1])
+    type_in(debian, [start])
+    until(debian, "causeway cluster status")
+    assert "received PUBACK" in type_in(debian, rest)
+
+
+def make_package(folder):
+    run(ROOT / "scripts/package", "--from", sys.argv[1], "--output", folder, "--no-compression")
+    (package,), (symbols,) = folder.glob("causeway_*.deb"), folder.glob("causeway-dbgsym_*.deb")
+    assert "/usr/lib/debug/.build-id/" in run("dpkg-deb", "--contents", symbols)
+    assert not re.search(r"\.(key|crt|pem)$", run("dpkg-deb", "--contents", package), re.MULTILINE)
+    run("lintian", "--fail-on", "error", "--suppress-tags", "uses-no-compression-for-data-tarball", package)
+    return package
+
+
+def take_steps(debian, *steps):
+    for step in steps:
+        if run_tests([functools.wraps(step)(functools.partial(step, debian))]):
+            sys.exit(debian.sh("journalctl -u causeway -n 40 || true; tail background", None))
+
+
+def main():
+    if not can_boot():
+        print("this test needs root and namespaces")
+        sys.exit(1 if os.environ.get("CI") == "true" else 77)
+    with tempfile.TemporaryDirectory(prefix="causeway-package-") as folder:
+        package = make_package(pathlib.Path(folder))
+        needs = [run("dpkg-deb", "--field", package, field).strip() for field in ("Depends", "Recommends", "Suggests")]
+        debian = Debian(pathlib.Path(folder, "root"), ", ".join(needs))
+        shutil.move(package, debian.path("/root"))
+        # The leak check of a test build needs ptrace, which the unit forbids.
+        debian.write(f"{DROP_INS}/sanitizer.conf", "[Service]\nEnvironment=ASAN_OPTIONS=detect_leaks=0\n")
+        with debian.booted():
+            take_steps(debian, the_first_installation_starts_and_says_what_to_type, the_lines_of_the_readme_work,
+                       the_lines_of_the_manual_work, the_watchdog_restarts_a_hub_that_hangs,
+                       an_upgrade_does_not_stop_a_hub_that_could_not_start_again,
+                       an_upgrade_does_not_start_a_hub_that_was_stopped, removal_keeps_data_and_configuration,
+                       a_purge_keeps_the_data_and_a_taken_port_is_named)
+        with debian.booted():  # every process was killed
+            take_steps(debian, has_its_data, an_upgrade_hands_the_leadership_over_first,
+                       a_purge_deletes_the_data_when_asked)
+        with debian.booted(systemd=False):
+            take_steps(debian, without_systemd_it_says_how_to_start)
+
+
+if __name__ == "__main__":
+    main()
