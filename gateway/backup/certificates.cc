@@ -63,7 +63,7 @@ Result<Texts> unseal(std::string_view sealed, std::string_view passphrase) {
         return fail("the passphrase is not the one that the certificates were encrypted with");
     }
     Texts files;
-    for (ByteReader in(std::string_view(bytes).substr(kFrontBytes)); !in.at_end();) {
+    for (ByteReader in(std::string_view{bytes}.substr(kFrontBytes)); !in.at_end();) {
         const std::string name(in.string());
         files[name] = in.string();
         if (in.failed() || !is_plain_path(name)) {

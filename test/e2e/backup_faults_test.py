@@ -16,7 +16,7 @@ import tempfile
 from backups import ask, config_of, create, file_of, frames_of, levels_of, restore, rows_of, run
 from faults_test import fill, small_disk
 from hub import Hub, run_tests, wait_until
-from local_cluster import chosen_tests
+from local_cluster import ROOT, chosen_tests
 from raw_client import PUBACK, PUBLISH, packet, text
 from wire import Wire
 
@@ -87,6 +87,18 @@ def test_increments_give_the_rows_of_a_full_backup():
     restore(made[1]["path"], earlier)
     with earlier:
         assert len(ask(earlier, "GET", "/v1/devices")["devices"]) == 2
+
+
+def test_backups_of_format_1_stay_readable():
+    """The files are a full backup and an increment at level 2. They are never made anew."""
+    restored, unpacked = empty_hub(), place()
+    restore(ROOT / "test/gateway/backup/format-1", restored, "--certificates", unpacked, "--passphrase-file", "-",
+            input=b"word\n")
+    assert (unpacked / "note.txt").read_text() == "in the place of a key\n"
+    with restored:
+        assert restored.drain_queue("jobs") == ["first", "second"]
+        assert [one["name"] for one in ask(restored, "GET", "/v1/devices")["devices"]] == ["first", "second"]
+        assert Wire(restored, "reader").accepted().subscribe("up/second", 1).message()[0] == "second"
 
 
 def test_through_a_pipe():
