@@ -7,6 +7,7 @@ import http.server
 import json
 import os
 import pathlib
+import re
 import signal
 import socket
 import ssl
@@ -137,6 +138,19 @@ def test_a_hub_says_that_its_rules_are_gone():
                    lambda: any("holds none any more" in line for line in hub.get("/healthz")[1]["problems"]))
         (hub.rules / "none.json").write_text("[]")
         wait_until("it is meant", lambda: not hub.get("/healthz")[1]["problems"])
+
+
+def test_times_of_the_audit_log_are_dates():
+    with Hub(PROGRAM) as hub:
+        assert hub.send("PUT", "/v1/products/lamp", {"name": "lamp", "auth": ["hmac"]})[0] == 201
+        shown = run("audit", "list", "--api", hub.api).stdout.decode()
+        assert re.search(r"\d{4}-\d\d-\d\d.\d\d:\d\d:\d\d.*lamp", shown), shown
+
+
+def test_the_status_of_rules_names_files_and_no_version():
+    with Hub(PROGRAM, []) as hub:
+        shown = run("rules", "status", "--api", hub.api).stdout.decode()
+        assert "version 0" not in shown and "its own files" in shown, shown
 
 
 def test_bytes_that_are_no_text():

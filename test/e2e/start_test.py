@@ -174,6 +174,16 @@ def test_the_data_is_found_from_everywhere():
         assert f"data in {hub.data}" in hub.log_text()
 
 
+def test_the_data_is_for_its_owner_alone():
+    with Hub(PROGRAM) as hub:
+        assert hub.post("/v1/queues/q/messages", {"payload": "secret"})[0] == 201
+        assert hub.stop()[0] == 0
+        assert list(hub.data.glob("store/*.sst"))
+        modes = {str(path.relative_to(hub.data)): path.stat().st_mode for path in [hub.data, *hub.data.rglob("*")]}
+        too_open = {name: oct(mode & 0o777) for name, mode in modes.items() if mode & 0o077}
+        assert not too_open, too_open
+
+
 def test_the_service_manager_is_told_when_clients_are_served():
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
         name = f"causeway-e2e-{os.getpid()}"

@@ -191,6 +191,19 @@ def test_who_acknowledges_and_is_back_at_once_has_the_message():
             first.close()
 
 
+def test_a_will_comes_before_the_first_word_of_the_next_connection():
+    with hub_with("tcp") as hub:
+        watcher = Client().connect(hub)
+        watcher.subscribe("status")
+        connect = packet(0x10, text("MQTT") + bytes([4, 0x2E, 0, 60]) + text("d") + text("status") + text("Offline"))
+        streams = []
+        for _ in range(50):
+            streams.append(stream_to(hub.tcp))
+            streams[-1].sendall(connect + packet(0x33, text("status") + b"\0\1Online"))
+            assert received(streams[-1], 8) == CONNACK + b"\x40\x02\x00\x01"
+        watcher.expect("Online", *["Offline", "Online"] * 49)
+
+
 def test_ports_are_told_when_clients_are_served():
     with hub_with("tcp") as hub:
         for starts in range(2, 5):

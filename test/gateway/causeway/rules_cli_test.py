@@ -69,6 +69,14 @@ class Tools(unittest.TestCase):
         capture.write_text(json.dumps(CAPTURE[0]), encoding="utf-16")
         self.run_tool("rules", "explain", str(folder), "--message", str(capture))
 
+    def test_a_long_number_hides_no_other_field(self):
+        folder = self.rules("good", HOT)
+        for number in ("9" * 20, "9" * 25, "1e400"):
+            path = self.dir / "capture.jsonl"
+            payload = '{"serial": %s, "t": 31}' % number
+            path.write_text(json.dumps({"topic": "plant/7/up", "payload": {"text": payload}}) + "\n")
+            self.assertIn("alarms", self.run_tool("rules", "run", folder, "--input", str(path)).stdout, number)
+
     def test_numbers_have_no_unit(self):
         said = self.run_tool("rules", "check", self.rules("bad", {"queue": "q", "max_bytes": "10MB"}), code=1).stderr
         self.assertIn("10MB is 10000000", said)

@@ -445,8 +445,9 @@ TEST_F(Batching, OneBadDeliveryDoesNotDragTheOthersAlong) {
 
 // The time of a request begins when it is sent: one that waits for the connection has not begun.
 TEST_F(Batching, WhatWasNotSentHasNoTimeout) {
+    // Two are never answered, so those behind them wait for twice their own limit.
     HttpServer server(loop, [](const SeenRequest& request) {
-        return request.body == "[1]" ? std::string() : answer(200);
+        return request.body == "[1]" || request.body == "[2]" ? std::string() : answer(200);
     });
     const auto sink = make(server.url(), [](HttpSinkOptions& options) {
         options.batch = {2, 0, 1'000};
