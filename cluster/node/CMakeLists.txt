@@ -1,5 +1,6 @@
 causeway_library(cluster_node
-  SOURCES address.cc calls.cc commands.cc control.cc control_calls.cc control_group.cc control_image.cc core.cc
+  SOURCES address.cc calls.cc commands.cc control.cc control_calls.cc control_group.cc control_image.cc
+          control_spread.cc core.cc
           disk_watch.cc exchange.cc gateway_link.cc group.cc identity.cc join.cc loss_log.cc node.cc record_reads.cc
           report.cc runtime.cc runtime_control.cc runtime_log.cc runtime_ports.cc runtime_snapshots.cc snapshots.cc
           steward.cc streams.cc level_mark.cc runtime_level.cc upgrade.cc whole_file.cc

@@ -72,7 +72,10 @@ void Control::on_tick() {
     keep_addresses();
 }
 
-void Control::end_turn() { group_.drain(); }
+void Control::end_turn() {
+    group_.drain();
+    settle_awaited();
+}
 
 void Control::step(GroupId group, raft::Message message) {
     if (group == control::kControlGroup && group_.replica() != nullptr) {

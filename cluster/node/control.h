@@ -2,7 +2,8 @@
 // other nodes, fetches the control state where no replica brings it, and, on the leader, sees to
 // the cluster (steward.h).
 //
-// control.cc the turn, the state, the leader's work · control_calls.cc calls and requests.
+// control.cc the turn, the state, the leader's work · control_calls.cc calls and requests ·
+// control_spread.cc a change is known everywhere before it is answered.
 // Deterministic; core loop only.
 #pragma once
 
@@ -94,7 +95,8 @@ public:
 
     // --- from an operator ----------------------------------------------------------------------
     using Answered = absl::AnyInvocable<void(Answer)>;
-    // Effect: the command is applied, by way of the leader, within 5 s.
+    // Effect: the command is applied, by way of the leader, within 5 s. A change of documents or
+    // of the active rules is known to the nodes that the leader hears when it is answered.
     void propose(const control::Command& command, Answered answered);
     // Effect: asks the leader of the set to hand over to a voter of it.
     void transfer(GroupId group, NodeId to, Answered answered);
@@ -114,6 +116,13 @@ private:
         Answered answered;
         MonoMs until = 0;
         bool under_way = false;
+    };
+    // Somebody waits until the state here has reached `index`, as that of `from` has.
+    struct Awaited {
+        Index index;
+        NodeId from;
+        MonoMs since = 0;
+        absl::AnyInvocable<void(bool known)> done;
     };
 
     [[nodiscard]] NodeId leader() const;
@@ -136,6 +145,12 @@ private:
     void try_proposals();
     void try_proposal(std::uint64_t id);
     void finish(std::uint64_t id, Answer answer);
+    // On the leader: ControlGroup::propose, and then spread() where the command asks for it.
+    void decide(const control::Command& command, ControlGroup::Done done);
+    void spread(Index index, absl::AnyInvocable<void()> done);
+    void on_await(std::uint64_t connection, NodeId from, const wire::Call& call);
+    void await(Index index, NodeId from, absl::AnyInvocable<void(bool known)> done);
+    void settle_awaited();
     void on_join(std::uint64_t connection, std::string_view name, std::uint64_t uuid,
                  const wire::Call& call);
     void reply(std::uint64_t connection, std::uint64_t id, const Answer& answer);
@@ -176,6 +191,7 @@ private:
     MonoMs nudged_at_ = 0;
     std::map<std::uint64_t, Proposal> proposals_;
     std::uint64_t next_proposal_ = 1;
+    std::vector<Awaited> awaited_;
 };
 
 }  // namespace causeway::node

@@ -92,14 +92,13 @@ void Control::try_proposal(std::uint64_t id) {
     Proposal& proposal = found->second;
     if (group_.serving()) {
         proposal.under_way = true;
-        group_.propose(
-            proposal.command, [this, id](const std::optional<control::Outcome>& outcome) {
-                if (outcome) {
-                    finish(id, answer_of(*outcome));
-                } else if (const auto again = proposals_.find(id); again != proposals_.end()) {
-                    again->second.under_way = false;
-                }
-            });
+        decide(proposal.command, [this, id](const std::optional<control::Outcome>& outcome) {
+            if (outcome) {
+                finish(id, answer_of(*outcome));
+            } else if (const auto again = proposals_.find(id); again != proposals_.end()) {
+                again->second.under_way = false;
+            }
+        });
         return;
     }
     const NodeId to = leader();
@@ -294,6 +293,8 @@ void Control::on_call(std::uint64_t connection, NodeId from, std::string_view na
         control_.reply(connection, wire::Reply{call.id, true, encode(own_report())});
     } else if (call.method == "state") {
         control_.reply(connection, wire::Reply{call.id, true, group_.newest().snapshot()});
+    } else if (call.method == "await") {
+        on_await(connection, from, call);
     } else if (call.method == "order") {
         const auto order = decode_order(call.body);
         const auto answered = [this, connection, id = call.id](const Answer& answer) {
@@ -306,12 +307,12 @@ void Control::on_call(std::uint64_t connection, NodeId from, std::string_view na
             reply(connection, call.id, refuse(command ? "not the leader" : "a malformed command"));
             return;
         }
-        group_.propose(*command, [this, connection,
-                                  id = call.id](const std::optional<control::Outcome>& outcome) {
-            control_.reply(connection,
-                           wire::Reply{id, outcome.has_value(),
-                                       outcome ? encode_outcome(*outcome) : "not known"});
-        });
+        decide(*command,
+               [this, connection, id = call.id](const std::optional<control::Outcome>& outcome) {
+                   control_.reply(connection,
+                                  wire::Reply{id, outcome.has_value(),
+                                              outcome ? encode_outcome(*outcome) : "not known"});
+               });
     } else {
         reply(connection, call.id, refuse("no such method: " + call.method));
     }

@@ -17,6 +17,14 @@ constexpr MonoMs kOfferIdleMs = 3'000;
 constexpr std::size_t kPieceBytes = 256U << 10;
 constexpr std::size_t kProposalsMax = 1'024;
 
+std::map<NodeId, std::string> addresses_in(const control::Model& model) {
+    std::map<NodeId, std::string> addresses;
+    for (const auto& [id, node] : model.nodes) {
+        addresses.emplace(id, node.address);
+    }
+    return addresses;
+}
+
 }  // namespace
 
 ControlGroup::ControlGroup(NodeId self, Clock& clock, Ports& ports, ControlPorts& control)
@@ -41,7 +49,11 @@ void ControlGroup::adopt(control::Machine machine) {
         return;
     }
     publish(std::move(machine));
-    // A replica's own state is what its log goes on behind: no copy may take its place.
+    save_copy();
+}
+
+// A replica's own state is what its log goes on behind: no copy may take its place.
+void ControlGroup::save_copy() {
     if (!replica_ && !saving_) {
         saving_ = true;
         control_.save_control(ControlImage{false, model().applied, "", newest_->snapshot()});
@@ -111,6 +123,11 @@ void ControlGroup::drain() {
     if (to_install_ && !saving_) {
         install_received();
     }
+    // At once who the nodes are and where. The log does not do: a node that starts again needs them
+    // to find a leader, and a leader to learn how much of its log is committed.
+    if (nodes_changed_ && !saving_ && !to_install_) {
+        save("");
+    }
     if (stepped_) {
         if (!replica_->installing()) {  // raft did not want it
             replica::SnapshotReceiver::Actions actions;
@@ -125,6 +142,7 @@ bool ControlGroup::apply_committed() {
     if (committed_.empty()) {
         return false;
     }
+    const auto addresses = addresses_in(machine_.model());
     for (const raft::Entry& entry : std::exchange(committed_, {})) {
         if (entry.kind == raft::EntryKind::kCommand) {
             answer(entry, machine_.apply(entry.index, entry.payload.view()));
@@ -133,6 +151,7 @@ bool ControlGroup::apply_committed() {
         }
     }
     replica_->on_applied(machine_.model().applied);
+    nodes_changed_ = nodes_changed_ || addresses != addresses_in(machine_.model());
     changed_at_ = changed_at_ == 0 ? clock_.mono_ms() : changed_at_;
     publish(machine_);
     return true;
@@ -183,6 +202,7 @@ void ControlGroup::save(std::string origin) {
     saved_cluster_ = !machine_.model().cluster_id.empty();
     changed_at_ = 0;
     saved_level_ = machine_.model().level_required;
+    nodes_changed_ = false;
     control_.save_control(
         ControlImage{true, machine_.model().applied, std::move(origin), machine_.snapshot()});
 }
@@ -190,6 +210,9 @@ void ControlGroup::save(std::string origin) {
 void ControlGroup::on_saved(Index applied, bool replica) {
     saving_ = false;
     if (!replica) {
+        if (applied < model().applied) {
+            save_copy();  // a newer one came meanwhile
+        }
         return;
     }
     saved_ = applied;
@@ -209,13 +232,14 @@ void ControlGroup::on_saved(Index applied, bool replica) {
 void ControlGroup::compact() {
     const raft::Configuration& members = replica_->raft().configuration();
     const bool alone = members.voters.size() + members.learners.size() <= 1;
-    std::uint64_t upto = saved_.value() - std::min(saved_.value(), alone ? 0 : kKeptEntries);
-    if (offer_.reader) {
-        upto = std::min(upto, offer_.reader->applied().value());
-    }
-    if (auto batch = replica_->compact(Index(upto))) {
+    const Index upto(saved_.value() - std::min(saved_.value(), alone ? 0 : kKeptEntries));
+    if (auto batch = replica_->compact(std::min(upto, compaction_limit()))) {
         ports_.append(control::kControlGroup, 0, std::move(*batch));
     }
+}
+
+Index ControlGroup::compaction_limit() const {
+    return offer_.reader ? std::min(saved_, offer_.reader->applied()) : saved_;
 }
 
 // --- snapshots, sending ------------------------------------------------------------------------

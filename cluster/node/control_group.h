@@ -57,6 +57,10 @@ public:
     [[nodiscard]] replica::Replica* replica() { return replica_.get(); }
     [[nodiscard]] const replica::Replica* replica() const { return replica_.get(); }
     [[nodiscard]] bool serving() const { return serving_; }
+    // Whether the state is on its way to the disk: an orderly stop waits for it.
+    [[nodiscard]] bool saving() const { return saving_ || nodes_changed_; }
+    // The log may be compacted up to here and no further.
+    [[nodiscard]] Index compaction_limit() const;
     // The newest known.
     [[nodiscard]] const control::Machine& newest() const { return *newest_; }
     [[nodiscard]] const control::Model& model() const { return newest_->model(); }
@@ -99,6 +103,7 @@ private:
     void answer(const raft::Entry& entry, const control::Outcome& outcome);
     void publish(control::Machine machine);
     void save(std::string origin);
+    void save_copy();
     void compact();
     void tick_snapshots();
     void offer_snapshot();
@@ -117,6 +122,7 @@ private:
     std::deque<Waiting> waiting_;         // proposed and not applied, by index
 
     bool saving_ = false;
+    bool nodes_changed_ = false;  // they or their addresses, since the last save began
     Index saved_;
     bool saved_cluster_ = false;     // what is saved says that there is a cluster
     std::uint32_t saved_level_ = 0;  // required by the image that was last given to the disk

@@ -390,7 +390,8 @@ void Node::Runtime::stop() {
             return all;
         });
         wait_until(kDrainMax, [this] {
-            return std::all_of(core_->groups().begin(), core_->groups().end(),
+            return !control_->group().saving() &&
+                   std::all_of(core_->groups().begin(), core_->groups().end(),
                                [](const auto& item) { return item.second->idle(); });
         });
         loop_.stop();

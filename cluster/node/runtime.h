@@ -129,6 +129,7 @@ private:
         std::unique_ptr<state::Kv> kv;
         std::unique_ptr<replica::WalReader> reader;
         Index flush_target;
+        Index flushed;
         // Apply thread only.
         std::unique_ptr<state::SnapshotReader> snapshot;
         std::unique_ptr<state::SnapshotInstaller> installer;
@@ -194,6 +195,9 @@ private:
     void watch_disk();
     void note_losses(const replica::Applied& applied);
     void on_flushed(GroupId group, Index applied);
+    // Replicas whose log has entries that only others may need, each with the last of them.
+    std::vector<std::pair<replica::Replica*, Index>> kept_logs();
+    void release_kept_logs();
     // From the apply thread to a loop of this node or of another.
     template <typename Message>
     void answer(const replica::Route& to, const Message& message);
@@ -265,6 +269,7 @@ private:
 
     bool flushing_ = false;
     MonoMs flushed_at_ = 0;
+    MonoMs released_at_ = 0;
     std::uint64_t logged_bytes_ = 0;  // since the last flush
 
     std::mutex watchers_mutex_;  // Guards the two; taken once per batch that has such news.

@@ -63,6 +63,7 @@ void Node::Runtime::on_maintenance() {
     watch_links();
     backup_source_->on_tick();
     keep_level_mark();
+    release_kept_logs();
     if (const auto line = loss_log_.line(clock_.mono_ms()); line && options_.note) {
         options_.note(*line);
     }
@@ -97,6 +98,7 @@ void Node::Runtime::on_flushed(GroupId set, Index applied) {
         return;
     }
     held.flush_target = Index{};
+    held.flushed = applied;
     flushing_ = std::any_of(held_.begin(), held_.end(),
                             [](const auto& item) { return item.second.flush_target != Index{}; });
     Group& group = *core_->group(set);
@@ -111,6 +113,45 @@ void Node::Runtime::on_flushed(GroupId set, Index applied) {
     if (auto batch = replica.compact(Index(upto))) {
         append(set, 0, std::move(*batch));
     }
+}
+
+std::vector<std::pair<replica::Replica*, Index>> Node::Runtime::kept_logs() {
+    std::vector<std::pair<replica::Replica*, Index>> kept;
+    const auto add = [&kept](replica::Replica* replica, Index limit) {
+        if (replica != nullptr && limit > replica->raft().log().compacted()) {
+            kept.emplace_back(replica, limit);
+        }
+    };
+    add(control_->group().replica(), control_->group().compaction_limit());
+    for (const auto& [set, group] : core_->groups()) {
+        add(&group->replica(), std::min({held_.at(set).flushed, group->compaction_limit(),
+                                         backup_source_->compaction_limit(*group)}));
+    }
+    return kept;
+}
+
+// What is kept for a replica that is away is of no use once all have it. Followers ask for
+// themselves: any of them may be the next leader.
+void Node::Runtime::release_kept_logs() {
+    constexpr MonoMs kReleaseMs = 5'000;
+    if (!has_links() || clock_.mono_ms() - released_at_ < kReleaseMs || kept_logs().empty()) {
+        return;
+    }
+    released_at_ = clock_.mono_ms();
+    control_->view([this](const ClusterView& view) {
+        for (const auto& [replica, limit] : kept_logs()) {
+            const raft::Raft& raft = replica->raft();
+            const Index upto = std::min(
+                limit, applied_by_all(view.reports, replica->group(), raft.configuration()));
+            // A change of members that is taken back needs the entry of the one before it.
+            if (upto < raft.configuration_index()) {
+                continue;
+            }
+            if (auto batch = replica->compact(upto)) {
+                append(replica->group(), 0, std::move(*batch));
+            }
+        }
+    });
 }
 
 }  // namespace causeway::node

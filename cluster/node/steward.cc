@@ -90,6 +90,21 @@ const GroupReport* leading(const Reports& reports, GroupId group) {
     return newest;
 }
 
+Index applied_by_all(const Reports& reports, GroupId group, const raft::Configuration& members) {
+    std::vector<Index> applied;
+    for (const auto& [id, node] : reports) {
+        for (const GroupReport& report : node.groups) {
+            if (report.group == group && (members.has_voter(id) || members.has_learner(id))) {
+                applied.push_back(report.applied);
+            }
+        }
+    }
+    if (applied.empty() || applied.size() != members.voters.size() + members.learners.size()) {
+        return Index{};
+    }
+    return *std::min_element(applied.begin(), applied.end());
+}
+
 std::vector<placement::GroupStatus> statuses_of(const control::Model& model,
                                                 const Reports& reports) {
     std::vector<placement::GroupStatus> out;

@@ -35,6 +35,10 @@ std::optional<Order> decode_order(std::string_view bytes);
 // What the group's leader reports: of two that say so the one of the later term; null: nobody does.
 const GroupReport* leading(const Reports& reports, GroupId group);
 
+// How far every one of `members` has applied the group's log: none of them asks for these entries
+// again. 0 while one does not report.
+Index applied_by_all(const Reports& reports, GroupId group, const raft::Configuration& members);
+
 // Every group of the model as placement wants to see it; alive is who reports and is heard by the
 // group's leader too.
 std::vector<placement::GroupStatus> statuses_of(const control::Model& model,

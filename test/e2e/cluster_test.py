@@ -510,8 +510,6 @@ def test_a_change_by_any_node_reaches_devices_at_every_node():
     """The record is in one set, the connection at another node, the change comes by a third."""
     change(node(1), "PUT", "/v1/products/meter", {"name": "meter", "auth": ["hmac"], "permissions": [
         {"effect": "allow", "action": "publish", "topics": ["${product}/${device}/up/#"]}]})
-    for one in cluster.nodes:
-        wait_until("every node knows the product", lambda: one.get("/v1/products/meter")[0] == 200, 5)
     changes = [("POST", "/disable"), ("DELETE", ""), ("POST", "/rotate")]
     for kind, (method, action) in enumerate(changes):
         for one in cluster.nodes:

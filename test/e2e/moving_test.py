@@ -117,7 +117,7 @@ def test_the_whole_cluster_moves():
 def test_one_node_moves_while_the_others_run():
     node = cluster.node(3)
     node.stop()
-    configure(node, 7203, {1: 7101, 2: 7102, 3: 7203})
+    configure(node, 7203, {3: 7203})  # it lists itself alone
     cluster.heal()
     wait_for({"n1": 7101, "n2": 7102, "n3": 7203})
 
@@ -153,6 +153,7 @@ def test_low_disk_space_is_a_problem():
     wait_until("the cluster tells of it", lambda: "n3 is low on disk" in cli("cluster", "status").stdout, 40)
     status = cli("cluster", "status")
     assert status.returncode == 1 and "disk low" in status.stdout, status
+    wait_until("its log tells of it", lambda: "for lack of disk space" in node.log_text())
     node.stop()
     path.write_text(config)
     cluster.heal()

@@ -2,6 +2,8 @@
 // belongs.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "test/cluster/node/control_world.h"
 
 namespace causeway::node::test {
@@ -95,6 +97,68 @@ TEST(Control, WhereANodeIsIsWrittenDownByWhoHearsIt) {
     world.node(3).stop();
     world.node(3).start();
     EXPECT_TRUE(known("host:3"));
+}
+
+TEST(Control, AnAddressIsOnTheDiskAsSoonAsItIsKnown) {
+    Created world;
+    world.run(6'000);
+    EXPECT_TRUE(world.ask(1, control::UpdateNode{NodeId(2), "host:22"}).ok);
+    EXPECT_TRUE(world.until([&] { return world.agreed(); }));
+    world.step();  // the write
+    for (auto& one : world.nodes) {
+        one->stop();
+    }
+    world.node(3).start();
+    world.run(1'000);
+    EXPECT_EQ(world.node(3).control->model().nodes.at(NodeId(2)).address, "host:22");
+}
+
+TEST(Control, ACopyThatComesDuringASaveIsSavedToo) {
+    Created world;
+    world.join();
+    world.run(6'000);
+    control::Machine newer = world.node(1).control->group().newest();
+    for (int copy = 0; copy < 2; ++copy) {
+        newer.advance(newer.model().applied.next());
+        world.node(4).control->group().adopt(newer);
+    }
+    world.run(100);
+    EXPECT_EQ(world.node(4).image->applied, newer.model().applied);
+}
+
+TEST(Control, ADocumentIsKnownEverywhereWhenItIsAnswered) {
+    Created world;
+    world.join();  // one without a replica
+    world.run(6'000);
+    const auto knowing = [&] {
+        return std::count_if(world.nodes.begin(), world.nodes.end(), [](const auto& one) {
+            return !one->control->model().documents.empty();
+        });
+    };
+    for (std::uint64_t at = 1; at <= 4; ++at) {
+        const MonoMs before = world.now();
+        EXPECT_TRUE(world.ask(at, control::PutDocument{"product", "lamp", 0, "{}"}).ok);
+        EXPECT_EQ(knowing(), 4);
+        EXPECT_TRUE(world.ask(at, control::DeleteDocument{"product", "lamp"}).ok);
+        EXPECT_EQ(knowing(), 0);
+        EXPECT_LT(world.now() - before, 500U) << "no limit of time ran out";
+    }
+}
+
+TEST(Control, ANodeThatFallsSilentHoldsUpADocumentForASecondAtMost) {
+    Created world;
+    world.run(1'000);
+    const std::uint64_t leader = world.leader()->id.value();
+    TestNode& silent = world.node(leader % 3 + 1);
+    silent.control.reset();  // its links stay open
+    silent.core.reset();
+    for (const MonoMs limit : {1'200U, 200U}) {
+        const MonoMs before = world.now();
+        const control::PutDocument put{"product", std::to_string(limit), 0, "{}"};
+        EXPECT_TRUE(world.ask(leader, put).ok);
+        EXPECT_LT(world.now() - before, limit);
+        world.run(1'000);
+    }
 }
 
 TEST(Control, ANodeThatDoesNotAnswerIsNamed) {

@@ -336,5 +336,25 @@ TEST(Report, SurvivesItsBytes) {
     }
 }
 
+TEST(AppliedByAll, IsWhatTheLastMemberHasAndNothingWhileOneIsSilent) {
+    Reports reports;
+    const auto says = [&](std::uint64_t node, std::uint32_t group, std::uint64_t applied) {
+        GroupReport& report = reports[NodeId(node)].groups.emplace_back();
+        report.group = GroupId(group);
+        report.applied = Index(applied);
+        report.last = Index(100);
+    };
+    const raft::Configuration members{{NodeId(1), NodeId(2)}, {NodeId(3)}};
+    says(1, 1, 90);
+    says(2, 1, 80);
+    says(4, 1, 10);  // it was a member once
+    EXPECT_EQ(applied_by_all(reports, GroupId(1), members), Index{});
+    says(3, 2, 20);
+    EXPECT_EQ(applied_by_all(reports, GroupId(1), members), Index{});
+    says(3, 1, 70);
+    EXPECT_EQ(applied_by_all(reports, GroupId(1), members), Index(70));
+    EXPECT_EQ(applied_by_all(reports, GroupId(1), {}), Index{});
+}
+
 }  // namespace
 }  // namespace causeway::node
