@@ -144,7 +144,7 @@ def join_two_more_nodes(debian):
             config["node"]["data_dir"] = f"/root/n{n}"
             config["listeners"][0]["bind"], config["api"]["bind"] = "127.0.0.1:0", f"127.0.0.1:808{n}"
         debian.write(CONFIG if n == 1 else f"/root/n{n}.json", json.dumps(config))
-    type_in(debian, ["causeway serve --config n2.json &", "causeway serve --config n3.json &",
+    type_in(debian, ["causeway serve --config n2.json &", "causeway serve --config n3.json &", "echo $! >n3.pid",
                      "systemctl daemon-reload", "systemctl start causeway"])
 
 
@@ -152,16 +152,19 @@ def an_upgrade_hands_the_leadership_over_first(debian):
     seen = "/var/lib/causeway-output/at-the-end"
     debian.write(f"{DROP_INS}/look.conf", f"[Service]\nExecStopPost=-curl -s -o {seen} http://127.0.0.1:8082/healthz\n")
     join_two_more_nodes(debian)
-
-    def another_led_when_the_old_program_ended():
-        until(debian, "causeway cluster status && causeway cluster transfer 1 n1")
-        until(debian, """curl -s http://127.0.0.1:8082/healthz | grep '"leader":1'""")
-        before = unit(debian, "MainPID")
-        assert "Causeway is running" in debian.sh(UPGRADE) and unit(debian, "MainPID") != before
-        return json.loads(debian.path(seen).read_text())["sets"][0]["leader"] in (2, 3)
-    # A stop waits for the handover only so long, which a loaded machine can exceed.
-    assert any(another_led_when_the_old_program_ended() for _ in range(3))
     until(debian, "causeway cluster status")
+    # Without n3, n2 cannot begin a term once n1 has ended: an election afterwards is not taken for a handover.
+    debian.sh("kill -KILL $(cat n3.pid)")
+
+    def a_term_began_before_the_old_program_ended():
+        until(debian, "causeway cluster transfer 1 n1 && causeway queue send jobs x &&"
+                      """curl -s http://127.0.0.1:8082/healthz | tee before | grep '"leader":1'""")
+        process = unit(debian, "MainPID")
+        assert "Causeway is running" in debian.sh(UPGRADE) and unit(debian, "MainPID") != process
+        before, after = (json.loads(debian.path(name).read_text())["sets"][0] for name in ("/root/before", seen))
+        return after["term"] > before["term"]
+    # A stop waits for the handover only so long, which a loaded machine can exceed.
+    assert any(a_term_began_before_the_old_program_ended() for _ in range(3))
 
 
 def a_purge_deletes_the_data_when_asked(debian):
