@@ -1,0 +1,43 @@
+"""All that a hub is given to store. A part's `fill` returns what its checks are later given as expected."""
+from typing import Callable
+
+from released import access, exchanges, load, queues, registry, retained, rules, sessions
+from released.deployment import Deployment
+from released.mqtt import DAY_S
+from released.report import Json, Report
+
+Check = Callable[[Deployment, Json, Report], None]
+
+# Rules and devices are first because others use them; the audit log is last because others write to it.
+FILLS = {"rules": rules.fill, "registry": registry.fill, "sessions": sessions.fill, "shared": sessions.fill_shared,
+         "exchanges": exchanges.fill, "retained": retained.fill, "queues": queues.fill, "access": access.fill}
+CHECKS: dict[str, Check] = {
+    "rules": rules.check, "registry": registry.check, "sessions": sessions.check, "shared": sessions.check_shared,
+    "exchanges": exchanges.check, "retained": retained.check, "queues": queues.check, "access": access.check,
+    "load": load.check}
+LATER_CHECKS: dict[str, Check] = {"retained": retained.check_later, "queues": queues.check_later}
+
+
+def fill(hub: Deployment) -> Json:
+    return {name: part(hub) for name, part in FILLS.items()}
+
+
+def check(hub: Deployment, contents: Json, report: Report) -> None:
+    """Looks for the contents in a running hub, uses them up, and stops the hub.
+
+    The hub is restarted 16 days later on the way: leases, delays and the will show only when they are due.
+    """
+    def run(name: str, part: Check) -> None:
+        try:
+            part(hub, contents[name], report)
+        except (AssertionError, OSError) as error:
+            report.fault(name, f"the check could not go on: {error}")
+
+    for name in contents:
+        run(name, CHECKS[name])
+    hub.stop()
+    hub.set_clock(hub.now_s() + 16 * DAY_S)
+    hub.start()
+    for name in sorted(contents.keys() & LATER_CHECKS):
+        run(name, LATER_CHECKS[name])
+    hub.stop()

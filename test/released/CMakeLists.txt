@@ -1,0 +1,20 @@
+# Data that released programs have stored (README.md): one test for each archive.
+function(causeway_released name script)
+  add_test(NAME released_${name} COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
+  set_tests_properties(released_${name} PROPERTIES TIMEOUT 900 LABELS e2e
+                       ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/scripts:${PROJECT_SOURCE_DIR}/test/e2e)
+endfunction()
+
+find_program(DEBIAN_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
+causeway_released(folders folders_test.py)
+causeway_released(checker checker_test.py $<TARGET_FILE:causeway>)
+
+file(GLOB archives CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} level-*/*.tar.xz)
+foreach(archive ${archives})
+  string(REPLACE .tar.xz "" name ${archive})
+  string(MAKE_C_IDENTIFIER ${name} name)
+  causeway_released(${name} archive_test.py $<TARGET_FILE:causeway> ${CMAKE_CURRENT_SOURCE_DIR}/${archive})
+  if(name MATCHES three_nodes)
+    set_tests_properties(released_${name} PROPERTIES RESOURCE_LOCK released_link_addresses)
+  endif()
+endforeach()

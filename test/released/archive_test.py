@@ -1,0 +1,102 @@
+"""archive_test.py PROGRAM ARCHIVE: the program finds all that the archive holds, at each step of an upgrade."""
+import concurrent.futures
+import sys
+import time
+from pathlib import Path
+
+from folders_test import current_level
+from hub import run_tests, wait_until
+from released import contents
+from released.archive import copy_of, read_manifest
+from released.report import Report
+
+PROGRAM, ARCHIVE = sys.argv[1], Path(sys.argv[2])
+STORED_LEVEL = read_manifest(ARCHIVE)["level"]  # None if the program that made it does not tell its level
+
+
+def find_everything(hub, expected):
+    report = Report()
+    contents.check(hub, expected, report)
+    assert not report.faults, str(report)
+
+
+def finish(hub):
+    node = hub.nodes[0]
+    hub.run("cluster", "upgrade", "finish", "--api", node.api, "--token", f"@{node.data}/api-token", "--wait", "60")
+    wait_for_the_current_level(hub)
+
+
+def wait_for_the_current_level(hub):
+    def reached():
+        cluster = hub.ask("GET", "cluster")
+        return {one.get("level") for one in [cluster, *cluster["sets"]]} == {current_level()}
+    wait_until("the current level in every set", reached, 60)
+
+
+def cut_power(hub, action, pattern):
+    """Kills all nodes as soon as the action has made one of them write a file that matches the pattern."""
+    def written():
+        return {(file, file.stat().st_mtime_ns) for node in hub.nodes for file in node.data.glob(pattern)}
+
+    before, end = written(), time.monotonic() + 60
+    action()
+    while written() <= before:
+        assert time.monotonic() < end, f"no node has written {pattern}"
+        time.sleep(0.0005)
+    hub.kill()
+
+
+def upgrade_with_power_cuts(while_starting, while_finishing):
+    with copy_of(ARCHIVE, PROGRAM) as (hub, expected), concurrent.futures.ThreadPoolExecutor() as pool:
+        hub.environment["CAUSEWAY_WRITE_BEHIND"] = "1"
+        cut_power(hub, hub.spawn, while_starting)
+        hub.start()
+        if while_finishing:
+            wait_until("readiness", lambda: hub.ask("GET", "cluster")["upgrade"]["stage"] == "ready", 60)
+            cut_power(hub, lambda: pool.submit(hub.ask, "POST", "cluster/finish-upgrade"), while_finishing)
+            pool.shutdown()
+            hub.start()
+            finish(hub)
+        else:
+            finish(hub)
+            hub.kill()
+            hub.start()
+            wait_for_the_current_level(hub)
+        find_everything(hub, expected)
+
+
+def test_at_the_level_of_the_data():
+    with copy_of(ARCHIVE, PROGRAM) as (hub, expected):
+        hub.start()
+        level = hub.ask("GET", "cluster")["level"]
+        assert level in ((0, 1) if STORED_LEVEL is None else (STORED_LEVEL,)), f"level {level} without an upgrade"
+        find_everything(hub, expected)
+
+
+def test_after_the_upgrade():
+    with copy_of(ARCHIVE, PROGRAM) as (hub, expected):
+        hub.start()
+        finish(hub)
+        find_everything(hub, expected)
+
+
+def test_power_cuts_early_in_the_start_and_the_upgrade():
+    upgrade_with_power_cuts("identity", "wal/*.log")
+
+
+def test_power_cuts_midway():
+    upgrade_with_power_cuts("store/CURRENT", "level")
+
+
+def test_power_cuts_at_the_end():
+    upgrade_with_power_cuts("ports.json", None)
+
+
+if __name__ == "__main__":
+    tests = [test_at_the_level_of_the_data]
+    if STORED_LEVEL != current_level():
+        tests.append(test_after_the_upgrade)
+        if ARCHIVE.name != "one-node.tar.xz":  # the other two cover a node alone and a flushed store
+            tests += [test_power_cuts_early_in_the_start_and_the_upgrade, test_power_cuts_midway,
+                      test_power_cuts_at_the_end]
+    sys.exit(run_tests(tests))

@@ -1,0 +1,34 @@
+"""Each level has its folder of archives, and no archive is ever changed or removed."""
+import hashlib
+import re
+import sys
+from pathlib import Path
+
+from hub import run_tests
+from released.archive import SHAPES, read_manifest
+
+HERE = Path(__file__).resolve().parent
+
+
+def current_level():
+    return int(re.search(r"\bkLevel = (\d+);", (HERE.parents[1] / "core/message/level.h").read_text())[1])
+
+
+def test_the_current_level_has_its_archives():
+    level = current_level()
+    for shape in SHAPES:
+        archive = HERE / f"level-{level}/{shape}.tar.xz"
+        assert archive.exists(), f'kLevel is {level} and {archive} is missing: see "A new level" in {HERE}/README.md'
+        assert read_manifest(archive)["level"] == level, f"{archive} was made by a program of another level"
+
+
+def test_the_archives_are_as_they_were_made():
+    there = {f"{hashlib.sha256(archive.read_bytes()).hexdigest()}  {archive.relative_to(HERE)}"
+             for archive in HERE.glob("level-*/*")}
+    listed = set((HERE / "SHA256SUMS").read_text().splitlines())
+    assert listed <= there, f"changed or removed; restore them from git: {sorted(listed - there)}"
+    assert there <= listed, f"add these lines to {HERE}/SHA256SUMS: {sorted(there - listed)}"
+
+
+if __name__ == "__main__":
+    sys.exit(run_tests([test_the_current_level_has_its_archives, test_the_archives_are_as_they_were_made]))
