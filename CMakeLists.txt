@@ -18,7 +18,8 @@ option(CAUSEWAY_FAULTS "Compile the fault-injection switches used by the crash t
 
 find_program(CCACHE ccache)
 if(CCACHE)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
+  # Without this ccache keeps nothing that was compiled with a precompiled header.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
 endif()
 find_program(MOLD mold)
 if(MOLD)
@@ -38,6 +39,9 @@ if(CAUSEWAY_SANITIZE)
   add_compile_options(-fsanitize=${CAUSEWAY_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${CAUSEWAY_SANITIZE})
 endif()
+if(CAUSEWAY_SANITIZE MATCHES address)
+  add_compile_definitions(CAUSEWAY_ASAN=1)
+endif()
 if(CAUSEWAY_FUZZ)
   # Everything reports its coverage, or the fuzzer would see the few lines of its target alone.
   add_compile_options(-fsanitize=fuzzer-no-link)
@@ -51,6 +55,7 @@ endif()
 
 include(scripts/cmake/causeway.cmake)
 include(scripts/cmake/packages.cmake)
+include(scripts/cmake/precompiled.cmake)
 
 foreach(module
     core/base core/message core/raft core/state core/io core/curl core/wal core/store core/replica

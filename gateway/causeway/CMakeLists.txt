@@ -11,8 +11,22 @@ target_compile_definitions(gateway_causeway PUBLIC CAUSEWAY_VERSION="${PROJECT_V
 target_link_libraries(gateway_causeway PUBLIC
   certs cluster_node gateway_access gateway_api gateway_audit gateway_auth gateway_backup gateway_bench gateway_callout gateway_net gateway_registry gateway_router rules_engine rules_runner
   core_curl PkgConfig::json spdlog::spdlog)
+# CLI11 takes longer to compile than any of these files, so those that use it are compiled together.
+get_target_property(sources gateway_causeway SOURCES)
+foreach(source ${sources})
+  file(STRINGS ${source} parses REGEX "<CLI/" LIMIT_COUNT 1)
+  if(parses)
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP commands)
+  else()
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP hub)
+  endif()
+endforeach()
+set_target_properties(gateway_causeway PROPERTIES UNITY_BUILD ${CAUSEWAY_UNITY} UNITY_BUILD_MODE GROUP)
+target_compile_options(gateway_causeway PRIVATE ${CAUSEWAY_COLD})
+
 add_library(gateway_causeway_main OBJECT main.cc)
 target_link_libraries(gateway_causeway_main PUBLIC gateway_causeway)
+target_compile_options(gateway_causeway_main PRIVATE ${CAUSEWAY_COLD})
 
 add_executable(causeway program.cc)
 # The same with one level more, to try upgrades with. It is never installed.

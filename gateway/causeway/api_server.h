@@ -31,11 +31,10 @@ public:
 
 private:
     ApiServer(io::Loop& loop, const Config& config, ApiTls& tls)
-        : loop_(loop), config_(config), tls_(tls), timer_(loop, [this] { refresh_tls(false); }) {}
+        : config_(config), tls_(tls), timer_(loop, [this] { refresh_tls(false); }) {}
     tl::expected<void, audit::OpenError> open_log();
     Result<> write_token(api::AccessOptions& access) const;
 
-    io::Loop& loop_;
     const Config& config_;
     ApiTls& tls_;
     std::unique_ptr<audit::Log> log_;

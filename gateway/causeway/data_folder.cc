@@ -20,9 +20,9 @@ constexpr fs::perms kOthers = fs::perms::group_all | fs::perms::others_all;
 constexpr fs::perms kOthersPass = fs::perms::group_exec | fs::perms::others_exec;
 // What the hub keeps in its data directory. Whatever else is there belongs to somebody who put it
 // there, and may be for others.
-constexpr const char* kFolders[] = {"wal", "store", "audit", "last-good", "restored"};
-constexpr const char* kFiles[] = {"identity",  "membership", "control",     "level",
-                                  "api-token", "ports.json", "backup-mark", "restored-from"};
+constexpr const char* kOwnFolders[] = {"wal", "store", "audit", "last-good", "restored"};
+constexpr const char* kOwnFiles[] = {"identity",  "membership", "control",     "level",
+                                     "api-token", "ports.json", "backup-mark", "restored-from"};
 
 // True: nobody but the owner may use it now.
 bool close_to_others(const fs::path& path, fs::perms taken = kOthers) {
@@ -63,9 +63,9 @@ bool is_ours(const fs::path& folder) {
             name = name.stem();
         }
         const auto is_name = [&name](const char* one) { return name == one; };
-        ours = std::any_of(std::begin(kFiles), std::end(kFiles), is_name) ||
-               std::any_of(std::begin(kFolders), std::end(kFolders), is_name) || name == "certs" ||
-               name == "lost+found";
+        ours = std::any_of(std::begin(kOwnFiles), std::end(kOwnFiles), is_name) ||
+               std::any_of(std::begin(kOwnFolders), std::end(kOwnFolders), is_name) ||
+               name == "certs" || name == "lost+found";
     }
     return ours && !error;
 }
@@ -83,14 +83,14 @@ Result<std::string> open_data_folder(const std::string& folder) {
             path, fs::exists(path / "certs", ignored) ? kOthers & ~kOthersPass : kOthers);
     }
     std::string open;
-    for (const char* file : kFiles) {
+    for (const char* file : kOwnFiles) {
         std::error_code ignored;
         if (fs::is_regular_file(fs::symlink_status(path / file, ignored)) &&
             !close_to_others(path / file)) {
             open = path / file;
         }
     }
-    for (const char* part : kFolders) {
+    for (const char* part : kOwnFolders) {
         if (std::string left = close_folder(path / part); !left.empty()) {
             open = std::move(left);
         }

@@ -32,7 +32,7 @@ struct QueueArguments {
 };
 
 // The JSON of a good answer; otherwise says why on stderr and gives null.
-Json ask(const std::string& url, const Json* body) {
+Json ask_queues(const std::string& url, const Json* body) {
     const auto text =
         good(request(url, body == nullptr ? std::nullopt : std::optional(body->dump())));
     return text ? Json::parse(*text) : Json();
@@ -43,7 +43,7 @@ std::string queue_url(const QueueArguments& arguments, const char* action) {
 }
 
 int list(const QueueArguments& arguments) {
-    const Json json = ask(arguments.api + "/v1/queues", nullptr);
+    const Json json = ask_queues(arguments.api + "/v1/queues", nullptr);
     if (json.is_null()) {
         return 2;
     }
@@ -84,7 +84,7 @@ int send(const QueueArguments& arguments) {
     if (!arguments.key.empty()) {
         body["key"] = arguments.key;
     }
-    const Json json = ask(queue_url(arguments, "messages"), &body);
+    const Json json = ask_queues(queue_url(arguments, "messages"), &body);
     if (json.is_null()) {
         return 2;
     }
@@ -98,7 +98,7 @@ int receive(const QueueArguments& arguments) {
     if (arguments.visibility_timeout_s != 0) {
         body["visibility_timeout_s"] = arguments.visibility_timeout_s;
     }
-    const Json json = ask(queue_url(arguments, "receive"), &body);
+    const Json json = ask_queues(queue_url(arguments, "receive"), &body);
     if (json.is_null()) {
         return 2;
     }
@@ -119,7 +119,7 @@ int receive(const QueueArguments& arguments) {
     }
     if (!arguments.keep) {
         const Json acknowledge{{"receipts", receipts}};
-        if (ask(queue_url(arguments, "ack"), &acknowledge).is_null()) {
+        if (ask_queues(queue_url(arguments, "ack"), &acknowledge).is_null()) {
             return 2;
         }
     }

@@ -15,7 +15,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr int kTries = 6;
+constexpr int kRotationTries = 6;
 
 bool unanswered(const HttpAnswer& answer) { return !answer.error.empty() || answer.status == 503; }
 
@@ -71,7 +71,7 @@ HttpAnswer Rotation::try_once() {
 
 Json Rotation::run() {
     HttpAnswer answer = try_once();
-    for (int tries = 1; unanswered(answer) && tries < kTries; ++tries) {
+    for (int tries = 1; unanswered(answer) && tries < kRotationTries; ++tries) {
         std::this_thread::sleep_for(std::chrono::milliseconds(100 << tries));
         answer = try_once();
     }

@@ -1,6 +1,8 @@
 add_executable(io_bench io_bench.cc)
+causeway_precompile(io_bench test)
 target_include_directories(io_bench PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(io_bench PRIVATE core_io certs OpenSSL::SSL benchmark::benchmark)
 add_executable(tls_bench tls_bench.cc)
+causeway_precompile(tls_bench test)
 target_include_directories(tls_bench PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(tls_bench PRIVATE core_io certs OpenSSL::SSL OpenSSL::Crypto benchmark::benchmark)

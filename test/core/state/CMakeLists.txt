@@ -1,5 +1,6 @@
 # The machine under test, a table in memory, and what audits both.
 add_library(state_rig STATIC audit.cc rig.cc sets.cc workload.cc)
+causeway_precompile(state_rig optimized_test)
 target_include_directories(state_rig PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(state_rig PUBLIC core_state GTest::gmock)
 
@@ -7,7 +8,7 @@ causeway_test(core_state_test
   SOURCES bytes_test.cc events_test.cc front_test.cc inbox_test.cc publish_test.cc queues_test.cc records_test.cc room_test.cc sessions_test.cc streams_test.cc
           share_test.cc subscribe_test.cc
   DEPS core_state state_rig)
-causeway_test(core_state_random_test
+causeway_test(core_state_random_test OPTIMIZED
   SOURCES decode_test.cc model_test.cc older_log_test.cc restart_test.cc
   DEPS core_state state_rig)
 causeway_test(core_state_peers_test

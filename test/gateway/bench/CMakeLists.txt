@@ -3,6 +3,7 @@ causeway_test(gateway_bench_test
   DEPS gateway_bench)
 
 add_executable(causeway_bench_alone bench_main.cc)
+causeway_precompile(causeway_bench_alone test)
 target_link_libraries(causeway_bench_alone PRIVATE gateway_bench)
 foreach(test mosquitto_test faulty_broker_test)
   add_test(NAME gateway_bench_${test}

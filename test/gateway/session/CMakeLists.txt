@@ -1,11 +1,12 @@
 add_library(test_gateway_session_device STATIC device.cc events.cc)
+causeway_precompile(test_gateway_session_device product)
 target_include_directories(test_gateway_session_device PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(test_gateway_session_device PUBLIC gateway_session)
 
 causeway_test(gateway_session_test
   SOURCES authenticate_test.cc connect_test.cc deliver_test.cc end_test.cc permissions_test.cc publish_test.cc queues_test.cc subscribe_test.cc
   DEPS test_gateway_session_device)
-causeway_test(gateway_session_property_test
+causeway_test(gateway_session_property_test OPTIMIZED
   SOURCES property_test.cc DEPS test_gateway_session_device)
 causeway_test(gateway_session_spec_test SOURCES spec_test.cc DEPS test_gateway_session_device)
 causeway_fuzz(session_events SOURCE events_fuzz.cc DEPS test_gateway_session_device)

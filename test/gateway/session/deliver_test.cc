@@ -5,7 +5,7 @@
 
 #include "test/gateway/session/device.h"
 
-#ifdef __SANITIZE_ADDRESS__  // what the heap holds; Debian's GCC has no header for it
+#ifdef CAUSEWAY_ASAN  // what the heap holds; Debian's GCC has no header for it
 extern "C" std::size_t __sanitizer_get_current_allocated_bytes();
 #endif
 
@@ -468,7 +468,7 @@ TEST_F(Deliver5, TooLargeWithoutAnInbox) {
     EXPECT_THAT(device.take_acknowledged(), IsEmpty());
 }
 
-#ifdef __SANITIZE_ADDRESS__
+#ifdef CAUSEWAY_ASAN
 TEST(DeliverMemory, ABurstLeavesNothingBehind) {
     constexpr std::uint64_t kBurst = 1'000;
     Device device;

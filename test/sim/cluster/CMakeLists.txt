@@ -6,8 +6,8 @@ set(simulator app.cc checker.cc device.cc device_packets.cc faults.cc gateway.cc
 set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
 
 # The product once more, optimized and without sanitizers (docs/decisions/0014). Only what the
-# simulation needs: neither sockets, threads, RocksDB nor protobuf. A module is one compilation, except
-# for files whose inner names another file of it has too. The planted bugs are in it, switched off.
+# simulation needs: neither sockets, threads, RocksDB nor protobuf. A module is one compilation.
+# The planted bugs are in it, switched off.
 set(permissions acl.cc device_key.cc topic_template.cc)
 set(product)
 foreach(module core_base core_message core_raft core_state core_wal core_replica cluster_wire
@@ -17,13 +17,9 @@ foreach(module core_base core_message core_raft core_state core_wal core_replica
   list(FILTER sources INCLUDE REGEX "^[a-z_0-9]+\\.cc$")
   list(FILTER sources EXCLUDE REGEX
        "^(posix_disk|write_behind_disk|writer|apply_thread|hello|gateway_link|identity|node|runtime[a-z_]*|backup_[a-z]*|calls|control[a-z_]*|join|report|steward|upgrade|level_mark|whole_file)\\.cc$")
-  set(apart ${sources})
-  list(FILTER apart INCLUDE REGEX "^(peer|item|interests)\\.cc$")
-  list(REMOVE_ITEM sources ${apart})
   list(TRANSFORM sources PREPEND ${folder}/)
-  list(TRANSFORM apart PREPEND ${folder}/)
   set_source_files_properties(${sources} PROPERTIES UNITY_GROUP ${module})
-  list(APPEND product ${sources} ${apart})
+  list(APPEND product ${sources})
 endforeach()
 # What a session may; the rest of gateway/auth is of no use here.
 list(TRANSFORM permissions PREPEND ${PROJECT_SOURCE_DIR}/gateway/auth/)
