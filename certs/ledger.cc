@@ -10,7 +10,7 @@ namespace causeway::certs {
 namespace {
 
 constexpr char kIssued[] = "/issued.tsv";
-constexpr char kRevoked[] = "/revoked.tsv";
+constexpr char kRevokedFile[] = "/revoked.tsv";
 
 // A CN may hold a tab or a line end.
 std::string escaped(std::string_view text) {
@@ -106,11 +106,11 @@ Result<> note_revoked(const std::string& dir, const std::vector<Revoked>& revoke
         lines += one.serial + "\t" + std::to_string(one.at) + "\t" + std::to_string(one.not_after) +
                  "\t" + one.reason + "\n";
     }
-    return append_lines(dir + kRevoked, lines);
+    return append_lines(dir + kRevokedFile, lines);
 }
 
 Result<std::vector<Revoked>> read_revoked(const std::string& dir) {
-    auto rows = read_table(dir + kRevoked, 4);
+    auto rows = read_table(dir + kRevokedFile, 4);
     if (!rows) {
         return tl::unexpected(rows.error());
     }

@@ -67,7 +67,7 @@ using NumberPtr = std::unique_ptr<BIGNUM, Freer<BN_free>>;
 using SignaturePtr = std::unique_ptr<ECDSA_SIG, Freer<ECDSA_SIG_free>>;
 using SharedKey = std::shared_ptr<EVP_PKEY>;
 
-const unsigned char* bytes_of(std::string_view text) {
+const unsigned char* octets_of(std::string_view text) {
     return reinterpret_cast<const unsigned char*>(text.data());
 }
 
@@ -75,8 +75,9 @@ std::optional<std::string> bytes(const Json& object, const char* key) {
     return from_base64url(text_of(object, key));
 }
 
-NumberPtr number(std::string_view big_endian) {
-    return NumberPtr(BN_bin2bn(bytes_of(big_endian), static_cast<int>(big_endian.size()), nullptr));
+NumberPtr big_number(std::string_view big_endian) {
+    return NumberPtr(
+        BN_bin2bn(octets_of(big_endian), static_cast<int>(big_endian.size()), nullptr));
 }
 
 SharedKey make_key(const char* type, OSSL_PARAM_BLD* build) {
@@ -98,8 +99,8 @@ SharedKey rsa_key(const Json& json) {
         return nullptr;
     }
     const BuildPtr build(OSSL_PARAM_BLD_new());
-    const NumberPtr n = number(*modulus);
-    const NumberPtr e = number(*exponent);
+    const NumberPtr n = big_number(*modulus);
+    const NumberPtr e = big_number(*exponent);
     if (build == nullptr || n == nullptr || e == nullptr || BN_num_bits(n.get()) < 2048 ||
         OSSL_PARAM_BLD_push_BN(build.get(), OSSL_PKEY_PARAM_RSA_N, n.get()) != 1 ||
         OSSL_PARAM_BLD_push_BN(build.get(), OSSL_PKEY_PARAM_RSA_E, e.get()) != 1) {
@@ -131,7 +132,8 @@ SharedKey ed25519_key(const Json& json) {
     if (!x || x->size() != kEd25519Bytes) {
         return nullptr;
     }
-    EVP_PKEY* key = EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, bytes_of(*x), x->size());
+    EVP_PKEY* key =
+        EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, octets_of(*x), x->size());
     return key == nullptr ? nullptr : SharedKey(key, EVP_PKEY_free);
 }
 
@@ -206,8 +208,8 @@ std::string shown(std::string id) {
 // The form of «RFC 7518» §3.4 (R and S side by side) as libcrypto's.
 std::string der_of(std::string_view signature) {
     const SignaturePtr pair(ECDSA_SIG_new());
-    NumberPtr r = number(signature.substr(0, signature.size() / 2));
-    NumberPtr s = number(signature.substr(signature.size() / 2));
+    NumberPtr r = big_number(signature.substr(0, signature.size() / 2));
+    NumberPtr s = big_number(signature.substr(signature.size() / 2));
     if (pair == nullptr || r == nullptr || s == nullptr) {
         return {};
     }
@@ -245,8 +247,8 @@ bool Jwks::Key::has_signed(std::string_view input, std::string_view signature) c
     const DigestContextPtr context(EVP_MD_CTX_new());
     const bool ok = context != nullptr &&
                     EVP_DigestVerifyInit(context.get(), nullptr, digest, nullptr, key.get()) == 1 &&
-                    EVP_DigestVerify(context.get(), bytes_of(signature), signature.size(),
-                                     bytes_of(input), input.size()) == 1;
+                    EVP_DigestVerify(context.get(), octets_of(signature), signature.size(),
+                                     octets_of(input), input.size()) == 1;
     ERR_clear_error();
     return ok;
 }

@@ -325,7 +325,7 @@ int join(const ClusterArguments& arguments) {
     return 0;
 }
 
-void add_api(CLI::App* command, ClusterArguments& arguments) {
+void add_any_node(CLI::App* command, ClusterArguments& arguments) {
     add_api_option(*command, arguments.api, "The HTTP API of any node [http://127.0.0.1:8080]");
 }
 
@@ -333,7 +333,7 @@ void add_node_command(CLI::App* cluster, const std::shared_ptr<ClusterArguments>
                       int& exit_code, const char* name, const char* help,
                       int (*run)(const ClusterArguments&)) {
     CLI::App* command = cluster->add_subcommand(name, help);
-    add_api(command, *arguments);
+    add_any_node(command, *arguments);
     command->add_option("NODE", arguments->node, "Name or number of the node")->required();
     command->add_option("--wait", arguments->wait_s, "Seconds to wait until it is done [600]");
     if (run == drain) {
@@ -359,11 +359,11 @@ void add_cluster_commands(CLI::App& app, int& exit_code) {
         "is not well), 2 the request failed.");
     CLI::App* showing =
         cluster->add_subcommand("status", "Nodes, sets, leaders, what is under way");
-    add_api(showing, *arguments);
+    add_any_node(showing, *arguments);
     showing->add_flag("--json", arguments->json, "Print JSON");
     showing->callback([arguments, &exit_code] { exit_code = status(*arguments); });
     CLI::App* moving = cluster->add_subcommand("transfer", "Hand the leadership of a set over");
-    add_api(moving, *arguments);
+    add_any_node(moving, *arguments);
     moving->add_option("SET", arguments->set, "Number of the set; 0: the control group")
         ->required();
     moving->add_option("NODE", arguments->node, "Name or number of a node with a replica")
@@ -371,7 +371,7 @@ void add_cluster_commands(CLI::App& app, int& exit_code) {
     moving->callback([arguments, &exit_code] { exit_code = transfer(*arguments); });
     CLI::App* readdressing =
         cluster->add_subcommand("move-address", "Say where a node is that the others do not find");
-    add_api(readdressing, *arguments);
+    add_any_node(readdressing, *arguments);
     readdressing->add_option("NODE", arguments->node, "Name or number of the node")->required();
     readdressing->add_option("ADDRESS", arguments->address, "ADDRESS:PORT for the other nodes")
         ->required();

@@ -28,7 +28,7 @@ using Json = nlohmann::json;
 constexpr std::chrono::seconds kSwitchMax{30};
 constexpr std::chrono::milliseconds kAskEvery{200};
 
-struct Arguments {
+struct RulesClusterArguments {
     std::string api = "http://127.0.0.1:8080";
     std::string dir;
     std::string comment;
@@ -52,7 +52,7 @@ std::optional<Json> get(const std::string& url, int& exit_code) {
 }
 
 // Waits until every node that answers evaluates the version.
-int wait_for(const Arguments& arguments, std::uint64_t version) {
+int wait_for(const RulesClusterArguments& arguments, std::uint64_t version) {
     const auto end = std::chrono::steady_clock::now() + kSwitchMax;
     while (true) {
         int exit_code = 0;
@@ -80,7 +80,8 @@ int wait_for(const Arguments& arguments, std::uint64_t version) {
     }
 }
 
-int send(const Arguments& arguments, const std::string& path, const Json& body, bool put) {
+int send(const RulesClusterArguments& arguments, const std::string& path, const Json& body,
+         bool put) {
     const auto answer = request(arguments.api + path, body.dump(), put);
     const auto text = good(answer);
     return text ? wait_for(arguments, Json::parse(*text)["active"].get<std::uint64_t>())
@@ -89,7 +90,7 @@ int send(const Arguments& arguments, const std::string& path, const Json& body, 
 
 // A folder without rule files: the wrong one, or one whose disk is away. The exit code, 0 if no
 // rule ends by it.
-int take_none(const Arguments& arguments) {
+int take_none(const RulesClusterArguments& arguments) {
     int exit_code = 0;
     const auto rules = get(arguments.api + "/v1/rules", exit_code);
     if (!rules) {
@@ -106,7 +107,7 @@ int take_none(const Arguments& arguments) {
 
 bool is_text(const rules::SourceFile& source) { return valid_utf8(source.text); }
 
-int apply(const Arguments& arguments) {
+int apply(const RulesClusterArguments& arguments) {
     const auto sources = read_rules(arguments.dir);
     if (!sources) {
         std::cerr << sources.error().message << "\n";
@@ -137,18 +138,18 @@ int apply(const Arguments& arguments) {
                 true);
 }
 
-int activate(const Arguments& arguments) {
+int activate(const RulesClusterArguments& arguments) {
     return send(arguments, "/v1/rules/activate", Json{{"version", arguments.version}}, false);
 }
 
 // The newest version below the active one.
-int rollback(const Arguments& arguments) {
+int rollback(const RulesClusterArguments& arguments) {
     int exit_code = 0;
     const auto rules = get(arguments.api + "/v1/rules", exit_code);
     if (!rules) {
         return exit_code;
     }
-    Arguments to = arguments;
+    RulesClusterArguments to = arguments;
     for (const Json& version : (*rules)["versions"]) {
         if (version["version"] < (*rules)["active"]) {
             to.version = std::max(to.version, version["version"].get<std::uint64_t>());
@@ -162,7 +163,7 @@ int rollback(const Arguments& arguments) {
     return activate(to);
 }
 
-int versions(const Arguments& arguments) {
+int versions(const RulesClusterArguments& arguments) {
     int exit_code = 0;
     const auto rules = get(arguments.api + "/v1/rules", exit_code);
     if (!rules) {
@@ -212,7 +213,7 @@ std::string evaluated_text(const Json& node) {
     return set == "" ? "no rules" : "its own files, set " + set.get<std::string>();
 }
 
-int status(const Arguments& arguments) {
+int status(const RulesClusterArguments& arguments) {
     int exit_code = 0;
     auto rules = get(arguments.api + "/v1/rules", exit_code);
     const auto metrics = rules ? get(arguments.api + "/v1/rules/metrics", exit_code) : rules;
@@ -252,8 +253,9 @@ int status(const Arguments& arguments) {
 }  // namespace
 
 void add_rules_cluster_commands(CLI::App& rules, int& exit_code) {
-    auto arguments = std::make_shared<Arguments>();
-    const auto add = [&](const char* name, const char* help, int (*run)(const Arguments&)) {
+    auto arguments = std::make_shared<RulesClusterArguments>();
+    const auto add = [&](const char* name, const char* help,
+                         int (*run)(const RulesClusterArguments&)) {
         CLI::App* command = rules.add_subcommand(name, help);
         add_api_option(*command, arguments->api,
                        "The HTTP API of any node [http://127.0.0.1:8080]");

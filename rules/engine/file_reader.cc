@@ -9,8 +9,6 @@ namespace {
 
 constexpr std::uint32_t kMarkBytes = 1024;
 
-bool begins_character(char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }
-
 }  // namespace
 
 void Diagnostics::add(Diagnostic diagnostic) {

@@ -17,6 +17,9 @@
 
 namespace causeway::rules {
 
+// Of a byte of UTF-8.
+inline bool begins_character(char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }
+
 // Of a written message.
 inline constexpr std::array<std::string_view, 22> kMessageKeys = {
     "topic",          "payload",   "clientid",      "username",        "qos",

@@ -279,8 +279,6 @@ namespace {
 constexpr std::size_t kExcerptBefore = 60;  // characters of a long line
 constexpr std::size_t kExcerptAfter = 40;
 
-bool begins_character(char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }
-
 std::string_view line_of(std::string_view text, std::uint32_t line) {
     for (std::uint32_t i = 1; i < line; ++i) {
         const std::size_t end = text.find('\n');
