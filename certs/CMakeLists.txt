@@ -1,4 +1,4 @@
-causeway_library(certs
+causeway_library(certs COLD
   SOURCES authority.cc authority.h context.cc files.cc files.h identity.cc issue.cc ledger.cc list.cc openssl.cc
           openssl.h peer_tls.cc psk_file.cc renew.cc revoke.cc server_tls.cc tickets.cc tickets.h trust.cc trust.h watch.cc
   HEADERS context.h issue.h peer_tls.h psk_file.h server_tls.h watch.h

@@ -1,4 +1,4 @@
-causeway_library(gateway_api
+causeway_library(gateway_api COLD
   SOURCES api.cc audit_api.cc backup_api.cc changes.cc cluster_api.cc devices_api.cc devices_import.cc devices_replace.cc documents_api.cc guard.cc json_body.cc
           memory.cc messages_api.cc metrics.cc node_part.cc record_client.cc refusals.cc register_api.cc rules_api.cc rules_trial.cc secrets.cc time_text.cc whole_lists.cc
   HEADERS api.h guard.h memory.h messages_api.h metrics.h node_part.h record_client.h refusals.h register_api.h secrets.h time_text.h

@@ -1,4 +1,4 @@
-causeway_library(gateway_backup
+causeway_library(gateway_backup COLD
   SOURCES archive.cc certificates.cc create.cc files.cc folder.cc manifest.cc restore.cc restore_sets.cc
   HEADERS archive.h certificates.h create.h files.h folder.h manifest.h restore.h restore_sets.h
   DEPS core_base cluster_node gateway_auth

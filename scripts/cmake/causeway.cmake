@@ -1,11 +1,16 @@
-# causeway_library(<name> SOURCES ... HEADERS ... DEPS ... PRIVATE_DEPS ...): one folder, one target.
+# causeway_library(<name> [COLD] SOURCES ... HEADERS ... DEPS ... PRIVATE_DEPS ...): one folder, one target.
+# COLD: no test spends much time in it, so a build with sanitizers does not optimize it.
 function(causeway_library name)
-  cmake_parse_arguments(A "" "" "SOURCES;HEADERS;DEPS;PRIVATE_DEPS" ${ARGN})
+  cmake_parse_arguments(A "COLD" "" "SOURCES;HEADERS;DEPS;PRIVATE_DEPS" ${ARGN})
   add_library(${name} STATIC ${A_SOURCES})
   target_sources(${name} PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR} FILES ${A_HEADERS})
   target_link_libraries(${name} PUBLIC ${A_DEPS} PRIVATE ${A_PRIVATE_DEPS})
   set_target_properties(${name} PROPERTIES UNITY_BUILD ${CAUSEWAY_UNITY} UNITY_BUILD_BATCH_SIZE 16)
-  causeway_precompile(${name} product)
+  if(A_COLD AND CAUSEWAY_COLD)
+    causeway_precompile(${name} cold)
+  else()
+    causeway_precompile(${name} product)
+  endif()
 endfunction()
 
 # causeway_test(<name> [OPTIMIZED] SOURCES ... DEPS ...): one GoogleTest program, which is one ctest test.
@@ -43,7 +48,7 @@ function(causeway_fuzz name)
   else()
     add_executable(fuzz_${name} ${A_SOURCE})
     target_link_libraries(fuzz_${name} PRIVATE fuzz_replay_main)
-    causeway_precompile(fuzz_${name} product)
+    causeway_precompile(fuzz_${name} cold)
     add_test(NAME fuzz_replay_${name}
              COMMAND fuzz_${name} ${PROJECT_SOURCE_DIR}/test/fuzz/corpus/${name})
     set_tests_properties(fuzz_replay_${name} PROPERTIES TIMEOUT 300)

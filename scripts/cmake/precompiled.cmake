@@ -25,12 +25,13 @@ function(causeway_precompiled_header name)
 endfunction()
 
 causeway_precompiled_header(product)
+causeway_precompiled_header(cold OPTIONS ${CAUSEWAY_COLD})
 if(CAUSEWAY_TESTS)
   causeway_precompiled_header(test HEADERS <gmock/gmock.h> OPTIONS ${CAUSEWAY_COLD} DEPS GTest::gmock)
   causeway_precompiled_header(optimized_test HEADERS <gmock/gmock.h> DEPS GTest::gmock)
 endif()
 
-# causeway_precompile(<target> product|test|optimized_test): with the options that header was made with.
+# causeway_precompile(<target> product|cold|test|optimized_test): with the options that header was made with.
 function(causeway_precompile target name)
   target_compile_options(${target} PRIVATE $<TARGET_PROPERTY:precompiled_${name},INTERFACE_COMPILE_OPTIONS>)
   if(NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
