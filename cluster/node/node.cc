@@ -17,9 +17,14 @@ public:
     using Done = absl::AnyInvocable<void(std::string)>;
     using Watch =
         absl::AnyInvocable<void(absl::AnyInvocable<void(const std::vector<std::string>&)>)>;
+    using WatchRole = absl::AnyInvocable<void(absl::AnyInvocable<void(bool)>)>;
 
-    LoopOutbox(io::Loop& loop, Read read, Done done, Watch watch)
-        : loop_(loop), read_(std::move(read)), done_(std::move(done)), watch_(std::move(watch)) {}
+    LoopOutbox(io::Loop& loop, Read read, Done done, Watch watch, WatchRole watch_role)
+        : loop_(loop),
+          read_(std::move(read)),
+          done_(std::move(done)),
+          watch_(std::move(watch)),
+          watch_role_(std::move(watch_role)) {}
 
     void read(std::string_view sink, std::uint64_t after, std::uint64_t bytes_max,
               Take take) override {
@@ -50,11 +55,19 @@ public:
         });
     }
 
+    void on_role(absl::AnyInvocable<void(bool)> changed) override {
+        auto shared = std::make_shared<decltype(changed)>(std::move(changed));
+        watch_role_([&loop = loop_, shared](bool leading) {
+            loop.post([shared, leading] { (*shared)(leading); });
+        });
+    }
+
 private:
     io::Loop& loop_;
     Read read_;
     Done done_;
     Watch watch_;
+    WatchRole watch_role_;
 };
 
 }  // namespace
@@ -90,7 +103,12 @@ std::unique_ptr<Outbox> Node::Runtime::make_outbox(io::Loop& loop, GroupId set) 
                 }
             });
         },
-        [this, set](SinkReady ready) { watch_sinks(set, std::move(ready)); });
+        [this, set](SinkReady ready) { watch_sinks(set, std::move(ready)); },
+        [this, set](absl::AnyInvocable<void(bool)> changed) {
+            loop_.post([this, set, changed = std::move(changed)]() mutable {
+                role_watchers_[set] = std::move(changed);
+            });
+        });
 }
 
 void Node::Runtime::set_link_contexts(std::shared_ptr<ssl_ctx_st> server,
@@ -150,11 +168,11 @@ void Node::Runtime::read_outbox(GroupId set, std::string sink, std::uint64_t aft
     loop_.post([this, set, sink = std::move(sink), after, bytes_max,
                 take = std::move(take)]() mutable {
         Group* group = core_->group(set);
-        if (group == nullptr) {
-            take({}, 0);  // a node that joined need not hold the set
+        if (group == nullptr || !group->serving()) {
+            take({}, 0);  // the leader delivers
             return;
         }
-        const SetMs now = group->serving() ? group->now() : 0;
+        const SetMs now = group->now();
         apply_thread_.ask(set, [sink = std::move(sink), after, bytes_max, now,
                                 take = std::move(take)](replica::SetState& state) mutable {
             std::vector<OwedDelivery> owed;

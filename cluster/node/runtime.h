@@ -248,6 +248,7 @@ private:
     std::unique_ptr<BackupTaker> backup_taker_;
     std::unique_ptr<io::Timer> save_again_;
     absl::AnyInvocable<void(const control::RuleVersion&)> rules_watcher_;
+    std::map<GroupId, absl::AnyInvocable<void(bool)>> role_watchers_;
     std::uint64_t rules_told_ = 0;
     std::vector<absl::AnyInvocable<void(const SharedDocuments&)>> documents_watchers_;
     absl::AnyInvocable<void(const std::string&, Reply)> answerer_;  // empty: nobody answers

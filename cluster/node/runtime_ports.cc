@@ -93,7 +93,12 @@ void Node::Runtime::sinks_ready(GroupId set, std::vector<std::string> sinks) {
     }
 }
 
-void Node::Runtime::role_changed(GroupId, bool) { loop_.again(); }
+void Node::Runtime::role_changed(GroupId set, bool serving) {
+    if (const auto watcher = role_watchers_.find(set); watcher != role_watchers_.end()) {
+        watcher->second(serving);
+    }
+    loop_.again();
+}
 
 // --- SetSink, apply thread ----------------------------------------------------------------------
 

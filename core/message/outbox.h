@@ -40,6 +40,10 @@ public:
     // something, and with every non-empty one when this node begins to lead (again). Replaces the
     // one before.
     virtual void on_ready(absl::AnyInvocable<void(std::string_view sink)> ready) = 0;
+
+    // Effect: `changed` is called, on the sink loop, when this node begins or ceases to lead the
+    // set. While it does not lead, read() finds nothing. Replaces the one before.
+    virtual void on_role(absl::AnyInvocable<void(bool leading)> changed) = 0;
 };
 
 }  // namespace causeway

@@ -48,6 +48,7 @@ struct Runner::Impl : std::enable_shared_from_this<Runner::Impl> {
     void tell(const std::string& name, const One& one, const DeliveryOutcome& outcome);
     void read(const std::string& name, const ReadOutbox& what);
     void wake();
+    void lead(bool leads);
     void arm();
     void replace(One& one, std::shared_ptr<Sink> sink);
     [[nodiscard]] std::string place_of(const SinkConfig& config, const SinkReach& reach) const;
@@ -210,6 +211,11 @@ Runner::Runner(io::Loop& loop, Outbox& outbox, MakeSink make_sink, const RunnerO
             }
         }
     });
+    outbox.on_role([self = std::weak_ptr(impl_)](bool leading) {
+        if (const auto impl = self.lock()) {
+            impl->lead(leading);
+        }
+    });
 }
 
 Runner::~Runner() {
@@ -266,13 +272,15 @@ std::vector<SinkProblem> Runner::apply(std::span<const SinkConfig> sinks, const 
     return problems;
 }
 
-void Runner::lead(bool leading) {
-    impl_->leading = leading;
-    for (auto& entry : impl_->sinks) {
+void Runner::Impl::lead(bool leads) {
+    leading = leads;
+    for (auto& entry : sinks) {
         entry.second.dispatcher.lead(leading);
-        impl_->mark(entry);
+        mark(entry);
     }
 }
+
+void Runner::lead(bool leading) { impl_->lead(leading); }
 
 std::vector<SinkStatus> Runner::status() const {
     std::vector<SinkStatus> all;

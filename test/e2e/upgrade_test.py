@@ -18,7 +18,7 @@ import threading
 import time
 
 from fleet import History, Publisher, QueuePlan, Subscriber
-from hub import Hub, run_tests, wait_until
+from hub import Hook, Hub, run_tests, wait_until
 from local_cluster import LocalCluster
 
 SETS = 4
@@ -43,17 +43,19 @@ def view(node):
     return wait_until("the cluster's status", lambda: node.get("/v1/cluster")[1])
 
 
+def apply_rules(node, rules):
+    status, answer = node.send("PUT", "/v1/rules", {"files": [{"name": "rules.json", "text": json.dumps(rules)}]})
+    assert status == 200, answer
+    wait_until("all evaluate the rules", lambda: all(one.get("rules") for one in view(node)["nodes"]))
+
+
 class Load:
     """Publishers of both QoS, a subscriber, rules into queues, their consumer, and devices that are registered."""
 
     def __init__(self, cluster):
         self.cluster, self.plan, self.history = cluster, QueuePlan("up", SETS), History()
-        first = cluster.node(1)
-        rules = {"files": [{"name": "up.json", "text": json.dumps(self.plan.rules)}]}
-        for path, body in (("/v1/rules", rules), ("/v1/products/meter", {"auth": ["hmac"]})):
-            status, answer = first.send("PUT", path, body)
-            assert status in (200, 201), answer
-        wait_until("all evaluate the rules", lambda: all(node.get("rules") for node in view(first)["nodes"]))
+        apply_rules(cluster.node(1), self.plan.rules)
+        assert cluster.node(1).send("PUT", "/v1/products/meter", {"auth": ["hmac"]})[0] == 201
         self.subscriber = Subscriber("up-sub", cluster.addresses(3), self.history, self.plan.filter).start()
         wait_until("SUBACK", lambda: self.subscriber.subscribed)
         self.publishers = [Publisher(self.plan.publisher_name(), cluster.addresses(i), self.history,
@@ -206,6 +208,29 @@ def test_the_plan_waits_for_full_strength_and_an_older_program_cannot_join():
         (third / "data").rename(third / "lost")
         refused = run(options.older, "cluster", "join", "--config", third / "config.json")
         assert refused.returncode == 1 and "the cluster requires level" in refused.stderr, refused
+
+
+def test_only_the_leader_delivers_what_a_sink_is_owed():
+    """Neither a node that has handed over nor one that was restarted goes on trying."""
+    hook = Hook(lambda calls: 503)
+    rules = [{"sink": "hook", "type": "http", "url": hook.url, "headers": {"Node": {"env": "CAUSEWAY_SINK_NODE"}},
+              "retry": {"initial_ms": 50, "max_ms": 50}, "breaker": {"failures": 0}},
+             {"id": "all", "sql": "SELECT * FROM 'owed'", "actions": [{"http": {"sink": "hook"}}]}]
+
+    def one_tries():
+        hook.calls.clear()
+        wait_until("one node tries", lambda: len(hook.calls) >= 40 and
+                   len({headers["Node"] for _, _, headers in hook.calls[-40:]}) == 1)
+    with LocalCluster.fresh(options.newer, sets=1, overrides=SMALL, prefix=["env", "CAUSEWAY_SINK_NODE={}"]) as cluster:
+        first = cluster.leader_of(1)
+        apply_rules(first, rules)
+        assert first.post("/v1/publish", {"topic": "owed", "payload": "{}"})[0] == 200
+        one_tries()
+        assert upgrade(first, "plan", first.number).returncode == 0
+        one_tries()
+        first.stop()
+        cluster.heal()
+        one_tries()
 
 
 def test_a_node_alone_finishes_by_itself_and_keeps_the_older_program_out():

@@ -44,6 +44,7 @@ public:
                              : " " + std::string(reason) + " -> " + std::string(dead_letter)));
         loop_.post([this, sink = std::string(sink), n] { owed[sink].erase(n); });
     }
+    void on_role(absl::AnyInvocable<void(bool)>) override {}
     void on_ready(absl::AnyInvocable<void(std::string_view)> ready) override {
         ready_ = std::move(ready);
     }
