@@ -5,6 +5,8 @@ add_test(NAME lint COMMAND ${PROJECT_SOURCE_DIR}/scripts/lint --build ${PROJECT_
 add_test(NAME lint_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
 set_tests_properties(lint lint_test PROPERTIES TIMEOUT 1500 LABELS lint)
 
+add_test(NAME gcc COMMAND ${PROJECT_SOURCE_DIR}/scripts/check_gcc ${PROJECT_BINARY_DIR}/gcc)
+
 add_library(fuzz_replay_main OBJECT fuzz/replay_main.cc)
 
 # Each folder under test/ mirrors a module and lists its own test programs.
