@@ -27,6 +27,30 @@ OpenFault fault_of(wal::LogFault fault) {
                                               : OpenFault::kDamage;
 }
 
+// Another number of sets looks for sessions and messages where they are not. A log with just the
+// configured sets has been written with that number, whatever the cluster began with.
+Result<> check_set_count(const NodeOptions& options, wal::Disk& files, const wal::Log& log) {
+    const auto image = load_control(files);
+    control::Machine machine;
+    if (!image || !*image || !machine.restore((*image)->state)) {
+        return {};  // there is no cluster yet, or open_control() says what is wrong
+    }
+    std::uint32_t logged = 0;
+    for (std::uint32_t set = 1; set <= control::kSetsMax; ++set) {
+        logged += replica::knows(log, GroupId(set)) ? 1U : 0U;
+    }
+    const std::uint32_t stored = machine.model().sets;
+    if (stored == 0 || options.sets == stored || options.sets == logged) {
+        return {};
+    }
+    return fail(
+        "cluster.sets is " + std::to_string(options.sets) + ", but the data in " +
+        options.data_dir + " was written with another number: set cluster.sets to " +
+        std::to_string(stored) +
+        (logged > stored ? " (or to " + std::to_string(logged) + ", if it last ran so)" : "") +
+        ", or begin with an empty data directory");
+}
+
 }  // namespace
 
 Node::Runtime::Runtime(NodeOptions options, Clock& clock, Router& router, Fatal fatal)
@@ -235,6 +259,9 @@ Result<> Node::Runtime::open_links() {
 }
 
 Result<> Node::Runtime::open_sets() {
+    if (auto same = check_set_count(options_, *files_, writer_->log()); !same) {
+        return refuse(OpenFault::kConfiguration, same.error().message);
+    }
     CoreOptions options;
     options.self = options_.self;
     options.uuid = identity_.id;

@@ -264,6 +264,29 @@ def test_the_status_says_whether_another_try_helps():
             assert code == 2 and "CAP_NET_BIND_SERVICE" in line, (code, line)
 
 
+def test_another_number_of_sets_is_refused_unless_the_data_has_run_with_it():
+    cluster = {"name": "one", "sets": 2, "nodes": [{"id": 1, "name": "node1", "address": "127.0.0.1:7001"}]}
+    with Hub(PROGRAM, config={"cluster": cluster}) as hub:
+        image = hub.data / "control"
+        wait_until("the cluster is saved", image.exists, 60)
+        hub.stop()
+        for sets in (1, 3, 3):  # a refused start makes no set that would let the next one pass
+            cluster["sets"] = sets
+            code, line = refused(hub)
+            assert code == 2 and "set cluster.sets to 2," in line, (code, line)
+        # Without the image a start makes the third set unchecked, as older programs did, even if it fails later.
+        aside = image.rename(hub.folder / "control")
+        hub.spawn()
+        wait_until("the set is made", lambda: hub.process.poll() is not None or (hub.data / "ports.json").exists(), 60)
+        hub.kill()
+        aside.rename(image)
+        cluster["sets"] = 1
+        assert "to 2 (or to 3," in refused(hub)[1]
+        for sets in (3, 2):
+            cluster["sets"] = sets
+            assert hub.start().stop()[0] == 0
+
+
 TESTS = [value for name, value in list(globals().items()) if name.startswith("test_")]
 if __name__ == "__main__":
     sys.exit(run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]]))
