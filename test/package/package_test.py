@@ -103,11 +103,18 @@ def an_upgrade_does_not_stop_a_hub_that_could_not_start_again(debian):
     said = debian.sh(UPGRADE)
     assert "NOT restarted" in said and "rules_folder" in said and unit(debian, "MainPID") == before, said
     debian.write(CONFIG, config)
+    said = debian.sh(f"chmod 600 {CONFIG}; {UPGRADE}; chmod 644 {CONFIG}")  # only root can read it
+    assert "NOT restarted" in said and unit(debian, "MainPID") == before, said
 
 
 def an_upgrade_does_not_start_a_hub_that_was_stopped(debian):
     debian.sh(f"systemctl stop causeway; {UPGRADE}")
     assert unit(debian, "ActiveState") == "inactive"
+    config = debian.path(CONFIG).read_text()
+    debian.write(CONFIG, "{")
+    until(debian, "systemctl start causeway || systemctl is-failed causeway")
+    debian.write(CONFIG, config)
+    assert "stays so" in debian.sh(UPGRADE) and unit(debian, "MainPID") == "0"
     debian.sh("systemctl start causeway")
 
 
@@ -119,8 +126,17 @@ def removal_keeps_data_and_configuration(debian):
     assert "0.0.0.0:8883" in debian.path(CONFIG).read_text()
 
 
-def a_purge_keeps_the_data_and_a_taken_port_is_named(debian):
+def data_that_a_purge_kept_waits_for_its_configuration(debian):
     assert "are kept" in debian.sh("apt purge causeway")
+    said = debian.sh(INSTALL)
+    debian.sh(UPGRADE)
+    assert (unit(debian, "ActiveState"), unit(debian, "UnitFileState")) == ("inactive", "disabled"), said
+    type_in(debian, lines_to_type(said.split("NOT started or enabled")[1]))
+    has_its_data(debian)
+
+
+def a_taken_port_is_named(debian):
+    debian.sh("apt remove causeway")
     type_in(debian, ["python3 -m http.server --bind 127.0.0.1 8883 &", "echo $! >other.pid"])
     until(debian, "curl -s http://127.0.0.1:8883/")
     said = debian.sh(INSTALL)
@@ -211,7 +227,7 @@ def main():
                        the_lines_of_the_manual_work, the_watchdog_restarts_a_hub_that_hangs,
                        an_upgrade_does_not_stop_a_hub_that_could_not_start_again,
                        an_upgrade_does_not_start_a_hub_that_was_stopped, removal_keeps_data_and_configuration,
-                       a_purge_keeps_the_data_and_a_taken_port_is_named)
+                       a_taken_port_is_named, data_that_a_purge_kept_waits_for_its_configuration)
         with debian.booted():  # every process was killed
             take_steps(debian, has_its_data, an_upgrade_hands_the_leadership_over_first,
                        a_purge_deletes_the_data_when_asked)
