@@ -157,6 +157,16 @@ void Guard::admit(io::HttpRequest request, io::HttpResponder responder, std::str
                request, responder, peer);
         return;
     }
+    // A backup holds every secret, and where loopback is an admin any user can make a token.
+    if (!options_.required && request.path.starts_with("/v1/backups") && who->id != "local" &&
+        !who->id.starts_with("cert:")) {
+        refuse({403,
+                "unless api.auth is required, backups are only for the token in the data "
+                "directory and for certificates of operators",
+                who->id},
+               request, responder, peer);
+        return;
+    }
     if (need.change) {
         change(std::move(request), std::move(responder), *who, peer, std::move(go));
     } else {

@@ -88,6 +88,16 @@ Head find_base(const CreateOptions& options) {
     return newest->head;
 }
 
+// The time is what orders the backups of a folder, and clocks are put back or differ among nodes.
+void date_after_the_others(const CreateOptions& options, node::Cut& cut) {
+    const auto all = list(options.target).value_or(std::vector<Stored>());
+    if (!all.empty() && all.back().head.cut.at_ms >= cut.at_ms) {
+        cut.at_ms = all.back().head.cut.at_ms + 1;
+        options.warn("the node's clock is behind the time of " + all.back().path +
+                     ", so this backup is dated just after that one: check the clocks");
+    }
+}
+
 // Error: no program would restore a backup with this head.
 Result<> settle_head(const CreateOptions& options, const Head& base, Head& head) {
     std::string whole;
@@ -133,6 +143,9 @@ Result<Stored> create(Cluster& cluster, const CreateOptions& options) {
     auto cut = cluster.open(options.incremental, base.cut.id);
     if (!cut) {
         return tl::unexpected(cut.error());
+    }
+    if (folder) {
+        date_after_the_others(options, *cut);
     }
     Stored made;
     made.path = options.target;

@@ -1,7 +1,5 @@
 #include "gateway/causeway/api_server.h"
 
-#include <unistd.h>
-
 #include <chrono>
 #include <string>
 #include <utility>
@@ -82,14 +80,15 @@ tl::expected<void, audit::OpenError> ApiServer::open_log() {
 // everything else the node has, too. It ends with the process.
 Result<> ApiServer::write_token(api::AccessOptions& access) const {
     const std::string path = config_.data_dir + "/api-token";
-    if (!access.required) {
-        ::unlink(path.c_str());
-        return {};
-    }
     const std::string text = access::token_text(std::string(access::kTokenIdBytes, '0'),
                                                 api::random_bytes(access::kTokenSecretBytes));
     if (auto written = write_private(path, text + "\n"); !written) {
-        return written;
+        if (access.required) {
+            return written;
+        }
+        spdlog::warn("there is no token for backups until the next start: {}",
+                     written.error().message);
+        return {};
     }
     access.local_token_sha256 = access::hash_of(text);
     return {};

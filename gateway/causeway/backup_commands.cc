@@ -258,6 +258,25 @@ Result<> restore_rules(const std::string& dir, const backup::Texts& rules) {
     return is_the_file ? Result<>() : backup::place_texts(dir, rules);
 }
 
+std::string path_for_shell(const std::string& path) {
+    std::string word = "'";
+    for (const char c : path) {
+        word += c == '\'' ? R"('\'')" : std::string(1, c);
+    }
+    return word + "'";
+}
+
+// The files keep their owner, who is the hub's user, and rules_dir keeps its own.
+std::string how_to_place_rules(const std::string& kept_in, const std::string& dir) {
+    const std::string copy = "cp -a " + path_for_shell(kept_in) + "/* ";
+    if (std::error_code unknown; dir.empty() || std::filesystem::is_regular_file(dir, unknown)) {
+        return "Name an empty FOLDER as rules_dir, and run:\n\n    " + copy + "FOLDER\n";
+    }
+    const std::string to = path_for_shell(dir);
+    return "Move any other rules out of " + dir +
+           ", and run, as root if need be:\n\n    mkdir -p " + to + " && " + copy + to + "\n";
+}
+
 int restore_backup(const BackupArguments& arguments) {
     static constexpr std::string_view kNone = "nothing was restored";
     const auto config = load_config(arguments.config);
@@ -286,17 +305,25 @@ int restore_backup(const BackupArguments& arguments) {
     options.passphrase = *passphrase;
     options.progress = backup_progress(arguments);
     options.fatal = [](const std::string& line) { std::_Exit(backup_failed(kNone, {line})); };
-    options.take_rules = [&config](const backup::Texts& rules, const std::string& kept_in) {
+    std::string rules_left;
+    options.take_rules = [&](const backup::Texts& rules, const std::string& kept_in) {
         if (const auto placed = restore_rules(config->rules_dir, rules); !placed) {
-            warn_of_backup("the rules of the backup are not in force, because " +
-                           placed.error().message + "; to use them, copy them from " + kept_in +
-                           " into rules_dir before the start");
+            rules_left = placed.error().message + "\nDo not start the hub yet. " +
+                         how_to_place_rules(kept_in, config->rules_dir);
         }
     };
     if (const auto restored = backup::restore(*chain, options); !restored) {
         return backup_failed(kNone, restored.error());
     }
     print_backup(std::cout, chain->back(), arguments.json);
+    if (!rules_left.empty()) {
+        std::cerr << "The data is restored into " << config->data_dir
+                  << ", but the rule files are NOT in place: " << rules_left
+                  << (options.nodes == 1 ? "\nThen start the hub.\n"
+                                         : "\nStart the nodes when all of cluster.nodes have this "
+                                           "backup and their rules.\n");
+        return 1;
+    }
     if (!arguments.json) {
         std::cout << "Restored into " << config->data_dir << ". "
                   << (options.nodes == 1 ? "Start the hub now.\n"
@@ -323,12 +350,14 @@ void add_backup_commands(CLI::App& app, int& exit_code) {
     all->require_subcommand(1);
     all->footer(
         "Examples:\n"
-        "  causeway backup create /srv/backups --incremental\n"
-        "  causeway backup create - | gzip > hub.cwb.gz\n"
+        "  causeway backup create /srv/backups --incremental --token @DATA/api-token\n"
+        "  causeway backup create - --token @DATA/api-token | gzip > hub.cwb.gz\n"
         "  causeway backup verify /srv/backups\n"
         "  causeway backup restore /srv/backups --config /etc/causeway/causeway.json\n"
-        "A backup holds the secrets of devices in the clear.\n"
-        "Exit code: 0 done, 1 list or verify found no backup or a bad one, 2 it was not done.");
+        "A backup holds the secrets of devices in the clear. Unless api.auth is required, create\n"
+        "takes only the token in the node's data directory, or an operator's certificate.\n"
+        "Exit code: 0 done, 1 list or verify found no backup or a bad one, or restore left the\n"
+        "rule files for you to copy, 2 it was not done.");
     const auto add = [&](const char* name, const char* does, const char* place, const char* is,
                          int (*run)(const BackupArguments&)) {
         CLI::App* command = all->add_subcommand(name, does);

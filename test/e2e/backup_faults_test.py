@@ -9,11 +9,12 @@ import json
 import os
 import pathlib
 import shutil
+import ssl
 import subprocess
 import sys
 import tempfile
 
-from backups import ask, config_of, create, file_of, frames_of, levels_of, restore, rows_of, run
+from backups import api_of, ask, config_of, create, file_of, frames_of, levels_of, restore, rows_of, run
 from faults_test import fill, small_disk
 from hub import Hub, run_tests, wait_until
 from local_cluster import ROOT, chosen_tests
@@ -102,12 +103,12 @@ def test_backups_of_format_1_stay_readable():
 
 
 def test_through_a_pipe():
-    data = run("backup", "create", "-", "--api", hub.api).stdout
+    data = run("backup", "create", "-", *api_of(hub)).stdout
     run("backup", "verify", "-", input=data)
     restored = empty_hub()
     restore("-", restored, input=data)
     is_whole(restored)
-    run("backup", "create", "-", "--api", hub.api, "--incremental", code=2, says="needs a folder")
+    run("backup", "create", "-", *api_of(hub), "--incremental", code=2, says="needs a folder")
 
 
 def test_a_node_of_any_name():
@@ -135,27 +136,69 @@ def test_certificates_only_if_asked_and_encrypted():
     restore(path, empty_hub(), *unpack, folder / "right", code=2, says="ca.key is there already")
 
 
-def test_only_an_admin_reads_a_backup():
-    token = ask(hub, "POST", "/v1/tokens", {"role": "operator"})["token"]
-    operator = empty_hub()
-    operator.api, operator.token = hub.api, lambda: token
-    wait_until("the token", lambda: operator.get("/v1/cluster")[0] == 200)
-    run("backup", "create", place(), "--api", hub.api, "--token", token, code=2, says="it takes an admin")
-    cut = "/v1/backups/" + ask(hub, "POST", "/v1/backups", {})["id"]
-    assert operator.get(cut + "?part=control")[0] == 403
+def bearer(of, token):
+    client = empty_hub()
+    client.api, client.token = of.api, lambda: token
+    wait_until("the token", lambda: client.get("/v1/cluster")[0] == 200)
+    return client
+
+
+def test_where_all_say_who_they_are_any_admin_reads_a_backup():
+    strict = Hub(PROGRAM)
+    strict.config["api"]["auth"] = "required"
+    with strict:
+        owner = bearer(strict, (strict.data / "api-token").read_text().strip())
+        for role, code in (("operator", 2), ("admin", 0)):
+            client = bearer(strict, ask(owner, "POST", "/v1/tokens", {"role": role})["token"])
+            run("backup", "create", "-", "--api", strict.api, "--token", client.token(), code=code)
+
+
+def test_elsewhere_neither_loopback_nor_its_tokens_read_a_backup():
+    assert not run("backup", "create", "-", "--api", hub.api, code=2, says="--token @DATA/api-token").stdout
+    assert (hub.data / "api-token").stat().st_mode & 0o77 == 0
+    owner = bearer(hub, (hub.data / "api-token").read_text().strip())
+    cut = "/v1/backups/" + ask(owner, "POST", "/v1/backups", {})["id"]
+    for other in (hub, bearer(hub, ask(hub, "POST", "/v1/tokens", {"role": "admin"})["token"])):
+        assert other.post("/v1/backups", {})[0] == other.get(cut + "?part=control")[0] == 403
+        assert other.send("DELETE", cut, {})[0] == 403
     for query in ("part=identity", "part=sets/1/state&at=3", "part=control&at=99999999", "at=x"):
-        assert hub.get(f"{cut}?{query}")[0] in (400, 503), query
-    ask(hub, "DELETE", cut, {})
+        assert owner.get(f"{cut}?{query}")[0] in (400, 503), query
+    ask(owner, "DELETE", cut, {})
+
+
+def test_the_certificate_of_an_admin_reads_a_backup():
+    other = Hub(PROGRAM).with_tls()
+    certs = other.certificates
+    other.config["api"].update(certificate=certs.server[0], private_key=certs.server[1], client_ca=certs.ca,
+                               operators={"ann": "admin", "bob": "operator"})
+    other.context = ssl.create_default_context(cafile=certs.ca)
+    with other:
+        for name, code in (("ann", 0), ("bob", 2)):
+            run("cert", "issue-operator", "--name", name, "--dir", certs.dir)
+            own = certs.dir / "operators" / name
+            run("backup", "create", "-", "--api", other.api, "--api-ca", certs.ca, "--api-cert", f"{own}.crt",
+                "--api-key", f"{own}.key", code=code)
 
 
 def test_nothing_is_overwritten():
     restore(chain, hub, code=2, says="another process")
-    restored = Hub(PROGRAM, rules=[], folder=place())
-    restore(chain, restored, says="holds other rules")
+    restored = Hub(PROGRAM, rules=[], folder=pathlib.Path(tempfile.mkdtemp(" it's", dir=top)))
+    said = restore(chain, restored, code=1, says="holds other rules")
+    assert b"Start the hub" not in said.stdout
     restore(chain, restored, code=2, says="overwrites none")
     assert (restored.rules / "rules.json").read_text() == "[]"
-    shutil.copy(restored.data / "restored/nodes/node1/rules/rules.json", restored.rules)
+    subprocess.run(next(line for line in said.stderr.splitlines() if b"cp -a" in line), shell=True, check=True)
     is_whole(restored)
+
+
+def test_the_last_backup_is_the_newest_whatever_the_clock_says():
+    folder, frames = place(), frames_of(pathlib.Path(full["path"]).read_bytes())
+    head = json.loads(frames[0][1])
+    head["cut"]["at_ms"] += 86_400_000
+    (folder / "tomorrow.cwb").write_bytes(file_of([(b"H", json.dumps(head).encode())] + frames[1:]))
+    for _ in range(2):
+        last = create(hub, folder, says="check the clocks")
+        assert json.loads(run("backup", "verify", folder, "--json").stdout)["path"] == last["path"]
 
 
 def test_cut_short_or_with_a_flipped_bit():
@@ -228,7 +271,7 @@ def test_a_backup_that_is_broken_off_is_none():
         retain(other, 20, 900_000)
         for victim in ("command", "hub"):
             before = set(folder.iterdir())
-            command = subprocess.Popen([PROGRAM, "backup", "create", folder, "--api", other.api, "--rate", "1",
+            command = subprocess.Popen([PROGRAM, "backup", "create", folder, *api_of(other), "--rate", "1",
                                         "--wait", "2"], stderr=subprocess.PIPE)
             wait_until("the backup has begun", lambda: set(folder.iterdir()) - before, 60)
             (command if victim == "command" else other).kill()
@@ -249,13 +292,13 @@ def test_the_log_is_not_kept_beyond_its_bound():
 
 def test_full_disks():
     with open("/dev/full", "wb") as nowhere:
-        run("backup", "create", "-", "--api", hub.api, stdout=nowhere, code=2, says="No space left")
+        run("backup", "create", "-", *api_of(hub), stdout=nowhere, code=2, says="No space left")
     with small_disk(128 << 20) as disk:
         if disk is None:
             return
         first = create(hub, disk / "backups")
         filler = fill(disk, 500_000)
-        run("backup", "create", disk / "backups", "--api", hub.api, code=2, says="the disk is full")
+        run("backup", "create", disk / "backups", *api_of(hub), code=2, says="the disk is full")
         assert [str(path) for path in (disk / "backups").iterdir()] == [first["path"]]
         restored = empty_hub(disk / "hub")
         restore(chain, restored, code=2, says="the disk is full")

@@ -14,7 +14,7 @@ import tempfile
 import threading
 import time
 
-from backups import ask, config_of, create, levels_of, restore, rows_of, run
+from backups import api_of, ask, config_of, create, levels_of, restore, rows_of, run
 from hub import Hook, Hub, wait_until
 from local_cluster import LocalCluster
 from raw_client import PUBACK, PUBLISH, PUBREC, RawPublisher, RawSubscriber
@@ -174,7 +174,7 @@ def main(folder):
         old.nodes[2].kill()
         other = create(old.nodes[0], folder / "other", says="node n3 is down")
         old.nodes[1].kill()
-        run("backup", "create", folder / "none", "--api", old.nodes[0].api, "--wait", "3", code=2, says="no leader")
+        run("backup", "create", folder / "none", *api_of(old.nodes[0]), "--wait", "3", code=2, says="no leader")
         assert not list((folder / "none").iterdir())
     run("backup", "verify", folder / "chain")
     print("ok      backed up under load, and with a node down", flush=True)

@@ -21,9 +21,13 @@ def run(*words, code=0, says="", environment=None, **more):
     return done
 
 
+def api_of(node):
+    return "--api", node.api, "--token", f"@{node.folder}/data/api-token"
+
+
 def create(node, folder, *words, **more):
     """What the new backup says of itself."""
-    return json.loads(run("backup", "create", folder, "--api", node.api, "--json", *words, **more).stdout)
+    return json.loads(run("backup", "create", folder, *api_of(node), "--json", *words, **more).stdout)
 
 
 def levels_of(backup):
