@@ -141,12 +141,12 @@ Result<> Node::Runtime::open_control() {
     auto start = replica::start_of(writer_->log(), control::kControlGroup, machine.model().applied,
                                    configuration);
     if (!start) {
-        return tl::unexpected(start.error());
+        return refuse(OpenFault::kDamage, start.error().message);
     }
     control_reader_ = std::make_unique<replica::WalReader>(writer_->log(), control::kControlGroup);
     const auto replica = replica_options(control::kControlGroup);
     if (auto sound = raft::check_start(replica.raft, *start, *control_reader_); !sound) {
-        return sound;
+        return refuse(OpenFault::kDamage, sound.error().message);
     }
     control_->group().hold(replica, *start, *control_reader_, std::move(machine));
     return {};

@@ -58,8 +58,8 @@ private:
 }  // namespace
 
 std::shared_ptr<rocksdb::FileSystem> make_private_file_system(
-    std::shared_ptr<rocksdb::FileSystem> below) {
-    return std::make_shared<PrivateFileSystem>(std::move(below));
+    const std::shared_ptr<rocksdb::FileSystem>& below) {
+    return std::make_shared<PrivateFileSystem>(below);
 }
 
 }  // namespace causeway::store

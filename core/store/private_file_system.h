@@ -9,6 +9,6 @@
 namespace causeway::store {
 
 std::shared_ptr<rocksdb::FileSystem> make_private_file_system(
-    std::shared_ptr<rocksdb::FileSystem> below);
+    const std::shared_ptr<rocksdb::FileSystem>& below);
 
 }  // namespace causeway::store
