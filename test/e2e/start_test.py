@@ -287,6 +287,15 @@ def test_another_number_of_sets_is_refused_unless_the_data_has_run_with_it():
             assert hub.start().stop()[0] == 0
 
 
+def test_a_control_state_that_is_gone_is_damage():
+    with Hub(PROGRAM) as hub:
+        wait_until("the cluster is saved", (hub.data / "control").exists, 60)
+        hub.stop()
+        (hub.data / "control").unlink()
+        code, line = refused(hub)
+        assert code == 3, (code, line)
+
+
 TESTS = [value for name, value in list(globals().items()) if name.startswith("test_")]
 if __name__ == "__main__":
     sys.exit(run_tests([test for test in TESTS if not sys.argv[2:] or test.__name__ in sys.argv[2:]]))

@@ -9,5 +9,5 @@ add_test(NAME rules_cli_test
 causeway_test(causeway_root_test
   SOURCES api_url_test.cc auth_setup_test.cc config_paths_test.cc config_test.cc config_watch_test.cc data_folder_test.cc
           kept_files_test.cc missing_rights_test.cc program_log_test.cc rules_directory_test.cc
-          upgrade_plan_test.cc
+          upgrade_plan_test.cc ${PROJECT_SOURCE_DIR}/gateway/causeway/program.cc
   DEPS gateway_causeway state_rig OpenSSL::SSL)
