@@ -232,7 +232,7 @@ TEST_F(LastGood, CertificatesAreUsedWhileTheirFilesAreBroken) {
     certs::IssueOptions ended;
     ended.force = true;
     ended.days = 1;
-    ended.backdate_s = 10 * 86'400;
+    ended.backdate_s = std::int64_t{10} * 86'400;
     ASSERT_TRUE(certs::issue_server(dir, {"localhost"}, ended));
     auto tls = ServedTls::open(config, nullptr, now_s_, files);
     ASSERT_TRUE(tls) << tls.error().message;
@@ -296,7 +296,7 @@ TEST_F(LastGood, ARevocationCountsAtAStartThatTakesCopies) {
     certs::IssueOptions ended;
     ended.force = true;
     ended.days = 1;
-    ended.backdate_s = 10 * 86'400;
+    ended.backdate_s = std::int64_t{10} * 86'400;
     ASSERT_TRUE(certs::issue_server(dir, {"localhost"}, ended));
     ASSERT_TRUE(certs::revoke(dir, {{}, "stolen", {}}));
     const auto tls = ServedTls::open(config, nullptr, now_s_, files);

@@ -72,7 +72,7 @@ TEST_F(RulesDirectory, AConfigMapIsReadOnceAndItsChangeIsSeen) {
 TEST_F(RulesDirectory, NamesWithADotInFrontAreNotThere) {
     write("hot.json", "1");
     const std::uint64_t before = mark();
-    write("._hot.json", "\0\5\26\7");
+    write("._hot.json", std::string("\0\5\26\7", 4));
     write(".ipynb_checkpoints/hot-checkpoint.json", "1");
     link(".#hot.json", "someone@somewhere.1234");
     EXPECT_THAT(read(), ElementsAre("hot.json=1"));
