@@ -9,6 +9,16 @@
 #include "core/message/topic.h"
 
 namespace causeway::api {
+namespace {
+
+bool is_deeper_than(const Json& json, int depth) {
+    return json.is_structured() &&
+           std::any_of(json.begin(), json.end(), [depth](const Json& inner) {
+               return depth == 0 || is_deeper_than(inner, depth - 1);
+           });
+}
+
+}  // namespace
 
 io::HttpResponse error(int status, std::string_view what) {
     io::HttpResponse response;
@@ -42,15 +52,12 @@ io::HttpResponse not_allowed(const io::HttpRequest& request, std::string_view al
 
 Json parse_json(std::string_view text) {
     constexpr int kDepthMax = 32;
-    bool deep = false;
-    Json json = Json::parse(
-        text,
-        [&deep](int depth, Json::parse_event_t, Json&) {
-            deep = deep || depth > kDepthMax;
-            return !deep;
-        },
-        false);
-    return deep ? Json(Json::value_t::discarded) : json;
+    // Not by the parser's callback, with which an array of n objects takes n² steps.
+    Json json = Json::parse(text, nullptr, false);
+    if (is_deeper_than(json, kDepthMax)) {
+        json = Json::value_t::discarded;
+    }
+    return json;
 }
 
 tl::expected<Json, io::HttpResponse> parse_body(const io::HttpRequest& request,
