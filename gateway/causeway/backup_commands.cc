@@ -1,4 +1,5 @@
 // `causeway backup`: create, list, verify and restore (docs/operating.md, "Back up and restore").
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +12,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "core/base/secret_file.h"
 #include "gateway/api/time_text.h"
 #include "gateway/backup/certificates.h"
 #include "gateway/backup/create.h"
@@ -161,6 +163,15 @@ void print_backup(std::ostream& out, const backup::Stored& one, bool as_json,
 
 // Empty: none is needed. nullopt: stderr says why there is none.
 std::optional<std::string> passphrase_of(const BackupArguments& arguments) {
+    const std::string& path = arguments.passphrase_file;
+    struct stat status {};
+    if (path != "-" && ::stat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode)) {
+        if (const auto fault = secret_file_fault(path, status.st_mode, status.st_uid);
+            !fault.empty()) {
+            std::cerr << fault << "\n";
+            return std::nullopt;
+        }
+    }
     return arguments.certificates.empty() ? std::string()
                                           : read_password(arguments.passphrase_file, "the backup");
 }

@@ -96,6 +96,11 @@ void print_plan(const UpgradeArguments& arguments, const Json& view, const std::
             << " is stopped, clients are not served: that would take three replicas of each set.\n";
     }
     if (arguments.node.empty()) {
+        if (view.contains("level") && newest_version(view, version) != version) {
+            std::cout << "Mind that " << version
+                      << " is an older version: it starts only if it knows level "
+                      << view.at("level") << ". A finished upgrade cannot be taken back.\n";
+        }
         std::cout << "Stop " << next << ", install version " << version
                   << ", start it, and run this command again.\n";
         for (const std::string& name : later) {

@@ -125,6 +125,11 @@ def test_certificates_only_if_asked_and_encrypted():
     run("cert", "issue-node", "--name", "n1", "--dir", folder / "certs")
     for word in ("right", "wrong"):
         (folder / word).write_text(word + "\n")
+    (folder / "right").chmod(0o644)
+    run("backup", "create", folder, "--api", hub.api, "--certificates", folder / "certs",
+        "--passphrase-file", folder / "right", code=2, says="chmod")
+    for name in ("right", "wrong"):
+        (folder / name).chmod(0o600)
     path = create(hub, folder, "--certificates", folder / "certs", "--passphrase-file", folder / "right")["path"]
     assert b"-----BEGIN" not in pathlib.Path(path).read_bytes() and os.stat(path).st_mode & 0o77 == 0
     unpack = ("--certificates", folder / "back", "--passphrase-file")

@@ -201,6 +201,7 @@ def test_the_plan_waits_for_full_strength_and_an_older_program_cannot_join():
         assert f"n{leader} can be stopped now" in upgrade(first, "plan", leader).stdout
         assert view(first)["nodes"][leader - 1]["leads"] == 0
         assert upgrade(first, "plan", "nobody").returncode == 2
+        assert "starts only if it knows level" in upgrade(first, "plan", "--to", "0.1.0", "--dry-run").stdout
         cluster.node(3).kill()
         unsafe = upgrade(first, "plan", "n2", wait_s=0)
         assert unsafe.returncode == 1 and "n3 does not answer" in unsafe.stderr, unsafe
