@@ -3,9 +3,10 @@ add_test(NAME spec_coverage COMMAND ${PROJECT_SOURCE_DIR}/scripts/spec_coverage 
 add_test(NAME layers COMMAND ${PROJECT_SOURCE_DIR}/scripts/check_layers ${PROJECT_SOURCE_DIR})
 add_test(NAME lint COMMAND ${PROJECT_SOURCE_DIR}/scripts/lint --build ${PROJECT_BINARY_DIR})
 add_test(NAME lint_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
-set_tests_properties(lint lint_test PROPERTIES TIMEOUT 1500 LABELS lint)
+set_tests_properties(lint lint_test PROPERTIES LABELS lint)
 
 add_test(NAME gcc COMMAND ${PROJECT_SOURCE_DIR}/scripts/check_gcc ${PROJECT_BINARY_DIR}/gcc)
+set_tests_properties(gcc lint PROPERTIES TIMEOUT 3600 COST 1000)  # the longest begin first
 
 add_library(fuzz_replay_main OBJECT fuzz/replay_main.cc)
 

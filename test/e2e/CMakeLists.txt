@@ -48,3 +48,4 @@ add_test(NAME e2e_nemesis
          COMMAND ${DEBIAN_PYTHON} ${PROJECT_SOURCE_DIR}/scripts/nemesis --program $<TARGET_FILE:causeway>
                  --checker $<TARGET_FILE:history_check> --duration 90 --seed 1)
 set_tests_properties(e2e_nemesis PROPERTIES TIMEOUT 600 LABELS e2e SKIP_RETURN_CODE 77)
+set_tests_properties(e2e_rules e2e_backup_faults e2e_upgrade PROPERTIES COST 400)

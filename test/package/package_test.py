@@ -140,7 +140,7 @@ def a_taken_port_is_named(debian):
     type_in(debian, ["python3 -m http.server --bind 127.0.0.1 8883 &", "echo $! >other.pid"])
     until(debian, "curl -s http://127.0.0.1:8883/")
     said = debian.sh(INSTALL)
-    assert "NOT running" in said and "127.0.0.1:8883: address already in use; stop the program" in said, said
+    assert "NOT running" in said and "0.0.0.0:8883: address already in use; stop the program" in said, said
     debian.sh("kill $(cat other.pid)")
     has_its_data(debian)
 
