@@ -499,7 +499,7 @@ TEST(TcpListener, TakesAShareInATurnAndNothingWhilePaused) {
     }
     Timer wake(loop, [] {});
     for (int i = 0; i < 3; ++i) {
-        wake.start(1);
+        wake.start(1, 1);  // repeats: one that is due before the turn waits does not end it
         loop.turn();
     }
     EXPECT_EQ(accepted.size(), 0U);

@@ -43,7 +43,7 @@ TEST(TlsStream, HandshakesTakeTurns) {
     paused.server.stream->pause_reading();
     Timer wake(loop, [] {});
     for (int i = 0; i < 20; ++i) {
-        wake.start(1);
+        wake.start(1, 1);  // repeats: one that is due before the turn waits does not end it
         loop.turn();
     }
     EXPECT_FALSE(paused.server.opened);
