@@ -6,7 +6,7 @@ add_test(NAME lint_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/lin
 set_tests_properties(lint lint_test PROPERTIES LABELS lint)
 
 add_test(NAME gcc COMMAND ${PROJECT_SOURCE_DIR}/scripts/check_gcc ${PROJECT_BINARY_DIR}/gcc)
-set_tests_properties(gcc lint PROPERTIES TIMEOUT 3600 COST 1000)  # the longest begin first
+set_tests_properties(gcc lint PROPERTIES TIMEOUT 1500 COST 1000)  # the longest begin first
 
 add_library(fuzz_replay_main OBJECT fuzz/replay_main.cc)
 

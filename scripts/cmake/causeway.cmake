@@ -34,7 +34,7 @@ function(causeway_test name)
     endif()
   endforeach()
   add_test(NAME ${name} COMMAND ${name} --gtest_brief=1)
-  set_tests_properties(${name} PROPERTIES TIMEOUT 600)
+  set_tests_properties(${name} PROPERTIES TIMEOUT 300)
 endfunction()
 
 # causeway_fuzz(<name> SOURCE file DEPS ...): a libFuzzer target under CAUSEWAY_FUZZ; in every other
