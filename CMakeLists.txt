@@ -62,7 +62,10 @@ foreach(module
     cluster/wire cluster/control cluster/placement cluster/link cluster/node
     certs
     rules/sql rules/engine rules/sink rules/runner
-    gateway/mqtt gateway/session gateway/auth gateway/access gateway/audit gateway/registry gateway/net gateway/callout gateway/router gateway/backup gateway/api gateway/bench gateway/causeway)
+    gateway/clients/mqtt gateway/clients/session gateway/clients/auth
+    gateway/admin/access gateway/admin/audit gateway/admin/registry
+    gateway/clients/net gateway/clients/callout gateway/clients/router
+    gateway/admin/backup gateway/admin/api gateway/program/bench gateway/program)
   if(EXISTS ${PROJECT_SOURCE_DIR}/${module}/CMakeLists.txt)
     add_subdirectory(${module})
   endif()

@@ -99,7 +99,8 @@ struct Queue {
 };
 
 // A named text that the control group does not look into: whoever proposes it has checked it
-// (gateway/auth, gateway/api). Kind and name are 1 to kNameBytesMax bytes without spaces.
+// (gateway/clients/auth, gateway/admin/api). Kind and name are 1 to kNameBytesMax bytes without
+// spaces.
 struct Document {
     std::string kind;
     std::string name;

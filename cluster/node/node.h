@@ -225,7 +225,7 @@ public:
     void rules_active(std::uint64_t version);
 
     // --- between the programs of the nodes -----------------------------------------------------
-    // For what a node knows beside its sets and says for the whole cluster (gateway/api).
+    // For what a node knows beside its sets and says for the whole cluster (gateway/admin/api).
     using Reply = absl::AnyInvocable<void(std::string)>;
     static constexpr std::size_t kReplyBytesMax = 8U << 20;  // so that replies do not fill a link
     // Effect: `answer` is called on `loop` with what another node asks, and replies there, once. A

@@ -239,10 +239,10 @@ struct Refused {
 };
 
 // A record is a key with a value that the core does not look into: what is known of a device
-// (gateway/auth). `expected` is its revision before the command, kNoRecord or kAnyRevision; with
-// another one nothing is done (kConflict). Answer of a put in detail: varint, its new revision,
-// which no record of the set ever had. A put of the value that is there changes nothing and answers
-// the revision that is there, so that a put whose outcome was lost can be repeated.
+// (gateway/clients/auth). `expected` is its revision before the command, kNoRecord or kAnyRevision;
+// with another one nothing is done (kConflict). Answer of a put in detail: varint, its new
+// revision, which no record of the set ever had. A put of the value that is there changes nothing
+// and answers the revision that is there, so that a put whose outcome was lost can be repeated.
 inline constexpr std::uint64_t kNoRecord = 0;
 inline constexpr std::uint64_t kAnyRevision = ~std::uint64_t{0};
 inline constexpr std::size_t kRecordKeyBytesMax = 256;
@@ -267,7 +267,7 @@ struct SelfPublish {
 
 // What apply decides by. Part of the replicated state. The values here are those of a set before
 // its first kSetLimits: logs are replayed by them, so they never change. What a configuration
-// leaves out is in gateway/causeway/config.h.
+// leaves out is in gateway/program/config/config.h.
 struct StateLimits {
     std::uint64_t sessions_max = 1'000'000;
     std::uint64_t subscriptions_per_session_max = 1'000;

@@ -93,7 +93,7 @@ def test_increments_give_the_rows_of_a_full_backup():
 def test_backups_of_format_1_stay_readable():
     """The files are a full backup and an increment at level 2. They are never made anew."""
     restored, unpacked = empty_hub(), place()
-    restore(ROOT / "test/gateway/backup/format-1", restored, "--certificates", unpacked, "--passphrase-file", "-",
+    restore(ROOT / "test/gateway/admin/backup/format-1", restored, "--certificates", unpacked, "--passphrase-file", "-",
             input=b"word\n")
     assert (unpacked / "note.txt").read_text() == "in the place of a key\n"
     with restored:

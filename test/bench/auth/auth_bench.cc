@@ -5,10 +5,10 @@
 
 #include <benchmark/benchmark.h>
 
-#include "gateway/auth/acl.h"
-#include "gateway/auth/authenticate.h"
-#include "gateway/auth/crypto.h"
-#include "gateway/auth/password.h"
+#include "gateway/clients/auth/acl.h"
+#include "gateway/clients/auth/authenticate.h"
+#include "gateway/clients/auth/crypto.h"
+#include "gateway/clients/auth/password.h"
 
 namespace {
 

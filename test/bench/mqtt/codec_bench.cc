@@ -5,8 +5,8 @@
 
 #include <benchmark/benchmark.h>
 
-#include "gateway/mqtt/decode.h"
-#include "gateway/mqtt/encode.h"
+#include "gateway/clients/mqtt/decode.h"
+#include "gateway/clients/mqtt/encode.h"
 
 namespace {
 

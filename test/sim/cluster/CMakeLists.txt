@@ -21,8 +21,8 @@ foreach(module core_base core_message core_raft core_state core_wal core_replica
   set_source_files_properties(${sources} PROPERTIES UNITY_GROUP ${module})
   list(APPEND product ${sources})
 endforeach()
-# What a session may; the rest of gateway/auth is of no use here.
-list(TRANSFORM permissions PREPEND ${PROJECT_SOURCE_DIR}/gateway/auth/)
+# What a session may; the rest of gateway/clients/auth is of no use here.
+list(TRANSFORM permissions PREPEND ${PROJECT_SOURCE_DIR}/gateway/clients/auth/)
 add_library(sim_fast STATIC ${product} ${permissions} ${simulator})
 set_target_properties(sim_fast PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 target_include_directories(sim_fast PUBLIC ${PROJECT_SOURCE_DIR})

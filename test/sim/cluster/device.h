@@ -12,8 +12,8 @@
 #include <string_view>
 #include <vector>
 
-#include "gateway/mqtt/encode.h"
-#include "gateway/mqtt/packet.h"
+#include "gateway/clients/mqtt/encode.h"
+#include "gateway/clients/mqtt/packet.h"
 #include "test/sim/cluster/checker.h"
 #include "test/sim/cluster/gateway.h"
 #include "test/sim/cluster/world.h"

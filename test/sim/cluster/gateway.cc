@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "gateway/mqtt/decode.h"
+#include "gateway/clients/mqtt/decode.h"
 
 namespace causeway::sim {
 namespace {
@@ -163,7 +163,8 @@ void SimGateway::close(Connection& connection, bool flush) {
     });
 }
 
-// --- as gateway/net ----------------------------------------------------------------------------
+// --- as gateway/clients/net
+// ----------------------------------------------------------------------------
 
 bool SimGateway::may_read(Connection& connection) const {
     return connection.session.takes_packets() &&

@@ -1,5 +1,5 @@
-// A simulated gateway loop: session machines over Streams, driven as gateway/net/shard.cc drives
-// them, with sockets that are queues of bytes.
+// A simulated gateway loop: session machines over Streams, driven as gateway/clients/net/shard.cc
+// drives them, with sockets that are queues of bytes.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "cluster/node/streams.h"
-#include "gateway/session/session.h"
+#include "gateway/clients/session/session.h"
 #include "test/sim/cluster/world.h"
 
 namespace causeway::sim {
@@ -68,8 +68,9 @@ public:
     void on_bytes(std::uint64_t nonce, std::string_view bytes);
     void on_end(std::uint64_t nonce);
 
-    // --- from applications, as gateway/api ------------------------------------------------------
-    // Effect: `answer` is called with the result, unless it is lost.
+    // --- from applications, as gateway/admin/api
+    // ------------------------------------------------------ Effect: `answer` is called with the
+    // result, unless it is lost.
     using Answer = absl::AnyInvocable<void(ResultCode code, std::string_view detail)>;
     void ask(GroupId set, std::string_view command, Answer answer);
 

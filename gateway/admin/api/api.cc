@@ -1,0 +1,288 @@
+#include "gateway/admin/api/api.h"
+
+#include <utility>
+
+#include "gateway/admin/api/audit_api.h"
+#include "gateway/admin/api/backup_api.h"
+#include "gateway/admin/api/cluster_api.h"
+#include "gateway/admin/api/devices_api.h"
+#include "gateway/admin/api/documents_api.h"
+#include "gateway/admin/api/json_body.h"
+#include "gateway/admin/api/memory.h"
+#include "gateway/admin/api/metrics.h"
+#include "gateway/admin/api/rules_api.h"
+#include "gateway/admin/api/whole_lists.h"
+#include "gateway/clients/auth/repeated_key.h"
+
+namespace causeway::api {
+namespace {
+
+Json sets_of(const node::NodeStatus& status) {
+    Json sets = Json::array();
+    for (const node::SetStatus& set : status.sets) {
+        sets.push_back(Json{{"set", set.set.value()},
+                            {"leader", set.leader.value()},
+                            {"term", set.term},
+                            {"commit_index", set.commit_index},
+                            {"applied_index", set.applied_index},
+                            {"last_index", set.last_index},
+                            {"lacks_time", set.lacks_time},
+                            {"receives_snapshot", set.receives_snapshot}});
+    }
+    return sets;
+}
+
+}  // namespace
+
+Api::Api(io::Loop& loop, const ApiOptions& options, const ApiParts& parts, MoreMetrics more,
+         EvaluatedRules rules)
+    : loop_(loop),
+      node_(parts.node),
+      gateway_(parts.gateway),
+      more_(std::move(more)),
+      problems_(parts.problems),
+      cluster_(std::make_unique<ClusterApi>(loop, parts.node)),
+      evaluated_(std::move(rules)),
+      lists_(std::make_unique<WholeLists>(loop, parts.node, evaluated_)),
+      rules_(std::make_unique<RulesApi>(loop, parts.node, evaluated_, *lists_)),
+      log_(parts.log),
+      guard_(loop, options.access, parts.directory, parts.log),
+      documents_(std::make_unique<DocumentsApi>(loop, parts.node, parts.directory, records_)),
+      devices_(std::make_unique<DevicesApi>(parts.directory, records_)),
+      messages_(loop) {}
+
+void Api::attach() {
+    submitter_ = node_.link(loop_, *this);
+    records_.attach(submitter_.get());
+    messages_.attach(submitter_.get());
+    hook_ = loop_.at_turn_end([this] { submitter_->flush(); });
+    node_.watch_queues(
+        loop_, messages_.waiters(),
+        [this, alive = std::weak_ptr<bool>(alive_)](const std::vector<std::string>& queues) {
+            if (alive.lock()) {
+                messages_.wake(queues);
+            }
+        });
+}
+
+Api::~Api() = default;
+
+Result<std::unique_ptr<Api>> Api::open(io::Loop& loop, const ApiOptions& options,
+                                       const ApiParts& parts, MoreMetrics more,
+                                       EvaluatedRules rules) {
+    std::unique_ptr<Api> api(new Api(loop, options, parts, std::move(more), std::move(rules)));
+    io::HttpServerOptions http;
+    http.host = options.host;
+    http.port = options.port;
+    http.limits.body_bytes_max = options.body_bytes_max;
+    http.tls = options.tls;
+    auto server = io::HttpServer::listen(
+        loop, http,
+        [self = api.get()](io::HttpRequest request, io::HttpResponder responder,
+                           std::string_view peer) {
+            self->guard_.admit(std::move(request), std::move(responder), peer,
+                               [self](io::HttpRequest admitted, io::HttpResponder to,
+                                      const access::Principal& who) {
+                                   self->handle(std::move(admitted), std::move(to), who);
+                               });
+        });
+    if (!server) {
+        return tl::unexpected(server.error());
+    }
+    api->server_ = std::move(*server);
+    if (options.registration) {
+        auto registration = RegisterApi::open(loop, *options.registration, parts.directory,
+                                              api->records_, api->guard_);
+        if (!registration) {
+            return tl::unexpected(registration.error());
+        }
+        api->registration_ = std::move(*registration);
+    }
+    api->attach();
+    return api;
+}
+
+std::uint16_t Api::registration_port() const {
+    return registration_ ? registration_->port() : std::uint16_t{0};
+}
+
+void Api::set_tls(std::shared_ptr<ssl_ctx_st> api, std::shared_ptr<ssl_ctx_st> registration) {
+    if (api) {
+        server_->set_tls(std::move(api));
+    }
+    if (registration && registration_) {
+        registration_->set_tls(std::move(registration));
+    }
+}
+
+namespace {
+
+bool below(std::string_view path, std::string_view root) {
+    return path.starts_with(root) && (path.size() == root.size() || path[root.size()] == '/');
+}
+
+}  // namespace
+
+void Api::handle(io::HttpRequest request, io::HttpResponder responder,
+                 const access::Principal& who) {
+    const std::string_view path = request.path;
+    if (path == "*") {  // OPTIONS, of the server as a whole
+        responder.respond(not_allowed(request, "GET, POST, PUT, DELETE"));
+        return;
+    }
+    // Of an import each line is an object.
+    const std::string twice =
+        path == "/v1/devices/import" ? std::string() : auth::repeated_key(request.body);
+    if (!twice.empty()) {
+        responder.respond(error(400, "the key " + twice + " is given twice"));
+        return;
+    }
+    if (path == "/healthz" || path == "/metrics" || path == "/v1/queues" || path == "/v1/memory") {
+        if (request.method != "GET") {
+            responder.respond(not_allowed(request, "GET"));
+        } else if (path == "/healthz") {
+            health(std::move(responder));
+        } else if (path == "/metrics") {
+            metrics(std::move(responder));
+        } else if (path == "/v1/memory") {
+            memory(std::move(responder));
+        } else {
+            lists_->queues(std::move(responder));
+        }
+        return;
+    }
+    if (path == "/v1/cluster" || path.starts_with("/v1/cluster/")) {
+        cluster_->handle(request, std::move(responder));
+        return;
+    }
+    if (path == "/v1/rules" || path.starts_with("/v1/rules/")) {
+        rules_->handle(request, std::move(responder), who);
+        return;
+    }
+    if (below(path, "/v1/products")) {
+        documents_->products(request, std::move(responder));
+        return;
+    }
+    if (below(path, "/v1/bans")) {
+        documents_->bans(request, std::move(responder));
+        return;
+    }
+    if (below(path, "/v1/tokens")) {
+        documents_->tokens(request, std::move(responder));
+        return;
+    }
+    if (below(path, "/v1/devices")) {
+        devices_->handle(request, std::move(responder));
+        return;
+    }
+    if (below(path, "/v1/audit")) {
+        answer_audit(loop_, log_, request, std::move(responder));
+        return;
+    }
+    if (below(path, "/v1/backups")) {
+        return answer_backups(loop_, node_, request, std::move(responder));
+    }
+    if (path == "/v1/publish") {
+        messages_.publish(request, std::move(responder), who);
+        return;
+    }
+    constexpr std::string_view kQueues = "/v1/queues/";
+    if (path.starts_with(kQueues)) {
+        messages_.handle(path.substr(kQueues.size()), request, std::move(responder));
+        return;
+    }
+    responder.respond(error(404, "no such resource; docs/api.md lists them"));
+}
+
+void Api::on_room() {
+    devices_->on_room();
+    messages_.on_room();
+}
+
+void Api::on_home_lost(GroupId) { messages_.on_room(); }
+
+void Api::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {
+    if (tag.slot == RecordClient::kSlot) {
+        records_.on_result(tag, code, detail);
+    } else {
+        messages_.on_result(tag, code, detail);
+    }
+}
+
+void Api::on_result_lost(const CommandTag& tag, bool sent) {
+    if (tag.slot == RecordClient::kSlot) {
+        records_.on_lost(tag, sent);
+    } else {
+        messages_.on_result_lost(tag, sent);
+    }
+}
+
+void Api::health(io::HttpResponder responder) {
+    node_.status(loop_, [this, alive = std::weak_ptr<bool>(alive_),
+                         responder = std::move(responder)](node::NodeStatus status) mutable {
+        if (!alive.lock()) {
+            return;
+        }
+        gateway_.status(loop_, [this, alive, status = std::move(status),
+                                responder = std::move(responder)](net::ShardStatus shards) mutable {
+            if (!alive.lock()) {
+                return;
+            }
+            // The set serves, and every loop, this one too, has its stream to it.
+            const bool serving =
+                status.serving && shards.unavailable == 0 && submitter_->all_available();
+            const bool healthy = serving && !status.disk_low;
+            auto problems = problems_ ? problems_() : std::vector<std::string>{};
+            if (status.disk_low) {
+                problems.emplace_back("disk: there is no room, publishes are refused");
+            }
+            responder.respond(ok(Json{{"status", healthy ? "ok" : "degraded"},
+                                      {"serving", serving},
+                                      {"disk_low", status.disk_low},
+                                      {"problems", problems},
+                                      {"sets", sets_of(status)}},
+                                 healthy ? 200 : 503));
+        });
+    });
+}
+
+void Api::metrics(io::HttpResponder responder) {
+    node_.status(loop_, [this, alive = std::weak_ptr<bool>(alive_),
+                         responder = std::move(responder)](node::NodeStatus node) mutable {
+        if (!alive.lock()) {
+            return;
+        }
+        gateway_.status(loop_, [this, alive, node = std::move(node),
+                                responder = std::move(responder)](net::ShardStatus shards) mutable {
+            if (!alive.lock()) {
+                return;
+            }
+            io::HttpResponse response;
+            response.content_type = "text/plain; version=0.0.4";
+            response.body =
+                render_metrics(node, shards) +
+                render_access(guard_.refused(),
+                              registration_ ? registration_->counters() : RegisterCounters{}) +
+                (more_ ? more_() : std::string{});
+            responder.respond(std::move(response));
+        });
+    });
+}
+
+void Api::memory(io::HttpResponder responder) {
+    node_.status(loop_, [this, alive = std::weak_ptr<bool>(alive_),
+                         responder = std::move(responder)](node::NodeStatus node) mutable {
+        if (!alive.lock()) {
+            return;
+        }
+        gateway_.status(loop_, [node = std::move(node), responder = std::move(responder)](
+                                   const net::ShardStatus& shards) mutable {
+            io::HttpResponse response;
+            response.content_type = "application/json";
+            response.body = memory_json(io::heap_status(), node, shards);
+            responder.respond(std::move(response));
+        });
+    });
+}
+
+}  // namespace causeway::api

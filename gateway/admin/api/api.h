@@ -1,0 +1,121 @@
+// The HTTP API of a node: queues for cloud apps, health and metrics. JSON in, JSON out
+// (docs/api.md). Runs on the admin loop; reaches the core through a Submitter of its own, like a
+// gateway loop. Made and destroyed while the loop does not run, or on its thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "cluster/node/node.h"
+#include "core/base/result.h"
+#include "core/io/http_server.h"
+#include "core/message/submitter.h"
+#include "gateway/admin/api/guard.h"
+#include "gateway/admin/api/messages_api.h"
+#include "gateway/admin/api/record_client.h"
+#include "gateway/admin/api/register_api.h"
+#include "gateway/clients/net/gateway.h"
+#include "rules/engine/rule_set.h"
+#include "rules/runner/reach.h"
+
+namespace causeway::api {
+
+struct ApiOptions {
+    std::string host = "127.0.0.1";
+    std::uint16_t port = 8080;
+    std::size_t body_bytes_max = 2U << 20;  // of a request
+    std::shared_ptr<ssl_ctx_st> tls;        // null: in the clear
+    AccessOptions access;
+    std::optional<RegisterOptions> registration;  // none: devices cannot register
+};
+
+// Adds what the root knows beyond the core and the gateway (rules, sinks) to GET /metrics, in the
+// Prometheus text format. Admin loop.
+using MoreMetrics = std::function<std::string()>;
+
+// The rules this node evaluates. The functions are called on the admin loop.
+struct EvaluatedRules {
+    std::function<std::shared_ptr<const rules::RuleSet>()> active;  // null: none
+    std::function<std::vector<rules::RuleStatistics>()> statistics;
+    rules::SinkReach reach;  // what rules that come by the API may name on this node
+};
+
+class ClusterApi;
+class RulesApi;
+class WholeLists;
+class DocumentsApi;
+class DevicesApi;
+
+// What the API works on. All must outlive it; `log` may be null: nothing is recorded.
+struct ApiParts {
+    node::Node& node;
+    net::Gateway& gateway;
+    const registry::Directory& directory;
+    audit::Log* log = nullptr;
+    // Lines for everybody who asks for health: what runs and needs somebody. Empty: none.
+    std::function<std::vector<std::string>()> problems = nullptr;
+};
+
+class Api final : public SubmitterEvents {
+public:
+    // Errors: the address cannot be bound. All must outlive the API.
+    static Result<std::unique_ptr<Api>> open(io::Loop& loop, const ApiOptions& options,
+                                             const ApiParts& parts, MoreMetrics more,
+                                             EvaluatedRules rules);
+    ~Api() override;
+
+    [[nodiscard]] std::uint16_t port() const { return server_->port(); }
+    // Of the listener devices register at; 0: there is none.
+    [[nodiscard]] std::uint16_t registration_port() const;
+    // Every set can be reached from here.
+    [[nodiscard]] bool available() const { return submitter_->all_available(); }
+    // Effect: new connections get these; those that are there end. Null: as it was.
+    void set_tls(std::shared_ptr<ssl_ctx_st> api, std::shared_ptr<ssl_ctx_st> registration);
+
+    // SubmitterEvents.
+    void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) override;
+    void on_result_lost(const CommandTag& tag, bool sent) override;
+    void on_outputs(const StreamOutputs&) override {}
+    void on_room() override;
+    void on_home_lost(GroupId) override;
+
+private:
+    Api(io::Loop& loop, const ApiOptions& options, const ApiParts& parts, MoreMetrics more,
+        EvaluatedRules rules);
+    // Last: from here on the core sends to this object until it has stopped.
+    void attach();
+    void handle(io::HttpRequest request, io::HttpResponder responder, const access::Principal& who);
+    void health(io::HttpResponder responder);
+    void metrics(io::HttpResponder responder);
+    void memory(io::HttpResponder responder);
+
+    io::Loop& loop_;
+    node::Node& node_;
+    net::Gateway& gateway_;
+    MoreMetrics more_;
+    std::function<std::vector<std::string>()> problems_;
+    std::unique_ptr<ClusterApi> cluster_;
+    EvaluatedRules evaluated_;
+    std::unique_ptr<WholeLists> lists_;
+    std::unique_ptr<RulesApi> rules_;
+    audit::Log* log_;
+    Guard guard_;
+    RecordClient records_;
+    std::unique_ptr<DocumentsApi> documents_;
+    std::unique_ptr<DevicesApi> devices_;
+    std::unique_ptr<Submitter> submitter_;
+    io::TurnHook hook_;
+    std::unique_ptr<RegisterApi> registration_;
+    std::unique_ptr<io::HttpServer> server_;
+    MessagesApi messages_;
+    std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace causeway::api

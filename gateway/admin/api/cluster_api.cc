@@ -1,0 +1,425 @@
+#include "gateway/admin/api/cluster_api.h"
+
+#include <algorithm>
+#include <charconv>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "cluster/node/address.h"
+#include "cluster/node/upgrade.h"
+#include "gateway/admin/api/json_body.h"
+
+namespace causeway::api {
+namespace {
+
+constexpr int kConflict = 409;
+
+std::string name_of(const node::ClusterView& view, NodeId id) {
+    const auto found = view.model.nodes.find(id);
+    return found == view.model.nodes.end() ? "node " + std::to_string(id.value())
+                                           : found->second.name;
+}
+
+std::string group_text(GroupId group) {
+    return group == control::kControlGroup ? "the control group"
+                                           : "set " + std::to_string(group.value());
+}
+
+// By name, or by number.
+NodeId find(const node::ClusterView& view, const std::string& text) {
+    if (const control::Node* named = control::find_node(view.model, text)) {
+        return named->id;
+    }
+    std::uint64_t number = 0;
+    const char* end = text.data() + text.size();
+    const auto [at, fault] = std::from_chars(text.data(), end, number);
+    const bool known =
+        fault == std::errc{} && at == end && view.model.nodes.contains(NodeId(number));
+    return known ? NodeId(number) : NodeId{};
+}
+
+bool holds(const control::Members& members, NodeId id) {
+    return std::count(members.voters.begin(), members.voters.end(), id) +
+               std::count(members.learners.begin(), members.learners.end(), id) !=
+           0;
+}
+
+Json node_json(const node::ClusterView& view, const control::Node& node) {
+    const auto report = view.reports.find(node.id);
+    const bool alive = report != view.reports.end();
+    std::size_t replicas = 0;
+    std::size_t leads = 0;
+    for (const auto& [group, members] : view.model.groups) {
+        replicas += holds(members, node.id) ? 1 : 0;
+        const node::GroupReport* leading = node::leading(view.reports, group);
+        leads += leading != nullptr && leading->leader == node.id ? 1 : 0;
+    }
+    Json roles = Json::array();
+    if (node.roles.gateway) {
+        roles.push_back("gateway");
+    }
+    if (node.roles.core) {
+        roles.push_back("core");
+    }
+    Json json{{"id", node.id.value()},     {"name", node.name},
+              {"address", node.address},   {"roles", roles},
+              {"draining", node.draining}, {"alive", alive},
+              {"replicas", replicas},      {"leads", leads}};
+    if (alive) {
+        json["version"] = report->second.version;
+        json["level"] = report->second.level;
+        json["boot"] = report->second.boot;
+        json["disk_low"] = report->second.disk_low;
+        json["rules"] = report->second.rules_active;
+    }
+    return json;
+}
+
+// A set as its leader reports it; without one as the control group knows it.
+Json set_json(const node::ClusterView& view, GroupId group, const control::Members& known) {
+    const node::GroupReport* leading = node::leading(view.reports, group);
+    Json json{{"set", group.value()}, {"leader", leading == nullptr ? 0 : leading->leader.value()}};
+    Json replicas = Json::array();
+    if (leading == nullptr) {
+        for (const NodeId id : known.voters) {
+            replicas.push_back(Json{{"node", id.value()}, {"role", "voter"}});
+        }
+        json["replicas"] = replicas;
+        return json;
+    }
+    if (const auto leader = view.reports.find(leading->leader);
+        leader != view.reports.end() && leader->second.level >= kLevelOfClusterLevels) {
+        json["level"] = leading->level;  // older programs do not say
+    }
+    json["term"] = leading->term.value();
+    json["commit_index"] = leading->commit.value();
+    for (const node::MemberReport& member : leading->members) {
+        const auto& learners = leading->learners;
+        const bool learner = std::count(learners.begin(), learners.end(), member.id) != 0;
+        const std::uint64_t lag =
+            leading->last.value() - std::min(leading->last, member.match).value();
+        replicas.push_back(Json{
+            {"node", member.id.value()},
+            {"role", member.id == leading->leader ? "leader" : (learner ? "learner" : "voter")},
+            {"lag", lag},
+            {"alive", member.heard},
+            {"refilled", member.refilled}});
+    }
+    json["replicas"] = replicas;
+    return json;
+}
+
+std::string step_text(const node::ClusterView& view, const placement::Step& step) {
+    const std::string name = name_of(view, step.node);
+    const std::string group = group_text(step.group);
+    switch (step.kind) {
+        case placement::StepKind::kAddLearner:
+            return group + ": " + name + " is to get a replica";
+        case placement::StepKind::kPromote:
+            return group + ": " + name + " has caught up and is to vote";
+        case placement::StepKind::kRemove:
+        case placement::StepKind::kRemoveLearner:
+            return group + ": the replica of " + name + " is to go";
+        case placement::StepKind::kTransfer:
+            return group + ": " + name + " is to lead";
+    }
+    return "";
+}
+
+Json under_way(const node::ClusterView& view) {
+    Json lines = Json::array();
+    for (const placement::Step& step : view.under_way) {
+        lines.push_back(step_text(view, step));
+    }
+    for (const auto& [group, members] : view.model.groups) {
+        const node::GroupReport* leading = node::leading(view.reports, group);
+        if (leading == nullptr) {
+            continue;
+        }
+        for (const node::MemberReport& member : leading->members) {
+            if (member.refilled || !member.caught_up) {
+                const std::uint64_t lag =
+                    leading->last.value() - std::min(leading->last, member.match).value();
+                lines.push_back(group_text(group) + ": " + name_of(view, member.id) + " is " +
+                                std::to_string(lag) + " entries behind" +
+                                (member.refilled ? ", a snapshot is on its way" : ""));
+            }
+        }
+    }
+    return lines;
+}
+
+Json problems(const node::ClusterView& view) {
+    Json lines = Json::array();
+    if (view.model.cluster_id.empty()) {
+        lines.push_back(
+            "the cluster is not created yet: every node of the configuration has to be "
+            "there once");
+    }
+    for (const auto& [id, node] : view.model.nodes) {
+        const auto report = view.reports.find(id);
+        if (report == view.reports.end()) {
+            lines.push_back(node.name + " does not answer; it is looked for at " + node.address);
+        } else if (report->second.disk_low) {
+            lines.push_back(node.name +
+                            " is low on disk space, so the sets it leads refuse publishes: free "
+                            "space on the file system of its node.data_dir");
+        }
+    }
+    for (const auto& [group, members] : view.model.groups) {
+        const node::GroupReport* leading = node::leading(view.reports, group);
+        if (leading == nullptr) {
+            lines.push_back(group_text(group) + " has no leader that answers");
+            continue;
+        }
+        for (const node::MemberReport& member : leading->members) {
+            if (!member.heard) {
+                lines.push_back(group_text(group) + ": the replica of " + name_of(view, member.id) +
+                                " is not there");
+            }
+        }
+    }
+    return lines;
+}
+
+// Null: none is under way.
+Json upgrade_json(const node::Upgrade& upgrade) {
+    if (upgrade.stage == node::UpgradeStage::kNone) {
+        return nullptr;
+    }
+    const char* stage = upgrade.stage == node::UpgradeStage::kReplacing ? "replacing"
+                        : upgrade.stage == node::UpgradeStage::kReady   ? "ready"
+                                                                        : "finishing";
+    Json json{{"stage", stage}, {"level", upgrade.target}, {"waits_for", upgrade.waits_for}};
+    if (upgrade.finish_in_ms) {
+        json["finishes_in_s"] = (*upgrade.finish_in_ms + 999) / 1000;
+    }
+    return json;
+}
+
+// `notes`: for the audit log.
+io::HttpResponse response_of(const node::Answer& answer,
+                             std::vector<std::pair<std::string, std::string>> notes) {
+    io::HttpResponse response = answer.ok ? ok(Json{{"done", answer.message}})
+                                          : error(answer.known ? kConflict : 503, answer.message);
+    response.notes = std::move(notes);
+    return response;
+}
+
+std::string noted(const node::ClusterView& view, NodeId id) {
+    return std::to_string(id.value()) + " " + name_of(view, id);
+}
+
+// The text under `key`; numbers as text.
+std::string text_of(const Json& json, const char* key) {
+    const auto found = json.find(key);
+    if (found == json.end()) {
+        return "";
+    }
+    return found->is_number_unsigned() ? std::to_string(found->get<std::uint64_t>())
+                                       : (found->is_string() ? found->get<std::string>() : "");
+}
+
+}  // namespace
+
+void ClusterApi::handle(const io::HttpRequest& request, io::HttpResponder responder) {
+    const std::string_view path = request.path;
+    if (path == "/v1/cluster") {
+        if (request.method == "GET") {
+            show(std::move(responder));
+        } else {
+            responder.respond(not_allowed(request, "GET"));
+        }
+        return;
+    }
+    const std::string_view action = path.substr(path.rfind('/') + 1);
+    if (action != "transfer" && action != "drain" && action != "remove" &&
+        action != "move-address" && action != "finish-upgrade") {
+        responder.respond(error(
+            404,
+            "use transfer, drain, remove, move-address or finish-upgrade behind /v1/cluster/"));
+    } else if (request.method != "POST") {
+        responder.respond(not_allowed(request, "POST"));
+    } else if (action == "transfer") {
+        transfer(request, std::move(responder));
+    } else if (action == "drain") {
+        drain(request, std::move(responder));
+    } else if (action == "finish-upgrade") {
+        finish_upgrade(request, std::move(responder));
+    } else if (action == "move-address") {
+        move_address(request, std::move(responder));
+    } else {
+        remove(request, std::move(responder));
+    }
+}
+
+void ClusterApi::show(io::HttpResponder responder) {
+    node_.view(loop_, [responder = std::move(responder)](const node::ClusterView& view) mutable {
+        Json nodes = Json::array();
+        for (const auto& [id, node] : view.model.nodes) {
+            nodes.push_back(node_json(view, node));
+        }
+        Json sets = Json::array();
+        for (const auto& [group, members] : view.model.groups) {
+            sets.push_back(set_json(view, group, members));
+        }
+        const Json wrong = problems(view);
+        const node::Upgrade upgrade = node::upgrade_of(view.model, view.reports);
+        responder.respond(ok(Json{{"cluster", view.name},
+                                  {"asked", view.self.value()},
+                                  {"control_leader", view.control_leader.value()},
+                                  {"healthy", wrong.empty()},
+                                  {"rules", view.model.active_rules},
+                                  {"level", upgrade.level},
+                                  {"upgrade", upgrade_json(upgrade)},
+                                  {"nodes", nodes},
+                                  {"sets", sets},
+                                  {"under_way", under_way(view)},
+                                  {"problems", wrong}}));
+    });
+}
+
+void ClusterApi::transfer(const io::HttpRequest& request, io::HttpResponder responder) {
+    const auto body = parse_body(request, {"set", "node"});
+    if (!body) {
+        responder.respond(body.error());
+        return;
+    }
+    const auto set = number(*body, "set", 0, control::kSetsMax, control::kSetsMax + 1);
+    const std::string name = text_of(*body, "node");
+    if (!set || *set > control::kSetsMax || name.empty()) {
+        responder.respond(error(400, "set is a number, node a name or a number"));
+        return;
+    }
+    node_.view(loop_, [this, set = GroupId(static_cast<std::uint32_t>(*set)), name,
+                       responder = std::move(responder)](const node::ClusterView& view) mutable {
+        const NodeId to = find(view, name);
+        if (!to) {
+            responder.respond(error(404, "no such node"));
+            return;
+        }
+        node_.transfer(loop_, set, to,
+                       [what = group_text(set), member = noted(view, to),
+                        responder = std::move(responder)](const node::Answer& answer) mutable {
+                           responder.respond(response_of(answer, {{"set", what}, {"to", member}}));
+                       });
+    });
+}
+
+void ClusterApi::drain(const io::HttpRequest& request, io::HttpResponder responder) {
+    const auto body = parse_body(request, {"node", "draining"});
+    if (!body) {
+        responder.respond(body.error());
+        return;
+    }
+    const std::string name = text_of(*body, "node");
+    const Json draining = body->value("draining", Json(true));
+    if (name.empty() || !draining.is_boolean()) {
+        responder.respond(error(400, "node is a name or a number, draining true or false"));
+        return;
+    }
+    node_.view(loop_, [this, name, draining = draining.get<bool>(),
+                       responder = std::move(responder)](const node::ClusterView& view) mutable {
+        const NodeId id = find(view, name);
+        if (!id) {
+            responder.respond(error(404, "no such node"));
+            return;
+        }
+        node_.propose(
+            loop_, control::DrainNode{id, draining},
+            [member = noted(view, id), draining,
+             responder = std::move(responder)](const node::Answer& answer) mutable {
+                responder.respond(response_of(
+                    answer, {{"node", member}, {"draining", draining ? "true" : "false"}}));
+            });
+    });
+}
+
+void ClusterApi::move_address(const io::HttpRequest& request, io::HttpResponder responder) {
+    const auto body = parse_body(request, {"node", "address"});
+    if (!body) {
+        responder.respond(body.error());
+        return;
+    }
+    const std::string name = text_of(*body, "node");
+    const std::string address = text_of(*body, "address");
+    if (name.empty() || node::split_address(address).second == 0) {
+        responder.respond(error(400,
+                                "node is a name or a number, address ADDRESS:PORT where the other "
+                                "nodes can reach it, for example 10.0.0.3:7000"));
+        return;
+    }
+    node_.view(loop_, [this, name, address,
+                       responder = std::move(responder)](const node::ClusterView& view) mutable {
+        const NodeId id = find(view, name);
+        if (!id) {
+            responder.respond(error(404, "no such node"));
+            return;
+        }
+        // One that does not answer may have moved, too.
+        for (const auto& [other, node] : view.model.nodes) {
+            if (other != id && node.address == address && view.reports.contains(other)) {
+                responder.respond(error(kConflict, node.name + " is at this address"));
+                return;
+            }
+        }
+        node_.propose(
+            loop_, control::UpdateNode{id, address},
+            [member = noted(view, id), address, before = view.model.nodes.at(id).address,
+             responder = std::move(responder)](const node::Answer& answer) mutable {
+                responder.respond(response_of(
+                    answer, {{"node", member}, {"address", address}, {"before", before}}));
+            });
+    });
+}
+
+void ClusterApi::finish_upgrade(const io::HttpRequest& request, io::HttpResponder responder) {
+    if (const auto body = parse_body(request, {}); !body) {
+        responder.respond(body.error());
+        return;
+    }
+    node_.view(loop_, [this,
+                       responder = std::move(responder)](const node::ClusterView& view) mutable {
+        const node::Upgrade upgrade = node::upgrade_of(view.model, view.reports);
+        if (upgrade.stage == node::UpgradeStage::kReplacing) {
+            std::string why = "level " + std::to_string(upgrade.target) + " needs every node";
+            for (const std::string& line : upgrade.waits_for) {
+                why += "; " + line;
+            }
+            responder.respond(error(kConflict, why));
+        } else if (upgrade.stage != node::UpgradeStage::kReady) {
+            responder.respond(ok(Json{{"done", "it is decided already"}}));
+        } else {
+            node_.propose(loop_, control::RaiseLevel{upgrade.target, false},
+                          [level = std::to_string(upgrade.target),
+                           responder = std::move(responder)](const node::Answer& answer) mutable {
+                              responder.respond(response_of(answer, {{"level", level}}));
+                          });
+        }
+    });
+}
+
+void ClusterApi::remove(const io::HttpRequest& request, io::HttpResponder responder) {
+    const auto body = parse_body(request, {"node"});
+    if (!body) {
+        responder.respond(body.error());
+        return;
+    }
+    const std::string name = text_of(*body, "node");
+    node_.view(loop_, [this, name,
+                       responder = std::move(responder)](const node::ClusterView& view) mutable {
+        const NodeId id = find(view, name);
+        if (!id) {
+            responder.respond(error(404, "no such node"));
+            return;
+        }
+        node_.propose(loop_, control::RemoveNode{id},
+                      [member = noted(view, id),
+                       responder = std::move(responder)](const node::Answer& answer) mutable {
+                          responder.respond(response_of(answer, {{"node", member}}));
+                      });
+    });
+}
+
+}  // namespace causeway::api

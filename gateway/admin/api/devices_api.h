@@ -1,0 +1,88 @@
+// Devices by HTTP: records of the sets (docs/api.md, "Devices"). Inside this module; the API's
+// loop.
+//
+// devices_api.cc lists and single devices · devices_import.cc many at once · devices_replace.cc one
+// over the one that is there.
+#pragma once
+
+#include <functional>
+#include <list>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <absl/functional/any_invocable.h>
+
+#include "core/io/http_server.h"
+#include "gateway/admin/api/changes.h"
+#include "gateway/admin/api/record_client.h"
+#include "gateway/admin/registry/directory.h"
+#include "gateway/clients/auth/device.h"
+
+namespace causeway::api {
+
+inline constexpr std::size_t kImportLinesMax = 2'000;  // of a request
+inline constexpr std::size_t kImportsMax = 32;         // at once
+
+class DevicesApi {
+public:
+    DevicesApi(const registry::Directory& directory, RecordClient& records)
+        : directory_(directory), records_(records) {}
+
+    // Effect: answers a request for /v1/devices or below.
+    void handle(const io::HttpRequest& request, io::HttpResponder responder);
+    // Effect: goes on with imports that waited for room. When the core has some.
+    void on_room();
+
+private:
+    struct Listing;
+    struct Import;
+    // Changes a device that has this revision. The answer to give when that is stored; with another
+    // status than 200: at once, and nothing is.
+    using Change = std::function<io::HttpResponse(auth::Device& device, std::uint64_t revision)>;
+    struct Edit;
+    // A device that is to stand where one may be.
+    struct Replacement {
+        auth::Device device;  // as it was said
+        NamedCredentials named;
+        std::uint64_t expected = kAnyRevision;
+        bool generate = false;  // a secret, if it has none then
+        // Called once, with the answer to a PUT.
+        absl::AnyInvocable<void(Replacement& self, io::HttpResponse answer)> done;
+        std::string secret;   // that was generated, and may be the device's
+        bool kept = false;    // none was generated: it had one
+        std::string changes;  // for the audit log
+        int tries = 0;
+    };
+
+    void list(const io::HttpRequest& request, io::HttpResponder responder);
+    void list_next(const std::shared_ptr<Listing>& listing);
+    void finish_list(Listing& listing);
+    void show(const std::string& key, io::HttpResponder responder);
+    void put(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
+    void erase(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
+    void act(const std::string& key, std::string_view action, const io::HttpRequest& request,
+             io::HttpResponder responder);
+    void edit(const std::shared_ptr<Edit>& edit);
+    void replace(const std::shared_ptr<Replacement>& replacement);
+    // devices_import.cc
+    void import(const io::HttpRequest& request, io::HttpResponder responder);
+    void go_on(const std::shared_ptr<Import>& import);
+    void read_lines(const std::shared_ptr<Import>& import);
+    void submit(const std::shared_ptr<Import>& import, std::string_view line, std::size_t number);
+    void submit_over(const std::shared_ptr<Import>& import, std::string_view line,
+                     std::size_t number);
+    void settle(const std::shared_ptr<Import>& import);
+
+    const registry::Directory& directory_;
+    RecordClient& records_;
+    std::list<std::shared_ptr<Import>> imports_;
+};
+
+// 503, to be tried again.
+io::HttpResponse unavailable();
+// The status and text for what became of a change.
+io::HttpResponse refusal_of(const RecordClient::Outcome& outcome);
+
+}  // namespace causeway::api

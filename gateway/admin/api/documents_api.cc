@@ -1,0 +1,429 @@
+#include "gateway/admin/api/documents_api.h"
+
+#include <utility>
+
+#include "gateway/admin/api/changes.h"
+#include "gateway/admin/api/json_body.h"
+#include "gateway/admin/api/secrets.h"
+#include "gateway/admin/registry/ban.h"
+#include "gateway/clients/auth/crypto.h"
+
+namespace causeway::api {
+namespace {
+
+constexpr std::string_view kProducts = "/v1/products";
+constexpr std::string_view kTokens = "/v1/tokens";
+// What another node has changed is known here within a second or so.
+constexpr int kTries = 20;
+constexpr std::uint64_t kPauseMs = 100;
+
+static_assert(control::kAnyDocument == kAnyRevision, "expected_of() is for both");
+
+io::HttpResponse refusal_of(const node::Answer& answer) {
+    switch (answer.outcome.code) {
+        case control::Code::kStale:
+            return error(409, "somebody else was faster: read it again; its revision is " +
+                                  std::to_string(answer.outcome.version));
+        case control::Code::kTooMany:
+            return error(507, "the cluster has as many products, tokens and bans as it can");
+        case control::Code::kInvalid:
+            return error(413, "too large: a document is at most 64 KiB");
+        default:
+            return error(503, answer.known ? answer.message
+                                           : "whether it was done is not known: " + answer.message);
+    }
+}
+
+Json product_json(const control::Document& document) {
+    auto product = auth::parse_product(document.text);
+    if (!product) {
+        return Json{{"name", document.name}, {"problem", product.error().message}};
+    }
+    Json json = Json::parse(auth::to_json(*product, auth::Secrets::kHidden));
+    json["revision"] = document.revision;
+    return json;
+}
+
+constexpr const char* kRegistration = "registration";
+constexpr const char* kSecrets = "secrets";
+
+bool names_secrets(const Json& product) {
+    const auto registration = product.find(kRegistration);
+    return registration != product.end() &&
+           (!registration->is_object() || registration->contains(kSecrets));
+}
+
+// Effect: a product that does not name its registration secrets gets those it has.
+void keep_secrets(const Json& before, Json& product) {
+    const auto had = before.find(kRegistration);
+    if (had != before.end() && had->contains(kSecrets)) {
+        product[kRegistration][kSecrets] = (*had)[kSecrets];
+    }
+}
+
+}  // namespace
+
+struct DocumentsApi::Replacement {
+    std::string name;
+    Json product;  // as it was said
+    std::uint64_t expected = control::kAnyDocument;
+    io::HttpResponder responder;
+    int tries = 0;
+};
+
+DocumentsApi::DocumentsApi(io::Loop& loop, node::Node& node, const registry::Directory& directory,
+                           RecordClient& records)
+    : loop_(loop), node_(node), directory_(directory), records_(records), late_timer_(loop, [this] {
+          for (const auto& replacement : std::exchange(late_, {})) {
+              replace(replacement);
+          }
+      }) {}
+
+const control::Document* DocumentsApi::find(std::string_view kind, const std::string& name) const {
+    const auto& all = *directory_.documents();
+    const auto found = all.find({std::string(kind), name});
+    return found == all.end() ? nullptr : &found->second;
+}
+
+void DocumentsApi::propose(control::Command command, io::HttpResponder responder,
+                           io::HttpResponse answer) {
+    node_.propose(loop_, std::move(command),
+                  [responder = std::move(responder),
+                   answer = std::move(answer)](const node::Answer& done) mutable {
+                      responder.respond(done.ok ? std::move(answer) : refusal_of(done));
+                  });
+}
+
+// --- products ----------------------------------------------------------------------------------
+
+void DocumentsApi::products(const io::HttpRequest& request, io::HttpResponder responder) {
+    if (!directory_.documents()) {
+        responder.respond(error(503, "the control group has not spoken yet: try again"));
+        return;
+    }
+    std::string_view rest = std::string_view(request.path).substr(kProducts.size());
+    if (rest.empty() || rest == "/") {
+        if (request.method == "GET") {
+            list_products(std::move(responder));
+        } else {
+            responder.respond(not_allowed(request, "GET", "use GET, or PUT /v1/products/NAME"));
+        }
+        return;
+    }
+    rest.remove_prefix(1);
+    const std::size_t slash = rest.rfind('/');
+    const std::string_view action =
+        slash == std::string_view::npos ? std::string_view() : rest.substr(slash + 1);
+    const bool acts = action == "rotate" || action == "enable" || action == "disable";
+    const std::string name(acts ? rest.substr(0, slash) : rest);
+    if (!auth::is_name(name)) {
+        responder.respond(error(400, "a product's name is 1 to 64 of A-Z a-z 0-9 _ . : -"));
+    } else if (acts && request.method == "POST") {
+        if (action == "rotate") {
+            rotate_product(name, request, std::move(responder));
+        } else {
+            switch_product(name, action == "enable", request, std::move(responder));
+        }
+    } else if (!acts && request.method == "GET") {
+        show_product(name, std::move(responder));
+    } else if (!acts && request.method == "PUT") {
+        put_product(name, request, std::move(responder));
+    } else if (!acts && request.method == "DELETE") {
+        delete_product(name, request, std::move(responder));
+    } else {
+        responder.respond(not_allowed(request, acts ? "POST" : "GET, PUT, DELETE",
+                                      "use GET, PUT or DELETE, or POST …/enable, disable, rotate"));
+    }
+}
+
+void DocumentsApi::list_products(io::HttpResponder responder) {
+    Json all = Json::array();
+    for (const auto& [key, document] : *directory_.documents()) {
+        if (key.first == registry::kProductDocuments) {
+            all.push_back(product_json(document));
+        }
+    }
+    responder.respond(ok(Json{{"products", all}}));
+}
+
+void DocumentsApi::show_product(const std::string& name, io::HttpResponder responder) {
+    const control::Document* document = find(registry::kProductDocuments, name);
+    responder.respond(document == nullptr ? error(404, "no such product")
+                                          : ok(product_json(*document)));
+}
+
+void DocumentsApi::put_product(const std::string& name, const io::HttpRequest& request,
+                               io::HttpResponder responder) {
+    Json json = parse_json(request.body);
+    const auto expected = expected_of(request, json);
+    if (!json.is_object() || !expected) {
+        responder.respond(
+            error(400, expected ? "the body must be a JSON object" : "revision must be a number"));
+        return;
+    }
+    take_product_body(json);
+    if (!json.contains("name")) {
+        json["name"] = name;
+    }
+    replace(std::make_shared<Replacement>(
+        Replacement{name, std::move(json), *expected, std::move(responder), 0}));
+}
+
+// A product that does not name its registration secrets keeps those it has: nobody can read them to
+// send them again. They must still be the ones it has, and this node may not know the newest.
+void DocumentsApi::replace(const std::shared_ptr<Replacement>& replacement) {
+    const std::string& name = replacement->name;
+    const control::Document* held = find(registry::kProductDocuments, name);
+    const Json before = held == nullptr ? Json() : parse_json(held->text);
+    Json json = replacement->product;
+    std::optional<std::uint64_t> replaces = replacement->expected;
+    if (!names_secrets(json)) {
+        keep_secrets(before, json);
+        replaces = revision_to_replace(replacement->expected, held == nullptr ? 0 : held->revision);
+    }
+    if (!replaces) {
+        replace_later(replacement);
+        return;
+    }
+    auto product = auth::parse_product(json.dump(-1, ' ', false, Json::error_handler_t::replace));
+    if (!product || product->name != name) {
+        replacement->responder.respond(
+            error(400, product ? "name: is not the one in the path" : product.error().message));
+        return;
+    }
+    io::HttpResponse answer = ok(Json::parse(auth::to_json(*product, auth::Secrets::kHidden)),
+                                 held == nullptr ? 201 : 200);
+    const std::string text = auth::to_json(*product, auth::Secrets::kShown);
+    answer.notes.emplace_back("changed", changes_of(before, Json::parse(text)));
+    node_.propose(
+        loop_,
+        control::PutDocument{std::string(registry::kProductDocuments), name, *replaces, text},
+        [this, replacement, answer = std::move(answer)](const node::Answer& done) mutable {
+            if (done.outcome.code == control::Code::kStale &&
+                replacement->expected == control::kAnyDocument) {
+                replace_later(replacement);
+                return;
+            }
+            replacement->responder.respond(done.ok ? std::move(answer) : refusal_of(done));
+        });
+}
+
+void DocumentsApi::replace_later(const std::shared_ptr<Replacement>& replacement) {
+    if (++replacement->tries == kTries) {
+        replacement->responder.respond(
+            error(409, "the product has another revision: read it again"));
+        return;
+    }
+    late_.push_back(replacement);
+    if (!late_timer_.active()) {
+        late_timer_.start(kPauseMs);
+    }
+}
+
+void DocumentsApi::rotate_product(const std::string& name, const io::HttpRequest& request,
+                                  io::HttpResponder responder) {
+    const auto rotation = rotation_of(request);
+    const control::Document* held = find(registry::kProductDocuments, name);
+    auto product = held == nullptr ? tl::unexpected(Error{}) : auth::parse_product(held->text);
+    const bool good = rotation && rotation->password.empty();
+    if (!good || !product) {
+        responder.respond(good ? error(404, "no such product") : error(400, kRotationForm));
+        return;
+    }
+    const std::string secret = new_secret();
+    if (!rotate(product->registration.secrets, secret, *rotation, held->revision, now_s())) {
+        responder.respond(error(409, kTwoAreLive));
+        return;
+    }
+    io::HttpResponse answer =
+        ok(Json{{"product", name}, {"secret", secret}, {"again", held->revision}});
+    answer.notes.emplace_back("secret", "a new one was told");
+    propose(control::PutDocument{std::string(registry::kProductDocuments), name, held->revision,
+                                 auth::to_json(*product, auth::Secrets::kShown)},
+            std::move(responder), std::move(answer));
+}
+
+void DocumentsApi::switch_product(const std::string& name, bool enabled,
+                                  const io::HttpRequest& request, io::HttpResponder responder) {
+    const control::Document* held = find(registry::kProductDocuments, name);
+    auto product = held == nullptr ? tl::unexpected(Error{}) : auth::parse_product(held->text);
+    if (!product || !parse_body(request, {})) {
+        responder.respond(product ? error(400, "the body must be empty or {}")
+                                  : error(404, "no such product"));
+        return;
+    }
+    product->enabled = enabled;
+    propose(control::PutDocument{std::string(registry::kProductDocuments), name, held->revision,
+                                 auth::to_json(*product, auth::Secrets::kShown)},
+            std::move(responder), ok(Json{{"product", name}, {"enabled", enabled}}));
+}
+
+void DocumentsApi::delete_product(const std::string& name, const io::HttpRequest& request,
+                                  io::HttpResponder responder) {
+    const auto expected = number_of(request, "revision", control::kAnyDocument);
+    if (!expected || find(registry::kProductDocuments, name) == nullptr) {
+        responder.respond(expected ? error(404, "no such product")
+                                   : error(400, "revision must be a number"));
+        return;
+    }
+    look_for_devices(name + "/", 0, std::move(responder),
+                     {std::string(registry::kProductDocuments), name, *expected});
+}
+
+void DocumentsApi::look_for_devices(const std::string& prefix, std::size_t at,
+                                    io::HttpResponder responder, control::DeleteDocument command) {
+    if (at == records_.sets().size()) {
+        propose(std::move(command), std::move(responder),
+                ok(Json{{"deleted", prefix.substr(0, prefix.size() - 1)}}));
+        return;
+    }
+    records_.scan(
+        records_.sets()[at], RecordQuery{prefix, true, {}, 1},
+        [this, prefix, at, set = records_.sets()[at], responder = std::move(responder),
+         command = std::move(command)](const RecordsFound* found) mutable {
+            if (found == nullptr) {
+                responder.respond(error(
+                    503, "set " + std::to_string(set.value()) + " does not answer: try again"));
+            } else if (!found->records.empty()) {
+                responder.respond(error(409, "the product has devices: delete them first, " +
+                                                 found->records.front().key + " for one"));
+            } else {
+                look_for_devices(prefix, at + 1, std::move(responder), std::move(command));
+            }
+        });
+}
+
+// --- bans --------------------------------------------------------------------------------------
+
+void DocumentsApi::bans(const io::HttpRequest& request, io::HttpResponder responder) {
+    if (!directory_.documents()) {
+        responder.respond(error(503, "the control group has not spoken yet: try again"));
+        return;
+    }
+    const bool known = request.path == "/v1/bans";
+    const bool change = request.method == "POST" || request.method == "DELETE";
+    if (!known || (!change && request.method != "GET")) {
+        responder.respond(known ? not_allowed(request, "GET, POST, DELETE")
+                                : error(404, "use GET, POST or DELETE /v1/bans"));
+        return;
+    }
+    if (!change) {
+        Json all = Json::array();
+        for (const auto& [key, document] : *directory_.documents()) {
+            if (key.first == registry::kBanDocuments) {
+                all.push_back(Json::parse(document.text, nullptr, false));
+            }
+        }
+        responder.respond(ok(Json{{"bans", all}}));
+        return;
+    }
+    auto ban = registry::parse_ban(request.body);
+    if (!ban) {
+        responder.respond(error(400, ban.error().message));
+        return;
+    }
+    const std::string name = registry::name_of(ban->ban);
+    const std::string text = registry::to_json(*ban);
+    const std::string kind(registry::kBanDocuments);
+    io::HttpResponse answer = ok(Json::parse(text));
+    answer.notes.emplace_back("ban", text);
+    if (request.method == "DELETE") {
+        if (find(kind, name) == nullptr) {
+            responder.respond(error(404, "no such ban"));
+            return;
+        }
+        propose(control::DeleteDocument{kind, name, control::kAnyDocument}, std::move(responder),
+                std::move(answer));
+        return;
+    }
+    propose(control::PutDocument{kind, name, control::kAnyDocument, text}, std::move(responder),
+            std::move(answer));
+}
+
+// --- tokens ------------------------------------------------------------------------------------
+
+void DocumentsApi::tokens(const io::HttpRequest& request, io::HttpResponder responder) {
+    if (!directory_.documents()) {
+        responder.respond(error(503, "the control group has not spoken yet: try again"));
+        return;
+    }
+    if (request.path == kTokens && request.method == "GET") {
+        std::map<std::string, Json> sorted;
+        for (const auto& [id, token] : directory_.tokens().all()) {
+            sorted[id] = Json::parse(access::to_json(token, false));
+        }
+        Json all = Json::array();
+        for (auto& [id, json] : sorted) {
+            json["expired"] =
+                json.contains("expires_s") && json["expires_s"].get<std::uint64_t>() <= now_s();
+            all.push_back(std::move(json));
+        }
+        responder.respond(ok(Json{{"tokens", all}}));
+    } else if (request.path == kTokens && request.method == "POST") {
+        make_token(request, std::move(responder));
+    } else if (request.path.size() > kTokens.size() + 1 && request.method == "DELETE") {
+        const std::string id = request.path.substr(kTokens.size() + 1);
+        if (find(access::kTokenDocuments, id) == nullptr) {
+            responder.respond(error(404, "no such token"));
+            return;
+        }
+        io::HttpResponse answer = ok(Json{{"revoked", id}});
+        const auto& known = directory_.tokens().all();
+        if (const auto token = known.find(id); token != known.end()) {
+            answer.notes.emplace_back("token", access::to_json(token->second, false));
+        }
+        propose(control::DeleteDocument{std::string(access::kTokenDocuments), id,
+                                        control::kAnyDocument},
+                std::move(responder), std::move(answer));
+    } else {
+        responder.respond(not_allowed(request, request.path == kTokens ? "GET, POST" : "DELETE",
+                                      "use GET or POST /v1/tokens, DELETE /v1/tokens/ID"));
+    }
+}
+
+void DocumentsApi::make_token(const io::HttpRequest& request, io::HttpResponder responder) {
+    constexpr std::uint64_t kExpiryMaxS = 10ULL * 366 * 86'400;
+    const auto body =
+        parse_body(request, {"role", "description", "expires_in_s", "queues", "topics", "areas"});
+    if (!body) {
+        responder.respond(body.error());
+        return;
+    }
+    const auto expires_in = number(*body, "expires_in_s", 1, kExpiryMaxS, 0);
+    if (!expires_in) {
+        responder.respond(error(400, "expires_in_s: seconds, at most ten years"));
+        return;
+    }
+    if (directory_.tokens().all().size() >= access::kTokensMax) {
+        responder.respond(error(507, "there are 2048 tokens: revoke some"));
+        return;
+    }
+    Json json = *body;
+    json.erase("expires_in_s");
+    constexpr std::size_t kIdHalf = access::kTokenIdBytes / 2;
+    const std::string id = auth::to_hex(random_bytes(kIdHalf));
+    const std::string text = access::token_text(id, random_bytes(access::kTokenSecretBytes));
+    json["id"] = id;
+    json["sha256"] = access::hash_of(text);
+    json["created_s"] = now_s();
+    if (*expires_in != 0) {
+        json["expires_s"] = now_s() + *expires_in;
+    }
+    auto token = access::parse_token(json.dump(-1, ' ', false, Json::error_handler_t::replace));
+    if (!token) {
+        responder.respond(
+            error(400, token.error().message +
+                           "; role is read-only, app, operator or admin; areas are some of rules, "
+                           "products, devices, bans, queues, publish, cluster"));
+        return;
+    }
+    Json shown = Json::parse(access::to_json(*token, false));
+    shown["token"] = text;
+    io::HttpResponse answer = ok(shown, 201);
+    answer.notes.emplace_back("token", access::to_json(*token, false));
+    propose(control::PutDocument{std::string(access::kTokenDocuments), id, 0,
+                                 access::to_json(*token, true)},
+            std::move(responder), std::move(answer));
+}
+
+}  // namespace causeway::api

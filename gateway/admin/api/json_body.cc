@@ -1,0 +1,156 @@
+#include "gateway/admin/api/json_body.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include <absl/strings/escaping.h>
+
+#include "core/message/body.h"
+#include "core/message/topic.h"
+
+namespace causeway::api {
+namespace {
+
+bool is_deeper_than(const Json& json, int depth) {
+    return json.is_structured() &&
+           std::any_of(json.begin(), json.end(), [depth](const Json& inner) {
+               return depth == 0 || is_deeper_than(inner, depth - 1);
+           });
+}
+
+}  // namespace
+
+io::HttpResponse error(int status, std::string_view what) {
+    io::HttpResponse response;
+    response.status = status;
+    response.body =
+        Json{{"error", what}}.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+    return response;
+}
+
+io::HttpResponse ok(const Json& body, int status) {
+    io::HttpResponse response;
+    response.status = status;
+    response.body = body.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+    return response;
+}
+
+io::HttpResponse not_allowed(const io::HttpRequest& request, std::string_view allow,
+                             std::string_view text) {
+    io::HttpResponse response;
+    if (request.method == "OPTIONS") {
+        response.status = 204;
+    } else {
+        response = error(405, text.empty() ? "use " + std::string(allow) : std::string(text));
+    }
+    const bool get = allow.starts_with("GET");
+    response.headers.emplace_back(
+        "Allow",
+        std::string(get ? "GET, HEAD" : "").append(allow.substr(get ? 3 : 0)) + ", OPTIONS");
+    return response;
+}
+
+Json parse_json(std::string_view text) {
+    constexpr int kDepthMax = 32;
+    // Not by the parser's callback, with which an array of n objects takes n² steps.
+    Json json = Json::parse(text, nullptr, false);
+    if (is_deeper_than(json, kDepthMax)) {
+        json = Json::value_t::discarded;
+    }
+    return json;
+}
+
+tl::expected<Json, io::HttpResponse> parse_body(const io::HttpRequest& request,
+                                                std::initializer_list<std::string_view> keys) {
+    Json body = request.body.empty() ? Json::object() : parse_json(request.body);
+    if (!body.is_object()) {
+        return tl::unexpected(error(400, "the body must be a JSON object"));
+    }
+    for (const auto& [key, value] : body.items()) {
+        if (std::find(keys.begin(), keys.end(), key) == keys.end()) {
+            return tl::unexpected(error(400, "unknown key \"" + key + "\""));
+        }
+    }
+    return body;
+}
+
+std::optional<std::uint64_t> number(const Json& json, const char* key, std::uint64_t min,
+                                    std::uint64_t max, std::uint64_t fallback) {
+    const auto found = json.find(key);
+    if (found == json.end()) {
+        return fallback;
+    }
+    if (!found->is_number_unsigned() || found->get<std::uint64_t>() < min ||
+        found->get<std::uint64_t>() > max) {
+        return std::nullopt;
+    }
+    return found->get<std::uint64_t>();
+}
+
+std::optional<std::string> payload_of(const Json& json) {
+    const auto payload = json.find("payload");
+    const std::string encoding = json.value("encoding", Json("utf8")).is_string()
+                                     ? json.value("encoding", Json("utf8")).get<std::string>()
+                                     : std::string{};
+    if (payload == json.end() || !payload->is_string()) {
+        return std::nullopt;
+    }
+    const auto& text = payload->get_ref<const std::string&>();
+    if (encoding == "utf8") {
+        return text;
+    }
+    std::string bytes;
+    if (encoding == "base64" && absl::Base64Unescape(text, &bytes)) {
+        return bytes;
+    }
+    return std::nullopt;
+}
+
+Json to_json(const QueueMessage& message, GroupId set) {
+    const std::string_view payload = causeway::parse_body(message.body).payload;
+    // valid_utf8 refuses U+0000, which JSON can carry; base64 serves as well.
+    const bool text = valid_utf8(payload);
+    Json json = {
+        {"id", message.n},
+        {"set", set.value()},
+        {"receipt", std::to_string(set.value()) + "." + std::to_string(message.n) + "." +
+                        std::to_string(message.lease)},
+        {"payload", text ? std::string(payload)
+                         : absl::Base64Escape(absl::string_view(payload.data(), payload.size()))},
+        {"encoding", text ? "utf8" : "base64"},
+        {"receive_count", message.receive_count},
+        {"sent_at_ms", message.sent_at},
+        {"first_received_at_ms", message.first_received_at},
+        {"visible_at_ms", message.visible_at},
+    };
+    const std::pair<const char*, std::string_view> optional[] = {
+        {"key", message.key},
+        {"topic", message.topic},
+        {"clientid", message.client_id},
+        {"reason", message.reason},
+    };
+    for (const auto& [key, value] : optional) {
+        if (!value.empty()) {
+            json[key] = value;
+        }
+    }
+    ByteReader tags(message.tags);
+    while (!tags.at_end() && !tags.failed()) {
+        json["tags"].push_back(tags.string());
+    }
+    return json;
+}
+
+std::optional<std::uint64_t> number_of(const io::HttpRequest& request, std::string_view name,
+                                       std::uint64_t fallback) {
+    const auto text = request.query_value(name);
+    if (!text) {
+        return fallback;
+    }
+    std::uint64_t number = 0;
+    const char* end = text->data() + text->size();
+    const auto [at, fault] = std::from_chars(text->data(), end, number);
+    return fault == std::errc{} && at == end ? std::optional(number) : std::nullopt;
+}
+
+}  // namespace causeway::api

@@ -1,0 +1,28 @@
+// What this node says when another one puts a list of the whole cluster together: the queues of the
+// sets it has a replica of, and what the rules counted here. Each node answers, also one without an
+// API.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include <absl/functional/any_invocable.h>
+
+#include "gateway/admin/api/api.h"
+
+namespace causeway::api {
+
+// The questions; kRulesPart may be followed by a blank and the id of a rule.
+inline constexpr std::string_view kQueuesPart = "queues";
+inline constexpr std::string_view kRulesPart = "rules";
+inline constexpr std::string_view kRuleSetPart = "rule-set";
+
+// How a rule set is named; nullptr: empty.
+[[nodiscard]] std::string hash_text(const rules::RuleSet* set);
+
+// Effect: `take` is called on `loop`, the admin loop, now or later, with JSON: "{}" for a question
+// that this version does not know.
+void answer_part(io::Loop& loop, node::Node& node, const EvaluatedRules& rules,
+                 std::string_view question, absl::AnyInvocable<void(std::string)> take);
+
+}  // namespace causeway::api

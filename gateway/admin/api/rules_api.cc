@@ -1,0 +1,241 @@
+#include "gateway/admin/api/rules_api.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "gateway/admin/api/json_body.h"
+#include "gateway/admin/api/rules_trial.h"
+#include "rules/engine/rule_set.h"
+
+namespace causeway::api {
+namespace {
+
+constexpr std::uint64_t kVersionMax = ~std::uint64_t{0} >> 1U;
+
+// The files of {"files": [{"name": …, "text": …}]}; nullopt: something else.
+std::optional<std::vector<control::RuleFile>> files_of(const Json& json) {
+    const auto found = json.find("files");
+    if (found == json.end() || !found->is_array() || found->size() > control::kRuleFilesMax) {
+        return std::nullopt;
+    }
+    std::vector<control::RuleFile> files;
+    for (const Json& file : *found) {
+        const bool sound = file.is_object() && file.size() == 2 && file.contains("name") &&
+                           file["name"].is_string() && file.contains("text") &&
+                           file["text"].is_string();
+        if (!sound) {
+            return std::nullopt;
+        }
+        files.push_back({file["name"].get<std::string>(), file["text"].get<std::string>()});
+    }
+    return files;
+}
+
+// The set this node evaluates; null when it has none.
+Json set_of(const rules::RuleSet* set, bool sql) {
+    if (set == nullptr) {
+        return nullptr;
+    }
+    Json rules = Json::array();
+    for (const rules::RuleInfo& rule : set->rules()) {
+        rules.push_back(
+            Json{{"id", rule.id}, {"description", rule.description}, {"enabled", rule.enabled}});
+        if (sql) {
+            rules.back()["sql"] = rule.sql;
+        }
+    }
+    return Json{{"hash", hash_text(set)}, {"rules", rules}, {"sinks", set->sinks().size()}};
+}
+
+}  // namespace
+
+void RulesApi::handle(const io::HttpRequest& request, io::HttpResponder responder,
+                      const access::Principal& who) {
+    constexpr std::string_view kMetrics = "/metrics";
+    std::string_view path = request.path;
+    path.remove_prefix(std::string_view("/v1/rules").size());
+    const bool get = request.method == "GET";
+    const bool post = request.method == "POST";
+    if (path.empty() && get) {
+        list(access::may_see_rule_files(who), std::move(responder));
+    } else if (path.empty() && request.method == "PUT") {
+        put(request, std::move(responder));
+    } else if (path == "/activate" && post) {
+        activate(request, std::move(responder));
+    } else if (path == "/test" && post) {
+        responder.respond(test_rules(request, evaluated_.active()));
+    } else if (path.ends_with(kMetrics) && get) {
+        path.remove_suffix(kMetrics.size());
+        lists_.rules(std::string(path.substr(path.empty() ? 0 : 1)), std::move(responder));
+    } else {
+        constexpr std::string_view kUse =
+            "use GET or PUT /v1/rules, POST /v1/rules/activate or /test, "
+            "GET /v1/rules/metrics or /v1/rules/{id}/metrics";
+        const std::string_view allow = path.empty()                             ? "GET, PUT"
+                                       : path == "/activate" || path == "/test" ? "POST"
+                                       : path.ends_with(kMetrics)               ? "GET"
+                                                                                : "";
+        responder.respond(allow.empty() ? error(404, kUse) : not_allowed(request, allow, kUse));
+    }
+}
+
+void RulesApi::list(bool whole, io::HttpResponder responder) {
+    lists_.ask(std::string(kRuleSetPart), [this, whole, responder = std::move(responder)](
+                                              const std::vector<Part>& parts) mutable {
+        std::map<NodeId, Json> sets;
+        for (const Part& part : parts) {
+            const Json answer = part.text ? parse_json(*part.text) : Json();
+            sets[part.node] = answer.is_object() ? answer.value("set", Json()) : Json();
+        }
+        node_.view(loop_, [this, whole, sets = std::move(sets), responder = std::move(responder)](
+                              const node::ClusterView& view) mutable {
+            sets[view.self] = sets[NodeId{}];
+            responder.respond(ok(json_of(view, sets, whole)));
+        });
+    });
+}
+
+Json RulesApi::json_of(const node::ClusterView& view, std::map<NodeId, Json>& sets,
+                       bool whole) const {
+    Json versions = Json::array();
+    for (const control::RuleVersion& rules : view.model.rules) {
+        Json files = Json::array();
+        for (const control::RuleFile& file : rules.files) {
+            files.push_back(Json{{"name", file.name}});
+            if (whole) {
+                files.back()["text"] = file.text;
+            }
+        }
+        versions.push_back(Json{{"version", rules.version},
+                                {"comment", rules.comment},
+                                {"at_ms", rules.at_ms},
+                                {"files", files}});
+    }
+    Json nodes = Json::array();
+    for (const auto& [id, report] : view.reports) {
+        nodes.push_back(
+            Json{{"node", id.value()}, {"active", report.rules_active}, {"set", sets[id]}});
+    }
+    const auto set = evaluated_.active();
+    return Json{{"active", view.model.active_rules},
+                {"versions", versions},
+                {"nodes", nodes},
+                {"evaluated", set_of(set.get(), whole)}};
+}
+
+std::optional<io::HttpResponse> RulesApi::refusal_of(
+    const std::vector<control::RuleFile>& files) const {
+    std::vector<rules::SourceFile> sources;
+    for (const control::RuleFile& file : files) {
+        sources.push_back(rules::SourceFile{file.name, file.text});
+    }
+    const Compiled compiled = compile(sources);
+    if (!compiled.set) {
+        return compiled.refusal;
+    }
+    // Each node looks for itself when it makes the sinks; this one says it to who asks.
+    for (const rules::SinkConfig& sink : compiled.set->sinks()) {
+        if (const auto good = rules::within(evaluated_.reach, sink); !good) {
+            return error(422, "sink " + sink.id + ": " + good.error().message);
+        }
+    }
+    return std::nullopt;
+}
+
+void RulesApi::put(const io::HttpRequest& request, io::HttpResponder responder) {
+    const auto body = parse_body(request, {"files", "comment"});
+    if (!body) {
+        responder.respond(body.error());
+        return;
+    }
+    auto files = files_of(*body);
+    const Json comment = body->value("comment", Json(""));
+    if (!files || !comment.is_string()) {
+        responder.respond(error(400, "files is an array of {name, text}, comment a string"));
+        return;
+    }
+    std::size_t bytes = comment.get_ref<const std::string&>().size();
+    for (const control::RuleFile& file : *files) {
+        bytes += file.name.size() + file.text.size();
+    }
+    if (bytes > control::kRuleBytesMax) {
+        responder.respond(error(413, "a version of rules holds at most " +
+                                         std::to_string(control::kRuleBytesMax >> 10U) +
+                                         " KiB, this one " + std::to_string(bytes >> 10U) +
+                                         " KiB; rules_dir has no such limit"));
+        return;
+    }
+    if (auto refusal = refusal_of(*files)) {
+        responder.respond(std::move(*refusal));
+        return;
+    }
+    control::PutRules command;
+    command.rules.files = std::move(*files);
+    command.rules.comment = comment.get<std::string>();
+    command.rules.at_ms =
+        static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(
+                                       std::chrono::system_clock::now().time_since_epoch())
+                                       .count());
+    node_.view(loop_, [this, command = std::move(command),
+                       responder = std::move(responder)](const node::ClusterView& view) mutable {
+        const auto& known = view.model.rules;
+        const std::uint64_t version = known.empty() ? 1 : known.back().version + 1;
+        command.rules.version = version;
+        std::vector<std::pair<std::string, std::string>> notes = {
+            {"files", std::to_string(command.rules.files.size())},
+            {"comment", command.rules.comment}};
+        node_.propose(loop_, std::move(command),
+                      [this, version, notes = std::move(notes),
+                       responder = std::move(responder)](const node::Answer& answer) mutable {
+                          if (answer.ok) {
+                              activate_version(version, std::move(notes), std::move(responder));
+                          } else {
+                              responder.respond(error(answer.known ? 409 : 503, answer.message));
+                          }
+                      });
+    });
+}
+
+void RulesApi::activate(const io::HttpRequest& request, io::HttpResponder responder) {
+    const auto body = parse_body(request, {"version"});
+    if (!body) {
+        responder.respond(body.error());
+        return;
+    }
+    const auto version = number(*body, "version", 1, kVersionMax, 0);
+    if (!version || *version == 0) {
+        responder.respond(error(400, "version is a number from 1"));
+        return;
+    }
+    node_.view(loop_, [this, version = *version,
+                       responder = std::move(responder)](const node::ClusterView& view) mutable {
+        const auto& known = view.model.rules;
+        const auto rules = std::find_if(
+            known.begin(), known.end(),
+            [version](const control::RuleVersion& one) { return one.version == version; });
+        auto refusal = rules == known.end() ? std::nullopt : refusal_of(rules->files);
+        if (refusal) {
+            responder.respond(std::move(*refusal));
+        } else {
+            activate_version(version, {}, std::move(responder));  // one that is unknown is told so
+        }
+    });
+}
+
+void RulesApi::activate_version(std::uint64_t version,
+                                std::vector<std::pair<std::string, std::string>> notes,
+                                io::HttpResponder responder) {
+    notes.emplace_back("version", std::to_string(version));
+    node_.propose(loop_, control::ActivateRules{version},
+                  [version, notes = std::move(notes),
+                   responder = std::move(responder)](const node::Answer& answer) mutable {
+                      io::HttpResponse response =
+                          answer.ok ? ok(Json{{"active", version}})
+                                    : error(answer.known ? 409 : 503, answer.message);
+                      response.notes = std::move(notes);
+                      responder.respond(std::move(response));
+                  });
+}
+
+}  // namespace causeway::api

@@ -1,0 +1,51 @@
+// The rules by HTTP: put a set of files as a new version, activate one, list them, try a message,
+// what rules counted (docs/api.md, "Rules"). Part of the API's loop; inside this module.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "cluster/node/node.h"
+#include "core/io/http_server.h"
+#include "gateway/admin/api/api.h"
+#include "gateway/admin/api/whole_lists.h"
+
+namespace causeway::api {
+
+class RulesApi {
+public:
+    // All must outlive it.
+    RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evaluated, WholeLists& lists)
+        : loop_(loop), node_(node), evaluated_(evaluated), lists_(lists) {}
+
+    // Effect: answers a request for /v1/rules or below, now or later.
+    void handle(const io::HttpRequest& request, io::HttpResponder responder,
+                const access::Principal& who);
+
+private:
+    // `files`: with what is in them.
+    void list(bool files, io::HttpResponder responder);
+    // `sets`: the names of what the nodes evaluate; null: not known.
+    [[nodiscard]] Json json_of(const node::ClusterView& view, std::map<NodeId, Json>& sets,
+                               bool files) const;
+    void put(const io::HttpRequest& request, io::HttpResponder responder);
+    void activate(const io::HttpRequest& request, io::HttpResponder responder);
+    // Why this node would not take the files: a fault, or a sink that names what it may not.
+    [[nodiscard]] std::optional<io::HttpResponse> refusal_of(
+        const std::vector<control::RuleFile>& files) const;
+    // `notes`: for the audit log.
+    void activate_version(std::uint64_t version,
+                          std::vector<std::pair<std::string, std::string>> notes,
+                          io::HttpResponder responder);
+
+    io::Loop& loop_;
+    node::Node& node_;
+    const EvaluatedRules& evaluated_;
+    WholeLists& lists_;
+};
+
+}  // namespace causeway::api

@@ -1,0 +1,89 @@
+#include "gateway/admin/api/secrets.h"
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <limits>
+#include <utility>
+
+#include <openssl/rand.h>
+
+#include "core/base/check.h"
+#include "gateway/admin/api/json_body.h"
+#include "gateway/clients/auth/crypto.h"
+#include "gateway/clients/auth/password.h"
+
+namespace causeway::api {
+
+std::string random_bytes(std::size_t count) {
+    std::string bytes(count, '\0');
+    CW_CHECK(RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()),
+                        static_cast<int>(bytes.size())) == 1,
+             "a system without random numbers makes no secrets");
+    return bytes;
+}
+
+std::string new_secret() {
+    constexpr std::size_t kBytes = 32;
+    return auth::to_base64(random_bytes(kBytes));
+}
+
+std::uint64_t now_s() {
+    return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(
+                                          std::chrono::system_clock::now().time_since_epoch())
+                                          .count());
+}
+
+std::optional<Rotation> rotation_of(const io::HttpRequest& request) {
+    const auto body = parse_body(request, {"grace_s", "again", "password"});
+    if (!body) {
+        return std::nullopt;
+    }
+    std::string password;
+    if (const auto given = body->find("password"); given != body->end()) {
+        password = given->is_string() ? given->get<std::string>() : std::string();
+        if (!auth::parse_password_hash(password)) {
+            return std::nullopt;
+        }
+    }
+    const auto grace_s = number(*body, "grace_s", 0, kGraceMaxS, kGraceS);
+    const auto again = number(*body, "again", 1, std::numeric_limits<std::uint64_t>::max(), 0);
+    return grace_s && again ? std::optional(Rotation{*grace_s, *again, std::move(password)})
+                            : std::nullopt;
+}
+
+io::HttpResponse needs_password() {
+    return ok(Json{{"error",
+                    "the device proves itself by a password: say the scrypt hash of its new one as "
+                    "\"password\"; causeway device rotate and device password do"},
+                   {"needs", "password"}},
+              409);
+}
+
+bool rotate(std::vector<auth::Credential>& all, std::string secret, const Rotation& how,
+            std::uint64_t revision, std::uint64_t now) {
+    std::vector<auth::Credential> kept;
+    if (how.grace_s != 0) {
+        std::copy_if(all.begin(), all.end(), std::back_inserter(kept),
+                     [now](const auth::Credential& one) { return one.live(now); });
+    }
+    const bool again = how.again != 0 && how.again != revision;
+    if (again && kept.size() == auth::kLiveCredentialsMax) {
+        // The newest has no end, or the later one: rotating gives the one before it an end.
+        const bool second =
+            kept[0].until_s != 0 && (kept[1].until_s == 0 || kept[1].until_s > kept[0].until_s);
+        kept.erase(kept.begin() + (second ? 1 : 0));
+    }
+    if (kept.size() >= auth::kLiveCredentialsMax) {
+        return false;
+    }
+    for (auth::Credential& old : kept) {
+        const std::uint64_t until = now + how.grace_s;
+        old.until_s = old.until_s == 0 ? until : std::min(old.until_s, until);
+    }
+    kept.insert(kept.begin(), auth::Credential{std::move(secret), 0});
+    all = std::move(kept);
+    return true;
+}
+
+}  // namespace causeway::api

@@ -1,0 +1,67 @@
+// Lists and sums that are the same whichever node is asked: this node's part and those of all
+// others. What does not answer in time is named in the answer. Part of the API's loop; inside this
+// module.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <absl/functional/any_invocable.h>
+
+#include "core/io/http_server.h"
+#include "core/io/timer.h"
+#include "gateway/admin/api/json_body.h"
+#include "gateway/admin/api/node_part.h"
+
+namespace causeway::api {
+
+// What one node answered to a question of node_part.h.
+struct Part {
+    NodeId node;
+    std::string name;
+    std::optional<std::string> text;  // nullopt: nothing
+    bool refuses = false;             // and never will: see node::NodeAnswer
+};
+
+// {"queues": […], "missing_sets": […], "stale_sets": […]}: each queue with the sum of its sets, by
+// name. The leader's word counts, of two that say they lead that of the later term. A set whose
+// leader says nothing is stale, with the numbers of the replica that has applied most, or missing.
+[[nodiscard]] Json whole_queues(const std::vector<Part>& parts, const std::vector<GroupId>& sets);
+
+// {"rules": […], "missing_nodes": […]}: each rule with the sum of what the nodes counted, in the
+// order of the first part.
+[[nodiscard]] Json whole_rules(const std::vector<Part>& parts);
+
+class WholeLists {
+public:
+    // All must outlive it.
+    WholeLists(io::Loop& loop, node::Node& node, const EvaluatedRules& rules)
+        : loop_(loop), node_(node), rules_(rules), timer_(loop, [this] { ask_again(); }) {}
+
+    // Effect: answers GET /v1/queues. A leader that says nothing is waited for, at most 3 s.
+    void queues(io::HttpResponder responder);
+    // Effect: answers GET /v1/rules/metrics, or of one rule when `id` is not empty.
+    void rules(const std::string& id, io::HttpResponder responder);
+    // Effect: `take` is called with the answers of all nodes, this one's first.
+    void ask(const std::string& question, absl::AnyInvocable<void(std::vector<Part>)> take);
+
+private:
+    struct Waiting {
+        io::HttpResponder responder;
+        MonoMs until = 0;
+    };
+
+    void ask_queues(const std::shared_ptr<Waiting>& waiting);
+    void ask_again();
+
+    io::Loop& loop_;
+    node::Node& node_;
+    const EvaluatedRules& rules_;
+    std::vector<std::shared_ptr<Waiting>> waiting_;  // bounded by the server's connections
+    io::Timer timer_;
+};
+
+}  // namespace causeway::api

@@ -1,0 +1,62 @@
+// Files as backup and restore write and read them. Everything waits for the disk.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "core/wal/disk.h"
+#include "gateway/admin/backup/archive.h"
+
+namespace causeway::backup {
+
+// "-" is standard input.
+Result<Read> read_from(const std::string& path);
+Write write_to_standard_output();
+
+// A folder, made if it is not there, and locked while this lives. Its files are for their owner.
+Result<std::shared_ptr<wal::Disk>> open_folder(const std::string& path);
+
+inline constexpr std::string_view kPartialSuffix = ".partial";
+
+// A file that has its name only when it is whole and durable. Without finish() it is removed.
+class NewFile {
+public:
+    NewFile(std::shared_ptr<wal::Disk> folder, std::string name);
+    ~NewFile();
+    NewFile(const NewFile&) = delete;
+    NewFile& operator=(const NewFile&) = delete;
+
+    Result<> append(std::string_view bytes);
+    // Precondition: append() was called.
+    Result<> finish();
+
+private:
+    std::shared_ptr<wal::Disk> folder_;
+    std::string name_;
+    std::string partial_;
+    std::shared_ptr<wal::DiskFile> file_;
+    std::uint64_t size_ = 0;
+    std::uint64_t synced_ = 0;
+};
+
+// Small files by their relative paths.
+using Texts = std::map<std::string, std::string>;
+inline constexpr std::size_t kTextsBytesMax = 256U << 20;
+
+// Every file below the folder. Errors: one cannot be read; they exceed kTextsBytesMax.
+Result<Texts> read_texts(const std::string& folder);
+// Effect: writes those that are not there. Error, and nothing is written: one is there with other
+// content.
+Result<> place_texts(const std::string& folder, const Texts& texts);
+
+// The line for a person, with the remedy if the disk is full.
+Error error_of(const wal::DiskError& error);
+
+// In test builds the process is killed at the n-th call, n being CAUSEWAY_POWER_CUT. While that is
+// set, nothing reaches the disk before its sync.
+void power_may_fail();
+[[nodiscard]] bool power_is_tested();
+
+}  // namespace causeway::backup

@@ -1,0 +1,76 @@
+#include "gateway/admin/registry/directory.h"
+
+#include "gateway/admin/registry/ban.h"
+#include "gateway/admin/registry/loop_registry.h"
+
+namespace causeway::registry {
+
+Directory::Read Directory::read_product(const control::Document& document, std::string& why) const {
+    const auto known = products_.find(document.name);
+    if (known != products_.end() && known->second.revision == document.revision) {
+        return known->second;
+    }
+    auto product = auth::parse_product(document.text);
+    if (!product) {
+        why = product.error().message;
+        return {document.revision, nullptr};
+    }
+    return {document.revision, std::make_shared<const auth::Product>(std::move(*product))};
+}
+
+std::vector<std::string> Directory::update(
+    const std::shared_ptr<const control::Documents>& documents) {
+    std::vector<std::string> problems;
+    auto catalogue = std::make_shared<auth::Catalogue>();
+    access::Tokens tokens;
+    std::map<std::string, Read> products;
+    for (const auto& [key, document] : *documents) {
+        const auto& [kind, name] = key;
+        const auto refuse = [&problems, &named = key](const std::string& why) {
+            problems.push_back(named.first + " " + named.second + ": " + why);
+        };
+        if (kind == kProductDocuments) {
+            std::string why;
+            Read read = read_product(document, why);
+            if (read.product) {
+                catalogue->products.emplace(name, read.product);
+            } else if (!why.empty()) {
+                refuse(why);
+            }
+            products.emplace(name, std::move(read));
+        } else if (kind == kBanDocuments) {
+            if (auto ban = parse_ban(document.text)) {
+                catalogue->bans.push_back(std::move(ban->ban));
+            } else {
+                refuse(ban.error().message);
+            }
+        } else if (kind == access::kTokenDocuments) {
+            if (auto token = access::parse_token(document.text)) {
+                tokens.add(std::move(*token));
+            } else {
+                refuse(token.error().message);
+            }
+        }
+    }
+    documents_ = documents;
+    catalogue_ = std::move(catalogue);
+    tokens_ = std::move(tokens);
+    products_ = std::move(products);
+    for (const Listener& listener : listeners_) {
+        listener.loop->post([weak = listener.registry, catalogue = catalogue_] {
+            if (const auto registry = weak.lock()) {
+                (*registry)->set_catalogue(catalogue);
+            }
+        });
+    }
+    return problems;
+}
+
+std::unique_ptr<auth::Registry> Directory::make(io::Loop& loop, Records& records) {
+    auto made = std::make_unique<LoopRegistry>(loop, records, LoopRegistryOptions{});
+    listeners_.push_back({&loop, made->handle()});
+    made->set_catalogue(catalogue_);
+    return made;
+}
+
+}  // namespace causeway::registry

@@ -1,0 +1,38 @@
+#include "gateway/clients/net/refusal_log.h"
+
+#include <string>
+
+#include "core/base/hash.h"
+#include "core/base/one_line.h"
+
+namespace causeway::net {
+namespace {
+
+constexpr std::size_t kWhoBytesMax = 128;
+
+}  // namespace
+
+void RefusalLog::refused(std::string_view host, std::string_view who, std::string_view cause,
+                         std::string_view remedy, MonoMs now) {
+    Slot& slot = slots_[hash64(cause) % slots_.size()];
+    MonoMs until = slot.quiet_until.load(std::memory_order_relaxed);
+    if (now < until || !slot.quiet_until.compare_exchange_strong(until, now + every_ms_)) {
+        slot.unsaid.fetch_add(1, std::memory_order_relaxed);
+        return;
+    }
+    std::string line = "refused a client at ";
+    line += host;
+    if (!who.empty()) {
+        line += " (" + first_words(who, kWhoBytesMax) + ")";
+    }
+    line.append(": ").append(cause);
+    if (!remedy.empty()) {
+        line.append("; ").append(remedy);
+    }
+    if (const std::uint64_t unsaid = slot.unsaid.exchange(0); unsaid != 0) {
+        line += "; " + std::to_string(unsaid) + " more for this since the last such line";
+    }
+    write_(line);
+}
+
+}  // namespace causeway::net

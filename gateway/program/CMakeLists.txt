@@ -1,0 +1,41 @@
+# All of the program but cli/main.cc and serve/program.cc, so that tests link what is compiled already.
+add_library(gateway_program STATIC
+  config/config.cc config/config_listeners.cc config/config_paths.cc config/rules_directory.cc
+  serve/api_server.cc serve/api_tls.cc serve/auth_setup.cc serve/config_watch.cc serve/data_folder.cc
+  serve/kept_files.cc serve/link_tls.cc serve/listeners_tls.cc serve/missing_rights.cc serve/own_rules.cc
+  serve/program_log.cc serve/readiness.cc serve/serve.cc serve/serve_check.cc serve/served_tls.cc
+  serve/service_manager.cc serve/sinks.cc serve/standing.cc serve/watchdog.cc
+  cli/api_json.cc cli/api_url.cc cli/audit_commands.cc cli/backup_commands.cc cli/cert_commands.cc
+  cli/cluster_commands.cc cli/completion.cc cli/device_commands.cc cli/device_import.cc cli/http_client.cc
+  cli/password.cc cli/product_commands.cc cli/queue_commands.cc cli/rotate.cc cli/rules_cluster_commands.cc
+  cli/rules_commands.cc cli/rules_offline.cc cli/serve_command.cc cli/standard_output.cc cli/terminal.cc
+  cli/token_commands.cc cli/upgrade_commands.cc cli/upgrade_plan.cc)
+target_compile_definitions(gateway_program PUBLIC CAUSEWAY_VERSION="${PROJECT_VERSION}")
+target_link_libraries(gateway_program PUBLIC
+  certs cluster_node gateway_access gateway_api gateway_audit gateway_auth gateway_backup gateway_bench gateway_callout gateway_net gateway_registry gateway_router rules_engine rules_runner
+  core_curl PkgConfig::json spdlog::spdlog)
+# CLI11 takes longer to compile than any of these files, so those that use it are compiled together.
+get_target_property(sources gateway_program SOURCES)
+foreach(source ${sources})
+  file(STRINGS ${source} parses REGEX "<CLI/" LIMIT_COUNT 1)
+  if(parses)
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP commands)
+  else()
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP hub)
+  endif()
+endforeach()
+set_target_properties(gateway_program PROPERTIES UNITY_BUILD ${CAUSEWAY_UNITY} UNITY_BUILD_MODE GROUP)
+target_compile_options(gateway_program PRIVATE ${CAUSEWAY_COLD})
+
+add_library(gateway_program_main OBJECT cli/main.cc)
+target_link_libraries(gateway_program_main PUBLIC gateway_program)
+target_compile_options(gateway_program_main PRIVATE ${CAUSEWAY_COLD})
+
+add_executable(causeway serve/program.cc)
+# The same with one level more, to try upgrades with. It is never installed.
+add_executable(causeway_next serve/program.cc)
+target_compile_definitions(causeway_next PRIVATE CAUSEWAY_NEXT)
+foreach(program causeway causeway_next)
+  target_link_libraries(${program} PRIVATE gateway_program_main)
+  set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+endforeach()

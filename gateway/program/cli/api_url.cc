@@ -1,0 +1,60 @@
+#include "gateway/program/cli/api_url.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include <CLI/CLI.hpp>
+
+#include "core/curl/url.h"
+#include "core/io/loopback.h"
+
+namespace causeway::root {
+namespace {
+
+// Without the brackets that a URL asks for.
+bool is_bare_ipv6(const std::string& text) {
+    return std::count(text.begin(), text.end(), ':') > 1 &&
+           text.find_first_not_of("0123456789abcdefABCDEF:.") == std::string::npos;
+}
+
+bool is_here(std::string_view host) {
+    return io::is_loopback(host.starts_with('[') ? host.substr(1, host.size() - 2) : host);
+}
+
+}  // namespace
+
+Result<std::string> api_url(std::string text) {
+    constexpr const char* kBlanks = " \t\r\n";
+    text.erase(0, std::min(text.find_first_not_of(kBlanks), text.size()));
+    text.erase(text.find_last_not_of(kBlanks) + 1);
+    const bool has_scheme = text.find("://") != std::string::npos;
+    if (!has_scheme) {
+        text = is_bare_ipv6(text) ? "//[" + text + "]" : "//" + text;
+    }
+    const auto url = curl::parse_url(has_scheme ? text : "http:" + text);
+    if (!url || url->has_query || url->has_fragment) {
+        return fail("'" + text + "' is not the address of an HTTP API: write http://HOST:8080");
+    }
+    if (!has_scheme && is_here(url->host)) {
+        text.insert(0, "http:");
+    }
+    text.erase(text.find_last_not_of('/') + 1);
+    return text;
+}
+
+void add_api_option(CLI::App& command, std::string& api, const std::string& description) {
+    const CLI::Validator normal(
+        [](std::string& text) {
+            auto url = api_url(text);
+            if (!url) {
+                return url.error().message;
+            }
+            text = std::move(*url);
+            return std::string();
+        },
+        "");
+    command.add_option("--api", api, description)->transform(normal);
+}
+
+}  // namespace causeway::root

@@ -1,0 +1,108 @@
+#include "gateway/program/cli/rotate.h"
+
+#include <chrono>
+#include <iostream>
+#include <thread>
+#include <utility>
+
+#include "gateway/admin/api/secrets.h"
+#include "gateway/program/cli/api_json.h"
+#include "gateway/program/cli/password.h"
+#include "gateway/program/cli/standard_output.h"
+
+namespace causeway::root {
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr int kRotationTries = 6;
+
+bool unanswered(const HttpAnswer& answer) { return !answer.error.empty() || answer.status == 503; }
+
+class Rotation {
+public:
+    explicit Rotation(RotateRequest request) : request_(std::move(request)) {}
+
+    Json run();
+
+private:
+    HttpAnswer try_once();
+    HttpAnswer post();
+
+    RotateRequest request_;
+    std::string password_;  // that was made here
+    bool repeats_ = request_.again != 0;
+    bool unknown_ = false;  // whether there is a secret that nobody was told
+};
+
+HttpAnswer Rotation::post() {
+    Json how{{"grace_s", request_.grace_s}};
+    if (repeats_) {
+        how["again"] = request_.again;
+    }
+    if (!request_.password_hash.empty()) {
+        how["password"] = request_.password_hash;
+    }
+    return send_request("POST", request_.url + "/rotate", how.dump());
+}
+
+HttpAnswer Rotation::try_once() {
+    if (!repeats_) {
+        // Each time: after somebody else's change the newest secret would look like a lost one.
+        HttpAnswer shown = send_request("GET", request_.url);
+        if (!shown.error.empty() || shown.status != 200) {
+            return shown;
+        }
+        request_.again = Json::parse(shown.body).value("revision", std::uint64_t{0});
+    }
+    HttpAnswer answer = post();
+    if (answer.status == 409 && request_.password_hash.empty() &&
+        Json::parse(answer.body, nullptr, false).value("needs", "") == "password") {
+        password_ = api::new_secret();
+        request_.password_hash = hash_of(password_);
+        answer = post();
+    }
+    if (unanswered(answer) && answer.body.find("nothing was done") == std::string::npos) {
+        unknown_ = true;
+        repeats_ = true;
+    }
+    return answer;
+}
+
+Json Rotation::run() {
+    HttpAnswer answer = try_once();
+    for (int tries = 1; unanswered(answer) && tries < kRotationTries; ++tries) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(100 << tries));
+        answer = try_once();
+    }
+    const auto text = good(answer);
+    if (!text) {
+        if (unknown_) {
+            std::cerr << "There may be a new secret that nobody knows. To replace that one only, "
+                         "if there is: the same command with --again "
+                      << request_.again << "\n";
+        }
+        return {};
+    }
+    Json told = Json::parse(*text);
+    if (!password_.empty()) {
+        told["password"] = password_;
+    }
+    return told;
+}
+
+}  // namespace
+
+nlohmann::json rotate_credential(RotateRequest request) {
+    return Rotation(std::move(request)).run();
+}
+
+int print_rotated(const Json& told) {
+    const int code = print_answer(told);
+    return code != 0
+               ? code
+               : end_output("nobody knows the new one: the same command with --again " +
+                            std::to_string(told.value("again", std::uint64_t{0})) + " replaces it");
+}
+
+}  // namespace causeway::root

@@ -1,0 +1,282 @@
+// `causeway rules apply|activate|rollback|versions|status`: the rules of a running hub or cluster,
+// by its HTTP API.
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <filesystem>
+#include <iostream>
+#include <memory>
+#include <optional>
+#include <thread>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "core/message/topic.h"
+#include "gateway/admin/api/time_text.h"
+#include "gateway/program/cli/api_url.h"
+#include "gateway/program/cli/commands.h"
+#include "gateway/program/cli/http_client.h"
+#include "gateway/program/config/rules_directory.h"
+
+namespace causeway::root {
+namespace {
+
+using Json = nlohmann::json;
+
+// How long every node may take to switch, and how often they are asked.
+constexpr std::chrono::seconds kSwitchMax{30};
+constexpr std::chrono::milliseconds kAskEvery{200};
+
+struct RulesClusterArguments {
+    std::string api = "http://127.0.0.1:8080";
+    std::string dir;
+    std::string comment;
+    std::uint64_t version = 0;
+    bool json = false;
+};
+
+// 1: decided and refused, 2: not known.
+int failure(const HttpAnswer& answer) {
+    return answer.status == 409 || answer.status == 422 ? 1 : 2;
+}
+
+std::optional<Json> get(const std::string& url, int& exit_code) {
+    const auto answer = request(url, std::nullopt);
+    const auto text = good(answer);
+    if (!text) {
+        exit_code = failure(answer);
+        return std::nullopt;
+    }
+    return Json::parse(*text);
+}
+
+// Waits until every node that answers evaluates the version.
+int wait_for(const RulesClusterArguments& arguments, std::uint64_t version) {
+    const auto end = std::chrono::steady_clock::now() + kSwitchMax;
+    while (true) {
+        int exit_code = 0;
+        const auto rules = get(arguments.api + "/v1/rules", exit_code);
+        if (!rules) {
+            return exit_code;
+        }
+        std::string behind;
+        for (const Json& node : (*rules)["nodes"]) {
+            if (node["active"] != version) {
+                behind += " " + node["node"].dump();
+            }
+        }
+        if (behind.empty()) {
+            std::cout << "rules version " << version << " is active on " << (*rules)["nodes"].size()
+                      << " node(s)\n";
+            return 0;
+        }
+        if (std::chrono::steady_clock::now() >= end) {
+            std::cerr << "rules version " << version << " is decided; not yet evaluated by node(s)"
+                      << behind << ": see their logs\n";
+            return 1;
+        }
+        std::this_thread::sleep_for(kAskEvery);
+    }
+}
+
+int send(const RulesClusterArguments& arguments, const std::string& path, const Json& body,
+         bool put) {
+    const auto answer = request(arguments.api + path, body.dump(), put);
+    const auto text = good(answer);
+    return text ? wait_for(arguments, Json::parse(*text)["active"].get<std::uint64_t>())
+                : failure(answer);
+}
+
+// A folder without rule files: the wrong one, or one whose disk is away. The exit code, 0 if no
+// rule ends by it.
+int take_none(const RulesClusterArguments& arguments) {
+    int exit_code = 0;
+    const auto rules = get(arguments.api + "/v1/rules", exit_code);
+    if (!rules) {
+        return exit_code;
+    }
+    const Json set = rules->value("evaluated", Json());
+    if (set.is_null() || set["rules"].empty()) {
+        return 0;
+    }
+    std::cerr << arguments.dir << ": there is no *.json below it, and " << set["rules"].size()
+              << " rule(s) would end; if they are to, put a file there that holds []\n";
+    return 2;
+}
+
+bool is_text(const rules::SourceFile& source) { return valid_utf8(source.text); }
+
+int apply(const RulesClusterArguments& arguments) {
+    const auto sources = read_rules(arguments.dir);
+    if (!sources) {
+        std::cerr << sources.error().message << "\n";
+        return 2;
+    }
+    if (const int refused = sources->empty() ? take_none(arguments) : 0; refused != 0) {
+        return refused;
+    }
+    const auto set = rules::RuleSet::compile(*sources);
+    if (set) {
+        for (const rules::Diagnostic& warning : (*set)->warnings()) {
+            std::cerr << "warning: " << rules::to_string(warning, *sources) << "\n";
+        }
+    } else if (!std::all_of(sources->begin(), sources->end(), is_text)) {
+        // The hub decides what it takes, but this cannot be sent.
+        for (const rules::Diagnostic& fault : set.error()) {
+            std::cerr << "error: " << rules::to_string(fault, *sources) << "\n";
+        }
+        return 1;
+    }
+    Json files = Json::array();
+    for (const rules::SourceFile& source : *sources) {
+        const auto name = std::filesystem::path(source.path).lexically_relative(arguments.dir);
+        files.push_back(
+            Json{{"name", name == "." ? source.path : name.string()}, {"text", source.text}});
+    }
+    return send(arguments, "/v1/rules", Json{{"files", files}, {"comment", arguments.comment}},
+                true);
+}
+
+int activate(const RulesClusterArguments& arguments) {
+    return send(arguments, "/v1/rules/activate", Json{{"version", arguments.version}}, false);
+}
+
+// The newest version below the active one.
+int rollback(const RulesClusterArguments& arguments) {
+    int exit_code = 0;
+    const auto rules = get(arguments.api + "/v1/rules", exit_code);
+    if (!rules) {
+        return exit_code;
+    }
+    RulesClusterArguments to = arguments;
+    for (const Json& version : (*rules)["versions"]) {
+        if (version["version"] < (*rules)["active"]) {
+            to.version = std::max(to.version, version["version"].get<std::uint64_t>());
+        }
+    }
+    if (to.version == 0) {
+        std::cerr << "there is no version before " << (*rules)["active"]
+                  << "; causeway rules versions lists what is kept\n";
+        return 1;
+    }
+    return activate(to);
+}
+
+int versions(const RulesClusterArguments& arguments) {
+    int exit_code = 0;
+    const auto rules = get(arguments.api + "/v1/rules", exit_code);
+    if (!rules) {
+        return exit_code;
+    }
+    if (arguments.json) {
+        std::cout << (*rules)["versions"].dump(2) << "\n";
+        return 0;
+    }
+    for (const Json& version : (*rules)["versions"]) {
+        std::cout << (version["version"] == (*rules)["active"] ? "* " : "  ") << version["version"]
+                  << "  " << api::time_text(version["at_ms"].get<std::uint64_t>()) << "  "
+                  << version["files"].size() << " file(s)  "
+                  << version["comment"].get<std::string>() << "\n";
+    }
+    if ((*rules)["versions"].empty()) {
+        std::cout << "no versions: each node evaluates its own rules_dir\n";
+    }
+    return 0;
+}
+
+void print_counters(const Json& rule) {
+    std::cout << rule["id"].get<std::string>() << ": matched " << rule["matched"] << ", passed "
+              << rule["passed"] << ", no result " << rule["no_result"] << ", failed "
+              << rule["failed"] << ", cut " << rule["cut"] << ", suspended " << rule["suspended"]
+              << "\n";
+    for (const auto& [list, title] :
+         {std::pair("actions", "  action "), std::pair("error_actions", "  error action ")}) {
+        for (std::size_t i = 0; i < rule[list].size(); ++i) {
+            const Json& action = rule[list][i];
+            std::cout << title << i + 1 << " (" << action["kind"].get<std::string>() << "): sent "
+                      << action["sent"] << ", failed " << action["failed"] << ", cut "
+                      << action["cut"] << "\n";
+        }
+    }
+}
+
+// What one of "nodes" evaluates.
+std::string evaluated_text(const Json& node) {
+    const Json set = node.value("set", Json());
+    if (node["active"] != 0) {
+        return "version " + node["active"].dump();
+    }
+    if (!set.is_string()) {
+        return "its own files";  // an older program does not name them
+    }
+    return set == "" ? "no rules" : "its own files, set " + set.get<std::string>();
+}
+
+int status(const RulesClusterArguments& arguments) {
+    int exit_code = 0;
+    auto rules = get(arguments.api + "/v1/rules", exit_code);
+    const auto metrics = rules ? get(arguments.api + "/v1/rules/metrics", exit_code) : rules;
+    if (!metrics) {
+        return exit_code;
+    }
+    if (arguments.json) {
+        rules->erase("versions");
+        (*rules)["rules"] = (*metrics)["rules"];
+        (*rules)["missing_nodes"] = metrics->value("missing_nodes", Json::array());
+        std::cout << rules->dump(2) << "\n";
+        return 0;
+    }
+    const Json& set = (*rules)["evaluated"];
+    std::cout << "active version: "
+              << ((*rules)["active"] == 0 ? "none, each node evaluates its own rules_dir"
+                                          : (*rules)["active"].dump())
+              << "\n";
+    for (const Json& node : (*rules)["nodes"]) {
+        std::cout << "node " << node["node"] << ": " << evaluated_text(node) << "\n";
+    }
+    if (set.is_null()) {
+        std::cout << "this node evaluates no rules\n";
+    } else {
+        std::cout << "this node: " << set["rules"].size() << " rules, " << set["sinks"]
+                  << " sinks, set " << set["hash"].get<std::string>() << "\n";
+    }
+    for (const Json& rule : (*metrics)["rules"]) {
+        print_counters(rule);
+    }
+    for (const Json& node : metrics->value("missing_nodes", Json::array())) {
+        std::cerr << node.get<std::string>() << " does not answer: what it counted is missing\n";
+    }
+    return 0;
+}
+
+}  // namespace
+
+void add_rules_cluster_commands(CLI::App& rules, int& exit_code) {
+    auto arguments = std::make_shared<RulesClusterArguments>();
+    const auto add = [&](const char* name, const char* help,
+                         int (*run)(const RulesClusterArguments&)) {
+        CLI::App* command = rules.add_subcommand(name, help);
+        add_api_option(*command, arguments->api,
+                       "The HTTP API of any node [http://127.0.0.1:8080]");
+        command->footer(
+            "Exit code: 0 done, 1 refused or not on every node yet, 2 the request failed.");
+        command->callback([arguments, run, &exit_code] { exit_code = run(*arguments); });
+        return command;
+    };
+    CLI::App* applying = add(
+        "apply", "Put a set of rule files as a new version on every node, and activate it", apply);
+    applying->add_option("DIR", arguments->dir, "Directory of rule files")->required();
+    applying->add_option("--comment", arguments->comment, "Kept with the version");
+    CLI::App* activating = add("activate", "Make a kept version the active one", activate);
+    activating->add_option("VERSION", arguments->version, "Its number")->required();
+    add("rollback", "Make the version before the active one active again", rollback);
+    CLI::App* listing = add("versions", "List the kept versions", versions);
+    CLI::App* showing =
+        add("status", "What each node evaluates, and what its rules counted", status);
+    for (CLI::App* command : {listing, showing}) {
+        command->add_flag("--json", arguments->json, "Print JSON");
+    }
+}
+
+}  // namespace causeway::root

@@ -1,0 +1,154 @@
+// The listeners of the configuration file.
+#include <set>
+
+#include "gateway/clients/auth/product.h"
+#include "gateway/program/config/config_section.h"
+
+namespace causeway::root {
+namespace {
+
+void read_certificates(Section& section, std::vector<CertificateConfig>& out) {
+    const Json* array = section.take("certificates");
+    if (array == nullptr) {
+        return;
+    }
+    for (std::size_t i = 0; array->is_array() && i < array->size(); ++i) {
+        Section one((*array)[i], section.path("certificates[" + std::to_string(i) + "]"));
+        CertificateConfig& files = out.emplace_back();
+        one.text("certificate", files.certificate);
+        one.text("private_key", files.private_key);
+        if (files.certificate.empty() || files.private_key.empty()) {
+            one.fault("certificate", "needs certificate and private_key (PEM files)");
+        }
+        section.adopt(one.done());
+    }
+    if (!array->is_array() || array->empty()) {
+        section.fault("certificates", "must be an array of {certificate, private_key}");
+    }
+}
+
+void read_listener_tls(Section& section, ListenerConfig& out) {
+    section.text("certificate", out.certificate);
+    section.text("private_key", out.private_key);
+    read_certificates(section, out.certificates);
+    section.text("client_ca", out.client_ca);
+    section.text("crl", out.crl);
+    section.flag("crl_required", out.crl_required);
+    std::size_t tls_min = 0;
+    section.word("tls_min", tls_min, {"1.2", "1.3"});
+    out.tls13_only = tls_min == 1;
+    section.text("ciphers", out.ciphers);
+    section.text("ciphersuites", out.ciphersuites);
+    section.text("psk_file", out.psk_file);
+    section.text("ticket_secret", out.ticket_secret);
+    std::size_t verify = 0;
+    section.word("verify", verify, {"none", "optional", "required"});
+    out.verify = static_cast<Verify>(verify);
+}
+
+// With the schemes of the listener known.
+void check_listener_tls(Section& section, const ListenerConfig& out) {
+    const bool tls_scheme = out.auth.has(auth::Scheme::kX509) || out.auth.has(auth::Scheme::kPsk);
+    if (tls_scheme && !out.tls) {
+        section.fault("auth", "x509 and psk belong to a listener of type tls or wss");
+    }
+    if (out.auth.has(auth::Scheme::kX509) && out.verify == Verify::kNone) {
+        section.fault("verify", "x509 needs optional or required");
+    }
+    const bool shown = !out.certificate.empty() && !out.private_key.empty();
+    const bool half = out.certificate.empty() != out.private_key.empty();
+    if (out.tls && (half || (!shown && (!out.takes_psk() || !out.certificates.empty())))) {
+        section.fault("certificate",
+                      "a TLS listener needs certificate and private_key (PEM files; "
+                      "causeway cert issue-server makes them)");
+    }
+    if (out.tls && !shown && out.verify != Verify::kNone) {
+        section.fault("verify", "who shows no certificate cannot ask for one");
+    }
+    const bool any = shown || half || !out.client_ca.empty() || !out.crl.empty() ||
+                     out.verify != Verify::kNone || !out.certificates.empty() || out.tls13_only ||
+                     !out.ciphers.empty() || !out.ciphersuites.empty() || !out.psk_file.empty() ||
+                     !out.ticket_secret.empty();
+    if (!out.tls && any) {
+        section.fault("type", "certificates belong to a listener of type tls or wss");
+    }
+    if (out.verify == Verify::kNone && (!out.crl.empty() || out.crl_required)) {
+        section.fault("crl", "no client certificate is asked for: set verify");
+    }
+}
+
+void read_listener_auth(Section& section, ListenerConfig& out) {
+    if (const Json* schemes = section.take("auth")) {
+        for (const Json& one : *schemes) {
+            const auto scheme = one.is_string()
+                                    ? auth::parse_scheme(one.get_ref<const std::string&>())
+                                    : std::nullopt;
+            if (!scheme) {
+                section.fault("auth",
+                              "must be an array of x509, psk, hmac, password, jwt, http, scram");
+                return;
+            }
+            out.auth.add(*scheme);
+        }
+        if (!schemes->is_array() || out.auth.empty()) {
+            section.fault("auth", "must be an array that names at least one scheme");
+        }
+    }
+    if (const Json* permissions = section.take("permissions")) {
+        auto parsed = auth::parse_permissions(permissions->dump());
+        if (!parsed) {
+            section.adopt(section.path(parsed.error().message));
+            return;
+        }
+        out.permissions = std::make_shared<std::vector<auth::Permission>>(std::move(*parsed));
+    }
+}
+
+std::string read_listener(const Json& json, const std::string& path, ListenerConfig& out) {
+    Section section(json, path);
+    std::size_t type = 0;
+    section.word("type", type, {"tcp", "tls", "ws", "wss"});
+    constexpr std::uint16_t kPorts[] = {1883, 8883, 8083, 8084};
+    out.tls = type == 1 || type == 3;
+    out.websocket = type >= 2;
+    out.bind.port = kPorts[type];
+    section.flag("proxy_protocol", out.proxy_protocol);
+    section.endpoint("bind", out.bind);
+    section.flag("anonymous", out.anonymous);
+    section.flag("plaintext", out.plaintext);
+    read_listener_auth(section, out);
+    read_listener_tls(section, out);
+    check_listener_tls(section, out);
+    if (out.verify != Verify::kNone && out.client_ca.empty()) {
+        section.fault("client_ca", "verifying clients needs the PEM file of their CA");
+    }
+    if (!out.tls && !out.bind.is_loopback() && !out.plaintext) {
+        section.fault("bind",
+                      "plaintext is for loopback: use type tls or wss, or say \"plaintext\": true");
+    }
+    if (!out.anonymous && out.verify != Verify::kRequired && out.auth.empty() &&
+        out.psk_file.empty()) {
+        section.fault(
+            "anonymous",
+            "nobody could be told apart here: set verify to required (type tls), "
+            "name the schemes of devices (auth), or \"anonymous\": true to let everyone in");
+    }
+    return section.done();
+}
+
+}  // namespace
+
+std::string read_listeners(const Json& json, std::vector<ListenerConfig>& out) {
+    if (!json.is_array()) {
+        return "listeners: must be an array";
+    }
+    for (std::size_t i = 0; i < json.size(); ++i) {
+        const std::string path = "listeners[" + std::to_string(i) + "]";
+        if (std::string fault = read_listener(json[i], path, out.emplace_back()); !fault.empty()) {
+            return fault;
+        }
+    }
+    return "";
+}
+
+}  // namespace causeway::root

@@ -1,0 +1,146 @@
+// How one object of the configuration file is read. Only the files of config.cc include it: JSON's
+// header is heavy.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "core/base/quantity.h"
+#include "gateway/program/config/config.h"
+
+namespace causeway::root {
+
+using Json = nlohmann::json;
+
+// Reads the keys of one object. The first fault is kept; done() reports it, or a key nobody asked
+// for.
+class Section {
+public:
+    Section(const Json& json, std::string path) : json_(json), path_(std::move(path)) {
+        if (!json.is_object()) {
+            fault_ = at("") + "must be an object";
+        }
+    }
+
+    template <typename T>
+    void number(const char* key, T& out, std::uint64_t min, std::uint64_t max) {
+        const Json* value = take(key);
+        if (value == nullptr) {
+            return;
+        }
+        if (!value->is_number_unsigned() || value->get<std::uint64_t>() < min ||
+            value->get<std::uint64_t>() > max) {
+            fault(key, "must be a whole number from " + std::to_string(min) + " to " +
+                           std::to_string(max) +
+                           (value->is_string()
+                                ? plain_number_hint(key, value->get_ref<const std::string&>())
+                                : ""));
+            return;
+        }
+        out = static_cast<T>(value->get<std::uint64_t>());
+    }
+    void text(const char* key, std::string& out) {
+        const Json* value = take(key);
+        if (value == nullptr) {
+            return;
+        }
+        if (!value->is_string()) {
+            fault(key, "must be a string");
+            return;
+        }
+        out = value->get<std::string>();
+    }
+    void flag(const char* key, bool& out) {
+        const Json* value = take(key);
+        if (value == nullptr) {
+            return;
+        }
+        if (!value->is_boolean()) {
+            fault(key, "must be true or false");
+            return;
+        }
+        out = value->get<bool>();
+    }
+    void endpoint(const char* key, Endpoint& out) {
+        std::string spelled;
+        text(key, spelled);
+        if (spelled.empty()) {
+            return;
+        }
+        auto parsed = parse_endpoint(spelled);
+        if (!parsed) {
+            fault(key, parsed.error().message);
+            return;
+        }
+        out = *parsed;
+    }
+    // One of the words; `out` is its position.
+    void word(const char* key, std::size_t& out, const std::vector<std::string>& words) {
+        std::string spelled;
+        text(key, spelled);
+        if (spelled.empty()) {
+            return;
+        }
+        for (std::size_t i = 0; i < words.size(); ++i) {
+            if (words[i] == spelled) {
+                out = i;
+                return;
+            }
+        }
+        std::string list;
+        for (const std::string& other : words) {
+            list += (list.empty() ? "" : ", ") + other;
+        }
+        fault(key, "must be one of: " + list);
+    }
+    const Json* take(const char* key) {
+        known_.insert(key);
+        const auto found = json_.is_object() ? json_.find(key) : json_.end();
+        return json_.is_object() && found != json_.end() ? &*found : nullptr;
+    }
+    void fault(const std::string& key, const std::string& what) {
+        if (fault_.empty()) {
+            fault_ = at(key) + what;
+        }
+    }
+    void adopt(const std::string& inner) {
+        if (fault_.empty()) {
+            fault_ = inner;
+        }
+    }
+    // The fault, or an empty string.
+    std::string done() {
+        if (fault_.empty()) {
+            for (const auto& [key, value] : json_.items()) {
+                if (!known_.contains(key)) {
+                    return at(key) + "no such key; docs/configuration.md lists them";
+                }
+            }
+        }
+        return fault_;
+    }
+    [[nodiscard]] std::string path(const std::string& key) const {
+        return path_.empty() ? key : path_ + "." + key;
+    }
+
+private:
+    [[nodiscard]] std::string at(const std::string& key) const {
+        const std::string whole = key.empty() ? path_ : path(key);
+        return whole.empty() ? "" : whole + ": ";
+    }
+
+    const Json& json_;
+    std::string path_;
+    std::string fault_;
+    std::set<std::string> known_;
+};
+
+// Effect: reads the array of listeners. Returns the fault, or an empty string.
+std::string read_listeners(const Json& json, std::vector<ListenerConfig>& out);
+
+}  // namespace causeway::root

@@ -1,0 +1,104 @@
+#include "gateway/program/serve/api_server.h"
+
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+#include "gateway/admin/access/token.h"
+#include "gateway/admin/api/secrets.h"
+#include "gateway/program/serve/data_folder.h"
+
+namespace causeway::root {
+namespace {
+
+constexpr std::uint64_t kRefreshMs = 2'000;
+
+std::int64_t now_s() {
+    return std::chrono::duration_cast<std::chrono::seconds>(
+               std::chrono::system_clock::now().time_since_epoch())
+        .count();
+}
+
+}  // namespace
+
+tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
+    io::Loop& loop, const Config& config, ApiTls& tls, api::ApiParts parts, api::MoreMetrics more,
+    api::EvaluatedRules rules) {
+    std::unique_ptr<ApiServer> server(new ApiServer(loop, config, tls));
+    if (auto opened = server->open_log(); !opened) {
+        return tl::unexpected(opened.error());
+    }
+    api::ApiOptions options;
+    options.host = config.api.host;
+    options.port = config.api.port;
+    // A payload as large as a packet, in base64, and the JSON around it.
+    constexpr std::size_t kAround = 64U << 10;
+    options.body_bytes_max = std::size_t{config.gateway.packet_bytes_max} / 3 * 4 + kAround;
+    options.access.required = config.api_access.required;
+    options.access.operators = config.api_access.operators;
+    if (auto written = server->write_token(options.access); !written) {
+        return tl::unexpected(audit::OpenError{written.error()});
+    }
+    options.tls = tls.api();
+    if (config.registration.bind.port != 0 || config.registration.enabled) {
+        api::RegisterOptions registration;
+        registration.host = config.registration.bind.host;
+        registration.port = config.registration.bind.port;
+        registration.address_rate_max = config.registration.address_rate_max;
+        registration.tls = tls.registration();
+        options.registration = std::move(registration);
+    }
+    parts.log = server->log_.get();
+    auto api = api::Api::open(loop, options, parts, std::move(more), std::move(rules));
+    if (!api) {
+        return tl::unexpected(audit::OpenError{api.error()});
+    }
+    server->api_ = std::move(*api);
+    if (tls.any()) {
+        server->timer_.start(kRefreshMs, kRefreshMs);
+    }
+    return server;
+}
+
+tl::expected<void, audit::OpenError> ApiServer::open_log() {
+    audit::LogOptions options;
+    options.directory = config_.data_dir + "/audit";
+    options.node = config_.node_id;
+    options.file_bytes_max = config_.audit.file_bytes_max;
+    options.files_max = config_.audit.files_max;
+    auto log = audit::Log::open(options);
+    if (!log) {
+        return tl::unexpected(log.error());
+    }
+    log_ = std::move(*log);
+    return {};
+}
+
+// The first token of a cluster has to be made with something: who can read this file can read
+// everything else the node has, too. It ends with the process.
+Result<> ApiServer::write_token(api::AccessOptions& access) const {
+    const std::string path = config_.data_dir + "/api-token";
+    const std::string text = access::token_text(std::string(access::kTokenIdBytes, '0'),
+                                                api::random_bytes(access::kTokenSecretBytes));
+    if (auto written = write_private(path, text + "\n"); !written) {
+        if (access.required) {
+            return written;
+        }
+        spdlog::warn("there is no token for backups until the next start: {}",
+                     written.error().message);
+        return {};
+    }
+    access.local_token_sha256 = access::hash_of(text);
+    return {};
+}
+
+void ApiServer::refresh_tls(bool always) {
+    ApiTls::Fresh fresh = tls_.refresh(now_s(), always);
+    if (fresh.api || fresh.registration) {
+        api_->set_tls(std::move(fresh.api), std::move(fresh.registration));
+    }
+}
+
+}  // namespace causeway::root

@@ -1,0 +1,45 @@
+// The HTTP API as `causeway serve` runs it: its listeners with their certificates, the audit log,
+// and the token for whoever may read the data directory. Admin loop.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "core/io/timer.h"
+#include "gateway/admin/api/api.h"
+#include "gateway/admin/audit/log.h"
+#include "gateway/program/config/config.h"
+#include "gateway/program/serve/api_tls.h"
+
+namespace causeway::root {
+
+class ApiServer {
+public:
+    // Errors: one line that says what to fix; `damaged` is the audit log. All must outlive it; the
+    // log of `parts` is its own.
+    static tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> open(
+        io::Loop& loop, const Config& config, ApiTls& tls, api::ApiParts parts,
+        api::MoreMetrics more, api::EvaluatedRules rules);
+
+    [[nodiscard]] std::uint16_t port() const { return api_->port(); }
+    // 0: there is no listener for devices that register.
+    [[nodiscard]] std::uint16_t registration_port() const { return api_->registration_port(); }
+    [[nodiscard]] bool available() const { return api_->available(); }
+    // Effect: certificates, CAs and revocation lists that changed, or all, are read again. An error
+    // leaves those in force and is logged.
+    void refresh_tls(bool always);
+
+private:
+    ApiServer(io::Loop& loop, const Config& config, ApiTls& tls)
+        : config_(config), tls_(tls), timer_(loop, [this] { refresh_tls(false); }) {}
+    tl::expected<void, audit::OpenError> open_log();
+    Result<> write_token(api::AccessOptions& access) const;
+
+    const Config& config_;
+    ApiTls& tls_;
+    std::unique_ptr<audit::Log> log_;
+    std::unique_ptr<api::Api> api_;
+    io::Timer timer_;
+};
+
+}  // namespace causeway::root

@@ -1,0 +1,205 @@
+#include "gateway/program/serve/auth_setup.h"
+
+#include <sys/stat.h>
+
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+#include "certs/issue.h"
+#include "certs/watch.h"
+#include "core/base/secret_file.h"
+#include "core/io/text_file.h"
+#include "gateway/clients/auth/repeated_key.h"
+#include "gateway/clients/callout/http_callout.h"
+
+namespace causeway::root {
+
+Result<std::shared_ptr<const auth::Settings>> AuthSetup::read(bool empty_too) const {
+    auto settings = std::make_shared<auth::Settings>();
+    settings->hmac_age_max_s = config_.hmac_age_max_s;
+    settings->jwt.issuer = config_.jwt_issuer;
+    settings->jwt.audience = config_.jwt_audience;
+    settings->jwt.claim = config_.jwt_claim;
+    settings->jwt.leeway_s = config_.jwt_leeway_s;
+    settings->jwt.lifetime_max_s = config_.jwt_lifetime_max_s;
+    if (config_.jwks_file.empty()) {
+        return settings;
+    }
+    const auto text = io::read_text(config_.jwks_file, auth::kJwksBytesMax);
+    if (!text) {
+        return tl::unexpected(text.error());
+    }
+    auto jwks = auth::Jwks::parse(*text);
+    if (!jwks && empty_too && auth::is_empty_jwks(*text)) {
+        settings->jwks = std::make_shared<auth::Jwks>();
+        return settings;
+    }
+    if (!jwks) {
+        return fail(config_.jwks_file + ": " + jwks.error().message);
+    }
+    struct stat file {};
+    if ((*jwks)->holds_secrets() && ::stat(config_.jwks_file.c_str(), &file) == 0) {
+        const std::string fault = secret_file_fault(config_.jwks_file, file.st_mode, file.st_uid);
+        if (!fault.empty()) {
+            return fail(config_.jwks_file + ": holds keys that sign, and " + fault);
+        }
+    }
+    // Only of a file that is taken: another is read again every second.
+    if (const std::string twice = auth::repeated_key(*text); !twice.empty()) {
+        spdlog::warn("{}: {}: is given twice; the last value counts", config_.jwks_file, twice);
+    }
+    for (const std::string& line : (*jwks)->passed_over()) {
+        spdlog::warn("{}: passed over {}", config_.jwks_file, line);
+    }
+    settings->jwks = std::move(*jwks);
+    return settings;
+}
+
+Result<std::shared_ptr<const auth::Settings>> AuthSetup::read_copy() const {
+    const auto copies = kept_ == nullptr ? std::nullopt : kept_->copies_of({config_.jwks_file});
+    if (!copies) {
+        return fail("there is no copy");
+    }
+    AuthSetup before(*this);
+    before.config_.jwks_file = copies->front();
+    return before.read(true);
+}
+
+// libcurl reads it at each handshake.
+Result<std::string> AuthSetup::choose_http_ca() {
+    if (config_.http_ca_file.empty()) {
+        return config_.http_ca_file;
+    }
+    const auto read = certs::list_file(config_.http_ca_file, 0);
+    if (read) {
+        keep(config_.http_ca_file);
+        return config_.http_ca_file;
+    }
+    const auto copies = kept_ == nullptr ? std::nullopt : kept_->copies_of({config_.http_ca_file});
+    if (!copies) {
+        return tl::unexpected(read.error());
+    }
+    spdlog::error("{}; the one before it is used until the next start", read.error().message);
+    return copies->front();
+}
+
+void AuthSetup::keep(const std::string& file) {
+    if (kept_ == nullptr || file.empty()) {
+        return;
+    }
+    if (auto kept = kept_->keep({file}); !kept) {
+        spdlog::warn("no copy for the next start: {}", kept.error().message);
+    }
+}
+
+std::vector<Standing> AuthSetup::standings() const {
+    return config_.jwks_file.empty() ? std::vector<Standing>{}
+                                     : std::vector<Standing>{{"tokens", error_}};
+}
+
+Result<> AuthSetup::open(const AuthConfig& config, registry::Directory& directory,
+                         net::AuthOptions& out, KeptFiles* kept) {
+    config_ = config;
+    kept_ = kept;
+    seen_ = config_.jwks_file.empty() ? "" : certs::stamps_of({&config_.jwks_file, 1});
+    auto settings = read();
+    if (settings) {
+        keep(config_.jwks_file);
+    } else {
+        error_ = settings.error().message;
+        seen_.clear();          // tried again
+        auto old = read(true);  // it may get its keys later, and those it had are withdrawn
+        const bool none = old.has_value();
+        if (none) {
+            keep(config_.jwks_file);
+        } else {
+            old = read_copy();
+        }
+        if (!old) {
+            return tl::unexpected(settings.error());
+        }
+        spdlog::error("{}; {}", error_,
+                      none ? "no token is taken until it has one" : "the keys before it stay");
+        settings = std::move(old);
+    }
+    out.settings = std::move(*settings);
+    const std::uint64_t window_ms = std::uint64_t{config.failure_window_s} * 1000;
+    const std::uint64_t out_ms = std::uint64_t{config.failure_out_s} * 1000;
+    out.address_failures = {config.address_failures_max, window_ms, out_ms};
+    out.identity_failures = {config.identity_failures_max, window_ms, out_ms};
+    out.flapping = {config.flapping_max, std::uint64_t{config.flapping_window_s} * 1000,
+                    std::uint64_t{config.flapping_out_s} * 1000};
+    out.slow_threads = config.password_threads;
+    out.slow_queue_max = config.password_queue_max;
+    out.refusals =
+        std::make_shared<net::RefusalLog>([](std::string_view line) { spdlog::warn("{}", line); });
+    out.make_registry = [&directory](io::Loop& loop, Submitter& submitter) {
+        return directory.make(loop, *submitter.records());
+    };
+    if (config.http_url.empty()) {
+        return {};
+    }
+    const auto ca_file = choose_http_ca();
+    if (!ca_file) {
+        return tl::unexpected(ca_file.error());
+    }
+    callout::HttpCalloutOptions http;
+    http.url = config.http_url;
+    http.ca_file = *ca_file;
+    http.timeout_ms = config.http_timeout_ms;
+    http.cache_s = config.http_cache_s;
+    http.requests_max = config.http_requests_max;
+    http.log = std::make_shared<callout::OutageLog>(
+        [](std::string_view line) { spdlog::warn("{}", line); });
+    out.make_callout = [http](io::Loop& loop) { return callout::make_http_callout(loop, http); };
+    return {};
+}
+
+std::shared_ptr<const auth::Settings> AuthSetup::read_again() {
+    if (config_.jwks_file.empty()) {
+        return nullptr;
+    }
+    const std::string now = certs::stamps_of({&config_.jwks_file, 1});
+    if (now == seen_) {
+        return nullptr;
+    }
+    auto settings = read();
+    if (!settings) {
+        // Tried again the next time: what failed may have been this process's, not the file's.
+        if (settings.error().message != error_) {
+            spdlog::error("{}; the keys before it stay", settings.error().message);
+        }
+        error_ = settings.error().message;
+        return nullptr;
+    }
+    // As it was before it was read: a change in between shows up the next time.
+    seen_ = now;
+    error_.clear();
+    keep(config_.jwks_file);
+    spdlog::info("{}: read again", config_.jwks_file);
+    return *settings;
+}
+
+void AuthSetup::refresh(net::Gateway& gateway) {
+    if (auto settings = read_again()) {
+        gateway.set_auth_settings(settings);
+    }
+}
+
+std::vector<std::string> without_permissions(const std::vector<ListenerConfig>& listeners) {
+    std::vector<std::string> lines;
+    for (std::size_t i = 0; i < listeners.size(); ++i) {
+        const ListenerConfig& one = listeners[i];
+        const bool others = one.auth.empty() || !one.psk_file.empty();
+        if (others && !one.anonymous && one.permissions == nullptr) {
+            lines.push_back("listeners[" + std::to_string(i) +
+                            "]: clients of a certificate or a key of psk_file may publish and "
+                            "subscribe nothing here; say what they may: listeners[" +
+                            std::to_string(i) + "].permissions");
+        }
+    }
+    return lines;
+}
+
+}  // namespace causeway::root

@@ -1,0 +1,111 @@
+#include "gateway/program/serve/link_tls.h"
+
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+#include "certs/watch.h"
+#include "gateway/program/serve/served_tls.h"
+
+namespace causeway::root {
+namespace {
+
+std::vector<std::string*> files_of(certs::PeerTlsConfig& config) {
+    std::vector<std::string*> all{&config.certificate, &config.private_key, &config.ca,
+                                  &config.crl};
+    std::erase_if(all, [](const std::string* file) { return file->empty(); });
+    return all;
+}
+
+}  // namespace
+
+certs::PeerTlsConfig peer_tls_config(const ClusterConfig& config) {
+    return {config.certificate, config.private_key, config.ca, config.crl};
+}
+
+Result<> LinkTls::open(const ClusterConfig& config, node::NodeOptions& options, KeptFiles& kept) {
+    if (config.certificate.empty()) {
+        return {};
+    }
+    config_ = peer_tls_config(config);
+    kept_ = &kept;
+    auto opened = certs::PeerTls::open(config_);
+    if (opened) {
+        tls_.emplace(std::move(*opened));
+        keep();
+    } else {
+        certs::PeerTlsConfig before = config_;
+        if (!kept.take_copies(files_of(before))) {
+            return tl::unexpected(opened.error());
+        }
+        auto old = certs::PeerTls::open_copies(before, config_);
+        if (!old) {
+            return tl::unexpected(opened.error());
+        }
+        tls_.emplace(std::move(*old));
+        ends_s_ = certs::first_end_s({&before.certificate, 1});
+        // Of the files what is good counts all the same: above all who was revoked since.
+        static_cast<void>(tls_->refresh(false));
+        tell(opened.error().message);
+    }
+    options.link_server = tls_->contexts().server;
+    options.link_client = tls_->contexts().client;
+    return {};
+}
+
+void LinkTls::keep() {
+    ends_s_ = certs::first_end_s({&config_.certificate, 1});
+    if (auto kept = kept_->keep_named(files_of(config_)); !kept) {
+        spdlog::warn("no copy for the next start: {}", kept.error().message);
+    }
+}
+
+void LinkTls::tell(std::string fault) {
+    if (fault != fault_ && !fault.empty()) {
+        spdlog::error("links between nodes: {}; they go on with what they have", fault);
+    }
+    fault_ = std::move(fault);
+}
+
+void LinkTls::refresh(node::Node& node, std::int64_t now_s, bool always) {
+    using Change = certs::PeerTls::Change;
+    if (!tls_) {
+        return;
+    }
+    const auto change = tls_->refresh(always);
+    if (!change) {
+        tell(change.error().message);
+        return;
+    }
+    if (*change != Change::kNone) {
+        if (tls_->fault().empty()) {
+            keep();
+        }
+        node.set_link_contexts(tls_->contexts().server, tls_->contexts().client,
+                               *change == Change::kTrust);
+        spdlog::info("links between nodes: {} read again", *change == Change::kTrust
+                                                               ? "the CA and revocation list were"
+                                                               : "this node's certificate was");
+    }
+    tell(tls_->fault().empty() && now_s >= ends_s_
+             ? "certificate " + config_.certificate + " has expired"
+             : tls_->fault());
+}
+
+std::vector<Standing> LinkTls::standings() const {
+    if (!tls_) {
+        return {};
+    }
+    Standing one{"links", fault_};
+    one.ends_s = ends_s_;
+    return {std::move(one)};
+}
+
+void LinkTls::warn(std::int64_t now_s) const {
+    for (const std::string& line :
+         tls_ ? tls_->warnings(now_s, kWarnDays) : std::vector<std::string>{}) {
+        spdlog::warn("links between nodes: {}", line);
+    }
+}
+
+}  // namespace causeway::root

@@ -1,0 +1,52 @@
+// The TLS of the links to other nodes: read at the start, and again when its files change, on
+// SIGHUP or when asked. Links that are open go on, unless it is the CA or the revocation list that
+// changed: then all are made anew, within a tenth of a second. A start with files that are not good
+// takes copies of those before, if there are any. Main thread.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "certs/peer_tls.h"
+#include "cluster/node/node.h"
+#include "core/base/result.h"
+#include "gateway/program/config/config.h"
+#include "gateway/program/serve/kept_files.h"
+#include "gateway/program/serve/standing.h"
+
+namespace causeway::root {
+
+class LinkTls {
+public:
+    // Effect: reads the files, if any are configured, into the options of the node. `kept` outlives
+    // this.
+    Result<> open(const ClusterConfig& config, node::NodeOptions& options, KeptFiles& kept);
+
+    // Effect: hands what has changed to the node; `always` reads the files whatever their dates
+    // say. What cannot be read stays as it was, is told in the log once, and is tried again the
+    // next time. `now_s`: seconds since 1970.
+    void refresh(node::Node& node, std::int64_t now_s, bool always);
+    // Nothing for a node alone.
+    [[nodiscard]] std::vector<Standing> standings() const;
+
+    // Effect: certificates that end soon go to the log.
+    void warn(std::int64_t now_s) const;
+
+private:
+    void keep();
+    void tell(std::string fault);
+
+    certs::PeerTlsConfig config_;
+    KeptFiles* kept_ = nullptr;
+    std::optional<certs::PeerTls> tls_;                               // none: a node alone
+    std::int64_t ends_s_ = std::numeric_limits<std::int64_t>::max();  // its certificate
+    std::string fault_;  // why a start would not take the files; empty: it would
+};
+
+// Where the files of a cluster's node are.
+certs::PeerTlsConfig peer_tls_config(const ClusterConfig& config);
+
+}  // namespace causeway::root

@@ -1,0 +1,99 @@
+#include "gateway/program/serve/readiness.h"
+
+#include <cstddef>
+#include <filesystem>
+#include <system_error>
+
+#include <spdlog/spdlog.h>
+#include <nlohmann/json.hpp>
+
+#include "gateway/program/serve/data_folder.h"
+#include "gateway/program/serve/service_manager.h"
+
+namespace causeway::root {
+namespace {
+
+constexpr std::uint64_t kLookMs = 10;
+constexpr std::uint64_t kLookLateMs = 250;
+constexpr std::uint32_t kAloneWaitMs = 10'000;
+constexpr std::uint32_t kClusterWaitMs = 2'000;
+
+}  // namespace
+
+std::uint32_t core_wait_ms(const Config& config) {
+    return config.cluster.name.empty() ? kAloneWaitMs : kClusterWaitMs;
+}
+
+Readiness::Readiness(io::Loop& loop, const Config& config)
+    : loop_(loop),
+      config_(config),
+      file_(config.data_dir + "/ports.json"),
+      timer_(loop, [this] { look(); }) {}
+
+void Readiness::clear() {
+    std::error_code error;
+    std::filesystem::remove(file_, error);
+}
+
+void Readiness::note_ports(const net::Gateway& gateway, const ApiServer* api) {
+    nlohmann::json ports;
+    ports["listeners"] = nlohmann::json::array();
+    for (std::size_t i = 0; i < config_.listeners.size(); ++i) {
+        const ListenerConfig& listener = config_.listeners[i];
+        const char* type =
+            listener.websocket ? (listener.tls ? "wss" : "ws") : (listener.tls ? "tls" : "tcp");
+        ports["listeners"].push_back({{"type", type}, {"port", gateway.ports()[i]}});
+        Endpoint bound = listener.bind;
+        bound.port = gateway.ports()[i];
+        spdlog::info("listening on {} ({})", bound.text(), type);
+    }
+    if (api != nullptr) {
+        ports["api"] = api->port();
+        if (api->registration_port() != 0) {
+            ports["registration"] = api->registration_port();
+            spdlog::info("devices register on port {}", api->registration_port());
+        }
+        Endpoint bound = config_.api;
+        bound.port = api->port();
+        spdlog::info("HTTP API on {}://{}",
+                     config_.api_access.certificate.empty() ? "http" : "https", bound.text());
+    }
+    ports_ = ports.dump(2) + "\n";
+}
+
+void Readiness::start(net::Gateway& gateway, const ApiServer* api) {
+    gateway_ = &gateway;
+    api_ = api;
+    late_at_ = loop_.now_ms() + core_wait_ms(config_);
+    timer_.start(0, kLookMs);
+}
+
+void Readiness::look() {
+    gateway_->status(loop_, [this](const net::ShardStatus& status) {
+        const bool ready = status.unavailable == 0 && (api_ == nullptr || api_->available());
+        const bool late = loop_.now_ms() >= late_at_;
+        if (!timer_.active() || (!ready && !late)) {
+            return;
+        }
+        if (ready) {
+            timer_.stop();
+            spdlog::info("ready");
+        } else if (!told_) {
+            timer_.start(kLookLateMs, kLookLateMs);
+            spdlog::warn("not every set has a leader: clients whose set has none are refused");
+        }
+        if (!told_) {
+            tell_ports();
+        }
+    });
+}
+
+void Readiness::tell_ports() {
+    told_ = true;
+    if (auto written = write_private(file_, ports_); !written) {
+        spdlog::error("{}", written.error().message);
+    }
+    notify_service_manager("READY=1");
+}
+
+}  // namespace causeway::root

@@ -1,0 +1,581 @@
+#include "gateway/program/serve/serve.h"
+
+#include <csignal>
+#include <cstdlib>
+#include <filesystem>
+#include <iostream>
+#include <memory>
+#include <thread>
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+#include "certs/context.h"
+#include "cluster/node/backup_cut.h"
+#include "cluster/node/backup_origin.h"
+#include "cluster/node/node.h"
+#include "core/io/clock.h"
+#include "core/io/signals.h"
+#include "core/wal/posix_disk.h"
+#include "core/wal/write_behind_disk.h"
+#include "gateway/admin/api/node_part.h"
+#include "gateway/admin/registry/directory.h"
+#include "gateway/clients/net/gateway.h"
+#include "gateway/clients/router/rule_metrics.h"
+#include "gateway/clients/router/rules_router.h"
+#include "gateway/program/config/rules_directory.h"
+#include "gateway/program/serve/api_server.h"
+#include "gateway/program/serve/api_tls.h"
+#include "gateway/program/serve/auth_setup.h"
+#include "gateway/program/serve/config_watch.h"
+#include "gateway/program/serve/data_folder.h"
+#include "gateway/program/serve/kept_files.h"
+#include "gateway/program/serve/link_tls.h"
+#include "gateway/program/serve/listeners_tls.h"
+#include "gateway/program/serve/missing_rights.h"
+#include "gateway/program/serve/own_rules.h"
+#include "gateway/program/serve/program.h"
+#include "gateway/program/serve/program_log.h"
+#include "gateway/program/serve/random_number.h"
+#include "gateway/program/serve/readiness.h"
+#include "gateway/program/serve/service_manager.h"
+#include "gateway/program/serve/sinks.h"
+#include "gateway/program/serve/standing.h"
+#include "gateway/program/serve/watchdog.h"
+
+namespace causeway::root {
+namespace {
+
+constexpr int kExitConfiguration = 2;
+constexpr int kExitDisk = 3;
+constexpr int kExitNotNow = 4;
+constexpr std::uint64_t kGraceMs = 2'000;
+constexpr std::uint64_t kRulesPollMs = 500;
+constexpr std::uint64_t kAuthPollMs = 1'000;
+constexpr std::uint64_t kFilesPollMs = 2'000;
+constexpr std::uint64_t kTlsWarnMs = 12ULL * 3600 * 1000;
+
+[[noreturn]] void end_process(const std::string& line) {
+    spdlog::critical("{}; stopping: what cannot be trusted must not serve", line);
+    end_log();
+    std::_Exit(kExitDisk);
+}
+
+int exit_status_of(node::OpenFault fault) {
+    return fault == node::OpenFault::kDamage          ? kExitDisk
+           : fault == node::OpenFault::kConfiguration ? kExitConfiguration
+                                                      : kExitNotNow;
+}
+
+// The parts in the order they are made; destroyed in the opposite one.
+class Hub {
+public:
+    Hub(const Config& config, ConfigOptions options)
+        : config_(config),
+          config_watch_(std::move(options)),
+          seed_(random_number()),
+          router_(config.node_id, seed_),
+          kept_(config.data_dir + "/last-good", config.keep_last_good),
+          own_rules_(config.rules_dir, kept_),
+          rules_timer_(admin_, [this] { reload_rules(false); }),
+          files_timer_(admin_, [this] { refresh_files(false); }),
+          warn_timer_(admin_, [this] { warn_of_tls(); }),
+          sys_timer_(admin_, [this] { publish_sys(); }),
+          auth_timer_(admin_, [this] { auth_.refresh(*gateway_); }),
+          reload_signal_(admin_, {SIGHUP}, [this](int) { reload(); }),
+          readiness_(admin_, config_) {}
+
+    Result<> open();
+    // Of the process if open() fails.
+    [[nodiscard]] int exit_status() const { return exit_status_; }
+    void run();
+
+private:
+    Result<> open_node(const std::string& restored_from);
+    Result<> join_cluster(node::NodeOptions& options);
+    Result<> open_gateway();
+    Result<> open_api();
+    // `own_files`: they are those of rules_dir.
+    void activate(std::shared_ptr<const rules::RuleSet> set, bool own_files);
+    [[nodiscard]] rules::SinkReach reach(bool own_files) const {
+        return {own_files, config_.data_dir, config_.rules_secrets_dir, config_.rules_output_dir,
+                config_.folder};
+    }
+    [[nodiscard]] api::EvaluatedRules evaluated() {
+        return {[this] { return router_.active(); }, [this] { return router_.statistics(); },
+                reach(false)};
+    }
+    void take_rules(const control::RuleVersion& version);
+    void offer_to_backups(bool own_rules);
+    void reload_rules(bool always);
+    void reload();
+    void publish_sys();
+    // Effect: reads certificates, keys, CAs, revocation lists and the secrets of sinks again.
+    void refresh_files(bool always) {
+        link_tls_.refresh(*node_, now_s(), always);
+        tls_.refresh(*gateway_, now_s(), always);
+        sinks_.refresh(always);
+        config_watch_.refresh();
+        tell_lost_lines();
+    }
+    [[nodiscard]] std::vector<Standing> standings() const;
+    void warn_of_tls() {
+        tls_.warn(now_s());
+        link_tls_.warn(now_s());
+        for (const std::string& line : api_tls_.warnings(now_s())) {
+            spdlog::warn("the API's certificates: {}", line);
+        }
+    }
+    [[nodiscard]] std::int64_t now_s() const {
+        return static_cast<std::int64_t>(clock_.wall_ms() / 1000);
+    }
+    [[nodiscard]] std::string more_metrics();
+    void start_watchdog();
+    void stop();
+
+    Config config_;
+    ConfigWatch config_watch_;
+    int exit_status_ = kExitConfiguration;
+    std::uint64_t seed_;
+    io::SystemClock clock_;
+    router::RulesRouter router_;
+    KeptFiles kept_;
+    OwnRules own_rules_;
+    io::Loop admin_;  // the main thread: API, signals, rule files
+    Sinks sinks_{admin_};
+#if CAUSEWAY_FAULTS
+    std::vector<std::unique_ptr<wal::Disk>> fault_disks_;  // each on the one before it
+#endif
+    std::unique_ptr<node::Node> node_;
+    ListenersTls tls_;
+    LinkTls link_tls_;
+    std::unique_ptr<net::Gateway> gateway_;
+    registry::Directory directory_;
+    AuthSetup auth_;
+    ApiTls api_tls_;
+    std::unique_ptr<ApiServer> api_;
+    io::Timer rules_timer_;
+    io::Timer files_timer_;
+    io::Timer warn_timer_;
+    io::Timer sys_timer_;
+    io::Timer auth_timer_;
+    // From before the first file is read until the end: a start and a stop may take a while, and
+    // what it asks for during the start is done when the loop runs.
+    io::SignalWatcher reload_signal_;
+    Readiness readiness_;
+    Watchdog watchdog_{admin_};
+    std::uint64_t cluster_rules_ = 0;  // the version the cluster has active; 0: the directory's
+    std::string cluster_rules_fault_;  // of a newer one
+    MonoMs started_at_ = 0;
+    std::unique_ptr<io::SignalWatcher> stop_signals_;
+};
+
+Result<> Hub::open() {
+    exit_status_ = kExitNotNow;
+    auto open_to_others = open_data_folder(config_.data_dir);
+    if (!open_to_others) {
+        return tl::unexpected(open_to_others.error());
+    }
+    if (!open_to_others->empty()) {
+        spdlog::warn("{}", *open_to_others);
+    }
+    exit_status_ = kExitConfiguration;
+    const auto origin = node::read_backup_origin(config_.data_dir);
+    if (!origin) {
+        return tl::unexpected(origin.error());
+    }
+    if (!origin->id.empty()) {
+        spdlog::info("the data began with backup {}, and has its {} sets", origin->id,
+                     origin->sets);
+        config_.cluster.sets = origin->sets;
+    }
+    // A node alone leads as soon as it runs, and what waited there is for the rules.
+    std::error_code unknown;
+    auto loaded = own_rules_.open(std::filesystem::exists(config_.data_dir + "/identity", unknown));
+    if (!loaded) {
+        return tl::unexpected(loaded.error());
+    }
+    router_.activate(*loaded);
+    if (auto opened = open_node(origin->id); !opened) {
+        return opened;
+    }
+    readiness_.clear();  // the directory is ours alone now
+    spdlog::info("data in {}", std::filesystem::absolute(config_.data_dir, unknown).string());
+    offer_to_backups(true);
+    if (*loaded) {
+        activate(std::move(*loaded), true);
+    }
+    node_->watch_documents(admin_, [this](const node::Node::SharedDocuments& documents) {
+        for (const std::string& problem : directory_.update(documents)) {
+            spdlog::error("{}; it counts as absent", problem);
+        }
+    });
+    node_->watch_rules(admin_, [this](const control::RuleVersion& rules) { take_rules(rules); });
+    if (auto opened = open_gateway(); !opened) {
+        return opened;
+    }
+    node_->answer_nodes(admin_, [this](const std::string& question, node::Node::Reply reply) {
+        api::answer_part(admin_, *node_, evaluated(), question, std::move(reply));
+    });
+    if (config_.api_enabled) {
+        if (auto opened = open_api(); !opened) {
+            return opened;
+        }
+    }
+    kept_.forget_others();
+    readiness_.note_ports(*gateway_, api_.get());
+    return {};
+}
+
+Result<> Hub::open_api() {
+    exit_status_ = kExitConfiguration;
+    if (auto opened = api_tls_.open(config_, now_s(), kept_); !opened) {
+        return opened;
+    }
+    exit_status_ = kExitNotNow;
+    auto api = ApiServer::open(
+        admin_, config_, api_tls_,
+        {*node_, *gateway_, directory_, nullptr, [this] { return problems_of(standings()); }},
+        [this] { return more_metrics(); }, evaluated());
+    if (!api) {
+        exit_status_ = api.error().damaged ? kExitDisk : kExitNotNow;
+        return fail(api.error().message);
+    }
+    api_ = std::move(*api);
+    return {};
+}
+
+Result<> Hub::open_node(const std::string& restored_from) {
+    node::NodeOptions options;
+    options.data_dir = config_.data_dir;
+    options.restored_from = restored_from;
+    options.random = seed_;
+    options.log.segment_bytes = config_.wal.segment_bytes;
+    options.log.bytes_max = config_.wal.bytes_max;
+    options.writer.sync_delay_us = config_.wal.sync_delay_us;
+    options.writer.sync_max_count = config_.wal.sync_max_count;
+    options.writer.sync_max_bytes = config_.wal.sync_max_bytes;
+    std::error_code unknown;
+    const std::filesystem::space_info space = std::filesystem::space(config_.data_dir, unknown);
+    options.limits = state_limits_on(unknown ? 0 : space.capacity, config_);
+    options.store_cache_bytes = config_.store.cache_bytes;
+    options.store_write_buffer_bytes = config_.store.write_buffer_bytes;
+    options.disk_reserve_bytes = config_.store.disk_reserve_bytes;
+    options.flush_bytes = config_.store.flush_bytes;
+    options.flush_interval_s = config_.store.flush_interval_s;
+    options.kept_entries = config_.cluster.kept_entries;
+#if CAUSEWAY_FAULTS
+    // For the crash tests: "1" keeps every write in memory until its sync returned, "noop" makes
+    // the syncs do nothing.
+    if (const char* mode = std::getenv("CAUSEWAY_WRITE_BEHIND")) {
+        const bool noop = std::string_view(mode) == "noop";
+        for (const auto& [directory, used] :
+             {std::pair(config_.data_dir, &options.files),
+              std::pair(config_.data_dir + "/wal", &options.disk)}) {
+            auto disk = wal::PosixDisk::open(directory);
+            if (!disk) {
+                return fail(disk.error().message);
+            }
+            fault_disks_.push_back(std::move(*disk));
+            fault_disks_.push_back(
+                std::make_unique<wal::WriteBehindDisk>(*fault_disks_.back(), noop));
+            *used = fault_disks_.back().get();
+        }
+        options.store_write_behind = true;
+        options.store_sync_is_noop = noop;
+    }
+#endif
+    if (auto joined = join_cluster(options); !joined) {
+        return joined;
+    }
+    auto node = node::Node::open(std::move(options), clock_, router_, end_process);
+    if (!node) {
+        exit_status_ = exit_status_of(node.error().fault);
+        return fail(node.error().message);
+    }
+    node_ = std::move(*node);
+    sinks_.attach(*node_, seed_);
+    return {};
+}
+
+Result<> Hub::join_cluster(node::NodeOptions& options) {
+    const ClusterConfig& cluster = config_.cluster;
+    options.self = NodeId(cluster.self);
+    options.sets = cluster.sets;
+    options.cluster = cluster.name;
+    options.name = config_.node_id;
+    options.gateway = config_.gateway_role;
+    options.core = config_.core_role;
+    options.version = program_version();
+    options.level = program_level();
+    options.finish_upgrade_ms = MonoMs{config_.finish_upgrade_after_s} * 1000;
+    options.too_old = [](const std::string& line) {
+        spdlog::error("stopping: {}", line);
+        end_log();
+        std::_Exit(kExitConfiguration);
+    };
+    options.voters_per_set = cluster.replicas;
+    options.balance_ms = MonoMs{cluster.balance_leaders_after_s} * 1000;
+    if (cluster.address.port != 0) {
+        options.host = cluster.address.host;
+        options.port = cluster.address.port;
+    }
+    for (const ClusterNodeConfig& node : cluster.nodes) {
+        options.members.push_back(
+            node::Member{NodeId(node.id), node.name, node.address.host, node.address.port});
+    }
+    for (const Endpoint& seed : cluster.seeds) {
+        options.seeds.emplace_back(seed.host, seed.port);
+    }
+    options.note = [](const std::string& line) { spdlog::warn("{}", line); };
+    return link_tls_.open(cluster, options, kept_);
+}
+
+Result<> Hub::open_gateway() {
+    net::GatewayOptions options;
+    const unsigned cores = std::max(1U, std::thread::hardware_concurrency());
+    options.loops = config_.gateway.loops != 0 ? config_.gateway.loops : cores;
+    options.shard.connections_max = config_.gateway.connections_max;
+    options.shard.core_wait_ms = core_wait_ms(config_);
+    options.shard.output_bytes_max = config_.gateway.output_bytes_max;
+    options.shard.random = seed_;
+    options.shard.tls_handshakes_per_turn = config_.gateway.tls_handshakes_per_turn;
+    net::AdmissionOptions& admission = options.shard.admission;
+    admission.accept_rate_max = config_.gateway.accept_rate_max;
+    admission.half_open_max = config_.gateway.half_open_max;
+    admission.tls_handshakes_max = config_.gateway.tls_handshakes_max;
+    admission.connects_in_flight_max = config_.gateway.connects_in_flight_max;
+    admission.connect_queue_max = config_.gateway.connect_queue_max;
+    admission.address_rate_max = config_.gateway.address_rate_max;
+    admission.client_rate_max = config_.gateway.client_rate_max;
+    session::Limits& limits = options.shard.limits;
+    limits.packet_bytes_max = config_.gateway.packet_bytes_max;
+    limits.topic_levels_max = config_.gateway.topic_levels_max;
+    limits.topic_bytes_max = config_.gateway.topic_bytes_max;
+    limits.topic_alias_maximum = config_.gateway.topic_aliases_max;
+    limits.publish_rate_max = config_.gateway.publish_rate_max;
+    limits.publish_bytes_rate_max = config_.gateway.publish_bytes_rate_max;
+    limits.session_expiry_max_s = config_.state.session_expiry_max_s;
+    limits.receive_maximum = config_.gateway.receive_maximum;
+    limits.inflight_max = config_.gateway.inflight_max;
+    limits.keep_alive_max_s = config_.gateway.keep_alive_max_s;
+    limits.connect_timeout_s = config_.gateway.connect_timeout_s;
+    limits.packet_timeout_s = config_.gateway.packet_timeout_s;
+    limits.waiting_bytes_max = config_.gateway.output_bytes_max;
+    limits.close_denied = config_.auth.close_denied;
+    exit_status_ = kExitConfiguration;
+    if (auto opened = auth_.open(config_.auth, directory_, options.shard.auth, &kept_); !opened) {
+        return opened;
+    }
+    if (auto opened = tls_.open(config_.listeners, now_s(), kept_); !opened) {
+        return opened;
+    }
+    exit_status_ = kExitNotNow;
+    for (const std::string& line : without_permissions(config_.listeners)) {
+        spdlog::warn("{}", line);
+    }
+    for (const ListenerConfig& listener : config_.listeners) {
+        net::ListenerOptions made;
+        made.host = listener.bind.host;
+        made.port = listener.bind.port;
+        made.backlog = static_cast<int>(config_.gateway.listen_backlog);
+        made.policy.anonymous = listener.anonymous;
+        made.policy.schemes = listener.auth;
+        made.policy.permissions = listener.permissions;
+        made.websocket = listener.websocket;
+        made.proxy_protocol = listener.proxy_protocol;
+        const net::ListenerTls tls = tls_.of(options.listeners.size());
+        made.tls = tls.context;
+        made.psks = tls.psks;
+        options.listeners.push_back(std::move(made));
+    }
+    auto gateway = net::Gateway::open(options, [this](io::Loop& loop, SubmitterEvents& events) {
+        return node_->link(loop, events);
+    });
+    if (!gateway) {
+        return tl::unexpected(gateway.error());
+    }
+    gateway_ = std::move(*gateway);
+    node_->watch_queues(
+        admin_, gateway_->queue_consumers(),
+        [this](const std::vector<std::string>& queues) { gateway_->wake_queues(queues); });
+    return {};
+}
+
+void Hub::activate(std::shared_ptr<const rules::RuleSet> set, bool own_files) {
+    std::vector<node::QueueDeclaration> queues;
+    for (const rules::QueueConfig& queue : set->queues()) {
+        queues.push_back(node::QueueDeclaration{queue.name, queue.max_messages, queue.max_bytes,
+                                                queue.visibility_timeout_s, queue.retention_s,
+                                                queue.max_receive_count, queue.dead_letter});
+    }
+    node_->declare_queues(std::move(queues));
+    offer_to_backups(own_files);
+    // Sinks first: a delivery the new rules owe finds its sink.
+    sinks_.use(set, reach(own_files));
+    for (const rules::Diagnostic& warning : set->warnings()) {
+        spdlog::warn("rules: {}", rules::to_string(warning));
+    }
+    spdlog::info("rules: version {:016x} with {} rules, {} sinks is active", set->version(),
+                 set->rules().size(), set->sinks().size());
+    router_.activate(std::move(set));
+}
+
+void Hub::offer_to_backups(bool own_rules) {
+    node::BackupFiles files{{}, config_.data_dir + "/audit"};
+    if (own_rules) {
+        for (const rules::SourceFile& file : own_rules_.sources()) {
+            files.rules.push_back({name_below(config_.rules_dir, file.path), file.text});
+        }
+    }
+    node_->set_backup_files(files);
+}
+
+// What the cluster has decided goes before the directory of this node.
+void Hub::take_rules(const control::RuleVersion& version) {
+    std::vector<rules::SourceFile> sources;
+    for (const control::RuleFile& file : version.files) {
+        sources.push_back(rules::SourceFile{file.name, file.text});
+    }
+    auto set = rules::RuleSet::compile(sources);
+    cluster_rules_fault_ = set ? "" : rules::to_string(set.error().front());
+    if (!set) {
+        spdlog::error("rules: version {} of the cluster is refused here: {}", version.version,
+                      cluster_rules_fault_);
+        return;
+    }
+    if (cluster_rules_ == 0 && !config_.rules_dir.empty()) {
+        spdlog::warn("rules: the cluster has rules of its own: {} is not read any more",
+                     config_.rules_dir);
+    }
+    cluster_rules_ = version.version;
+    activate(std::move(*set), false);
+    node_->rules_active(version.version);
+}
+
+void Hub::reload_rules(bool always) {
+    if (cluster_rules_ != 0 || !(always || own_rules_.are_still())) {
+        return;
+    }
+    if (auto set = own_rules_.read_again(always)) {
+        activate(std::move(set), true);
+    }
+}
+
+void Hub::reload() {
+    refresh_files(true);
+    reload_rules(true);
+    if (api_) {
+        api_->refresh_tls(true);
+    }
+}
+
+void Hub::publish_sys() {
+    gateway_->status(admin_, [this](const net::ShardStatus& status) {
+        const std::uint64_t uptime_s = (admin_.now_ms() - started_at_) / 1000;
+        gateway_->publish(net::sys_messages(config_.node_id, status, uptime_s));
+    });
+}
+
+std::string Hub::more_metrics() {
+    return router::rule_metrics(router_.statistics()) + standing_metrics(standings());
+}
+
+std::vector<Standing> Hub::standings() const {
+    std::vector<Standing> all{config_watch_.standing(), sinks_.standing()};
+    if (cluster_rules_ != 0 || !cluster_rules_fault_.empty()) {
+        all.push_back({"rules", cluster_rules_fault_,
+                       "this node refuses the cluster's version and has the one before it; the log "
+                       "says why"});
+    } else if (!own_rules_.dir().empty()) {
+        all.push_back(own_rules_.standing());
+    }
+    for (const std::vector<Standing>& some :
+         {tls_.standings(), auth_.standings(), link_tls_.standings(), api_tls_.standings()}) {
+        all.insert(all.end(), some.begin(), some.end());
+    }
+    return all;
+}
+
+// Threads that wait for the disk are not watched: a restart does not help a slow or full one.
+void Hub::start_watchdog() {
+    watchdog_.watch("the core loop", [this](io::Task done) { node_->ping(std::move(done)); });
+    watchdog_.watch("the sink loop", [this](io::Task done) { sinks_.ping(std::move(done)); });
+    watchdog_.watch("a gateway loop", [this](io::Task done) {
+        gateway_->status(admin_,
+                         [done = std::move(done)](const net::ShardStatus&) mutable { done(); });
+    });
+    watchdog_.start(watchdog_limit_ms());
+}
+
+void Hub::run() {
+    stop_signals_ = std::make_unique<io::SignalWatcher>(
+        admin_, std::initializer_list<int>{SIGTERM, SIGINT}, [this](int) {
+            spdlog::info("stopping");
+            admin_.stop();
+        });
+    if (!config_.rules_dir.empty()) {
+        rules_timer_.start(kRulesPollMs, kRulesPollMs);
+    }
+    auth_timer_.start(kAuthPollMs, kAuthPollMs);
+    sinks_.start();
+    gateway_->start();
+    files_timer_.start(kFilesPollMs, kFilesPollMs);
+    warn_of_tls();
+    warn_timer_.start(kTlsWarnMs, kTlsWarnMs);
+    started_at_ = admin_.now_ms();
+    if (config_.sys_interval_s != 0) {
+        const std::uint64_t interval_ms = std::uint64_t{config_.sys_interval_s} * 1000;
+        sys_timer_.start(interval_ms, interval_ms);
+    }
+    readiness_.start(*gateway_, api_.get());
+    start_watchdog();
+    admin_.run();
+    notify_service_manager("STOPPING=1");
+    stop();
+}
+
+// From the outside in: nobody new, what is in flight, then the core, then the loops.
+void Hub::stop() {
+    stop_signals_.reset();
+    gateway_->shut_down(kGraceMs);
+    sinks_.stop();
+    node_->stop();
+    gateway_->stop();
+    api_.reset();
+    gateway_.reset();
+    sinks_.close();
+    node_.reset();
+    spdlog::info("stopped");
+}
+
+}  // namespace
+
+int serve(const Config& config, const ConfigOptions& options) {
+    start_log(config.log_level);
+    for (const std::string& line : config.warnings) {
+        spdlog::warn("{}", line);
+    }
+    Hub hub(config, options);
+    if (auto opened = hub.open(); !opened) {
+        end_log();
+        std::string line = opened.error().message;
+        int status = hub.exit_status();
+        if (const std::string rights = missing_rights(config);
+            status != kExitConfiguration && !rights.empty()) {
+            status = kExitConfiguration;
+            line += "; " + rights;
+        } else if (line.ends_with("address already in use")) {
+            line +=
+                "; stop the program that has the port (`ss -ltnp` names it), or choose another "
+                "port in the configuration";
+        }
+        std::cerr << "causeway: cannot start: " << line << std::endl;
+        // The node's threads may run; nothing was promised to anyone yet.
+        std::_Exit(status);
+    }
+    hub.run();
+    return 0;
+}
+
+}  // namespace causeway::root

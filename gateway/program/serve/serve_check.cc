@@ -1,0 +1,181 @@
+#include "gateway/program/serve/serve_check.h"
+
+#include <chrono>
+#include <filesystem>
+#include <iostream>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <spdlog/sinks/stdout_sinks.h>
+#include <spdlog/spdlog.h>
+
+#include "certs/peer_tls.h"
+#include "cluster/node/backup_origin.h"
+#include "cluster/node/level_mark.h"
+#include "core/base/one_line.h"
+#include "core/io/loop.h"
+#include "core/io/text_file.h"
+#include "gateway/program/config/rules_directory.h"
+#include "gateway/program/serve/api_tls.h"
+#include "gateway/program/serve/auth_setup.h"
+#include "gateway/program/serve/kept_files.h"
+#include "gateway/program/serve/link_tls.h"
+#include "gateway/program/serve/listeners_tls.h"
+#include "gateway/program/serve/program.h"
+#include "rules/runner/runner.h"
+
+namespace causeway::root {
+namespace {
+
+class Check {
+public:
+    explicit Check(const Config& config) : config_(config) {}
+
+    int run() {
+        for (const std::string& line : config_.warnings) {
+            warn("configuration", line);
+        }
+        check_level();
+        if (const auto origin = node::read_backup_origin(config_.data_dir); !origin) {
+            refuse("data", origin.error().message);
+        }
+        check_rules();
+        check_listeners();
+        check_auth();
+        check_api();
+        check_links();
+        std::cout << (refused_ == 0 ? "a start would take the configuration and its files as they "
+                                      "are; data in "
+                                    : "a start would refuse something, and fail or use what was "
+                                      "good before; data in ")
+                  << std::filesystem::absolute(config_.data_dir).string() << "\n";
+        return refused_ == 0 ? 0 : 1;
+    }
+
+private:
+    void refuse(const std::string& part, const std::string& why) {
+        ++refused_;
+        std::cerr << part << ": " << one_line(why) << "\n";
+    }
+    static void warn(const std::string& part, const std::string& what) {
+        std::cerr << "warning: " << part << ": " << one_line(what) << "\n";
+    }
+    static void warn(const std::string& part, const std::vector<std::string>& lines) {
+        for (const std::string& line : lines) {
+            warn(part, line);
+        }
+    }
+    // Whether it is good.
+    bool take(const Result<>& result, const std::string& part) {
+        if (!result) {
+            refuse(part, result.error().message);
+        }
+        return result.has_value();
+    }
+
+    void check_listeners() {
+        for (std::size_t i = 0; i < config_.listeners.size(); ++i) {
+            const std::string part = "listeners[" + std::to_string(i) + "]";
+            ListenersTls one;
+            if (take(one.open({config_.listeners[i]}, now_s_, none_), part)) {
+                warn(part, one.warnings(0, now_s_));
+            }
+        }
+    }
+    void check_auth() {
+        registry::Directory directory;
+        net::AuthOptions ignored;
+        take(AuthSetup().open(config_.auth, directory, ignored), "auth");
+    }
+    void check_api() {
+        if (!config_.api_enabled) {
+            return;
+        }
+        ApiTls tls;
+        if (take(tls.open(config_, now_s_, none_), "api")) {
+            warn("api", tls.warnings(now_s_));
+        }
+    }
+    void check_links() {
+        if (config_.cluster.certificate.empty()) {
+            return;
+        }
+        const auto links = certs::PeerTls::open(peer_tls_config(config_.cluster));
+        if (take(links ? Result<>() : tl::unexpected(links.error()), "cluster")) {
+            warn("cluster", links->warnings(now_s_, kWarnDays));
+        }
+    }
+    void check_level() {
+        constexpr std::size_t kMarkBytesMax = 4'096;
+        const auto mark = io::read_text(config_.data_dir + "/" + std::string(node::kLevelMarkFile),
+                                        kMarkBytesMax);
+        if (!mark) {
+            return;  // no level is required yet
+        }
+        if (const auto level = node::check_level_mark(*mark, config_.data_dir, program_level());
+            !level) {
+            refuse("data", level.error().message);
+        }
+    }
+    void check_rules() {
+        if (config_.rules_dir.empty()) {
+            return;
+        }
+        const auto sources = read_rules(config_.rules_dir);
+        if (!sources) {
+            return refuse("rules", sources.error().message);
+        }
+        const auto set = rules::RuleSet::compile(*sources);
+        if (!set) {
+            for (const rules::Diagnostic& diagnostic : set.error()) {
+                refuse("rules", rules::to_string(diagnostic));
+            }
+            return;
+        }
+        for (const rules::Diagnostic& warning : (*set)->warnings()) {
+            warn("rules", rules::to_string(warning));
+        }
+        for (const rules::SinkConfig& sink : (*set)->sinks()) {
+            check_sink(sink);
+        }
+    }
+    void check_sink(const rules::SinkConfig& config) {
+        const auto resolved = rules::within({true, config_.data_dir, config_.rules_secrets_dir,
+                                             config_.rules_output_dir, config_.folder},
+                                            config);
+        if (!resolved) {
+            return refuse("sink " + config.id, resolved.error().message);
+        }
+        // That of a file would make it.
+        if (config.type != rules::ActionKind::kHttp) {
+            return;
+        }
+        io::Loop loop;
+        const auto sink = rules::all_sinks(loop, {}, nullptr)(*resolved);
+        if (!sink) {
+            return refuse("sink " + config.id, sink.error().message);
+        }
+        (*sink)->close();
+    }
+
+    const Config& config_;
+    KeptFiles none_{"", false};
+    const std::int64_t now_s_ = std::chrono::duration_cast<std::chrono::seconds>(
+                                    std::chrono::system_clock::now().time_since_epoch())
+                                    .count();
+    int refused_ = 0;
+};
+
+}  // namespace
+
+int check_start(const Config& config) {
+    // What the parts say of themselves stands beside what is said here.
+    spdlog::set_default_logger(
+        std::make_shared<spdlog::logger>("", std::make_shared<spdlog::sinks::stderr_sink_st>()));
+    spdlog::set_level(spdlog::level::warn);
+    spdlog::set_pattern("warning: %v");
+    return Check(config).run();
+}
+
+}  // namespace causeway::root

@@ -1,0 +1,93 @@
+#include "gateway/program/serve/sinks.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <iterator>
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+#include "certs/watch.h"
+
+namespace causeway::root {
+namespace {
+
+// Of console sinks, on the sink loop.
+void print_line(std::string_view line) {
+    std::fwrite(line.data(), 1, line.size(), stdout);
+    std::fflush(stdout);
+}
+
+}  // namespace
+
+Sinks::Sinks(io::Loop& admin)
+    : admin_(admin), log_(loop_, [](std::string_view line) { spdlog::warn("{}", line); }) {}
+
+void Sinks::attach(node::Node& node, std::uint64_t seed) {
+    for (const GroupId set : node.sets()) {
+        rules::RunnerOptions options;
+        options.set = set;
+        options.seed = seed;
+        options.log = &log_;
+        outboxes_.push_back(node.outbox(loop_, set));
+        runners_.push_back(std::make_unique<rules::Runner>(
+            loop_, *outboxes_.back(), rules::all_sinks(loop_, {}, print_line), options));
+    }
+}
+
+void Sinks::use(std::shared_ptr<const rules::RuleSet> set, rules::SinkReach reach) {
+    set_ = std::move(set);
+    reach_ = std::move(reach);
+    files_.clear();
+    for (const rules::SinkConfig& sink : set_->sinks()) {
+        std::vector<std::string> read = rules::files_read(reach_, sink);
+        std::move(read.begin(), read.end(), std::back_inserter(files_));
+    }
+    make();
+}
+
+void Sinks::refresh(bool always) {
+    if (set_ != nullptr && (always || certs::stamps_of(files_) != stamps_)) {
+        make();
+    }
+}
+
+// The stamps are taken first: a change in between shows up the next time.
+void Sinks::make() {
+    stamps_ = certs::stamps_of(files_);
+    loop_.post([this, set = set_, reach = reach_] {
+        std::vector<rules::SinkProblem> problems;
+        for (const auto& runner : runners_) {
+            problems = runner->apply(set->sinks(), reach);  // the same for each
+        }
+        std::string first;
+        for (const rules::SinkProblem& problem : problems) {
+            const std::string line = "sink " + problem.sink + ": " + problem.message;
+            spdlog::error("{}", line);
+            first = first.empty() ? line : first;
+        }
+        admin_.post([this, fault = std::move(first)] { fault_ = fault; });
+    });
+}
+
+void Sinks::start() {
+    thread_ = std::thread([this] { loop_.run(); });
+}
+
+void Sinks::stop() {
+    loop_.post([this] { runners_.clear(); });
+    loop_.stop();
+    thread_.join();
+}
+
+void Sinks::close() {
+    runners_.clear();
+    outboxes_.clear();
+}
+
+Standing Sinks::standing() const {
+    return {"sinks", fault_,
+            "some cannot be made as configured; what they are owed may wait; the log says why"};
+}
+
+}  // namespace causeway::root

@@ -1,0 +1,59 @@
+// The sinks of this node on their loop, which has a thread of its own. They are made when rules
+// become active, and again when a file that they read changes: a renewed secret counts without a
+// restart. Admin loop's thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "cluster/node/node.h"
+#include "core/io/loop.h"
+#include "gateway/program/serve/standing.h"
+#include "rules/runner/runner.h"
+
+namespace causeway::root {
+
+class Sinks {
+public:
+    // `admin` outlives it.
+    explicit Sinks(io::Loop& admin);
+
+    // Effect: drains what each set of the node owes, from start() on. The node outlives close().
+    void attach(node::Node& node, std::uint64_t seed);
+    // Effect: sinks are those of `set` from now on; `reach` is what they may name.
+    void use(std::shared_ptr<const rules::RuleSet> set, rules::SinkReach reach);
+    // Effect: they are made anew if a file that they read has changed, or `always`.
+    void refresh(bool always);
+
+    // Effect: `done` runs on the sink loop, in its next turn.
+    void ping(io::Task done) { loop_.post(std::move(done)); }
+
+    void start();
+    // Effect: what is in flight is cut and still owed; the thread has ended.
+    void stop();
+    // Effect: the node may go. After stop().
+    void close();
+
+    [[nodiscard]] Standing standing() const;
+
+private:
+    void make();
+
+    io::Loop& admin_;
+    io::Loop loop_;
+    rules::SinkLog log_;
+    std::vector<std::unique_ptr<Outbox>> outboxes_;  // one a set, with its runner
+    std::vector<std::unique_ptr<rules::Runner>> runners_;
+    std::thread thread_;
+    std::shared_ptr<const rules::RuleSet> set_;
+    rules::SinkReach reach_;
+    std::vector<std::string> files_;
+    std::string stamps_;
+    std::string fault_;
+};
+
+}  // namespace causeway::root

@@ -1,0 +1,36 @@
+#include "gateway/program/serve/standing.h"
+
+namespace causeway::root {
+
+std::vector<std::string> problems_of(const std::vector<Standing>& standings) {
+    std::vector<std::string> lines;
+    for (const Standing& one : standings) {
+        if (!one.fault.empty()) {
+            lines.push_back(one.part + ": " + one.effect);
+        }
+    }
+    return lines;
+}
+
+std::string standing_metrics(const std::vector<Standing>& standings) {
+    std::string text =
+        "# HELP causeway_files_refused Files of this part are refused: GET /healthz says what that "
+        "means\n"
+        "# TYPE causeway_files_refused gauge\n";
+    for (const Standing& one : standings) {
+        text += "causeway_files_refused{part=\"" + one.part + "\"} " +
+                (one.fault.empty() ? "0" : "1") + "\n";
+    }
+    text +=
+        "# HELP causeway_certificate_end_timestamp_seconds When the certificate in use ends\n"
+        "# TYPE causeway_certificate_end_timestamp_seconds gauge\n";
+    for (const Standing& one : standings) {
+        if (one.ends_s != Standing::kNoEnd) {
+            text += "causeway_certificate_end_timestamp_seconds{part=\"" + one.part + "\"} " +
+                    std::to_string(one.ends_s) + "\n";
+        }
+    }
+    return text;
+}
+
+}  // namespace causeway::root

@@ -1,0 +1,224 @@
+// Changes of devices while others change them, by a set that answers as the test says.
+#include "gateway/admin/api/devices_api.h"
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "core/io/http_connection.h"
+
+namespace causeway::api {
+namespace {
+
+// Answers when it is told to, and keeps records as core/state does.
+class TestSet final : public Submitter, public Records {
+public:
+    [[nodiscard]] GroupId home(std::string_view) const override { return sets_[0]; }
+    bool submit_to(GroupId, std::string_view command, const CommandTag& tag) override {
+        commands_.emplace_back(std::string(command), tag);
+        return true;
+    }
+    bool withdraw(std::string_view, const CommandTag&) override { return false; }
+    [[nodiscard]] const std::vector<GroupId>& sets() const override { return sets_; }
+    void acknowledge(std::string_view, const AckRange&, bool) override {}
+    bool submit_unlogged(std::string_view, const Publish&) override { return true; }
+    [[nodiscard]] bool has_room(GroupId) const override { return true; }
+    [[nodiscard]] bool available(GroupId) const override { return true; }
+    [[nodiscard]] bool all_available() const override { return true; }
+    [[nodiscard]] Records* records() override { return this; }
+    void flush() override {}
+
+    void find(std::string_view key, Take take) override {
+        questions_.emplace_back(std::string(key), std::move(take));
+    }
+    void read(GroupId, const RecordQuery&, Take) override {}
+    void watch(Changed) override {}
+
+    // Until nobody wants anything any more.
+    void work(RecordClient& client) {
+        while (!questions_.empty() || !commands_.empty()) {
+            if (!questions_.empty()) {
+                auto [key, take] = std::move(questions_.front());
+                questions_.pop_front();
+                const auto& seen = outdated ? *outdated : held;
+                const auto record = seen.find(key);
+                RecordsFound found;
+                if (record != seen.end()) {
+                    found.records.push_back(record->second);
+                }
+                take(&found);
+                continue;
+            }
+            const auto [command, tag] = std::move(commands_.front());
+            commands_.pop_front();
+            std::string detail;
+            const ResultCode code = perform(command, detail);
+            if (loses_answers) {
+                client.on_lost(tag, true);
+            } else {
+                client.on_result(tag, code, detail);
+            }
+        }
+    }
+
+    std::map<std::string, Record> held;
+    // What a leader reads that was deposed and does not know it yet.
+    std::optional<std::map<std::string, Record>> outdated;
+    bool loses_answers = false;
+
+private:
+    ResultCode perform(const std::string& command, std::string& detail) {
+        ByteReader in(command);
+        CommandHeader header;
+        RecordPut put;
+        EXPECT_TRUE(decode_header(in, header) && decode(in, put));
+        const std::string key(put.key);
+        const auto there = held.find(key);
+        const std::uint64_t revision = there == held.end() ? kNoRecord : there->second.revision;
+        if (there == held.end() || there->second.value != put.value) {
+            if (put.expected != kAnyRevision && put.expected != revision) {
+                return ResultCode::kConflict;
+            }
+            held[key] = {key, ++revision_, std::string(put.value)};
+        }
+        ByteWriter(detail).varint(held[key].revision);
+        return ResultCode::kOk;
+    }
+
+    std::vector<GroupId> sets_{GroupId(1)};
+    std::deque<std::pair<std::string, Take>> questions_;
+    std::deque<std::pair<std::string, CommandTag>> commands_;
+    std::uint64_t revision_ = 0;
+};
+
+class DevicesTest : public testing::Test {
+protected:
+    DevicesTest() {
+        records_.attach(&set_);
+        control::Documents documents;
+        documents[{"product", "pump"}] = {"product", "pump", 1,
+                                          R"({"name": "pump", "auth": ["hmac"]})", ""};
+        documents[{"product", "gate"}] = {"product", "gate", 2,
+                                          R"({"name": "gate", "auth": ["password"]})", ""};
+        EXPECT_TRUE(
+            directory_.update(std::make_shared<const control::Documents>(documents)).empty());
+    }
+
+    // The answer, with its status.
+    Json ask(const std::string& method, const std::string& path, const std::string& query,
+             const std::string& body) {
+        io::HttpRequest request;
+        request.method = method;
+        request.path = "/v1/devices/" + path;
+        request.query = query;
+        request.body = body;
+        Json answer;
+        io::HttpResponder responder(std::make_shared<io::HttpExchange>());
+        responder.filter([&answer](const io::HttpResponse& response, const io::HttpResponder&) {
+            answer = Json::parse(response.body);
+            answer["status"] = response.status;
+        });
+        devices_.handle(request, std::move(responder));
+        set_.work(records_);
+        return answer;
+    }
+    auth::Device device(const std::string& key) {
+        return auth::decode_device(key, set_.held[key].value).value_or(auth::Device());
+    }
+
+    TestSet set_;
+    RecordClient records_;
+    registry::Directory directory_;
+    DevicesApi devices_{directory_, records_};
+};
+
+TEST_F(DevicesTest, WhatWasReadIsNotPutOverWhatOthersDid) {
+    ASSERT_EQ(ask("PUT", "pump/p", "", "{}")["status"], 200);
+    Json shown = ask("GET", "pump/p", "", "");
+    EXPECT_EQ(ask("POST", "pump/p/disable", "", "")["status"], 200);
+    shown.erase("status");
+    shown["client_id"] = "p7";
+    EXPECT_EQ(ask("PUT", "pump/p", "", shown.dump())["status"], 409);
+    EXPECT_EQ(ask("POST", "import", "mode=replace", shown.dump())["failed"], 1);
+    EXPECT_FALSE(device("pump/p").enabled);
+    shown.erase("revision");
+    EXPECT_EQ(ask("PUT", "pump/p", "", shown.dump())["status"], 200);
+    EXPECT_TRUE(device("pump/p").enabled);
+}
+
+TEST_F(DevicesTest, ASecretThatWasTakenBackStaysAway) {
+    ask("PUT", "pump/p", "", R"({"secrets": ["the-secret-that-leaked"]})");
+    set_.outdated = set_.held;
+    const Json changed = ask("PUT", "pump/p", "", R"({"secrets": ["the-secret-after-it"]})");
+    const std::string revision = "revision=" + changed["revision"].dump();
+    const std::string body = R"({"client_id": "p7"})";
+    EXPECT_EQ(ask("PUT", "pump/p", revision, body)["status"], 409);
+    EXPECT_EQ(ask("PUT", "pump/p", "", body)["status"], 503) << "others were faster each time";
+    set_.outdated.reset();
+    EXPECT_EQ(ask("PUT", "pump/p", revision, body)["status"], 200);
+    const std::vector<auth::Credential> secrets{{"the-secret-after-it", 0}};
+    EXPECT_EQ(device("pump/p").secrets, secrets);
+    EXPECT_EQ(device("pump/p").client_id, "p7");
+}
+
+TEST_F(DevicesTest, ASecretThatWasMadeIsToldOrSaidToBeThere) {
+    for (const std::string mode : {"create", "replace"}) {
+        const std::string query = "generate&mode=" + mode;
+        const std::string line = R"({"product": "pump", "name": ")" + mode + R"("})";
+        set_.loses_answers = true;
+        const Json lost = ask("POST", "import", query, line);
+        EXPECT_EQ(lost["again"], 1);
+        ASSERT_EQ(lost["secrets"].size(), 1U) << "the device may have it";
+        EXPECT_EQ(lost["secrets"][0].value("secret", ""),
+                  device("pump/" + mode).secrets.at(0).value);
+        set_.loses_answers = false;
+        const Json again = ask("POST", "import", query, line);
+        EXPECT_TRUE(again["secrets"].empty());
+        EXPECT_EQ(again["kept"], mode == "replace" ? 1 : 0);
+        EXPECT_EQ(again["failed"], mode == "replace" ? 0 : 1);
+    }
+}
+
+TEST_F(DevicesTest, APasswordIsRotatedByItsHash) {
+    const auto hash = [](char digest) {
+        return "$scrypt$ln=14,r=8,p=1$AAAAAAAAAAAAAAAAAAAAAA$" + std::string(42, digest) + "A";
+    };
+    const auto values = [this] {
+        std::vector<std::string> all;
+        for (const auth::Credential& one : device("gate/g").passwords) {
+            all.push_back(one.value);
+        }
+        return all;
+    };
+    using Values = std::vector<std::string>;
+    ASSERT_EQ(ask("PUT", "gate/g", "", Json{{"passwords", {hash('B')}}}.dump())["status"], 200);
+    // A secret would be told, and refused at the door.
+    const Json refused = ask("POST", "gate/g/rotate", "", "{}");
+    EXPECT_EQ(refused["status"], 409);
+    EXPECT_NE(refused["error"].get<std::string>().find("password"), std::string::npos);
+    EXPECT_EQ(values(), Values{hash('B')});
+    const Json rotated = ask("POST", "gate/g/rotate", "", Json{{"password", hash('C')}}.dump());
+    EXPECT_EQ(rotated["status"], 200);
+    EXPECT_FALSE(rotated.contains("secret"));
+    EXPECT_EQ(values(), (Values{hash('C'), hash('B')}));
+    EXPECT_NE(device("gate/g").passwords[1].until_s, 0U);
+    EXPECT_EQ(ask("POST", "gate/g/rotate", "",
+                  Json{{"password", hash('D')}, {"grace_s", 0}}.dump())["status"],
+              200);
+    EXPECT_EQ(values(), Values{hash('D')});
+    EXPECT_TRUE(device("gate/g").secrets.empty());
+    EXPECT_EQ(ask("POST", "gate/g/rotate", "", R"({"password": "right horse"})")["status"], 400);
+    EXPECT_FALSE(rotated.contains("warning"));
+    ask("PUT", "pump/p", "", "{}");
+    EXPECT_TRUE(
+        ask("POST", "pump/p/rotate", "", Json{{"password", hash('D')}}.dump()).contains("warning"));
+}
+
+}  // namespace
+}  // namespace causeway::api

@@ -1,0 +1,42 @@
+#include "gateway/admin/api/json_body.h"
+
+#include <gtest/gtest.h>
+
+namespace causeway::api {
+namespace {
+
+std::pair<int, std::string> allowed(const std::string& method, std::string_view allow) {
+    io::HttpRequest request;
+    request.method = method;
+    const io::HttpResponse response = not_allowed(request, allow);
+    EXPECT_EQ(response.headers.at(0).first, "Allow");
+    return {response.status, response.headers.at(0).second};
+}
+
+TEST(NotAllowed, SaysWhatIs) {
+    EXPECT_EQ(allowed("PATCH", "GET, PUT"), std::pair(405, std::string("GET, HEAD, PUT, OPTIONS")));
+    EXPECT_EQ(allowed("GET", "POST"), std::pair(405, std::string("POST, OPTIONS")));
+    EXPECT_EQ(allowed("OPTIONS", "GET"), std::pair(204, std::string("GET, HEAD, OPTIONS")));
+}
+
+TEST(ParseJson, RefusesWhatIsNestedTooDeeply) {
+    const auto nested = [](std::size_t depth) {
+        return parse_json(std::string(depth, '[') + "1" + std::string(depth, ']'));
+    };
+    EXPECT_TRUE(nested(32).is_array());
+    EXPECT_TRUE(nested(33).is_discarded());
+    EXPECT_TRUE(nested(100'000).is_discarded());
+    EXPECT_TRUE(parse_json("[").is_discarded());
+}
+
+// So many that a parser which looks at all earlier ones for each does not come to an end.
+TEST(ParseJson, TakesManyObjectsInOneArray) {
+    std::string text = "[{}";
+    for (int i = 1; i < 300'000; ++i) {
+        text += ",{}";
+    }
+    EXPECT_EQ(parse_json(text + "]").size(), 300'000U);
+}
+
+}  // namespace
+}  // namespace causeway::api

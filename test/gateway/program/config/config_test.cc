@@ -1,0 +1,131 @@
+#include "gateway/program/config/config.h"
+
+#include <gtest/gtest.h>
+
+#include "test/core/state/rig.h"
+
+namespace causeway::root {
+namespace {
+
+std::string fault_of(const std::string& text) {
+    const auto config = parse_config("f", text);
+    return config ? "" : config.error().message;
+}
+
+std::string with_schemes(const std::string& schemes, const std::string& auth) {
+    return R"({"listeners": [{"type": "tcp", "bind": "127.0.0.1:0", "auth": )" + schemes +
+           R"(}], "auth": )" + auth + "}";
+}
+
+TEST(Config, ASchemeNeedsWhatItAsks) {
+    EXPECT_EQ(fault_of(with_schemes(R"(["hmac", "jwt"])", "{}")),
+              "f: listeners[0].auth: jwt needs the keys of tokens: auth.jwks_file");
+    EXPECT_EQ(fault_of(with_schemes(R"(["http"])", "{}")),
+              "f: listeners[0].auth: http needs whom to ask: auth.http_url");
+    EXPECT_EQ(fault_of(with_schemes(R"(["jwt"])", R"({"jwks_file": "j"})")), "");
+    EXPECT_EQ(fault_of(with_schemes(R"(["http"])", R"({"http_url": "http://127.0.0.1/"})")), "");
+    EXPECT_EQ(fault_of(with_schemes(R"(["hmac", "password", "scram"])", "{}")), "");
+}
+
+TEST(Config, AnAddressOfLoginsIsOne) {
+    const auto url = [](const std::string& text) {
+        return fault_of(with_schemes(R"(["http"])", R"({"http_url": ")" + text + "\"}"));
+    };
+    for (const char* good :
+         {"https://logins.example/v1?x=1", "HTTP://127.0.0.1:8080", "http://[::1]/",
+          "logins.example:8080/ask", "user:word@logins.example"}) {
+        EXPECT_EQ(url(good), "") << good;
+    }
+    for (const char* bad : {"htps://logins.example/", "ftp://logins.example/", "http://"}) {
+        EXPECT_EQ(url(bad), "f: auth.http_url: must begin with https:// or http:// and name a host")
+            << bad;
+    }
+}
+
+TEST(Config, LinksNeedAllTheirFilesAlsoOfANodeAlone) {
+    const auto cluster = [](const std::string& files) {
+        return fault_of(
+            R"({"node": {"id": "n1"}, "listeners": [{"bind": "127.0.0.1:0", "anonymous": true}],
+                            "cluster": {"name": "c", "nodes": [{"id": 1, "name": "n1", "address": "127.0.0.1:7000"}])" +
+            files + "}}");
+    };
+    EXPECT_EQ(cluster(""), "");
+    EXPECT_EQ(cluster(R"(, "certificate": "c", "private_key": "k", "ca": "a")"), "");
+    EXPECT_TRUE(
+        cluster(R"(, "certificate": "c", "private_key": "k")").starts_with("f: cluster.ca: "));
+    EXPECT_TRUE(
+        cluster(R"(, "certificate": "c", "ca": "a")").starts_with("f: cluster.private_key: "));
+}
+
+TEST(Config, OfAKeyTwiceTheLastCountsAndTheLogIsTold) {
+    const auto config = parse_config(
+        "f",
+        R"({"listeners": [{"bind": "127.0.0.1:1", "anonymous": true, "bind": "127.0.0.1:2"}]})");
+    ASSERT_TRUE(config) << config.error().message;
+    EXPECT_EQ(config->listeners[0].bind.port, 2);
+    EXPECT_EQ(config->warnings, std::vector<std::string>{
+                                    "f: listeners[0].bind: is given twice; the last value counts"});
+}
+
+TEST(Config, ANumberWithAUnitIsToldWithoutIt) {
+    EXPECT_TRUE(fault_of(R"({"wal": {"bytes_max": "1GB"}})")
+                    .ends_with(" (1GB is 1000000000, 1GiB is 1073741824)"));
+    EXPECT_TRUE(fault_of(R"({"store": {"flush_interval_s": 5min, "cache_bytes": 1}})")
+                    .ends_with(" (5min is 300)"));
+    EXPECT_TRUE(fault_of(R"({"limits": {"loops": "2"}})").ends_with(" (write 2 without quotes)"));
+    EXPECT_TRUE(fault_of(R"({"limits": {"loops": two}})").starts_with("f: not JSON"));
+    EXPECT_TRUE(fault_of("1MB").starts_with("f: not JSON"));
+    EXPECT_TRUE(fault_of("").starts_with("f: not JSON"));
+    EXPECT_TRUE(fault_of(R"({"limits": {"loops": 1e400}})").starts_with("f: "));
+}
+
+// What beyond it needs a certificate and tokens.
+TEST(Config, OnlyALoopbackAddressIsLoopback) {
+    const auto api = [](const std::string& bind) {
+        return fault_of(R"({"listeners": [{"bind": "127.0.0.1:0", "anonymous": true}],
+                            "api": {"bind": ")" +
+                        bind + "\"}}");
+    };
+    EXPECT_EQ(api("127.9.9.9:0"), "");
+    EXPECT_EQ(api("[::1]:0"), "");
+    EXPECT_EQ(api("localhost:0"), "");
+    EXPECT_NE(api("127.evil.example:0"), "");
+    EXPECT_NE(api("10.0.0.1:0"), "");
+}
+
+// An app that is away for a minute at 1,000 messages a second comes back to all of them.
+TEST(Config, ByDefaultAnAppMayBeAwayForAMinute) {
+    const auto config =
+        parse_config("f", R"({"listeners": [{"bind": "127.0.0.1:0", "anonymous": true}]})");
+    ASSERT_TRUE(config);
+    state::Rig rig(state::Rig::Mode::kLive);
+    rig.limits(state_limits_on(20ULL << 30, *config));
+    const StreamId stream = rig.hello(1);
+    std::uint64_t epoch = rig.open(stream, "app", 1);
+    rig.subscribe(stream, epoch, "t", 1);
+    rig.close(stream, epoch);
+    constexpr std::size_t kMessages = 60'000;
+    constexpr std::size_t kInEntry = 10'000;
+    for (std::size_t n = 0; n < kMessages; n += kInEntry) {
+        rig.entry(std::vector<std::string>(kInEntry,
+                                           rig.publish_command("t", std::string(1024, 'x'), 1)));
+    }
+    EXPECT_EQ(rig.counters().inbox_evicted, 0U);
+    EXPECT_EQ(rig.statistics().inbox_messages, kMessages);
+}
+
+TEST(Config, LimitsOfTheInboxesKeepTheirMeaning) {
+    const auto config = parse_config("f", R"({
+        "listeners": [{"bind": "127.0.0.1:0", "anonymous": true}],
+        "cluster": {"name": "c", "sets": 4,
+                    "nodes": [{"id": 1, "name": "node1", "address": "127.0.0.1:7000"}]},
+        "limits": {"inbox_messages_max": 1000, "inbox_bytes_max": 16777216}})");
+    ASSERT_TRUE(config) << config.error().message;
+    const StateLimits limits = state_limits_on(16ULL << 30, *config);
+    EXPECT_EQ(limits.inbox_messages_max, 1000U);
+    EXPECT_EQ(limits.inbox_bytes_max, 16U << 20);
+    EXPECT_EQ(limits.all_inboxes_bytes_max, 1ULL << 30) << "a quarter of the disk for four sets";
+}
+
+}  // namespace
+}  // namespace causeway::root
