@@ -12,17 +12,11 @@
 
 #include <absl/functional/any_invocable.h>
 
+#include "gateway/clients/net/options.h"
 #include "gateway/clients/net/shard.h"
 #include "gateway/clients/net/sys_topics.h"
 
 namespace causeway::net {
-
-struct GatewayOptions {
-    std::uint32_t loops = 1;
-    // connections_max, half_open_max and accept_rate_max are of the whole gateway.
-    ShardOptions shard;
-    std::vector<ListenerOptions> listeners;
-};
 
 class Gateway {
 public:

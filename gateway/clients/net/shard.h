@@ -23,55 +23,12 @@
 #include "core/message/submitter.h"
 #include "gateway/clients/auth/admit.h"
 #include "gateway/clients/net/authenticator.h"
+#include "gateway/clients/net/options.h"
 #include "gateway/clients/net/queue_consumers.h"
 #include "gateway/clients/net/rate_table.h"
 #include "gateway/clients/session/session.h"
 
-struct ssl_ctx_st;
-
 namespace causeway::net {
-
-// What a listener shows and whom it trusts; replaced while it runs.
-struct ListenerTls {
-    // Null: in the clear. With keys, io::accept_psk() was called.
-    std::shared_ptr<ssl_ctx_st> context;
-    std::shared_ptr<const certs::PskTable> psks;  // asked before the registry; null: none
-};
-
-struct ListenerOptions {
-    std::string host = "127.0.0.1";
-    std::uint16_t port = 0;
-    std::shared_ptr<ssl_ctx_st> tls;              // as ListenerTls
-    std::shared_ptr<const certs::PskTable> psks;  // as ListenerTls
-    auth::ListenerPolicy policy;
-    bool websocket = false;       // MQTT in WebSocket frames (MQTT 5.0 §6)
-    bool proxy_protocol = false;  // a load balancer says first who the client is
-    bool first = true;            // false: another loop of this gateway has the port already
-    int backlog = 4096;           // connections the kernel holds until they are accepted
-};
-
-// Who gets in when many come at once; of one loop. docs/configuration.md, "Limits of the gateway".
-struct AdmissionOptions {
-    std::uint32_t accept_rate_max = 0;           // connections a second; 0: any
-    std::uint32_t half_open_max = 2048;          // without CONNECT
-    std::uint32_t tls_handshakes_max = 64;       // under way
-    std::uint32_t connects_in_flight_max = 256;  // in the core without an answer
-    std::uint32_t connect_queue_max = 16'384;    // CONNECTs that wait for these
-    std::uint32_t address_rate_max = 0;          // connections a second from one address; 0: any
-    std::uint32_t client_rate_max = 0;           // CONNECTs a second of one client id; 0: any
-};
-
-struct ShardOptions {
-    session::Limits limits;
-    std::uint32_t connections_max = 1'000'000;  // of this loop
-    // The first clients wait in the kernel until the core takes their CONNECTs, so long at most.
-    std::uint32_t core_wait_ms = 2'000;
-    std::uint32_t output_bytes_max = 8U << 20;  // half as much again for answers
-    std::uint32_t tls_handshakes_per_turn = 4;  // that go on in one turn of the loop
-    AdmissionOptions admission;
-    AuthOptions auth;
-    std::uint64_t random = 1;
-};
 
 struct ShardStatus {
     session::Counters sessions;
