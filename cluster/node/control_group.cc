@@ -13,8 +13,6 @@ constexpr std::uint64_t kSaveEntries = 256;
 constexpr MonoMs kSaveMs = 60'000;
 // Entries kept for replicas that were away.
 constexpr std::uint64_t kKeptEntries = 1'000;
-constexpr MonoMs kOfferIdleMs = 3'000;
-constexpr std::size_t kPieceBytes = 256U << 10;
 constexpr std::size_t kProposalsMax = 1'024;
 
 std::map<NodeId, std::string> addresses_in(const control::Model& model) {
@@ -41,6 +39,9 @@ void ControlGroup::hold(const replica::ReplicaOptions& options, const raft::Star
     saved_cluster_ = !machine_.model().cluster_id.empty();
     saved_level_ = machine_.model().level_required;
     replica_ = std::make_unique<replica::Replica>(options, start, reader, *this);
+    // A program that cannot read the control state is refused its link.
+    snapshots_ = std::make_unique<SnapshotExchange>(*replica_, snapshot_store_, ports_,
+                                                    [](NodeId) { return true; });
     publish(machine_);
 }
 
@@ -100,7 +101,7 @@ void ControlGroup::tick() {
         return;
     }
     replica_->tick();
-    tick_snapshots();
+    snapshots_->tick(clock_.mono_ms());
     const Index applied = machine_.model().applied;
     // At once that there is a cluster: a node that starts again need not wait to hear of it.
     const bool first = !saved_cluster_ && !machine_.model().cluster_id.empty();
@@ -117,10 +118,11 @@ void ControlGroup::drain() {
     if (!replica_) {
         return;
     }
+    snapshot_store_.answer(*snapshots_);
     do {
         replica_->drain();
     } while (apply_committed());
-    if (to_install_ && !saving_) {
+    if (received_ && !saving_) {
         install_received();
     }
     // At once who the nodes are and where. The log does not do: a node that starts again needs them
@@ -128,14 +130,7 @@ void ControlGroup::drain() {
     if (nodes_changed_ && !saving_ && !to_install_) {
         save("");
     }
-    if (stepped_) {
-        if (!replica_->installing()) {  // raft did not want it
-            replica::SnapshotReceiver::Actions actions;
-            receiver_.abandon(actions);
-            perform(actions);
-        }
-        stepped_.reset();
-    }
+    snapshots_->after_drain();
 }
 
 bool ControlGroup::apply_committed() {
@@ -218,9 +213,7 @@ void ControlGroup::on_saved(Index applied, bool replica) {
     saved_ = applied;
     if (to_install_ && to_install_->index == applied) {
         to_install_.reset();
-        receiver_.installed();
-        replica_->hold_elections(receiver_.coming());
-        replica_->on_installed();
+        snapshots_->on_installed();
         replica_->on_applied(applied);
         return;
     }
@@ -239,86 +232,32 @@ void ControlGroup::compact() {
 }
 
 Index ControlGroup::compaction_limit() const {
-    return offer_.reader ? std::min(saved_, offer_.reader->applied()) : saved_;
+    return snapshots_ ? std::min(saved_, snapshots_->compaction_limit()) : saved_;
 }
 
-// --- snapshots, sending ------------------------------------------------------------------------
+// --- other nodes -------------------------------------------------------------------------------
 
-void ControlGroup::send_snapshot(GroupId, raft::Message message) {
-    const NodeId to = message.to;
-    const auto transfer = replica::transfer_id(message.term, ++transfers_);
-    senders_.erase(to);
-    senders_.emplace(to, replica::SnapshotSender(replica::SnapshotSenderOptions{}, transfer,
-                                                 std::move(message)));
-}
-
-void ControlGroup::tick_snapshots() {
-    replica::SnapshotReceiver::Actions actions;
-    receiver_.tick(actions);
-    perform(actions);
-    if (!replica_->raft().leads()) {
-        senders_.clear();
-        offer_ = {};
-        replica_->offer_snapshot(std::nullopt);
-        return;
-    }
-    if (replica_->take_snapshot_wish() && !offer_.reader) {
-        offer_snapshot();
-    }
-    for (auto at = senders_.begin(); at != senders_.end();) {
-        replica::SnapshotSender& sender = at->second;
-        sender.tick();
-        offer_.used_at = clock_.mono_ms();
-        if (sender.state() == replica::TransferState::kSending) {
-            send_pieces(sender);
-            ++at;
-            continue;
-        }
-        const bool delivered = sender.state() == replica::TransferState::kDelivered;
-        if (delivered) {
-            ports_.send(at->first, wire::RaftFrame{control::kControlGroup, sender.install()});
-        }
-        replica_->report_snapshot(at->first, delivered);
-        at = senders_.erase(at);
-    }
-    if (offer_.reader && senders_.empty() && clock_.mono_ms() - offer_.used_at >= kOfferIdleMs) {
-        offer_ = {};
-        replica_->offer_snapshot(std::nullopt);
+void ControlGroup::step(raft::Message message) {
+    if (snapshots_) {
+        snapshots_->step(std::move(message));
     }
 }
 
-void ControlGroup::offer_snapshot() {
-    const raft::Raft& raft = replica_->raft();
-    const Index applied = machine_.model().applied;
-    const auto term = raft.log().term_at(applied);
-    if (!term || raft.configuration_index() > applied) {
-        return;  // raft asks again
-    }
-    offer_.reader = std::make_unique<StateReader>(applied, machine_.snapshot());
-    offer_.used_at = clock_.mono_ms();
-    replica_->offer_snapshot(raft::SnapshotMeta{applied, *term, raft.configuration()});
-}
-
-void ControlGroup::send_pieces(replica::SnapshotSender& sender) {
-    while (const auto at = sender.next_read()) {
-        if (auto chunk = sender.on_piece(replica::read_piece(*offer_.reader, *at, kPieceBytes))) {
-            ports_.send(sender.to(),
-                        wire::SnapshotChunk{control::kControlGroup, chunk->meta, chunk->transfer,
-                                            chunk->number, chunk->last, chunk->bytes});
-        }
+void ControlGroup::take(NodeId from, wire::SnapshotChunk& chunk) {
+    if (snapshots_) {
+        snapshots_->take(from, chunk);
     }
 }
 
 void ControlGroup::take(NodeId from, const wire::SnapshotAck& ack) {
-    if (const auto found = senders_.find(from); found != senders_.end()) {
-        found->second.on_ack(replica::SnapshotAck{ack.transfer, ack.next, ack.refused});
-        send_pieces(found->second);
+    if (snapshots_) {
+        snapshots_->take(from, ack);
     }
 }
 
 void ControlGroup::on_peer_reset(NodeId peer) {
-    if (const auto found = senders_.find(peer); found != senders_.end()) {
-        found->second.on_reset();
+    if (snapshots_) {
+        snapshots_->on_peer_reset(peer);
     }
 }
 
@@ -328,70 +267,25 @@ void ControlGroup::on_peer_down(NodeId peer) {
     }
 }
 
-// --- snapshots, receiving ----------------------------------------------------------------------
-
-void ControlGroup::take(NodeId from, wire::SnapshotChunk& chunk) {
-    if (!replica_) {
-        return;
-    }
-    receiving_from_ = from;
-    replica::SnapshotReceiver::Actions actions;
-    receiver_.on_chunk(replica::SnapshotChunk{std::move(chunk.meta), chunk.transfer, chunk.number,
-                                              chunk.last, std::move(chunk.bytes)},
-                       actions);
-    perform(actions);
+void ControlGroup::send_snapshot(GroupId, raft::Message message) {
+    snapshots_->send(std::move(message));
 }
 
-void ControlGroup::perform(replica::SnapshotReceiver::Actions& actions) {
-    using Receiver = replica::SnapshotReceiver;
-    // Adding a chunk may give more to do.
-    for (std::size_t at = 0; at < actions.size(); ++at) {
-        const Receiver::Action action = std::move(actions[at]);
-        if (std::holds_alternative<Receiver::Begin>(action)) {
-            taking_.emplace();
-        } else if (std::holds_alternative<Receiver::Abandon>(action)) {
-            taking_.reset();
-        } else if (const auto* add = std::get_if<Receiver::Add>(&action)) {
-            const bool added = taking_ && taking_->add(add->bytes.view());
-            receiver_.on_added(add->transfer, add->number, added, actions);
-        } else {
-            const auto& ack = std::get<replica::SnapshotAck>(action);
-            ports_.send(receiving_from_, wire::SnapshotAck{control::kControlGroup, ack.transfer,
-                                                           ack.next, ack.refused});
-        }
-    }
-    replica_->hold_elections(receiver_.coming());
+// The state is taken now: while a save is under way, a newer transfer may begin.
+void ControlGroup::install(GroupId, const raft::SnapshotMeta& meta) {
+    to_install_ = meta;
+    received_ = snapshot_store_.take_received();
 }
-
-void ControlGroup::step(raft::Message message) {
-    if (!replica_) {
-        return;
-    }
-    if (const auto* install = std::get_if<raft::InstallSnapshot>(&message.body)) {
-        const bool holds = receiver_.holds(install->meta);
-        if (!holds && install->meta.index > replica_->raft().status().commit) {
-            return;
-        }
-        if (holds) {
-            stepped_ = install->meta;
-        }
-    }
-    replica_->step(std::move(message));
-}
-
-void ControlGroup::install(GroupId, const raft::SnapshotMeta& meta) { to_install_ = meta; }
 
 // What was received becomes the state, and is durable before the log speaks of it.
 void ControlGroup::install_received() {
     control::Machine machine;
     // The chunks had their checksums; what does not decode is of a version this one cannot read,
     // and the replica stays where it is.
-    if (!taking_ || !machine.restore(taking_->take()) ||
+    if (!machine.restore(*std::exchange(received_, std::nullopt)) ||
         machine.model().applied != to_install_->index) {
-        taking_.reset();
         return;
     }
-    taking_.reset();
     machine_ = std::move(machine);
     save(replica::encode(*to_install_));
     publish(machine_);

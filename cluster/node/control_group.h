@@ -18,9 +18,10 @@
 
 #include "cluster/control/machine.h"
 #include "cluster/node/control_image.h"
+#include "cluster/node/control_snapshots.h"
 #include "cluster/node/ports.h"
+#include "cluster/node/snapshot_exchange.h"
 #include "core/replica/replica.h"
-#include "core/replica/snapshot_receiver.h"
 
 namespace causeway::node {
 
@@ -93,10 +94,6 @@ private:
         Term term;
         Done done;
     };
-    struct Offer {
-        std::unique_ptr<StateReader> reader;
-        MonoMs used_at = 0;
-    };
 
     bool apply_committed();
     void install_received();
@@ -105,10 +102,6 @@ private:
     void save(std::string origin);
     void save_copy();
     void compact();
-    void tick_snapshots();
-    void offer_snapshot();
-    void send_pieces(replica::SnapshotSender& sender);
-    void perform(replica::SnapshotReceiver::Actions& actions);
 
     NodeId self_;
     Clock& clock_;
@@ -128,14 +121,10 @@ private:
     std::uint32_t saved_level_ = 0;  // required by the image that was last given to the disk
     MonoMs changed_at_ = 0;          // 0: everything is saved
 
-    Offer offer_;
-    std::map<NodeId, replica::SnapshotSender> senders_;
-    std::uint32_t transfers_ = 0;
-    replica::SnapshotReceiver receiver_{replica::SnapshotReceiverOptions{}};
-    NodeId receiving_from_;
-    std::optional<StateTaker> taking_;
-    std::optional<raft::SnapshotMeta> stepped_;     // given to raft in this turn
+    ControlSnapshots snapshot_store_{machine_};
+    std::unique_ptr<SnapshotExchange> snapshots_;   // null when replica_ is
     std::optional<raft::SnapshotMeta> to_install_;  // by raft, and not saved yet
+    std::optional<std::string> received_;  // the state of to_install_, until its save begins
 };
 
 }  // namespace causeway::node

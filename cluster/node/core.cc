@@ -216,7 +216,7 @@ void Core::on_new_loop(wire::LoopId loop) {
 void Core::on_connected(NodeId peer) {
     peers_.try_emplace(peer);
     for (auto& [set, group] : groups_) {
-        group->on_peer_reset(peer);
+        group->snapshots().on_peer_reset(peer);
     }
     if (control_ != nullptr) {
         control_->on_connected(peer);
@@ -315,27 +315,29 @@ void Core::take(NodeId from, wire::SnapshotChunk& chunk) {
     if (control_ != nullptr && chunk.group == control::kControlGroup) {
         control_->take(from, chunk);
     } else if (Group* to = group(chunk.group)) {
-        to->take(speaker(from), chunk);
+        to->snapshots().take(from, chunk);
     }
 }
 void Core::take(NodeId from, wire::SnapshotAck& ack) {
     if (control_ != nullptr && ack.group == control::kControlGroup) {
         control_->take(from, ack);
     } else if (Group* to = group(ack.group)) {
-        to->take(speaker(from), ack);
+        to->snapshots().take(from, ack);
     }
 }
 
-void Core::on_snapshot_opened(GroupId id, Index applied) { group(id)->on_snapshot_opened(applied); }
+void Core::on_snapshot_opened(GroupId id, Index applied) {
+    group(id)->snapshots().on_opened(applied);
+}
 void Core::on_snapshot_piece(GroupId id, NodeId to, replica::TransferId transfer,
                              const replica::SnapshotPiece& piece) {
-    group(id)->on_snapshot_piece(to, transfer, piece);
+    group(id)->snapshots().on_piece(to, transfer, piece);
 }
 void Core::on_snapshot_added(GroupId id, replica::TransferId transfer, std::uint64_t number,
                              bool added) {
-    group(id)->on_snapshot_added(transfer, number, added);
+    group(id)->snapshots().on_added(transfer, number, added);
 }
-void Core::on_snapshot_installed(GroupId id) { group(id)->on_snapshot_installed(); }
+void Core::on_snapshot_installed(GroupId id) { group(id)->snapshots().on_installed(); }
 
 template <typename Message>
 void Core::to_group(NodeId from, Message& message) {

@@ -23,6 +23,8 @@ Group::Group(const replica::ReplicaOptions& options, const raft::Start& start,
     : options_(options),
       view_(view),
       replica_(options, start, reader, *this),
+      snapshots_(replica_, view.ports, view.ports,
+                 [this](NodeId node) { return performs_alike(node); }),
       applied_limits_(machine.limits()) {
     replica_.observe_time(machine.time(), view_.clock.mono_ms());
     had_time_at_ = started_at_ = view_.clock.mono_ms();
@@ -57,7 +59,7 @@ void Group::tick(MonoMs now_ms) {
         replica_.hand_over();
     }
     retry_exchanges(now_ms);
-    tick_snapshots(now_ms);
+    snapshots_.tick(now_ms);
     if (serving_ && step_at_ != 0 && step_at_ <= now()) {
         propose_step();
     }
@@ -67,6 +69,19 @@ void Group::tick(MonoMs now_ms) {
     if (serving_) {
         propose_limits();  // the rules may ask for other events than before
     }
+}
+
+void Group::step(raft::Message message) {
+    if (performs_alike(message.from)) {
+        snapshots_.step(std::move(message));
+    }
+}
+
+void Group::drain() {
+    check_time();
+    propose_in_order();
+    replica_.drain();
+    snapshots_.after_drain();
 }
 
 // --- ReplicaPorts ------------------------------------------------------------------------------
@@ -85,6 +100,12 @@ void Group::send(GroupId group, const raft::Message& message) {
     }
 }
 
+void Group::send_snapshot(GroupId, raft::Message message) { snapshots_.send(std::move(message)); }
+
+void Group::install(GroupId group, const raft::SnapshotMeta& meta) {
+    view_.ports.install_snapshot(group, meta);
+}
+
 void Group::on_role(GroupId group, bool serving) {
     serving_ = serving;
     serving_since_ = view_.clock.mono_ms();
@@ -99,9 +120,7 @@ void Group::on_role(GroupId group, bool serving) {
     view_.ports.apply(group, replica::Serve{serving, ++reign_});
     view_.ports.role_changed(group, serving);
     if (serving) {
-        replica::SnapshotReceiver::Actions actions;
-        receiver_.abandon(actions);  // of a leader before
-        perform(actions);
+        snapshots_.abandon();  // of a leader before
         // Numbers no other leader uses: what it proposed may still come to be applied here.
         // In the same term they go on: what it proposed before it tried to hand over is under way.
         const std::uint64_t first = (replica_.term().value() << 32U) + 1;
@@ -194,7 +213,7 @@ void Group::note_changed(std::vector<std::string>& keys) {
 void Group::hold(bool held) {
     const bool released = held_ && !held;
     held_ = held;
-    replica_.hold_elections(receiver_.coming() || held_);
+    snapshots_.hold_elections(held);
     const auto& voters = replica_.raft().configuration().voters;
     if (released && voters.size() == 1 && voters.front() == view_.self) {
         replica_.campaign();  // nobody else could be waited for

@@ -3,7 +3,7 @@
 // no room for, proposes the steps that let time pass, and declares silent gateways dead.
 //
 // group.cc the replica and who leads · commands.cc what becomes of commands · exchange.cc the
-// streams to other sets · snapshots.cc the state for replicas that lag behind the log.
+// streams to other sets.
 // Deterministic; core loop only.
 #pragma once
 
@@ -23,9 +23,9 @@
 
 #include "cluster/node/ports.h"
 #include "cluster/node/queue_declaration.h"
+#include "cluster/node/snapshot_exchange.h"
 #include "core/message/router.h"
 #include "core/replica/replica.h"
-#include "core/replica/snapshot_receiver.h"
 
 namespace causeway::node {
 
@@ -100,18 +100,11 @@ public:
     void take(const Speaker& from, wire::Commands& commands);
     void take(const Speaker& from, wire::ReadRecords& read);
 
-    // Between replicas (snapshots.cc).
+    // Between replicas.
     void step(raft::Message message);
-    void take(const Speaker& from, wire::SnapshotChunk& chunk);
-    void take(const Speaker& from, const wire::SnapshotAck& ack);
-    void on_peer_reset(NodeId peer);
-    void on_snapshot_opened(Index applied);
-    void on_snapshot_piece(NodeId to, replica::TransferId transfer,
-                           const replica::SnapshotPiece& piece);
-    void on_snapshot_added(replica::TransferId transfer, std::uint64_t number, bool added);
-    void on_snapshot_installed();
+    SnapshotExchange& snapshots() { return snapshots_; }
     // The log may be compacted up to here and no further.
-    [[nodiscard]] Index compaction_limit() const;
+    [[nodiscard]] Index compaction_limit() const { return snapshots_.compaction_limit(); }
 
     // Between sets.
     void take(const Speaker& from, wire::PeerItems& items);
@@ -134,9 +127,7 @@ public:
     // Nothing of the leader's waits to be committed or applied.
     [[nodiscard]] bool idle() const;
     // The state comes over as a whole, or is being put in place.
-    [[nodiscard]] bool receives_snapshot() const {
-        return receiver_.busy() || replica_.installing();
-    }
+    [[nodiscard]] bool receives_snapshot() const { return snapshots_.receives(); }
 
     // ReplicaPorts.
     void append(GroupId group, std::uint64_t seq, wal::Batch batch) override;
@@ -173,19 +164,6 @@ private:
         Speaker from;
         wire::Commands commands;
     };
-    // The snapshot this leader can send: one reader, for all followers that need it.
-    struct Offer {
-        enum class State : std::uint8_t { kNone, kOpening, kOpen, kOffered };
-        State state = State::kNone;
-        Index applied;
-        MonoMs used_at = 0;
-    };
-    // snapshots.cc
-    void tick_snapshots(MonoMs now);
-    void settle_offer(MonoMs now);
-    void close_offer();
-    void read_next(NodeId to, replica::SnapshotSender& sender);
-    void perform(replica::SnapshotReceiver::Actions& actions);
     // exchange.cc
     void pump(GroupId set);
     void send_items(replica::PeerRead& read);
@@ -214,6 +192,7 @@ private:
     replica::ReplicaOptions options_;
     NodeView& view_;
     replica::Replica replica_;
+    SnapshotExchange snapshots_;
     bool serving_ = false;
     bool held_ = false;
     MonoMs serving_since_ = 0;
@@ -221,12 +200,6 @@ private:
     absl::flat_hash_map<std::pair<NodeId, wire::LoopId>, Attached> attached_;
     absl::flat_hash_map<std::uint64_t, Done> waiting_;  // of the leader's own commands
     std::uint64_t next_seq_ = 1;
-    Offer offer_;
-    std::map<NodeId, replica::SnapshotSender> senders_;
-    std::uint32_t transfers_ = 0;
-    replica::SnapshotReceiver receiver_{replica::SnapshotReceiverOptions{}};
-    NodeId receiving_from_;
-    std::optional<raft::SnapshotMeta> stepped_snapshot_;  // given to raft in this turn
     std::map<GroupId, Exchange> exchanges_;
     std::size_t from_peers_bytes_ = 0;  // QoS 0 given to apply, not handed out
     MonoMs handed_over_at_ = 0;         // because the log stalls or there is no time

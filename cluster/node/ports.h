@@ -15,9 +15,26 @@
 
 namespace causeway::node {
 
-class Ports {
+// Where snapshots are read from and collected, in order with the entries that are applied there.
+class SnapshotStore {
 public:
-    virtual ~Ports() = default;
+    virtual ~SnapshotStore() = default;
+    // Effect: a reader of the state as it is then; SnapshotExchange::on_opened.
+    virtual void open_snapshot(GroupId group) = 0;
+    virtual void close_snapshot(GroupId group) = 0;
+    // Effect: reads one chunk; SnapshotExchange::on_piece. Between open and close.
+    virtual void read_snapshot(GroupId group, NodeId to, replica::TransferId transfer,
+                               const state::SnapshotPosition& at) = 0;
+    // Effect: what was taken so far is dropped; `begin`: another one is taken from now on.
+    virtual void take_snapshot(GroupId group, bool begin) = 0;
+    // Effect: adds one chunk; SnapshotExchange::on_added.
+    virtual void add_snapshot(GroupId group, replica::TransferId transfer, std::uint64_t number,
+                              const SharedBytes& bytes) = 0;
+};
+
+// It is the SnapshotStore of the sets, and answers as such by Core::on_snapshot_*.
+class Ports : public SnapshotStore {
+public:
     // Effect: appends to the node's log, in order; Core::on_appended(group, seq) when it is synced,
     // unless seq is 0.
     virtual void append(GroupId group, std::uint64_t seq, wal::Batch batch) = 0;
@@ -25,18 +42,6 @@ public:
     virtual void apply(GroupId group, replica::Work work) = 0;
     // Effect: Core::on_streams with the living streams of the set.
     virtual void list_streams(GroupId group) = 0;
-    // --- snapshots of a set's state, where waiting is allowed, in order with apply() ------------
-    // Effect: a reader of the state as it is then; Core::on_snapshot_opened.
-    virtual void open_snapshot(GroupId group) = 0;
-    virtual void close_snapshot(GroupId group) = 0;
-    // Effect: reads one chunk; Core::on_snapshot_piece. Between open and close.
-    virtual void read_snapshot(GroupId group, NodeId to, replica::TransferId transfer,
-                               const state::SnapshotPosition& at) = 0;
-    // Effect: what was taken so far is dropped; `begin`: another one is taken from now on.
-    virtual void take_snapshot(GroupId group, bool begin) = 0;
-    // Effect: adds one chunk; Core::on_snapshot_added.
-    virtual void add_snapshot(GroupId group, replica::TransferId transfer, std::uint64_t number,
-                              const SharedBytes& bytes) = 0;
     // Effect: what was taken becomes the state; Core::on_snapshot_installed when it is durable.
     virtual void install_snapshot(GroupId group, const raft::SnapshotMeta& meta) = 0;
     // Effect: sends to another node; lost when there is no connection. In order per node.

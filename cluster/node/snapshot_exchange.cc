@@ -1,9 +1,7 @@
-// The state of a set on its way to a replica that lags behind the compacted log, in the order
-// core/replica/snapshot_install.h gives: what is computed is there, what waits for the store is
-// done through Ports.
-#include <utility>
+#include "cluster/node/snapshot_exchange.h"
 
-#include "cluster/node/group.h"
+#include <utility>
+#include <variant>
 
 namespace causeway::node {
 namespace {
@@ -13,18 +11,21 @@ constexpr MonoMs kOfferIdleMs = 3'000;
 
 }  // namespace
 
+SnapshotExchange::SnapshotExchange(replica::Replica& replica, SnapshotStore& store, Ports& network,
+                                   CanRead can_read)
+    : replica_(replica), store_(store), network_(network), can_read_(std::move(can_read)) {}
+
 // --- the leader --------------------------------------------------------------------------------
 
-void Group::send_snapshot(GroupId, raft::Message message) {
-    const replica::TransferId transfer = replica::transfer_id(message.term, ++transfers_);
-    const NodeId to = message.to;
+void SnapshotExchange::send(raft::Message install) {
+    const replica::TransferId transfer = replica::transfer_id(install.term, ++transfers_);
+    const NodeId to = install.to;
     senders_.erase(to);
     senders_.emplace(to, replica::SnapshotSender(replica::SnapshotSenderOptions{}, transfer,
-                                                 std::move(message)));
-    offer_.used_at = view_.clock.mono_ms();
+                                                 std::move(install)));
 }
 
-void Group::tick_snapshots(MonoMs now) {
+void SnapshotExchange::tick(MonoMs now) {
     replica::SnapshotReceiver::Actions actions;
     receiver_.tick(actions);
     perform(actions);
@@ -39,13 +40,13 @@ void Group::tick_snapshots(MonoMs now) {
         replica::SnapshotSender& sender = at->second;
         sender.tick();
         if (sender.state() == replica::TransferState::kSending) {
-            read_next(at->first, sender);
+            read_next(sender);
             ++at;
             continue;
         }
         const bool delivered = sender.state() == replica::TransferState::kDelivered;
         if (delivered) {
-            view_.ports.send(at->first, wire::RaftFrame{id(), sender.install()});
+            network_.send(at->first, wire::RaftFrame{replica_.group(), sender.install()});
         }
         replica_.report_snapshot(at->first, delivered);
         at = senders_.erase(at);
@@ -53,13 +54,14 @@ void Group::tick_snapshots(MonoMs now) {
     }
 }
 
-void Group::settle_offer(MonoMs now) {
+void SnapshotExchange::settle_offer(MonoMs now) {
     const raft::Raft& raft = replica_.raft();
     switch (offer_.state) {
         case Offer::State::kNone:
             if (replica_.take_snapshot_wish()) {
                 offer_.state = Offer::State::kOpening;
-                view_.ports.open_snapshot(id());
+                ++opening_;
+                store_.open_snapshot(replica_.group());
             }
             break;
         case Offer::State::kOpening:
@@ -83,21 +85,21 @@ void Group::settle_offer(MonoMs now) {
     }
 }
 
-void Group::close_offer() {
+void SnapshotExchange::close_offer() {
     replica_.offer_snapshot(std::nullopt);
     senders_.clear();
     offer_ = Offer{};
-    view_.ports.close_snapshot(id());
+    store_.close_snapshot(replica_.group());
 }
 
-void Group::on_snapshot_opened(Index applied) {
-    if (offer_.state == Offer::State::kOpening) {
+void SnapshotExchange::on_opened(Index applied) {
+    if (--opening_ == 0 && offer_.state == Offer::State::kOpening) {
         offer_.state = Offer::State::kOpen;
         offer_.applied = applied;
     }
 }
 
-Index Group::compaction_limit() const {
+Index SnapshotExchange::compaction_limit() const {
     switch (offer_.state) {
         case Offer::State::kNone:
             return replica_.applied();
@@ -108,34 +110,34 @@ Index Group::compaction_limit() const {
     }
 }
 
-void Group::read_next(NodeId to, replica::SnapshotSender& sender) {
+void SnapshotExchange::read_next(replica::SnapshotSender& sender) {
     if (const auto at = sender.next_read()) {
-        view_.ports.read_snapshot(id(), to, sender.transfer(), *at);
+        store_.read_snapshot(replica_.group(), sender.to(), sender.transfer(), *at);
     }
 }
 
-void Group::on_snapshot_piece(NodeId to, replica::TransferId transfer,
-                              const replica::SnapshotPiece& piece) {
+void SnapshotExchange::on_piece(NodeId to, replica::TransferId transfer,
+                                const replica::SnapshotPiece& piece) {
     const auto found = senders_.find(to);
     if (found == senders_.end() || found->second.transfer() != transfer) {
         return;
     }
-    if (auto chunk = found->second.on_piece(piece); chunk && performs_alike(to)) {
-        view_.ports.send(to, wire::SnapshotChunk{id(), chunk->meta, chunk->transfer, chunk->number,
-                                                 chunk->last, chunk->bytes});
+    if (auto chunk = found->second.on_piece(piece); chunk && can_read_(to)) {
+        network_.send(to, wire::SnapshotChunk{replica_.group(), chunk->meta, chunk->transfer,
+                                              chunk->number, chunk->last, chunk->bytes});
     }
-    read_next(to, found->second);
+    read_next(found->second);
 }
 
-void Group::take(const Speaker& from, const wire::SnapshotAck& ack) {
-    const auto found = senders_.find(from.node);
+void SnapshotExchange::take(NodeId from, const wire::SnapshotAck& ack) {
+    const auto found = senders_.find(from);
     if (found != senders_.end()) {
         found->second.on_ack(replica::SnapshotAck{ack.transfer, ack.next, ack.refused});
-        read_next(from.node, found->second);
+        read_next(found->second);
     }
 }
 
-void Group::on_peer_reset(NodeId peer) {
+void SnapshotExchange::on_peer_reset(NodeId peer) {
     if (const auto found = senders_.find(peer); found != senders_.end()) {
         found->second.on_reset();
     }
@@ -143,8 +145,8 @@ void Group::on_peer_reset(NodeId peer) {
 
 // --- the follower ------------------------------------------------------------------------------
 
-void Group::take(const Speaker& from, wire::SnapshotChunk& chunk) {
-    receiving_from_ = from.node;
+void SnapshotExchange::take(NodeId from, wire::SnapshotChunk& chunk) {
+    receiving_from_ = from;
     replica::SnapshotReceiver::Actions actions;
     receiver_.on_chunk(replica::SnapshotChunk{std::move(chunk.meta), chunk.transfer, chunk.number,
                                               chunk.last, std::move(chunk.bytes)},
@@ -152,65 +154,59 @@ void Group::take(const Speaker& from, wire::SnapshotChunk& chunk) {
     perform(actions);
 }
 
-void Group::on_snapshot_added(replica::TransferId transfer, std::uint64_t number, bool added) {
+void SnapshotExchange::on_added(replica::TransferId transfer, std::uint64_t number, bool added) {
     replica::SnapshotReceiver::Actions actions;
     receiver_.on_added(transfer, number, added, actions);
     perform(actions);
 }
 
-void Group::perform(replica::SnapshotReceiver::Actions& actions) {
+void SnapshotExchange::perform(const replica::SnapshotReceiver::Actions& actions) {
     using Receiver = replica::SnapshotReceiver;
     for (const Receiver::Action& action : actions) {
         if (std::holds_alternative<Receiver::Begin>(action)) {
-            view_.ports.take_snapshot(id(), true);
+            store_.take_snapshot(replica_.group(), true);
         } else if (std::holds_alternative<Receiver::Abandon>(action)) {
-            view_.ports.take_snapshot(id(), false);
+            store_.take_snapshot(replica_.group(), false);
         } else if (const auto* add = std::get_if<Receiver::Add>(&action)) {
-            view_.ports.add_snapshot(id(), add->transfer, add->number, add->bytes);
+            store_.add_snapshot(replica_.group(), add->transfer, add->number, add->bytes);
         } else {
             const auto& ack = std::get<replica::SnapshotAck>(action);
-            view_.ports.send(receiving_from_,
-                             wire::SnapshotAck{id(), ack.transfer, ack.next, ack.refused});
+            network_.send(receiving_from_,
+                          wire::SnapshotAck{replica_.group(), ack.transfer, ack.next, ack.refused});
         }
     }
     replica_.hold_elections(receiver_.coming() || held_);
 }
 
-void Group::step(raft::Message message) {
-    if (!performs_alike(message.from)) {
-        return;
-    }
+void SnapshotExchange::step(raft::Message message) {
     if (const auto* install = std::get_if<raft::InstallSnapshot>(&message.body)) {
         const bool holds = receiver_.holds(install->meta);
         if (!holds && install->meta.index > replica_.raft().status().commit) {
             return;
         }
-        if (holds) {
-            stepped_snapshot_ = install->meta;
-        }
+        stepped_ = stepped_ || holds;
     }
     replica_.step(std::move(message));
 }
 
-void Group::drain() {
-    check_time();
-    propose_in_order();
-    replica_.drain();
-    if (stepped_snapshot_) {
-        if (!replica_.installing()) {  // raft did not want it
-            replica::SnapshotReceiver::Actions actions;
-            receiver_.abandon(actions);
-            perform(actions);
-        }
-        stepped_snapshot_.reset();
+void SnapshotExchange::after_drain() {
+    if (std::exchange(stepped_, false) && !replica_.installing()) {
+        abandon();
     }
 }
 
-void Group::install(GroupId group, const raft::SnapshotMeta& meta) {
-    view_.ports.install_snapshot(group, meta);
+void SnapshotExchange::abandon() {
+    replica::SnapshotReceiver::Actions actions;
+    receiver_.abandon(actions);
+    perform(actions);
 }
 
-void Group::on_snapshot_installed() {
+void SnapshotExchange::hold_elections(bool held) {
+    held_ = held;
+    replica_.hold_elections(receiver_.coming() || held_);
+}
+
+void SnapshotExchange::on_installed() {
     receiver_.installed();
     replica_.hold_elections(receiver_.coming() || held_);
     replica_.on_installed();
