@@ -13,8 +13,9 @@ import time
 from client import V5, Client
 from fleet import names_in_each_set
 from hub import wait_until
-from local_cluster import LocalCluster, Member
+from local_cluster import LocalCluster
 from log_files import batches, flip
+from rig.cluster import Node
 
 SETS = 4
 cluster = None
@@ -159,7 +160,7 @@ def add_node(number, roles=None):
                    capture_output=True)
     first = cluster.nodes[0]
     host = first.host.rsplit(".", 1)[0] + f".{number}"
-    node = Member(cluster.folder, number, first.host.rsplit(".", 1)[0] + ".{}")
+    node = Node(cluster.folder, number, first.host.rsplit(".", 1)[0] + ".{}")
     node.folder.mkdir()
     config = json.loads((first.folder / "config.json").read_text())
     config["node"] = {"id": f"n{number}", "data_dir": str(node.folder / "data"), **({"roles": roles} if roles else {})}

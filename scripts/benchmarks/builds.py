@@ -1,0 +1,90 @@
+"""Measures one build of Causeway, or compares two in turns: A B, B A, A B and so on.
+
+  scripts/bench core --program build/release/causeway --against /usr/bin/causeway --rounds 5
+
+  publish    64 publishers send 64 bytes, each with one message under way, and nobody subscribes
+  fan-out    one publisher sends 64 bytes to --subscribers
+  connect    --connections are opened and closed, again and again
+  memory     --connections idle sessions with one subscription each are opened in --steps
+  core       those four, one after the other
+  handshake  the processor time that TLS adds to each of --connections
+
+Every measurement has a new hub, and the same generator loads both builds. The table gives the median of the rounds
+with the least and the most. A / B is taken within each round. Name one program twice to see the machine's noise.
+"""
+import argparse
+from pathlib import Path
+
+from benchmarks import arguments, machine
+from benchmarks.arguments import count
+from benchmarks.workloads import Workloads, fresh_broker
+from rig.report import Json, comparison, in_turns, table
+
+CORE = ("publish", "fan-out", "connect", "memory")
+FIGURES = {
+    "publish": {"per_s": "publishes a second", "cpu_us": "CPU µs a publish"},
+    "fan-out": {"per_s": "deliveries a second", "cpu_us": "CPU µs a delivery"},
+    "connect": {"per_s": "connections a second", "cpu_us": "CPU µs a connection"},
+    "memory": {"bytes_per_connection": "bytes a session", "resident_mib": "MiB with all sessions",
+               "cpu_us": "CPU µs a session"},
+    "handshake": {"cpu_us": "CPU µs a handshake"},
+}
+FORMS = {"per_s": ",.0f", "cpu_us": ",.2f", "bytes_per_connection": ",.0f", "resident_mib": ",.1f"}
+# What the store has not flushed is memory too, and waiting the default 20 s at each step would take most of the run.
+FLUSH_SOON = {"store": {"flush_interval_s": 1}}
+
+
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    arguments.add_program(parser)
+    parser.add_argument("--against", type=arguments.program, help="the build B to compare it with")
+    parser.add_argument("--rounds", type=count, default=5, help="measurements of each build")
+    parser.add_argument("--duration", type=float, default=8, help="publish, fan-out, connect: seconds measured")
+    parser.add_argument("--warmup", type=float, default=1, help="publish, fan-out: seconds before that")
+    parser.add_argument("--qos", type=int, choices=(0, 1, 2), default=1, help="publish, fan-out")
+    parser.add_argument("--subscribers", type=count, default=1_000, help="fan-out")
+    parser.add_argument("--connections", type=count, default=15_000, help="connect, memory, handshake")
+    parser.add_argument("--tls", action="store_true", help="connect, memory: over TLS")
+    parser.add_argument("--steps", type=count, default=3, help="memory: points of the slope")
+    parser.add_argument("--settle", type=float, default=4, help="memory: seconds after each step")
+    parser.add_argument("--processes", type=count, default=1, help="of the generator")
+    arguments.add_generator(parser)
+    arguments.add_work_dir(parser)
+    arguments.add_output(parser)
+
+
+def measure(mode: str, program: str, options: argparse.Namespace, folder: Path) -> Json:
+    loads = Workloads(arguments.generator(options), options.duration, options.warmup, options.processes)
+    with fresh_broker("causeway", program, folder, FLUSH_SOON if mode == "memory" else None) as hub:
+        if mode == "publish":
+            return loads.publish(hub, 64, options.qos)
+        if mode == "fan-out":
+            return loads.deliver(hub, 1, options.subscribers, options.qos, may_lose=options.qos == 0)
+        if mode == "connect":
+            return loads.connect(hub, options.connections, options.tls)
+        if mode == "memory":
+            return loads.memory(hub, options.connections, options.steps, options.settle, options.tls)
+        return loads.handshake(hub, options.connections)
+
+
+def run(options: argparse.Namespace, folder: Path) -> None:
+    modes = CORE if options.benchmark == "core" else (options.benchmark,)
+    if "memory" in modes and not 2 <= options.steps <= options.connections:
+        raise arguments.WrongUsage("--steps must be at least 2 and at most --connections")
+    if options.tls and options.benchmark not in ("connect", "memory"):
+        raise arguments.WrongUsage("--tls is only for the modes connect and memory")
+    programs = {"A": options.program} | ({"B": options.against} if options.against else {})
+    facts = machine.surroundings(folder) | {"generator": arguments.generator(options)}
+    facts |= {side: f"{path} ({machine.first_line(path, '--version')})" for side, path in programs.items()}
+    machine.show(facts)
+    rows, results = [], {}
+    for mode in modes:
+        def turn(number: int, side: str) -> Json:
+            figures = measure(mode, programs[side], options, folder)
+            print(f"{mode}, round {number}, {side}: {figures}", flush=True)
+            return figures
+        rounds = results[mode] = in_turns(list(programs), options.rounds, turn)
+        arguments.write_json(options, {"surroundings": facts, "rounds": results})
+        rows += [[mode, label, *comparison([[side[key] for side in one] for one in rounds], FORMS[key])]
+                 for key, label in FIGURES[mode].items()]
+    head = ["mode", "median (least to most)", *programs] + (["A / B"] if options.against else [])
+    print("\n" + table(head, rows), end="")

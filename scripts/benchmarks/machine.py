@@ -1,0 +1,30 @@
+"""What a figure was measured on."""
+import datetime
+import os
+import platform
+import subprocess
+from pathlib import Path
+
+from rig.report import Json
+
+
+def first_line(*command: str | Path) -> str:
+    """Whatever the exit status is: that of `mosquitto -h` is 3."""
+    return subprocess.run(command, capture_output=True, text=True).stdout.partition("\n")[0].strip()
+
+
+def file_system(folder: Path) -> str:
+    return first_line("stat", "-f", "-c", "%T", folder)
+
+
+def surroundings(folder: Path) -> Json:
+    cpu = next((line.split(":", 1)[1].strip() for line in Path("/proc/cpuinfo").read_text().splitlines()
+                if line.startswith("model name")), platform.machine())
+    return {"date": datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="seconds"), "cpu": cpu,
+            "cores": os.cpu_count(), "kernel": platform.release(), "file_system": file_system(folder),
+            "load_average": round(os.getloadavg()[0], 2)}
+
+
+def show(facts: Json) -> None:
+    for name, value in facts.items():
+        print(f"{name}: {value}", flush=True)

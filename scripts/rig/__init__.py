@@ -1,0 +1,8 @@
+"""Real hubs on this machine, for scripts/bench, scripts/cluster and the end-to-end tests.
+
+process  runs commands, waits for conditions, and reads what a process has used
+hub      one hub, its certificates and its HTTP API
+cluster  several nodes, which may outlive the script that started them
+load     the load generator, `causeway bench`
+report   the order of turns, statistics and tables; it does no I/O
+"""

@@ -1,0 +1,85 @@
+"""scripts/bench and its library. Only loads that end by a count are run, so no speed is needed to pass."""
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import time
+
+from hub import run_tests
+from local_cluster import ROOT, chosen_tests
+from benchmarks import machine
+from rig import load, process, report
+
+PROGRAM = sys.argv[1]
+
+
+def script(name, *words, status=0):
+    done = subprocess.run([sys.executable, ROOT / "scripts" / name, *words], capture_output=True, text=True)
+    assert done.returncode == status and "Traceback" not in done.stderr, done
+    return done.stdout + done.stderr
+
+
+def test_turns_alternate_and_results_keep_their_side():
+    order = []
+    rounds = report.in_turns("AB", 3, lambda number, side: order.append(side) or f"{side}{number}")
+    assert "".join(order) == "ABBAAB"
+    assert rounds == [["A1", "B1"], ["A2", "B2"], ["A3", "B3"]]
+
+
+def test_the_ratio_is_of_pairs_and_not_of_medians():
+    assert report.comparison([(10, 5), (20, 40), (90, 30)], ".0f") == [
+        "20 (10 to 90)", "30 (5 to 40)", "2.000 (0.500 to 3.000)"]
+    assert report.comparison([(1, 1), (1, 0)], ".0f")[2] == "none"
+    assert report.comparison([(1,), (2,)], ".1f") == ["1.5 (1.0 to 2.0)"]
+
+
+def test_quantiles_tables_and_flags():
+    assert [report.quantile(range(99, -1, -1), share) for share in (0, 0.9, 1)] == [0, 90, 99]
+    assert report.table("ab", [(1, 2)]) == "| a | b |\n|---|---|\n| 1 | 2 |\n"
+    assert load.flags(sub_qos=0, qos=1, tls=True, quiet=False) == ["--sub-qos", "0", "--qos", "1", "--tls"]
+
+
+def test_processor_time_is_that_of_the_process():
+    assert time.process_time() - 1e-6 <= process.cpu_s(os.getpid()) <= time.process_time() + 1e-6
+
+
+def test_released_command_lines_reach_their_modes():
+    for mode, line in {"backup": "backup_bench NONE --sessions 5 --into 1 3",
+                       "brokers": "bench_compare --mode qos0 NONE --output x.md",
+                       "cluster": "cluster_bench --program NONE,NONE --sets 1,4 --json x --dir .",
+                       "failover": "failover --program NONE --kills 2 --json x",
+                       "fleet": "fleet_bench NONE --work 1 --json x",
+                       "registry": "registry_bench NONE --devices 1",
+                       "rules": "rules_bench --hub NONE --output x",
+                       "storm": "storm_bench NONE --tls --brokers causeway,mosquitto"}.items():
+        if mode == "cluster" and machine.file_system(".") == "tmpfs":
+            continue  # it refuses to measure there
+        said = script(*line.split(), status=1)
+        assert said.startswith(f"scripts/bench {mode}: ") and "/NONE" in said, said
+
+
+def test_wrong_usage_is_refused_before_anything_runs():
+    assert "1 or more" in script("bench", "core", "--rounds=0", status=2)
+    assert "at least 2" in script("bench", "core", "--steps=1", status=2)
+    assert "no folder" in script("bench", "core", "--output=/dev/null/x", status=2)
+
+
+def test_two_builds_take_turns_under_one_generator():
+    with tempfile.TemporaryDirectory() as name:
+        folder = pathlib.Path(name)
+        other = folder / "other"
+        other.write_text(f'#!/bin/sh\necho "$1" >> "$0.calls"\nexec "{PROGRAM}" "$@"\n')
+        other.chmod(0o700)
+        said = script("bench", "connect", "--program", PROGRAM, "--against", other, "--rounds=1", "--duration=0",
+                      "--connections=10", "--work-dir", folder, "--output", folder / "figures")
+        [[a, b]] = json.loads((folder / "figures").read_text())["rounds"]["connect"]
+        assert f"| {a['cpu_us'] / b['cpu_us']:.3f} (" in said.splitlines()[-1], said
+        calls = (folder / "other.calls").read_text().split()
+        assert calls.count("serve") == 1 and "bench" not in calls, calls
+        assert not list(folder.glob("causeway-*"))
+
+
+if __name__ == "__main__":
+    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
