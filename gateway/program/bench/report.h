@@ -17,7 +17,7 @@ namespace causeway::bench {
 
 // Several lines, the last one ended.
 [[nodiscard]] std::string text_report(const Plan& plan, const Measured& measured);
-// One JSON object on one line; docs/bench/README.md names its fields.
+// One JSON object on one line; docs/bench/generator.md names its fields.
 [[nodiscard]] std::string json_report(const Plan& plan, const Measured& measured);
 
 }  // namespace causeway::bench
