@@ -21,6 +21,7 @@ namespace causeway::state {
 
 // Counters of the replicated state (promise 6: what was made = what became of it + what is
 // pending).
+// Large because it is a plain record of independent numbers that are stored and summed as one.
 struct Counters {
     std::uint64_t inbox_made = 0;
     std::uint64_t inbox_acknowledged = 0;

@@ -1,6 +1,6 @@
-// The events of sessions and their messages (core/message/event.h). Each costs one test of a mask
-// when no rule asks for it.
-#include "core/state/sessions.h"
+#include "core/state/events.h"
+
+#include <string>
 
 namespace causeway::state {
 namespace {
@@ -15,7 +15,7 @@ Event event_of(EventKind kind, const Session& session) {
 
 }  // namespace
 
-void Sessions::tell_opened(const Session& session, const Open& command) {
+void Events::opened(const Session& session, const Open& command) {
     for (const EventKind kind : {EventKind::kClientConnected, EventKind::kClientConnack}) {
         if (!context_.wants(kind)) {
             continue;
@@ -30,7 +30,7 @@ void Sessions::tell_opened(const Session& session, const Open& command) {
     }
 }
 
-void Sessions::tell_refused(const Open& command) {
+void Events::refused(const Open& command) {
     Event event;
     event.kind = EventKind::kClientConnack;
     event.client_id = command.client_id;
@@ -41,23 +41,23 @@ void Sessions::tell_refused(const Open& command) {
     queues_.emit(event);
 }
 
-void Sessions::tell_detached(const Session& session, std::string_view why) {
+void Events::detached(const Session& session, std::string_view why) {
     Event event = event_of(EventKind::kClientDisconnected, session);
     event.reason = why;
     event.session_expiry_interval_s = session.expiry_s;
     queues_.emit(event);
 }
 
-void Sessions::tell_subscription(EventKind kind, const Session& session, std::string_view filter,
-                                 std::uint8_t qos) {
+void Events::subscription(EventKind kind, const Session& session, std::string_view filter,
+                          std::uint8_t qos) {
     Event event = event_of(kind, session);
     event.topic = filter;
     event.qos = qos;
     queues_.emit(event);
 }
 
-void Sessions::tell_message(EventKind kind, const Session& session, const Item& item,
-                            const ItemMessage& message, std::string_view why) {
+void Events::copy(EventKind kind, const Session& session, const Item& item,
+                  const ItemMessage& message, std::string_view why) {
     if (item.from_event || !context_.wants(kind)) {
         return;
     }
@@ -71,8 +71,7 @@ void Sessions::tell_message(EventKind kind, const Session& session, const Item& 
     queues_.emit(event);
 }
 
-void Sessions::tell_message(EventKind kind, const Session& session, std::uint64_t n,
-                            std::string_view why) {
+void Events::copy(EventKind kind, const Session& session, std::uint64_t n, std::string_view why) {
     if (!context_.wants(kind)) {
         return;
     }
@@ -82,7 +81,7 @@ void Sessions::tell_message(EventKind kind, const Session& session, std::uint64_
     ItemMessage message;
     if (items_.get(session.id, n, record, item) && !item.received &&
         items_.message_of(item, body, message)) {
-        tell_message(kind, session, item, message, why);
+        copy(kind, session, item, message, why);
     }
 }
 

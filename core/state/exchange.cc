@@ -12,7 +12,7 @@ constexpr std::uint32_t kTrimAtOnce = 1024;
 }  // namespace
 
 ResultCode Exchange::set_layout(const SetLayout& command) {
-    if (context_.layout.set(command, context_.kv) && sessions_.size() != 0) {
+    if (context_.layout.set(command, context_.kv) && table_.size() != 0) {
         WorkItem fit;
         fit.kind = WorkItem::Kind::kFit;
         work_.add(std::move(fit));
@@ -69,16 +69,16 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
     message.from_event = item.from_event;
     switch (item.kind) {
         case PeerItemKind::kMessage:
-            sessions_.deliver_here(message);
+            fanout_.deliver_here(message);
             break;
         case PeerItemKind::kPublish:
             publisher_.peer_publish(message, item.retain_only);
             break;
         case PeerItemKind::kInterestAdd:
-            sessions_.add_interest(from, item.filter);
+            index_.add_interest(from, item.filter);
             break;
         case PeerItemKind::kInterestDrop:
-            sessions_.drop_interest(from, item.filter);
+            index_.drop_interest(from, item.filter);
             break;
         case PeerItemKind::kRetainedAsk: {
             WorkItem replay;
@@ -90,10 +90,10 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
             break;
         }
         case PeerItemKind::kGroup:
-            sessions_.deliver_to_group(item.filter, message);
+            sharing_.deliver_to_group(item.filter, message);
             break;
         case PeerItemKind::kRetained:
-            sessions_.deliver_retained_from_peer(item.session, item.filter, message);
+            inboxes_.deliver_retained_from_peer(item.session, item.filter, message);
             break;
     }
 }
@@ -119,7 +119,7 @@ ResultCode Exchange::acknowledged(const PeerAcked& command, std::string& answer)
             trim.set = command.set;
             work_.add(std::move(trim));
         }
-        sessions_.peer_applied(command.set, command.upto);
+        late_answers_.peer_applied(command.set, command.upto);
         wake(command.set);
     }
     ByteWriter(answer).varint(peer.acked);

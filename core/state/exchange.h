@@ -7,23 +7,44 @@
 #include <cstdint>
 #include <string>
 
+#include "core/state/context.h"
+#include "core/state/fanout.h"
+#include "core/state/inbox.h"
+#include "core/state/late_answers.h"
 #include "core/state/peers.h"
 #include "core/state/publish.h"
-#include "core/state/retained.h"
-#include "core/state/sessions.h"
+#include "core/state/session_table.h"
+#include "core/state/share.h"
+#include "core/state/subscription_index.h"
 #include "core/state/work.h"
 
 namespace causeway::state {
 
 class Exchange {
 public:
-    Exchange(Context& context, Peers& peers, Sessions& sessions, Publisher& publisher,
-             WorkList& work)
+    // The parts it works with.
+    struct Uses {
+        Peers& peers;
+        WorkList& work;
+        Publisher& publisher;
+        const SessionTable& table;
+        SubscriptionIndex& index;
+        Inboxes& inboxes;
+        Sharing& sharing;
+        Fanout& fanout;
+        LateAnswers& late_answers;
+    };
+    Exchange(Context& context, const Uses& uses)
         : context_(context),
-          peers_(peers),
-          sessions_(sessions),
-          publisher_(publisher),
-          work_(work) {}
+          peers_(uses.peers),
+          work_(uses.work),
+          publisher_(uses.publisher),
+          table_(uses.table),
+          index_(uses.index),
+          inboxes_(uses.inboxes),
+          sharing_(uses.sharing),
+          fanout_(uses.fanout),
+          late_answers_(uses.late_answers) {}
 
     ResultCode set_layout(const SetLayout& command);
     // `answer`: varint, the last item of that set that was applied.
@@ -39,9 +60,14 @@ private:
 
     Context& context_;
     Peers& peers_;
-    Sessions& sessions_;
-    Publisher& publisher_;
     WorkList& work_;
+    Publisher& publisher_;
+    const SessionTable& table_;
+    SubscriptionIndex& index_;
+    Inboxes& inboxes_;
+    Sharing& sharing_;
+    Fanout& fanout_;
+    LateAnswers& late_answers_;
 };
 
 }  // namespace causeway::state

@@ -1,17 +1,13 @@
-// Delivery: matching a message against the subscriptions, and the inbox of a session.
-#include <algorithm>
-#include <utility>
+#include "core/state/inbox.h"
 
-#include "core/message/topic.h"
-#include "core/state/sessions.h"
-#include "core/state/tables.h"
+#include <algorithm>
+#include <cstddef>
+#include <limits>
+#include <string>
+#include <utility>
 
 namespace causeway::state {
 namespace {
-
-ItemMessage message_of(const Outgoing& message) {
-    return ItemMessage{message.topic, message.client_id, message.body, message.expires_at};
-}
 
 // Packet ids repeat after 65,535 numbers: never have more than that between the first
 // unacknowledged number and the newest pushed one.
@@ -24,169 +20,16 @@ constexpr std::uint64_t kInFlightBytesMax = 2U << 20;
 // closed, and long work pushes them. Half of what a link queues.
 constexpr std::uint64_t kPushedBytesMax = 32U << 20;
 constexpr std::uint64_t kDeliveryBytes = 24;  // on a link, about; a subscription id: 5 at most
-// Shared subscriptions of one set that a message at QoS 0 names, in bytes.
-constexpr std::size_t kGroupsBytesMax = 1U << 20;
-constexpr std::string_view kExpired = "expired";  // a reason of message/dropped
+// Messages that make way for one: a lowered limit leaves thousands, and one command does no
+// unbounded work.
+constexpr std::size_t kEvictedMax = 256;
+// Reasons of message/dropped.
+constexpr std::string_view kExpired = "expired";
+constexpr std::string_view kInboxFull = "inbox_full";
 
-}  // namespace
-
-// One recipient a session, however many of its filters match: the highest QoS of them, every
-// identifier («MQTT 5.0 §3.3.4»).
-void Sessions::collect(const Outgoing& message, ToGroups to_groups) {
-    targets_.clear();
-    recipients_.clear();
-    sets_.clear();
-    chosen_.clear();
-    // Epochs of another set's clients say nothing here.
-    const std::uint64_t own_epoch =
-        context_.layout.owns(message.client_id) ? message.publisher_epoch : 0;
-    trie_.match(message.topic, [&](const Target& target) {
-        if (target.shared) {
-            if (to_groups != ToGroups::kNone) {
-                collect_group(groups_.at(target.identifier), message,
-                              to_groups == ToGroups::kUnlogged);
-            }
-            return;
-        }
-        if (target.session == nullptr) {
-            sets_.push_back(GroupId(target.identifier));
-            return;
-        }
-        const bool own =
-            own_epoch != 0 && target.session->attached && target.session->epoch == own_epoch;
-        if (!(target.no_local && own)) {  // [MQTT-3.8.3-3]
-            targets_.push_back(target);   // [MQTT-3.3.2-3]
-        }
-    });
-    std::sort(sets_.begin(), sets_.end());
-    sets_.erase(std::unique(sets_.begin(), sets_.end()), sets_.end());
-    const auto by_session = [](const Target& a, const Target& b) {
-        return std::pair(a.session->id, a.identifier) < std::pair(b.session->id, b.identifier);
-    };
-    if (!std::is_sorted(targets_.begin(), targets_.end(), by_session)) {
-        std::sort(targets_.begin(), targets_.end(), by_session);
-    }
-    for (const Target& target : targets_) {
-        if (recipients_.empty() || recipients_.back().session != target.session) {
-            recipients_.emplace_back().session = target.session;
-        }
-        Recipient& to = recipients_.back();
-        to.qos = std::max(to.qos, target.qos);                // [MQTT-3.3.4-2]
-        to.retain = to.retain || target.retain_as_published;  // [MQTT-3.3.1-13]
-        if (target.identifier != 0) {                         // [MQTT-3.3.4-3] [MQTT-3.3.4-4]
-            to.ids.push_back(target.identifier);
-        }
-    }
-    // A copy of their own: it may come back if the member leaves.
-    for (const Chosen& chosen : chosen_) {
-        if (chosen.member.session != nullptr) {
-            recipients_.push_back(recipient_of(chosen.member, chosen.filter));
-        }
-    }
+ItemMessage message_of(const Outgoing& message) {
+    return ItemMessage{message.topic, message.client_id, message.body, message.expires_at};
 }
-
-std::size_t Sessions::deliver(const Outgoing& message) {
-    collect(message, ToGroups::kLogged);
-    deliver_collected(message, false);  // [MQTT-4.5.0-1]
-    if (!sets_.empty()) {
-        const PeerItem item = peer_item_of(message, PeerItemKind::kMessage);
-        for (const GroupId set : sets_) {
-            peers_.append(set, item);
-        }
-    }
-    std::size_t groups = 0;
-    for (const Chosen& chosen : chosen_) {
-        if (chosen.member.session == nullptr) {
-            send_to_group_of(chosen.member.set, chosen.filter, message);
-            ++groups;
-        }
-    }
-    return recipients_.size() + sets_.size() + groups;
-}
-
-std::size_t Sessions::deliver_here(const Outgoing& message) {
-    collect(message, ToGroups::kNone);
-    deliver_collected(message, false);
-    return recipients_.size();
-}
-
-Sessions::Elsewhere Sessions::deliver_unlogged(const Outgoing& message) {
-    collect(message, ToGroups::kUnlogged);
-    deliver_collected(message, true);
-    Elsewhere elsewhere;
-    elsewhere.sets = sets_;
-    for (const Chosen& chosen : chosen_) {
-        if (chosen.member.session != nullptr) {
-            continue;
-        }
-        std::string& groups = elsewhere.groups[chosen.member.set];
-        if (groups.size() < kGroupsBytesMax) {
-            ByteWriter(groups).string(chosen.filter);
-        } else {
-            ++context_.out->unlogged_dropped;
-        }
-    }
-    return elsewhere;
-}
-
-void Sessions::deliver_unlogged_here(const Outgoing& message) {
-    collect(message, ToGroups::kNone);
-    deliver_collected(message, true);
-}
-
-void Sessions::deliver_collected(const Outgoing& message, bool attached_only) {
-    std::uint32_t copies = 0;
-    for (Recipient& to : recipients_) {
-        to.qos = attached_only ? 0 : std::min(to.qos, message.qos);  // [MQTT-3.8.4-8]
-        to.retain = to.retain && message.retain;                     // [MQTT-3.3.1-12]
-        copies += to.qos != 0 && to.session->inbox ? 1 : 0;
-    }
-    const ItemMessage stored = message_of(message);
-    const std::uint64_t body_id = copies > 1 ? items_.put_body(stored, copies) : 0;
-    for (const Recipient& to : recipients_) {
-        if (to.qos != 0 && to.session->inbox) {
-            append(*to.session, message, to, body_id);
-        } else {
-            push_direct(*to.session, message, to);
-        }
-    }
-}
-
-void Sessions::deliver_retained(Session& session, const Outgoing& message,
-                                const Subscription& subscription) {
-    Recipient to;
-    to.session = &session;
-    to.qos = std::min(message.qos, subscription.qos);
-    to.retain = true;
-    if (subscription.identifier != 0) {
-        to.ids.push_back(subscription.identifier);
-    }
-    if (to.qos != 0 && session.inbox) {
-        append(session, message, to, 0);
-    } else {
-        push_direct(session, message, to);
-    }
-}
-
-void Sessions::deliver_retained_from_peer(std::uint64_t session_id, std::string_view filter,
-                                          const Outgoing& message) {
-    Session* session = find(session_id);
-    const Subscription* held = session == nullptr ? nullptr : subscription_of(*session, filter);
-    if (held != nullptr) {
-        deliver_retained(*session, message, *held);
-    }
-}
-
-// Every delivery of one message to one stream shares one Message: deliver() appends them in a row.
-Delivery& Sessions::add_delivery(Session& session, std::uint32_t message) {
-    Delivery& delivery = context_.out->stream(session.stream).deliveries.emplace_back();
-    delivery.nonce = session.nonce;
-    delivery.epoch = session.epoch;
-    delivery.message = message;
-    return delivery;
-}
-
-namespace {
 
 std::uint64_t pushed_bytes(const Delivery& delivery) {
     return kDeliveryBytes + 5 * delivery.subscription_ids.size();
@@ -207,9 +50,8 @@ std::uint32_t message_index(Context& context, StreamId stream, const Outgoing& m
     return static_cast<std::uint32_t>(messages.size() - 1);
 }
 
-}  // namespace
-
-Item Sessions::item_of(const Outgoing& message, const Recipient& to) {
+// Without its message.
+Item item_of(const Outgoing& message, const Recipient& to) {
     Item item;
     item.qos = to.qos;
     item.retain = to.retain;
@@ -219,26 +61,92 @@ Item Sessions::item_of(const Outgoing& message, const Recipient& to) {
     return item;
 }
 
-void Sessions::push_direct(Session& session, const Outgoing& message, const Recipient& to) {
+std::vector<InFlight>::iterator in_flight_at(Session& session, std::uint64_t n) {
+    auto& in_flight = session.inbox->in_flight;
+    return std::lower_bound(in_flight.begin(), in_flight.end(), n,
+                            [](const InFlight& a, std::uint64_t other) { return a.n < other; });
+}
+
+}  // namespace
+
+bool Inboxes::load(Session& session) {
+    bool ok = true;
+    Inbox& inbox = *session.inbox;
+    items_.scan(session.id, 1, inbox.tail, [&](std::uint64_t n, std::string_view record) {
+        Item item;
+        ok = decode(record, item);
+        const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
+        store_.loaded(inbox, item.body_id, bytes);
+        if (n <= inbox.cursor || item.received) {
+            inbox.in_flight.push_back(InFlight{n, item.body_id, bytes, item.qos, item.received});
+            inbox.in_flight_bytes += bytes;
+        }
+        return ok;
+    });
+    return ok;
+}
+
+void Inboxes::deliver(const Outgoing& message, const Recipient& to, std::uint64_t body_id) {
+    if (to.durable()) {
+        append(*to.session, message, to, body_id);
+    } else {
+        push_direct(*to.session, message, to);
+    }
+}
+
+void Inboxes::deliver_all(const Outgoing& message, const std::vector<Recipient>& recipients) {
+    std::uint32_t copies = 0;
+    for (const Recipient& to : recipients) {
+        copies += to.durable() ? 1 : 0;
+    }
+    const std::uint64_t body_id = copies > 1 ? items_.put_body(message_of(message), copies) : 0;
+    for (const Recipient& to : recipients) {
+        deliver(message, to, body_id);
+    }
+}
+
+void Inboxes::deliver_retained(Session& session, const Outgoing& message,
+                               const Subscription& subscription) {
+    Recipient to;
+    to.session = &session;
+    to.qos = std::min(message.qos, subscription.qos);
+    to.retain = true;
+    if (subscription.identifier != 0) {
+        to.ids.push_back(subscription.identifier);
+    }
+    deliver(message, to);
+}
+
+void Inboxes::deliver_retained_from_peer(std::uint64_t session_id, std::string_view filter,
+                                         const Outgoing& message) {
+    Session* session = table_.find(session_id);
+    const Subscription* held = session == nullptr ? nullptr : subscription_of(*session, filter);
+    if (held != nullptr) {
+        deliver_retained(*session, message, *held);
+    }
+}
+
+void Inboxes::push_direct(Session& session, const Outgoing& message, const Recipient& to) {
     if (!session.attached || !streams_.alive(session.stream)) {
         return;
     }
-    Delivery& delivery = add_delivery(session, message_index(context_, session.stream, message));
+    Delivery& delivery =
+        add_delivery(*context_.out, session, message_index(context_, session.stream, message));
     delivery.qos = to.qos;
     delivery.retain = to.retain;
     delivery.subscription_ids = to.ids;
     context_.pushed += pushed_bytes(delivery);
     if (to.qos != 0 && !session.direct) {
         session.direct = true;
-        mark(session);
+        table_.mark(session);
     }
     if (context_.wants(EventKind::kMessageDelivered)) {
-        tell_message(EventKind::kMessageDelivered, session, item_of(message, to),
+        events_.copy(EventKind::kMessageDelivered, session, item_of(message, to),
                      message_of(message), {});
     }
 }
 
-bool Sessions::window_open(const Session& session) const {
+bool Inboxes::window_open(const Session& session) const {
     const Inbox& inbox = *session.inbox;
     return session.attached && !former_owners_.awaited(session.id) &&
            inbox.in_flight.size() < session.receive_maximum &&
@@ -248,8 +156,8 @@ bool Sessions::window_open(const Session& session) const {
 }
 
 // Rule 13.
-void Sessions::append(Session& session, const Outgoing& message, const Recipient& to,
-                      std::uint64_t body_id) {
+void Inboxes::append(Session& session, const Outgoing& message, const Recipient& to,
+                     std::uint64_t body_id) {
     Inbox& inbox = *session.inbox;
     Item item = item_of(message, to);
     item.body_id = body_id;
@@ -263,15 +171,12 @@ void Sessions::append(Session& session, const Outgoing& message, const Recipient
     const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
     ++context_.counters().inbox_made;
     if (!make_room(session, bytes, item.from_event)) {
-        tell_message(EventKind::kMessageDropped, session, item, message_of(message), kInboxFull);
-        note_dropped(session, 1);
+        events_.copy(EventKind::kMessageDropped, session, item, message_of(message), kInboxFull);
+        notices_.count(session, 1);
         items_.release_body(body_id);
         return;
     }
-    const std::uint64_t n = ++inbox.tail;  // [MQTT-4.6.0-5] [MQTT-4.6.0-6]
-    context_.kv.put(key_of(Table::kItem, session.id, n), record);
-    add_item(inbox, bytes);
-    mark(session);
+    const std::uint64_t n = store_.append(session, record, bytes);
     if (inbox.cursor + 1 != n || !window_open(session)) {
         return;
     }
@@ -279,23 +184,73 @@ void Sessions::append(Session& session, const Outgoing& message, const Recipient
         pump_later(session);
         return;
     }
-    tell_dropped(session, n);
+    notices_.tell(session, n);
     inbox.cursor = n;
     inbox.pushed = std::max(inbox.pushed, n);
     inbox.in_flight.push_back(InFlight{n, body_id, bytes, to.qos, false});  // [MQTT-4.3.2-3]
     inbox.in_flight_bytes += bytes;
-    Delivery& delivery = add_delivery(session, message_index(context_, session.stream, message));
+    Delivery& delivery =
+        add_delivery(*context_.out, session, message_index(context_, session.stream, message));
     delivery.n = n;
     delivery.qos = to.qos;
     delivery.retain = to.retain;
     delivery.subscription_ids = to.ids;
     context_.pushed += pushed_bytes(delivery);
-    tell_message(EventKind::kMessageDelivered, session, item, message_of(message), {});
+    events_.copy(EventKind::kMessageDelivered, session, item, message_of(message), {});
+}
+
+// True when the inbox can take a message of so many bytes, after evicting the oldest waiting ones.
+bool Inboxes::make_room(Session& session, std::uint64_t bytes, bool for_event) {
+    Inbox& inbox = *session.inbox;
+    const std::uint64_t messages_max = context_.meta.limits.inbox_messages_max;
+    const std::uint64_t bytes_max = store_.bytes_allowed();
+    // What is in flight stays. Nothing makes way for a message that has no room beside it.
+    if (inbox.in_flight.size() >= messages_max || inbox.in_flight_bytes + bytes > bytes_max) {
+        return false;
+    }
+    struct Oldest {
+        std::uint64_t n;
+        std::uint64_t body_id;
+        std::uint64_t bytes;
+    };
+    const std::size_t evicted_max =
+        context_.since(1) ? kEvictedMax : std::numeric_limits<std::size_t>::max();
+    std::vector<Oldest> oldest;
+    std::uint64_t freed = 0;
+    const auto fits = [&] {
+        return inbox.messages + 1 <= messages_max + oldest.size() &&
+               inbox.bytes + bytes <= bytes_max + freed;
+    };
+    if (fits()) {
+        return true;
+    }
+    store_.scan(session, inbox.cursor, [&](std::uint64_t n, std::string_view record) {
+        Item item;
+        if (decode(record, item) && !item.received) {
+            oldest.push_back(Oldest{n, item.body_id, held_bytes(item, record)});
+            freed += oldest.back().bytes;
+        }
+        return !fits() && oldest.size() < evicted_max;
+    });
+    const bool fitting = fits();
+    if (!fitting && oldest.size() < evicted_max) {
+        return false;  // nothing more that can be read
+    }
+    for (const Oldest& item : oldest) {
+        // Else one event could be the end of a whole inbox, message by message.
+        if (!for_event) {
+            events_.copy(EventKind::kMessageDropped, session, item.n, kInboxFull);
+        }
+        store_.erase(session, item.n, item.body_id, item.bytes);
+        inbox.cursor = item.n;
+    }
+    notices_.count(session, static_cast<std::uint32_t>(oldest.size()));
+    return fitting || freed >= bytes;  // above a lowered limit it may only become less
 }
 
 // Walks the inbox again for a new connection: PUBREL for what was received, then, by pump(), the
 // rest from the first unacknowledged number on.
-void Sessions::resume(Session& session) {
+void Inboxes::resume(Session& session) {
     if (!session.inbox) {
         return;
     }
@@ -306,28 +261,27 @@ void Sessions::resume(Session& session) {
     }
     std::erase_if(inbox.in_flight, [](const InFlight& item) { return !item.received; });
     inbox.in_flight_bytes = 0;
-    inbox.told = 0;
-    inbox.told_before = 0;
+    DropNotices::resumed(inbox);
     for (const InFlight& item : inbox.in_flight) {
         inbox.in_flight_bytes += item.bytes;
-        Delivery& delivery = add_delivery(session, 0);
+        Delivery& delivery = add_delivery(*context_.out, session, 0);
         delivery.n = item.n;
         delivery.qos = 2;
         delivery.release = true;
     }
-    mark(session);
+    table_.mark(session);
     pump_or_queue(session);
 }
 
 // Pushes a slice now and leaves the rest to the work list.
-void Sessions::pump_or_queue(Session& session) {
+void Inboxes::pump_or_queue(Session& session) {
     std::uint32_t budget = kPumpSlice;
     if (!session.inbox->pumping && pump(session, budget)) {
         pump_later(session);
     }
 }
 
-void Sessions::pump_later(Session& session) {
+void Inboxes::pump_later(Session& session) {
     if (session.inbox->pumping) {
         return;
     }
@@ -338,7 +292,7 @@ void Sessions::pump_later(Session& session) {
     work_.add(std::move(more));
 }
 
-bool Sessions::pump(Session& session, std::uint32_t& budget) {
+bool Inboxes::pump(Session& session, std::uint32_t& budget) {
     const Inbox& inbox = *session.inbox;
     while (inbox.cursor < inbox.tail && window_open(session)) {
         if (budget == 0 || context_.replay_left == 0) {
@@ -352,7 +306,7 @@ bool Sessions::pump(Session& session, std::uint32_t& budget) {
 }
 
 // One scan's worth of pump(). False: the next number would share its packet id with one in flight.
-bool Sessions::pump_some(Session& session, std::uint32_t& budget) {
+bool Inboxes::pump_some(Session& session, std::uint32_t& budget) {
     Inbox& inbox = *session.inbox;
     struct Waiting {
         std::uint64_t n;
@@ -368,7 +322,7 @@ bool Sessions::pump_some(Session& session, std::uint32_t& budget) {
     std::size_t usable = 0;
     std::uint64_t bytes = 0;
     bool scanned_all = true;
-    scan_inbox(session, inbox.cursor, [&](std::uint64_t n, std::string_view record) {
+    store_.scan(session, inbox.cursor, [&](std::uint64_t n, std::string_view record) {
         Item item;
         // Items whose PUBREC was applied are in flight already: walk past them.
         const bool received = !decode(record, item) || item.received;
@@ -379,7 +333,7 @@ bool Sessions::pump_some(Session& session, std::uint32_t& budget) {
         return scanned_all;
     });
     budget -= static_cast<std::uint32_t>(waiting.size());
-    mark(session);
+    table_.mark(session);
     for (const Waiting& next : waiting) {
         if (!window_open(session) || context_.replay_left == 0) {
             return true;
@@ -399,7 +353,7 @@ bool Sessions::pump_some(Session& session, std::uint32_t& budget) {
     return true;
 }
 
-void Sessions::push_waiting(Session& session, std::uint64_t n, std::string_view record) {
+void Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view record) {
     Inbox& inbox = *session.inbox;
     Item item;
     ItemMessage message;
@@ -412,9 +366,9 @@ void Sessions::push_waiting(Session& session, std::uint64_t n, std::string_view 
         n > inbox.pushed && message.expires_at != 0 && message.expires_at <= context_.now();
     if (!found || expired) {
         if (found) {
-            tell_message(EventKind::kMessageDropped, session, item, message, kExpired);
+            events_.copy(EventKind::kMessageDropped, session, item, message, kExpired);
         }
-        drop_item(session, n, item.body_id, held_bytes(item, record));
+        store_.erase(session, n, item.body_id, held_bytes(item, record));
         ++context_.counters().inbox_expired;
         return;
     }
@@ -423,30 +377,25 @@ void Sessions::push_waiting(Session& session, std::uint64_t n, std::string_view 
     in_flight.insert(in_flight_at(session, n), InFlight{n, item.body_id, bytes, item.qos, false});
     inbox.in_flight_bytes += bytes;
     context_.count_replay(message.bytes() + kDeliveryBytes);
-    tell_dropped(session, n);
+    notices_.tell(session, n);
     auto& messages = context_.out->stream(session.stream).messages;
     messages.push_back(Message{SharedBytes::copy(message.topic), SharedBytes::copy(message.body),
                                message.expires_at});
-    Delivery& delivery = add_delivery(session, static_cast<std::uint32_t>(messages.size() - 1));
+    Delivery& delivery =
+        add_delivery(*context_.out, session, static_cast<std::uint32_t>(messages.size() - 1));
     delivery.n = n;
     delivery.qos = item.qos;
     delivery.retain = item.retain;
     delivery.dup = n <= inbox.pushed;  // [MQTT-3.3.1-3] [MQTT-4.3.2-2] [MQTT-4.3.3-2]
     delivery.subscription_ids = item.subscription_ids;
     if (n > inbox.pushed) {
-        tell_message(EventKind::kMessageDelivered, session, item, message, {});
+        events_.copy(EventKind::kMessageDelivered, session, item, message, {});
     }
     inbox.pushed = std::max(inbox.pushed, n);
 }
 
-std::vector<InFlight>::iterator Sessions::in_flight_at(Session& session, std::uint64_t n) {
-    auto& in_flight = session.inbox->in_flight;
-    return std::lower_bound(in_flight.begin(), in_flight.end(), n,
-                            [](const InFlight& a, std::uint64_t other) { return a.n < other; });
-}
-
-std::uint32_t Sessions::pump_slice(const WorkItem& item, std::uint32_t budget, bool& more) {
-    Session* session = find(item.id);
+std::uint32_t Inboxes::pump_slice(const WorkItem& item, std::uint32_t budget, bool& more) {
+    Session* session = table_.find(item.id);
     more = false;
     if (session == nullptr || !session->inbox || !session->inbox->pumping) {
         return 1;
@@ -454,11 +403,16 @@ std::uint32_t Sessions::pump_slice(const WorkItem& item, std::uint32_t budget, b
     std::uint32_t left = budget;
     more = pump(*session, left);
     session->inbox->pumping = more;
-    mark(*session);
+    table_.mark(*session);
     return budget - left;
 }
 
-ResultCode Sessions::acknowledge(const Ack& command, StreamId stream) {
+Session* Inboxes::receiver(std::uint64_t epoch, StreamId stream) {
+    Session* session = table_.owner(epoch, stream);
+    return session != nullptr ? session : table_.find(former_owners_.session_of(epoch, stream));
+}
+
+ResultCode Inboxes::acknowledge(const Ack& command, StreamId stream) {
     for (const AckRange& range : command.ranges) {
         Session* session = receiver(range.epoch, stream);
         if (session == nullptr || !session->inbox) {
@@ -468,9 +422,9 @@ ResultCode Sessions::acknowledge(const Ack& command, StreamId stream) {
         const auto from = in_flight_at(*session, range.first);
         auto to = from;
         while (to != in_flight.end() && to->n <= range.last) {
-            knows_of_dropped(*session->inbox, to->n);
-            tell_message(EventKind::kMessageAcked, *session, to->n, {});
-            drop_item(*session, to->n, to->body_id, to->bytes);
+            DropNotices::confirmed(*session->inbox, to->n);
+            events_.copy(EventKind::kMessageAcked, *session, to->n, {});
+            store_.erase(*session, to->n, to->body_id, to->bytes);
             session->inbox->in_flight_bytes -= to->bytes;
             ++context_.counters().inbox_acknowledged;
             ++to;
@@ -482,7 +436,7 @@ ResultCode Sessions::acknowledge(const Ack& command, StreamId stream) {
 }
 
 // PUBREC: from here on the message is the client's; what is left is the number («MQTT 5.0 §4.3.3»).
-ResultCode Sessions::received(const Received& command, StreamId stream) {
+ResultCode Inboxes::received(const Received& command, StreamId stream) {
     Session* session = receiver(command.epoch, stream);
     if (session == nullptr || !session->inbox) {
         return ResultCode::kStale;
@@ -495,24 +449,24 @@ ResultCode Sessions::received(const Received& command, StreamId stream) {
     if (at->received) {
         return ResultCode::kOk;
     }
-    tell_message(EventKind::kMessageAcked, *session, command.n, {});
+    events_.copy(EventKind::kMessageAcked, *session, command.n, {});
     Inbox& inbox = *session->inbox;
-    Item marker;
-    marker.qos = 2;
-    marker.received = true;
-    std::string record;
-    encode(marker, record);
-    context_.kv.put(key_of(Table::kItem, session->id, command.n), record);
-    items_.release_body(at->body_id);
-    const auto bytes = static_cast<std::uint32_t>(record.size());
-    knows_of_dropped(inbox, command.n);
-    take_bytes(inbox, at->bytes);
-    add_bytes(inbox, bytes);
+    const std::uint32_t bytes = store_.keep_marker(*session, *at);
+    DropNotices::confirmed(inbox, command.n);
     inbox.in_flight_bytes += bytes;
     inbox.in_flight_bytes -= at->bytes;
     *at = InFlight{command.n, 0, bytes, 2, true};
-    mark(*session);
+    table_.mark(*session);
     return ResultCode::kOk;
+}
+
+void Inboxes::withdraw(Session& session, std::uint64_t n, std::uint64_t body_id,
+                       std::uint64_t bytes) {
+    Inbox& inbox = *session.inbox;
+    if (std::erase_if(inbox.in_flight, [n](const InFlight& other) { return other.n == n; }) != 0) {
+        inbox.in_flight_bytes -= bytes;
+    }
+    store_.erase(session, n, body_id, bytes);
 }
 
 }  // namespace causeway::state

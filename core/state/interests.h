@@ -20,6 +20,9 @@
 
 namespace causeway::state {
 
+// How long a command waits for other sets.
+inline constexpr SetMs kSubscribeWaitMs = 5000;
+
 struct WaitingFilter {
     std::uint32_t at = 0;  // in the SUBSCRIBE
     std::string filter;

@@ -33,8 +33,7 @@ Result<> Machine::load() {
     p.retained.load();
     const bool ok = p.context.layout.load(p.context.kv) && p.streams.load() && p.queues.load() &&
                     p.work.load() && p.peers.load() && p.interests.load() && p.fences.load() &&
-                    p.groups.load() && p.former_owners.load() && p.sessions.load() &&
-                    p.records.load();
+                    p.sessions.load() && p.records.load();
     if (!ok) {
         return fail(
             "a record of the state is damaged: refill this node from its peers or a backup");
@@ -208,7 +207,7 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
 
 // With the command that ended the connection: whoever is told of its end comes behind the will.
 void Machine::Parts::publish_wills() {
-    for (const std::uint64_t n : sessions.take_wills()) {
+    for (const std::uint64_t n : sessions.wills.take_fired()) {
         publisher.publish_will(n);
     }
 }
@@ -219,16 +218,18 @@ ResultCode Machine::Parts::perform_session(const CommandHeader& header, ByteRead
     switch (header.kind) {
         case CommandKind::kOpen:
             return with<Open>(in, [&](const Open& c) {
-                const ResultCode code = sessions.open(c, stream, detail);
+                const ResultCode code = sessions.life.open(c, stream, detail);
                 publish_wills();
-                return code == ResultCode::kOk ? sessions.await_wills(c, header, detail) : code;
+                return code == ResultCode::kOk
+                           ? sessions.late_answers.await_wills(c, header, detail)
+                           : code;
             });
         case CommandKind::kClose:
-            return with<Close>(in, [&](const Close& c) { return sessions.close(c, stream); });
+            return with<Close>(in, [&](const Close& c) { return sessions.life.close(c, stream); });
         case CommandKind::kSubscribe:
             return with<Subscribe>(in, [&](const Subscribe& c) {
                 const bool idle = work.empty();
-                const ResultCode code = sessions.subscribe(c, header, detail);
+                const ResultCode code = sessions.subscriptions.subscribe(c, header, detail);
                 // Retained messages of the usual subscription come with its own entry.
                 std::uint32_t left = idle ? kStepBudget : 0;
                 while (left != 0 && !work.empty() && context.replay_left != 0) {
@@ -237,15 +238,18 @@ ResultCode Machine::Parts::perform_session(const CommandHeader& header, ByteRead
                 return code;
             });
         case CommandKind::kUnsubscribe:
-            return with<Unsubscribe>(
-                in, [&](const Unsubscribe& c) { return sessions.unsubscribe(c, stream, detail); });
+            return with<Unsubscribe>(in, [&](const Unsubscribe& c) {
+                return sessions.subscriptions.unsubscribe(c, stream, detail);
+            });
         case CommandKind::kAck:
-            return with<Ack>(in, [&](const Ack& c) { return sessions.acknowledge(c, stream); });
+            return with<Ack>(in,
+                             [&](const Ack& c) { return sessions.inboxes.acknowledge(c, stream); });
         case CommandKind::kReceived:
-            return with<Received>(in,
-                                  [&](const Received& c) { return sessions.received(c, stream); });
+            return with<Received>(
+                in, [&](const Received& c) { return sessions.inboxes.received(c, stream); });
         case CommandKind::kRelease:
-            return with<Release>(in, [&](const Release& c) { return sessions.release(c, stream); });
+            return with<Release>(
+                in, [&](const Release& c) { return sessions.incoming.release(c, stream); });
         default:
             return ResultCode::kInvalid;
     }
@@ -329,21 +333,21 @@ std::uint32_t Machine::Parts::work_slice(WorkItem item, std::uint32_t budget) {
     std::uint32_t done = 0;
     switch (item.kind) {
         case WorkItem::Kind::kDetach:
-            done = sessions.detach_slice(item, budget, more);
+            done = sessions.life.detach_slice(item, budget, more);
             break;
         case WorkItem::Kind::kPump:
-            done = sessions.pump_slice(item, budget, more);
+            done = sessions.inboxes.pump_slice(item, budget, more);
             break;
         case WorkItem::Kind::kReplay:
             if (item.options != 0 && context.since(1) &&
-                sessions.replay_waits(item.id, item.text)) {
+                sessions.store.replay_waits(item.id, item.text)) {
                 work.park(std::move(item));
                 return 1;
             }
             done = retained.replay_slice(item, budget, more);
             break;
         case WorkItem::Kind::kPurge:
-            done = sessions.purge_slice(item, budget, more);
+            done = sessions.sharing.purge_slice(item, budget, more);
             break;
         case WorkItem::Kind::kPeerReplay:
             if (peers.crowded(item.set)) {
@@ -356,10 +360,10 @@ std::uint32_t Machine::Parts::work_slice(WorkItem item, std::uint32_t budget) {
             done = exchange.trim_slice(item, budget, more);
             break;
         case WorkItem::Kind::kFit:
-            done = sessions.fit_slice(item, budget, more);
+            done = sessions.subscriptions.fit_slice(item, budget, more);
             break;
         case WorkItem::Kind::kRegroup:
-            done = sessions.regroup_slice(item, budget, more);
+            done = sessions.sharing.regroup_slice(item, budget, more);
             break;
     }
     if (more) {
@@ -388,11 +392,11 @@ void Machine::Parts::step(bool quiet) {
         context.timers.erase(context.timers.begin());
         std::uint32_t done = 1;
         if (timer.kind == Timer::Kind::kSession) {
-            sessions.on_timer(timer.id);
+            sessions.life.on_timer(timer.id);
         } else if (timer.kind == Timer::Kind::kSubscribe) {
-            sessions.on_subscribe_timer(timer.id);
+            sessions.late_answers.on_timer(timer.id);
         } else if (timer.kind == Timer::Kind::kFormerOwner) {
-            sessions.on_last_word(timer.id);
+            sessions.life.on_last_word(timer.id);
         } else {
             if (expiring.empty()) {
                 done = kept = std::min(left, kExpireBudget);
@@ -446,7 +450,6 @@ void Machine::commit() {
         return;
     }
     p.sessions.flush();
-    p.groups.flush();
     p.queues.flush();
     p.streams.flush();
     p.peers.flush();

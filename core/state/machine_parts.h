@@ -7,15 +7,13 @@
 
 #include "core/state/exchange.h"
 #include "core/state/fences.h"
-#include "core/state/former_owners.h"
-#include "core/state/groups.h"
 #include "core/state/interests.h"
 #include "core/state/machine.h"
 #include "core/state/peers.h"
 #include "core/state/publish.h"
 #include "core/state/records.h"
 #include "core/state/retained.h"
-#include "core/state/sessions.h"
+#include "core/state/session_parts.h"
 #include "core/state/streams.h"
 #include "core/state/work.h"
 
@@ -31,14 +29,14 @@ struct Machine::Parts {
           peers(context, items),
           interests(context, peers),
           fences(context),
-          groups(context),
-          former_owners(context),
-          sessions(context,
-                   {items, queues, streams, work, peers, interests, groups, former_owners}),
-          retained(context, sessions, peers),
+          sessions(context, {items, queues, streams, work, peers, interests}),
+          retained(context, peers, sessions.table, sessions.store, sessions.inboxes),
           records(context),
-          publisher(context, {queues, sessions, retained, peers, fences}),
-          exchange(context, peers, sessions, publisher, work) {}
+          publisher(context, {queues, peers, fences, retained, sessions.table, sessions.incoming,
+                              sessions.sharing, sessions.fanout}),
+          exchange(context,
+                   {peers, work, publisher, sessions.table, sessions.index, sessions.inboxes,
+                    sessions.sharing, sessions.fanout, sessions.late_answers}) {}
 
     Context context;
     Items items;
@@ -48,9 +46,7 @@ struct Machine::Parts {
     Peers peers;
     Interests interests;
     Fences fences;
-    Groups groups;
-    FormerOwners former_owners;
-    Sessions sessions;
+    SessionParts sessions;
     Retained retained;
     Records records;
     Publisher publisher;

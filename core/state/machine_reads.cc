@@ -57,14 +57,22 @@ std::vector<PeerStatus> Machine::peers() const {
     return all;
 }
 
+Memory& Memory::operator+=(const Memory& other) {
+    sessions += other.sessions;
+    indexes += other.indexes;
+    subscriptions += other.subscriptions;
+    trie += other.trie;
+    return *this;
+}
+
 Statistics Machine::statistics() const {
     const Parts& p = *parts_;
     Statistics all;
-    all.sessions = p.sessions.size();
-    all.attached = p.sessions.attached();
-    all.subscriptions = p.sessions.subscriptions();
-    all.inbox_messages = p.sessions.inboxes_messages();
-    all.inbox_bytes = p.sessions.inboxes_bytes();
+    all.sessions = p.sessions.table.size();
+    all.attached = p.sessions.table.attached();
+    all.subscriptions = p.sessions.index.subscriptions();
+    all.inbox_messages = p.sessions.store.total_messages();
+    all.inbox_bytes = p.sessions.store.total_bytes();
     all.retained_messages = p.context.meta.retained_messages;
     all.retained_bytes = p.context.meta.retained_bytes;
     all.bodies = p.items.bodies();
@@ -73,13 +81,16 @@ Statistics Machine::statistics() const {
     all.counters = p.context.meta.counters;
     all.queues = p.queues.status(QueueKind::kOperator);
     all.outboxes = p.queues.status(QueueKind::kOutbox);
-    all.held_interests = p.sessions.held_interests();
+    all.held_interests = p.sessions.index.held_interests();
     all.asked_interests = p.interests.asked();
     all.waiting_subscribes = p.interests.waiting();
     all.fences = p.fences.size();
     all.parked_work = p.work.parked().size();
     all.peers = peers();
-    all.memory = p.sessions.memory();
+    all.memory.sessions = p.sessions.table.sessions_bytes();
+    all.memory.indexes = p.sessions.table.indexes_bytes();
+    all.memory.subscriptions = p.sessions.index.subscriptions_bytes();
+    all.memory.trie = p.sessions.index.trie_bytes();
     return all;
 }
 

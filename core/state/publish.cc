@@ -168,14 +168,13 @@ void Publisher::peer_publish(const Outgoing& message, bool retain_only) {
         keep(message);
     }
     if (!retain_only) {
-        sessions_.deliver(message);
+        fanout_.deliver(message);
     }
 }
 
 ResultCode Publisher::refuse(const Refused& command, StreamId stream) {
-    const Session* session =
-        command.packet_id == 0 ? nullptr : sessions_.owner(command.epoch, stream);
-    if (session != nullptr && !sessions_.may_note_incoming(*session, command.packet_id)) {
+    const Session* session = command.packet_id == 0 ? nullptr : table_.owner(command.epoch, stream);
+    if (session != nullptr && Incoming::holds(*session, command.packet_id)) {
         return ResultCode::kOk;
     }
     // kStale: a gateway withdrew what it had sent.
@@ -187,13 +186,12 @@ ResultCode Publisher::publish(const Publish& command, StreamId stream) {
     Session* session = nullptr;
     if (command.epoch != 0) {
         const bool at_home = context_.layout.owns(command.client_id);
-        session = at_home ? sessions_.owner(command.epoch, stream) : nullptr;
+        session = at_home ? table_.owner(command.epoch, stream) : nullptr;
         if (at_home ? session == nullptr : !fences_.admit(command.client_id, command.epoch)) {
             return ResultCode::kStale;
         }
     }
-    if (command.qos == 2 && session != nullptr &&
-        !sessions_.may_note_incoming(*session, command.packet_id)) {
+    if (command.qos == 2 && session != nullptr && Incoming::holds(*session, command.packet_id)) {
         return ResultCode::kOk;  // sent again: it was accepted the first time
     }
     const SetMs expires_at =
@@ -205,7 +203,7 @@ ResultCode Publisher::publish(const Publish& command, StreamId stream) {
         return checked;
     }
     if (command.qos == 2 && session != nullptr) {
-        sessions_.note_incoming(*session, command.packet_id);
+        incoming_.note(*session, command.packet_id);
     }
     ++context_.counters().publishes;
     Outgoing message;
@@ -226,7 +224,7 @@ ResultCode Publisher::publish(const Publish& command, StreamId stream) {
     if (!ours || command.outputs_only) {
         return ResultCode::kOk;
     }
-    if (sessions_.deliver(message) != 0 || !command.outputs.empty()) {
+    if (fanout_.deliver(message) != 0 || !command.outputs.empty()) {
         return ResultCode::kOk;
     }
     if (context_.wants(EventKind::kMessageDropped)) {
@@ -256,10 +254,10 @@ void Publisher::publish_unlogged(const Publish& command, bool from_peer) {
     if (from_peer) {
         ByteReader filters(command.groups);
         if (filters.at_end()) {
-            sessions_.deliver_unlogged_here(message);
+            fanout_.deliver_unlogged_here(message);
         }
         while (!filters.at_end()) {
-            sessions_.deliver_unlogged_to_group(filters.string(), message);
+            sharing_.deliver_unlogged_to_group(filters.string(), message);
         }
         return;
     }
@@ -273,7 +271,7 @@ void Publisher::publish_unlogged(const Publish& command, bool from_peer) {
         named.sets = std::move(sets);
         encode(CommandHeader{}, bare, named.frame);
     };
-    Sessions::Elsewhere elsewhere = sessions_.deliver_unlogged(message);
+    Fanout::Elsewhere elsewhere = fanout_.deliver_unlogged(message);
     if (!elsewhere.sets.empty()) {
         name(std::move(elsewhere.sets));
     }
@@ -343,7 +341,7 @@ void Publisher::publish_late_will(const SharedBytes& record, std::string_view ou
     perform_outputs(outputs, Origin{message.topic, message.client_id, message.expires_at});
     context_.entry = &record;
     if (ours) {
-        sessions_.deliver(message);
+        fanout_.deliver(message);
     }
     context_.entry = entry;
 }

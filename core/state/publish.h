@@ -4,31 +4,41 @@
 
 #include <string_view>
 
+#include "core/state/context.h"
+#include "core/state/fanout.h"
 #include "core/state/fences.h"
+#include "core/state/incoming.h"
 #include "core/state/peers.h"
 #include "core/state/queues.h"
 #include "core/state/retained.h"
-#include "core/state/sessions.h"
+#include "core/state/session_table.h"
+#include "core/state/share.h"
 
 namespace causeway::state {
 
 class Publisher {
 public:
-    // The tables it works with.
-    struct Tables {
+    // The parts it works with.
+    struct Uses {
         Queues& queues;
-        Sessions& sessions;
-        Retained& retained;
         Peers& peers;
         Fences& fences;
+        Retained& retained;
+        SessionTable& table;
+        Incoming& incoming;
+        Sharing& sharing;
+        Fanout& fanout;
     };
-    Publisher(Context& context, const Tables& tables)
+    Publisher(Context& context, const Uses& uses)
         : context_(context),
-          queues_(tables.queues),
-          sessions_(tables.sessions),
-          retained_(tables.retained),
-          peers_(tables.peers),
-          fences_(tables.fences) {}
+          queues_(uses.queues),
+          peers_(uses.peers),
+          fences_(uses.fences),
+          retained_(uses.retained),
+          table_(uses.table),
+          incoming_(uses.incoming),
+          sharing_(uses.sharing),
+          fanout_(uses.fanout) {}
 
     ResultCode publish(const Publish& command, StreamId stream);
     // A publish the leader could not take. kOk for one of QoS 2 whose packet id is known: it was
@@ -66,10 +76,13 @@ private:
 
     Context& context_;
     Queues& queues_;
-    Sessions& sessions_;
-    Retained& retained_;
     Peers& peers_;
     Fences& fences_;
+    Retained& retained_;
+    SessionTable& table_;
+    Incoming& incoming_;
+    Sharing& sharing_;
+    Fanout& fanout_;
 };
 
 }  // namespace causeway::state

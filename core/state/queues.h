@@ -26,6 +26,7 @@ namespace causeway::state {
 
 enum class QueueKind : char { kOperator = 'q', kOutbox = 'o', kSelf = 's' };
 
+// Large because it is a plain record: the one row of a queue, and what memory adds to it.
 struct Queue {
     std::uint64_t id = 0;
     QueueKind kind{};

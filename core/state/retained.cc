@@ -147,7 +147,7 @@ void Retained::put(const Outgoing& message) {
 
 std::uint32_t Retained::replay_slice(WorkItem& item, std::uint32_t budget, bool& more) {
     more = false;
-    Session* session = sessions_.find(item.id);
+    Session* session = table_.find(item.id);
     if (session == nullptr || !subscribed(*session, item.text)) {
         return 1;
     }
@@ -155,12 +155,12 @@ std::uint32_t Retained::replay_slice(WorkItem& item, std::uint32_t budget, bool&
     subscription.identifier = item.identifier;
     subscription.qos = item.options;
     const auto deliver = [&](const Outgoing& message) {
-        sessions_.deliver_retained(*session, message, subscription);
+        inboxes_.deliver_retained(*session, message, subscription);
     };
     if (subscription.qos == 0 || !context_.since(1)) {
         return visit_slice(item, budget, more, deliver);
     }
-    const Sessions::Room room = sessions_.room(*session);
+    const InboxStore::Room room = store_.room(*session);
     const std::uint64_t beyond = context_.replay_left - std::min(context_.replay_left, room.bytes);
     context_.replay_left -= beyond;
     budget = static_cast<std::uint32_t>(std::min<std::uint64_t>(budget, room.messages));

@@ -10,7 +10,11 @@
 
 #include <absl/functional/function_ref.h>
 
-#include "core/state/sessions.h"
+#include "core/state/context.h"
+#include "core/state/inbox.h"
+#include "core/state/inbox_store.h"
+#include "core/state/peers.h"
+#include "core/state/session_table.h"
 
 namespace causeway::state {
 
@@ -22,8 +26,9 @@ struct RetainedNeed {
 
 class Retained {
 public:
-    Retained(Context& context, Sessions& sessions, Peers& peers)
-        : context_(context), sessions_(sessions), peers_(peers) {}
+    Retained(Context& context, Peers& peers, SessionTable& table, const InboxStore& store,
+             Inboxes& inboxes)
+        : context_(context), peers_(peers), table_(table), store_(store), inboxes_(inboxes) {}
 
     void load();
     // Adds what keeping this body under the topic takes; forgetting (an empty payload) is free.
@@ -49,8 +54,10 @@ private:
     // Effect: expire() is due then; 0: not at all.
     void arm(SetMs at);
     Context& context_;
-    Sessions& sessions_;
     Peers& peers_;
+    SessionTable& table_;
+    const InboxStore& store_;
+    Inboxes& inboxes_;
     SetMs timer_at_ = 0;  // no message in the list is due before
     std::string scratch_;
 };

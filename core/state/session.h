@@ -2,15 +2,20 @@
 // the QoS 2 state of what it sends. In memory for every session; the table has a record of each,
 // written with the commit after a change.
 //
-// Inbox. Numbers 1..tail in order of arrival. Items up to `cursor` were pushed to the owner; those
-// of them that are not yet acknowledged are in `in_flight`. Pushing happens inside apply, so every
-// replica knows what was pushed (docs/decisions/0003). Invariants: in_flight is sorted by n and its
-// numbers are
-// <= cursor <= tail; in_flight.size() <= receive_maximum; last in_flight - first < 65,535, so
-// packet ids are unique. Nothing is pushed while 2 MiB or more are in flight: a gateway closes who
-// has too much unread, and would do so at each of its returns.
+// It is one record so that a part needs no map of its own, which would cost every session memory
+// and every message a lookup. Any part may read a field, but only one changes it, and that part's
+// header has the invariants:
+//   SessionTable   id, client_id, epoch, stream, nonce, attached, dirty
+//   Sessions       expiry_s, expires_at, receive_maximum, present
+//   Wills          will, will_at
+//   Subscriptions  subscriptions
+//   Incoming       incoming
+//   InboxStore     inbox, and in it tail, messages, bytes, gap, gap_end, replay_waits
+//   Inboxes        direct, and in the inbox cursor, pushed, in_flight, in_flight_bytes, pumping
+//   DropNotices    in the inbox dropped, told, told_before
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -45,13 +50,13 @@ struct Inbox {
     std::uint64_t pushed = 0;  // the highest cursor ever: what is resent below it carries DUP
     std::uint64_t bytes = 0;
     std::vector<InFlight> in_flight;
-    std::uint64_t gap_end = 0;          // no item in the gap before it; in memory only, see room.cc
+    std::uint64_t gap_end = 0;          // no item in the gap before it; in memory only
     std::uint32_t in_flight_bytes = 0;  // the sum of theirs: 2 MiB and a message at most
     std::uint32_t messages = 0;         // in flight and waiting
     std::uint32_t dropped = 0;          // for want of room, and the client does not know of it yet
     std::uint32_t told = 0;             // of those, it was sent word by this connection
     std::uint32_t told_before = 0;      // what number, its lower half; 0: it wanted no word
-    std::uint16_t gap = 0;              // how many numbers, as packed in room.cc
+    std::uint16_t gap = 0;              // how many numbers, as packed in inbox_store.cc
     bool pumping = false;               // a work item will go on pushing
     bool replay_waits = false;          // retained messages wait for room
 };
@@ -86,6 +91,21 @@ struct Session {
     std::vector<Subscription> subscriptions;  // sorted by filter
     std::vector<std::uint16_t> incoming;      // QoS 2 packet ids received and not released, sorted
 };
+
+// The first subscription that is not before the filter.
+inline std::vector<Subscription>::iterator subscription_at(Session& session,
+                                                           std::string_view filter) {
+    return std::lower_bound(
+        session.subscriptions.begin(), session.subscriptions.end(), filter,
+        [](const Subscription& held, std::string_view other) { return held.filter < other; });
+}
+
+// Null: it has none of exactly this filter.
+inline Subscription* subscription_of(Session& session, std::string_view filter) {
+    const auto at = subscription_at(session, filter);
+    // [MQTT-3.10.4-1]
+    return at == session.subscriptions.end() || at->filter != filter ? nullptr : &*at;
+}
 
 // What a string of this text holds on the heap: nothing up to 15 bytes.
 inline std::size_t heap_bytes(std::string_view text) {

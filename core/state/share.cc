@@ -1,13 +1,12 @@
-// Shared subscriptions: whose turn it is, and what becomes of messages whose member left (MQTT 5.0
-// §4.8.2). The set of a topic chooses among its own sessions and the other sets with members; a
-// message that another set was chosen for goes there by its stream, and that set chooses among its
-// sessions.
+#include "core/state/share.h"
+
 #include <algorithm>
+#include <cstddef>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "core/message/topic.h"
-#include "core/state/sessions.h"
-#include "core/state/tables.h"
 
 namespace causeway::state {
 namespace {
@@ -15,87 +14,26 @@ namespace {
 // Members whose waiting messages a new connection asks for.
 constexpr std::size_t kWakeMax = 64;
 
-Member member_of(Session& session, const Subscription& subscription) {
-    Member member;
-    member.session = &session;
-    member.identifier = subscription.identifier;
-    member.qos = subscription.qos;
-    member.retain_as_published = subscription.retain_as_published;
-    return member;
+bool in_group(const Session& session) {
+    return std::any_of(session.subscriptions.begin(), session.subscriptions.end(),
+                       [](const Subscription& held) { return is_shared_filter(held.filter); });
 }
 
 }  // namespace
 
-void Sessions::link(Session& session, const Subscription& subscription) {
-    ++subscription_count_;
-    filter_bytes_ += heap_bytes(subscription.filter);
-    if (parse_shared_filter(subscription.filter)) {
-        join(subscription.filter, member_of(session, subscription));
-        return;
-    }
-    trie_.insert(subscription.filter,
-                 Target{&session, subscription.identifier, subscription.qos, subscription.no_local,
-                        subscription.retain_as_published, false});
-}
-
-void Sessions::unlink(Session& session, std::string_view filter) {
-    --subscription_count_;
-    filter_bytes_ -= heap_bytes(filter);
-    if (parse_shared_filter(filter)) {
-        leave(filter, session.id);
-        return;
-    }
-    trie_.erase(filter, [&](const Target& target) { return target.session == &session; });
-}
-
-void Sessions::join(std::string_view filter, const Member& member) {
-    if (groups_.join(filter, member)) {
-        Target target;
-        target.identifier = groups_.slot_of(filter);
-        target.shared = true;
-        trie_.insert(parse_shared_filter(filter)->filter, target);
-    }
-}
-
-bool Sessions::leave(std::string_view filter, std::uint64_t order) {
-    const Group* group = groups_.find(filter);
-    const bool member = group != nullptr &&
-                        std::any_of(group->members.begin(), group->members.end(),
-                                    [&](const Member& other) { return other.order() == order; });
-    if (!member) {
-        return false;
-    }
-    const std::uint32_t slot = groups_.slot_of(filter);
-    if (groups_.leave(filter, order)) {
-        trie_.erase(parse_shared_filter(filter)->filter, [&](const Target& target) {
-            return target.shared && target.identifier == slot;
-        });
-    }
-    return true;
-}
-
-bool Sessions::has_own_subscription(std::string_view filter) {
-    if (!parse_shared_filter(filter)) {
-        return trie_.find(filter, [](const Target& target) { return target.session != nullptr; }) !=
-               nullptr;
-    }
-    const Group* group = groups_.find(filter);
-    return group != nullptr && group->members.front().session != nullptr;  // sessions come first
-}
-
 // 3: takes it at once. 2: when its window opens. 1: when it comes back. 0: not at all.
-int Sessions::readiness(const Member& member, bool keep) const {
+int Sharing::readiness(const Member& member, bool keep) const {
     if (member.session == nullptr) {
         return 3;
     }
     const Session& session = *member.session;
     if (session.attached && streams_.alive(session.stream)) {
-        return !session.inbox || window_open(session) ? 3 : 2;
+        return !session.inbox || inboxes_.window_open(session) ? 3 : 2;
     }
     return keep && session.inbox && member.qos != 0 ? 1 : 0;
 }
 
-const Member* Sessions::choose(Group& group, const GroupChoice& choice) {
+const Member* Sharing::choose(Group& group, const GroupChoice& choice) {
     const std::uint64_t last = choice.unlogged ? group.last_unlogged : group.last;
     const auto& members = group.members;
     const auto after = std::upper_bound(
@@ -120,17 +58,20 @@ const Member* Sessions::choose(Group& group, const GroupChoice& choice) {
     return best;
 }
 
-void Sessions::collect_group(Group& group, const Outgoing& message, bool unlogged) {
+std::optional<Sharing::Chosen> Sharing::choose_for(std::uint32_t slot, const Outgoing& message,
+                                                   bool unlogged) {
+    Group& group = groups_.at(slot);
     GroupChoice choice;
     choice.unlogged = unlogged;
     choice.keep = message.qos != 0;
     const Member* member = choose(group, choice);
-    if (member != nullptr) {
-        chosen_.push_back(Chosen{*member, group.filter});
+    if (member == nullptr) {
+        return std::nullopt;
     }
+    return Chosen{*member, group.filter};
 }
 
-Sessions::Recipient Sessions::recipient_of(const Member& member, std::string_view filter) {
+Recipient Sharing::recipient_of(const Member& member, std::string_view filter) {
     Recipient to;
     to.session = member.session;
     to.qos = member.qos;  // [MQTT-4.8.2-3]
@@ -142,29 +83,24 @@ Sessions::Recipient Sessions::recipient_of(const Member& member, std::string_vie
     return to;
 }
 
-void Sessions::send_to_group_of(GroupId set, std::string_view filter, const Outgoing& message) {
+void Sharing::send_to_group_of(GroupId set, std::string_view filter, const Outgoing& message) {
     PeerItem item = peer_item_of(message, PeerItemKind::kGroup);
     item.filter = filter;
     peers_.append(set, item);
 }
 
-bool Sessions::hand_to(const Member& member, std::string_view filter, const Outgoing& message) {
+void Sharing::hand_to(const Member& member, std::string_view filter, const Outgoing& message) {
     if (member.session == nullptr) {
         send_to_group_of(member.set, filter, message);
-        return true;
+        return;
     }
     Recipient to = recipient_of(member, filter);
     to.qos = std::min(to.qos, message.qos);
     to.retain = to.retain && message.retain;
-    if (to.qos != 0 && to.session->inbox) {
-        append(*to.session, message, to, 0);
-    } else {
-        push_direct(*to.session, message, to);
-    }
-    return true;
+    inboxes_.deliver(message, to);
 }
 
-void Sessions::deliver_to_group(std::string_view filter, const Outgoing& message) {
+void Sharing::deliver_to_group(std::string_view filter, const Outgoing& message) {
     const bool here = context_.layout.owns(message.topic);
     GroupChoice choice;
     choice.own_sessions_only = !here;
@@ -180,7 +116,7 @@ void Sessions::deliver_to_group(std::string_view filter, const Outgoing& message
     }
 }
 
-void Sessions::deliver_unlogged_to_group(std::string_view filter, const Outgoing& message) {
+void Sharing::deliver_unlogged_to_group(std::string_view filter, const Outgoing& message) {
     Group* group = groups_.find(filter);
     GroupChoice choice;
     choice.own_sessions_only = true;
@@ -191,25 +127,24 @@ void Sessions::deliver_unlogged_to_group(std::string_view filter, const Outgoing
     }
 }
 
-// --- when a member leaves ------------------------------------------------------------------------
-
-void Sessions::regroup(const Session& session) {
+void Sharing::regroup(const Session& session) {
     if (!session.inbox || session.inbox->messages == 0) {
         return;
     }
     WorkItem work;
     work.kind = WorkItem::Kind::kRegroup;
     work.id = session.id;
-    work.after = before_first(*session.inbox);
+    work.after = store_.before_first(*session.inbox);
     work_.add(std::move(work));
 }
 
-bool Sessions::in_group(const Session& session) {
-    return std::any_of(session.subscriptions.begin(), session.subscriptions.end(),
-                       [](const Subscription& held) { return is_shared_filter(held.filter); });
+void Sharing::detached(const Session& session) {
+    if (in_group(session)) {
+        regroup(session);
+    }
 }
 
-void Sessions::wake_group(const Session& session, std::string_view filter) {
+void Sharing::wake_group(const Session& session, std::string_view filter) {
     const Group* group = groups_.find(filter);
     std::size_t left = kWakeMax;
     for (std::size_t i = 0; group != nullptr && i < group->members.size() && left != 0; ++i) {
@@ -221,8 +156,16 @@ void Sessions::wake_group(const Session& session, std::string_view filter) {
     }
 }
 
+void Sharing::attached(const Session& session) {
+    for (const Subscription& held : session.subscriptions) {
+        if (is_shared_filter(held.filter)) {
+            wake_group(session, held.filter);
+        }
+    }
+}
+
 // `from` keeps what nobody else can take at once; null: the session has ended.
-bool Sessions::hand_over(const Item& item, const ItemMessage& message, const Session* from) {
+bool Sharing::hand_over(const Item& item, const ItemMessage& message, const Session* from) {
     Outgoing outgoing;
     outgoing.topic = message.topic;
     outgoing.body = message.body;
@@ -240,7 +183,8 @@ bool Sessions::hand_over(const Item& item, const ItemMessage& message, const Ses
     Group* group = groups_.find(item.group);
     const Member* member = group == nullptr ? nullptr : choose(*group, choice);
     if (member != nullptr) {
-        return hand_to(*member, item.group, outgoing);
+        hand_to(*member, item.group, outgoing);
+        return true;
     }
     if (from == nullptr && !here) {
         send_to_group_of(context_.layout.owner(message.topic), item.group, outgoing);
@@ -249,16 +193,16 @@ bool Sessions::hand_over(const Item& item, const ItemMessage& message, const Ses
     return false;
 }
 
-std::uint32_t Sessions::regroup_slice(WorkItem& work, std::uint32_t budget, bool& more) {
-    Session* session = find(work.id);
+std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool& more) {
+    Session* session = table_.find(work.id);
     more = false;
     if (session == nullptr || !session->inbox) {
         return 1;
     }
-    Inbox& inbox = *session->inbox;
+    const Inbox& inbox = *session->inbox;
     std::vector<std::pair<std::uint64_t, std::string>> found;
     std::uint32_t looked_at = 0;
-    scan_inbox(*session, work.after, [&](std::uint64_t n, std::string_view record) {
+    store_.scan(*session, work.after, [&](std::uint64_t n, std::string_view record) {
         Item item;
         // Begun at QoS 2, or with a client that is there: finished where it was begun
         // [MQTT-4.8.2-4].
@@ -282,27 +226,22 @@ std::uint32_t Sessions::regroup_slice(WorkItem& work, std::uint32_t budget, bool
             !hand_over(item, message, session)) {
             continue;
         }
-        const std::uint64_t bytes = held_bytes(item, record);
-        if (std::erase_if(inbox.in_flight,
-                          [n = n](const InFlight& other) { return other.n == n; }) != 0) {
-            inbox.in_flight_bytes -= bytes;
-        }
-        drop_item(*session, n, item.body_id, bytes);
+        inboxes_.withdraw(*session, n, item.body_id, held_bytes(item, record));
         ++context_.counters().inbox_handed_over;
     }
     return looked_at + 1;
 }
 
-void Sessions::hand_over_purged(std::uint64_t n, std::string_view record, std::uint64_t pushed) {
-    Item item;
-    ItemMessage message;
-    std::string body;
-    const bool begun = n <= pushed;
-    // [MQTT-4.8.2-5]
-    if (decode(record, item) && !item.group.empty() && !item.received &&
-        !(begun && item.qos == 2) && items_.message_of(item, body, message)) {
-        hand_over(item, message, nullptr);
-    }
+std::uint32_t Sharing::purge_slice(WorkItem& work, std::uint32_t budget, bool& more) {
+    return store_.purge_slice(work, budget, more, [&](const Item& item, bool begun) {
+        ItemMessage message;
+        std::string body;
+        // [MQTT-4.8.2-5]
+        if (!item.group.empty() && !item.received && !(begun && item.qos == 2) &&
+            items_.message_of(item, body, message)) {
+            hand_over(item, message, nullptr);
+        }
+    });
 }
 
 }  // namespace causeway::state

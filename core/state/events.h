@@ -1,0 +1,43 @@
+// The events of sessions and their messages, for the rules (core/message/event.h). Apply thread
+// only.
+//
+// Invariants:
+// - An event is made only while an entry is applied and the rules ask for its kind. Otherwise it
+//   costs one test of a mask.
+// - A message that a rule made of an event makes no event itself, so events cannot feed each other.
+// - Making an event changes no session.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "core/state/context.h"
+#include "core/state/item.h"
+#include "core/state/queues.h"
+#include "core/state/session.h"
+
+namespace causeway::state {
+
+class Events {
+public:
+    Events(const Context& context, const Items& items, Queues& queues)
+        : context_(context), items_(items), queues_(queues) {}
+
+    void opened(const Session& session, const Open& command);
+    void refused(const Open& command);
+    void detached(const Session& session, std::string_view why);
+    void subscription(EventKind kind, const Session& session, std::string_view filter,
+                      std::uint8_t qos);
+    // What became of `item`, the copy that this session has of the message.
+    void copy(EventKind kind, const Session& session, const Item& item, const ItemMessage& message,
+              std::string_view why);
+    // The same for item `n` of its inbox.
+    void copy(EventKind kind, const Session& session, std::uint64_t n, std::string_view why);
+
+private:
+    const Context& context_;
+    const Items& items_;
+    Queues& queues_;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,116 @@
+// Sends messages to one session: through its inbox and the window of its connection, or past the
+// inbox for QoS 0 and for a session that has none. Pushing happens inside apply, so every replica
+// knows what was pushed (docs/decisions/0003). Apply thread only.
+//
+// Invariants:
+// - Items are pushed in the order of their numbers, and `cursor` is never beyond `tail`. An item up
+//   to `cursor` is either gone or in `in_flight`, which is sorted by number. Beyond `cursor` only
+//   items whose PUBREC came on an earlier connection are in flight.
+// - The first and the last number in flight are less than 65,535 apart, so their packet ids differ.
+// - No item is pushed while receive_maximum items or 2 MiB are in flight. A gateway closes a
+//   connection that has too much unread, and would do so each time the client returns.
+// - No item is pushed while the session waits for the last word of its former owner.
+// - An item that was pushed before carries DUP and does not expire.
+// - In a full inbox the oldest waiting items make way. Those in flight never do.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "core/state/context.h"
+#include "core/state/drop_notices.h"
+#include "core/state/events.h"
+#include "core/state/former_owners.h"
+#include "core/state/inbox_store.h"
+#include "core/state/item.h"
+#include "core/state/outgoing.h"
+#include "core/state/recipient.h"
+#include "core/state/session_table.h"
+#include "core/state/streams.h"
+#include "core/state/work.h"
+
+namespace causeway::state {
+
+class Inboxes {
+public:
+    // The parts it works with.
+    struct Uses {
+        SessionTable& table;
+        Items& items;
+        WorkList& work;
+        const Streams& streams;
+        const FormerOwners& former_owners;
+        Events& events;
+        InboxStore& store;
+        DropNotices& notices;
+    };
+    Inboxes(Context& context, const Uses& uses)
+        : context_(context),
+          table_(uses.table),
+          items_(uses.items),
+          work_(uses.work),
+          streams_(uses.streams),
+          former_owners_(uses.former_owners),
+          events_(uses.events),
+          store_(uses.store),
+          notices_(uses.notices) {}
+
+    // Effect: reads the inbox of a session that was loaded. False: a row is damaged.
+    bool load(Session& session);
+
+    // Effect: the copy is appended to the inbox if it is durable, and else pushed if a connection
+    // is there. `body_id`: the stored message that durable copies share, of which this one takes
+    // over a reference; 0: it holds its own.
+    void deliver(const Outgoing& message, const Recipient& to, std::uint64_t body_id = 0);
+    // The same for each recipient. A message with several durable copies is stored once.
+    void deliver_all(const Outgoing& message, const std::vector<Recipient>& recipients);
+    // A retained message for one session and subscription.
+    void deliver_retained(Session& session, const Outgoing& message,
+                          const Subscription& subscription);
+    // The same from another set, if the session still has the subscription.
+    void deliver_retained_from_peer(std::uint64_t session_id, std::string_view filter,
+                                    const Outgoing& message);
+
+    // PUBACK and PUBCOMP. Ranges of a connection that may no longer speak are ignored.
+    ResultCode acknowledge(const Ack& command, StreamId stream);
+    // PUBREC. kStale: it is from such a connection. kNotFound: the number is not in flight.
+    ResultCode received(const Received& command, StreamId stream);
+    // Effect: an item that somebody else has taken over is gone, in flight or not.
+    void withdraw(Session& session, std::uint64_t n, std::uint64_t body_id, std::uint64_t bytes);
+
+    // Effect: a new connection is sent what is not acknowledged yet.
+    void resume(Session& session);
+    // A slice of pushing what waits; returns the units done and sets `more`.
+    std::uint32_t pump_slice(const WorkItem& item, std::uint32_t budget, bool& more);
+    // Whether an item could be pushed now. Precondition: the session has an inbox.
+    [[nodiscard]] bool window_open(const Session& session) const;
+
+private:
+    // The session that this connection owns, or that waits for its last word: of what its client
+    // has received both may speak.
+    [[nodiscard]] Session* receiver(std::uint64_t epoch, StreamId stream);
+    void push_direct(Session& session, const Outgoing& message, const Recipient& to);
+    void append(Session& session, const Outgoing& message, const Recipient& to,
+                std::uint64_t body_id);
+    bool make_room(Session& session, std::uint64_t bytes, bool for_event);
+    // Pushes waiting items while the window is open; counts those it looks at off `budget`. True:
+    // more could go at once.
+    bool pump(Session& session, std::uint32_t& budget);
+    bool pump_some(Session& session, std::uint32_t& budget);
+    void pump_or_queue(Session& session);
+    void pump_later(Session& session);
+    void push_waiting(Session& session, std::uint64_t n, std::string_view record);
+
+    Context& context_;
+    SessionTable& table_;
+    Items& items_;
+    WorkList& work_;
+    const Streams& streams_;
+    const FormerOwners& former_owners_;
+    Events& events_;
+    InboxStore& store_;
+    DropNotices& notices_;
+};
+
+}  // namespace causeway::state

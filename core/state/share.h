@@ -1,0 +1,109 @@
+// Shared subscriptions: whose turn it is, and what becomes of messages whose member left (MQTT 5.0
+// §4.8.2). The set of a topic chooses among its own sessions and the other sets with members; a
+// message that another set was chosen for goes there by its stream, and that set chooses among its
+// sessions. Apply thread only.
+//
+// Invariants:
+// - A message goes to one member of a group: the next in turn among those that are readiest.
+// - Messages that are not in the log have a turn of their own, so they change nothing that is
+//   replicated.
+// - Regrouping takes a message out of an inbox only after it has handed it to another member.
+// - A session that is attached keeps what is in flight to it. One that is away or has ended hands
+//   over nothing that it was sent at QoS 2.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "core/state/context.h"
+#include "core/state/groups.h"
+#include "core/state/inbox.h"
+#include "core/state/inbox_store.h"
+#include "core/state/item.h"
+#include "core/state/peers.h"
+#include "core/state/session_table.h"
+#include "core/state/streams.h"
+#include "core/state/work.h"
+
+namespace causeway::state {
+
+class Sharing {
+public:
+    // The parts it works with.
+    struct Uses {
+        SessionTable& table;
+        const Items& items;
+        WorkList& work;
+        const Streams& streams;
+        Peers& peers;
+        Groups& groups;
+        InboxStore& store;
+        Inboxes& inboxes;
+    };
+    Sharing(Context& context, const Uses& uses)
+        : context_(context),
+          table_(uses.table),
+          items_(uses.items),
+          work_(uses.work),
+          streams_(uses.streams),
+          peers_(uses.peers),
+          groups_(uses.groups),
+          store_(uses.store),
+          inboxes_(uses.inboxes) {}
+
+    struct Chosen {
+        Member member;
+        std::string_view filter;
+    };
+    // Effect: the turn of the group in this slot moves on. Nothing: no member can take the message.
+    std::optional<Chosen> choose_for(std::uint32_t slot, const Outgoing& message, bool unlogged);
+    // Precondition: the member is a session.
+    static Recipient recipient_of(const Member& member, std::string_view filter);
+    // Effect: the other set is to choose among its members.
+    void send_to_group_of(GroupId set, std::string_view filter, const Outgoing& message);
+    // A message for one member of a shared subscription, from another set.
+    void deliver_to_group(std::string_view filter, const Outgoing& message);
+    void deliver_unlogged_to_group(std::string_view filter, const Outgoing& message);
+
+    // Effect: what waits for members that are away is offered to the others, now that the session
+    // is among them.
+    void wake_group(const Session& session, std::string_view filter);
+    // The same for all its groups.
+    void attached(const Session& session);
+    // Effect: what waits in the session's inbox is offered to the other members.
+    void regroup(const Session& session);
+    // The same, if it is a member of any group.
+    void detached(const Session& session);
+
+    // Slices of long work; each returns the units done and sets `more`.
+    std::uint32_t regroup_slice(WorkItem& work, std::uint32_t budget, bool& more);
+    // Purges the inbox of a session that has ended. What it had from groups goes to other members.
+    std::uint32_t purge_slice(WorkItem& work, std::uint32_t budget, bool& more);
+
+private:
+    struct GroupChoice {
+        bool own_sessions_only = false;  // another set has chosen this one
+        bool unlogged = false;
+        bool keep = false;      // who is away may get it when it comes back
+        int readiness_min = 1;  // see readiness()
+        const Session* except = nullptr;
+    };
+    [[nodiscard]] int readiness(const Member& member, bool keep) const;
+    // The member whose turn it is, of those that are readiest; null: nobody.
+    const Member* choose(Group& group, const GroupChoice& choice);
+    void hand_to(const Member& member, std::string_view filter, const Outgoing& message);
+    bool hand_over(const Item& item, const ItemMessage& message, const Session* from);
+
+    Context& context_;
+    SessionTable& table_;
+    const Items& items_;
+    WorkList& work_;
+    const Streams& streams_;
+    Peers& peers_;
+    Groups& groups_;
+    InboxStore& store_;
+    Inboxes& inboxes_;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,137 @@
+#include "core/state/subscription_index.h"
+
+#include <algorithm>
+#include <string>
+
+#include "core/message/topic.h"
+#include "core/state/tables.h"
+
+namespace causeway::state {
+namespace {
+
+bool is_set(const Target& target) { return target.session == nullptr && !target.shared; }
+
+Member member_of(Session& session, const Subscription& subscription) {
+    Member member;
+    member.session = &session;
+    member.identifier = subscription.identifier;
+    member.qos = subscription.qos;
+    member.retain_as_published = subscription.retain_as_published;
+    return member;
+}
+
+}  // namespace
+
+void SubscriptionIndex::load_interests() {
+    const std::string prefix = key_of(Table::kInterest);
+    context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view) {
+        link_set(GroupId(static_cast<std::uint32_t>(ByteReader(key.substr(1)).key_u64())),
+                 key.substr(9));
+        return true;
+    });
+}
+
+void SubscriptionIndex::link(Session& session, const Subscription& subscription) {
+    ++subscription_count_;
+    filter_bytes_ += heap_bytes(subscription.filter);
+    if (parse_shared_filter(subscription.filter)) {
+        join(subscription.filter, member_of(session, subscription));
+        return;
+    }
+    trie_.insert(subscription.filter,
+                 Target{&session, subscription.identifier, subscription.qos, subscription.no_local,
+                        subscription.retain_as_published, false});
+}
+
+void SubscriptionIndex::unlink(Session& session, std::string_view filter) {
+    --subscription_count_;
+    filter_bytes_ -= heap_bytes(filter);
+    if (parse_shared_filter(filter)) {
+        leave(filter, session.id);
+        return;
+    }
+    trie_.erase(filter, [&](const Target& target) { return target.session == &session; });
+}
+
+void SubscriptionIndex::join(std::string_view filter, const Member& member) {
+    if (groups_.join(filter, member)) {
+        Target target;
+        target.identifier = groups_.slot_of(filter);
+        target.shared = true;
+        trie_.insert(parse_shared_filter(filter)->filter, target);
+    }
+}
+
+bool SubscriptionIndex::leave(std::string_view filter, std::uint64_t order) {
+    const Group* group = groups_.find(filter);
+    const bool member = group != nullptr &&
+                        std::any_of(group->members.begin(), group->members.end(),
+                                    [&](const Member& other) { return other.order() == order; });
+    if (!member) {
+        return false;
+    }
+    const std::uint32_t slot = groups_.slot_of(filter);
+    if (groups_.leave(filter, order)) {
+        trie_.erase(parse_shared_filter(filter)->filter, [&](const Target& target) {
+            return target.shared && target.identifier == slot;
+        });
+    }
+    return true;
+}
+
+bool SubscriptionIndex::has_own_subscription(std::string_view filter) {
+    if (!parse_shared_filter(filter)) {
+        return trie_.find(filter, [](const Target& target) { return target.session != nullptr; }) !=
+               nullptr;
+    }
+    const Group* group = groups_.find(filter);
+    return group != nullptr && group->members.front().session != nullptr;  // sessions come first
+}
+
+bool SubscriptionIndex::link_set(GroupId set, std::string_view filter) {
+    if (parse_shared_filter(filter)) {
+        Member member;
+        member.set = set;
+        const Group* group = groups_.find(filter);
+        if (group != nullptr &&
+            std::any_of(group->members.begin(), group->members.end(),
+                        [&](const Member& other) { return other.order() == member.order(); })) {
+            return false;
+        }
+        join(filter, member);
+    } else {
+        const auto same = [&](const Target& target) {
+            return is_set(target) && target.identifier == set.value();
+        };
+        if (trie_.find(filter, same) != nullptr) {
+            return false;
+        }
+        Target target;
+        target.identifier = set.value();
+        trie_.insert(filter, target);
+    }
+    ++held_interests_;
+    return true;
+}
+
+void SubscriptionIndex::add_interest(GroupId set, std::string_view filter) {
+    if (!link_set(set, filter)) {
+        return;
+    }
+    context_.kv.put(key_of(Table::kInterest, set.value(), filter), {});
+}
+
+void SubscriptionIndex::drop_interest(GroupId set, std::string_view filter) {
+    if (parse_shared_filter(filter)) {
+        Member member;
+        member.set = set;
+        held_interests_ -= leave(filter, member.order()) ? 1 : 0;
+    } else {
+        held_interests_ -= trie_.erase(filter, [&](const Target& target) {
+            return is_set(target) && target.identifier == set.value();
+        });
+    }
+    context_.kv.erase(key_of(Table::kInterest, set.value(), filter));
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,78 @@
+// Who wants which topics: the subscriptions of this set's sessions, the groups of shared
+// subscriptions and the interests of other sets, in one trie. Apply thread only.
+//
+// Invariants:
+// - A plain subscription or interest is one target in the trie. A shared one is a member of its
+//   group, and the group is one target for as long as it has members.
+// - Only this part lets members join and leave groups.
+// - An interest of another set is held once, however often it is added, and has one row.
+// - The order of matches may differ between replicas, because it depends on when each was loaded.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <utility>
+
+#include "core/message/trie.h"
+#include "core/state/context.h"
+#include "core/state/groups.h"
+
+namespace causeway::state {
+
+struct Target {
+    Session* session = nullptr;    // null: another set, or a group
+    std::uint32_t identifier = 0;  // of the subscription; the other set; the group's slot
+    std::uint8_t qos = 0;
+    bool no_local = false;
+    bool retain_as_published = false;
+    bool shared = false;  // a group
+};
+
+class SubscriptionIndex {
+public:
+    SubscriptionIndex(Context& context, Groups& groups) : context_(context), groups_(groups) {}
+
+    // Effect: reads the interests of other sets.
+    void load_interests();
+
+    // Precondition: the session is not linked to this filter.
+    void link(Session& session, const Subscription& subscription);
+    // Precondition: it is.
+    void unlink(Session& session, std::string_view filter);
+    // Another set has subscriptions to the filter, or none any more.
+    void add_interest(GroupId set, std::string_view filter);
+    void drop_interest(GroupId set, std::string_view filter);
+
+    // Calls `visit` with each Target whose filter matches. It must not change the index.
+    template <typename Visit>
+    void match(std::string_view topic, Visit&& visit) {
+        trie_.match(topic, std::forward<Visit>(visit));
+    }
+    // Whether a session of this set subscribes to exactly this filter.
+    [[nodiscard]] bool has_own_subscription(std::string_view filter);
+
+    [[nodiscard]] std::size_t subscriptions() const { return subscription_count_; }
+    [[nodiscard]] std::size_t held_interests() const { return held_interests_; }
+    // Estimates of heap memory.
+    [[nodiscard]] std::size_t subscriptions_bytes() const {
+        return subscription_count_ * sizeof(Subscription) + filter_bytes_;
+    }
+    [[nodiscard]] std::size_t trie_bytes() const { return trie_.memory_bytes(); }
+
+private:
+    // False: the interest is held already.
+    bool link_set(GroupId set, std::string_view filter);
+    void join(std::string_view filter, const Member& member);
+    // False: it was no member.
+    bool leave(std::string_view filter, std::uint64_t order);
+
+    Context& context_;
+    Groups& groups_;
+    TopicTrie<Target> trie_;
+    std::size_t held_interests_ = 0;
+    std::size_t subscription_count_ = 0;
+    std::size_t filter_bytes_ = 0;  // of subscriptions, on the heap
+};
+
+}  // namespace causeway::state
