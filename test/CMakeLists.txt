@@ -9,6 +9,9 @@ set_tests_properties(lint lint_test PROPERTIES LABELS lint)
 add_test(NAME gcc COMMAND ${PROJECT_SOURCE_DIR}/scripts/check_gcc ${PROJECT_BINARY_DIR}/gcc)
 set_tests_properties(gcc lint PROPERTIES TIMEOUT 1500 COST 1000)  # the longest begin first
 
+add_test(NAME sizes COMMAND ${PROJECT_SOURCE_DIR}/scripts/check_sizes ${PROJECT_SOURCE_DIR})
+add_test(NAME sizes_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/sizes_test.py)
+
 add_library(fuzz_replay_main OBJECT fuzz/replay_main.cc)
 
 # Each folder under test/ mirrors a module and lists its own test programs.
