@@ -3,6 +3,8 @@ it speaks, publishing at each QoS to all. Used by public_clients_test.py and nod
 """
 import concurrent.futures
 import itertools
+import pathlib
+import re
 import subprocess
 import tempfile
 
@@ -23,12 +25,15 @@ class RunningProgram:
     """A subscribing program; `payloads()` are the lines it has printed that carry one."""
 
     def __init__(self, command):
-        self.output = tempfile.TemporaryFile("w+")
+        self.output = tempfile.NamedTemporaryFile()
         self.process = subprocess.Popen(command, stdout=self.output, stderr=subprocess.STDOUT)
 
+    def printed(self):
+        # Opened anew: a seek in the file that the program has would move the place where it writes.
+        return pathlib.Path(self.output.name).read_text(errors="replace")
+
     def payloads(self):
-        self.output.seek(0)
-        return [line[line.index("from:"):].strip() for line in self.output if "from:" in line]
+        return re.findall(r"^(?!Trace).*?(from:.*\S)", self.printed(), re.MULTILINE)
 
     def stop(self):
         self.process.terminate()
@@ -49,6 +54,7 @@ class Program:
         done = subprocess.run(command + ["-t", topic, "-q", str(qos), "-m", payload], capture_output=True,
                               text=True, timeout=60)
         assert done.returncode == 0, (command, done.stdout, done.stderr)
+        return done.stdout + done.stderr
 
 
 class Mosquitto(Program):
@@ -64,10 +70,8 @@ class Mosquitto(Program):
 
 
 class PahoC(Program):
-    """The sample programs of Paho C: over its asynchronous library, and over its synchronous one."""
-
-    def __init__(self, name):
-        self.name = name  # paho_c or paho_cs
+    """The sample programs of Paho C over its asynchronous library."""
+    name = "paho_c"
 
     def command(self, what, hub, transport, version, client_id):
         scheme = {"tls": "ssl"}.get(transport, transport)
@@ -76,6 +80,33 @@ class PahoC(Program):
         if is_tls(transport):
             options += ["--cafile", hub.certificates.ca]
         return [f"{self.name}_{what}", *options]
+
+
+class PahoCSynchronous(PahoC):
+    """The same over its synchronous library. On a busy machine that sometimes reads the answer to its WebSocket
+    upgrade as MQTT, and ends with status 0 without having connected. Only such a run is repeated."""
+    name = "paho_cs"
+    READ_HTTP_AS_MQTT = "<- PUBACK msgid: 21584"  # "HTTP": H is a PUBACK, TP its packet id
+    TRIES = 10
+
+    def command(self, *arguments):
+        return super().command(*arguments) + ["--trace", "protocol"]
+
+    def subscribe(self, *arguments):
+        for _ in range(self.TRIES):
+            program = super().subscribe(*arguments)
+            wait_until("an answer to paho_cs_sub", lambda: re.search("<- (CONNACK|PUBACK)", program.printed()), 60)
+            if self.READ_HTTP_AS_MQTT not in program.printed():
+                return program
+            program.stop()
+        raise AssertionError(f"paho_cs_sub never connects: {arguments}")
+
+    def publish(self, *arguments):
+        for _ in range(self.TRIES):
+            printed = super().publish(*arguments)
+            if self.READ_HTTP_AS_MQTT not in printed:
+                break
+        assert "-> PUBLISH" in printed, (arguments, printed)
 
 
 class PahoPython:

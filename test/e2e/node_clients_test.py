@@ -64,7 +64,7 @@ def test_every_client_hears_every_other():
         subscribers, messages = play(hub, [
             Library(node, "mqtt", "mqtt.js", TRANSPORTS, VERSIONS),
             Library(node, "paho", "paho.js", ("ws", "wss"), (V31, V311)), Commands(),
-            OneOf(Mosquitto(), "tcp", V5), OneOf(PahoC("paho_c"), "wss", V31), OneOf(PahoPython(), "tls", V311)])
+            OneOf(Mosquitto(), "tcp", V5), OneOf(PahoC(), "wss", V31), OneOf(PahoPython(), "tls", V311)])
         print(f"        {subscribers} subscribers, {messages} messages to each")
 
 

@@ -11,7 +11,7 @@ import sys
 import tempfile
 
 from client import Client
-from client_matrix import TRANSPORTS, Mosquitto, PahoC, PahoPython, play
+from client_matrix import TRANSPORTS, Mosquitto, PahoC, PahoCSynchronous, PahoPython, play
 from hub import hub_with, run_tests, wait_until
 
 PROGRAM = sys.argv[1]
@@ -19,7 +19,7 @@ PROGRAM = sys.argv[1]
 
 def test_every_client_hears_every_other():
     with hub_with(PROGRAM, *TRANSPORTS) as hub:
-        subscribers, messages = play(hub, [Mosquitto(), PahoC("paho_c"), PahoC("paho_cs"), PahoPython()])
+        subscribers, messages = play(hub, [Mosquitto(), PahoC(), PahoCSynchronous(), PahoPython()])
         print(f"        {subscribers} subscribers, {messages} messages to each")
 
 

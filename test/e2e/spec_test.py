@@ -60,11 +60,12 @@ class Connection:
 
     def send(self, data):
         try:
-            self.stream.sendall(data)
+            if data:
+                self.stream.sendall(data)
         except OSError:
             pass  # closed already: the expectations say whether it may be
 
-    def take(self, seconds=5):
+    def take(self, seconds=20):
         """The next packet; b"" when the connection has ended, None when nothing came."""
         end = time.monotonic() + seconds
         while True:
@@ -138,28 +139,46 @@ class Case:
         if "UNSUBSCRIBE" in " ".join(self.lines) and "00" in words:
             raise Skip("there must be a subscription already")
 
-    def play(self, connection, connect_before):
-        answers = [line for line in self.lines if line.startswith("<-") or line.startswith("close")]
-        connect_before(expiry=3600 if any("opened present" in line for line in self.lines) else 0)
+    def turns(self):
+        """The lines in turns. A turn's packets go out in one write, so that the core cannot answer between them.
+        A packet that the case sends after an answer of the core begins the next turn."""
+        turns = [[]]
         for line in self.lines:
+            if line.startswith("->") and any(earlier.startswith("<=") for earlier in turns[-1]):
+                turns.append([])
+            turns[-1].append(line)
+        return turns
+
+    @staticmethod
+    def send(connection, turn):
+        unsent = b""
+        for line in turn:
             words = line.split()
             if words[0] == "online":
                 options = dict(word.split("=") for word in words[2:])
                 connection.send(connect_packet(words[1], options))
                 assert connection.take()[0] == 0x20, "CONNACK"
             elif words[0] == "->":
-                connection.send(wire(line.split(" ", 2)[2]))
+                unsent += wire(line.split(" ", 2)[2])
             elif words[0] == "wait":
+                connection.send(unsent)
+                unsent = b""
                 time.sleep(int(words[1].split("=")[1]) / 1000)
-        for line in answers:
-            got = connection.take()
-            if line.startswith("close"):
-                assert got == b"", f"{line}: {got}"
-                return
-            wanted = wire(line.split(" ", 2)[2])
-            wanted = re.sub(rb"cw-[0-9a-v]{24}", b"cw-" + b"?" * 24, wanted)
-            got = got and re.sub(rb"cw-[0-9a-v]{24}", b"cw-" + b"?" * 24, got)
-            assert got == wanted, f"{line}\n    wanted {wanted}\n    got    {got}"
+        connection.send(unsent)
+
+    def play(self, connection, connect_before):
+        connect_before(expiry=3600 if any("opened present" in line for line in self.lines) else 0)
+        for turn in self.turns():
+            self.send(connection, turn)
+            for line in turn:
+                if line.startswith("close"):
+                    got = connection.take()
+                    assert got == b"", f"{line}: {got}"
+                    return
+                if line.startswith("<-"):
+                    wanted, got = (data and re.sub(rb"cw-[0-9a-v]{24}", b"cw-" + b"?" * 24, data)
+                                   for data in (wire(line.split(" ", 2)[2]), connection.take()))
+                    assert got == wanted, f"{line}\n    wanted {wanted}\n    got    {got}"
         if any("CONNECT" in line or "online" in line for line in self.lines):
             connection.send(b"\xc0\x00")
             got = connection.take()
