@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include <absl/strings/str_cat.h>
+
 #include "gateway/admin/api/json_body.h"
 
 namespace causeway::api {
@@ -40,49 +42,45 @@ Json queues_of(const std::vector<node::SetQueues>& held, bool led_only) {
     return Json{{"sets", std::move(sets)}};
 }
 
-Json actions_of(const std::vector<rules::ActionKind>& kinds,
-                const std::vector<rules::ActionCounters>& counts) {
-    Json all = Json::array();
+// The counters of rules are written as text. A tree of JSON values for ten thousand rules would
+// hold up the loop.
+std::string actions_of(const std::vector<rules::ActionKind>& kinds,
+                       const std::vector<rules::ActionCounters>& counts) {
+    std::string all;
     for (std::size_t i = 0; i < kinds.size(); ++i) {
         const rules::ActionCounters count = i < counts.size() ? counts[i] : rules::ActionCounters{};
-        all.push_back(Json{{"kind", rules::name(kinds[i])},
-                           {"sent", count.sent},
-                           {"failed", count.failed},
-                           {"cut", count.cut}});
+        absl::StrAppend(&all, i == 0 ? "" : ",", R"({"cut":)", count.cut, R"(,"failed":)",
+                        count.failed, R"(,"kind":")", std::string(rules::name(kinds[i])),
+                        R"(","sent":)", count.sent, "}");
     }
     return all;
 }
 
-Json counters_of(const rules::RuleStatistics& rule) {
+void append_counters(const rules::RuleStatistics& rule, std::string& out) {
     const rules::RuleCounters& count = rule.counters;
-    Json reasons = Json::object();
+    absl::StrAppend(&out, R"({"actions":[)", actions_of(rule.actions, count.actions), R"(],"cut":)",
+                    count.cut, R"(,"error_actions":[)",
+                    actions_of(rule.error_actions, count.error_actions), R"(],"failed":)",
+                    count.failed, R"(,"failed_by_reason":{)");
     for (std::size_t i = 0; i < rules::kFailReasons; ++i) {
-        reasons[std::string(rules::name(static_cast<rules::FailReason>(i)))] =
-            count.failed_by_reason[i];
+        out.append(i == 0 ? "\"" : ",\"").append(rules::name(static_cast<rules::FailReason>(i)));
+        absl::StrAppend(&out, "\":", count.failed_by_reason[i]);
     }
-    return Json{{"id", rule.id},
-                {"matched", count.matched},
-                {"passed", count.passed},
-                {"no_result", count.no_result},
-                {"failed", count.failed},
-                {"failed_by_reason", reasons},
-                {"cut", count.cut},
-                {"suspended", count.suspended},
-                {"outputs", count.outputs},
-                {"payload_not_json", count.not_json},
-                {"actions", actions_of(rule.actions, count.actions)},
-                {"error_actions", actions_of(rule.error_actions, count.error_actions)}};
+    absl::StrAppend(&out, R"(},"id":)", text_of(rule.id), R"(,"matched":)", count.matched,
+                    R"(,"no_result":)", count.no_result, R"(,"outputs":)", count.outputs,
+                    R"(,"passed":)", count.passed, R"(,"payload_not_json":)", count.not_json,
+                    R"(,"suspended":)", count.suspended, "}");
 }
 
 // Of one rule; of all when `id` is empty.
-Json rules_of(const EvaluatedRules& rules, std::string_view id) {
-    Json all = Json::array();
+std::string rules_of(const EvaluatedRules& rules, std::string_view id) {
+    std::string all;
     for (const rules::RuleStatistics& rule : rules.statistics()) {
         if (id.empty() || rule.id == id) {
-            all.push_back(counters_of(rule));
+            append_counters(rule, all.append(all.empty() ? "" : ","));
         }
     }
-    return Json{{"rules", std::move(all)}};
+    return R"({"rules":[)" + all + "]}";
 }
 
 }  // namespace
@@ -110,7 +108,7 @@ void answer_part(io::Loop& loop, node::Node& node, const EvaluatedRules& rules,
                     });
     } else if (what == kRulesPart) {
         const bool one = what.size() < question.size();
-        take(text_of(rules_of(rules, one ? question.substr(what.size() + 1) : "")));
+        take(rules_of(rules, one ? question.substr(what.size() + 1) : ""));
     } else if (what == kRuleSetPart) {
         take(text_of(Json{{"set", hash_text(rules.active().get())}}));
     } else {

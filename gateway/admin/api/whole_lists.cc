@@ -178,6 +178,12 @@ void WholeLists::ask_again() {
 void WholeLists::rules(const std::string& id, io::HttpResponder responder) {
     const std::string question = std::string(kRulesPart) + (id.empty() ? "" : " " + id);
     ask(question, [id, responder = std::move(responder)](const std::vector<Part>& parts) mutable {
+        if (id.empty() && parts.size() == 1) {  // A node alone has nothing to add up.
+            io::HttpResponse response;
+            response.body = R"({"missing_nodes":[],)" + parts.front().text->substr(1) + "\n";
+            responder.respond(std::move(response));
+            return;
+        }
         Json whole = whole_rules(parts);
         if (id.empty()) {
             responder.respond(ok(whole));
