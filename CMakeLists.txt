@@ -14,7 +14,7 @@ option(CAUSEWAY_UNITY "Compile the files of a module together: a first build tak
 # Test builds carry fault injection (a write-behind disk, a seeded fault) that a release must not have.
 # Known bugs planted on purpose, one of them chosen by a test at run time: never in a release.
 option(CAUSEWAY_SEEDED_BUGS "Compile the bugs of core/base/seeded_bug.h into every module" OFF)
-option(CAUSEWAY_FAULTS "Compile the fault-injection switches used by the crash tests" OFF)
+option(CAUSEWAY_FAULTS "Link the disks of test/faults into the program, for the crash tests" OFF)
 
 find_program(CCACHE ccache)
 if(CCACHE)

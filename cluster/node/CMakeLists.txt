@@ -5,7 +5,7 @@ causeway_library(cluster_node
           report.cc runtime.cc runtime_control.cc runtime_log.cc runtime_ports.cc runtime_snapshots.cc
           steward.cc streams.cc level_mark.cc runtime_level.cc upgrade.cc whole_file.cc
           backup_cut.cc backup_origin.cc backup_parts.cc backup_source.cc backup_taker.cc runtime_backup.cc
-  HEADERS address.h calls.h cluster_view.h control.h control_group.h control_image.h core.h disk_watch.h
+  HEADERS disk_layers.h address.h calls.h cluster_view.h control.h control_group.h control_image.h core.h disk_watch.h
           gateway_link.h group.h identity.h join.h loss_log.h node.h ports.h queue_declaration.h record_reads.h
           report.h runtime.h steward.h streams.h level_mark.h upgrade.h whole_file.h control_snapshots.h snapshot_exchange.h
           backup_cut.h backup_origin.h backup_parts.h backup_source.h backup_taker.h

@@ -5,6 +5,7 @@
 #include <future>
 #include <utility>
 
+#include "cluster/node/disk_layers.h"
 #include "cluster/node/level_mark.h"
 #include "cluster/node/upgrade.h"
 #include "cluster/wire/codec.h"
@@ -85,7 +86,6 @@ void Node::Runtime::drop_loop_parts() {
 }
 
 Result<> Node::Runtime::open() {
-    files_ = options_.files;
     if (auto opened = open_disk(options_.data_dir, posix_files_, files_); !opened) {
         return opened;
     }
@@ -147,10 +147,7 @@ Result<> Node::Runtime::open_store() {
     store_options.write_buffer_bytes = options_.store_write_buffer_bytes;
     store_options.block_cache_bytes = options_.store_cache_bytes;
     store_options.fatal = fatal_;
-#if CAUSEWAY_FAULTS
-    store_options.write_behind = options_.store_write_behind;
-    store_options.ignore_sync = options_.store_sync_is_noop;
-#endif
+    store_options.layer = disk_layers().store;
     const std::string directory = options_.data_dir + "/store";
     if (auto made = wal::make_directory(directory); !made) {
         return fail(made.error().message);
@@ -165,10 +162,10 @@ Result<> Node::Runtime::open_store() {
 }
 
 // `disk` stays if there is one, else it becomes the directory's, which `own` then holds.
-Result<> Node::Runtime::open_disk(const std::string& directory,
-                                  std::unique_ptr<wal::PosixDisk>& own, wal::Disk*& disk) {
+Result<> Node::Runtime::open_disk(const std::string& directory, std::shared_ptr<wal::Disk>& own,
+                                  wal::Disk*& disk) {
     if (disk == nullptr) {
-        auto opened = wal::PosixDisk::open(directory);
+        auto opened = open_layered_disk(directory);
         if (!opened) {
             return fail(opened.error().message);
         }

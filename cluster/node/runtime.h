@@ -144,7 +144,7 @@ private:
         std::uint64_t seq = 0;
     };
 
-    Result<> open_disk(const std::string& directory, std::unique_ptr<wal::PosixDisk>& own,
+    Result<> open_disk(const std::string& directory, std::shared_ptr<wal::Disk>& own,
                        wal::Disk*& disk);
     Result<> open_store();
     Result<> open_log();
@@ -217,7 +217,7 @@ private:
     std::vector<GroupId> sets_;
     SlotMap slots_;
 
-    std::unique_ptr<wal::PosixDisk> posix_disk_;
+    std::shared_ptr<wal::Disk> posix_disk_;
     wal::Disk* disk_ = nullptr;
     DiskWatch disk_watch_;  // core loop
     std::unique_ptr<wal::Writer> writer_;
@@ -233,7 +233,7 @@ private:
     std::map<NodeId, link::Place> moved_to_;  // as operators said here
     bool seeking_ = false;                    // no peer is found: the seeds are asked, too
     MonoMs linked_at_ = 0;                    // a link was open
-    std::unique_ptr<wal::PosixDisk> posix_files_;
+    std::shared_ptr<wal::Disk> posix_files_;
     wal::Disk* files_ = nullptr;  // the data directory's own small files
     Membership membership_;
     struct {

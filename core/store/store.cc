@@ -20,7 +20,6 @@
 #include "core/base/encoding.h"
 #include "core/store/private_file_system.h"
 #include "core/store/store_impl.h"
-#include "core/store/write_behind_file_system.h"
 
 namespace causeway::store {
 namespace {
@@ -106,12 +105,9 @@ rocksdb::Options rocks_options(Store::Impl& impl) {
     table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
     options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
     auto files = make_private_file_system(rocksdb::FileSystem::Default());
-#if CAUSEWAY_FAULTS
-    if (impl.options.write_behind) {
-        files = make_write_behind_file_system(std::move(files), impl.options.ignore_sync,
-                                              impl.options.no_space);
+    if (impl.options.layer) {
+        files = impl.options.layer(std::move(files));
     }
-#endif
     impl.env = rocksdb::NewCompositeEnv(files);
     options.env = impl.env.get();
     return options;

@@ -27,7 +27,15 @@
 #include "core/state/kv.h"
 #include "core/state/snapshot.h"
 
+namespace rocksdb {
+class FileSystem;
+}
+
 namespace causeway::store {
+
+// Returns what RocksDB uses in the place of the real file system. Tests put their faults there.
+using FileSystemLayer =
+    std::function<std::shared_ptr<rocksdb::FileSystem>(std::shared_ptr<rocksdb::FileSystem>)>;
 
 struct StoreOptions {
     std::size_t write_buffer_bytes = 32U << 20;  // Unflushed writes; up to three such buffers.
@@ -37,12 +45,7 @@ struct StoreOptions {
     // Called at most once, from any thread, with one line for a person; must not return. If empty
     // or if it returns, the line goes to stderr and the process aborts.
     std::function<void(const std::string& line)> fatal = nullptr;
-#if CAUSEWAY_FAULTS
-    bool write_behind = false;  // See write_behind_file_system.h.
-    bool ignore_sync = false;
-    // With write_behind: the disk is full while this is set.
-    std::shared_ptr<const std::atomic<bool>> no_space = nullptr;
-#endif
+    FileSystemLayer layer = nullptr;
 };
 
 struct StoreStatus {

@@ -1,14 +1,11 @@
 #include "gateway/admin/backup/files.h"
 
 #include <cerrno>
-#include <csignal>
 #include <cstdio>
-#include <cstdlib>
 #include <filesystem>
 #include <utility>
 
-#include "core/wal/posix_disk.h"
-#include "core/wal/write_behind_disk.h"
+#include "cluster/node/disk_layers.h"
 
 namespace causeway::backup {
 namespace {
@@ -36,23 +33,11 @@ Result<std::string> read_small(const fs::path& path, std::size_t bytes_max) {
     return read_from(path).and_then([size](const Read& read) { return read(size); });
 }
 
-long power_cut_at() {
-#if CAUSEWAY_FAULTS
-    if (const char* step = std::getenv("CAUSEWAY_POWER_CUT")) {
-        return std::strtol(step, nullptr, 10);
-    }
-#endif
-    return 0;
-}
-
 }  // namespace
 
-bool power_is_tested() { return power_cut_at() != 0; }
-
 void power_may_fail() {
-    static long calls = 0;
-    if (power_is_tested() && ++calls == power_cut_at()) {
-        std::raise(SIGKILL);
+    if (const auto& step = node::disk_layers().step) {
+        step();
     }
 }
 
@@ -92,18 +77,8 @@ Write write_to_standard_output() {
 }
 
 Result<std::shared_ptr<wal::Disk>> open_folder(const std::string& path) {
-    auto opened = wal::PosixDisk::open(path);
-    if (!opened) {
-        return tl::unexpected(error_of(opened.error()));
-    }
-    std::shared_ptr<wal::Disk> disk = std::move(*opened);
-#if CAUSEWAY_FAULTS
-    if (power_is_tested()) {
-        return std::shared_ptr<wal::Disk>(new wal::WriteBehindDisk(*disk, false),
-                                          [disk](wal::Disk* above) { delete above; });
-    }
-#endif
-    return disk;
+    return node::open_layered_disk(path).map_error(
+        [](const auto& error) { return error_of(error); });
 }
 
 NewFile::NewFile(std::shared_ptr<wal::Disk> folder, std::string name)

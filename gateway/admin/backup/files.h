@@ -54,9 +54,7 @@ Result<> place_texts(const std::string& folder, const Texts& texts);
 // The line for a person, with the remedy if the disk is full.
 Error error_of(const wal::DiskError& error);
 
-// In test builds the process is killed at the n-th call, n being CAUSEWAY_POWER_CUT. While that is
-// set, nothing reaches the disk before its sync.
+// Marks a place at which tests cut the power (test/faults/power_cut.cc).
 void power_may_fail();
-[[nodiscard]] bool power_is_tested();
 
 }  // namespace causeway::backup

@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "cluster/node/backup_parts.h"
+#include "cluster/node/disk_layers.h"
 #include "core/base/encoding.h"
 #include "core/replica/snapshot_install.h"
 #include "core/wal/posix_disk.h"
@@ -45,9 +46,7 @@ Result<> SetsRestorer::open(const std::function<void(const std::string& line)>& 
     options.write_buffer_bytes = kBufferBytes;
     options.flush_on_close = false;
     options.fatal = fatal;
-#if CAUSEWAY_FAULTS
-    options.write_behind = power_is_tested();
-#endif
+    options.layer = node::disk_layers().store;
     auto store = store::Store::open(directory_, options);
     if (!store) {
         return fail(store.error().message);

@@ -16,8 +16,6 @@
 #include "cluster/node/node.h"
 #include "core/io/clock.h"
 #include "core/io/signals.h"
-#include "core/wal/posix_disk.h"
-#include "core/wal/write_behind_disk.h"
 #include "gateway/admin/api/node_part.h"
 #include "gateway/admin/registry/directory.h"
 #include "gateway/clients/net/gateway.h"
@@ -143,9 +141,6 @@ private:
     OwnRules own_rules_;
     io::Loop admin_;  // the main thread: API, signals, rule files
     Sinks sinks_{admin_};
-#if CAUSEWAY_FAULTS
-    std::vector<std::unique_ptr<wal::Disk>> fault_disks_;  // each on the one before it
-#endif
     std::unique_ptr<node::Node> node_;
     ListenersTls tls_;
     LinkTls link_tls_;
@@ -264,27 +259,6 @@ Result<> Hub::open_node(const std::string& restored_from) {
     options.flush_bytes = config_.store.flush_bytes;
     options.flush_interval_s = config_.store.flush_interval_s;
     options.kept_entries = config_.cluster.kept_entries;
-#if CAUSEWAY_FAULTS
-    // For the crash tests: "1" keeps every write in memory until its sync returned, "noop" makes
-    // the syncs do nothing.
-    if (const char* mode = std::getenv("CAUSEWAY_WRITE_BEHIND")) {
-        const bool noop = std::string_view(mode) == "noop";
-        for (const auto& [directory, used] :
-             {std::pair(config_.data_dir, &options.files),
-              std::pair(config_.data_dir + "/wal", &options.disk)}) {
-            auto disk = wal::PosixDisk::open(directory);
-            if (!disk) {
-                return fail(disk.error().message);
-            }
-            fault_disks_.push_back(std::move(*disk));
-            fault_disks_.push_back(
-                std::make_unique<wal::WriteBehindDisk>(*fault_disks_.back(), noop));
-            *used = fault_disks_.back().get();
-        }
-        options.store_write_behind = true;
-        options.store_sync_is_noop = noop;
-    }
-#endif
     if (auto joined = join_cluster(options); !joined) {
         return joined;
     }

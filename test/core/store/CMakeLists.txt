@@ -1,4 +1,4 @@
 causeway_test(core_store_test
   SOURCES kv_test.cc snapshot_test.cc store_test.cc
-  DEPS core_store core_state core_base RocksDB::rocksdb-shared)
+  DEPS fault_disks core_store core_state core_base RocksDB::rocksdb-shared)
 causeway_fuzz(snapshot_chunk SOURCE fuzz_snapshot_chunk.cc DEPS core_state)

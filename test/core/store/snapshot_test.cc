@@ -10,6 +10,7 @@
 #include "core/base/random.h"
 #include "core/store/store.h"
 #include "test/core/store/temp_dir.h"
+#include "test/faults/write_behind_file_system.h"
 #include "test/sim/kv/memory_snapshot.h"
 
 namespace causeway::store {
@@ -326,12 +327,9 @@ TEST(Snapshot, TheSimulatedTableLosesWhatWasNotFinished) {
     EXPECT_EQ(kv.snapshot_meta(), "m");
 }
 
-#if CAUSEWAY_FAULTS
-
 StoreOptions behind(std::shared_ptr<const std::atomic<bool>> no_space = nullptr) {
     StoreOptions options = crash_options();
-    options.write_behind = true;
-    options.no_space = std::move(no_space);
+    options.layer = write_behind(false, no_space);
     return options;
 }
 
@@ -381,8 +379,6 @@ TEST(Snapshot, AFinishWithoutSpaceIsNotDurableAndCanBeRepeated) {
         EXPECT_EQ(store->kv(GroupId(1))->applied(), Index(space_returns ? 90 : 5));
     }
 }
-
-#endif
 
 }  // namespace
 }  // namespace causeway::store

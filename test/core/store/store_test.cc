@@ -10,6 +10,7 @@
 
 #include "core/base/random.h"
 #include "test/core/store/temp_dir.h"
+#include "test/faults/write_behind_file_system.h"
 
 namespace causeway::store {
 namespace {
@@ -56,8 +57,8 @@ TEST(Store, WhatIsFlushedIsThereAndTheRestIsNot) {
     EXPECT_FALSE(kv->get("b", value));
 }
 
-// Messages that compress well: the index of a file is far larger than what a small cache has for one
-// of its blocks.
+// Messages that compress well: the index of a file is far larger than what a small cache has for
+// one of its blocks.
 TEST(Store, WhatIsReadAgainComesFromTheCache) {
     const TempDir dir;
     const auto store = open(dir);
@@ -240,12 +241,9 @@ TEST(StoreDeathTest, ADamagedTableEndsTheProcessWithALine) {
                 testing::ExitedWithCode(3), "fatal: the store failed in a .*: Corruption");
 }
 
-#if CAUSEWAY_FAULTS
-
 StoreOptions behind(bool ignore_sync) {
     StoreOptions options = crash_options();
-    options.write_behind = true;
-    options.ignore_sync = ignore_sync;
+    options.layer = write_behind(ignore_sync);
     return options;
 }
 
@@ -294,8 +292,8 @@ TEST(Store, CommitsWaitWhileThereIsNoSpace) {
     const TempDir dir;
     const auto full = std::make_shared<std::atomic<bool>>(false);
     {
-        StoreOptions options = behind(false);
-        options.no_space = full;
+        StoreOptions options = crash_options();
+        options.layer = write_behind(false, full);
         const auto store = open(dir, options);
         const auto kv = store->kv(GroupId(1));
         kv->put("a", "1");
@@ -328,8 +326,8 @@ TEST(Store, StopWaitingEndsACommitThatWaitsForSpace) {
     const TempDir dir;
     const auto full = std::make_shared<std::atomic<bool>>(false);
     {
-        StoreOptions options = behind(false);
-        options.no_space = full;
+        StoreOptions options = crash_options();
+        options.layer = write_behind(false, full);
         const auto store = open(dir, options);
         const auto kv = store->kv(GroupId(1));
         kv->put("a", "1");
@@ -360,8 +358,6 @@ TEST(Store, StopWaitingEndsACommitThatWaitsForSpace) {
     EXPECT_EQ(value, "1");
     EXPECT_FALSE(kv->get("b", value));
 }
-
-#endif
 
 }  // namespace
 }  // namespace causeway::store

@@ -4,7 +4,7 @@
 #include <filesystem>
 
 #include "core/wal/posix_disk.h"
-#include "core/wal/write_behind_disk.h"
+#include "test/faults/write_behind_disk.h"
 #include "test/sim/disk/sim_disk.h"
 #include "test/sim/disk/watched_syncs.h"
 
@@ -129,8 +129,6 @@ TEST(Disk, SimulatedCrashKeepsWhatWasSynced) {
     EXPECT_EQ(killed->unsynced_sectors(), 2U);
 }
 
-#if CAUSEWAY_FAULTS
-
 TEST(Disk, WriteBehindKeepsTheContract) {
     sim::SimDisk below;
     WriteBehindDisk disk(below, false);
@@ -170,8 +168,6 @@ TEST(Disk, WriteBehindWithoutSyncsLosesEverything) {
     EXPECT_EQ(read_all(disk, "a"), "one");
     EXPECT_TRUE(below.list()->empty());
 }
-
-#endif
 
 }  // namespace
 }  // namespace causeway::wal

@@ -1,6 +1,5 @@
-#include "core/wal/write_behind_disk.h"
+#include "test/faults/write_behind_disk.h"
 
-#if CAUSEWAY_FAULTS
 
 #include <algorithm>
 #include <cstring>
@@ -243,4 +242,3 @@ DiskResult<> WriteBehindDisk::sync_directory() {
 
 }  // namespace causeway::wal
 
-#endif

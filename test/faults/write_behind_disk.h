@@ -5,7 +5,6 @@
 // missing sync.
 #pragma once
 
-#if CAUSEWAY_FAULTS
 
 #include <map>
 #include <memory>
@@ -52,4 +51,3 @@ private:
 
 }  // namespace causeway::wal
 
-#endif

@@ -4,19 +4,16 @@
 // the disk.
 #pragma once
 
-#if CAUSEWAY_FAULTS
-
-#include <rocksdb/file_system.h>
 
 #include <atomic>
 #include <memory>
 
+#include "core/store/store.h"
+
 namespace causeway::store {
 
-std::shared_ptr<rocksdb::FileSystem> make_write_behind_file_system(
-    std::shared_ptr<rocksdb::FileSystem> below, bool ignore_sync,
-    std::shared_ptr<const std::atomic<bool>> no_space);
+// The disk is full while `no_space` is set.
+FileSystemLayer write_behind(bool ignore_sync, const std::shared_ptr<const std::atomic<bool>>& no_space = nullptr);
 
 }  // namespace causeway::store
 
-#endif

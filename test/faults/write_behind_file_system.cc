@@ -1,6 +1,7 @@
-#include "core/store/write_behind_file_system.h"
+#include "test/faults/write_behind_file_system.h"
 
-#if CAUSEWAY_FAULTS
+
+#include <rocksdb/file_system.h>
 
 #include <algorithm>
 #include <ctime>
@@ -382,13 +383,11 @@ IOStatus WriteBehindFileSystem::NewDirectory(const std::string& name, const IOOp
 
 }  // namespace
 
-std::shared_ptr<rocksdb::FileSystem> make_write_behind_file_system(
-    std::shared_ptr<rocksdb::FileSystem> below, bool ignore_sync,
-    std::shared_ptr<const std::atomic<bool>> no_space) {
-    return std::make_shared<WriteBehindFileSystem>(std::move(below), ignore_sync,
-                                                   std::move(no_space));
+FileSystemLayer write_behind(bool ignore_sync, const std::shared_ptr<const std::atomic<bool>>& no_space) {
+    return [ignore_sync, no_space](std::shared_ptr<rocksdb::FileSystem> below) {
+        return std::make_shared<WriteBehindFileSystem>(std::move(below), ignore_sync, no_space);
+    };
 }
 
 }  // namespace causeway::store
 
-#endif
