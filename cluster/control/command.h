@@ -70,12 +70,6 @@ struct ActivateRules {
     std::uint64_t version = 0;
 };
 
-// A queue that is there is replaced. Names in `remove` that are not there are no error.
-struct DeclareQueues {
-    std::vector<Queue> declare;
-    std::vector<std::string> remove;
-};
-
 // `expected`: the revision of the document that is replaced; 0: there must be none; kAnyDocument:
 // whatever is there. With another one nothing is done (kStale), but a put of the text that is there
 // is done already.
@@ -102,9 +96,8 @@ struct RaiseLevel {
     bool operator==(const RaiseLevel&) const = default;
 };
 
-using Command =
-    std::variant<CreateCluster, AddNode, UpdateNode, DrainNode, RemoveNode, SetMembers, PutRules,
-                 ActivateRules, DeclareQueues, PutDocument, DeleteDocument, RaiseLevel>;
+using Command = std::variant<CreateCluster, AddNode, UpdateNode, DrainNode, RemoveNode, SetMembers,
+                             PutRules, ActivateRules, PutDocument, DeleteDocument, RaiseLevel>;
 
 std::string encode(const Command& command);
 

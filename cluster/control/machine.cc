@@ -51,12 +51,6 @@ bool sound(const RuleVersion& rules) {
            bytes_of(rules) <= kRuleBytesMax;
 }
 
-bool sound(const Queue& queue) {
-    return sound_name(queue.name) && (queue.dead_letter.empty() || sound_name(queue.dead_letter)) &&
-           queue.dead_letter != queue.name && queue.visibility_timeout_s > 0 &&
-           queue.extra.size() <= kExtraBytesMax;
-}
-
 Node make_node(NodeId id, const NewNode& node) {
     return {.id = id,
             .uuid = node.uuid,
@@ -337,33 +331,6 @@ Outcome Machine::on(const ActivateRules& command) {
     }
     model_.active_rules = command.version;
     return {.code = Code::kOk, .node = {}, .version = command.version};
-}
-
-Outcome Machine::on(const DeclareQueues& command) {
-    if (!std::all_of(command.declare.begin(), command.declare.end(),
-                     [](const Queue& queue) { return sound(queue); })) {
-        return refuse(Code::kInvalid);
-    }
-    std::set<std::string_view> names;
-    for (const auto& [name, queue] : model_.queues) {
-        names.insert(name);
-    }
-    for (const std::string& name : command.remove) {
-        names.erase(name);
-    }
-    for (const Queue& queue : command.declare) {
-        names.insert(queue.name);
-    }
-    if (names.size() > kQueuesMax) {
-        return refuse(Code::kTooMany);
-    }
-    for (const std::string& name : command.remove) {
-        model_.queues.erase(name);
-    }
-    for (const Queue& queue : command.declare) {
-        model_.queues[queue.name] = queue;
-    }
-    return {};
 }
 
 Outcome Machine::on(const PutDocument& command) {

@@ -25,7 +25,7 @@ enum class Code : std::uint8_t {
     kUnknownGroup,
     kStillMember,  // The node holds replicas: drain it first.
     kLastNode,     // No other node could hold what it holds.
-    kTooMany,      // A limit of the whole: nodes, queues, documents.
+    kTooMany,      // A limit of the whole: nodes, documents.
     kUnknownVersion,
     kStale,  // Somebody else was faster: read again, decide again.
 };
@@ -57,7 +57,7 @@ public:
     // Effect: replaces the state. False: damaged, or of a format this version does not read;
     // nothing is changed.
     bool restore(std::string_view snapshot);
-    // Effect: the cluster is not created yet, and has no nodes; rules, queues, documents and the
+    // Effect: the cluster is not created yet, and has no nodes; rules, documents and the
     // level stay. For a new cluster that begins with the backup of another.
     void forget_cluster();
 
@@ -70,7 +70,6 @@ private:
     Outcome on(const SetMembers& command);
     Outcome on(const PutRules& command);
     Outcome on(const ActivateRules& command);
-    Outcome on(const DeclareQueues& command);
     Outcome on(const PutDocument& command);
     Outcome on(const DeleteDocument& command);
     Outcome on(const RaiseLevel& command);

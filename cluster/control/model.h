@@ -1,5 +1,5 @@
 // What the control group knows of the cluster: its nodes, its sets and who holds them, who owns
-// each slot, the rule files in their versions, the queues, and named documents. Plain data;
+// each slot, the rule files in their versions, and named documents. Plain data;
 // everything is bounded, so that the whole of it is one snapshot value. Changed by Machine
 // (machine.h) only; read by placement, the nodes and the API from copies.
 #pragma once
@@ -35,7 +35,6 @@ inline constexpr std::size_t kRuleBytesMax = 512U << 10;
 inline constexpr std::size_t kRuleVersionsMax = 16;
 inline constexpr std::size_t kRuleBytesAllMax = 4U << 20;
 inline constexpr std::size_t kCommentBytesMax = 1024;
-inline constexpr std::size_t kQueuesMax = 1024;
 // Documents are few and small: products, tokens, bans. Devices are records of the sets.
 inline constexpr std::size_t kDocumentsMax = 8'192;
 inline constexpr std::size_t kDocumentBytesMax = 64U << 10;
@@ -86,18 +85,6 @@ struct RuleVersion {
     bool operator==(const RuleVersion&) const = default;
 };
 
-struct Queue {
-    std::string name;
-    std::uint64_t messages_max = 0;
-    std::uint64_t bytes_max = 0;
-    std::uint32_t visibility_timeout_s = 30;
-    std::uint32_t retention_s = 0;
-    std::uint32_t receive_count_max = 0;
-    std::string dead_letter;
-    std::string extra;
-    bool operator==(const Queue&) const = default;
-};
-
 // A named text that the control group does not look into: whoever proposes it has checked it
 // (gateway/clients/auth, gateway/admin/api). Kind and name are 1 to kNameBytesMax bytes without
 // spaces.
@@ -130,7 +117,6 @@ struct Model {
     SlotMap slots;
     std::vector<RuleVersion> rules;  // Ascending by version.
     std::uint64_t active_rules = 0;  // 0: none.
-    std::map<std::string, Queue> queues;
     Documents documents;
     std::uint64_t documents_revision = 0;  // of the last change of any
     // The level of behaviour in force (core/message/level.h), and the one that every member's

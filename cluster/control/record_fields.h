@@ -71,17 +71,6 @@ void fields(auto& a, flat::Is<RuleVersion> auto& v) {
     a.unknown(v.extra);
 }
 
-void fields(auto& a, flat::Is<Queue> auto& v) {
-    a.field(1, "name", v.name);
-    a.field(2, "messages max", v.messages_max);
-    a.field(3, "bytes max", v.bytes_max);
-    a.field(4, "visibility timeout in s", v.visibility_timeout_s);
-    a.field(5, "retention in s", v.retention_s);
-    a.field(6, "receive count max", v.receive_count_max);
-    a.field(7, "dead letter queue", v.dead_letter);
-    a.unknown(v.extra);
-}
-
 void fields(auto& a, flat::Is<Document> auto& v) {
     a.field(1, "kind", v.kind);
     a.field(2, "name", v.name);
@@ -108,7 +97,7 @@ void fields(auto& a, flat::Is<Model> auto& v) {
                decode_slots);
     a.repeated(10, "rule version (ascending)", v.rules, kRuleVersionsMax + 1);
     a.field(11, "active rule version (0: none)", v.active_rules);
-    a.values(12, "queue", v.queues, kQueuesMax, [](const Queue& queue) { return queue.name; });
+    // 12 is reserved: released programs would read it as a queue.
     a.values(13, "document", v.documents, kDocumentsMax,
              [](const Document& document) { return std::pair(document.kind, document.name); });
     a.unless_zero(14, "revision of the last change of a document", v.documents_revision);
@@ -153,11 +142,6 @@ void fields(auto& a, flat::Is<PutRules> auto& v) { a.field(1, "rule version", v.
 
 void fields(auto& a, flat::Is<ActivateRules> auto& v) { a.field(1, "version", v.version); }
 
-void fields(auto& a, flat::Is<DeclareQueues> auto& v) {
-    a.repeated(1, "queue", v.declare, kQueuesMax);
-    a.repeated(2, "name to remove (removals are done first)", v.remove, kQueuesMax);
-}
-
 void fields(auto& a, flat::Is<PutDocument> auto& v) {
     a.field(1, "kind", v.kind);
     a.field(2, "name", v.name);
@@ -185,7 +169,7 @@ inline constexpr flat::Kinds kControlKinds{
     flat::Kind<SetMembers>(6, "SetMembers"),
     flat::Kind<PutRules>(7, "PutRules"),
     flat::Kind<ActivateRules>(8, "ActivateRules"),
-    flat::Kind<DeclareQueues>(9, "DeclareQueues"),
+    // 9 is reserved: released programs would perform it, though none proposes it.
     flat::Kind<PutDocument>(10, "PutDocument"),
     flat::Kind<DeleteDocument>(11, "DeleteDocument"),
     flat::Kind<RaiseLevel>(12, "RaiseLevel"),

@@ -96,8 +96,6 @@ public:
     void begin_tls(std::unique_ptr<TlsSession> tls, std::string_view ciphertext);
     // Effect: answers on_psk(). Empty: there is no such identity. It may call the owner back.
     void give_psk(std::string_view key);
-    // Effect: hands the callbacks to another owner.
-    void set_owner(StreamOwner& owner) { owner_ = &owner; }
 
     // Effect: queues output for the end of this turn. Small bytes are copied; a body is kept by
     // reference. No effect after a failure or finish(). The queue has no limit of its own: the

@@ -89,7 +89,6 @@ std::string control_records() {
         tagged<control::Members>("members"),
         tagged<control::RuleVersion>("rule version"),
         tagged<control::RuleFile>("rule file"),
-        tagged<control::Queue>("queue"),
         tagged<control::Document>("document"),
     });
 }

@@ -414,8 +414,7 @@ void add_control(Samples& all) {
     apply("control/put_rules",
           control::PutRules{{1, {{"a.sql", "text"}}, "author", "comment", kTime, unknown}});
     apply("control/activate_rules", control::ActivateRules{1});
-    apply("control/declare_queues",
-          control::DeclareQueues{{{"q", 1000, 1ULL << 33, 3, 4, 5, "dead", unknown}}, {"gone"}});
+    machine.apply(machine.model().applied.next(), "");  // the entry of a new leader
     apply("control/put_document",
           control::PutDocument{"kind", "name", control::kAnyDocument, "text"});
     apply("control/delete_document", control::DeleteDocument{"kind", "other", 300});

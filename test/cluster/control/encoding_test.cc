@@ -21,7 +21,6 @@ std::vector<Command> one_of_each() {
             members(1, 300, {NodeId(1), NodeId(3)}, {NodeId(2)}),
             rules(1, "text"),
             ActivateRules{1},
-            DeclareQueues{{queue("a"), queue("b")}, {"c"}},
             PutDocument{"product", "pump", 0, "{}"},
             PutDocument{"token", "t", kAnyDocument, "text"},
             DeleteDocument{"token", "t", kAnyDocument}};
@@ -140,15 +139,6 @@ TEST(ControlEncoding, TheFullestModelFitsItsSnapshot) {
     }
     for (std::uint64_t version = 1; version <= 20; ++version) {
         ASSERT_EQ(rig.code(rules(version, std::string(kRuleBytesMax - 100, 'r'))), Code::kOk);
-    }
-    for (std::size_t i = 0; i < kQueuesMax; ++i) {
-        Queue made =
-            queue(std::string(kNameBytesMax - 4, 'q') + std::to_string(1000 + i).substr(0, 4));
-        made.dead_letter = std::string(kNameBytesMax, 'd');
-        FieldWriter unknown;
-        unknown.text(99, std::string(kExtraBytesMax - 4, 'x'));
-        made.extra = unknown.take();
-        ASSERT_EQ(rig.code(DeclareQueues{{made}, {}}), Code::kOk);
     }
     EXPECT_LT(rig.machine.snapshot().size(), kSnapshotBytesMax);
 }

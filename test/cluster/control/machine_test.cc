@@ -210,28 +210,8 @@ TEST(ControlMachine, VersionsAreBoundedInBytesToo) {
     EXPECT_EQ(rig.code(many), Code::kInvalid) << "two files of one name";
 }
 
-TEST(ControlMachine, QueuesAreDeclaredReplacedAndRemoved) {
+TEST(ControlMachine, NodesHaveALimit) {
     Rig rig = created();
-    Queue a = queue("a");
-    EXPECT_EQ(rig.code(DeclareQueues{{a, queue("b")}, {}}), Code::kOk);
-    a.messages_max = 5;
-    a.dead_letter = "b";
-    EXPECT_EQ(rig.code(DeclareQueues{{a}, {"b", "never"}}), Code::kOk);
-    ASSERT_EQ(rig.model().queues.size(), 1U);
-    EXPECT_EQ(rig.model().queues.at("a").messages_max, 5U);
-    Queue own = queue("c");
-    own.dead_letter = "c";
-    EXPECT_EQ(rig.code(DeclareQueues{{queue("d"), own}, {}}), Code::kInvalid);
-    EXPECT_FALSE(rig.model().queues.contains("d")) << "all or none";
-}
-
-TEST(ControlMachine, QueuesAndNodesHaveALimit) {
-    Rig rig = created();
-    for (std::size_t i = 0; i < kQueuesMax; ++i) {
-        rig.apply(DeclareQueues{{queue("q" + std::to_string(i))}, {}});
-    }
-    EXPECT_EQ(rig.code(DeclareQueues{{queue("more")}, {}}), Code::kTooMany);
-    EXPECT_EQ(rig.code(DeclareQueues{{queue("more")}, {"q7"}}), Code::kOk);
     for (std::uint64_t number = 4; number <= kNodesMax; ++number) {
         EXPECT_EQ(rig.code(AddNode{node(number)}), Code::kOk);
     }

@@ -42,8 +42,7 @@ public:
             }
             case 8:
                 return ActivateRules{random_.below(30)};
-            case 9:
-            case 10: {
+            default: {
                 const std::string name = "d" + std::to_string(random_.below(4));
                 const auto held = model.documents.find({"kind", name});
                 const std::uint64_t revision =
@@ -55,9 +54,6 @@ public:
                 }
                 return PutDocument{"kind", name, expected, std::to_string(random_.below(5))};
             }
-            default:
-                return DeclareQueues{{queue("q" + std::to_string(random_.below(5)))},
-                                     {"q" + std::to_string(random_.below(5))}};
         }
     }
 

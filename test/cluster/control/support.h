@@ -42,12 +42,6 @@ inline SetMembers members(std::uint32_t group, std::uint64_t at, std::vector<Nod
     return {GroupId(group), {Index(at), std::move(voters), std::move(learners)}};
 }
 
-inline Queue queue(std::string name) {
-    Queue made;
-    made.name = std::move(name);
-    return made;
-}
-
 // A machine and the place of the next entry.
 struct Rig {
     Machine machine;
