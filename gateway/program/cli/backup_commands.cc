@@ -294,7 +294,7 @@ int restore_backup(const BackupArguments& arguments) {
     if (!config) {
         return backup_failed(kNone, config.error());
     }
-    if (config->cluster.nodes.empty() && !config->cluster.seeds.empty()) {
+    if (config->node.members.empty() && !config->node.seeds.empty()) {
         return backup_failed(kNone, {"a node with cluster.seeds gets its data when it joins: "
                                      "restore on the nodes that cluster.nodes lists"});
     }
@@ -307,11 +307,11 @@ int restore_backup(const BackupArguments& arguments) {
         return backup_failed(kNone, chain.error());
     }
     backup::RestoreOptions options;
-    options.data_dir = config->data_dir;
+    options.data_dir = config->node.data_dir;
     options.program = program_version();
     options.level = program_level();
-    options.node = config->node_id;
-    options.nodes = std::max<std::size_t>(config->cluster.nodes.size(), 1);
+    options.node = config->node.name;
+    options.nodes = std::max<std::size_t>(config->node.members.size(), 1);
     options.certificates_dir = arguments.certificates;
     options.passphrase = *passphrase;
     options.progress = backup_progress(arguments);
@@ -328,7 +328,7 @@ int restore_backup(const BackupArguments& arguments) {
     }
     print_backup(std::cout, chain->back(), arguments.json);
     if (!rules_left.empty()) {
-        std::cerr << "The data is restored into " << config->data_dir
+        std::cerr << "The data is restored into " << config->node.data_dir
                   << ", but the rule files are NOT in place: " << rules_left
                   << (options.nodes == 1 ? "\nThen start the hub.\n"
                                          : "\nStart the nodes when all of cluster.nodes have this "
@@ -336,7 +336,7 @@ int restore_backup(const BackupArguments& arguments) {
         return 1;
     }
     if (!arguments.json) {
-        std::cout << "Restored into " << config->data_dir << ". "
+        std::cout << "Restored into " << config->node.data_dir << ". "
                   << (options.nodes == 1 ? "Start the hub now.\n"
                                          : "Restore the same backup on every other node of "
                                            "cluster.nodes, then start them all.\n");

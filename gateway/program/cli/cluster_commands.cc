@@ -17,7 +17,6 @@
 #include "gateway/program/cli/http_client.h"
 #include "gateway/program/cli/upgrade_plan.h"
 #include "gateway/program/config/config_paths.h"
-#include "gateway/program/serve/link_tls.h"
 #include "gateway/program/serve/program.h"
 #include "gateway/program/serve/random_number.h"
 
@@ -285,30 +284,28 @@ int join(const ClusterArguments& arguments) {
     for (const std::string& line : config->warnings) {
         std::cerr << line << "\n";
     }
-    const ClusterConfig& cluster = config->cluster;
+    const node::NodeOptions& own = config->node;
     node::JoinOptions options;
     options.level = program_level();
-    options.data_dir = config->data_dir;
-    options.name = config->node_id;
-    options.address = cluster.address.text();
-    options.gateway = config->gateway_role;
-    options.core = config->core_role;
+    options.data_dir = own.data_dir;
+    options.name = own.name;
+    options.address = Endpoint{own.host, own.port}.text();
+    options.gateway = own.gateway;
+    options.core = own.core;
     options.random = random_number();
-    for (const Endpoint& seed : cluster.seeds) {
-        options.seeds.emplace_back(seed.host, seed.port);
-    }
-    for (const ClusterNodeConfig& node : cluster.nodes) {
-        if (node.name != config->node_id) {
-            options.seeds.emplace_back(node.address.host, node.address.port);
+    options.seeds = own.seeds;
+    for (const node::Member& member : own.members) {
+        if (member.name != own.name) {
+            options.seeds.emplace_back(member.host, member.port);
         }
     }
-    if (options.seeds.empty() || cluster.address.port == 0) {
+    if (options.seeds.empty() || own.port == 0) {
         std::cerr << arguments.config
                   << ": cluster.seeds: to join, the address of a member and "
                      "cluster.address are needed\n";
         return 2;
     }
-    const auto contexts = certs::make_peer_contexts(peer_tls_config(cluster));
+    const auto contexts = certs::make_peer_contexts(config->link_tls);
     if (!contexts) {
         std::cerr << contexts.error().message << "\n";
         return 2;
@@ -320,7 +317,7 @@ int join(const ClusterArguments& arguments) {
         std::cerr << "not joined: " << id.error().message << "\n";
         return 1;
     }
-    std::cout << config->node_id << " is node " << id->value() << " of cluster " << cluster.name
+    std::cout << config->node.name << " is node " << id->value() << " of cluster " << own.cluster
               << "; start it: causeway serve --config " << arguments.config << "\n";
     return 0;
 }

@@ -20,18 +20,18 @@ constexpr std::uint64_t kU32 = std::numeric_limits<std::uint32_t>::max();
 
 std::string read_node(const Json& json, Config& out) {
     Section section(json, "node");
-    section.text("id", out.node_id);
-    section.text("data_dir", out.data_dir);
+    section.text("id", out.node.name);
+    section.text("data_dir", out.node.data_dir);
     section.flag("keep_last_good", out.keep_last_good);
-    section.number("finish_upgrade_after_s", out.finish_upgrade_after_s, 0, 365 * 86'400);
+    section.seconds("finish_upgrade_after_s", out.node.finish_upgrade_ms, 0, 365 * 86'400);
     if (const Json* roles = section.take("roles")) {
         const auto has = [&](const char* role) {
             return roles->is_array() &&
                    std::find(roles->begin(), roles->end(), role) != roles->end();
         };
-        out.gateway_role = has("gateway");
-        out.core_role = has("core");
-        const std::size_t known = (out.gateway_role ? 1U : 0U) + (out.core_role ? 1U : 0U);
+        out.node.gateway = has("gateway");
+        out.node.core = has("core");
+        const std::size_t known = (out.node.gateway ? 1U : 0U) + (out.node.core ? 1U : 0U);
         if (known == 0 || roles->size() != known) {
             section.fault("roles", "must be [\"gateway\"], [\"core\"] or both");
         }
@@ -39,57 +39,61 @@ std::string read_node(const Json& json, Config& out) {
     return section.done();
 }
 
-std::string read_wal(const Json& json, WalConfig& out) {
+std::string read_wal(const Json& json, wal::LogOptions& log, wal::WriterOptions& writer) {
     Section section(json, "wal");
-    section.number("segment_bytes", out.segment_bytes, 8 * kMiB, 1024 * kMiB);
-    section.number("bytes_max", out.bytes_max, 64 * kMiB, kTiB);
-    section.number("sync_delay_us", out.sync_delay_us, 0, 1'000'000);
-    section.number("sync_max_count", out.sync_max_count, 1, 1'000'000);
-    section.number("sync_max_bytes", out.sync_max_bytes, 4096, 64 * kMiB);
-    if (out.segment_bytes % 4096 != 0) {
+    section.number("segment_bytes", log.segment_bytes, 8 * kMiB, 1024 * kMiB);
+    section.number("bytes_max", log.bytes_max, 64 * kMiB, kTiB);
+    section.number("sync_delay_us", writer.sync_delay_us, 0, 1'000'000);
+    section.number("sync_max_count", writer.sync_max_count, 1, 1'000'000);
+    section.number("sync_max_bytes", writer.sync_max_bytes, 4096, 64 * kMiB);
+    if (log.segment_bytes % 4096 != 0) {
         section.fault("segment_bytes", "must be a multiple of 4096");
     }
-    if (out.bytes_max < 4 * out.segment_bytes) {
+    if (log.bytes_max < 4 * log.segment_bytes) {
         section.fault("bytes_max", "must hold at least four segments");
     }
     return section.done();
 }
 
-std::string read_store(const Json& json, StoreConfig& out) {
+std::string read_store(const Json& json, node::NodeOptions& out) {
     Section section(json, "store");
-    section.number("cache_bytes", out.cache_bytes, kMiB, kTiB);
-    section.number("write_buffer_bytes", out.write_buffer_bytes, kMiB, 4096 * kMiB);
+    section.number("cache_bytes", out.store_cache_bytes, kMiB, kTiB);
+    section.number("write_buffer_bytes", out.store_write_buffer_bytes, kMiB, 4096 * kMiB);
     section.number("disk_reserve_bytes", out.disk_reserve_bytes, 0, kTiB);
     section.number("flush_bytes", out.flush_bytes, kMiB, kTiB);
     section.number("flush_interval_s", out.flush_interval_s, 1, 86'400);
     return section.done();
 }
 
-std::string read_limits(const Json& json, GatewayLimits& gateway, StateLimits& state) {
+std::string read_limits(const Json& json, Config& out) {
+    net::ShardOptions& shard = out.gateway.shard;
+    net::AdmissionOptions& admission = shard.admission;
+    session::Limits& client = shard.limits;
+    StateLimits& state = out.node.limits;
     Section section(json, "limits");
-    section.number("loops", gateway.loops, 0, 256);
-    section.number("connections_max", gateway.connections_max, 1, 100'000'000);
-    section.number("packet_bytes_max", gateway.packet_bytes_max, 256, 4 * kMiB);
-    section.number("topic_levels_max", gateway.topic_levels_max, 1, 32'768);
-    section.number("topic_bytes_max", gateway.topic_bytes_max, 1, 65'535);
-    section.number("topic_aliases_max", gateway.topic_aliases_max, 0, 65'535);
-    section.number("publish_rate_max", gateway.publish_rate_max, 0, 1'000'000);
-    section.number("publish_bytes_rate_max", gateway.publish_bytes_rate_max, 0, 1024 * kMiB);
-    section.number("receive_maximum", gateway.receive_maximum, 1, 65'535);
-    section.number("inflight_max", gateway.inflight_max, 1, 65'535);
-    section.number("output_bytes_max", gateway.output_bytes_max, 64 << 10, 1024 * kMiB);
-    section.number("connect_timeout_s", gateway.connect_timeout_s, 1, 3600);
-    section.number("packet_timeout_s", gateway.packet_timeout_s, 0, 86'400);
-    section.number("listen_backlog", gateway.listen_backlog, 1, 65'535);
-    section.number("accept_rate_max", gateway.accept_rate_max, 0, 1'000'000);
-    section.number("half_open_max", gateway.half_open_max, 1, 1'000'000);
-    section.number("tls_handshakes_max", gateway.tls_handshakes_max, 1, 65'535);
-    section.number("tls_handshakes_per_turn", gateway.tls_handshakes_per_turn, 1, 65'535);
-    section.number("connects_in_flight_max", gateway.connects_in_flight_max, 1, 65'535);
-    section.number("connect_queue_max", gateway.connect_queue_max, 0, 1'000'000);
-    section.number("address_rate_max", gateway.address_rate_max, 0, 1'000'000);
-    section.number("client_rate_max", gateway.client_rate_max, 0, 1'000'000);
-    section.number("keep_alive_max_s", gateway.keep_alive_max_s, 0, 65'535);
+    section.number("loops", out.gateway.loops, 0, 256);
+    section.number("connections_max", shard.connections_max, 1, 100'000'000);
+    section.number("packet_bytes_max", client.packet_bytes_max, 256, 4 * kMiB);
+    section.number("topic_levels_max", client.topic_levels_max, 1, 32'768);
+    section.number("topic_bytes_max", client.topic_bytes_max, 1, 65'535);
+    section.number("topic_aliases_max", client.topic_alias_maximum, 0, 65'535);
+    section.number("publish_rate_max", client.publish_rate_max, 0, 1'000'000);
+    section.number("publish_bytes_rate_max", client.publish_bytes_rate_max, 0, 1024 * kMiB);
+    section.number("receive_maximum", client.receive_maximum, 1, 65'535);
+    section.number("inflight_max", client.inflight_max, 1, 65'535);
+    section.number("output_bytes_max", shard.output_bytes_max, 64 << 10, 1024 * kMiB);
+    section.number("connect_timeout_s", client.connect_timeout_s, 1, 3600);
+    section.number("packet_timeout_s", client.packet_timeout_s, 0, 86'400);
+    section.number("listen_backlog", out.listen_backlog, 1, 65'535);
+    section.number("accept_rate_max", admission.accept_rate_max, 0, 1'000'000);
+    section.number("half_open_max", admission.half_open_max, 1, 1'000'000);
+    section.number("tls_handshakes_max", admission.tls_handshakes_max, 1, 65'535);
+    section.number("tls_handshakes_per_turn", shard.tls_handshakes_per_turn, 1, 65'535);
+    section.number("connects_in_flight_max", admission.connects_in_flight_max, 1, 65'535);
+    section.number("connect_queue_max", admission.connect_queue_max, 0, 1'000'000);
+    section.number("address_rate_max", admission.address_rate_max, 0, 1'000'000);
+    section.number("client_rate_max", admission.client_rate_max, 0, 1'000'000);
+    section.number("keep_alive_max_s", client.keep_alive_max_s, 0, 65'535);
     section.number("sessions_max", state.sessions_max, 1, 1'000'000'000);
     section.number("subscriptions_per_session_max", state.subscriptions_per_session_max, 1,
                    1'000'000);
@@ -105,6 +109,8 @@ std::string read_limits(const Json& json, GatewayLimits& gateway, StateLimits& s
     section.number("outbox_bytes_max", state.outbox_bytes_max, 1024, 1024 * kTiB);
     section.number("records_max", state.records_max, 0, 1'000'000'000);
     section.number("records_bytes_max", state.records_bytes_max, 0, 1024 * kTiB);
+    client.waiting_bytes_max = shard.output_bytes_max;
+    client.session_expiry_max_s = state.session_expiry_max_s;
     return section.done();
 }
 
@@ -180,57 +186,67 @@ std::string read_registration(const Json& json, RegistrationConfig& out) {
     return section.done();
 }
 
-std::string read_audit(const Json& json, AuditConfig& out) {
+std::string read_audit(const Json& json, audit::LogOptions& out) {
     Section section(json, "audit");
     section.number("file_bytes_max", out.file_bytes_max, 64 << 10, 1024 * kMiB);
     section.number("files_max", out.files_max, 2, 10'000);
     return section.done();
 }
 
-std::string read_cluster_node(const Json& json, const std::string& path, ClusterNodeConfig& out) {
+std::string read_cluster_node(const Json& json, const std::string& path, node::Member& out) {
     constexpr std::uint64_t kFoundersMax = 7;
     Section section(json, path);
-    section.number("id", out.id, 1, kFoundersMax);
+    std::uint64_t id = 0;
+    Endpoint address;
+    section.number("id", id, 1, kFoundersMax);
     section.text("name", out.name);
-    section.endpoint("address", out.address);
-    if (out.id == 0 || out.name.empty() || out.address.port == 0) {
+    section.endpoint("address", address);
+    if (id == 0 || out.name.empty() || address.port == 0) {
         section.fault("", "needs id (from 1), name and address (ADDRESS:PORT)");
     }
+    out.id = NodeId(id);
+    out.host = address.host;
+    out.port = address.port;
     return section.done();
 }
 
-std::string read_cluster_nodes(const Json& json, std::vector<ClusterNodeConfig>& out) {
+std::string read_cluster_nodes(const Json& json, std::vector<node::Member>& out) {
     std::set<std::string> names;
     for (std::size_t i = 0; i < json.size(); ++i) {
         const std::string path = "cluster.nodes[" + std::to_string(i) + "]";
-        ClusterNodeConfig& node = out.emplace_back();
+        node::Member& node = out.emplace_back();
         if (std::string fault = read_cluster_node(json[i], path, node); !fault.empty()) {
             return fault;
         }
-        if (node.id != i + 1 || !names.insert(node.name).second) {
+        if (node.id.value() != i + 1 || !names.insert(node.name).second) {
             return path + ": ids are 1, 2, 3 … in this order, and each name is its own";
         }
     }
     return "";
 }
 
-std::string read_cluster(const Json& json, ClusterConfig& out) {
+std::string read_cluster(const Json& json, node::NodeOptions& out, certs::PeerTlsConfig& tls) {
     constexpr std::uint64_t kSetsMax = 64;
     constexpr std::uint64_t kReplicasMax = 7;
     Section section(json, "cluster");
-    section.text("name", out.name);
+    section.text("name", out.cluster);
     section.number("sets", out.sets, 1, kSetsMax);
-    section.number("replicas", out.replicas, 1, kReplicasMax);
-    section.number("balance_leaders_after_s", out.balance_leaders_after_s, 0, 86'400);
+    section.number("replicas", out.voters_per_set, 1, kReplicasMax);
+    section.seconds("balance_leaders_after_s", out.balance_ms, 0, 86'400);
     section.number("kept_entries", out.kept_entries, 0, 100'000'000);
-    section.endpoint("address", out.address);
-    section.text("certificate", out.certificate);
-    section.text("private_key", out.private_key);
-    section.text("ca", out.ca);
-    section.text("crl", out.crl);
+    Endpoint address;
+    section.endpoint("address", address);
+    if (address.port != 0) {
+        out.host = address.host;
+        out.port = address.port;
+    }
+    section.text("certificate", tls.certificate);
+    section.text("private_key", tls.private_key);
+    section.text("ca", tls.ca);
+    section.text("crl", tls.crl);
     const Json* nodes = section.take("nodes");
     if (nodes != nullptr && nodes->is_array()) {
-        section.adopt(read_cluster_nodes(*nodes, out.nodes));
+        section.adopt(read_cluster_nodes(*nodes, out.members));
     }
     const Json* seeds = section.take("seeds");
     if (seeds != nullptr && seeds->is_array()) {
@@ -240,51 +256,52 @@ std::string read_cluster(const Json& json, ClusterConfig& out) {
                 section.fault("seeds", endpoint.error().message);
                 break;
             }
-            out.seeds.push_back(*endpoint);
+            out.seeds.emplace_back(endpoint->host, endpoint->port);
         }
     }
-    if (out.replicas % 2 == 0) {
+    if (out.voters_per_set % 2 == 0) {
         section.fault("replicas", "must be odd: an even number bears no more losses than one less");
     }
-    if (out.name.empty() || (out.nodes.empty() && out.seeds.empty())) {
+    if (out.cluster.empty() || (out.members.empty() && out.seeds.empty())) {
         section.fault("nodes",
                       "a cluster needs a name and its nodes, the same list on each; one that joins "
                       "needs seeds instead");
     }
-    if (out.nodes.empty() && out.address.port == 0) {
+    if (out.members.empty() && out.port == 0) {
         section.fault("address", "a node that joins says where others reach it");
     }
-    if ((out.nodes.size() != 1 || !out.seeds.empty()) &&
-        (out.certificate.empty() || out.private_key.empty() || out.ca.empty())) {
+    if ((out.members.size() != 1 || !out.seeds.empty()) &&
+        (tls.certificate.empty() || tls.private_key.empty() || tls.ca.empty())) {
         section.fault("certificate",
                       "links between nodes need certificate, private_key and ca (PEM files; "
                       "causeway cert issue-node makes them)");
-    } else if (!out.certificate.empty() && (out.private_key.empty() || out.ca.empty())) {
-        section.fault(out.ca.empty() ? "ca" : "private_key",
+    } else if (!tls.certificate.empty() && (tls.private_key.empty() || tls.ca.empty())) {
+        section.fault(tls.ca.empty() ? "ca" : "private_key",
                       "is needed beside certificate: it is for links to nodes that join");
     }
     return section.done();
 }
 
 // Which of the cluster's nodes this one is.
-std::string find_self(Config& config) {
+std::string find_self(node::NodeOptions& own) {
     constexpr std::size_t kNameBytesMax = 64;
-    const std::string& name = config.node_id;
+    const std::string& name = own.name;
     if (name.empty() || name.size() > kNameBytesMax ||
         !std::all_of(name.begin(), name.end(), [](unsigned char c) { return c > ' '; })) {
         return "node.id: must be 1 to 64 characters without spaces";
     }
-    const bool joins = config.cluster.nodes.empty() && !config.cluster.seeds.empty();
-    if (!config.core_role && !joins) {
+    const bool joins = own.members.empty() && !own.seeds.empty();
+    if (!own.core && !joins) {
         return "node.roles: only a node that joins (cluster.seeds) may hold no sets";
     }
-    if (config.cluster.nodes.empty()) {
+    if (own.members.empty()) {
         return "";
     }
-    for (const ClusterNodeConfig& node : config.cluster.nodes) {
+    for (const node::Member& node : own.members) {
         if (node.name == name) {
-            config.cluster.self = node.id;
-            config.cluster.address = node.address;
+            own.self = node.id;
+            own.host = node.host;
+            own.port = node.port;
             return "";
         }
     }
@@ -297,47 +314,50 @@ bool is_http_url(const std::string& text) {
         .has_value();
 }
 
-std::string read_auth(const Json& json, AuthConfig& out) {
+std::string read_auth(const Json& json, AuthConfig& out, net::ShardOptions& shard) {
+    net::AuthOptions& loop = shard.auth;
     Section section(json, "auth");
     section.text("jwks_file", out.jwks_file);
-    section.text("jwt_issuer", out.jwt_issuer);
-    section.text("jwt_audience", out.jwt_audience);
-    section.text("jwt_claim", out.jwt_claim);
-    section.number("jwt_leeway_s", out.jwt_leeway_s, 0, 3600);
-    section.number("jwt_lifetime_max_s", out.jwt_lifetime_max_s, 0, kU32);
-    section.number("hmac_age_max_s", out.hmac_age_max_s, 0, kU32);
-    section.number("password_threads", out.password_threads, 1, 64);
-    section.number("password_queue_max", out.password_queue_max, 1, 65'536);
-    section.number("address_failures_max", out.address_failures_max, 0, 1'000'000);
-    section.number("identity_failures_max", out.identity_failures_max, 0, 1'000'000);
-    section.number("failure_window_s", out.failure_window_s, 1, 86'400);
-    section.number("failure_out_s", out.failure_out_s, 1, 86'400);
-    section.number("flapping_max", out.flapping_max, 0, 1'000'000);
-    section.number("flapping_window_s", out.flapping_window_s, 1, 86'400);
-    section.number("flapping_out_s", out.flapping_out_s, 1, 86'400);
-    section.text("http_url", out.http_url);
-    if (!out.http_url.empty() && !is_http_url(out.http_url)) {
+    section.text("jwt_issuer", out.settings.jwt.issuer);
+    section.text("jwt_audience", out.settings.jwt.audience);
+    section.text("jwt_claim", out.settings.jwt.claim);
+    section.number("jwt_leeway_s", out.settings.jwt.leeway_s, 0, 3600);
+    section.number("jwt_lifetime_max_s", out.settings.jwt.lifetime_max_s, 0, kU32);
+    section.number("hmac_age_max_s", out.settings.hmac_age_max_s, 0, kU32);
+    section.number("password_threads", loop.slow_threads, 1, 64);
+    section.number("password_queue_max", loop.slow_queue_max, 1, 65'536);
+    section.number("address_failures_max", loop.address_failures.strikes_max, 0, 1'000'000);
+    section.number("identity_failures_max", loop.identity_failures.strikes_max, 0, 1'000'000);
+    section.seconds("failure_window_s", loop.address_failures.window_ms, 1, 86'400);
+    section.seconds("failure_out_s", loop.address_failures.out_ms, 1, 86'400);
+    loop.identity_failures.window_ms = loop.address_failures.window_ms;
+    loop.identity_failures.out_ms = loop.address_failures.out_ms;
+    section.number("flapping_max", loop.flapping.strikes_max, 0, 1'000'000);
+    section.seconds("flapping_window_s", loop.flapping.window_ms, 1, 86'400);
+    section.seconds("flapping_out_s", loop.flapping.out_ms, 1, 86'400);
+    section.text("http_url", out.http.url);
+    if (!out.http.url.empty() && !is_http_url(out.http.url)) {
         section.fault("http_url", "must begin with https:// or http:// and name a host");
     }
-    section.text("http_ca_file", out.http_ca_file);
-    section.number("http_timeout_ms", out.http_timeout_ms, 100, 30'000);
-    section.number("http_cache_s", out.http_cache_s, 0, 3600);
-    section.number("http_requests_max", out.http_requests_max, 1, 10'000);
+    section.text("http_ca_file", out.http.ca_file);
+    section.number("http_timeout_ms", out.http.timeout_ms, 100, 30'000);
+    section.number("http_cache_s", out.http.cache_s, 0, 3600);
+    section.number("http_requests_max", out.http.requests_max, 1, 10'000);
     std::size_t denied = 0;
     section.word("on_denied", denied, {"close", "ignore"});
-    out.close_denied = denied == 0;
+    shard.limits.close_denied = denied == 0;
     return section.done();
 }
 
 // With the listeners known: a scheme that lacks what it asks would refuse everybody.
 void check_schemes(Section& section, const Config& config) {
     for (std::size_t i = 0; i < config.listeners.size(); ++i) {
-        const auth::SchemeSet& schemes = config.listeners[i].auth;
+        const auth::SchemeSet& schemes = config.listeners[i].policy.schemes;
         const std::string at = "listeners[" + std::to_string(i) + "].auth: ";
         if (schemes.has(auth::Scheme::kJwt) && config.auth.jwks_file.empty()) {
             section.adopt(at + "jwt needs the keys of tokens: auth.jwks_file");
         }
-        if (schemes.has(auth::Scheme::kHttp) && config.auth.http_url.empty()) {
+        if (schemes.has(auth::Scheme::kHttp) && config.auth.http.url.empty()) {
             section.adopt(at + "http needs whom to ask: auth.http_url");
         }
     }
@@ -358,21 +378,22 @@ std::string read_config(const Json& json, Config& out) {
     };
     inner("node", [&](const Json& value) { return read_node(value, out); });
     inner("listeners", [&](const Json& value) { return read_listeners(value, out.listeners); });
-    inner("auth", [&](const Json& value) { return read_auth(value, out.auth); });
+    inner("auth", [&](const Json& value) { return read_auth(value, out.auth, out.gateway.shard); });
     check_schemes(section, out);
     inner("api", [&](const Json& value) { return read_api(value, out); });
     inner("registration",
           [&](const Json& value) { return read_registration(value, out.registration); });
     inner("audit", [&](const Json& value) { return read_audit(value, out.audit); });
     inner("sys", [&](const Json& value) { return read_sys(value, out); });
-    inner("cluster", [&](const Json& value) { return read_cluster(value, out.cluster); });
-    section.adopt(find_self(out));
-    inner("wal", [&](const Json& value) { return read_wal(value, out.wal); });
-    inner("store", [&](const Json& value) { return read_store(value, out.store); });
-    inner("limits", [&](const Json& value) { return read_limits(value, out.gateway, out.state); });
+    inner("cluster",
+          [&](const Json& value) { return read_cluster(value, out.node, out.link_tls); });
+    section.adopt(find_self(out.node));
+    inner("wal", [&](const Json& value) { return read_wal(value, out.node.log, out.node.writer); });
+    inner("store", [&](const Json& value) { return read_store(value, out.node); });
+    inner("limits", [&](const Json& value) { return read_limits(value, out); });
     // A batch of the log is at most half a segment; the largest entry is a collected one, a packet
     // and what rules make of it.
-    if (out.wal.segment_bytes / 2 < out.gateway.packet_bytes_max + 2 * kMiB) {
+    if (out.node.log.segment_bytes / 2 < out.gateway.shard.limits.packet_bytes_max + 2 * kMiB) {
         section.adopt(
             "wal.segment_bytes: must be at least twice (limits.packet_bytes_max + 2 MiB)");
     }
@@ -387,6 +408,18 @@ std::string read_config(const Json& json, Config& out) {
 }
 
 }  // namespace
+
+// Where the program's default is not that of the module.
+Config::Config() {
+    node.data_dir = "data";
+    // An inbox is bound by its bytes: an app may be away for minutes, and comes back to every
+    // message.
+    node.limits.inbox_messages_max = 1'000'000'000;
+    node.limits.inbox_bytes_max = 256U << 20;
+    node.limits.all_inboxes_bytes_max = 0;  // by the disk: state_limits_on()
+    gateway.loops = 0;
+    gateway.shard.auth.flapping.out_ms = 300'000;
+}
 
 bool Endpoint::is_loopback() const { return io::is_loopback(host); }
 
@@ -418,19 +451,19 @@ Result<Endpoint> parse_endpoint(const std::string& text) {
 StateLimits state_limits_on(std::uint64_t disk_bytes, const Config& config) {
     // A start reads all that waits in inboxes.
     constexpr std::uint64_t kMost = 32ULL << 30;
-    StateLimits limits = config.state;
+    StateLimits limits = config.node.limits;
     if (limits.all_inboxes_bytes_max == 0) {
         const std::uint64_t all = disk_bytes == 0 ? kMost : std::min(disk_bytes / 4, kMost);
-        limits.all_inboxes_bytes_max = all / std::max<std::uint32_t>(config.cluster.sets, 1);
+        limits.all_inboxes_bytes_max = all / std::max<std::uint32_t>(config.node.sets, 1);
     }
     return limits;
 }
 
 Config default_config(const std::string& data_dir) {
     Config config;
-    config.data_dir = data_dir;
+    config.node.data_dir = data_dir;
     ListenerConfig plain;
-    plain.anonymous = true;
+    plain.policy.anonymous = true;
     plain.bind = Endpoint{"127.0.0.1", 1883};
     config.listeners.push_back(plain);
     const std::filesystem::path certs = std::filesystem::path(data_dir) / "certs";
@@ -438,7 +471,7 @@ Config default_config(const std::string& data_dir) {
     if (std::filesystem::exists(certs / "server.crt", ignored)) {
         ListenerConfig tls;
         tls.tls = true;
-        tls.anonymous = true;
+        tls.policy.anonymous = true;
         tls.bind = Endpoint{"127.0.0.1", 8883};
         tls.certificate = certs / "server.crt";
         tls.private_key = certs / "server.key";
@@ -497,10 +530,10 @@ Result<Config> parse_config(const std::string& file, const std::string& text) {
     if (const std::string fault = read_config(json, config); !fault.empty()) {
         return fail(file + ": " + fault);
     }
-    if (config.listeners.empty() && config.gateway_role) {
+    if (config.listeners.empty() && config.node.gateway) {
         return fail(file + ": listeners: at least one is needed");
     }
-    if (!config.listeners.empty() && !config.gateway_role) {
+    if (!config.listeners.empty() && !config.node.gateway) {
         return fail(file + ": listeners: a node without the role gateway has none");
     }
     return config;

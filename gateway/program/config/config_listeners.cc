@@ -48,11 +48,12 @@ void read_listener_tls(Section& section, ListenerConfig& out) {
 
 // With the schemes of the listener known.
 void check_listener_tls(Section& section, const ListenerConfig& out) {
-    const bool tls_scheme = out.auth.has(auth::Scheme::kX509) || out.auth.has(auth::Scheme::kPsk);
+    const bool tls_scheme =
+        out.policy.schemes.has(auth::Scheme::kX509) || out.policy.schemes.has(auth::Scheme::kPsk);
     if (tls_scheme && !out.tls) {
         section.fault("auth", "x509 and psk belong to a listener of type tls or wss");
     }
-    if (out.auth.has(auth::Scheme::kX509) && out.verify == Verify::kNone) {
+    if (out.policy.schemes.has(auth::Scheme::kX509) && out.verify == Verify::kNone) {
         section.fault("verify", "x509 needs optional or required");
     }
     const bool shown = !out.certificate.empty() && !out.private_key.empty();
@@ -88,9 +89,9 @@ void read_listener_auth(Section& section, ListenerConfig& out) {
                               "must be an array of x509, psk, hmac, password, jwt, http, scram");
                 return;
             }
-            out.auth.add(*scheme);
+            out.policy.schemes.add(*scheme);
         }
-        if (!schemes->is_array() || out.auth.empty()) {
+        if (!schemes->is_array() || out.policy.schemes.empty()) {
             section.fault("auth", "must be an array that names at least one scheme");
         }
     }
@@ -100,7 +101,8 @@ void read_listener_auth(Section& section, ListenerConfig& out) {
             section.adopt(section.path(parsed.error().message));
             return;
         }
-        out.permissions = std::make_shared<std::vector<auth::Permission>>(std::move(*parsed));
+        out.policy.permissions =
+            std::make_shared<std::vector<auth::Permission>>(std::move(*parsed));
     }
 }
 
@@ -114,7 +116,7 @@ std::string read_listener(const Json& json, const std::string& path, ListenerCon
     out.bind.port = kPorts[type];
     section.flag("proxy_protocol", out.proxy_protocol);
     section.endpoint("bind", out.bind);
-    section.flag("anonymous", out.anonymous);
+    section.flag("anonymous", out.policy.anonymous);
     section.flag("plaintext", out.plaintext);
     read_listener_auth(section, out);
     read_listener_tls(section, out);
@@ -126,7 +128,7 @@ std::string read_listener(const Json& json, const std::string& path, ListenerCon
         section.fault("bind",
                       "plaintext is for loopback: use type tls or wss, or say \"plaintext\": true");
     }
-    if (!out.anonymous && out.verify != Verify::kRequired && out.auth.empty() &&
+    if (!out.policy.anonymous && out.verify != Verify::kRequired && out.policy.schemes.empty() &&
         out.psk_file.empty()) {
         section.fault(
             "anonymous",

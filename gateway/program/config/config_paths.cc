@@ -77,22 +77,22 @@ bool only_before_works(const fs::path& fresh, const fs::path& before, PathKind k
 
 std::vector<ConfigPath> paths_of(Config& config) {
     std::vector<ConfigPath> all{
-        {"node.data_dir", PathKind::kData, &config.data_dir},
+        {"node.data_dir", PathKind::kData, &config.node.data_dir},
         {"rules_dir", PathKind::kRules, &config.rules_dir},
         {"rules_secrets_dir", PathKind::kFolder, &config.rules_secrets_dir},
         {"rules_output_dir", PathKind::kFolder, &config.rules_output_dir},
         {"auth.jwks_file", PathKind::kFile, &config.auth.jwks_file},
-        {"auth.http_ca_file", PathKind::kFile, &config.auth.http_ca_file},
+        {"auth.http_ca_file", PathKind::kFile, &config.auth.http.ca_file},
         {"api.certificate", PathKind::kFile, &config.api_access.certificate},
         {"api.private_key", PathKind::kFile, &config.api_access.private_key},
         {"api.client_ca", PathKind::kFile, &config.api_access.client_ca},
         {"api.crl", PathKind::kFile, &config.api_access.crl},
         {"registration.certificate", PathKind::kFile, &config.registration.certificate},
         {"registration.private_key", PathKind::kFile, &config.registration.private_key},
-        {"cluster.certificate", PathKind::kFile, &config.cluster.certificate},
-        {"cluster.private_key", PathKind::kFile, &config.cluster.private_key},
-        {"cluster.ca", PathKind::kFile, &config.cluster.ca},
-        {"cluster.crl", PathKind::kFile, &config.cluster.crl},
+        {"cluster.certificate", PathKind::kFile, &config.link_tls.certificate},
+        {"cluster.private_key", PathKind::kFile, &config.link_tls.private_key},
+        {"cluster.ca", PathKind::kFile, &config.link_tls.ca},
+        {"cluster.crl", PathKind::kFile, &config.link_tls.crl},
     };
     for (std::size_t i = 0; i < config.listeners.size(); ++i) {
         add_listener(config.listeners[i], "listeners[" + std::to_string(i) + "].", all);
@@ -144,7 +144,7 @@ Result<Config> load_config(const ConfigOptions& options) {
     std::error_code error;
     const fs::path here = fs::current_path(error);
     // The command line is written where it is run.
-    for (const auto& [said, path] : {std::pair(&options.data_dir, &config->data_dir),
+    for (const auto& [said, path] : {std::pair(&options.data_dir, &config->node.data_dir),
                                      std::pair(&options.rules_dir, &config->rules_dir)}) {
         if (!said->empty()) {
             *path = (here / *said).string();

@@ -44,6 +44,12 @@ public:
         }
         out = static_cast<T>(value->get<std::uint64_t>());
     }
+    // A number of seconds, for an option in milliseconds.
+    void seconds(const char* key, std::uint64_t& out_ms, std::uint64_t min, std::uint64_t max) {
+        std::uint64_t given = out_ms / 1000;
+        number(key, given, min, max);
+        out_ms = given * 1000;
+    }
     void text(const char* key, std::string& out) {
         const Json* value = take(key);
         if (value == nullptr) {

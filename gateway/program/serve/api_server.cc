@@ -35,7 +35,8 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
     options.port = config.api.port;
     // A payload as large as a packet, in base64, and the JSON around it.
     constexpr std::size_t kAround = 64U << 10;
-    options.body_bytes_max = std::size_t{config.gateway.packet_bytes_max} / 3 * 4 + kAround;
+    options.body_bytes_max =
+        std::size_t{config.gateway.shard.limits.packet_bytes_max} / 3 * 4 + kAround;
     options.access.required = config.api_access.required;
     options.access.operators = config.api_access.operators;
     if (auto written = server->write_token(options.access); !written) {
@@ -63,11 +64,9 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
 }
 
 tl::expected<void, audit::OpenError> ApiServer::open_log() {
-    audit::LogOptions options;
-    options.directory = config_.data_dir + "/audit";
-    options.node = config_.node_id;
-    options.file_bytes_max = config_.audit.file_bytes_max;
-    options.files_max = config_.audit.files_max;
+    audit::LogOptions options = config_.audit;
+    options.directory = config_.node.data_dir + "/audit";
+    options.node = config_.node.name;
     auto log = audit::Log::open(options);
     if (!log) {
         return tl::unexpected(log.error());
@@ -79,7 +78,7 @@ tl::expected<void, audit::OpenError> ApiServer::open_log() {
 // The first token of a cluster has to be made with something: who can read this file can read
 // everything else the node has, too. It ends with the process.
 Result<> ApiServer::write_token(api::AccessOptions& access) const {
-    const std::string path = config_.data_dir + "/api-token";
+    const std::string path = config_.node.data_dir + "/api-token";
     const std::string text = access::token_text(std::string(access::kTokenIdBytes, '0'),
                                                 api::random_bytes(access::kTokenSecretBytes));
     if (auto written = write_private(path, text + "\n"); !written) {

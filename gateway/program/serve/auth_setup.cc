@@ -16,13 +16,7 @@
 namespace causeway::root {
 
 Result<std::shared_ptr<const auth::Settings>> AuthSetup::read(bool empty_too) const {
-    auto settings = std::make_shared<auth::Settings>();
-    settings->hmac_age_max_s = config_.hmac_age_max_s;
-    settings->jwt.issuer = config_.jwt_issuer;
-    settings->jwt.audience = config_.jwt_audience;
-    settings->jwt.claim = config_.jwt_claim;
-    settings->jwt.leeway_s = config_.jwt_leeway_s;
-    settings->jwt.lifetime_max_s = config_.jwt_lifetime_max_s;
+    auto settings = std::make_shared<auth::Settings>(config_.settings);
     if (config_.jwks_file.empty()) {
         return settings;
     }
@@ -68,15 +62,15 @@ Result<std::shared_ptr<const auth::Settings>> AuthSetup::read_copy() const {
 
 // libcurl reads it at each handshake.
 Result<std::string> AuthSetup::choose_http_ca() {
-    if (config_.http_ca_file.empty()) {
-        return config_.http_ca_file;
+    if (config_.http.ca_file.empty()) {
+        return config_.http.ca_file;
     }
-    const auto read = certs::list_file(config_.http_ca_file, 0);
+    const auto read = certs::list_file(config_.http.ca_file, 0);
     if (read) {
-        keep(config_.http_ca_file);
-        return config_.http_ca_file;
+        keep(config_.http.ca_file);
+        return config_.http.ca_file;
     }
-    const auto copies = kept_ == nullptr ? std::nullopt : kept_->copies_of({config_.http_ca_file});
+    const auto copies = kept_ == nullptr ? std::nullopt : kept_->copies_of({config_.http.ca_file});
     if (!copies) {
         return tl::unexpected(read.error());
     }
@@ -124,32 +118,20 @@ Result<> AuthSetup::open(const AuthConfig& config, registry::Directory& director
         settings = std::move(old);
     }
     out.settings = std::move(*settings);
-    const std::uint64_t window_ms = std::uint64_t{config.failure_window_s} * 1000;
-    const std::uint64_t out_ms = std::uint64_t{config.failure_out_s} * 1000;
-    out.address_failures = {config.address_failures_max, window_ms, out_ms};
-    out.identity_failures = {config.identity_failures_max, window_ms, out_ms};
-    out.flapping = {config.flapping_max, std::uint64_t{config.flapping_window_s} * 1000,
-                    std::uint64_t{config.flapping_out_s} * 1000};
-    out.slow_threads = config.password_threads;
-    out.slow_queue_max = config.password_queue_max;
     out.refusals =
         std::make_shared<net::RefusalLog>([](std::string_view line) { spdlog::warn("{}", line); });
     out.make_registry = [&directory](io::Loop& loop, Submitter& submitter) {
         return directory.make(loop, *submitter.records());
     };
-    if (config.http_url.empty()) {
+    if (config.http.url.empty()) {
         return {};
     }
     const auto ca_file = choose_http_ca();
     if (!ca_file) {
         return tl::unexpected(ca_file.error());
     }
-    callout::HttpCalloutOptions http;
-    http.url = config.http_url;
+    callout::HttpCalloutOptions http = config.http;
     http.ca_file = *ca_file;
-    http.timeout_ms = config.http_timeout_ms;
-    http.cache_s = config.http_cache_s;
-    http.requests_max = config.http_requests_max;
     http.log = std::make_shared<callout::OutageLog>(
         [](std::string_view line) { spdlog::warn("{}", line); });
     out.make_callout = [http](io::Loop& loop) { return callout::make_http_callout(loop, http); };
@@ -191,8 +173,8 @@ std::vector<std::string> without_permissions(const std::vector<ListenerConfig>& 
     std::vector<std::string> lines;
     for (std::size_t i = 0; i < listeners.size(); ++i) {
         const ListenerConfig& one = listeners[i];
-        const bool others = one.auth.empty() || !one.psk_file.empty();
-        if (others && !one.anonymous && one.permissions == nullptr) {
+        const bool others = one.policy.schemes.empty() || !one.psk_file.empty();
+        if (others && !one.policy.anonymous && one.policy.permissions == nullptr) {
             lines.push_back("listeners[" + std::to_string(i) +
                             "]: clients of a certificate or a key of psk_file may publish and "
                             "subscribe nothing here; say what they may: listeners[" +

@@ -19,7 +19,7 @@ namespace causeway::root {
 
 class AuthSetup {
 public:
-    // Effect: reads the file of keys, or its copy if it is not good; fills `out`. `directory`
+    // Effect: reads the file of keys, or its copy if it is not good; completes `out`. `directory`
     // outlives the gateway, `kept` this; null: there are no copies.
     Result<> open(const AuthConfig& config, registry::Directory& directory, net::AuthOptions& out,
                   KeptFiles* kept = nullptr);

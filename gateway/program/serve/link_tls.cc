@@ -19,15 +19,12 @@ std::vector<std::string*> files_of(certs::PeerTlsConfig& config) {
 
 }  // namespace
 
-certs::PeerTlsConfig peer_tls_config(const ClusterConfig& config) {
-    return {config.certificate, config.private_key, config.ca, config.crl};
-}
-
-Result<> LinkTls::open(const ClusterConfig& config, node::NodeOptions& options, KeptFiles& kept) {
+Result<> LinkTls::open(const certs::PeerTlsConfig& config, node::NodeOptions& options,
+                       KeptFiles& kept) {
     if (config.certificate.empty()) {
         return {};
     }
-    config_ = peer_tls_config(config);
+    config_ = config;
     kept_ = &kept;
     auto opened = certs::PeerTls::open(config_);
     if (opened) {

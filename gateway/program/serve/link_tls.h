@@ -13,7 +13,6 @@
 #include "certs/peer_tls.h"
 #include "cluster/node/node.h"
 #include "core/base/result.h"
-#include "gateway/program/config/config.h"
 #include "gateway/program/serve/kept_files.h"
 #include "gateway/program/serve/standing.h"
 
@@ -23,7 +22,7 @@ class LinkTls {
 public:
     // Effect: reads the files, if any are configured, into the options of the node. `kept` outlives
     // this.
-    Result<> open(const ClusterConfig& config, node::NodeOptions& options, KeptFiles& kept);
+    Result<> open(const certs::PeerTlsConfig& config, node::NodeOptions& options, KeptFiles& kept);
 
     // Effect: hands what has changed to the node; `always` reads the files whatever their dates
     // say. What cannot be read stays as it was, is told in the log once, and is tried again the
@@ -45,8 +44,5 @@ private:
     std::int64_t ends_s_ = std::numeric_limits<std::int64_t>::max();  // its certificate
     std::string fault_;  // why a start would not take the files; empty: it would
 };
-
-// Where the files of a cluster's node are.
-certs::PeerTlsConfig peer_tls_config(const ClusterConfig& config);
 
 }  // namespace causeway::root

@@ -95,10 +95,11 @@ bool is_refused(const Endpoint& address) {
 }  // namespace
 
 std::string missing_rights(const Config& config) {
-    if (std::string closed = closed_data(config.data_dir); !closed.empty()) {
+    if (std::string closed = closed_data(config.node.data_dir); !closed.empty()) {
         return closed;
     }
-    std::vector<Endpoint> addresses{config.cluster.address, config.registration.bind};
+    std::vector<Endpoint> addresses{Endpoint{config.node.host, config.node.port},
+                                    config.registration.bind};
     if (config.api_enabled) {
         addresses.push_back(config.api);
     }

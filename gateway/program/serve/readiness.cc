@@ -21,13 +21,13 @@ constexpr std::uint32_t kClusterWaitMs = 2'000;
 }  // namespace
 
 std::uint32_t core_wait_ms(const Config& config) {
-    return config.cluster.name.empty() ? kAloneWaitMs : kClusterWaitMs;
+    return config.node.cluster.empty() ? kAloneWaitMs : kClusterWaitMs;
 }
 
 Readiness::Readiness(io::Loop& loop, const Config& config)
     : loop_(loop),
       config_(config),
-      file_(config.data_dir + "/ports.json"),
+      file_(config.node.data_dir + "/ports.json"),
       timer_(loop, [this] { look(); }) {}
 
 void Readiness::clear() {

@@ -72,8 +72,8 @@ public:
         : config_(config),
           config_watch_(std::move(options)),
           seed_(random_number()),
-          router_(config.node_id, seed_),
-          kept_(config.data_dir + "/last-good", config.keep_last_good),
+          router_(config.node.name, seed_),
+          kept_(config.node.data_dir + "/last-good", config.keep_last_good),
           own_rules_(config.rules_dir, kept_),
           rules_timer_(admin_, [this] { reload_rules(false); }),
           files_timer_(admin_, [this] { refresh_files(false); }),
@@ -90,14 +90,13 @@ public:
 
 private:
     Result<> open_node(const std::string& restored_from);
-    Result<> join_cluster(node::NodeOptions& options);
     Result<> open_gateway();
     Result<> open_api();
     // `own_files`: they are those of rules_dir.
     void activate(std::shared_ptr<const rules::RuleSet> set, bool own_files);
     [[nodiscard]] rules::SinkReach reach(bool own_files) const {
-        return {own_files, config_.data_dir, config_.rules_secrets_dir, config_.rules_output_dir,
-                config_.folder};
+        return {own_files, config_.node.data_dir, config_.rules_secrets_dir,
+                config_.rules_output_dir, config_.folder};
     }
     [[nodiscard]] api::EvaluatedRules evaluated() {
         return {[this] { return router_.active(); }, [this] { return router_.statistics(); },
@@ -167,7 +166,7 @@ private:
 
 Result<> Hub::open() {
     exit_status_ = kExitNotNow;
-    auto open_to_others = open_data_folder(config_.data_dir);
+    auto open_to_others = open_data_folder(config_.node.data_dir);
     if (!open_to_others) {
         return tl::unexpected(open_to_others.error());
     }
@@ -175,18 +174,19 @@ Result<> Hub::open() {
         spdlog::warn("{}", *open_to_others);
     }
     exit_status_ = kExitConfiguration;
-    const auto origin = node::read_backup_origin(config_.data_dir);
+    const auto origin = node::read_backup_origin(config_.node.data_dir);
     if (!origin) {
         return tl::unexpected(origin.error());
     }
     if (!origin->id.empty()) {
         spdlog::info("the data began with backup {}, and has its {} sets", origin->id,
                      origin->sets);
-        config_.cluster.sets = origin->sets;
+        config_.node.sets = origin->sets;
     }
     // A node alone leads as soon as it runs, and what waited there is for the rules.
     std::error_code unknown;
-    auto loaded = own_rules_.open(std::filesystem::exists(config_.data_dir + "/identity", unknown));
+    auto loaded =
+        own_rules_.open(std::filesystem::exists(config_.node.data_dir + "/identity", unknown));
     if (!loaded) {
         return tl::unexpected(loaded.error());
     }
@@ -195,7 +195,7 @@ Result<> Hub::open() {
         return opened;
     }
     readiness_.clear();  // the directory is ours alone now
-    spdlog::info("data in {}", std::filesystem::absolute(config_.data_dir, unknown).string());
+    spdlog::info("data in {}", std::filesystem::absolute(config_.node.data_dir, unknown).string());
     offer_to_backups(true);
     if (*loaded) {
         activate(std::move(*loaded), true);
@@ -241,26 +241,22 @@ Result<> Hub::open_api() {
 }
 
 Result<> Hub::open_node(const std::string& restored_from) {
-    node::NodeOptions options;
-    options.data_dir = config_.data_dir;
+    node::NodeOptions options = config_.node;
     options.restored_from = restored_from;
     options.random = seed_;
-    options.log.segment_bytes = config_.wal.segment_bytes;
-    options.log.bytes_max = config_.wal.bytes_max;
-    options.writer.sync_delay_us = config_.wal.sync_delay_us;
-    options.writer.sync_max_count = config_.wal.sync_max_count;
-    options.writer.sync_max_bytes = config_.wal.sync_max_bytes;
+    options.version = program_version();
+    options.level = program_level();
     std::error_code unknown;
-    const std::filesystem::space_info space = std::filesystem::space(config_.data_dir, unknown);
+    const std::filesystem::space_info space = std::filesystem::space(options.data_dir, unknown);
     options.limits = state_limits_on(unknown ? 0 : space.capacity, config_);
-    options.store_cache_bytes = config_.store.cache_bytes;
-    options.store_write_buffer_bytes = config_.store.write_buffer_bytes;
-    options.disk_reserve_bytes = config_.store.disk_reserve_bytes;
-    options.flush_bytes = config_.store.flush_bytes;
-    options.flush_interval_s = config_.store.flush_interval_s;
-    options.kept_entries = config_.cluster.kept_entries;
-    if (auto joined = join_cluster(options); !joined) {
-        return joined;
+    options.note = [](const std::string& line) { spdlog::warn("{}", line); };
+    options.too_old = [](const std::string& line) {
+        spdlog::error("stopping: {}", line);
+        end_log();
+        std::_Exit(kExitConfiguration);
+    };
+    if (auto opened = link_tls_.open(config_.link_tls, options, kept_); !opened) {
+        return opened;
     }
     auto node = node::Node::open(std::move(options), clock_, router_, end_process);
     if (!node) {
@@ -272,71 +268,13 @@ Result<> Hub::open_node(const std::string& restored_from) {
     return {};
 }
 
-Result<> Hub::join_cluster(node::NodeOptions& options) {
-    const ClusterConfig& cluster = config_.cluster;
-    options.self = NodeId(cluster.self);
-    options.sets = cluster.sets;
-    options.cluster = cluster.name;
-    options.name = config_.node_id;
-    options.gateway = config_.gateway_role;
-    options.core = config_.core_role;
-    options.version = program_version();
-    options.level = program_level();
-    options.finish_upgrade_ms = MonoMs{config_.finish_upgrade_after_s} * 1000;
-    options.too_old = [](const std::string& line) {
-        spdlog::error("stopping: {}", line);
-        end_log();
-        std::_Exit(kExitConfiguration);
-    };
-    options.voters_per_set = cluster.replicas;
-    options.balance_ms = MonoMs{cluster.balance_leaders_after_s} * 1000;
-    if (cluster.address.port != 0) {
-        options.host = cluster.address.host;
-        options.port = cluster.address.port;
-    }
-    for (const ClusterNodeConfig& node : cluster.nodes) {
-        options.members.push_back(
-            node::Member{NodeId(node.id), node.name, node.address.host, node.address.port});
-    }
-    for (const Endpoint& seed : cluster.seeds) {
-        options.seeds.emplace_back(seed.host, seed.port);
-    }
-    options.note = [](const std::string& line) { spdlog::warn("{}", line); };
-    return link_tls_.open(cluster, options, kept_);
-}
-
 Result<> Hub::open_gateway() {
-    net::GatewayOptions options;
-    const unsigned cores = std::max(1U, std::thread::hardware_concurrency());
-    options.loops = config_.gateway.loops != 0 ? config_.gateway.loops : cores;
-    options.shard.connections_max = config_.gateway.connections_max;
+    net::GatewayOptions options = config_.gateway;
+    if (options.loops == 0) {
+        options.loops = std::max(1U, std::thread::hardware_concurrency());
+    }
     options.shard.core_wait_ms = core_wait_ms(config_);
-    options.shard.output_bytes_max = config_.gateway.output_bytes_max;
     options.shard.random = seed_;
-    options.shard.tls_handshakes_per_turn = config_.gateway.tls_handshakes_per_turn;
-    net::AdmissionOptions& admission = options.shard.admission;
-    admission.accept_rate_max = config_.gateway.accept_rate_max;
-    admission.half_open_max = config_.gateway.half_open_max;
-    admission.tls_handshakes_max = config_.gateway.tls_handshakes_max;
-    admission.connects_in_flight_max = config_.gateway.connects_in_flight_max;
-    admission.connect_queue_max = config_.gateway.connect_queue_max;
-    admission.address_rate_max = config_.gateway.address_rate_max;
-    admission.client_rate_max = config_.gateway.client_rate_max;
-    session::Limits& limits = options.shard.limits;
-    limits.packet_bytes_max = config_.gateway.packet_bytes_max;
-    limits.topic_levels_max = config_.gateway.topic_levels_max;
-    limits.topic_bytes_max = config_.gateway.topic_bytes_max;
-    limits.topic_alias_maximum = config_.gateway.topic_aliases_max;
-    limits.publish_rate_max = config_.gateway.publish_rate_max;
-    limits.publish_bytes_rate_max = config_.gateway.publish_bytes_rate_max;
-    limits.session_expiry_max_s = config_.state.session_expiry_max_s;
-    limits.receive_maximum = config_.gateway.receive_maximum;
-    limits.inflight_max = config_.gateway.inflight_max;
-    limits.keep_alive_max_s = config_.gateway.keep_alive_max_s;
-    limits.connect_timeout_s = config_.gateway.connect_timeout_s;
-    limits.packet_timeout_s = config_.gateway.packet_timeout_s;
-    limits.waiting_bytes_max = config_.gateway.output_bytes_max;
-    limits.close_denied = config_.auth.close_denied;
     exit_status_ = kExitConfiguration;
     if (auto opened = auth_.open(config_.auth, directory_, options.shard.auth, &kept_); !opened) {
         return opened;
@@ -352,10 +290,8 @@ Result<> Hub::open_gateway() {
         net::ListenerOptions made;
         made.host = listener.bind.host;
         made.port = listener.bind.port;
-        made.backlog = static_cast<int>(config_.gateway.listen_backlog);
-        made.policy.anonymous = listener.anonymous;
-        made.policy.schemes = listener.auth;
-        made.policy.permissions = listener.permissions;
+        made.backlog = static_cast<int>(config_.listen_backlog);
+        made.policy = listener.policy;
         made.websocket = listener.websocket;
         made.proxy_protocol = listener.proxy_protocol;
         const net::ListenerTls tls = tls_.of(options.listeners.size());
@@ -396,7 +332,7 @@ void Hub::activate(std::shared_ptr<const rules::RuleSet> set, bool own_files) {
 }
 
 void Hub::offer_to_backups(bool own_rules) {
-    node::BackupFiles files{{}, config_.data_dir + "/audit"};
+    node::BackupFiles files{{}, config_.node.data_dir + "/audit"};
     if (own_rules) {
         for (const rules::SourceFile& file : own_rules_.sources()) {
             files.rules.push_back({name_below(config_.rules_dir, file.path), file.text});
@@ -447,7 +383,7 @@ void Hub::reload() {
 void Hub::publish_sys() {
     gateway_->status(admin_, [this](const net::ShardStatus& status) {
         const std::uint64_t uptime_s = (admin_.now_ms() - started_at_) / 1000;
-        gateway_->publish(net::sys_messages(config_.node_id, status, uptime_s));
+        gateway_->publish(net::sys_messages(config_.node.name, status, uptime_s));
     });
 }
 

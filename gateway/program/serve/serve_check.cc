@@ -37,7 +37,7 @@ public:
             warn("configuration", line);
         }
         check_level();
-        if (const auto origin = node::read_backup_origin(config_.data_dir); !origin) {
+        if (const auto origin = node::read_backup_origin(config_.node.data_dir); !origin) {
             refuse("data", origin.error().message);
         }
         check_rules();
@@ -49,7 +49,7 @@ public:
                                       "are; data in "
                                     : "a start would refuse something, and fail or use what was "
                                       "good before; data in ")
-                  << std::filesystem::absolute(config_.data_dir).string() << "\n";
+                  << std::filesystem::absolute(config_.node.data_dir).string() << "\n";
         return refused_ == 0 ? 0 : 1;
     }
 
@@ -98,22 +98,23 @@ private:
         }
     }
     void check_links() {
-        if (config_.cluster.certificate.empty()) {
+        if (config_.link_tls.certificate.empty()) {
             return;
         }
-        const auto links = certs::PeerTls::open(peer_tls_config(config_.cluster));
+        const auto links = certs::PeerTls::open(config_.link_tls);
         if (take(links ? Result<>() : tl::unexpected(links.error()), "cluster")) {
             warn("cluster", links->warnings(now_s_, kWarnDays));
         }
     }
     void check_level() {
         constexpr std::size_t kMarkBytesMax = 4'096;
-        const auto mark = io::read_text(config_.data_dir + "/" + std::string(node::kLevelMarkFile),
-                                        kMarkBytesMax);
+        const auto mark = io::read_text(
+            config_.node.data_dir + "/" + std::string(node::kLevelMarkFile), kMarkBytesMax);
         if (!mark) {
             return;  // no level is required yet
         }
-        if (const auto level = node::check_level_mark(*mark, config_.data_dir, program_level());
+        if (const auto level =
+                node::check_level_mark(*mark, config_.node.data_dir, program_level());
             !level) {
             refuse("data", level.error().message);
         }
@@ -141,7 +142,7 @@ private:
         }
     }
     void check_sink(const rules::SinkConfig& config) {
-        const auto resolved = rules::within({true, config_.data_dir, config_.rules_secrets_dir,
+        const auto resolved = rules::within({true, config_.node.data_dir, config_.rules_secrets_dir,
                                              config_.rules_output_dir, config_.folder},
                                             config);
         if (!resolved) {

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "folder.h"
+#include "test/gateway/program/folder.h"
 
 namespace causeway::root {
 namespace {
@@ -28,7 +28,7 @@ protected:
 
 TEST_F(ConfigPaths, LeadFromTheConfigurationWhereverTheHubIsStarted) {
     Config config;
-    config.data_dir = "../var/data";
+    config.node.data_dir = "../var/data";
     config.rules_dir = "rules";
     config.listeners.resize(2);
     config.listeners[1].certificates.resize(1);
@@ -39,7 +39,7 @@ TEST_F(ConfigPaths, LeadFromTheConfigurationWhereverTheHubIsStarted) {
     }
     config.auth.jwks_file = "/run/keys";
     resolve(config);
-    EXPECT_EQ(config.data_dir, folder_ / "var/data");
+    EXPECT_EQ(config.node.data_dir, folder_ / "var/data");
     EXPECT_EQ(config.rules_dir, folder_ / "etc/rules");
     EXPECT_EQ(config.auth.jwks_file, "/run/keys");
     EXPECT_EQ(config.listeners[1].certificates[0].private_key,
@@ -57,13 +57,13 @@ TEST_F(ConfigPaths, WhatIsInTheWorkingDirectoryGoesOnBeingUsed) {
     folder_.write("etc/server.crt", "");
     folder_.write("etc/data/identity", "");
     Config config;
-    config.data_dir = "data";
+    config.node.data_dir = "data";
     config.rules_dir = "rules";
-    config.cluster.certificate = "server.crt";
+    config.link_tls.certificate = "server.crt";
     resolve(config);
-    EXPECT_EQ(config.data_dir, folder_ / "here/data");
+    EXPECT_EQ(config.node.data_dir, folder_ / "here/data");
     EXPECT_EQ(config.rules_dir, folder_ / "here/rules");
-    EXPECT_EQ(config.cluster.certificate, folder_ / "here/server.crt");
+    EXPECT_EQ(config.link_tls.certificate, folder_ / "here/server.crt");
     EXPECT_THAT(config.warnings,
                 ElementsAre(AllOf(StartsWith("node.data_dir: " + (folder_ / "here/data") + " is"),
                                   HasSubstr(folder_ / "etc/data")),
@@ -77,7 +77,7 @@ TEST_F(ConfigPaths, AnythingOfTheSameNameIsNoData) {
     Config config;
     config.rules_dir = "rules";
     resolve(config);
-    EXPECT_EQ(config.data_dir, folder_ / "etc/data");
+    EXPECT_EQ(config.node.data_dir, folder_ / "etc/data");
     EXPECT_EQ(config.rules_dir, folder_ / "etc/rules");
 }
 
@@ -86,15 +86,15 @@ TEST_F(ConfigPaths, CertificatesDoNotHideTheHubsData) {
     folder_.write("here/data/certs/ca.crt", "");
     Config config;
     resolve(config);
-    EXPECT_EQ(config.data_dir, folder_ / "here/data") << "those of a hub that has not run";
+    EXPECT_EQ(config.node.data_dir, folder_ / "here/data") << "those of a hub that has not run";
     folder_.write("etc/data/identity", "");
     config = {};
     resolve(config);
-    EXPECT_EQ(config.data_dir, folder_ / "etc/data");
+    EXPECT_EQ(config.node.data_dir, folder_ / "etc/data");
     EXPECT_THAT(config.warnings, IsEmpty());
     folder_.write("here/data/identity", "");
     resolve(config = {});
-    EXPECT_EQ(config.data_dir, folder_ / "here/data");
+    EXPECT_EQ(config.node.data_dir, folder_ / "here/data");
 }
 
 TEST_F(ConfigPaths, AnEmptyFolderOfRulesGoesOnBeingOne) {
@@ -110,7 +110,7 @@ TEST_F(ConfigPaths, DataGoesWhereItCanBeWritten) {
         // Root may write everywhere but there.
         Config config;
         resolve_paths(config, "/proc/self", folder_ / "here");
-        EXPECT_EQ(config.data_dir, folder_ / "here/data");
+        EXPECT_EQ(config.node.data_dir, folder_ / "here/data");
         EXPECT_THAT(config.warnings, ElementsAre(HasSubstr("cannot be written")));
     }
 }
@@ -121,9 +121,9 @@ TEST_F(ConfigPaths, TheCommandLineLeadsFromWhereItIsWritten) {
         "listeners": [{"bind": "127.0.0.1:0", "anonymous": true}]})");
     const auto config = load_config({file, "mine", ""});
     ASSERT_TRUE(config) << config.error().message;
-    EXPECT_EQ(config->data_dir, (std::filesystem::current_path() / "mine").string());
+    EXPECT_EQ(config->node.data_dir, (std::filesystem::current_path() / "mine").string());
     EXPECT_EQ(config->rules_dir, folder_ / "etc/rules-of-this-test");
-    EXPECT_EQ(load_config({"", "mine", ""})->data_dir, "mine");
+    EXPECT_EQ(load_config({"", "mine", ""})->node.data_dir, "mine");
     EXPECT_THAT(load_config({folder_ / "none", "", ""}).error().message,
                 HasSubstr("/none: No such"));
 }
@@ -137,7 +137,7 @@ TEST_F(ConfigPaths, AConfigurationThatIsPipedLiesInTheWorkingDirectory) {
     const auto config = load_config({"/proc/self/fd/" + std::to_string(ends[0]), "", ""});
     ::close(ends[0]);
     ASSERT_TRUE(config) << config.error().message;
-    EXPECT_EQ(config->data_dir, (std::filesystem::current_path() / "data").string());
+    EXPECT_EQ(config->node.data_dir, (std::filesystem::current_path() / "data").string());
 }
 
 }  // namespace

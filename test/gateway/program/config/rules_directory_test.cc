@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "folder.h"
+#include "test/gateway/program/folder.h"
 
 namespace causeway::root {
 namespace {

@@ -64,11 +64,11 @@ TEST_F(AuthSetupTest, AnotherFileOfTheSameSizeAndDateIsAnother) {
 
 TEST(WithoutPermissions, NamesWhereSomebodyGetsInForNothing) {
     std::vector<ListenerConfig> listeners(6);
-    listeners[0].anonymous = true;
+    listeners[0].policy.anonymous = true;
     listeners[1].verify = Verify::kRequired;
     listeners[2] = listeners[1];
-    listeners[2].permissions = std::make_shared<std::vector<auth::Permission>>();
-    listeners[3].auth.add(auth::Scheme::kX509);
+    listeners[2].policy.permissions = std::make_shared<std::vector<auth::Permission>>();
+    listeners[3].policy.schemes.add(auth::Scheme::kX509);
     listeners[4] = listeners[3];
     listeners[4].psk_file = "keys";
     listeners[5].psk_file = "keys";

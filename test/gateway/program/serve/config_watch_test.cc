@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "folder.h"
+#include "test/gateway/program/folder.h"
 
 namespace causeway::root {
 namespace {

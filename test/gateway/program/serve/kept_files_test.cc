@@ -10,10 +10,10 @@
 #include <iterator>
 
 #include "certs/issue.h"
-#include "folder.h"
 #include "gateway/program/serve/own_rules.h"
 #include "gateway/program/serve/served_tls.h"
 #include "test/certs/handshake.h"
+#include "test/gateway/program/folder.h"
 
 namespace causeway::root {
 namespace {

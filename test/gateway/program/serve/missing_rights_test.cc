@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "folder.h"
+#include "test/gateway/program/folder.h"
 
 namespace causeway::root {
 namespace {
@@ -15,7 +15,7 @@ using testing::StartsWith;
 class MissingRights : public testing::Test {
 protected:
     MissingRights() {
-        config_.data_dir = folder_ / "data";
+        config_.node.data_dir = folder_ / "data";
         config_.api.port = 0;
         close("identity", 0600);
         if (::geteuid() == 0) {
@@ -39,7 +39,7 @@ protected:
 
 TEST_F(MissingRights, AreNoneWhereAStartMayHaveAll) {
     EXPECT_EQ(found(), "");
-    config_.data_dir = folder_ / "data/new/one";
+    config_.node.data_dir = folder_ / "data/new/one";
     EXPECT_EQ(found(), "");
 }
 
@@ -56,7 +56,7 @@ TEST_F(MissingRights, AreThoseOnDataOfAnotherUser) {
 }
 
 TEST_F(MissingRights, AreThoseToMakeTheFolder) {
-    config_.data_dir = folder_ / "closed/data";
+    config_.node.data_dir = folder_ / "closed/data";
     std::filesystem::create_directory(folder_ / "closed");
     std::filesystem::permissions(folder_ / "closed", static_cast<std::filesystem::perms>(0555));
     EXPECT_THAT(found(), HasSubstr("install -d -m 700 -o "));
