@@ -360,6 +360,7 @@ def test_minority():
         assert 4 <= closed < 7, closed
         four.mqtt.loop_stop()
         assert (node(1).health() or {}).get("serving") is False
+        assert node(1).metrics()["causeway_core_serving"] == 0
     finally:
         node(3).start(cluster.program)
     begin = time.monotonic()

@@ -217,6 +217,12 @@ void Api::on_result_lost(const CommandTag& tag, bool sent) {
     }
 }
 
+// Every set has a leader, and every loop, this one too, has its stream to it. The node alone cannot
+// say so: it remembers a leader that has died until it hears of the next.
+bool Api::serves(const node::NodeStatus& node, const net::ShardStatus& shards) const {
+    return node.serving && shards.unavailable == 0 && submitter_->all_available();
+}
+
 void Api::health(io::HttpResponder responder) {
     node_.status(loop_, [this, alive = std::weak_ptr<bool>(alive_),
                          responder = std::move(responder)](node::NodeStatus status) mutable {
@@ -228,9 +234,7 @@ void Api::health(io::HttpResponder responder) {
             if (!alive.lock()) {
                 return;
             }
-            // The set serves, and every loop, this one too, has its stream to it.
-            const bool serving =
-                status.serving && shards.unavailable == 0 && submitter_->all_available();
+            const bool serving = serves(status, shards);
             const bool healthy = serving && !status.disk_low;
             auto problems = problems_ ? problems_() : std::vector<std::string>{};
             if (status.disk_low) {
@@ -257,6 +261,7 @@ void Api::metrics(io::HttpResponder responder) {
             if (!alive.lock()) {
                 return;
             }
+            node.serving = serves(node, shards);
             io::HttpResponse response;
             response.content_type = "text/plain; version=0.0.4";
             response.body =

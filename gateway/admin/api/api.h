@@ -92,6 +92,7 @@ private:
     // Last: from here on the core sends to this object until it has stopped.
     void attach();
     void handle(io::HttpRequest request, io::HttpResponder responder, const access::Principal& who);
+    [[nodiscard]] bool serves(const node::NodeStatus& node, const net::ShardStatus& shards) const;
     void health(io::HttpResponder responder);
     void metrics(io::HttpResponder responder);
     void memory(io::HttpResponder responder);

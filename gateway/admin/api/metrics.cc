@@ -167,7 +167,8 @@ void add_gateway(const net::ShardStatus& gateway, Families& out) {
 }
 
 void add_core(const node::NodeStatus& node, Families& out) {
-    out.gauge("causeway_core_serving", "1: every set has a leader", node.serving ? 1 : 0);
+    out.gauge("causeway_core_serving", "1: this node reaches a leader of every set",
+              node.serving ? 1 : 0);
     out.gauge("causeway_core_disk_low", "1: publishes are refused for lack of space",
               node.disk_low ? 1 : 0);
     std::vector<std::string> names;
