@@ -206,9 +206,10 @@ std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool&
         Item item;
         // Begun at QoS 2, or with a client that is there: finished where it was begun
         // [MQTT-4.8.2-4].
-        const bool begun = session->attached ? n <= inbox.cursor : n <= inbox.pushed;
-        if (decode(record, item) && !item.group.empty() && !item.received &&
-            !(begun && (session->attached || item.qos == 2))) {
+        const bool under_way = session->attached && n <= inbox.cursor;
+        const bool sent_before = n <= inbox.pushed && (!session->attached || context_.since(2));
+        if (decode(record, item) && !item.group.empty() && !item.received && !under_way &&
+            !(sent_before && item.qos == 2)) {
             found.emplace_back(n, record);
             context_.count_replay(held_bytes(item, record));
         }

@@ -207,6 +207,19 @@ TEST_P(LeavingMember, FinishesQos2ItHasBegun) {  // [MQTT-4.8.2-4]
     EXPECT_THAT(rig.delivered(s), ElementsAre("5 n1 q2 t/x=1 dup"));
 }
 
+TEST_P(LeavingMember, FinishesQos2ItHasBegunAlsoWithASmallerWindow) {  // [MQTT-4.8.2-4]
+    rig.rise();
+    member("a", 1, 2);
+    publish({"1", "2"}, 2);
+    const Client again = open("a", 5, 3600, 1);
+    EXPECT_THAT(settle(), ElementsAre("5 n1 q2 t/x=1 dup"));
+    member("b", 2, 2);
+    rig.unsubscribe(s, again.epoch, kFilter);
+    EXPECT_THAT(settle(), IsEmpty());
+    open("a", 6);
+    EXPECT_THAT(settle(), ElementsAre("6 n1 q2 t/x=1 dup", "6 n2 q2 t/x=2 dup"));
+}
+
 TEST_P(LeavingMember, WhoseSessionEndsTakesItsQos2Along) {  // [MQTT-4.8.2-5]
     const Client a = open("a", 1, 3600, 1);
     rig.subscribe(s, a.epoch, kFilter, 2);
