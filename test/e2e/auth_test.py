@@ -91,7 +91,8 @@ def mosquitto(hub, client_id, *arguments, version="5", port=None, topic=None):
 
 def paho(hub, client_id, user, password, version):
     """The CONNACK code that paho was given."""
-    client = mqtt.Client(client_id=client_id, protocol=mqtt.MQTTv5 if version == 5 else mqtt.MQTTv311)
+    client = mqtt.Client(client_id=client_id, protocol=mqtt.MQTTv5 if version == 5 else mqtt.MQTTv311,
+                         reconnect_on_failure=False)
     client.username_pw_set(user, password)
     codes = []
     client.on_connect = lambda *arguments: codes.append(arguments[3])
@@ -183,6 +184,10 @@ def fill(hub):
 def test_credentials(program):
     with open_hub(program) as hub:
         fill(hub)
+        # What was captured is of no use when its time is over; until then for the same client alone.
+        captured = auth.signed("thermo/d1", SECRET, time.time() + 10)
+        assert connect_code(hub.tcp, "thermo/d1", *captured) == 0
+        assert connect_code(hub.tcp, "thermo/d2", *captured) == IDENTIFIER
         failed = []
         for (scheme, case), (client_id, user, password, code) in credentials_table(hub).items():
             got = {
@@ -200,11 +205,7 @@ def test_credentials(program):
             failed += [f"{scheme}, {case}: {who}: {got[who]}, wanted {wanted[who]}" for who in got
                        if got[who] != wanted[who]]
         assert not failed, "\n".join(failed)
-        # What was captured is of no use when its time is over; until then for the same client alone.
-        user, password = auth.signed("thermo/d1", SECRET, time.time() + 2)
-        assert connect_code(hub.tcp, "thermo/d1", user, password) == 0
-        assert connect_code(hub.tcp, "thermo/d2", user, password) == IDENTIFIER
-        wait_until("expiry", lambda: connect_code(hub.tcp, "thermo/d1", user, password) == BAD)
+        wait_until("expiry", lambda: connect_code(hub.tcp, "thermo/d1", *captured) == BAD, every_s=0.2)
         check_scram(hub)
         check_metrics(hub)
         secrets = [SECRET, OLD, OTHER, "right horse", auth.b64url(KEY), "$scrypt$"]
@@ -324,7 +325,8 @@ class Door(http.server.BaseHTTPRequestHandler):
         answer = {"result": "allow", "device": f"thermo/{question['user_name']}"} if good else {"result": "deny"}
         body = {"answer": json.dumps(answer), "garbage": "{", "huge": "x" * 100_000}.get(Door.mode, "").encode()
         if Door.mode == "silent":
-            time.sleep(2)
+            self.rfile.read()  # until the hub gives up
+            return
         self.send_response(500 if Door.mode == "broken" else 200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -338,7 +340,7 @@ def test_callback(program):
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Door)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     url = f"http://127.0.0.1:{server.server_port}/may"
-    hub = open_hub(program, http_url=url, http_timeout_ms=500, http_cache_s=600)
+    hub = open_hub(program, http_url=url, http_timeout_ms=4000, http_cache_s=600)
     hub.config["listeners"][0]["auth"] = ["hmac", "http"]
     hub.config["limits"] = {"loops": 1}  # each keeps answers of its own
     with hub:
@@ -507,7 +509,7 @@ def test_changes(program):
         assert connect_code(hub.tcp, "thermo/e", *auth.signed("thermo/e", SECRET)) == BANNED
         assert bystander.publish("steady/bystander/up/x") in (0, 0x10)
         # A token ends, and the connection with it.
-        short = auth.token(KEY, sub="thermo/d2", iss="me", aud="hub", exp=int(time.time()) - 28)
+        short = auth.token(KEY, sub="thermo/d2", iss="me", aud="hub", exp=int(time.time()) - 25)
         with Wire(hub.tcp) as wire:
             wire.send(connect_packet("thermo/d2", "", short))
             assert wire.connack() == 0
@@ -532,8 +534,8 @@ def test_protection(program):
         assert guess("d1") == RATE
         assert connect_code(hub.tcp, "thermo/d1", *auth.signed("thermo/d1", SECRET)) == RATE
         assert connect_code(hub.tcp, "thermo/d2", *auth.signed("thermo/d2", SECRET)) == 0
-        codes = [guess(f"none{i}") for i in range(60)]
-        assert codes[-1] == RATE and codes.count(BAD) <= 40, codes
+        assert RATE in (guess(f"none{i}") for i in range(41))
+        assert guess("another") == RATE
         # A run of SCRAM that has only begun makes up for nothing.
         wait_until("the way in for guesses", lambda: guess("two") == BAD, 10)
         assert [guess("two") for _ in range(3)] == [BAD] * 3

@@ -54,6 +54,8 @@ class Client:
             more = {"clean_start": self.clean,
                     "properties": properties("CONNECT", SessionExpiryInterval=self.expiry)}
         port = (hub.wss if tls else hub.ws) if self.websocket else (hub.tls if tls else hub.tcp)
+        # A cluster's node has an address of its own. The port of a hub that has ended may be another test's by now.
+        self.mqtt._reconnect_on_failure = hasattr(hub, "host")
         self.mqtt.connect("localhost" if tls else getattr(hub, "host", "127.0.0.1"), port, keepalive,
                           **more)
         self.mqtt.loop_start()

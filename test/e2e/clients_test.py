@@ -173,6 +173,7 @@ def test_properties_pass_through():
         subscriber = Client().connect(hub)
         subscriber.subscribe("props", 1)
         publisher = Client().connect(hub)
+        begin = time.monotonic()
         publisher.publish("props", "x", 1, properties=properties(
             "PUBLISH", ContentType="text/plain", ResponseTopic="reply", CorrelationData=b"\x01\x02",
             UserProperty=[("a", "1"), ("a", "2")], MessageExpiryInterval=100, PayloadFormatIndicator=1))
@@ -180,7 +181,7 @@ def test_properties_pass_through():
         got = subscriber.messages[0].properties
         assert got.ContentType == "text/plain" and got.ResponseTopic == "reply"
         assert got.CorrelationData == b"\x01\x02" and got.UserProperty == [("a", "1"), ("a", "2")]
-        assert 98 <= got.MessageExpiryInterval <= 100 and got.PayloadFormatIndicator == 1
+        assert 98 - (time.monotonic() - begin) <= got.MessageExpiryInterval <= 100 and got.PayloadFormatIndicator == 1
 
 
 def test_client_certificates():
@@ -247,6 +248,8 @@ def test_rules_reload_keeps_the_old_set_when_the_new_one_is_bad():
         file.write_text(file.read_text().replace("SELECT FROM WHERE", "SELECT payload.v AS v FROM 'in'")
                         .replace('"actions": []', '"actions": [{"queue": {"name": "q2"}}]'))
         wait_until("the new set", lambda: hub.log_text().count("is active") == 2)
+        trial = {"message": {"topic": "in", "payload": {"v": 0}}}  # the log says it a moment before it is so
+        wait_until("it is in force", lambda: hub.post("/v1/rules/test", trial)[1]["outputs"][0]["name"] == "q2")
         publisher.publish("in", '{"v":3}')
         assert hub.drain_queue("q1") == ['{"v":1}', '{"v":2}']
         assert hub.drain_queue("q2") == ['{"v":3}']
@@ -275,18 +278,19 @@ def test_queue_api():
         assert hub.post("/v1/queues/jobs/receive", {"max": 1})[1] == {"messages": []}
         ids = [hub.post("/v1/queues/jobs/messages", {"payload": f"job {i}"})[1]["id"] for i in range(3)]
         assert ids == [1, 2, 3]
-        status, answer = hub.post("/v1/queues/jobs/receive", {"max": 2, "visibility_timeout_s": 1})
+        status, answer = hub.post("/v1/queues/jobs/receive", {"max": 2, "visibility_timeout_s": 600})
         first, second = answer["messages"]
         assert (status, first["payload"], second["payload"]) == (200, "job 0", "job 1")
         assert hub.post("/v1/queues/jobs/ack", {"receipts": [first["receipt"]]})[1] == {
             "acknowledged": 1, "failed": []}
-        # The unacknowledged one comes back; a long poll waits for it.
-        assert hub.post("/v1/queues/jobs/receive", {})[1]["messages"][0]["payload"] == "job 2"
+        # One whose lease runs out comes back; a long poll waits for it.
+        third, = hub.post("/v1/queues/jobs/receive", {"visibility_timeout_s": 1})[1]["messages"]
+        assert third["payload"] == "job 2"
         begin = time.monotonic()
-        again = hub.post("/v1/queues/jobs/receive", {"wait_s": 10})[1]["messages"]
-        assert [m["payload"] for m in again] == ["job 1"] and again[0]["receive_count"] == 2
-        assert time.monotonic() - begin < 8
-        assert hub.post("/v1/queues/jobs/ack", {"receipts": [second["receipt"]]})[1]["acknowledged"] == 0
+        again = hub.post("/v1/queues/jobs/receive", {"wait_s": 30})[1]["messages"]
+        assert [m["payload"] for m in again] == ["job 2"] and again[0]["receive_count"] == 2
+        assert time.monotonic() - begin < 25, "it is woken before its wait is over"
+        assert hub.post("/v1/queues/jobs/ack", {"receipts": [third["receipt"]]})[1]["acknowledged"] == 0
         # A long poll is woken by a new message.
         result = []
         poll = threading.Thread(target=lambda: result.append(hub.post("/v1/queues/late/receive", {"wait_s": 20})))
@@ -308,7 +312,7 @@ def test_queue_api():
 
 def test_queue_over_mqtt():
     rules = [{"id": "jobs", "sql": "SELECT VALUE payload FROM 'jobs/#'", "actions": [{"queue": {"name": "jobs"}}]},
-             {"queue": "jobs", "visibility_timeout_s": 2}]
+             {"queue": "jobs", "visibility_timeout_s": 600}, {"queue": "brief", "visibility_timeout_s": 2}]
     with Hub(PROGRAM, rules) as hub:
         # It may be there before the queue is.
         worker = Client("worker", V5).connect(hub)
@@ -335,11 +339,11 @@ def test_queue_over_mqtt():
         for one in both:
             one.disconnect()
         # Who does not acknowledge keeps nothing: another gets it when the visibility timeout is over.
-        lazy = Wire(hub, "lazy", clean=True, expiry=0).accepted().subscribe("$queue/jobs", 1)
-        device.publish("jobs/c", "again")
+        lazy = Wire(hub, "lazy", clean=True, expiry=0).accepted().subscribe("$queue/brief", 1)
+        assert hub.post("/v1/queues/brief/messages", {"payload": "again"})[0] == 201
         assert lazy.message()[0] == "again"
         worker.messages.clear()
-        worker.subscribe("$queue/jobs")
+        worker.subscribe("$queue/brief")
         worker.expect("again")
         assert int(dict(worker.messages[0].properties.UserProperty)["receive_count"]) > 1
         lazy.close()

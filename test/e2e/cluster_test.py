@@ -202,10 +202,10 @@ def test_takeover_across_nodes():
 
 
 def share_members(names):
-    """A member of $share/g/share/# by each name, on the nodes in turn."""
+    """A member by each name, on the nodes in turn. The group is new: members of an earlier one may still be leaving."""
     members = [Client(name, V3 if i % 3 == 2 else V5).connect(node(i % 3 + 1)) for i, name in enumerate(names)]
     for member in members:
-        assert member.subscribe("$share/g/share/#", 1) == [1]
+        assert member.subscribe(f"$share/{names[0]}/share/#", 1) == [1]
     return members
 
 
@@ -229,8 +229,8 @@ def test_members_of_a_shared_subscription_take_turns():
 def test_what_a_member_leaves_goes_to_members_on_other_nodes():
     """It takes messages and answers none; then it leaves, or its node is killed."""
     topic, names = topic_of_set("share/{}/up", 1), names_in_each_set("share-l{}", SETS)
-    for leave in ("closes", "is killed with its node"):
-        silent = Wire(node(2), names[1], clean=True, expiry=0).accepted().subscribe("$share/g/share/#", 1)
+    for leave, shared in (("closes", "$share/closed/share/#"), ("is killed with its node", "$share/killed/share/#")):
+        silent = Wire(node(2), names[1], clean=True, expiry=0).accepted().subscribe(shared, 1)
         publisher = Client("share-publisher").connect(node(1))
         for i in range(10):
             publisher.publish(topic, f"{i}", 1)
@@ -238,7 +238,7 @@ def test_what_a_member_leaves_goes_to_members_on_other_nodes():
         # Of another set and node each; what it has is not theirs while it is there.
         heirs = [Client(names[2]).connect(node(3)), Client(names[3]).connect(node(1))]
         for heir in heirs:
-            assert heir.subscribe("$share/g/share/#", 1) == [1]
+            assert heir.subscribe(shared, 1) == [1]
         publisher.publish(topic, "the next one's", 1)
         wait_until("the next one's", lambda: heirs[0].messages + heirs[1].messages)
         assert heirs[0].payloads() + heirs[1].payloads() == ["the next one's"]
@@ -335,6 +335,7 @@ def test_minority():
     three.publish(topics[0], "0", 1).expect(PUBACK, b"\0\1")
     assert watcher.message()[0] == "0"
     watcher.send(PUBACK, 1).close()
+    before_the_kills = time.monotonic()
     node(2).kill()
     node(3).kill()
     began = time.monotonic()
@@ -357,7 +358,7 @@ def test_minority():
         print(f"        CONNACK 0x88 from {after:.2f} s on (one that waited: {'CONNACK 0x88' if kind else 'closed'} "
               f"after {time.monotonic() - early.began:.2f} s), "
               f"DISCONNECT 0x9C after {closed:.2f} s")
-        assert 4 <= closed < 7, closed
+        assert 4 - (began - before_the_kills) <= closed < 7, closed
         four.mqtt.loop_stop()
         assert (node(1).health() or {}).get("serving") is False
         assert node(1).metrics()["causeway_core_serving"] == 0
@@ -435,7 +436,7 @@ def test_wrong_node_certificates():
         for what, certificate in cases.items():
             before = refused_total()
             assert refused_by(node(1), certificate), f"{what}: let in"
-            wait_until(f"{what}: counted in /metrics", lambda: refused_total() > before, 5)
+            wait_until(f"{what}: counted in /metrics", lambda: refused_total() > before)
 
 
 def serial_shown_by(one):

@@ -69,9 +69,7 @@ def run(program, disk, kills, seed):
             "no-sync": {"CAUSEWAY_WRITE_BEHIND": "noop"}}[disk]
     # Nothing may be evicted here: an inbox larger than what is sent.
     hub = Hub(program, RULES, environment=mode, config={"limits": {"inbox_messages_max": 1_000_000}})
-    with hub:
-        # The clients come back to the same port.
-        hub.config["listeners"][0]["bind"] = f"127.0.0.1:{hub.tcp}"
+    with hub.with_lasting_ports():
         subscriber = RawSubscriber("subscriber", 5, "crash/#")
         delivered = subscriber.delivered
         subscriber.start(hub.tcp)
@@ -97,6 +95,7 @@ def run(program, disk, kills, seed):
                 publisher.in_flight.clear()  # only what was acknowledged before the kill counts
             hub.start()
             return check(publishers, delivered, hub.drain_queue("copies"))
+        wait_until("every session resumed", lambda: min(c.resumed for c in clients) >= kills, 60)
         for publisher in publishers:
             publisher.finish()
         total = sum(len(p.acked) for p in publishers)
@@ -104,7 +103,6 @@ def run(program, disk, kills, seed):
         time.sleep(0.3)  # what would come twice
         subscriber.finish()
         assert not any(p.refused for p in publishers), [p.refused[:3] for p in publishers]
-        assert min(c.resumed for c in clients) >= kills, "a session was not resumed"
         broken = check(publishers, delivered, hub.drain_queue("copies"))
         print(f"{total} acknowledged, {len(delivered)} delivered, {kills} kills: "
               f"{'nothing broken' if not broken else broken}", flush=True)

@@ -4,6 +4,8 @@ import collections
 import random
 import threading
 
+from ports import reserved_port
+
 
 class Endpoint:
     """Modes: ok, slow, error (500 and 503), reset (cut before an answer), down (no listener).
@@ -20,7 +22,7 @@ class Endpoint:
         self.loop = asyncio.new_event_loop()
         self.connections = set()
         self.server = None
-        self.port = 0
+        self.port = reserved_port()
         threading.Thread(target=self.loop.run_forever, daemon=True).start()
         self._do(self._listen())
 
@@ -36,7 +38,6 @@ class Endpoint:
 
     async def _listen(self):
         self.server = await asyncio.start_server(self._serve, "127.0.0.1", self.port)
-        self.port = self.server.sockets[0].getsockname()[1]
 
     async def _set_mode(self, mode):
         was, self.mode = self.mode, mode

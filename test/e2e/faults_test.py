@@ -22,6 +22,7 @@ from client import Client
 from crash_test import check
 from hub import Hook, Hub, run_tests, wait_until
 from log_files import batches, flip
+from ports import reserved_port
 from raw_client import CONNACK, DISCONNECT, PUBACK, PUBLISH, SUBSCRIBE, RawPublisher, RawSubscriber, packet, text
 
 PROGRAM = sys.argv[1]
@@ -297,26 +298,25 @@ def test_restart_on_a_full_disk():
 
 
 def test_sigterm_under_load():
-    with Hub(PROGRAM, QUEUE_RULES, config={"limits": {"inbox_messages_max": 1_000_000}}) as hub:
-        hub.config["listeners"][0]["bind"] = f"127.0.0.1:{hub.tcp}"
+    with Hub(PROGRAM, QUEUE_RULES, config={"limits": {"inbox_messages_max": 1_000_000}}).with_lasting_ports() as hub:
         subscriber = RawSubscriber("subscriber", 5, "crash/#")
         subscriber.start(hub.tcp)
         wait_until("SUBACK", lambda: subscriber.subscribed)
         publishers = [RawPublisher(f"p{qos}v{version}", version, qos) for qos in (1, 2) for version in (4, 5)]
         for publisher in publishers:
             publisher.start(hub.tcp)
-        for _ in range(2):
+        for restarts in (1, 2):
             before = [len(p.acked) for p in publishers]
             wait_until("progress", lambda: all(len(p.acked) > b + 100 for p, b in zip(publishers, before)), 40)
             code, seconds = hub.stop()
             assert code == 0 and seconds < 5, (code, seconds)
             hub.start()
+            wait_until("every session resumed", lambda: min(c.resumed for c in [*publishers, subscriber]) >= restarts)
         for publisher in publishers:
             publisher.finish()
         total = sum(len(p.acked) for p in publishers)
         wait_until("everything is delivered", lambda: len(set(subscriber.delivered)) >= total, 40)
         subscriber.finish()
-        assert min(c.resumed for c in [*publishers, subscriber]) >= 2, "a session was not resumed"
         broken = check(publishers, subscriber.delivered, hub.drain_queue("copies"))
         assert not broken, broken
 
@@ -429,12 +429,6 @@ def test_bad_starts_say_why_in_one_line():
         Client().connect(hub).publish("a", "b")
 
 
-def closed_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
-
-
 def sink_rules(port, **sink):
     return [{"id": "hook", "sql": "SELECT payload.k AS k, payload.n AS n FROM 'in/#'",
              "actions": [{"http": {"sink": "hook", "key": "${k}", "body": "${.}"}}]},
@@ -453,7 +447,7 @@ def first_calls(hook):
 
 
 def test_http_sink_down_then_up_and_killed_while_deliveries_are_owed():
-    port = closed_port()
+    port = reserved_port()
     with Hub(PROGRAM, sink_rules(port, ordered_by="key")) as hub:
         publisher = Client().connect(hub)
         for n in range(30):

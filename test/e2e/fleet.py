@@ -244,12 +244,15 @@ class Publisher(Device):
         while self.running and len(self.in_flight) < self.window and self.next_at <= now:
             self.next_at += self.interval
             self.next_id = self.next_id % 65535 + 1
-            topic = self.topics[self.sent % len(self.topics)]
             number = self.base + self.sent
+            topic = self.topic_of(number)
             self.sent += 1
             self.in_flight[self.next_id] = [number, topic, "publish"]
             self.socket.sendall(self._publish(self.next_id, number, topic, False))
         return min(0.1, max(self.next_at - now, 0.001)) if len(self.in_flight) < self.window and self.running else 0.1
+
+    def topic_of(self, number):
+        return self.topics[(number - self.base) % len(self.topics)]
 
     def _publish(self, packet_id, number, topic, again):
         self.history.write("sent", self.name, topic=topic, qos=self.qos, id=number, connection=self.connection)

@@ -13,6 +13,7 @@ import time
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "scripts"))
 import rig.hub  # noqa: E402
 from direct_http import open_url  # noqa: E402
+from ports import reserved_port  # noqa: E402
 from rig.hub import Api, Certificates, findings  # noqa: E402
 from rig.process import wait_until  # noqa: E402
 
@@ -28,6 +29,12 @@ class Hub(rig.hub.Hub):
         super().__init__(program, folder or tempfile.mkdtemp(prefix="causeway-e2e-"), rules, small | (config or {}))
         self.own_folder = folder is None
         self.environment.update(environment or {})
+
+    def with_lasting_ports(self):
+        """Its listeners have the same ports at each start, for clients that come back by themselves."""
+        for listener in self.config["listeners"]:
+            listener["bind"] = f"127.0.0.1:{reserved_port()}"
+        return self
 
     def __exit__(self, kind, *_):
         code = 0

@@ -240,6 +240,15 @@ def repair_and_refill(node, number):
     shutil.rmtree(node.folder / "data.broken")
 
 
+def kill_and_wait_for_leaders(victim, survivor):
+    """For a moment the dead node still counts as the leader of its sets."""
+    dead = of(view(survivor), f"n{victim.number}")["id"]
+    victim.kill()
+    wait_until("all sets have living leaders",
+               lambda: all(each["leader"] and each["leader"] != dead for each in view(survivor)["sets"]))
+    wait_serving(survivor)
+
+
 def test_a_wiped_disk_is_not_the_old_node():
     sub = subscriber(cluster.node(2), "wiped")
     wiped = cluster.node(3)
@@ -255,8 +264,7 @@ def test_a_wiped_disk_is_not_the_old_node():
     wiped.kill()
     repair_and_refill(wiped, "node 5")
     # Two of three voters hold everything: the refilled one is needed now.
-    cluster.node(4).kill()
-    wait_until("all sets have leaders", lambda: all(each["leader"] for each in view(cluster.node(2))["sets"]), 20)
+    kill_and_wait_for_leaders(cluster.node(4), wiped)
     publish_everywhere(wiped, "refilled", TOPICS)
     take(sub, SETS)
     sub.disconnect()
@@ -281,8 +289,7 @@ def test_a_damaged_record_stops_one_node_which_is_refilled():
     publish_everywhere(others[1], "without", TOPICS)  # the sets go on
     repair_and_refill(node, "node 6")
     # Two of three voters hold everything: the refilled one is needed now.
-    others[1].kill()
-    wait_until("all sets have leaders", lambda: all(each["leader"] for each in view(cluster.node(2))["sets"]), 20)
+    kill_and_wait_for_leaders(others[1], node)
     publish_everywhere(node, "refilled", TOPICS)
     assert take(sub, 12 * SETS) == sorted(
         (topic, mark) for topic in TOPICS for mark in [f"kept {i}" for i in range(10)] + ["without", "refilled"])

@@ -135,9 +135,7 @@ def test_wills_and_takeover_over_websocket():
 
 def test_mqttjs_goes_on_when_the_hub_comes_back():
     """Its offline queue, its retransmission and its subscriptions, over a hub that was killed."""
-    with hub_with(PROGRAM, "tcp", "tls") as hub, NodeProcess(FOLDER, hub.certificates.ca) as node:
-        for listener, port in zip(hub.config["listeners"], (hub.tcp, hub.tls)):
-            listener["bind"] = f"127.0.0.1:{port}"
+    with hub_with(PROGRAM, "tcp", "tls").with_lasting_ports() as hub, NodeProcess(FOLDER, hub.certificates.ca) as node:
         # By itself it gives up at the first CONNACK that says "server unavailable".
         options = {"clean": False, "reconnectPeriod": 100, "reconnectOnConnackError": True,
                    "properties": {"sessionExpiryInterval": 3600}}

@@ -5,7 +5,6 @@ Usage: public_clients_test.py PATH_OF_CAUSEWAY [TEST…]
 """
 import getpass
 import pathlib
-import socket
 import subprocess
 import sys
 import tempfile
@@ -13,6 +12,7 @@ import tempfile
 from client import Client
 from client_matrix import TRANSPORTS, Mosquitto, PahoC, PahoCSynchronous, PahoPython, play
 from hub import hub_with, run_tests, wait_until
+from ports import reserved_port
 
 PROGRAM = sys.argv[1]
 
@@ -49,9 +49,7 @@ class Broker:
 
     def __init__(self, hub, version, tls):
         self.folder = tempfile.TemporaryDirectory(prefix="causeway-bridge-")
-        with socket.socket() as free:
-            free.bind(("127.0.0.1", 0))
-            self.tcp = free.getsockname()[1]
+        self.tcp = reserved_port()
         lines = [f"user {getpass.getuser()}", f"listener {self.tcp} 127.0.0.1", "allow_anonymous true", "connection hub",
                  f"address localhost:{hub.tls if tls else hub.tcp}", f"bridge_protocol_version {version}",
                  "remote_clientid bridge", "topic up/# out 1", "topic down/# in 1", "try_private false",
@@ -94,6 +92,7 @@ def test_mosquitto_as_a_bridge():
                 there.disconnect()
                 here.disconnect()
             Client("bridge").connect(hub).disconnect()  # its session ends
+            wait_until("both sessions have ended", lambda: hub.metrics()["causeway_subscriptions"] == 0)
 
 
 TESTS = [value for name, value in list(globals().items()) if name.startswith("test_")]

@@ -4,6 +4,7 @@ what was acknowledged is known exactly. 3.1.1 and 5.0, persistent sessions, reco
 QoS 2 as MQTT 5.0 §4.3.3: PUBLISH (again with DUP) until PUBREC, then PUBREL until PUBCOMP; a message is
 accepted once its PUBREC is here.
 """
+import contextlib
 import socket
 import struct
 import threading
@@ -189,7 +190,8 @@ class RawSubscriber(RawClient):
 
     def finish(self, seconds=60):
         self.running = False
-        self.socket.shutdown(socket.SHUT_RDWR)
+        with contextlib.suppress(OSError):  # its thread may have closed it already
+            self.socket.shutdown(socket.SHUT_RDWR)
         super().finish(seconds)
 
     def take(self, kind, body):

@@ -606,8 +606,12 @@ def test_hostile_requests_change_nothing():
         refused += 1
     after = good(node(1), "GET", "/v1/products")
     assert before == after
-    records = good(node(1), "GET", "/v1/audit?max=1000")["records"]
-    assert any("others" in record.get("details", {}) for record in records), "they are summed up"
+
+    def summed_up():
+        records = good(node(1), "GET", "/v1/audit?max=1000")["records"]
+        return any("others" in record.get("details", {}) for record in records) and records
+
+    records = wait_until("they are summed up", summed_up)
     assert sum(record.get("status") in (401, 403) for record in records) < refused / 10
     metrics = node(1).metrics()
     assert metrics['causeway_api_refused_total{reason="unknown"}'] > 0

@@ -226,7 +226,6 @@ def test_events():
               {"id": "jobs", "sql": "SELECT payload.x AS x FROM 'jobs'", "actions": [{"queue": {"name": "jobs"}}]},
               {"queue": "jobs", "visibility_timeout_s": 1, "max_receive_count": 1, "dead_letter": "dead"}]
     with Hub(PROGRAM, rules) as hub:
-        hub.config["listeners"][0]["bind"] = f"127.0.0.1:{hub.tcp}"
         queue = lambda name: [json.loads(payload) for payload in hub.drain_queue(name.replace("/", "-"))]
         wait_until("events are asked for", lambda: Client("probe").connect(hub).disconnect() or queue("client/connected"))
         watcher = Client("watcher", expiry=600).connect(hub)
@@ -252,7 +251,7 @@ def test_events():
         assert [one["event"].rpartition("/")[2] for one in presence] == ["connected", "disconnected", "connected"]
         assert presence[0]["epoch"] == presence[1]["epoch"] < presence[2]["epoch"], presence
         for client in (again, watcher, sender):
-            client.mqtt.loop_stop()  # or they would come back, and make events of their own
+            client.mqtt.loop_stop()
         # What rules made of events before the kill is there after it, once.
         hub.kill()
         hub.start()
@@ -323,8 +322,7 @@ def test_http_sink_chaos():
     chance = random.Random(ARGUMENTS.seed)
     print(f"        seed {ARGUMENTS.seed}")
     endpoint = Endpoint(0.3, poison=lambda body: json.loads(body)["n"] % 211 == 210)
-    with Hub(PROGRAM, chaos_rules(endpoint.port)) as hub:
-        hub.config["listeners"][0]["bind"] = f"127.0.0.1:{hub.tcp}"
+    with Hub(PROGRAM, chaos_rules(endpoint.port)).with_lasting_ports() as hub:
         stop = threading.Event()
 
         def change_modes():
@@ -373,7 +371,11 @@ def test_http_sink_chaos():
     missing = sent - accepted - set(given_up)
     assert not missing, f"{len(missing)} neither arrived nor are dead letters, e.g. {sorted(missing)[:5]}"
     assert all(given_up.values()), given_up
-    assert {m for m in sent if m[1] % 211 == 210} == {m for m, why in given_up.items() if why == "http 400"}
+    poisoned = {m for m in sent if m[1] % 211 == 210}
+    refused = {m for m, why in given_up.items() if why == "http 400"}
+    assert refused and refused <= poisoned, refused
+    for m in poisoned - refused:  # like any other, it may use up its attempts without ever being answered
+        assert given_up[m].startswith("given up after 12 attempts") and "http 400" not in given_up[m], given_up[m]
     first = {}
     for body in endpoint.received:
         first.setdefault(key(body)[0], {}).setdefault(key(body)[1])

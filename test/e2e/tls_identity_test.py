@@ -134,8 +134,7 @@ def test_who_gets_in():
         assert not publishes(hub, ca, (str(expired) + ".crt", str(expired) + ".key")), "expired"
         assert not publishes(hub, ca, (right[0], revoked[1])), "another's key"
         assert not publishes(hub, ca, right, trusted=stranger.file("ca.crt")), "the client trusts another CA"
-        metrics = hub.metrics()
-        assert metrics['causeway_connections_refused_total{reason="tls"}'] >= 5, metrics
+        wait_until("they are counted", lambda: hub.metrics()['causeway_connections_refused_total{reason="tls"}'] >= 5)
         # The intermediate CA is revoked, and with it what it has signed.
         ca.run("revoke", "--certificate", below.file("ca.crt"))
         wait_until("the intermediate's device is out", lambda: not publishes(hub, ca, below.device("plant/below")))
@@ -184,7 +183,9 @@ def test_a_revocation_closes_live_connections():
         wait_until("the good one's PUBACK", lambda: good.acknowledged == 1)
         for device in (bad, old):
             device.up.clear()
-            assert not device.up.wait(3), "came back"
+        time.sleep(3)  # each tries once a second
+        for device in (bad, old):
+            assert not device.up.is_set(), "came back"
             device.client.loop_stop()
         good.stop()
         assert hub.metrics()["causeway_tls_dismissed_total"] == 2
@@ -217,6 +218,8 @@ def test_a_session_does_not_outlive_its_certificate():
                 return False
             except ssl.SSLError:
                 return True
+            except ConnectionError:  # closed while the change arrived, which says nothing of the ticket
+                return False
         wait_until("the ticket is of no use any more", out, 5)
         assert hub.metrics()["causeway_tls_resumed_total"] >= 2
 
@@ -336,7 +339,10 @@ def test_pre_shared_keys():
         for line in subscriber.stdout:
             if "SUBACK" in line:
                 break
-        keys.write_text(f"plant/dev7:{KEY}\n")
+        fewer = hub.folder / "psk.new"  # renamed, so that the hub never finds the file empty
+        fewer.touch(0o600)
+        fewer.write_text(f"plant/dev7:{KEY}\n")
+        fewer.rename(keys)
         wait_until("plant/dev8 is closed", lambda: hub.metrics()["causeway_tls_dismissed_total"] == 1, 5)
         subscriber.terminate()
         subscriber.wait()

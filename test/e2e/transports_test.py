@@ -98,8 +98,8 @@ def test_a_will_over_websocket():
 
 
 def test_proxy_protocol():
-    for kind, header in itertools.product(("tcp", "tls", "ws"), (PROXY1, PROXY2)):
-        with hub_with(kind, proxy_protocol=True) as hub:
+    with hub_with("tcp", "tls", "ws", proxy_protocol=True) as hub:
+        for kind, header in itertools.product(("tcp", "tls", "ws"), (PROXY1, PROXY2)):
             stream = socket.create_connection(("127.0.0.1", getattr(hub, kind)), timeout=10)
             for i in range(len(header)):
                 stream.sendall(header[i:i + 1])
@@ -111,7 +111,6 @@ def test_proxy_protocol():
             stream.sendall(CONNECT)
             assert received(stream, 4) == CONNACK, (kind, header)
             stream.close()
-    with hub_with("tcp", proxy_protocol=True) as hub:
         together = stream_to(hub.tcp)
         together.sendall(PROXY2 + CONNECT)
         assert received(together, 4) == CONNACK
@@ -267,8 +266,8 @@ def test_sys_topics():
         everything.subscribe("#")
         wait_until("two rounds", lambda: len({m.payload for m in watcher.messages
                                               if m.topic == "$SYS/nodes/node1/uptime_s"}) >= 2)
-        assert any(m.topic == "$SYS/nodes/node1/connections/online" and m.payload == b"2"
-                   for m in watcher.messages)
+        wait_until("both are counted", lambda: any(
+            m.topic == "$SYS/nodes/node1/connections/online" and m.payload == b"2" for m in watcher.messages))
         assert not everything.messages, everything.messages[0].topic
 
 

@@ -72,6 +72,7 @@ def test_a_node_alone_gives_its_log_back():
 def test_a_cluster_keeps_its_log_until_every_replica_has_it():
     with LocalCluster.fresh(PROGRAM, sets=1, overrides=SMALL_FILES) as cluster:
         cluster.node(3).stop()
+        wait_until("another node leads", lambda: cluster.leaders().get(1) in (1, 2))
         cluster.wait_serving([1, 2])
         before = cluster.leader_of(1).metrics()['causeway_core_commit_index{set="1"}']
         write_five_segments(cluster.node(1))

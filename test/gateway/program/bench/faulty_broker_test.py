@@ -6,14 +6,18 @@ Usage: faulty_broker_test.py PROGRAM, where PROGRAM has the `bench` subcommand.
 """
 import contextlib
 import json
+import socket
 import socketserver
 import subprocess
 import sys
 import threading
+import types
 import unittest
 
 PROGRAM = sys.argv.pop() if len(sys.argv) > 1 else "causeway_bench_alone"
 CONNECT, PUBLISH, SUBSCRIBE, PINGREQ, DISCONNECT = 1, 3, 8, 12, 14
+# Values of --drain. A run ends as soon as all has come, so only one that misses something waits it out.
+UNTIL_ALL_CAME, IN_VAIN = "30", "2"
 
 
 def packet(first, body=b""):
@@ -103,7 +107,7 @@ class Broker(socketserver.ThreadingTCPServer):
         self.deliver = lambda number, message: [message]
 
     def __enter__(self):
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
         return self
 
     def __exit__(self, *_):
@@ -123,13 +127,13 @@ class FaultyBroker(unittest.TestCase):
         return self.bench(broker, "conn", "--connections", "3", "--hold", hold, *arguments,
                           expect=expect)
 
-    def pub(self, broker, *arguments, expect=1):
-        return self.bench(broker, "pub", "--warmup", "0", "--duration", "0.3", "--drain", "0.3",
+    def pub(self, broker, *arguments, duration="1", drain=UNTIL_ALL_CAME, expect=1):
+        return self.bench(broker, "pub", "--warmup", "0", "--duration", duration, "--drain", drain,
                           *arguments, expect=expect)
 
-    def sub(self, broker, *arguments, expect=1):
+    def sub(self, broker, *arguments, drain=UNTIL_ALL_CAME, expect=1):
         return self.bench(broker, "sub", "--publishers", "1", "--qos", "0", "--rate", "100",
-                          "--warmup", "0", "--duration", "0.5", "--drain", "0.5", *arguments,
+                          "--warmup", "0", "--duration", "0.5", "--drain", drain, *arguments,
                           expect=expect)
 
     def test_without_a_fault_all_is_well(self):
@@ -158,9 +162,9 @@ class FaultyBroker(unittest.TestCase):
             self.conn(broker, "--retries", "0")
 
     def test_nobody_listens(self):
-        with Broker() as broker:
-            pass
-        report = self.conn(broker)
+        with socket.socket() as deaf:
+            deaf.bind(("127.0.0.1", 0))
+            report = self.conn(types.SimpleNamespace(server_address=deaf.getsockname()))
         self.assertEqual(report["failures"], {"cannot connect: connection refused": 3})
 
     def test_no_connack(self):
@@ -194,7 +198,7 @@ class FaultyBroker(unittest.TestCase):
         with Broker() as broker:
             broker.puback = lambda number, packet_id: packet(
                 0x40, packet_id + (b"\x97" if number == 3 else b"\0"))
-            report = self.pub(broker)
+            report = self.pub(broker, "--rate", "100", duration="0.3")
             self.assertEqual(report["publish"]["refused"], 1)
             self.assertEqual(report["failures"], {"PUBACK Quota exceeded": 1})
             self.assertEqual(report["publish"]["sent"], report["publish"]["acknowledged"] + 1)
@@ -210,7 +214,7 @@ class FaultyBroker(unittest.TestCase):
         with Broker() as broker:
             broker.puback = lambda number, packet_id: (
                 None if number == 3 else packet(0x40, packet_id))
-            report = self.pub(broker)
+            report = self.pub(broker, drain=IN_VAIN)
             publish = report["publish"]
             self.assertEqual((publish["sent"], publish["acknowledged"]), (3, 2))
             self.assertEqual(publish["unanswered"], 1)
@@ -220,7 +224,7 @@ class FaultyBroker(unittest.TestCase):
         with Broker() as broker:
             broker.puback = lambda number, packet_id: (
                 None if number == 3 else packet(0x40, packet_id))
-            report = self.pub(broker, "--rate", "100")
+            report = self.pub(broker, "--rate", "100", duration="0.3", drain=IN_VAIN)
             publish = report["publish"]
             self.assertEqual((publish["unanswered"], publish["unsent"]), (1, 27))
             # Not three latencies but one for each message of the plan: no coordinated omission.
@@ -237,14 +241,14 @@ class FaultyBroker(unittest.TestCase):
 
             broker.connack = packet(0x20, b"\0\0\3\x21\0\4")  # Receive Maximum 4
             broker.puback = puback
-            report = self.pub(broker, "--inflight", "100")
+            report = self.pub(broker, "--inflight", "100", drain=IN_VAIN)
             self.assertEqual(report["publish"]["unanswered"], 4)
             self.assertEqual(len(set(unanswered)), 4)
 
     def test_qos_0_counts_what_the_broker_says_it_has_read(self):
         with Broker() as broker:
             broker.answers_ping = False
-            publish = self.pub(broker, "--qos", "0")["publish"]
+            publish = self.pub(broker, "--qos", "0", drain="0.3")["publish"]
             # Four batches of 250 and not one message more, whatever the sockets would take.
             self.assertEqual((publish["sent"], publish["acknowledged"], publish["unanswered"]),
                              (1000, 0, 1000))
@@ -255,7 +259,7 @@ class FaultyBroker(unittest.TestCase):
 
     def test_an_answer_to_no_ping(self):
         with Broker() as broker:
-            broker.after_connack = b"\xd0\0"
+            broker.connack += b"\xd0\0"
             report = self.conn(broker)
             self.assertEqual(report["failures"], {"the broker sent PINGRESP unasked": 3})
 
@@ -269,24 +273,24 @@ class FaultyBroker(unittest.TestCase):
     def test_a_refused_subscription(self):
         with Broker() as broker:
             broker.suback = 0x87
-            report = self.sub(broker)
+            report = self.sub(broker, drain="0.1")
             self.assertEqual(report["failures"], {"Not authorized": 1})
 
     def test_a_lower_qos_granted(self):
         with Broker() as broker:
             broker.suback = 0
-            report = self.sub(broker)
+            report = self.sub(broker, drain="0.1")
             self.assertEqual(report["failures"], {"the broker granted a lower QoS": 1})
 
     def test_a_lost_message(self):
         with Broker() as broker:
             broker.deliver = lambda number, message: [] if number == 5 else [message]
-            self.assertEqual(self.sub(broker)["receive"]["lost"], 1)
+            self.assertEqual(self.sub(broker, drain=IN_VAIN)["receive"]["lost"], 1)
 
     def test_the_last_message_lost(self):
         with Broker() as broker:
             broker.deliver = lambda number, message: [message] if number < 40 else []
-            report = self.sub(broker)
+            report = self.sub(broker, drain=IN_VAIN)
             self.assertEqual(report["receive"]["received"], 39)
             self.assertEqual(report["receive"]["lost"], report["publish"]["sent"] - 39)
 
@@ -313,7 +317,7 @@ class FaultyBroker(unittest.TestCase):
 
     def test_a_message_of_someone_else(self):
         with Broker() as broker:
-            broker.deliver = lambda number, message: [message, packet(0x30, b"\0\1t\0other")]
+            broker.deliver = lambda number, message: [packet(0x30, b"\0\1t\0other"), message]
             report = self.sub(broker, expect=0)
             self.assertEqual(report["receive"]["foreign"], report["publish"]["sent"])
 

@@ -16,14 +16,11 @@ import tempfile
 import time
 import unittest
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "e2e"))
+from ports import reserved_port  # noqa: E402
+
 PROGRAM = sys.argv.pop() if len(sys.argv) > 1 else "causeway_bench_alone"
 MOSQUITTO = "/usr/sbin/mosquitto"
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 def make_certificates(folder):
@@ -45,20 +42,17 @@ class Broker:
     def __init__(self, folder):
         make_certificates(folder)
         self.ca = f"{folder}/ca.crt"
-        for _ in range(5):  # Another program may take a port between the probe and the bind.
-            self.port, self.tls_port = free_port(), free_port()
-            config = pathlib.Path(folder, "mosquitto.conf")
-            config.write_text(
-                f"user {os.environ.get('USER', 'root')}\nallow_anonymous true\n"
-                f"listener {self.port} 127.0.0.1\n"
-                f"listener {self.tls_port} 127.0.0.1\ncertfile {folder}/server.crt\n"
-                f"keyfile {folder}/server.key\n")
-            self.process = subprocess.Popen([MOSQUITTO, "-c", str(config)],
-                                            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-            if self.wait_for(self.tls_port):
-                return
-            self.stop()
-        raise RuntimeError("mosquitto does not start")
+        self.port, self.tls_port = reserved_port(), reserved_port()
+        config = pathlib.Path(folder, "mosquitto.conf")
+        config.write_text(
+            f"user {os.environ.get('USER', 'root')}\nallow_anonymous true\n"
+            f"listener {self.port} 127.0.0.1\n"
+            f"listener {self.tls_port} 127.0.0.1\ncertfile {folder}/server.crt\n"
+            f"keyfile {folder}/server.key\n")
+        self.process = subprocess.Popen([MOSQUITTO, "-c", str(config)],
+                                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        if not self.wait_for(self.tls_port):
+            raise RuntimeError("mosquitto does not start")
 
     def wait_for(self, port):
         while self.process.poll() is None:
@@ -127,12 +121,12 @@ class Mosquitto(unittest.TestCase):
             for qos in ("0", "1", "2"):
                 with self.subTest(version=version, qos=qos):
                     report = self.bench("pub", "--connections", "6", "--mqtt", version, "--qos", qos,
-                                        "--inflight", "10", "--warmup", "0", "--duration", "0.4",
+                                        "--inflight", "10", "--warmup", "0", "--duration", "1",
                                         "--processes", "2")
                     publish = report["publish"]
                     self.assertGreater(publish["acknowledged"], 100)
                     self.assertEqual(publish["sent"], publish["acknowledged"])
-                    self.assertGreater(publish["per_s"], 100)
+                    self.assertGreater(publish["per_s"], 40)  # 60 may be answered after the end.
                     if qos != "0":
                         self.check_latency(publish["ack_us"], publish["acknowledged"])
 
@@ -148,12 +142,12 @@ class Mosquitto(unittest.TestCase):
         for payload in ("0", "27", "28", "300", "100000"):
             with self.subTest(payload=payload):
                 report = self.bench("pub", "--payload", payload, "--qos", "1", "--warmup", "0",
-                                    "--duration", "0.1")
+                                    "--duration", "0.1", "--rate", "100", "--drain", "30")
                 self.assertGreater(report["publish"]["acknowledged"], 0)
 
     def test_pub_over_tls(self):
         report = self.bench("pub", "--connections", "4", "--qos", "1", "--payload", "20000",
-                            "--warmup", "0", "--duration", "0.3", "--tls", "--ca", self.broker.ca,
+                            "--warmup", "0", "--duration", "1", "--tls", "--ca", self.broker.ca,
                             port=self.broker.tls_port)
         self.assertGreater(report["publish"]["acknowledged"], 0)
 

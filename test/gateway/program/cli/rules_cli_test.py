@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The offline tools as an operator runs them: rules_cli_test.py PROGRAM SOURCE_DIR."""
+import contextlib
 import json
 import os
 import pathlib
@@ -155,7 +156,10 @@ class Tools(unittest.TestCase):
         subprocess.run([PROGRAM, "rules", "test", self.rules("good", HOT)], stdout=slave,
                        env={**env, "TERM": "xterm", "NO_COLOR": "1"}, check=True)
         os.close(slave)
-        shown = os.read(master, 4096).decode()
+        shown = ""
+        with contextlib.suppress(OSError):  # A terminal ends with EIO.
+            while more := os.read(master, 4096):
+                shown += more.decode()
         self.assertEqual(shown.count("1 passed"), 2)
         self.assertEqual(shown.count("\x1b[32m"), 1)
 
