@@ -212,6 +212,24 @@ std::uint64_t publisher_of(const Publish& publish) {
                : std::max<std::uint64_t>(hash64(publish.client_id, publish.epoch), 1);
 }
 
+std::uint64_t packet_of(const Publish& publish) {
+    return publish.packet_id == 0
+               ? 0
+               : std::max<std::uint64_t>(hash64(publish.client_id) + publish.packet_id, 1);
+}
+
+std::uint64_t flow_of(const Publish& publish) {
+    return hash64(publish.topic, hash64(publish.client_id)) + (publish.epoch << 2U) + publish.qos;
+}
+
+PublishMark mark_of(const Publish& publish) {
+    if (publish.packet_id == 0) {
+        return {};
+    }
+    return {packet_of(publish), flow_of(publish),
+            hash64(publish.body, hash64(publish.topic) + publish.qos), publish.resent};
+}
+
 std::uint64_t number_of(std::string_view command) {
     ByteReader in(command);
     CommandHeader header;

@@ -128,7 +128,7 @@ struct Publish {
     std::string_view topic;
     std::string_view body;
     std::uint32_t expiry_s = 0;   // message expiry interval; 0: none
-    std::uint16_t packet_id = 0;  // QoS 2 only
+    std::uint16_t packet_id = 0;  // QoS 2, and QoS 1 of a 5.0 client
     std::uint8_t qos = 1;
     bool retain = false;
     bool outputs_only = false;  // QoS 0: subscribers have it already; retain and outputs remain
@@ -140,10 +140,25 @@ struct Publish {
     // For the router only; cut off before the command is logged. Always the last field.
     std::string_view username;
     std::string_view peer_host;
+
+    bool resent = false;  // tagged: a 5.0 client has set DUP
 };
 
 // Who publishes on which connection, as a hash that every node computes alike; 0: no device.
 [[nodiscard]] std::uint64_t publisher_of(const Publish& publish);
+// Likewise the client with the packet id; 0: there is none.
+[[nodiscard]] std::uint64_t packet_of(const Publish& publish);
+// Likewise the connection, topic and QoS: the messages that keep their order among each other.
+[[nodiscard]] std::uint64_t flow_of(const Publish& publish);
+
+// What a refused publish is known by when it is sent again.
+struct PublishMark {
+    std::uint64_t packet = 0;  // 0: no mark
+    std::uint64_t flow = 0;
+    std::uint64_t content = 0;  // hash of QoS, topic and body
+    bool resent = false;
+};
+[[nodiscard]] PublishMark mark_of(const Publish& publish);
 
 struct Release {
     std::uint64_t epoch = 0;
@@ -236,6 +251,7 @@ struct Refused {
     std::uint64_t epoch = 0;
     std::uint16_t packet_id = 0;
     std::uint64_t publisher = 0;  // of a publish: publisher_of()
+    PublishMark mark{};           // from kLevelOfRefusalOrder on
 };
 
 // A record is a key with a value that the core does not look into: what is known of a device

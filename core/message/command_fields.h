@@ -48,6 +48,12 @@ void fields(auto& a, flat::Is<Refused> auto& v) {
         a.varint("epoch", v.epoch);
         a.fixed("packet id (QoS 2, else 0)", v.packet_id);
         a.fixed("hash of the client id with the epoch as seed", v.publisher);
+        a.trailing("it has a packet id, from level 2", v.mark.packet != 0, [&] {
+            a.fixed("hash of client id and packet id", v.mark.packet);
+            a.fixed("hash of connection, topic and QoS", v.mark.flow);
+            a.fixed("hash of topic, QoS and body", v.mark.content);
+            a.boolean("sent again", v.mark.resent);
+        });
     });
 }
 
@@ -178,11 +184,12 @@ void fields_before_tags(auto& a, flat::Is<Publish> auto& v) {
 void fields(auto& a, flat::Is<Publish> auto& v) {
     fields_before_tags(a, v);
     const auto groups = [&](auto& in) { in.rest("shared subscriptions", v.groups); };
+    const auto resent = [&](auto& in) { in.boolean("sent again by a 5.0 client", v.resent); };
     const auto context = [&](auto& in) {
         in.string("username", v.username);
         in.string("peer host", v.peer_host);
     };
-    routed_tags(a, v, flat::tag(4, !v.groups.empty(), groups),
+    routed_tags(a, v, flat::tag(4, !v.groups.empty(), groups), flat::tag(5, v.resent, resent),
                 flat::tag(kTagRouterContext, !v.username.empty() || !v.peer_host.empty(), context));
 }
 

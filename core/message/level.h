@@ -10,6 +10,10 @@ namespace causeway {
 
 // From this level on the control group holds the level of the cluster, and sets follow it.
 inline constexpr std::uint32_t kLevelOfClusterLevels = 2;
+// From this level on a node erases a replica that was moved away.
+inline constexpr std::uint32_t kLevelOfDepartures = 2;
+// From this level on a set remembers the publishes it has refused.
+inline constexpr std::uint32_t kLevelOfRefusalOrder = 2;
 
 // The highest level of these sources. They perform every level below it, too.
 inline constexpr std::uint32_t kLevel = 2;

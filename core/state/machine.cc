@@ -33,7 +33,7 @@ Result<> Machine::load() {
     p.retained.load();
     const bool ok = p.context.layout.load(p.context.kv) && p.streams.load() && p.queues.load() &&
                     p.work.load() && p.peers.load() && p.interests.load() && p.fences.load() &&
-                    p.sessions.load() && p.records.load();
+                    p.sessions.load() && p.records.load() && p.refusals.load();
     if (!ok) {
         return fail(
             "a record of the state is damaged: refill this node from its peers or a backup");
@@ -107,35 +107,45 @@ void Machine::Parts::apply_command(std::string_view command) {
 // `refused_of`: whose publish was refused for a reason of its own.
 CommandResult Machine::Parts::perform_in_order(const CommandHeader& header, ByteReader& in,
                                                const Stream& stream, std::uint64_t& refused_of) {
-    const std::string_view fields = in.rest();
-    Publish publish;
-    const auto read = [&] {
-        ByteReader again(fields);
-        return header.kind == CommandKind::kPublish && decode(again, publish);
-    };
-    if (header.behind != 0 && !stream.not_ok.empty() && !CAUSEWAY_BUG(kAcceptBehindRefused) &&
-        read()) {
-        if (const std::uint64_t who = publisher_of(publish);
-            who != 0 && Streams::follows_refusal(stream, header, who)) {
-            CommandResult result;
-            const std::uint16_t packet_id = publish.qos == 2 ? publish.packet_id : std::uint16_t{0};
-            result.code = publisher.refuse({ResultCode::kQuotaExceeded, publish.epoch, packet_id},
-                                           header.stream);
-            return result;
-        }
-    }
-    CommandResult result = perform(header, in);
-    if (result.code != ResultCode::kQuotaExceeded) {
+    CommandResult result;
+    if (header.kind == CommandKind::kPublish) {
+        result.code = with<Publish>(in, [&](const Publish& publish) {
+            return publish_in_order(header, publish, stream, refused_of);
+        });
         return result;
     }
-    if (read()) {
-        refused_of = publisher_of(publish);
-    } else if (header.kind == CommandKind::kRefused) {
-        ByteReader again(fields);
-        Refused refused;
-        refused_of = decode(again, refused) ? refused.publisher : 0;
+    ByteReader again = in;
+    result = perform(header, in);
+    if (Refused refused; header.kind == CommandKind::kRefused &&
+                         result.code == ResultCode::kQuotaExceeded && decode(again, refused)) {
+        refused_of = refused.publisher;
+        refusals.refused(refused.mark);
     }
     return result;
+}
+
+ResultCode Machine::Parts::publish_in_order(const CommandHeader& header, const Publish& publish,
+                                            const Stream& stream, std::uint64_t& refused_of) {
+    const bool follows = header.behind != 0 && !stream.not_ok.empty() && publish.epoch != 0 &&
+                         !CAUSEWAY_BUG(kAcceptBehindRefused) &&
+                         Streams::follows_refusal(stream, header, publisher_of(publish));
+    const bool for_order = follows || (publish.resent && refusals.is_overtaken(mark_of(publish)));
+    const std::uint16_t packet_id = publish.qos == 2 ? publish.packet_id : std::uint16_t{0};
+    const ResultCode code =
+        for_order ? publisher.refuse({ResultCode::kQuotaExceeded, publish.epoch, packet_id},
+                                     header.stream)
+                  : publisher.publish(publish, header.stream);
+    if (code == ResultCode::kQuotaExceeded) {
+        refused_of = for_order ? 0 : publisher_of(publish);
+        refusals.refused(mark_of(publish));
+    } else if (!refusals.empty() &&
+               (code == ResultCode::kOk || code == ResultCode::kNoSubscribers)) {
+        refusals.accepted(publish);
+    }
+    if (!for_order) {
+        publish_wills();
+    }
+    return code;
 }
 
 CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& in) {

@@ -12,6 +12,7 @@
 #include "core/state/peers.h"
 #include "core/state/publish.h"
 #include "core/state/records.h"
+#include "core/state/refused_publishes.h"
 #include "core/state/retained.h"
 #include "core/state/session_parts.h"
 #include "core/state/streams.h"
@@ -29,6 +30,7 @@ struct Machine::Parts {
           peers(context, items),
           interests(context, peers),
           fences(context),
+          refusals(context),
           sessions(context, {items, queues, streams, work, peers, interests}),
           retained(context, peers, sessions.table, sessions.store, sessions.inboxes),
           records(context),
@@ -46,6 +48,7 @@ struct Machine::Parts {
     Peers peers;
     Interests interests;
     Fences fences;
+    RefusedPublishes refusals;
     SessionParts sessions;
     Retained retained;
     Records records;
@@ -56,6 +59,8 @@ struct Machine::Parts {
     void apply_command(std::string_view command);
     CommandResult perform_in_order(const CommandHeader& header, ByteReader& in,
                                    const Stream& stream, std::uint64_t& refused_of);
+    ResultCode publish_in_order(const CommandHeader& header, const Publish& publish,
+                                const Stream& stream, std::uint64_t& refused_of);
     CommandResult perform(const CommandHeader& header, ByteReader& in);
     ResultCode perform_session(const CommandHeader& header, ByteReader& in, std::string& detail);
     ResultCode perform_queue(const CommandHeader& header, ByteReader& in, std::string& detail);

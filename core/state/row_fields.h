@@ -258,6 +258,14 @@ void fields(auto& a, flat::Is<Peer> auto& v) {
     a.varint("accepted (the position of the stream from that set)", v.accepted);
 }
 
+void fields(auto& a, flat::Is<RefusedRow> auto& v) {
+    a.varint("n", v.n);
+    a.fixed("hash of client id and packet id", v.packet);
+    a.fixed("hash of connection, topic and QoS", v.flow);
+    a.fixed("hash of topic, QoS and body", v.content);
+    a.boolean("a later one was accepted", v.overtaken);
+}
+
 void fields(auto& a, flat::Is<FenceRow> auto& v) {
     a.varint("epoch", v.epoch);
     a.varint("time of a publish at most 10 s before the last", v.at);

@@ -67,6 +67,9 @@ bool decode(std::string_view in, AskedSets& out) { return flat::read<kRowsRefuse
 void encode(const ItemMessage& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, ItemMessage& out) { return flat::read<kRowsRefuse>(in, out); }
 
+void encode(const RefusedRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, RefusedRow& out) { return flat::read<kRowsRefuse>(in, out); }
+
 void encode(const FenceRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, FenceRow& out) { return flat::read<kRowsRefuse>(in, out); }
 

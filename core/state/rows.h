@@ -27,6 +27,14 @@ struct FormerOwnerRow {
     StreamId stream = 0;
     SetMs until = 0;
 };
+// The hashes are those of PublishMark.
+struct RefusedRow {
+    std::uint64_t n = 0;
+    std::uint64_t packet = 0;
+    std::uint64_t flow = 0;
+    std::uint64_t content = 0;
+    bool overtaken = false;
+};
 struct GroupRow {
     std::uint64_t last = 0;
 };
@@ -56,6 +64,7 @@ void encode(const Peer& row, std::string& out);
 void encode(const WaitingSubscribe& row, std::string& out);
 void encode(const AskedSets& row, std::string& out);
 void encode(const ItemMessage& row, std::string& out);
+void encode(const RefusedRow& row, std::string& out);
 void encode(const FenceRow& row, std::string& out);
 void encode(const FormerOwnerRow& row, std::string& out);
 void encode(const RecordTotalsRow& row, std::string& out);
@@ -73,6 +82,7 @@ bool decode(std::string_view in, Peer& out);
 bool decode(std::string_view in, WaitingSubscribe& out);
 bool decode(std::string_view in, AskedSets& out);
 bool decode(std::string_view in, ItemMessage& out);
+bool decode(std::string_view in, RefusedRow& out);
 bool decode(std::string_view in, FenceRow& out);
 bool decode(std::string_view in, FormerOwnerRow& out);
 bool decode(std::string_view in, RecordTotalsRow& out);

@@ -31,6 +31,7 @@ enum class Table : char {
     kWaiting = 'y',      // number: a SUBSCRIBE that waits for other sets
     kFormerOwner = 'f',  // session id: whose last word it waits for
     kRecord = 'D',       // key of a record
+    kRefused = 'x',      // place in a circle: a publish that was refused
     kRecordTotals = 'R',
 };
 

@@ -69,6 +69,7 @@ std::string state_rows() {
         row<state::Queue>("queue"),
         row<state::WorkItem>("work", false),
         row<state::Peer>("peer"),
+        row<state::RefusedRow>("refused publish"),
         row<state::FenceRow>("fence"),
         row<state::FenceLeaderRow>("fence, without a client id"),
         row<state::AskedSets>("asked"),

@@ -118,6 +118,10 @@ void add_commands(Samples& all) {
     command(all, "command/outbox_done", OutboxDone{"sink", 300, true, "why", "dead"});
     command(all, "command/refused", Refused{ResultCode::kStale});
     command(all, "command/refused_publish", Refused{ResultCode::kQuotaExceeded, 300, 513, kNonce});
+    command(all, "command/refused_marked",
+            Refused{ResultCode::kQuotaExceeded, 300, 0, kNonce, {1, 2, 3, true}});
+    command(all, "command/publish_resent",
+            Publish{300, "c", "t", "b", 0, 513, 1, false, false, "", 0, "", "u", "h", true});
     command(all, "command/limits_level_0", StateLimits{});
     command(all, "command/limits_level_1",
             StateLimits{2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 1, 20});
@@ -242,6 +246,7 @@ void add_rows(Samples& all) {
     plain(all, "row/asked", asked);
     plain(all, "row/waiting",
           state::WaitingSubscribe{0, 1, kNonce, 3, 4, kTime, "ab", {{1, "a/+", asked}}});
+    plain(all, "row/refused", state::RefusedRow{300, 1, 2, kNonce, true});
     plain(all, "row/fence", state::FenceRow{300, kTime});
     plain(all, "row/fence_leader", state::FenceLeaderRow{kTime});
     plain(all, "row/former_owner", state::FormerOwnerRow{300, 2, kTime});

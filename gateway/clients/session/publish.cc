@@ -193,6 +193,10 @@ void Session::pass_on(const mqtt::Publish& packet, std::string_view topic, Effec
         out.unlogged = publish;
         return;
     }
+    if (version_ == Version::k5) {  // only it can miss a refusal and go on publishing
+        publish.packet_id = packet.packet_id;
+        publish.resent = packet.duplicate;
+    }
     if (packet.qos == 2) {
         publish.packet_id = packet.packet_id;
         auto& all = extras().receiving;

@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "core/state/refused_publishes.h"
 #include "test/core/state/rig.h"
 
 namespace causeway::state {
@@ -257,6 +258,96 @@ TEST_P(Refusals, WhatWasAcceptedOnceIsNotRefusedWhenItIsSentAgain) {
 
 // A client that loses both answers sends both again: the refused one must not come behind the
 // other.
+// A 5.0 client that hears none of the answers.
+class DeafClientTest : public PublishTest {
+protected:
+    [[nodiscard]] Publish message(std::uint16_t packet_id, bool resent = false) const {
+        Publish command;
+        command.epoch = epoch;
+        command.client_id = "c";
+        command.topic = "t";
+        command.body = body;
+        command.packet_id = packet_id;
+        command.resent = resent;
+        return command;
+    }
+    void meets_a_full_disk(const Publish& command) {
+        rig.run(s, Refused{ResultCode::kQuotaExceeded, epoch, 0, publisher_of(command),
+                           mark_of(command)});
+    }
+    bool taken(const Publish& command) {
+        return rig.run(s, command).code != ResultCode::kQuotaExceeded;
+    }
+    void reconnect() { epoch = rig.open(s, "c", epoch + 100); }
+
+    std::string body = make_body({}, "x");
+};
+CAUSEWAY_STATE_TESTS_OF(LostRefusals, DeafClientTest);
+
+TEST_P(LostRefusals, WhatWasOvertakenIsRefusedAgainAndTheRestKeepsItsPlace) {
+    rig.rise();
+    meets_a_full_disk(message(1));
+    meets_a_full_disk(message(2));
+    EXPECT_TRUE(taken(message(3)));
+    meets_a_full_disk(message(4));
+    meets_a_full_disk(message(5));
+    reconnect();
+    meets_a_full_disk(message(1, true));
+    reconnect();
+    for (std::uint16_t id = 1; id <= 5; ++id) {
+        EXPECT_EQ(taken(message(id, true)), id >= 3) << id;
+    }
+}
+
+TEST_P(LostRefusals, AnotherMessageWithThePacketIdIsTaken) {
+    rig.rise();
+    for (std::uint16_t id = 1; id <= 3; ++id) {
+        meets_a_full_disk(message(id));
+    }
+    EXPECT_TRUE(taken(message(4)));
+    reconnect();
+    EXPECT_TRUE(taken(message(3))) << "without DUP";
+    EXPECT_TRUE(taken(message(3, true)));
+    EXPECT_FALSE(taken(message(2, true)));
+    body = make_body({}, "y");
+    EXPECT_TRUE(taken(message(1, true)));
+}
+
+TEST_P(LostRefusals, AnotherTopicOvertakesNothing) {
+    rig.rise();
+    meets_a_full_disk(message(1));
+    Publish other = message(2);
+    other.topic = "u";
+    EXPECT_TRUE(taken(other));
+    reconnect();
+    EXPECT_TRUE(taken(message(1, true)));
+}
+
+TEST_P(LostRefusals, AnOlderLevelRemembersNone) {
+    meets_a_full_disk(message(1));
+    EXPECT_TRUE(taken(message(2)));
+    reconnect();
+    EXPECT_TRUE(taken(message(1, true)));
+}
+
+TEST(RefusedPublishes, TheOldestMakesWay) {
+    sim::MemoryKv kv;
+    Context context{kv, {}, nullptr, nullptr, false, false, {}, {}};
+    context.meta.limits.level = kLevelOfRefusalOrder;
+    RefusedPublishes refusals(context);
+    Publish later;
+    later.packet_id = 1;
+    const auto mark = [&](std::uint64_t packet) {
+        return PublishMark{packet, flow_of(later), 0, true};
+    };
+    for (std::uint64_t packet = 1; packet <= RefusedPublishes::kKeptMax + 1; ++packet) {
+        refusals.refused(mark(packet));
+    }
+    refusals.accepted(later);
+    EXPECT_FALSE(refusals.is_overtaken(mark(1)));
+    EXPECT_TRUE(refusals.is_overtaken(mark(2)));
+}
+
 TEST_P(Refusals, WhatIsBehindARefusedPublishIsRefusedUntilItIsKnown) {
     std::uint64_t seq = 1;  // of the OPEN
     const auto publish = [&](std::uint64_t behind, std::uint64_t of_epoch, std::uint8_t qos = 1,

@@ -50,7 +50,7 @@ TEST_P(PublishEachVersion, Qos1IsAnsweredAfterItsResult) {  // [MQTT-4.3.2-4]
     EXPECT_EQ(command.topic, "a/b");
     EXPECT_EQ(parse_body(command.body).payload, "hello");
     EXPECT_EQ(command.qos, 1);
-    EXPECT_EQ(command.packet_id, 0);
+    EXPECT_EQ(command.packet_id, v5() ? 7 : 0);
     EXPECT_FALSE(command.retain);
     EXPECT_EQ(command.expiry_s, 0U);
     EXPECT_EQ(command.peer_host, "192.0.2.1");

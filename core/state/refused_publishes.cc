@@ -1,0 +1,102 @@
+#include "core/state/refused_publishes.h"
+
+#include <string>
+
+#include "core/message/level.h"
+#include "core/state/tables.h"
+
+namespace causeway::state {
+namespace {
+
+// Keys are used in a circle: these rows are written when the disk is nearly full.
+std::string key_of_refusal(std::uint64_t n) {
+    return key_of(Table::kRefused, n % RefusedPublishes::kKeptMax);
+}
+
+}  // namespace
+
+bool RefusedPublishes::load() {
+    bool ok = true;
+    const std::string prefix = key_of(Table::kRefused);
+    context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view, std::string_view value) {
+        RefusedRow row;
+        ok = decode(value, row) && !rows_.contains(row.n) && !by_packet_.contains(row.packet);
+        index(row);
+        return ok;
+    });
+    return ok;
+}
+
+bool RefusedPublishes::is_overtaken(const PublishMark& mark) const {
+    const auto found = by_packet_.find(mark.packet);
+    if (!mark.resent || found == by_packet_.end()) {
+        return false;
+    }
+    const RefusedRow& row = rows_.at(found->second);
+    const auto passed = overtaken_.lower_bound(Place{row.flow, row.n});
+    return row.content == mark.content && passed != overtaken_.end() && passed->first == row.flow;
+}
+
+void RefusedPublishes::refused(const PublishMark& mark) {
+    if (mark.packet == 0 || !context_.since(kLevelOfRefusalOrder) || is_overtaken(mark)) {
+        return;
+    }
+    forget(mark.packet);
+    const std::uint64_t n = rows_.empty() ? 0 : rows_.rbegin()->first + 1;
+    if (!rows_.empty() && rows_.begin()->first + kKeptMax <= n) {
+        forget(rows_.begin()->second.packet);
+    }
+    write(RefusedRow{n, mark.packet, mark.flow, mark.content, false});
+}
+
+void RefusedPublishes::accepted(const Publish& publish) {
+    if (publish.packet_id != 0) {
+        forget(packet_of(publish));
+        overtake_before({flow_of(publish), ~std::uint64_t{0}});
+    }
+}
+
+void RefusedPublishes::overtake_before(const Place& place) {
+    auto before = by_flow_.lower_bound(place);
+    if (before == by_flow_.begin() || (--before)->first != place.first) {
+        return;
+    }
+    RefusedRow row = rows_.at(before->second);
+    if (!std::exchange(row.overtaken, true)) {
+        write(row);
+    }
+}
+
+void RefusedPublishes::index(const RefusedRow& row) {
+    rows_[row.n] = row;
+    by_packet_[row.packet] = row.n;
+    by_flow_.emplace(row.flow, row.n);
+    if (row.overtaken) {
+        overtaken_.emplace(row.flow, row.n);
+    }
+}
+
+void RefusedPublishes::write(const RefusedRow& row) {
+    index(row);
+    std::string value;
+    encode(row, value);
+    context_.kv.put(key_of_refusal(row.n), value);
+}
+
+void RefusedPublishes::forget(std::uint64_t packet) {
+    const auto found = by_packet_.find(packet);
+    if (found == by_packet_.end()) {
+        return;
+    }
+    const std::uint64_t n = found->second;
+    const Place place{rows_.at(n).flow, n};
+    by_packet_.erase(found);
+    rows_.erase(n);
+    by_flow_.erase(place);
+    context_.kv.erase(key_of_refusal(n));
+    if (overtaken_.erase(place) != 0) {
+        overtake_before(place);
+    }
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,51 @@
+// Keeps the order of a 5.0 client's messages across a refusal that it never heard of. Such a client
+// sends the publish again on its next connection. If nothing later of the same topic and QoS was
+// accepted meanwhile, it is taken in its place. Otherwise it has been overtaken, and gets the
+// answer that was lost (docs/decisions/0005).
+//
+// A refusal is overtaken when it, or a later one of its flow, has `overtaken` set, so that every
+// step writes few rows. It is forgotten when its packet id is used again, or after kKeptMax others.
+// In memory and in the table. Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <utility>
+
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
+#include <absl/container/flat_hash_map.h>
+
+#include "core/state/context.h"
+#include "core/state/rows.h"
+
+namespace causeway::state {
+
+class RefusedPublishes {
+public:
+    static constexpr std::uint64_t kKeptMax = 65'536;
+
+    explicit RefusedPublishes(Context& context) : context_(context) {}
+    bool load();
+
+    [[nodiscard]] bool empty() const { return rows_.empty(); }
+    // This is a refused publish sent again, and a later one was accepted.
+    [[nodiscard]] bool is_overtaken(const PublishMark& mark) const;
+    void refused(const PublishMark& mark);
+    void accepted(const Publish& publish);
+
+private:
+    using Place = std::pair<std::uint64_t, std::uint64_t>;  // flow, n
+
+    void index(const RefusedRow& row);
+    void write(const RefusedRow& row);
+    void forget(std::uint64_t packet);
+    void overtake_before(const Place& place);
+
+    Context& context_;
+    absl::btree_map<std::uint64_t, RefusedRow> rows_;              // by n
+    absl::flat_hash_map<std::uint64_t, std::uint64_t> by_packet_;  // n
+    absl::btree_set<Place> by_flow_;
+    absl::btree_set<Place> overtaken_;
+};
+
+}  // namespace causeway::state
