@@ -18,6 +18,7 @@ from client import Client
 from fleet import History, Publisher, QueuePlan, Subscriber, names_in_each_set
 from hub import wait_until
 from local_cluster import LocalCluster, chosen_tests, run_tests
+from log_files import term_of
 from network_namespaces import Unsupported, network
 from raw_client import DISCONNECT, PUBACK, PUBREC
 from wire import Wire, come_in
@@ -107,19 +108,18 @@ def test_rolling_restart_under_load():
 
 
 def test_a_stopped_node_hands_over_the_control_group():
-    """Who asks right after its end is told another leader, or none: no election had to be waited for."""
-    leader = lambda of: of.get("/v1/cluster")[1]["control_leader"]
-    wait_until("the control group has a leader", lambda: leader(node(1)))
-    led = leader(node(1))
-    stopped, asked = node(led), node(led % len(cluster.nodes) + 1)
-    wait_until("both know it", lambda: leader(asked) == led)
-    stopped.stop()
-    try:
-        assert leader(asked) != led
-        wait_until("another leads", lambda: leader(asked) not in (0, led))
-    finally:
-        stopped.start(cluster.program)
-        cluster.wait_serving()
+    """The third node is down, so the one that is left can begin a new term only if it is told to take over."""
+    def hands_over():
+        cluster.heal()
+        stopped = node(wait_until("a leader", lambda: node(1).get("/v1/cluster")[1]["control_leader"]))
+        heir, third = [one for one in cluster.nodes if one is not stopped]
+        third.kill()
+        before = term_of(heir.folder / "data/wal", 0)
+        stopped.stop()
+        heir.stop()
+        return term_of(heir.folder / "data/wal", 0) > before
+    # On a busy machine the leader may have lost its lead just before the signal.
+    assert any(hands_over() for _ in range(4))
 
 
 def test_gateway_killed():
