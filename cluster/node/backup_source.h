@@ -49,6 +49,7 @@ public:
     void take(const CutRequest& request, CutAnswered answered);
     // Effect: gives up cuts that are idle.
     void on_tick();
+    [[nodiscard]] bool busy() const { return !shares_.empty(); }
     // The log of the set may be compacted up to here.
     [[nodiscard]] Index compaction_limit(const Group& group) const;
 

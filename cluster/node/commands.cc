@@ -68,7 +68,7 @@ void Group::take(const Speaker& from, const wire::AttachStream& attach) {
 // What follows from an entry is proposed behind what the entry left for the rules: apply tells of
 // that first. So a device's "online" comes behind what rules make of its last connection's will.
 void Group::take(const Speaker& from, wire::Commands& commands) {
-    if (serving_ && !in_order_.empty()) {
+    if (serving_ && (!in_order_.empty() || commands_wait())) {
         in_order_.emplace_back(Behind{from, std::move(commands)});
         return;
     }
@@ -137,6 +137,7 @@ void Group::take_command(std::string_view command, StreamId stream) {
             refused.publisher = publisher_of(fields);
             refused.epoch = fields.epoch;
             refused.packet_id = fields.qos == 2 ? fields.packet_id : std::uint16_t{0};
+            refused.mark = level() >= kLevelOfRefusalOrder ? mark_of(fields) : PublishMark{};
         }
         scratch_.clear();
         encode(header, refused, scratch_);
@@ -234,7 +235,7 @@ void Group::propose_step() {
 void Group::propose_in_order() {
     constexpr std::size_t kTurn = 256;
     std::size_t items = 0;
-    while (serving_ && items < kTurn && !in_order_.empty()) {
+    while (serving_ && items < kTurn && !in_order_.empty() && !commands_wait()) {
         if (auto* behind = std::get_if<Behind>(&in_order_.front())) {
             perform(behind->from, behind->commands);
         } else {

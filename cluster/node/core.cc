@@ -12,6 +12,16 @@ constexpr MonoMs kWatchMs = 1'000;
 // Three pings.
 constexpr MonoMs kHearsMs = 1'500;
 
+void add_counters(GroupCounters& sum, const GroupCounters& one) {
+    sum.commands += one.commands;
+    sum.publishes += one.publishes;
+    sum.unlogged += one.unlogged;
+    sum.unlogged_dropped += one.unlogged_dropped;
+    sum.refused_disk += one.refused_disk;
+    sum.detached_commands += one.detached_commands;
+    sum.gateways_down += one.gateways_down;
+}
+
 }  // namespace
 
 Core::Core(const CoreOptions& options, Clock& clock, Router& router, Ports& ports)
@@ -38,6 +48,19 @@ Group& Core::add_group(const replica::ReplicaOptions& options, const raft::Start
     auto& group = groups_[options.group];
     group = std::make_unique<Group>(with, start, reader, view_, machine);
     return *group;
+}
+
+void Core::remove_group(GroupId id) {
+    add_counters(of_removed_, groups_.at(id)->counters());
+    groups_.erase(id);
+}
+
+GroupCounters Core::counters() const {
+    GroupCounters sum = of_removed_;
+    for (const auto& [id, held] : groups_) {
+        add_counters(sum, held->counters());
+    }
+    return sum;
 }
 
 Group* Core::group(GroupId id) {
@@ -327,17 +350,27 @@ void Core::take(NodeId from, wire::SnapshotAck& ack) {
 }
 
 void Core::on_snapshot_opened(GroupId id, Index applied) {
-    group(id)->snapshots().on_opened(applied);
+    if (Group* held = group(id)) {
+        held->snapshots().on_opened(applied);
+    }
 }
 void Core::on_snapshot_piece(GroupId id, NodeId to, replica::TransferId transfer,
                              const replica::SnapshotPiece& piece) {
-    group(id)->snapshots().on_piece(to, transfer, piece);
+    if (Group* held = group(id)) {
+        held->snapshots().on_piece(to, transfer, piece);
+    }
 }
 void Core::on_snapshot_added(GroupId id, replica::TransferId transfer, std::uint64_t number,
                              bool added) {
-    group(id)->snapshots().on_added(transfer, number, added);
+    if (Group* held = group(id)) {
+        held->snapshots().on_added(transfer, number, added);
+    }
 }
-void Core::on_snapshot_installed(GroupId id) { group(id)->snapshots().on_installed(); }
+void Core::on_snapshot_installed(GroupId id) {
+    if (Group* held = group(id)) {
+        held->snapshots().on_installed();
+    }
+}
 
 template <typename Message>
 void Core::to_group(NodeId from, Message& message) {

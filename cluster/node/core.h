@@ -59,6 +59,10 @@ public:
     // Effect: the node holds a replica of this set. Before the first event, or later.
     Group& add_group(const replica::ReplicaOptions& options, const raft::Start& start,
                      const raft::LogReader& reader, const state::Machine& machine);
+    // Effect: the node holds the replica no more; answers that still come for it are ignored.
+    void remove_group(GroupId id);
+    // Of all replicas, including those that were removed.
+    [[nodiscard]] GroupCounters counters() const;
     [[nodiscard]] Group* group(GroupId id);
     [[nodiscard]] const std::map<GroupId, std::unique_ptr<Group>>& groups() const {
         return groups_;
@@ -156,6 +160,7 @@ private:
     NodeView view_;
     ControlEnd* control_ = nullptr;
     std::map<GroupId, std::unique_ptr<Group>> groups_;
+    GroupCounters of_removed_;
     std::map<NodeId, Peer> peers_;
     MonoMs pinged_at_ = 0;
     MonoMs watched_at_ = 0;

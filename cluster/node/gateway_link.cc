@@ -1,7 +1,5 @@
 #include "cluster/node/gateway_link.h"
 
-#include <chrono>
-#include <thread>
 #include <utility>
 
 namespace causeway::node {
@@ -12,10 +10,12 @@ constexpr std::uint64_t kLookMs = 20;
 }  // namespace
 
 GatewayLink::GatewayLink(io::Loop& loop, const StreamsOptions& options, SubmitterEvents& events,
-                         Send send)
+                         Send send, io::Task caught_up)
     : Streams(options, events, std::move(send), loop.now_ms()),
       loop_(loop),
-      mailbox_(loop, [this](std::vector<ToLoop>& messages) { receive(messages); }),
+      backlog_(options.sets),
+      caught_up_(std::move(caught_up)),
+      mailbox_(loop, [this](std::vector<Letter>& letters) { receive(letters); }),
       timer_(loop, [this] { on_tick(loop_.now_ms()); }) {
     timer_.start(kLookMs, kLookMs);
 }
@@ -25,26 +25,33 @@ void GatewayLink::flush() {
     Streams::flush();
 }
 
-void GatewayLink::deliver_news(LocalNews news, const std::atomic<bool>& stopping) {
-    constexpr auto kLookAgain = std::chrono::microseconds(100);
-    while (undelivered_.load(std::memory_order_relaxed) > kUndelivered &&
-           !stopping.load(std::memory_order_relaxed)) {
-        std::this_thread::sleep_for(kLookAgain);
+// A backlog is taken in parts, so that sockets are written and read in between.
+void GatewayLink::receive(std::vector<Letter>& letters) {
+    std::size_t bytes = 0;
+    const auto add_to_turn = [this, &bytes](Letter& letter) {
+        bytes += letter.weight.bytes;
+        if (letter.weight.bytes != 0 && backlog_.taken(letter.weight)) {
+            caught_up_();
+        }
+        if (letter.message) {
+            turn_.push_back(std::move(*letter.message));
+        }
+    };
+    for (; !later_.empty() && bytes <= NewsBacklog::kTurnBytes; later_.pop_front()) {
+        add_to_turn(later_.front());
     }
-    if (news.outputs) {
-        undelivered_.fetch_add(news.outputs->deliveries.size(), std::memory_order_relaxed);
-    }
-    mailbox_.push(std::move(news));
-}
-
-void GatewayLink::receive(std::vector<ToLoop>& messages) {
-    for (const ToLoop& message : messages) {
-        const auto* news = std::get_if<LocalNews>(&message);
-        if (news != nullptr && news->outputs) {
-            undelivered_.fetch_sub(news->outputs->deliveries.size(), std::memory_order_relaxed);
+    for (Letter& letter : letters) {
+        if (bytes <= NewsBacklog::kTurnBytes) {
+            add_to_turn(letter);
+        } else {
+            later_.push_back(std::move(letter));
         }
     }
-    take(messages, loop_.now_ms());
+    if (!later_.empty()) {
+        mailbox_.push(Letter{});
+    }
+    take(turn_, loop_.now_ms());
+    turn_.clear();
 }
 
 }  // namespace causeway::node

@@ -1,11 +1,12 @@
 // A gateway loop's Submitter on threads: the Streams machine with a mailbox to be told through and
-// a timer to tick it. Gateway loop only, but for deliver().
+// a timer to tick it. Gateway loop only, but for deliver(), deliver_news() and backlog().
 #pragma once
 
-#include <atomic>
-#include <cstdint>
+#include <deque>
+#include <optional>
 #include <vector>
 
+#include "cluster/node/news_backlog.h"
 #include "cluster/node/streams.h"
 #include "core/io/mailbox.h"
 #include "core/io/timer.h"
@@ -14,26 +15,34 @@ namespace causeway::node {
 
 class GatewayLink final : public Streams {
 public:
-    GatewayLink(io::Loop& loop, const StreamsOptions& options, SubmitterEvents& events, Send send);
+    // `caught_up`: QoS 0 that waited for this loop may go on.
+    GatewayLink(io::Loop& loop, const StreamsOptions& options, SubmitterEvents& events, Send send,
+                io::Task caught_up);
 
     void flush() override;
 
     // Effect: the loop takes the message in its turn. Any thread; messages of one stay in order.
-    void deliver(ToLoop message) { mailbox_.push(std::move(message)); }
-    // The same for news, from the apply thread: waits while more than kUndelivered deliveries are
-    // not taken yet, so that a fan-out cannot run away from the loop that has to send it. The loop
-    // never waits for the apply thread. `stopping` ends the wait.
-    void deliver_news(LocalNews news, const std::atomic<bool>& stopping);
-
-    static constexpr std::uint64_t kUndelivered = 100'000;
+    void deliver(ToLoop message) { mailbox_.push(Letter{std::move(message), {}}); }
+    // The same for news that backlog() has admitted.
+    void deliver_news(ToLoop news, const NewsBacklog::Weight& weight) {
+        mailbox_.push(Letter{std::move(news), weight});
+    }
+    NewsBacklog& backlog() { return backlog_; }
 
 private:
-    void receive(std::vector<ToLoop>& messages);
+    struct Letter {
+        std::optional<ToLoop> message;  // nullopt: only asks for another turn
+        NewsBacklog::Weight weight;     // no bytes: it is no news
+    };
+    void receive(std::vector<Letter>& letters);
 
     io::Loop& loop_;
-    io::Mailbox<ToLoop> mailbox_;
+    NewsBacklog backlog_;
+    io::Task caught_up_;
+    io::Mailbox<Letter> mailbox_;
+    std::deque<Letter> later_;  // more than one turn takes
+    std::vector<ToLoop> turn_;
     io::Timer timer_;
-    std::atomic<std::uint64_t> undelivered_{0};
 };
 
 }  // namespace causeway::node

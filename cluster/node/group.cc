@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "cluster/node/news_backlog.h"
+
 namespace causeway::node {
 namespace {
 
@@ -72,6 +74,7 @@ void Group::tick(MonoMs now_ms) {
 }
 
 void Group::step(raft::Message message) {
+    ++messages_heard_;
     if (performs_alike(message.from)) {
         snapshots_.step(std::move(message));
     }
@@ -190,7 +193,12 @@ void Group::go_on_with_work() {
 // reset: all behind it would come back, and ask for the same again.
 bool Group::sending_waits() const {
     return work_since_ != 0 && view_.clock.mono_ms() - work_since_ < kCrowdedMs &&
-           view_.ports.links_crowded();
+           (view_.ports.links_crowded() ||
+            view_.ports.loops_backlog(id()) > NewsBacklog::kTurnBytes);
+}
+
+bool Group::commands_wait() const {
+    return view_.ports.loops_backlog(id()) > NewsBacklog::kHoldBytes;
 }
 
 void Group::note_changed(std::vector<std::string>& keys) {

@@ -102,6 +102,7 @@ public:
 
     // Between replicas.
     void step(raft::Message message);
+    [[nodiscard]] std::uint64_t messages_heard() const { return messages_heard_; }
     SnapshotExchange& snapshots() { return snapshots_; }
     // The log may be compacted up to here and no further.
     [[nodiscard]] Index compaction_limit() const { return snapshots_.compaction_limit(); }
@@ -179,8 +180,10 @@ private:
     void route_unlogged(std::string_view command);
     void propose_step();
     void go_on_with_work();
-    // Long work that sends gateways something waits for the links.
+    // Long work that sends gateways something waits for the links and the loops.
     [[nodiscard]] bool sending_waits() const;
+    // A gateway loop of this node is so far behind that nothing is proposed which may add to it.
+    [[nodiscard]] bool commands_wait() const;
     void propose_in_order();
     void propose_self(const state::SelfItem& item);
     std::uint64_t route_self(const state::SelfItem& item);
@@ -195,6 +198,7 @@ private:
     SnapshotExchange snapshots_;
     bool serving_ = false;
     bool held_ = false;
+    std::uint64_t messages_heard_ = 0;
     MonoMs serving_since_ = 0;
     // The newest attachment of each gateway loop, by {node, loop}.
     absl::flat_hash_map<std::pair<NodeId, wire::LoopId>, Attached> attached_;

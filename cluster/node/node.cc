@@ -82,7 +82,8 @@ std::unique_ptr<Submitter> Node::Runtime::make_link(io::Loop& loop, SubmitterEve
     options.sets = sets_;
     options.slots = slots_;
     auto link = std::make_unique<GatewayLink>(
-        loop, options, events, [this](FromLoop message) { from_loops_->push(std::move(message)); });
+        loop, options, events, [this](FromLoop message) { from_loops_->push(std::move(message)); },
+        [this] { apply_thread_.wake(); });
     loops_[options.loop].store(link.get(), std::memory_order_release);
     loops_made_.store(options.loop + 1, std::memory_order_release);
     loop_.post([this, id = options.loop] { core_->on_new_loop(id); });
@@ -153,7 +154,8 @@ void Node::Runtime::tell_owed(GroupId set) {
             }
         }
         loop_.post([this, set, names = std::move(names)]() mutable {
-            if (!names.empty() && core_->group(set)->serving()) {
+            const Group* group = core_->group(set);
+            if (!names.empty() && group != nullptr && group->serving()) {
                 sinks_ready(set, std::move(names));
             }
         });
@@ -266,14 +268,14 @@ void Node::Runtime::status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> 
             set.receives_snapshot = group->receives_snapshot();
             status.serving = status.serving && set.leader.value() != 0;
             status.sets.push_back(set);
-            const GroupCounters& counters = group->counters();
-            status.commands += counters.commands;
-            status.publishes += counters.publishes;
-            status.unlogged += counters.unlogged;
-            status.unlogged_dropped += counters.unlogged_dropped;
-            status.refused_disk += counters.refused_disk;
-            status.gateways_down += counters.gateways_down;
         }
+        const GroupCounters counters = core_->counters();
+        status.commands = counters.commands;
+        status.publishes = counters.publishes;
+        status.unlogged = counters.unlogged;
+        status.unlogged_dropped = counters.unlogged_dropped + unlogged_cut_;
+        status.refused_disk = counters.refused_disk;
+        status.gateways_down = counters.gateways_down;
         for (const GroupId set : sets_) {
             if (core_->group(set) == nullptr) {
                 SetStatus elsewhere;

@@ -50,6 +50,8 @@ public:
     [[nodiscard]] virtual bool link_has_room(NodeId) const { return true; }
     // So much waits to be sent to some node that what can wait should.
     [[nodiscard]] virtual bool links_crowded() const { return false; }
+    // The most that a gateway loop of this node has yet to take of the set: NewsBacklog::bytes().
+    [[nodiscard]] virtual std::size_t loops_backlog(GroupId) const { return 0; }
     // Effect: tells one gateway loop of this node, or all of them. In order.
     virtual void tell_loop(wire::LoopId loop, ToLoop message) = 0;
     virtual void tell_loops(const ToLoop& message) = 0;

@@ -38,7 +38,8 @@ Result<> check_set_count(const NodeOptions& options, wal::Disk& files, const wal
     }
     std::uint32_t logged = 0;
     for (std::uint32_t set = 1; set <= control::kSetsMax; ++set) {
-        logged += replica::knows(log, GroupId(set)) ? 1U : 0U;
+        const bool moved = replica::knows(log, Departures::record_of(GroupId(set)));
+        logged += moved || replica::knows(log, GroupId(set)) ? 1U : 0U;
     }
     const std::uint32_t stored = machine.model().sets;
     if (stored == 0 || options.sets == stored || options.sets == logged) {
@@ -268,7 +269,14 @@ Result<> Node::Runtime::open_sets() {
     options.nodes = std::max<std::size_t>(1, options_.members.size());
     core_ = std::make_unique<Core>(options, clock_, router_, *this);
     core_->view().limits = options_.limits;
+    departures_ = std::make_unique<Departures>(*core_, *this);
+    if (auto recovered = departures_->recover(writer_->log().groups()); !recovered) {
+        return refuse(OpenFault::kDamage, recovered.error().message);
+    }
     for (const GroupId set : sets_) {
+        if (departures_->is_away(set)) {
+            continue;
+        }
         // Who joined holds what its log knows; the rest comes when a leader calls for it.
         if (membership_.joined && !replica::knows(writer_->log(), set)) {
             continue;
@@ -336,6 +344,7 @@ Result<> Node::Runtime::record_snapshot(GroupId group, std::string_view origin) 
 replica::ReplicaOptions Node::Runtime::replica_options(GroupId group) const {
     replica::ReplicaOptions options;
     options.group = group;
+    options.erased = departures_->erased_end(group);
     options.raft.id = options_.self;
     options.raft.seed = options_.random + group.value();
     options.raft.entry_bytes_max = 8U << 20;
@@ -428,6 +437,7 @@ void Node::Runtime::stop() {
         store_->stop_waiting();  // for space: the log has what is not in the store
     }
     apply_thread_.stop();
+    eraser_.reset();
     if (store_) {
         (void)store_->flush();  // only saves replaying the log at the next start
     }

@@ -20,6 +20,7 @@
 #include "cluster/node/backup_taker.h"
 #include "cluster/node/control.h"
 #include "cluster/node/core.h"
+#include "cluster/node/departures.h"
 #include "cluster/node/disk_watch.h"
 #include "cluster/node/gateway_link.h"
 #include "cluster/node/identity.h"
@@ -37,6 +38,7 @@ namespace causeway::node {
 
 class Node::Runtime final : public Ports,
                             public ControlPorts,
+                            public DeparturePorts,
                             public replica::SetSink,
                             public link::LinkEvents {
 public:
@@ -89,6 +91,7 @@ public:
     void send(NodeId to, const wire::Frame& frame) override;
     [[nodiscard]] bool link_has_room(NodeId to) const override;
     [[nodiscard]] bool links_crowded() const override;
+    [[nodiscard]] std::size_t loops_backlog(GroupId set) const override;
     void tell_loop(wire::LoopId loop, ToLoop message) override;
     void tell_loops(const ToLoop& message) override;
     void queues_ready(std::vector<std::string> queues) override;
@@ -101,6 +104,11 @@ public:
     void open_group(GroupId group) override;
     void reply(std::uint64_t connection, const wire::Reply& reply) override;
 
+    // DeparturePorts, core loop.
+    void record(wal::Batch batch, std::function<void()> done) override;
+    void close_set(GroupId set) override;
+    void erase_state(GroupId set, std::function<void(bool)> done) override;
+
     // SetSink, apply thread.
     void on_applied(replica::Applied& applied) override;
     void on_opened(GroupId group, const replica::Route& to, StreamId stream, Index index) override;
@@ -108,6 +116,9 @@ public:
     void on_refused(GroupId group, const replica::Route& to, replica::AttachRefusal why) override;
     void on_news(GroupId group, const replica::Route& to, Index upto,
                  std::shared_ptr<const StreamOutputs> outputs) override;
+    void on_unlogged_news(GroupId group, const replica::Route& to, Index upto,
+                          std::shared_ptr<const StreamOutputs> outputs) override;
+    [[nodiscard]] bool unlogged_waits(GroupId set) const override;
     void on_records(GroupId group, const replica::Route& to, std::uint64_t question,
                     RecordsFound found) override;
 
@@ -193,6 +204,8 @@ private:
     bool hand_over(replica::Replica& replica, std::map<GroupId, bool>& asked);
     void on_maintenance();
     void watch_disk();
+    void watch_loops();
+    void watch_departures();
     void note_losses(const replica::Applied& applied);
     void on_flushed(GroupId group, Index applied);
     // Replicas whose log has entries that only others may need, each with the last of them.
@@ -205,6 +218,9 @@ private:
                      absl::AnyInvocable<void(std::vector<OwedDelivery>, SetMs)> take);
     using SinkReady = absl::AnyInvocable<void(const std::vector<std::string>&)>;
     // Any thread.
+    [[nodiscard]] GatewayLink* link_of(wire::LoopId loop) const;
+    template <typename News>
+    void tell_news(wire::LoopId loop, News& news, const StreamOutputs* outputs, bool unlogged);
     [[nodiscard]] bool queues_are_waited_for();
     void watch_sinks(GroupId set, SinkReady ready);
     void tell_owed(GroupId set);
@@ -224,6 +240,7 @@ private:
     std::unique_ptr<store::Store> store_;
     std::map<GroupId, Held> held_;
     replica::ApplyThread apply_thread_;
+    std::unique_ptr<replica::ApplyThread> eraser_;  // made when the first set is moved away
 
     io::Loop loop_;
     std::thread thread_;
@@ -244,6 +261,7 @@ private:
     OpenFault open_fault_ = OpenFault::kNotNow;
     std::unique_ptr<replica::WalReader> control_reader_;
     std::unique_ptr<Control> control_;
+    std::unique_ptr<Departures> departures_;
     std::unique_ptr<BackupSource> backup_source_;
     std::unique_ptr<BackupTaker> backup_taker_;
     std::unique_ptr<io::Timer> save_again_;
@@ -267,6 +285,7 @@ private:
     // Gateway loops by id; set once each, read by any thread.
     std::array<std::atomic<GatewayLink*>, kLoopsMax> loops_{};
     std::atomic<std::uint32_t> loops_made_{0};
+    std::atomic<std::uint64_t> unlogged_cut_{0};  // QoS 0 deliveries of streams that were cut
 
     bool flushing_ = false;
     MonoMs flushed_at_ = 0;

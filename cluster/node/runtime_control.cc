@@ -272,7 +272,7 @@ void Node::Runtime::look_for(const control::UpdateNode& moved) {
     }
 }
 
-// A leader has made this node a learner of a group it never held.
+// A leader has made this node a learner of a group it does not hold.
 void Node::Runtime::open_group(GroupId group) {
     const raft::Start nothing;
     if (group == control::kControlGroup) {
@@ -284,7 +284,8 @@ void Node::Runtime::open_group(GroupId group) {
         }
         return;
     }
-    if (core_->group(group) != nullptr) {
+    const auto start = core_->group(group) == nullptr ? departures_->welcome(group) : std::nullopt;
+    if (!start) {
         return;
     }
     Held& held = held_[group];
@@ -296,7 +297,7 @@ void Node::Runtime::open_group(GroupId group) {
     }
     held.reader =
         std::make_unique<replica::WalReader>(writer_->log(), group, replica::WalReader::New{});
-    add_set(group, nothing, held, std::move(machine));
+    add_set(group, *start, held, std::move(machine));
 }
 
 void Node::Runtime::reply(std::uint64_t connection, const wire::Reply& reply) {

@@ -61,6 +61,8 @@ void Node::Runtime::note_losses(const replica::Applied& applied) {
 void Node::Runtime::on_maintenance() {
     watch_disk();
     watch_links();
+    watch_loops();
+    watch_departures();
     backup_source_->on_tick();
     keep_level_mark();
     release_kept_logs();
@@ -93,6 +95,9 @@ void Node::Runtime::on_maintenance() {
 }
 
 void Node::Runtime::on_flushed(GroupId set, Index applied) {
+    if (!held_.contains(set)) {
+        return;  // it was moved away meanwhile
+    }
     Held& held = held_.at(set);
     if (applied < held.flush_target || !flushing_) {
         return;

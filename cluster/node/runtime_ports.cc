@@ -54,9 +54,72 @@ bool Node::Runtime::links_crowded() const {
            });
 }
 
+GatewayLink* Node::Runtime::link_of(wire::LoopId loop) const {
+    return loop < kLoopsMax ? loops_[loop].load(std::memory_order_acquire) : nullptr;
+}
+
+std::size_t Node::Runtime::loops_backlog(GroupId set) const {
+    std::size_t most = 0;
+    for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {
+        most = std::max(most, link->backlog().bytes(set));
+    }
+    return most;
+}
+
+bool Node::Runtime::unlogged_waits(GroupId set) const {
+    for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {
+        if (link->backlog().unlogged_waits(set)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void Node::Runtime::watch_loops() {
+    for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {
+        if (link->backlog().look()) {
+            apply_thread_.wake();
+        }
+    }
+}
+
+// `outputs` are those of `news`.
+template <typename News>
+void Node::Runtime::tell_news(wire::LoopId loop, News& news, const StreamOutputs* outputs,
+                              bool unlogged) {
+    GatewayLink* link = link_of(loop);
+    if (link == nullptr) {
+        return;
+    }
+    const NewsBacklog::Weight weight{news.set, NewsBacklog::bytes_of(outputs), unlogged};
+    const NewsBacklog::Verdict verdict = link->backlog().admit(weight, news.attachment);
+    if (verdict == NewsBacklog::Verdict::kPass) {
+        link->deliver_news(std::move(news), weight);
+        return;
+    }
+    if (outputs != nullptr) {
+        unlogged_cut_ += static_cast<std::uint64_t>(
+            std::count_if(outputs->deliveries.begin(), outputs->deliveries.end(),
+                          [](const Delivery& one) { return one.qos == 0; }));
+    }
+    if (verdict == NewsBacklog::Verdict::kCut) {
+        link->deliver(wire::StreamRefused{news.set, loop, news.attachment,
+                                          wire::StreamRefused::Reason::kNotLeader, NodeId{}});
+        loop_.post([this, loop, set = news.set] {
+            if (options_.note) {
+                options_.note("loop " + std::to_string(loop) + " is too far behind set " +
+                              std::to_string(set.value()) +
+                              " and is sent nothing until it has caught up; its clients may have "
+                              "to connect again");
+            }
+        });
+    }
+}
+
 void Node::Runtime::tell_loop(wire::LoopId loop, ToLoop message) {
-    GatewayLink* link = loop < kLoopsMax ? loops_[loop].load(std::memory_order_acquire) : nullptr;
-    if (link != nullptr) {
+    if (auto* news = std::get_if<wire::StreamNews>(&message)) {
+        tell_news(loop, *news, &news->outputs, false);
+    } else if (GatewayLink* link = link_of(loop)) {
         link->deliver(std::move(message));
     }
 }
@@ -155,10 +218,18 @@ void Node::Runtime::on_news(GroupId group, const replica::Route& to, Index upto,
         outgoing_->push(std::move(outgoing));
         return;
     }
-    GatewayLink* link = loop < kLoopsMax ? loops_[loop].load(std::memory_order_acquire) : nullptr;
-    if (link != nullptr) {
-        link->deliver_news(LocalNews{group, to.attachment, upto, std::move(outputs)}, stopping_);
+    LocalNews news{group, to.attachment, upto, std::move(outputs)};
+    tell_news(loop, news, news.outputs.get(), false);
+}
+
+void Node::Runtime::on_unlogged_news(GroupId group, const replica::Route& to, Index upto,
+                                     std::shared_ptr<const StreamOutputs> outputs) {
+    if (to.address.node != options_.self) {
+        on_news(group, to, upto, std::move(outputs));
+        return;
     }
+    LocalNews news{group, to.attachment, upto, std::move(outputs)};
+    tell_news(to.address.loop, news, news.outputs.get(), true);
 }
 
 void Node::Runtime::on_records(GroupId group, const replica::Route& to, std::uint64_t question,

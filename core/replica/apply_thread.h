@@ -42,6 +42,14 @@ public:
     // Effect: the set is one of this thread's, behind what was queued before and before what is
     // queued after. Thread-safe.
     void adopt(GroupId group, std::unique_ptr<SetState> state);
+    // Effect: the set ends, behind what was queued before; nothing may be queued for it after.
+    void release(GroupId group) {
+        run_there([this, group] { states_.erase(group); });
+    }
+    // Effect: every set looks whether it has something to do. Thread-safe.
+    void wake() {
+        run_there([] {});
+    }
     // Runs something that waits and concerns no set. Thread-safe, in order with the rest.
     using Task = absl::AnyInvocable<void()>;
     void run_there(Task task);

@@ -36,7 +36,7 @@ Replica::Replica(const ReplicaOptions& options, const raft::Start& start,
       applied_(start.applied) {}
 
 void Replica::campaign() {
-    if (!held_back_) {
+    if (!held_back_ && !lacks_erased()) {
         raft_.campaign();
     }
 }
@@ -46,10 +46,24 @@ void Replica::tick() {
     stalled_ticks_ = waits ? stalled_ticks_ + 1 : 0;
     ticked_seq_ = durable_seq_;
     const bool behind = raft_.log().commit().value() > applied_.value() + kStandBehindMax;
-    raft_.hold_elections(held_back_ || behind || log_stalls());
+    raft_.hold_elections(held_back_ || behind || log_stalls() || lacks_erased());
     raft_.tick();
 }
-void Replica::step(raft::Message message) { raft_.step(std::move(message)); }
+
+bool Replica::lacks_erased() const {
+    return LogEnd{raft_.log().last_term(), raft_.log().last()} < options_.erased;
+}
+
+void Replica::step(raft::Message message) {
+    const auto* vote = std::get_if<raft::VoteRequest>(&message.body);
+    if (vote != nullptr && LogEnd{vote->last_term, vote->last_index} < options_.erased) {
+        return;
+    }
+    if (std::holds_alternative<raft::TimeoutNow>(message.body) && lacks_erased()) {
+        return;
+    }
+    raft_.step(std::move(message));
+}
 
 std::string& Replica::open_entry(SetMs now) {
     if (entry_.size() >= options_.entry_bytes_max) {

@@ -6,6 +6,7 @@
 // real disks and the simulator with its own.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -42,6 +43,13 @@ public:
     virtual void on_role(GroupId group, bool serving) = 0;
 };
 
+// The last entry of a log, ordered as elections compare logs.
+struct LogEnd {
+    Term term{};
+    Index index{};
+    auto operator<=>(const LogEnd&) const = default;
+};
+
 struct ReplicaOptions {
     GroupId group;
     raft::Options raft;
@@ -51,6 +59,9 @@ struct ReplicaOptions {
     // Appends under way before further commands wait for the next entry.
     std::uint32_t appends_max = 1;
     unsigned stalled_ticks = 100;
+    // Where the log ended that this node erased when the replica was moved away. What it
+    // acknowledged then still binds it: it votes for no shorter log, not even for its own.
+    LogEnd erased{};
 };
 
 class Replica {
@@ -163,6 +174,7 @@ private:
         mutable bool wished = false;
     };
     void append(std::uint64_t seq, wal::Batch batch);
+    [[nodiscard]] bool lacks_erased() const;
     void propose_waiting();
     void perform_ready();
     void release_messages();

@@ -211,8 +211,8 @@ void SetState::hand_out_unlogged() {
     for (StreamOutputs& stream : outputs_.streams) {
         const auto route = routes_.find(stream.stream);
         if (route != routes_.end() && !stream.empty()) {
-            sink_.on_news(group_, route->second, machine_->applied(),
-                          std::make_shared<const StreamOutputs>(std::move(stream)));
+            sink_.on_unlogged_news(group_, route->second, machine_->applied(),
+                                   std::make_shared<const StreamOutputs>(std::move(stream)));
         }
     }
     outputs_.streams.clear();
@@ -310,11 +310,12 @@ void SetState::replace(std::unique_ptr<state::Machine> machine) {
 }
 
 bool SetState::finish() {
-    if (!unlogged_.empty()) {
+    const bool slice = !unlogged_.empty() && !sink_.unlogged_waits(group_);
+    if (slice) {
         perform_unlogged_slice();
     }
     report();
-    return !unlogged_.empty();
+    return slice && !unlogged_.empty();
 }
 
 void SetState::report() {

@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -91,6 +92,13 @@ public:
     // One entry's outputs for one stream, or none (null): nothing up to `upto` is missing.
     virtual void on_news(GroupId group, const Route& to, Index upto,
                          std::shared_ptr<const StreamOutputs> outputs) = 0;
+    // The same for a slice of QoS 0 publishes.
+    virtual void on_unlogged_news(GroupId group, const Route& to, Index upto,
+                                  std::shared_ptr<const StreamOutputs> outputs) {
+        on_news(group, to, upto, std::move(outputs));
+    }
+    // True: no slice is handed out now. The sink has SetState::finish() called when that ends.
+    [[nodiscard]] virtual bool unlogged_waits(GroupId) const { return false; }
     // The answer to ReadRecords.
     virtual void on_records(GroupId group, const Route& to, std::uint64_t question,
                             RecordsFound found) = 0;

@@ -189,6 +189,28 @@ void Store::erase_group(GroupId group) {
     (void)impl_->write(batch);
 }
 
+Result<> Store::free_group(GroupId group) {
+    erase_group(group);
+    if (impl_->stopping) {
+        return fail("the store is being closed");
+    }
+    if (auto flushed = flush(); !flushed) {
+        return flushed;
+    }
+    const std::string first = group_prefix(group, Part::kMeta);
+    const std::string end = group_prefix(group, Part::kEnd);
+    const rocksdb::Slice from(first);
+    const rocksdb::Slice to(end);
+    rocksdb::CompactRangeOptions how;
+    how.exclusive_manual_compaction = false;
+    how.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+    how.canceled = &impl_->stopping;
+    if (const auto status = impl_->db->CompactRange(how, &from, &to); !status.ok()) {
+        return fail("the store cannot rewrite its files: " + status.ToString());
+    }
+    return {};
+}
+
 std::unique_ptr<state::SnapshotReader> Store::snapshot_reader(GroupId group) {
     return make_snapshot_reader(*impl_, group);
 }

@@ -78,6 +78,9 @@ public:
     // Effect: removes every key of the set and its applied index (the replica has left). Takes
     // effect with the next flush. Precondition: no Kv or installer of the group is in use.
     void erase_group(GroupId group);
+    // Effect: the same durably, and the files are rewritten without the set, which may take long.
+    // Error: no space, or stop_waiting(); try again.
+    Result<> free_group(GroupId group);
 
     // The table of a set as it is now, at one commit. It keeps what is overwritten since from being
     // freed: do not hold it longer than a transfer takes.

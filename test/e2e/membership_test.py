@@ -5,6 +5,7 @@ One cluster of three nodes, to which a fourth comes; each test goes on from what
 Usage: membership_test.py PATH_OF_CAUSEWAY [TEST...]
 """
 import json
+import os
 import shutil
 import subprocess
 import sys
@@ -204,6 +205,42 @@ def test_a_fourth_node_joins_and_gets_its_share():
     sub.disconnect()
 
 
+def test_a_drained_node_erases_its_replicas_and_gets_them_back():
+    left, other = cluster.node(1), cluster.node(2)
+    topics, payload = names_in_each_set("bulk/{}/up", SETS), os.urandom(200_000)
+    client = Client("bulk", V5).connect(other)
+    for topic in topics:
+        client.publish(topic, payload, 1, retain=True)
+    client.disconnect()
+
+    def stored_bytes():
+        left.stop()  # which flushes
+        size = sum(file.stat().st_size for file in (left.folder / "data/store").glob("*.sst"))
+        left.start(cluster.program)
+        wait_serving(left)
+        return size
+
+    wait_until("it has stored a message", lambda: stored_bytes() > len(payload), 90)
+    assert cli("drain", "n1", "--api", other.api, "--wait", "60", limit_s=90)[0] == 0
+    lines = [f"set {number + 1} was moved away from this node: its log and state are erased" for number in range(SETS)]
+    wait_until("all is erased", lambda: all(line in left.log_text() for line in lines), 60)
+    assert stored_bytes() < len(payload) / 10
+
+    def is_back():
+        seen = view(other)
+        return settled(seen) and of(seen, "n1")["replicas"] >= 3 and seen
+    assert cli("drain", "n1", "--undo", "--api", other.api)[0] == 0
+    wait_until("it has its share again", is_back, 90)
+    wait_until("it has stored a message again", lambda: stored_bytes() > len(payload), 90)
+    seen = wait_until("it has caught up", is_back, 60)
+    number = next(number for number in range(1, SETS + 1) if 1 in holders(seen, number))
+
+    def leads():
+        cli("transfer", str(number), "n1", "--api", other.api)
+        return view(left)["sets"][number]["leader"] == 1
+    wait_until("it can lead", leads, 60)
+
+
 def test_a_node_is_drained_and_removed():
     sub = subscriber(cluster.node(4), "drained")
     code, text, error = cli("drain", "n1", "--api", cluster.node(2).api, "--wait", "60", limit_s=90)
@@ -330,7 +367,7 @@ def test_a_node_that_is_only_a_gateway_holds_nothing_and_one_that_is_only_core_l
 
 TESTS = [test_every_node_shows_the_same_cluster, test_a_leadership_is_handed_over,
          test_leaderships_are_spread_again, test_rules_applied_by_one_node_are_active_on_all,
-         test_a_fourth_node_joins_and_gets_its_share,
+         test_a_fourth_node_joins_and_gets_its_share, test_a_drained_node_erases_its_replicas_and_gets_them_back,
          test_a_node_is_drained_and_removed, test_a_wiped_disk_is_not_the_old_node,
          test_a_damaged_record_stops_one_node_which_is_refilled,
          test_a_node_that_is_only_a_gateway_holds_nothing_and_one_that_is_only_core_lets_nobody_in]

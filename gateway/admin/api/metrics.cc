@@ -202,7 +202,8 @@ void add_core(const node::NodeStatus& node, Families& out) {
                 node.links_refused);
     out.counter("causeway_core_commands_total", "Commands taken", node.commands);
     out.counter("causeway_core_unlogged_total", "QoS 0 publishes taken", node.unlogged);
-    out.counter("causeway_core_unlogged_dropped_total", "QoS 0 between sets that was dropped",
+    out.counter("causeway_core_unlogged_dropped_total",
+                "QoS 0 that was dropped between sets, or for a loop that was too far behind",
                 node.unlogged_dropped);
     out.counter("causeway_core_refused_disk_total", "Commands refused for lack of space",
                 node.refused_disk);

@@ -1,4 +1,5 @@
-// A whole node whose disk is slower than what is published to it, or full.
+// A whole node whose disk is slower than what is published to it, or full, or one of whose
+// gateway loops stands still.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -6,6 +7,7 @@
 #include <condition_variable>
 #include <map>
 #include <mutex>
+#include <set>
 #include <utility>
 
 #include "cluster/node/node.h"
@@ -94,6 +96,63 @@ public:
     [[nodiscard]] bool interested(std::string_view) const override { return false; }
 };
 
+// A gateway loop with subscribers. It runs only while the test turns it.
+struct OtherLoop final : SubmitterEvents {
+    template <typename Command>
+    void submit(const Command& command) {
+        std::string encoded;
+        encode(CommandHeader{}, command, encoded);
+        link->submit_to(kSet, encoded, CommandTag{0, 1, 1});
+        link->flush();
+    }
+    std::vector<std::string> answers(std::size_t count) {
+        EXPECT_TRUE(io::run_until(loop, [&] { return details.size() == count; }));
+        return std::exchange(details, {});
+    }
+    // Only the session of client 1 outlives its connection.
+    void connect(std::uint64_t client) {
+        const std::string id = std::to_string(client);
+        submit(Open{id, "", client, client == 1 ? 3600U : 0U, 1000, false, {}});
+    }
+    void subscribe(std::size_t clients) {
+        for (std::uint64_t client = 1; client <= clients; ++client) {
+            connect(client);
+        }
+        for (const std::string& detail : answers(clients)) {
+            OpenAnswer opened;
+            ASSERT_TRUE(decode(detail, opened));
+            Subscribe command;
+            command.epoch = opened.epoch;
+            command.filters.emplace_back().filter = "a/b";
+            command.filters.back().qos = 1;
+            submit(command);
+        }
+        answers(clients);
+    }
+
+    void on_result(const CommandTag&, ResultCode, std::string_view detail) override {
+        details.emplace_back(detail);
+    }
+    void on_result_lost(const CommandTag&, bool) override {}
+    void on_outputs(const StreamOutputs& outputs) override {
+        deliveries += outputs.deliveries.size();
+        for (const Delivery& delivery : outputs.deliveries) {
+            if (delivery.n != 0) {
+                kept_sizes.insert(outputs.messages[delivery.message].body.size());
+            }
+        }
+    }
+    void on_room() override {}
+    void on_home_lost(GroupId) override { lost = true; }
+
+    io::Loop loop;
+    std::unique_ptr<Submitter> link;
+    std::vector<std::string> details;
+    std::size_t deliveries = 0;
+    std::set<std::size_t> kept_sizes;  // of the messages from client 1's inbox
+    bool lost = false;
+};
+
 class PressureTest : public ::testing::Test, public SubmitterEvents {
 protected:
     void open(std::uint64_t segment_bytes) {
@@ -119,6 +178,7 @@ protected:
         disk.hold(false);
         node_->stop();
         link.reset();
+        other.link.reset();
     }
 
     NodeStatus status() {
@@ -136,6 +196,24 @@ protected:
         encode(CommandHeader{}, command, encoded);
         link->submit_to(kSet, encoded, CommandTag{0, 1, ++sent});
         link->flush();
+    }
+    // Each has a size of its own.
+    bool acknowledged(int publishes) {
+        for (int i = 0; i < publishes; ++i) {
+            publish(sent + 1);
+        }
+        return io::run_until(loop, [&] { return results[ResultCode::kOk] == sent; });
+    }
+    void publish_unlogged(int mebibytes) {
+        const std::string payload(1U << 20, 'x');
+        Publish command;
+        command.topic = "a/b";
+        command.body = payload;
+        command.qos = 0;
+        for (int i = 0; i < mebibytes; ++i) {
+            link->submit_unlogged("a/b", command);
+            link->flush();
+        }
     }
     // The node has looked at its disk, all of it, since now.
     bool looks_again() {
@@ -161,6 +239,7 @@ protected:
     io::SystemClock clock_;
     NoRules rules_;
     io::Loop loop;
+    OtherLoop other;
     std::unique_ptr<Node> node_;
     std::unique_ptr<Submitter> link;
     std::uint64_t sent = 0;
@@ -229,6 +308,41 @@ TEST_F(PressureTest, AFullDiskRefusesAndSaysSoUntilItIsOver) {
     EXPECT_EQ(results[ResultCode::kNoSubscribers], 1U);
     ASSERT_EQ(notes().size(), 2U);
     EXPECT_THAT(notes().back(), HasSubstr("room on the disk again"));
+}
+
+TEST_F(PressureTest, ALoopThatStandsStillStopsNoOtherAndLosesNothingAcknowledged) {
+    open(8U << 20);
+    other.link = node_->link(other.loop, other);
+    other.subscribe(400);
+    for (int round = 0; round < 30; ++round) {
+        ASSERT_TRUE(acknowledged(10)) << round;
+    }
+    for (int round = 0; round < 10; ++round) {
+        publish_unlogged(7);
+        ASSERT_TRUE(io::run_until(loop, [&] { return link->has_room(kSet); }));
+        ASSERT_TRUE(acknowledged(1));
+    }
+    ASSERT_TRUE(io::run_until(loop, [&] { return !notes().empty(); }));
+    EXPECT_THAT(notes().front(), HasSubstr("loop 1 is too far behind set 1"));
+    publish_unlogged(1);
+    ASSERT_TRUE(acknowledged(10));
+    EXPECT_TRUE(io::run_until(loop, [&] { return status().unlogged_dropped != 0; }));
+    EXPECT_EQ(lost, 0);
+
+    ASSERT_TRUE(io::run_until(other.loop, [&] { return other.lost; }));
+    EXPECT_LT(other.kept_sizes.size(), sent);
+    other.connect(1);
+    EXPECT_TRUE(io::run_until(other.loop, [&] { return other.kept_sizes.size() == sent; }));
+}
+
+TEST_F(PressureTest, ALoopThatIsBehindByMoreThanATurnGetsEverything) {
+    open(8U << 20);
+    other.link = node_->link(other.loop, other);
+    other.subscribe(1);
+    publish_unlogged(20);
+    ASSERT_TRUE(acknowledged(1));
+    EXPECT_TRUE(io::run_until(other.loop, [&] { return other.deliveries == 21; }));
+    EXPECT_FALSE(other.lost);
 }
 
 }  // namespace

@@ -184,6 +184,29 @@ TEST(Store, AnErasedGroupIsGoneAndOthersStay) {
     EXPECT_EQ(store->kv(GroupId(3))->applied(), Index(4));
 }
 
+TEST(Store, AFreedGroupGivesItsSpaceBack) {
+    const TempDir dir;
+    const auto store = open(dir);
+    const auto stays = store->kv(GroupId(1));
+    stays->put("a", "1");
+    stays->commit(Index(4));
+    {
+        Random random(1);
+        const auto kv = store->kv(GroupId(2));
+        for (int i = 0; i < 5'000; ++i) {
+            kv->put(std::to_string(i), std::to_string(random.next()));
+        }
+        kv->commit(Index(4));
+    }
+    ASSERT_TRUE(store->flush());
+    const std::uint64_t before = store->status().files_bytes;
+    ASSERT_TRUE(store->free_group(GroupId(2)));
+    EXPECT_LT(store->status().files_bytes, before / 10);
+    EXPECT_EQ(store->flushed_applied(GroupId(2)), Index(0));
+    std::string value;
+    EXPECT_TRUE(stays->get("a", value));
+}
+
 TEST(Store, ABadDirectoryIsAnErrorThatNamesIt) {
     const auto store = Store::open("/dev/null/store", crash_options());
     ASSERT_FALSE(store.has_value());

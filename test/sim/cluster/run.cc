@@ -320,9 +320,8 @@ void ClusterRun::check_history() {
     totals_.redelivered = report.totals.redelivered;
     totals_.owed = report.totals.owed;
     for (const Violation& violation : report.violations) {
-        // A 5.0 client may lose the answer that says its publish was refused, when the hub has let
-        // it go: what it sent after that one was rightly accepted. 3.1.1 has no such answer.
-        if (violation.rule == Rule::kOrder && faults_->totals.full_disks != 0 &&
+        // Levels before kLevelOfRefusalOrder do not remember a refusal that a 5.0 client missed.
+        if (violation.rule == Rule::kOrder && upgrade_ && faults_->totals.full_disks != 0 &&
             speaks_5(violation.publisher)) {
             continue;
         }
