@@ -11,7 +11,7 @@
 #include "gateway/admin/api/guard.h"
 #include "gateway/admin/api/record_client.h"
 #include "gateway/admin/registry/directory.h"
-#include "gateway/clients/net/rate_table.h"
+#include "gateway/clients/transport/rate_table.h"
 
 namespace causeway::api {
 
@@ -54,7 +54,7 @@ private:
     const registry::Directory& directory_;
     RecordClient& records_;
     Guard& guard_;
-    net::RateTable rates_;
+    transport::RateTable rates_;
     access::Nonces nonces_;
     RegisterCounters counters_;
     std::unique_ptr<io::HttpServer> server_;

@@ -1,7 +1,7 @@
 causeway_library(gateway_net
-  SOURCES admission.cc authenticator.cc authenticator_grant.cc connection.cc device_scram.cc fan_out.cc gateway.cc listener_tls.cc queue_consumers.cc
-          rate_table.cc recheck.cc refusal_log.cc shard.cc slow_workers.cc sys_topics.cc
-  HEADERS authenticator.h connection.h device_scram.h gateway.h options.h product_counts.h queue_consumers.h rate_table.h refusal_log.h
-          shard.h slow_workers.h sys_topics.h
-  DEPS core_base core_message core_io gateway_mqtt gateway_session gateway_auth certs
-       absl::any_invocable absl::btree absl::flat_hash_map absl::flat_hash_set Threads::Threads OpenSSL::Crypto)
+  SOURCES connection.cc connections.cc device_scram.cc fan_out.cc gateway.cc queue_consumers.cc queue_feed.cc
+          session_checks.cc shard.cc sys_topics.cc
+  HEADERS connection.h connections.h device_scram.h fan_out.h gateway.h options.h queue_consumers.h queue_feed.h
+          session_checks.h shard.h status.h sys_topics.h
+  DEPS core_base core_message core_io gateway_mqtt gateway_session gateway_auth gateway_identity gateway_transport
+       absl::any_invocable absl::btree absl::flat_hash_map Threads::Threads)

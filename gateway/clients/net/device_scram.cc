@@ -3,8 +3,6 @@
 #include <optional>
 #include <utility>
 
-#include "gateway/clients/net/authenticator.h"
-
 namespace causeway::net {
 
 using auth::Denial;
@@ -63,10 +61,11 @@ private:
 
     Step first(std::string_view data) {
         auto first = auth::parse_scram_first(data);
-        if (!first || first->user != of_.user_) {
+        if (!first || first->user != of_.start_.user) {
             return fail(ReasonCode::kBadUserNameOrPassword);
         }
-        server_.emplace(std::move(*first), of_.keys_, of_.salt_, of_.authenticator_.random_text());
+        server_.emplace(std::move(*first), of_.start_.keys, of_.start_.salt,
+                        of_.authenticator_.random_text());
         under_way_ = true;
         return Step{Outcome::kContinue, server_->server_first(), ReasonCode::kSuccess};
     }
@@ -76,12 +75,13 @@ private:
         if (!final) {
             return fail(ReasonCode::kBadUserNameOrPassword);
         }
-        if (of_.after_proof_ != Denial::kNone) {
-            return fail(reason_of(of_.after_proof_), of_.after_proof_);
+        if (of_.start_.after_proof != Denial::kNone) {
+            return fail(reason_of(of_.start_.after_proof), of_.start_.after_proof);
         }
         under_way_ = false;
-        of_.proof_->proven = of_.proof_->secrets.at(server_->proven());
-        const Denial denial = of_.authenticator_.scram_succeeded(of_.user_, *of_.proof_);
+        of_.start_.proof->proven = of_.start_.proof->secrets.at(server_->proven());
+        const Denial denial =
+            of_.authenticator_.scram_succeeded(of_.start_.user, *of_.start_.proof);
         if (denial != Denial::kNone) {
             return Step{Outcome::kFailure, {}, reason_of(denial)};
         }
@@ -93,22 +93,15 @@ private:
     bool under_way_ = false;
 };
 
-DeviceScram::DeviceScram(Authenticator& authenticator, std::string user,
-                         std::vector<auth::ScramKeys> keys, std::shared_ptr<ScramProof> proof,
-                         std::string salt, Denial after_proof)
-    : authenticator_(authenticator),
-      user_(std::move(user)),
-      keys_(std::move(keys)),
-      proof_(std::move(proof)),
-      salt_(std::move(salt)),
-      after_proof_(after_proof) {}
+DeviceScram::DeviceScram(identity::Authenticator& authenticator, identity::ScramStart start)
+    : authenticator_(authenticator), start_(std::move(start)) {}
 
 std::unique_ptr<session::AuthExchange> DeviceScram::begin(std::string_view method) const {
     return method == auth::kScramMethod ? std::make_unique<Exchange>(*this) : nullptr;
 }
 
 void DeviceScram::failed(Denial why) const {
-    authenticator_.proof_failed(user_, proof_->host, why);
+    authenticator_.proof_failed(start_.user, start_.proof->host, why);
 }
 
 }  // namespace causeway::net

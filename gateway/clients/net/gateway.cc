@@ -42,20 +42,22 @@ void add(ShardStatus& sum, const ShardStatus& one) {
                                &Counters::credentials_expired}) {
         sum.sessions.*counter += one.sessions.*counter;
     }
-    for (const auto counter : {&ShardStatus::connections,        &ShardStatus::online,
-                               &ShardStatus::accepted,           &ShardStatus::refused_full,
-                               &ShardStatus::refused_address,    &ShardStatus::refused_client,
-                               &ShardStatus::refused_busy,       &ShardStatus::connects_queued,
-                               &ShardStatus::accept_pauses,      &ShardStatus::handshakes,
-                               &ShardStatus::half_open,          &ShardStatus::connect_queue,
-                               &ShardStatus::connects_in_flight, &ShardStatus::handshakes_under_way,
-                               &ShardStatus::handshake_queue,    &ShardStatus::connection_bytes,
-                               &ShardStatus::table_bytes,        &ShardStatus::tls_failed,
-                               &ShardStatus::tls_resumed,        &ShardStatus::tls_psk,
-                               &ShardStatus::tls_dismissed,      &ShardStatus::proxy_failed,
-                               &ShardStatus::websocket_refused,  &ShardStatus::bytes_in,
-                               &ShardStatus::unavailable,        &ShardStatus::paused,
-                               &ShardStatus::paused_unread}) {
+    constexpr std::uint64_t ShardStatus::*kCounters[] = {
+        &ShardStatus::connections,        &ShardStatus::online,
+        &ShardStatus::accepted,           &ShardStatus::refused_full,
+        &ShardStatus::refused_address,    &ShardStatus::refused_client,
+        &ShardStatus::refused_busy,       &ShardStatus::connects_queued,
+        &ShardStatus::accept_pauses,      &ShardStatus::handshakes,
+        &ShardStatus::half_open,          &ShardStatus::connect_queue,
+        &ShardStatus::connects_in_flight, &ShardStatus::handshakes_under_way,
+        &ShardStatus::handshake_queue,    &ShardStatus::connection_bytes,
+        &ShardStatus::table_bytes,        &ShardStatus::tls_failed,
+        &ShardStatus::tls_resumed,        &ShardStatus::tls_psk,
+        &ShardStatus::tls_dismissed,      &ShardStatus::proxy_failed,
+        &ShardStatus::websocket_refused,  &ShardStatus::bytes_in,
+        &ShardStatus::unavailable,        &ShardStatus::paused,
+        &ShardStatus::paused_unread};
+    for (const auto counter : kCounters) {
         sum.*counter += one.*counter;
     }
     for (std::size_t i = 0; i < auth::kDenials; ++i) {
@@ -73,8 +75,8 @@ void add(ShardStatus& sum, const ShardStatus& one) {
 Result<std::unique_ptr<Gateway>> Gateway::open(const GatewayOptions& options,
                                                const Shard::MakeSubmitter& make_submitter) {
     std::unique_ptr<Gateway> gateway(new Gateway);
-    gateway->workers_ = std::make_unique<SlowWorkers>(options.shard.auth.slow_threads,
-                                                      options.shard.auth.slow_queue_max);
+    gateway->workers_ = std::make_unique<identity::SlowWorkers>(options.shard.auth.slow_threads,
+                                                                options.shard.auth.slow_queue_max);
     ShardOptions shard_options = options.shard;
     shard_options.connections_max = std::max(1U, options.shard.connections_max / options.loops);
     AdmissionOptions& admission = shard_options.admission;

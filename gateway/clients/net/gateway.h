@@ -52,12 +52,13 @@ public:
 
 private:
     Gateway() = default;
-    ProductCounts counts_;
-    PskChoices choices_;
+    identity::ProductCounts counts_;
+    identity::PskChoices choices_;
     std::shared_ptr<std::atomic<std::size_t>> queue_consumers_ =
         std::make_shared<std::atomic<std::size_t>>(0);
     std::vector<std::unique_ptr<Shard>> shards_;
-    std::unique_ptr<SlowWorkers> workers_;  // posts to the shards' loops: ends before they do
+    std::unique_ptr<identity::SlowWorkers>
+        workers_;  // posts to the shards' loops: ends before they do
     std::vector<std::thread> threads_;
     std::vector<std::uint16_t> ports_;
 };

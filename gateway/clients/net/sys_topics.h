@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "gateway/clients/net/shard.h"
+#include "gateway/clients/net/status.h"
 
 namespace causeway::net {
 

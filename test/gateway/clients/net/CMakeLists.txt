@@ -1,7 +1,7 @@
 causeway_test(gateway_net_test
-  SOURCES client.cc early_bytes_test.cc gateway_test.cc leave_test.cc local_core.cc rate_table_test.cc refusal_log_test.cc tls_test.cc turns_test.cc
+  SOURCES client.cc early_bytes_test.cc fan_out_test.cc gateway_test.cc leave_test.cc local_core.cc tls_test.cc turns_test.cc
   DEPS gateway_net core_state certs OpenSSL::SSL)
 causeway_test(gateway_authentication_test
-  SOURCES authentication_test.cc client.cc local_core.cc slow_workers_test.cc
+  SOURCES authentication_test.cc client.cc local_core.cc
   DEPS gateway_net core_state certs OpenSSL::SSL)
 causeway_test(gateway_queue_consumers_test SOURCES queue_consumers_test.cc DEPS gateway_net)

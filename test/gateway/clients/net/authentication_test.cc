@@ -409,9 +409,9 @@ TEST_F(AuthenticationTest, AClientIdThatIsThereTakesNoFurtherPlace) {
 }
 
 TEST(ProductCounts, EachClientIdThatIsAssignedIsAnother) {
-    ProductCounts counts;
-    std::vector<std::unique_ptr<ProductCounts::Further>> there;
-    for (std::size_t i = 0; i < ProductCounts::kFurtherMax; ++i) {
+    identity::ProductCounts counts;
+    std::vector<std::unique_ptr<identity::ProductCounts::Further>> there;
+    for (std::size_t i = 0; i < identity::ProductCounts::kFurtherMax; ++i) {
         there.push_back(counts.enter_further("thermo/d1", ""));
         ASSERT_NE(there.back(), nullptr);
     }
@@ -450,6 +450,28 @@ TEST_F(AuthenticationTest, AScramThatIsNotFinishedIsAFailure) {
         until_denied(auth::Denial::kBadCredentials, i);
     }
     EXPECT_EQ(come(connect()), 0x9F);
+}
+
+// Who is in the queue when its time is over has its CONNECT refused, and this one's is gone.
+TEST_F(AuthenticationTest, AScramThatHadItsTurnIsNotInTheQueueAnyMore) {
+    options.shard.admission.connects_in_flight_max = 1;
+    options.shard.limits.connect_timeout_s = 600;
+    core_held = true;
+    start();
+    Client first(port());
+    first.send(connect());
+    until(&ShardStatus::connects_in_flight, 1);
+    Client client(port());
+    ScramClient scram(client, "thermo/d1", kSecret);
+    std::thread begins([&] { scram.begin(); });
+    until(&ShardStatus::connect_queue, 1);
+    core_held = false;
+    until(&ShardStatus::online, 1);
+    begins.join();
+    ASSERT_TRUE(scram.asked());
+    EXPECT_EQ(status().connect_queue, 0U);
+    EXPECT_EQ(status().half_open, 1U);
+    EXPECT_EQ(scram.finish(), 0);
 }
 
 // Else who fills the workers' queue would never be kept out for it.

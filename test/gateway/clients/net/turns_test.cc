@@ -8,8 +8,8 @@
 #include <gtest/gtest.h>
 
 #include "core/message/body.h"
+#include "gateway/clients/identity/slow_workers.h"
 #include "gateway/clients/net/shard.h"
-#include "gateway/clients/net/slow_workers.h"
 #include "test/gateway/clients/net/client.h"
 
 namespace causeway::net {
@@ -109,9 +109,9 @@ protected:
 
     bool core_full_ = false;
     bool core_away_ = false;  // some set cannot be reached
-    SlowWorkers workers_{1, 1};
-    ProductCounts counts_;
-    PskChoices choices_;
+    identity::SlowWorkers workers_{1, 1};
+    identity::ProductCounts counts_;
+    identity::PskChoices choices_;
     std::atomic<std::size_t> consumers_ = 0;
     Shard shard_;
     std::uint16_t port_ = 0;

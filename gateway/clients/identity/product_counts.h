@@ -13,7 +13,7 @@
 
 #include <absl/container/flat_hash_map.h>
 
-namespace causeway::net {
+namespace causeway::identity {
 
 class ProductCounts {
     using Count = std::atomic<std::uint32_t>;
@@ -110,4 +110,4 @@ private:
     std::uint64_t assigned_ = 0;
 };
 
-}  // namespace causeway::net
+}  // namespace causeway::identity

@@ -1,9 +1,7 @@
-#include "gateway/clients/net/authenticator.h"
+#include "gateway/clients/identity/authenticator.h"
 
 #include <openssl/rand.h>
 
-#include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include "core/base/check.h"
@@ -13,14 +11,12 @@
 #include "gateway/clients/auth/explain.h"
 #include "gateway/clients/auth/password.h"
 
-namespace causeway::net {
+namespace causeway::identity {
 
 using auth::Denial;
 using auth::Scheme;
 
 namespace {
-
-constexpr std::size_t kStrikeKeysMax = 16'384;  // of each table
 
 // Of nobody: verified when there is no such device, so that it takes as long.
 constexpr std::string_view kNobodysHash =
@@ -51,63 +47,26 @@ Authenticator::Authenticator(io::Loop& loop, const AuthOptions& options, SlowWor
     : loop_(loop),
       options_(options),
       workers_(workers),
-      counts_(counts),
       choices_(choices),
       host_(host),
-      addresses_(options.address_failures, kStrikeKeysMax),
-      identities_(options.identity_failures, kStrikeKeysMax),
-      clients_(options.flapping, kStrikeKeysMax),
-      seed_(random),
+      conduct_(options, random),
+      memberships_(loop, options_, counts, status_),
       pepper_(random_bytes(32)) {}
 
 void Authenticator::attach(Submitter& submitter) {
     if (options_.make_registry) {
         registry_ = options_.make_registry(loop_, submitter);
         registry_->set_events(this);
+        memberships_.set_registry(registry_.get());
     }
     if (options_.make_callout) {
         callout_ = options_.make_callout(loop_);
     }
 }
 
-std::uint64_t Authenticator::now_s() const {
-    if (options_.wall_s) {
-        return options_.wall_s();
-    }
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    return static_cast<std::uint64_t>(
-        std::chrono::duration_cast<std::chrono::seconds>(now).count());
-}
-
-MonoMs Authenticator::time_of(std::uint64_t until_s) const {
-    const std::uint64_t now = now_s();
-    return until_s == 0 ? 0 : loop_.now_ms() + (until_s > now ? until_s - now : 0) * 1000;
-}
-
-MonoMs Authenticator::end_of(const Membership& membership) const {
-    const auto [first, last] = std::minmax(membership.expires_s, membership.until_s);
-    return time_of(first == 0 ? last : first);
-}
-
 void Authenticator::set_settings(std::shared_ptr<const auth::Settings> settings) {
     options_.settings = std::move(settings);
     host_.on_recheck({}, false, true);
-}
-
-std::uint64_t Authenticator::hash_host(std::string_view host) const {
-    return hash64(io::responsible_for(host), seed_);
-}
-
-std::uint64_t Authenticator::hash(std::string_view what, std::string_view host) const {
-    return hash64(what, hash_host(host));
-}
-
-void Authenticator::strike(std::string_view host, std::string_view identity) {
-    const MonoMs now = loop_.now_ms();
-    addresses_.strike(hash_host(host), now);
-    if (!identity.empty()) {
-        identities_.strike(hash(identity, host), now);
-    }
 }
 
 void Authenticator::tell(std::string_view host, std::string_view identity, std::string_view why) {
@@ -120,10 +79,11 @@ Verdict Authenticator::deny(Denial denial, const auth::Presented& presented,
                             std::string_view identity, std::uint64_t out_ms, std::string_view why) {
     ++status_.denied[static_cast<std::size_t>(denial)];
     // A user name that is no device's may be a token.
-    tell(presented.host, is_device_client_id(identity) ? identity : presented.client_id,
+    tell(presented.host,
+         memberships_.is_device_client_id(identity) ? identity : presented.client_id,
          why.empty() ? auth::explain(denial) : why);
     if (auth::is_failure(denial)) {
-        strike(presented.host, identity);
+        conduct_.strike(identity, presented.host, loop_.now_ms());
     }
     Verdict verdict;
     verdict.denial = denial;
@@ -158,7 +118,7 @@ Verdict Authenticator::step(std::uint64_t nonce, const std::shared_ptr<Attempt>&
 std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presented& presented,
                                             const auth::ListenerPolicy& listener) {
     const MonoMs now = loop_.now_ms();
-    if (const std::uint64_t out = addresses_.out_ms(hash_host(presented.host), now); out != 0) {
+    if (const std::uint64_t out = conduct_.address_out_ms(presented.host, now); out != 0) {
         return deny(Denial::kStruckOut, presented, {}, out);
     }
     const auto catalogue = registry_ == nullptr ? nullptr : registry_->catalogue();
@@ -187,8 +147,8 @@ std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presen
     attempt.claim = std::move(*claim);
     attempt.claimed = true;
     const std::string& key = attempt.claim.device_key;
-    if (const std::uint64_t out = identities_.out_ms(
-            hash(key.empty() ? text(presented.user_name) : key, presented.host), now);
+    if (const std::uint64_t out = conduct_.identity_out_ms(
+            key.empty() ? text(presented.user_name) : key, presented.host, now);
         out != 0) {
         return deny(Denial::kStruckOut, presented, {}, out);
     }
@@ -412,13 +372,69 @@ Verdict Authenticator::decide(std::uint64_t nonce, const std::shared_ptr<Attempt
     return deny(denial, presented, key);
 }
 
+// `after_proof`: what a client is told when SCRAM has proven it. Until then it is told nothing, has
+// no place, and has not made up for its failures.
+Verdict Authenticator::grant(Attempt& attempt, const auth::Presented& presented,
+                             const auth::ListenerPolicy& listener, std::string credential,
+                             Denial after_proof) {
+    const bool scram = attempt.claim.scheme == Scheme::kScram;
+    Verdict verdict;
+    verdict.kind = Verdict::Kind::kGrant;
+    verdict.grant.client_id = attempt.claim.client_id;
+    if (after_proof == Denial::kNone) {
+        after_proof =
+            memberships_.admit_as(attempt, presented, listener, std::move(credential), verdict);
+        if (after_proof != Denial::kNone && !scram) {
+            const bool full =
+                after_proof == Denial::kProductFull || after_proof == Denial::kDeviceFull;
+            return deny(after_proof, presented, attempt.claim.device_key,
+                        full ? std::uint64_t{kBusyRetryS} * 1000 : 0);
+        }
+    }
+    if (scram) {
+        attempt.scram->host = presented.host;
+        verdict.grant.scram = std::make_unique<ScramStart>(
+            ScramStart{attempt.claim.scram->user, std::move(attempt.scram_keys), attempt.scram,
+                       auth::scram_salt(pepper_, attempt.claim.scram->user), after_proof});
+        return verdict;
+    }
+    if (const std::uint64_t out =
+            conduct_.flapping_ms(verdict.membership->proof.client_id, loop_.now_ms());
+        out != 0) {
+        return deny(Denial::kFlapping, presented, {}, out);
+    }
+    ++status_.granted[static_cast<std::size_t>(attempt.claim.scheme)];
+    conduct_.forgive(attempt.claim.device_key, presented.host, loop_.now_ms());
+    return verdict;
+}
+
+// A client that is no device: of a listener without schemes, or one that shows nothing where it
+// need not.
+Verdict Authenticator::grant_nobody(const auth::Presented& presented,
+                                    const auth::ListenerPolicy& listener) {
+    const auto catalogue = registry_ == nullptr ? nullptr : registry_->catalogue();
+    if (catalogue != nullptr && auth::is_device_client_id(*catalogue, presented.client_id) &&
+        (presented.certificate == nullptr ||
+         !auth::is_client_id_of(presented.client_id, auth::named_device(*presented.certificate)))) {
+        return deny(Denial::kClientId, presented, {});
+    }
+    if (const std::uint64_t out = conduct_.flapping_ms(presented.client_id, loop_.now_ms());
+        out != 0) {
+        return deny(Denial::kFlapping, presented, {}, out);
+    }
+    Verdict verdict;
+    verdict.kind = Verdict::Kind::kGrant;
+    const Denial denial = memberships_.admit_nobody(presented, listener, verdict.grant);
+    return denial != Denial::kNone ? deny(denial, presented, {}) : std::move(verdict);
+}
+
 // --- pre-shared keys ----------------------------------------------------------------------------
 
 void Authenticator::find_psk(std::string_view identity, std::string_view host, TakeKey take) {
     const std::string key = auth::device_key_of(identity);
     const MonoMs now = loop_.now_ms();
-    const bool out = addresses_.out_ms(hash_host(host), now) != 0 ||
-                     identities_.out_ms(hash(key, host), now) != 0;
+    const bool out =
+        conduct_.address_out_ms(host, now) != 0 || conduct_.identity_out_ms(key, host, now) != 0;
     if (registry_ == nullptr || key.empty() || out) {
         take({});
         return;
@@ -449,13 +465,14 @@ void Authenticator::psk_failed(std::string_view identity, std::string_view host)
 void Authenticator::proof_failed(std::string_view identity, std::string_view host, Denial why) {
     ++status_.denied[static_cast<std::size_t>(Denial::kBadCredentials)];
     tell(host, identity, auth::explain(why));
-    strike(host, auth::device_key_of(identity));
+    conduct_.strike(auth::device_key_of(identity), host, loop_.now_ms());
 }
 
 Denial Authenticator::scram_succeeded(std::string_view user, ScramProof& proof) {
     if (!proof.places.of_product) {  // else it is in, and proves itself again
-        Denial denial = enter(proof.entrant, proof.places);
-        if (denial == Denial::kNone && flapping_ms(proof.entrant.client_id) != 0) {
+        Denial denial = memberships_.enter(proof.entrant, proof.places);
+        if (denial == Denial::kNone &&
+            conduct_.flapping_ms(proof.entrant.client_id, loop_.now_ms()) != 0) {
             denial = Denial::kFlapping;
         }
         if (denial != Denial::kNone) {
@@ -467,7 +484,7 @@ Denial Authenticator::scram_succeeded(std::string_view user, ScramProof& proof) 
     }
     const std::string key = auth::device_key_of(user);
     ++status_.granted[static_cast<std::size_t>(Scheme::kScram)];
-    identities_.forgive(hash(key, proof.host), loop_.now_ms());
+    conduct_.forgive(key, proof.host, loop_.now_ms());
     if (proof.secrets.size() > 1) {
         host_.on_recheck({key}, false, false);
     }
@@ -487,66 +504,10 @@ void Authenticator::on_all_devices_changed() {
 }
 
 void Authenticator::on_catalogue_changed() {
-    policies_.clear();
+    memberships_.on_catalogue_changed();
     host_.on_recheck({}, false, true);
-}
-
-bool Authenticator::stale(const Membership& membership, std::string_view device_key) const {
-    const auto catalogue = registry_->catalogue();
-    return catalogue->product(device_key.substr(0, device_key.find('/'))) != membership.product ||
-           !auth::still_signed(membership.proof, *options_.settings) ||
-           auth::find_ban(*catalogue, membership.host, membership.proof.client_id, device_key,
-                          now_s()) != nullptr;
-}
-
-bool Authenticator::is_banned(std::string_view host, std::string_view client_id) const {
-    const auto catalogue = registry_ == nullptr ? nullptr : registry_->catalogue();
-    return catalogue != nullptr &&
-           auth::find_ban(*catalogue, host, client_id, {}, now_s()) != nullptr;
-}
-
-bool Authenticator::is_device_client_id(std::string_view client_id) const {
-    const auto catalogue = registry_ == nullptr ? nullptr : registry_->catalogue();
-    return catalogue != nullptr && auth::is_device_client_id(*catalogue, client_id);
-}
-
-void Authenticator::look_up(std::string_view device_key, auth::Registry::Found found) {
-    registry_->find(device_key, loop_.now_ms() + options_.lookup_timeout_ms, std::move(found));
-}
-
-Authenticator::Rights Authenticator::recheck(Membership& membership, std::string_view device_key,
-                                             std::shared_ptr<const auth::Device> device) {
-    ++status_.rechecked;
-    const auto catalogue = registry_->catalogue();
-    const auto product = catalogue->product(device_key.substr(0, device_key.find('/')));
-    auth::Proof& proof = membership.proof;
-    if (membership.scram != nullptr && !membership.scram->proven.empty()) {
-        proof.credential = membership.scram->proven;
-    }
-    const bool good = product != nullptr && product->enabled && product->auth.has(proof.scheme) &&
-                      auth::still_signed(proof, *options_.settings) &&
-                      auth::find_ban(*catalogue, membership.host, proof.client_id, device_key,
-                                     now_s()) == nullptr &&
-                      (device == nullptr || auth::still_good(proof, *device, *catalogue, now_s()));
-    if (!good) {
-        ++status_.closed;
-        return {};
-    }
-    membership.product = product;
-    if (device != nullptr) {
-        membership.until_s = auth::until_of(proof.scheme, proof.credential, *device);
-        const bool own = !device->permissions.empty() || device->limits != auth::DeviceLimits{};
-        membership.own = own ? std::move(device) : nullptr;
-    }
-    Rights rights;
-    rights.policy = policy_for(membership.own.get(), *product, membership.listener);
-    rights.limits = membership.own != nullptr && membership.own->limits != auth::DeviceLimits{}
-                        ? membership.own->limits
-                        : product->limits.device;
-    rights.expires_at = end_of(membership);
-    return rights;
 }
 
 std::string Authenticator::random_text() { return auth::to_base64(random_bytes(24)); }
 
-}  // namespace causeway::net
+}  // namespace causeway::identity

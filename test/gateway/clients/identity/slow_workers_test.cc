@@ -1,12 +1,12 @@
 // Who waits for whom at the workers.
-#include "gateway/clients/net/slow_workers.h"
+#include "gateway/clients/identity/slow_workers.h"
 
 #include <future>
 #include <string>
 
 #include <gtest/gtest.h>
 
-namespace causeway::net {
+namespace causeway::identity {
 namespace {
 
 TEST(SlowWorkers, AnAddressHasHalfOfTheQueueAndWaitsForItself) {
@@ -40,4 +40,4 @@ TEST(SlowWorkers, AnAddressHasHalfOfTheQueueAndWaitsForItself) {
 }
 
 }  // namespace
-}  // namespace causeway::net
+}  // namespace causeway::identity

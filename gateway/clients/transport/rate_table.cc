@@ -1,9 +1,9 @@
-#include "gateway/clients/net/rate_table.h"
+#include "gateway/clients/transport/rate_table.h"
 
 #include <algorithm>
 #include <bit>
 
-namespace causeway::net {
+namespace causeway::transport {
 namespace {
 
 constexpr std::uint64_t kSecondUs = 1'000'000;
@@ -57,4 +57,4 @@ std::uint64_t RateTable::wait_ms(std::uint64_t key, MonoMs now) const {
                : (entry.paid_until_us - allowed_us + 999) / 1000;
 }
 
-}  // namespace causeway::net
+}  // namespace causeway::transport

@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace causeway::net {
+namespace causeway::identity {
 
 class PskChoices {
 public:
@@ -29,4 +29,4 @@ private:
     std::array<Choice, 4096> choices_{};
 };
 
-}  // namespace causeway::net
+}  // namespace causeway::identity

@@ -12,7 +12,7 @@
 
 #include "core/base/time.h"
 
-namespace causeway::net {
+namespace causeway::identity {
 
 class RefusalLog {
 public:
@@ -38,4 +38,4 @@ private:
     std::array<Slot, 1024> slots_;
 };
 
-}  // namespace causeway::net
+}  // namespace causeway::identity

@@ -1,11 +1,11 @@
-#include "gateway/clients/net/refusal_log.h"
+#include "gateway/clients/identity/refusal_log.h"
 
 #include <string>
 
 #include "core/base/hash.h"
 #include "core/base/one_line.h"
 
-namespace causeway::net {
+namespace causeway::identity {
 namespace {
 
 constexpr std::size_t kWhoBytesMax = 128;
@@ -35,4 +35,4 @@ void RefusalLog::refused(std::string_view host, std::string_view who, std::strin
     write_(line);
 }
 
-}  // namespace causeway::net
+}  // namespace causeway::identity

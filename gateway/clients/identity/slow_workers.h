@@ -16,7 +16,7 @@
 
 #include "core/io/loop.h"
 
-namespace causeway::net {
+namespace causeway::identity {
 
 class SlowWorkers {
 public:
@@ -48,4 +48,4 @@ private:
     std::vector<std::thread> threads_;
 };
 
-}  // namespace causeway::net
+}  // namespace causeway::identity

@@ -1,9 +1,9 @@
-#include "gateway/clients/net/slow_workers.h"
+#include "gateway/clients/identity/slow_workers.h"
 
 #include <algorithm>
 #include <utility>
 
-namespace causeway::net {
+namespace causeway::identity {
 
 SlowWorkers::SlowWorkers(unsigned threads, std::size_t queue_max) : queue_max_(queue_max) {
     for (unsigned i = 0; i < std::max(1U, threads); ++i) {
@@ -66,4 +66,4 @@ void SlowWorkers::run() {
     }
 }
 
-}  // namespace causeway::net
+}  // namespace causeway::identity

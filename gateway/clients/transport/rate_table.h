@@ -1,6 +1,6 @@
 // How often each of many keys may do something: a token bucket per key (GCRA, «ITU-T I.371»: one
 // number per key, the time by which it has paid), in a table of fixed size that never allocates.
-// Pure; used by a shard on its loop.
+// Pure; used on one loop.
 //
 // The table is associative in sets of kWays. A key that comes when its set is full takes the place
 // of the one that has paid longest ago: what is forgotten that way is in the key's favour, so a
@@ -13,7 +13,7 @@
 
 #include "core/base/time.h"
 
-namespace causeway::net {
+namespace causeway::transport {
 
 class RateTable {
 public:
@@ -40,4 +40,4 @@ private:
     std::vector<Entry> entries_;
 };
 
-}  // namespace causeway::net
+}  // namespace causeway::transport

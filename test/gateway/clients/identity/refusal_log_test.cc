@@ -1,11 +1,11 @@
-#include "gateway/clients/net/refusal_log.h"
+#include "gateway/clients/identity/refusal_log.h"
 
 #include <string>
 #include <vector>
 
 #include <gmock/gmock.h>
 
-namespace causeway::net {
+namespace causeway::identity {
 namespace {
 
 using testing::ElementsAre;
@@ -30,4 +30,4 @@ TEST(RefusalLog, OfEachCauseALineAMinuteWithTheNumberBetween) {
 }
 
 }  // namespace
-}  // namespace causeway::net
+}  // namespace causeway::identity

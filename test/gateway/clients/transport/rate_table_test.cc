@@ -1,8 +1,8 @@
-#include "gateway/clients/net/rate_table.h"
+#include "gateway/clients/transport/rate_table.h"
 
 #include <gtest/gtest.h>
 
-namespace causeway::net {
+namespace causeway::transport {
 namespace {
 
 TEST(RateTable, GivesEachKeyASecondsWorthAtOnceAndThenItsRate) {
@@ -44,4 +44,4 @@ TEST(RateTable, AFloodOfKeysRefusesNobodyWithinTheRate) {
 }
 
 }  // namespace
-}  // namespace causeway::net
+}  // namespace causeway::transport

@@ -1,0 +1,95 @@
+#include "gateway/clients/net/session_checks.h"
+
+#include <utility>
+
+namespace causeway::net {
+namespace {
+
+// Empty: it is no device's.
+std::string_view device_of(Connection& connection) {
+    const auth::Access* access = connection.session().permissions();
+    if (access == nullptr || connection.channel().membership() == nullptr) {
+        return {};
+    }
+    return access->device_key();
+}
+
+}  // namespace
+
+std::optional<transport::Recheck::Client> SessionChecks::client_at(std::size_t slot) const {
+    Connection* connection = connections_.slots().at(slot);
+    if (connection == nullptr || !connection->open()) {
+        return std::nullopt;
+    }
+    return transport::Recheck::Client{connection->nonce(), device_of(*connection)};
+}
+
+void SessionChecks::look_up(std::string_view device_key, auth::Registry::Found found) {
+    memberships_.look_up(device_key, std::move(found));
+}
+
+void SessionChecks::check_trust(std::uint64_t nonce) {
+    connections_.find_open(nonce)->channel().check_trust();
+}
+
+void SessionChecks::check_catalogue(std::uint64_t nonce) {
+    Connection& connection = *connections_.find_open(nonce);
+    if (const identity::Membership* membership = connection.channel().membership()) {
+        if (memberships_.stale(*membership, device_of(connection))) {
+            apply_rights(connection, nullptr);
+        }
+    } else if (connection.channel().identified()) {
+        check_nobody(connection);
+    }
+}
+
+// A client that is no device: it came before the ban, or before it was known whose name it has.
+void SessionChecks::check_nobody(Connection& connection) {
+    const session::Session& session = connection.session();
+    bool welcome = !memberships_.is_banned(session.host(), session.client_id());
+    if (welcome && memberships_.is_device_client_id(session.client_id())) {
+        const auto certificate = connection.channel().certificate();
+        welcome = certificate &&
+                  auth::is_client_id_of(session.client_id(), auth::named_device(*certificate));
+    }
+    if (!welcome) {
+        memberships_.count_closed();
+        close(connection);
+    }
+}
+
+void SessionChecks::check_device(std::uint64_t nonce, std::shared_ptr<const auth::Device> device) {
+    Connection* connection = connections_.find_open(nonce);
+    if (connection == nullptr) {
+        return;
+    }
+    if (device == nullptr) {
+        memberships_.count_closed();
+        close(*connection);
+    } else {
+        apply_rights(*connection, std::move(device));
+    }
+}
+
+void SessionChecks::apply_rights(Connection& connection,
+                                 std::shared_ptr<const auth::Device> device) {
+    auto rights = memberships_.recheck(*connection.channel().membership(), device_of(connection),
+                                       std::move(device));
+    if (rights.policy == nullptr) {
+        close(connection);
+        return;
+    }
+    connections_.step(connection, [&](auto& session, auto& out) {
+        session.set_rates(rights.limits.publish_rate_max, rights.limits.publish_bytes_rate_max);
+        session.set_expiry(rights.expires_at, out);
+        session.on_policy(std::move(rights.policy), out);
+    });
+}
+
+void SessionChecks::close(Connection& connection) {
+    connections_.step(connection, [](auto& session, auto& out) {
+        session.on_shutdown(mqtt::ReasonCode::kAdministrativeAction, out);
+    });
+}
+
+}  // namespace causeway::net

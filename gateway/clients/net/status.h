@@ -1,0 +1,27 @@
+// What a gateway loop counts.
+#pragma once
+
+#include <cstdint>
+
+#include "gateway/clients/identity/verdict.h"
+#include "gateway/clients/session/types.h"
+#include "gateway/clients/transport/status.h"
+
+namespace causeway::net {
+
+struct ShardStatus : transport::AdmissionStatus, transport::ChannelStatus {
+    session::Counters sessions;
+    identity::AuthStatus auth;
+    std::uint64_t accepted = 0;
+    std::uint64_t refused_full = 0;
+    std::uint64_t websocket_refused = 0;  // ended before CONNACK: no upgrade, or bad frames
+    std::uint64_t paused = 0;         // how often reading stopped because the core did not keep up
+    std::uint64_t paused_unread = 0;  // ... because the client left what it was sent unread
+    // Now.
+    std::uint64_t connections = 0;
+    std::uint64_t connection_bytes = 0;  // in memory, without TLS and what is on the way
+    std::uint64_t table_bytes = 0;       // of slots and timers
+    std::uint64_t unavailable = 0;       // 1: some set cannot be reached from this loop
+};
+
+}  // namespace causeway::net

@@ -1,0 +1,168 @@
+#include "gateway/clients/transport/channel.h"
+
+#include <string>
+#include <utility>
+
+#include "certs/context.h"
+#include "certs/psk_file.h"
+#include "core/base/hash.h"
+#include "gateway/clients/auth/explain.h"
+
+namespace causeway::transport {
+namespace {
+
+Stage first_stage(const ListenerOptions& options) {
+    if (options.proxy_protocol) {
+        return stage::AwaitsProxyHeader{};
+    }
+    return options.tls != nullptr ? Stage(stage::AwaitsClientHello{}) : stage::AwaitsConnect{};
+}
+
+}  // namespace
+
+Channel::Channel(Protocol& protocol, const Listener& listener, std::uint64_t nonce,
+                 io::StreamPtr stream, std::span<const std::string_view> subprotocols)
+    : protocol_(protocol),
+      listener_(listener),
+      nonce_(nonce),
+      stream_(std::move(stream)),
+      stage_(first_stage(listener.options)) {
+    if (listener.options.websocket) {
+        websocket_ = std::make_unique<io::WebSocket>(subprotocols);
+    }
+}
+
+void Channel::start() {
+    stream_->start(*this);
+    listener_.services.admission.add();
+}
+
+Standing Channel::standing() const {
+    if (in<stage::Online>()) {
+        return Standing::kOnline;
+    }
+    if (in<stage::QueuedForCore, stage::Called>()) {
+        return Standing::kQueued;
+    }
+    if (in<stage::Opening>()) {
+        return Standing::kOpening;
+    }
+    return in<stage::Ended>() ? Standing::kEnded : Standing::kHalfOpen;
+}
+
+void Channel::on_open(io::TcpStream&) { step(event::HandshakeDone{}); }
+
+void Channel::on_psk(io::TcpStream&, std::string_view identity) { step(event::PskNamed{identity}); }
+
+void Channel::on_writable(io::TcpStream&) { protocol_.on_writable(); }
+
+void Channel::on_bytes(io::TcpStream&, std::string_view bytes) {
+    if (in<stage::AwaitsProxyHeader, stage::AwaitsClientHello, stage::QueuedForHandshake>()) {
+        step(event::Bytes{bytes});
+    } else if (!framed()) {
+        listener_.services.status.bytes_in += bytes.size();
+        protocol_.on_bytes(bytes);
+    } else if (websocket_->status() != io::WebSocket::Status::kEnded) {
+        listener_.services.status.bytes_in += bytes.size();
+        take_frames(bytes);
+    }
+}
+
+void Channel::take_frames(std::string_view bytes) {
+    std::string payload;
+    std::string reply;
+    const auto status = websocket_->take(bytes, payload, reply);
+    stream_->write(reply);
+    if (!payload.empty()) {
+        protocol_.on_bytes(payload);
+    }
+    if (open()) {
+        protocol_.enforce_output_limit();  // pongs need no payload
+    }
+    if (status == io::WebSocket::Status::kEnded && open()) {
+        protocol_.on_left(Leaving::kWebSocketEnded);
+    }
+}
+
+void Channel::on_end(io::TcpStream&, io::StreamEnd end, std::string_view why) {
+    if (end == io::StreamEnd::kTlsFailed) {
+        const Services& services = listener_.services;
+        ++services.status.tls_failed;
+        const auto* handshake = std::get_if<stage::Handshaking>(&stage_);
+        if (handshake != nullptr && handshake->guesses) {
+            services.authenticator.psk_failed(handshake->named->psk_identity, protocol_.host());
+        } else if (standing() < Standing::kOpening && services.refusals != nullptr) {
+            services.refusals->refused(protocol_.host(), {}, why, auth::tls_remedy(why),
+                                       services.loop.now_ms());
+        }
+    }
+    protocol_.on_left(end == io::StreamEnd::kPeerClosed ? Leaving::kHalfClosed : Leaving::kFailed);
+}
+
+void Channel::begin_frame(std::size_t size) {
+    std::string head;
+    io::WebSocket::append_head(size, head);
+    stream_->write(head);
+}
+
+void Channel::close(bool flush) {
+    io::StreamPtr closing = std::move(stream_);
+    if (!flush) {
+        return;
+    }
+    if (framed()) {
+        std::string bye;
+        websocket_->append_close(bye);
+        closing->write(bye);
+    }
+    io::TcpStream::close_after_flush(std::move(closing));
+}
+
+std::optional<auth::Certificate> Channel::certificate() const {
+    const io::TlsSession* tls = stream_->tls();
+    const auto peer = tls == nullptr ? std::nullopt : tls->peer();
+    return peer && peer->verified ? std::optional(auth::Certificate{
+                                        peer->common_name, peer->subject, peer->fingerprint,
+                                        peer->uris, certs::certificate_end_s(tls->native())})
+                                  : std::nullopt;
+}
+
+// Not 0. Of 64 bits: a key that is replaced must be told from the one before, nothing else.
+std::uint64_t Channel::hash_of_key(std::string_view key) { return hash64(key) | 1; }
+
+bool Channel::still_trusted() const {
+    const io::TlsSession* tls = stream_->tls();
+    if (tls == nullptr || tls->status() == io::TlsStatus::kHandshaking) {
+        return true;  // it is looked at when the handshake is done
+    }
+    const ListenerOptions& options = listener_.options;
+    // A handshake may name an identity and then go on with a certificate, or without any.
+    const auto peer = psk_file_key_ == 0 ? std::nullopt : tls->peer();
+    if (peer && !peer->psk_identity.empty()) {
+        const std::string* key =
+            options.psks == nullptr ? nullptr : options.psks->find(peer->psk_identity);
+        if (key == nullptr || hash_of_key(*key) != psk_file_key_) {
+            return false;
+        }
+    }
+    return certs::still_trusted(options.tls.get(), tls->native());
+}
+
+void Channel::check_trust() {
+    if (!still_trusted()) {
+        dismiss();
+    }
+}
+
+void Channel::dismiss() {
+    const Services& services = listener_.services;
+    ++services.status.tls_dismissed;
+    if (services.refusals != nullptr) {
+        services.refusals->refused(protocol_.host(), {},
+                                   "its certificate or key is not good any more",
+                                   "it was revoked, replaced or has ended", services.loop.now_ms());
+    }
+    protocol_.on_distrusted();
+}
+
+}  // namespace causeway::transport

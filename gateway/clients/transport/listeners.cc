@@ -1,0 +1,51 @@
+#include "gateway/clients/transport/listeners.h"
+
+#include "core/io/address.h"
+
+namespace causeway::transport {
+
+Result<std::uint16_t> Listeners::listen(const ListenerOptions& options) {
+    io::ListenOptions listen;
+    listen.host = options.host;
+    listen.port = options.port;
+    listen.reuse_port = true;
+    listen.first = options.first;
+    listen.backlog = options.backlog;
+    auto socket = io::TcpListener::listen(services_.loop, listen,
+                                          [this, at = listeners_.size()](io::StreamPtr stream) {
+                                              accept_(std::move(stream), listeners_[at]);
+                                          });
+    if (!socket) {
+        return tl::unexpected(socket.error());
+    }
+    listeners_.push_back(Listener{options, services_});
+    if (!accepting_) {
+        (*socket)->pause();
+    }
+    return sockets_.emplace_back(std::move(*socket))->port();
+}
+
+void Listeners::set_tls(std::size_t listener, const ListenerTls& tls) {
+    ListenerOptions& options = listeners_[listener].options;
+    options.tls = tls.context;
+    options.psks = tls.psks;
+}
+
+void Listeners::set_accepting(bool accepting) {
+    accepting_ = accepting;
+    for (const auto& socket : sockets_) {
+        if (accepting) {
+            socket->resume();
+        } else {
+            socket->pause();
+        }
+    }
+}
+
+std::string host_of(const io::TcpStream& stream) {
+    const std::string address = stream.peer_address();  // "host:port", "[host]:port"
+    const std::string host = address.substr(0, address.rfind(':'));
+    return io::normal_address(host).value_or(host);
+}
+
+}  // namespace causeway::transport

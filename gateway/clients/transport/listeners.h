@@ -1,0 +1,65 @@
+// The listening sockets of one loop, and what the channels that come of them share. Loop thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/io/tcp_listener.h"
+#include "gateway/clients/identity/authenticator.h"
+#include "gateway/clients/transport/admission.h"
+#include "gateway/clients/transport/options.h"
+#include "gateway/clients/transport/status.h"
+
+namespace causeway::transport {
+
+class Channel;
+
+// The parts of a loop that its channels work with. They outlive the channels.
+struct Services {
+    io::Loop& loop;
+    Admission& admission;
+    identity::Authenticator& authenticator;
+    identity::RefusalLog* refusals;  // null: nothing is logged
+    ChannelStatus& status;
+    std::function<Channel*(std::uint64_t nonce)> find;  // null: it is not open any more
+};
+
+struct Listener {
+    ListenerOptions options;
+    const Services& services;
+};
+
+class Listeners {
+public:
+    using Accept = std::function<void(io::StreamPtr stream, const Listener& listener)>;
+    Listeners(Services services, Accept accept)
+        : services_(std::move(services)), accept_(std::move(accept)) {}
+
+    // Effect: listens; returns the port bound. Errors: one line naming the address.
+    Result<std::uint16_t> listen(const ListenerOptions& options);
+    // Effect: handshakes of this listener (its place in the order of listen()) use these from now
+    // on.
+    void set_tls(std::size_t listener, const ListenerTls& tls);
+    // Effect: false leaves new connections in the kernel, as at first.
+    void set_accepting(bool accepting);
+    // Effect: closes the sockets. What channels refer to stays.
+    void close() { sockets_.clear(); }
+
+private:
+    Services services_;
+    Accept accept_;
+    std::deque<Listener> listeners_;  // they keep their addresses
+    std::vector<std::unique_ptr<io::TcpListener>> sockets_;
+    bool accepting_ = false;
+};
+
+// The peer's address without its port.
+[[nodiscard]] std::string host_of(const io::TcpStream& stream);
+
+}  // namespace causeway::transport

@@ -1,0 +1,48 @@
+// What can be set about listeners, and about who gets in when many come at once.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "gateway/clients/auth/admit.h"
+
+struct ssl_ctx_st;
+
+namespace causeway::certs {
+class PskTable;
+}
+
+namespace causeway::transport {
+
+// What a listener shows and whom it trusts; replaced while it runs.
+struct ListenerTls {
+    // Null: in the clear. With keys, io::accept_psk() was called.
+    std::shared_ptr<ssl_ctx_st> context;
+    std::shared_ptr<const certs::PskTable> psks;  // asked before the registry; null: none
+};
+
+struct ListenerOptions {
+    std::string host = "127.0.0.1";
+    std::uint16_t port = 0;
+    std::shared_ptr<ssl_ctx_st> tls;              // as ListenerTls
+    std::shared_ptr<const certs::PskTable> psks;  // as ListenerTls
+    auth::ListenerPolicy policy;
+    bool websocket = false;       // the protocol in WebSocket frames (MQTT 5.0 §6)
+    bool proxy_protocol = false;  // a load balancer says first who the client is
+    bool first = true;            // false: another loop of this gateway has the port already
+    int backlog = 4096;           // connections the kernel holds until they are accepted
+};
+
+// Who gets in when many come at once; of one loop. docs/configuration.md, "Limits of the gateway".
+struct AdmissionOptions {
+    std::uint32_t accept_rate_max = 0;           // connections a second; 0: any
+    std::uint32_t half_open_max = 2048;          // without CONNECT
+    std::uint32_t tls_handshakes_max = 64;       // under way
+    std::uint32_t connects_in_flight_max = 256;  // in the core without an answer
+    std::uint32_t connect_queue_max = 16'384;    // CONNECTs that wait for these
+    std::uint32_t address_rate_max = 0;          // connections a second from one address; 0: any
+    std::uint32_t client_rate_max = 0;           // CONNECTs a second of one client id; 0: any
+};
+
+}  // namespace causeway::transport
