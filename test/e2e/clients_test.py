@@ -248,8 +248,6 @@ def test_rules_reload_keeps_the_old_set_when_the_new_one_is_bad():
         file.write_text(file.read_text().replace("SELECT FROM WHERE", "SELECT payload.v AS v FROM 'in'")
                         .replace('"actions": []', '"actions": [{"queue": {"name": "q2"}}]'))
         wait_until("the new set", lambda: hub.log_text().count("is active") == 2)
-        trial = {"message": {"topic": "in", "payload": {"v": 0}}}  # the log says it a moment before it is so
-        wait_until("it is in force", lambda: hub.post("/v1/rules/test", trial)[1]["outputs"][0]["name"] == "q2")
         publisher.publish("in", '{"v":3}')
         assert hub.drain_queue("q1") == ['{"v":1}', '{"v":2}']
         assert hub.drain_queue("q2") == ['{"v":3}']

@@ -93,7 +93,7 @@ private:
     Result<> open_gateway();
     Result<> open_api();
     // `own_files`: they are those of rules_dir.
-    void activate(std::shared_ptr<const rules::RuleSet> set, bool own_files);
+    void activate(const std::shared_ptr<const rules::RuleSet>& set, bool own_files);
     [[nodiscard]] rules::SinkReach reach(bool own_files) const {
         return {own_files, config_.node.data_dir, config_.rules_secrets_dir,
                 config_.rules_output_dir, config_.folder};
@@ -198,7 +198,7 @@ Result<> Hub::open() {
     spdlog::info("data in {}", std::filesystem::absolute(config_.node.data_dir, unknown).string());
     offer_to_backups(true);
     if (*loaded) {
-        activate(std::move(*loaded), true);
+        activate(*loaded, true);
     }
     node_->watch_documents(admin_, [this](const node::Node::SharedDocuments& documents) {
         for (const std::string& problem : directory_.update(documents)) {
@@ -312,7 +312,7 @@ Result<> Hub::open_gateway() {
     return {};
 }
 
-void Hub::activate(std::shared_ptr<const rules::RuleSet> set, bool own_files) {
+void Hub::activate(const std::shared_ptr<const rules::RuleSet>& set, bool own_files) {
     std::vector<node::QueueDeclaration> queues;
     for (const rules::QueueConfig& queue : set->queues()) {
         queues.push_back(node::QueueDeclaration{queue.name, queue.max_messages, queue.max_bytes,
@@ -323,12 +323,12 @@ void Hub::activate(std::shared_ptr<const rules::RuleSet> set, bool own_files) {
     offer_to_backups(own_files);
     // Sinks first: a delivery the new rules owe finds its sink.
     sinks_.use(set, reach(own_files));
+    router_.activate(set);
     for (const rules::Diagnostic& warning : set->warnings()) {
         spdlog::warn("rules: {}", rules::to_string(warning));
     }
     spdlog::info("rules: version {:016x} with {} rules, {} sinks is active", set->version(),
                  set->rules().size(), set->sinks().size());
-    router_.activate(std::move(set));
 }
 
 void Hub::offer_to_backups(bool own_rules) {
@@ -359,7 +359,7 @@ void Hub::take_rules(const control::RuleVersion& version) {
                      config_.rules_dir);
     }
     cluster_rules_ = version.version;
-    activate(std::move(*set), false);
+    activate(*set, false);
     node_->rules_active(version.version);
 }
 
@@ -368,7 +368,7 @@ void Hub::reload_rules(bool always) {
         return;
     }
     if (auto set = own_rules_.read_again(always)) {
-        activate(std::move(set), true);
+        activate(set, true);
     }
 }
 
