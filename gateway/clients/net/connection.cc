@@ -226,13 +226,17 @@ transport::Decision::Kind Connection::admit_connect(const mqtt::Connect& connect
     return decision.kind;
 }
 
-void Connection::refuse_queued() {
+mqtt::Connect Connection::queued_connect() const {
     const auto result = mqtt::decode(kept_, session_.decode_options());
     const auto* decoded = std::get_if<mqtt::Decoded>(&result);
     const auto* connect =
         decoded == nullptr ? nullptr : std::get_if<mqtt::Connect>(&decoded->packet);
     CW_CHECK(connect != nullptr, "what waits is a CONNECT");
-    session_.on_refused(*connect, mqtt::ReasonCode::kServerBusy,
+    return *connect;
+}
+
+void Connection::refuse_queued() {
+    session_.on_refused(queued_connect(), mqtt::ReasonCode::kServerBusy,
                         channel_.listener().services.admission.refuse_busy(), shared_.effects);
 }
 

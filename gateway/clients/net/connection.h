@@ -48,6 +48,8 @@ public:
     void resume() override;
     // Effect: tells the channel how far the session has come. After every step of the session.
     void note_stage();
+    // Of a connection whose standing is kQueued. It points into the bytes that are kept.
+    [[nodiscard]] mqtt::Connect queued_connect() const;
     // Effect: answers the CONNECT that waits in the queue: not now.
     void refuse_queued();
     // Effect: writes what the session wants to send, if anybody can be sent anything.

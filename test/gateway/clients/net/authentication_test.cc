@@ -310,6 +310,24 @@ TEST_F(AuthenticationTest, AnonymousClientsMayNotTakeADevicesName) {
     EXPECT_EQ(come(as("thermo/d1"), 0), 0x87);
 }
 
+TEST_F(AuthenticationTest, ABanClosesWhoIsNoDeviceAndWaitsInTheQueue) {
+    options.listeners.emplace_back().policy.anonymous = true;
+    options.shard.admission.connects_in_flight_max = 1;
+    options.shard.limits.connect_timeout_s = 600;
+    core_held = true;
+    start();
+    Client first(port());
+    first.send(connect());
+    until(&ShardStatus::connects_in_flight, 1);
+    Client banned(port(1));
+    banned.send(packet(0x10, text("MQTT") + "\5\2\0\0\0"s + text("panel")));
+    until(&ShardStatus::connect_queue, 1);
+    there([this] { registry->ban({auth::Ban::Kind::kClientId, "panel", 0}); });
+    until(&ShardStatus::connect_queue, 0);
+    core_held = false;
+    EXPECT_EQ(banned.receive_rest(), "");
+}
+
 TEST_F(AuthenticationTest, ABanClosesWhoIsNoDevice) {
     options.listeners.emplace_back().policy.anonymous = true;
     start();
