@@ -16,7 +16,7 @@ foreach(module core_base core_message core_raft core_state core_wal core_replica
   get_target_property(folder ${module} SOURCE_DIR)
   list(FILTER sources INCLUDE REGEX "^[a-z_0-9]+\\.cc$")
   list(FILTER sources EXCLUDE REGEX
-       "^(posix_disk|write_behind_disk|writer|apply_thread|hello|gateway_link|identity|node|runtime[a-z_]*|backup_[a-z]*|calls|control[a-z_]*|join|report|steward|upgrade|level_mark|whole_file)\\.cc$")
+       "^(posix_disk|write_behind_disk|writer|apply_thread|hello|gateway_link|identity|node|runtime[a-z_]*|backup_[a-z]*|calls|control[a-z_]*|departures|join|report|steward|upgrade|level_mark|whole_file)\\.cc$")
   list(TRANSFORM sources PREPEND ${folder}/)
   set_source_files_properties(${sources} PROPERTIES UNITY_GROUP ${module})
   list(APPEND product ${sources})
