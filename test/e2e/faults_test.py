@@ -17,6 +17,7 @@ import sys
 import tempfile
 import threading
 import time
+import types
 
 from client import Client
 from crash_test import check
@@ -24,6 +25,7 @@ from hub import Hook, Hub, run_tests, wait_until
 from log_files import batches, flip
 from ports import reserved_port
 from raw_client import CONNACK, DISCONNECT, PUBACK, PUBLISH, SUBSCRIBE, RawPublisher, RawSubscriber, packet, text
+from wire import Wire as DurableWire
 
 PROGRAM = sys.argv[1]
 QUEUE_RULES = [{"id": "copy", "sql": "SELECT VALUE payload FROM 'crash/#'", "actions": [{"queue": {"name": "copies"}}]},
@@ -247,6 +249,30 @@ def test_full_disk_refuses_and_recovers_without_restart():
             assert not broken, broken
             refused = {payload for payload, _ in publisher.refused}
             assert not refused & set(subscriber.delivered), "a refused message was delivered"
+
+
+def test_a_refusal_that_the_client_missed_does_not_change_the_order():
+    with small_disk("80m") as disk:
+        if disk is None:
+            return
+        with hub_on(disk) as hub:
+            def connect():
+                return DurableWire(types.SimpleNamespace(address=("127.0.0.1", hub.tcp)), "deaf").accepted()
+
+            def taken(topic, number, dup=False):
+                return device.publish(topic, f"m{number}", number, dup=dup).expect(PUBACK)[2:3] != b"\x97"
+            device = connect()
+            filler = fill(disk, 8 << 20)
+            wait_until("the shortage is noticed", lambda: disk_is_low(hub))
+            assert not taken("crash/a", 1) and not taken("crash/b", 2)
+            filler.unlink()
+            wait_healthy(hub)
+            assert taken("crash/a", 3)
+            device.close()
+            device = connect()
+            assert not taken("crash/a", 1, dup=True), "it would come behind the third"
+            assert taken("crash/b", 2, dup=True)
+            assert hub.drain_queue("copies") == ["m3", "m2"]
 
 
 def start_on_full_disk(hub):
