@@ -68,7 +68,7 @@ void Group::take(const Speaker& from, const wire::AttachStream& attach) {
 // What follows from an entry is proposed behind what the entry left for the rules: apply tells of
 // that first. So a device's "online" comes behind what rules make of its last connection's will.
 void Group::take(const Speaker& from, wire::Commands& commands) {
-    if (serving_ && (!in_order_.empty() || commands_wait())) {
+    if (serving_ && !in_order_.empty()) {
         in_order_.emplace_back(Behind{from, std::move(commands)});
         return;
     }
@@ -235,7 +235,7 @@ void Group::propose_step() {
 void Group::propose_in_order() {
     constexpr std::size_t kTurn = 256;
     std::size_t items = 0;
-    while (serving_ && items < kTurn && !in_order_.empty() && !commands_wait()) {
+    while (serving_ && items < kTurn && !in_order_.empty()) {
         if (auto* behind = std::get_if<Behind>(&in_order_.front())) {
             perform(behind->from, behind->commands);
         } else {

@@ -104,9 +104,6 @@ void Group::take(const Speaker& from, wire::PeerItems& items) {
                           replica::UnloggedFromPeer{SharedBytes::take(std::move(items.items))});
         return;
     }
-    if (commands_wait()) {
-        return;  // sent again
-    }
     const std::uint64_t seq = next_seq_++;
     std::string command;
     encode(CommandHeader{CommandKind::kPeerItems, 0, seq},

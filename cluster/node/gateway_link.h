@@ -15,7 +15,7 @@ namespace causeway::node {
 
 class GatewayLink final : public Streams {
 public:
-    // `caught_up`: QoS 0 that waited for this loop may go on.
+    // `caught_up`: what waited for this loop may go on.
     GatewayLink(io::Loop& loop, const StreamsOptions& options, SubmitterEvents& events, Send send,
                 io::Task caught_up);
 

@@ -197,10 +197,6 @@ bool Group::sending_waits() const {
             view_.ports.loops_backlog(id()) > NewsBacklog::kTurnBytes);
 }
 
-bool Group::commands_wait() const {
-    return view_.ports.loops_backlog(id()) > NewsBacklog::kHoldBytes;
-}
-
 void Group::note_changed(std::vector<std::string>& keys) {
     if (keys.empty()) {
         return;

@@ -182,8 +182,6 @@ private:
     void go_on_with_work();
     // Long work that sends gateways something waits for the links and the loops.
     [[nodiscard]] bool sending_waits() const;
-    // A gateway loop of this node is so far behind that nothing is proposed which may add to it.
-    [[nodiscard]] bool commands_wait() const;
     void propose_in_order();
     void propose_self(const state::SelfItem& item);
     std::uint64_t route_self(const state::SelfItem& item);

@@ -49,13 +49,13 @@ NewsBacklog::Verdict NewsBacklog::admit(const Weight& news, wire::Attachment att
 
 bool NewsBacklog::taken(const Weight& news) {
     Stream& stream = streams_.at(news.set);
-    stream.bytes -= news.bytes;
+    const auto falls_to = [&news](std::atomic<std::size_t>& bytes, std::size_t mark) {
+        const std::size_t before = bytes.fetch_sub(news.bytes);
+        return before > mark && before - news.bytes <= mark;
+    };
     idle_looks_.store(0, std::memory_order_relaxed);
-    if (!news.unlogged) {
-        return false;
-    }
-    const std::size_t before = stream.unlogged_bytes.fetch_sub(news.bytes);
-    return before > kTurnBytes && before - news.bytes <= kTurnBytes;
+    const bool entries_go_on = falls_to(stream.bytes, kHoldBytes);
+    return (news.unlogged && falls_to(stream.unlogged_bytes, kTurnBytes)) || entries_go_on;
 }
 
 bool NewsBacklog::look() {
@@ -65,11 +65,11 @@ bool NewsBacklog::look() {
 }
 
 std::size_t NewsBacklog::bytes(GroupId set) const {
-    return idle_looks_ < kStillLooks ? streams_.at(set).bytes.load() : 0;
+    return stands_still() ? 0 : streams_.at(set).bytes.load();
 }
 
 bool NewsBacklog::unlogged_waits(GroupId set) const {
-    return idle_looks_ < kStillLooks && streams_.at(set).unlogged_bytes > kTurnBytes;
+    return !stands_still() && streams_.at(set).unlogged_bytes > kTurnBytes;
 }
 
 }  // namespace causeway::node

@@ -21,7 +21,7 @@ class NewsBacklog {
 public:
     // What a loop takes in one turn. Above it, QoS 0 and long work wait for a loop that moves.
     static constexpr std::size_t kTurnBytes = 4U << 20;
-    // Above it, the set proposes no more commands while the loop moves.
+    // Above it, the set applies no more entries while the loop moves.
     static constexpr std::size_t kHoldBytes = 32U << 20;
     // Above it, the stream of a loop that stands still is cut.
     static constexpr std::size_t kStillBytesMax = 64U << 20;
@@ -48,10 +48,11 @@ public:
     // `outputs` may be null.
     [[nodiscard]] static std::size_t bytes_of(const StreamOutputs* outputs);
     Verdict admit(const Weight& news, wire::Attachment attachment);
-    // Both return whether QoS 0 that waited for this loop may go on now. look(): every 200 ms.
+    // Both return whether what waited for this loop may go on now. look(): every 200 ms.
     bool taken(const Weight& news);
     bool look();
 
+    [[nodiscard]] bool stands_still() const { return idle_looks_ >= kStillLooks; }
     // What the set should wait for: nothing while the loop stands still.
     [[nodiscard]] std::size_t bytes(GroupId set) const;
     [[nodiscard]] bool unlogged_waits(GroupId set) const;

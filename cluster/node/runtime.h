@@ -119,6 +119,7 @@ public:
     void on_unlogged_news(GroupId group, const replica::Route& to, Index upto,
                           std::shared_ptr<const StreamOutputs> outputs) override;
     [[nodiscard]] bool unlogged_waits(GroupId set) const override;
+    [[nodiscard]] bool entries_wait(GroupId set) const override;
     void on_records(GroupId group, const replica::Route& to, std::uint64_t question,
                     RecordsFound found) override;
 

@@ -75,6 +75,10 @@ bool Node::Runtime::unlogged_waits(GroupId set) const {
     return false;
 }
 
+bool Node::Runtime::entries_wait(GroupId set) const {
+    return loops_backlog(set) > NewsBacklog::kHoldBytes;
+}
+
 void Node::Runtime::watch_loops() {
     for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {
         if (link->backlog().look()) {
@@ -120,6 +124,10 @@ void Node::Runtime::tell_loop(wire::LoopId loop, ToLoop message) {
     if (auto* news = std::get_if<wire::StreamNews>(&message)) {
         tell_news(loop, *news, &news->outputs, false);
     } else if (GatewayLink* link = link_of(loop)) {
+        auto* changed = std::get_if<wire::RecordsChanged>(&message);
+        if (changed != nullptr && link->backlog().stands_still()) {
+            changed->keys = std::vector<std::string>();  // "any of them" takes no room
+        }
         link->deliver(std::move(message));
     }
 }

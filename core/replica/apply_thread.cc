@@ -50,6 +50,14 @@ void ApplyThread::adopt(GroupId group, std::unique_ptr<SetState> state) {
     push(Item{group, std::move(state)});
 }
 
+void ApplyThread::wake() {
+    {
+        const std::lock_guard lock(mutex_);
+        woken_ = true;
+    }
+    wake_.notify_one();
+}
+
 void ApplyThread::run() {
     std::vector<Item> items;
     bool more = false;
@@ -57,19 +65,23 @@ void ApplyThread::run() {
         {
             std::unique_lock lock(mutex_);
             if (!more) {
-                wake_.wait(lock, [this] { return stopping_ || !queue_.empty(); });
+                wake_.wait(lock, [this] { return stopping_ || woken_ || !queue_.empty(); });
             }
-            if (queue_.empty() && stopping_) {
+            if (queue_.empty() && parked_.empty() && stopping_) {
                 return;
             }
             items.swap(queue_);
+            woken_ = false;
+            ending_ = stopping_;
         }
+        resume_parked();
         auto finished = std::chrono::steady_clock::now();
         for (Item& item : items) {
             take(item);
             // A replay, or a long backlog, does not keep what it has done to itself.
             if (const auto now = std::chrono::steady_clock::now(); now - finished >= kFinishAfter) {
                 finished = now;
+                resume_parked();
                 finish();
             }
         }
@@ -88,6 +100,7 @@ bool ApplyThread::finish() {
 
 void ApplyThread::take(Item& item) {
     if (auto* task = std::get_if<Task>(&item.what)) {
+        wait_for_parked();
         (*task)();
         return;
     }
@@ -95,11 +108,43 @@ void ApplyThread::take(Item& item) {
         states_[item.group] = std::move(*state);
         return;
     }
+    // A beat says how far the set has come, which is true at any time; gateways give up without.
+    const bool beat = std::get_if<Beat>(std::get_if<Work>(&item.what)) != nullptr;
+    if ((parked_.contains(item.group) && !beat) || !perform(item)) {
+        parked_[item.group].push_back(std::move(item));
+    }
+}
+
+bool ApplyThread::perform(Item& item) {
     SetState& state = *states_.at(item.group);
-    if (auto* work = std::get_if<Work>(&item.what)) {
+    auto* work = std::get_if<Work>(&item.what);
+    if (work == nullptr) {
+        std::get<Query>(item.what)(state);
+    } else if (ending_) {
         state.take(*work);
     } else {
-        std::get<Query>(item.what)(state);
+        return state.try_take(*work);
+    }
+    return true;
+}
+
+void ApplyThread::resume_parked() {
+    for (auto at = parked_.begin(); at != parked_.end();) {
+        std::deque<Item>& items = at->second;
+        while (!items.empty() && perform(items.front())) {
+            items.pop_front();
+        }
+        at = items.empty() ? parked_.erase(at) : std::next(at);
+    }
+}
+
+void ApplyThread::wait_for_parked() {
+    for (resume_parked(); !parked_.empty(); resume_parked()) {
+        finish();
+        std::unique_lock lock(mutex_);
+        wake_.wait(lock, [this] { return stopping_ || woken_; });
+        woken_ = false;
+        ending_ = stopping_;
     }
 }
 

@@ -1,6 +1,7 @@
 // The apply thread: owns the applied side of its sets and is the only thread that may wait for
 // RocksDB. Work and questions come in one queue and are taken in order; after each batch the state
-// machines commit and report.
+// machines commit and report. A set whose entries have to wait for a gateway loop is parked, with
+// all that follows for it, and the other sets go on. Only a task waits for every set.
 //
 // Bounded by what feeds it: committed entries by the raft machine's unapplied_bytes_max, QoS 0
 // publishes by the window of each gateway stream.
@@ -8,6 +9,8 @@
 
 #include <condition_variable>
 #include <cstdint>
+#include <deque>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <thread>
@@ -47,9 +50,7 @@ public:
         run_there([this, group] { states_.erase(group); });
     }
     // Effect: every set looks whether it has something to do. Thread-safe.
-    void wake() {
-        run_there([] {});
-    }
+    void wake();
     // Runs something that waits and concerns no set. Thread-safe, in order with the rest.
     using Task = absl::AnyInvocable<void()>;
     void run_there(Task task);
@@ -63,13 +64,20 @@ private:
     void push(Item item);
     void run();
     void take(Item& item);
+    // False: the set has to wait, and `item` holds the rest.
+    bool perform(Item& item);
+    void resume_parked();
+    void wait_for_parked();
     // True: some set has more to do at once.
     bool finish();
 
     absl::flat_hash_map<GroupId, std::unique_ptr<SetState>> states_;
-    std::mutex mutex_;  // Guards queue_ and stopping_.
+    std::map<GroupId, std::deque<Item>> parked_;
+    bool ending_ = false;  // The thread has seen stopping_: no set waits any more.
+    std::mutex mutex_;     // Guards queue_, woken_ and stopping_.
     std::condition_variable wake_;
     std::vector<Item> queue_;
+    bool woken_ = false;
     bool stopping_ = false;
     std::thread thread_;
 };

@@ -55,13 +55,34 @@ void SetState::take(Work& work) {
     std::visit([this](auto& what) { perform(what); }, work);
 }
 
+bool SetState::try_take(Work& work) {
+    auto* committed = std::get_if<ApplyEntries>(&work);
+    if (committed == nullptr || !serving_) {
+        take(work);
+        return true;
+    }
+    std::vector<raft::Entry>& entries = committed->entries;
+    for (auto next = entries.begin(); next != entries.end(); ++next) {
+        if (sink_.entries_wait(group_)) {
+            entries.erase(entries.begin(), next);
+            return false;
+        }
+        apply(*next);
+    }
+    return true;
+}
+
 void SetState::perform(ApplyEntries& work) {
     for (const raft::Entry& entry : work.entries) {
-        const bool command = entry.kind == raft::EntryKind::kCommand;
-        machine_->apply(entry.index, command ? entry.payload : SharedBytes{}, outputs_);
-        touched_ = true;
-        publish(entry.index, entry.payload.view());
+        apply(entry);
     }
+}
+
+void SetState::apply(const raft::Entry& entry) {
+    const bool command = entry.kind == raft::EntryKind::kCommand;
+    machine_->apply(entry.index, command ? entry.payload : SharedBytes{}, outputs_);
+    touched_ = true;
+    publish(entry.index, entry.payload.view());
 }
 
 // Hands out and keeps what one entry gave.

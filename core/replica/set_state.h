@@ -99,6 +99,8 @@ public:
     }
     // True: no slice is handed out now. The sink has SetState::finish() called when that ends.
     [[nodiscard]] virtual bool unlogged_waits(GroupId) const { return false; }
+    // True: no entry is applied now. The sink wakes the apply thread when that ends.
+    [[nodiscard]] virtual bool entries_wait(GroupId) const { return false; }
     // The answer to ReadRecords.
     virtual void on_records(GroupId group, const Route& to, std::uint64_t question,
                             RecordsFound found) = 0;
@@ -168,6 +170,9 @@ public:
              const RingLimits& limits, std::size_t unlogged_slice = kUnloggedSlice);
 
     void take(Work& work);
+    // Effect: the same, but stops before an entry when the sink says that entries wait. False: it
+    // has, and `work` holds the rest.
+    [[nodiscard]] bool try_take(Work& work);
     // Effect: hands out a slice of the QoS 0 publishes that wait, commits what was applied and
     // reports it. Once after each batch of work. True: QoS 0 still waits; call it again soon.
     bool finish();
@@ -189,6 +194,7 @@ private:
         std::shared_ptr<const StreamOutputs> outputs;
     };
 
+    void apply(const raft::Entry& entry);
     void perform(ApplyEntries& work);
     void perform(ApplyUnlogged& work);
     void perform(Serve& work);

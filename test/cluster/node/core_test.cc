@@ -10,7 +10,6 @@
 #include <functional>
 #include <numeric>
 
-#include "cluster/node/news_backlog.h"
 #include "core/message/body.h"
 #include "core/replica/wal_reader.h"
 #include "core/state/machine.h"
@@ -218,7 +217,6 @@ protected:
                kCrowdedBytes;
     }
     [[nodiscard]] bool links_crowded() const override { return crowded_; }
-    [[nodiscard]] std::size_t loops_backlog(GroupId) const override { return backlog_; }
     void tell_loop(wire::LoopId, ToLoop) override {}
     void tell_loops(const ToLoop&) override {}
     void queues_ready(std::vector<std::string>) override {}
@@ -264,7 +262,6 @@ protected:
     std::function<void()> answer_;         // what the gateway does when it hears something
     std::vector<std::size_t> items_sent_;  // bytes
     bool crowded_ = false;
-    std::size_t backlog_ = 0;
 };
 
 TEST_F(CoreTest, NoTimeWithoutAMajorityOfClocks) {
@@ -548,21 +545,6 @@ TEST_F(CoreTest, LongWorkWaitsForCrowdedLinksButNotForLong) {
 }
 
 // The sessions of a dead gateway are detached, whatever link is slow.
-TEST_F(CoreTest, CommandsWaitWhileALoopCatchesUp) {
-    lead_beside_another();
-    attach();
-    applied_.clear();
-    backlog_ = NewsBacklog::kHoldBytes + 1;
-    std::string frames;
-    add(Publish{}, frames);
-    send(frames);
-    run(100);
-    EXPECT_THAT(applied_, ::testing::IsEmpty());
-    backlog_ = NewsBacklog::kHoldBytes;
-    run(10);
-    EXPECT_THAT(applied_, ::testing::ElementsAre(CommandKind::kPublish));
-}
-
 TEST_F(CoreTest, WorkThatSendsGatewaysNothingWaitsForNoLink) {
     lead_the_set();
     ping(2, 0);

@@ -35,6 +35,13 @@ TEST_F(Backlog, QoS0WaitsOnlyForQoS0OfItsSetAndOnlyWhileTheLoopMoves) {
     EXPECT_EQ(backlog.bytes(one), NewsBacklog::kHoldBytes);
 }
 
+TEST_F(Backlog, SaysWhenEntriesMayGoOn) {
+    backlog.admit({one, NewsBacklog::kHoldBytes + 2}, 1);
+    EXPECT_FALSE(backlog.taken({one, 1}));
+    EXPECT_TRUE(backlog.taken({one, 1}));
+    EXPECT_FALSE(backlog.taken({one, 1}));
+}
+
 TEST_F(Backlog, NothingFollowsAGapUntilTheLoopHasAttachedAgain) {
     backlog.admit({one, NewsBacklog::kStillBytesMax + 1}, 1);
     EXPECT_EQ(backlog.admit({one, 1}, 1), Verdict::kPass);

@@ -1,0 +1,94 @@
+// A set whose entries wait for a gateway loop, beside one that goes on.
+#include "core/replica/apply_thread.h"
+
+#include <atomic>
+#include <future>
+
+#include <gtest/gtest.h>
+
+#include "test/sim/kv/memory_kv.h"
+
+namespace causeway::replica {
+namespace {
+
+constexpr GroupId kSlow{1};
+constexpr GroupId kOther{2};
+
+class ParkedSet : public ::testing::Test, public SetSink {
+protected:
+    void SetUp() override {
+        for (const GroupId set : {kSlow, kOther}) {
+            auto machine = std::make_unique<state::Machine>(set == kSlow ? slow_kv : other_kv);
+            ASSERT_TRUE(machine->load());
+            slow = set == kSlow ? machine.get() : slow;
+            thread.add(set,
+                       std::make_unique<SetState>(set, std::move(machine), *this, RingLimits{}));
+            thread.push(set, Serve{true, 1});
+            ApplyEntries work;
+            for (std::uint64_t index = 1; index <= 5; ++index) {
+                work.entries.emplace_back().index = Index(index);
+            }
+            thread.push(set, std::move(work));
+        }
+        thread.start();
+    }
+    void TearDown() override { thread.stop(); }
+
+    // How far the slow set has come when a question to `set` has its turn.
+    std::future<Index> ask(GroupId set) {
+        std::promise<Index> promise;
+        auto answer = promise.get_future();
+        thread.ask(set, [this, promise = std::move(promise)](SetState&) mutable {
+            promise.set_value(slow->applied());
+        });
+        return answer;
+    }
+    void allow(std::uint64_t entries) {
+        allowed = entries;
+        thread.wake();
+    }
+
+    [[nodiscard]] bool entries_wait(GroupId set) const override {
+        return set == kSlow && slow->applied().value() >= allowed;
+    }
+    void on_applied(Applied&) override {}
+    void on_opened(GroupId, const Route&, StreamId, Index) override {}
+    void on_welcome(GroupId, const Route&, std::uint64_t) override {}
+    void on_refused(GroupId, const Route&, AttachRefusal) override {}
+    void on_news(GroupId, const Route&, Index, std::shared_ptr<const StreamOutputs>) override {}
+    void on_records(GroupId, const Route&, std::uint64_t, RecordsFound) override {}
+
+    std::atomic<std::uint64_t> allowed = 2;
+    sim::MemoryKv slow_kv;
+    sim::MemoryKv other_kv;
+    state::Machine* slow = nullptr;
+    ApplyThread thread;
+};
+
+TEST_F(ParkedSet, StopsBetweenEntriesAndKeepsItsOrderWhileAnotherGoesOn) {
+    auto behind = ask(kSlow);
+    EXPECT_EQ(ask(kOther).get(), Index(2));
+    allow(4);
+    EXPECT_EQ(ask(kOther).get(), Index(4));
+    allow(5);
+    EXPECT_EQ(behind.get(), Index(5));
+}
+
+TEST_F(ParkedSet, ComesBeforeATask) {
+    auto parked = ask(kOther);
+    std::promise<Index> seen;
+    thread.run_there([&] { seen.set_value(slow->applied()); });
+    EXPECT_EQ(parked.get(), Index(2));
+    allow(5);
+    EXPECT_EQ(seen.get_future().get(), Index(5));
+    thread.stop();
+}
+
+TEST_F(ParkedSet, IsFinishedAtTheEnd) {
+    EXPECT_EQ(ask(kOther).get(), Index(2));
+    thread.stop();
+    EXPECT_EQ(slow->applied(), Index(5));
+}
+
+}  // namespace
+}  // namespace causeway::replica
