@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/seeded_bug.h"
 
 namespace causeway::control {
 namespace {
@@ -204,7 +205,8 @@ Outcome Machine::on(const AddNode& command) {
     if (model_.nodes.size() >= kNodesMax) {
         return refuse(Code::kTooMany);
     }
-    const NodeId id = model_.next_node;
+    const NodeId id =
+        CAUSEWAY_BUG(kNodeNumberUsedAgain) ? model_.nodes.rbegin()->first.next() : model_.next_node;
     model_.next_node = id.next();
     model_.nodes.emplace(id, make_node(id, wanted));
     return {.code = Code::kOk, .node = id, .version = 0};
@@ -254,7 +256,7 @@ Outcome Machine::on(const RemoveNode& command) {
                         [&](const RemovedNode& node) { return node.id == command.node; });
         return refuse(before ? Code::kOk : Code::kUnknownNode);
     }
-    if (is_member(command.node)) {
+    if (is_member(command.node) && !CAUSEWAY_BUG(kRemoveNodeThatVotes)) {
         return refuse(Code::kStillMember);
     }
     model_.removed.push_back({found->second.uuid, found->first});

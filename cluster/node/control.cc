@@ -5,17 +5,22 @@
 
 #include "cluster/node/address.h"
 #include "cluster/node/upgrade.h"
+#include "core/base/seeded_bug.h"
 
 namespace causeway::node {
 namespace {
 
-constexpr MonoMs kAskMs = 500;
 constexpr MonoMs kCallMs = 1'000;
 // A node whose last report is older is not counted on.
 constexpr MonoMs kReportMs = 2'000;
-// An order, or a record, that had no effect is given again.
-constexpr MonoMs kAgainMs = 1'000;
 constexpr MonoMs kKeepMs = 5'000;
+
+// A node can be removed until the record names it, so it gets no vote before that.
+bool waits_for_record(const placement::Step& step, const control::Model& model) {
+    const control::Members& recorded = model.groups.at(step.group);
+    return step.kind == placement::StepKind::kPromote &&
+           !placement::contains(recorded.learners, step.node);
+}
 
 }  // namespace
 
@@ -44,14 +49,33 @@ Control::Control(const ControlOptions& options, Core& core, Clock& clock, Ports&
     core.attach(*this);
 }
 
-void Control::begin() { on_changed(); }
+void Control::begin() {
+    on_changed();
+    if (core_.options().nodes > 1) {
+        core_.view().wall_at_boot_ms = 0;  // Core may have taken this node for the only one
+    }
+    // A group's only voter need not wait for an election.
+    const auto alone = [this](replica::Replica& replica) {
+        const auto& voters = replica.raft().configuration().voters;
+        if (voters.size() == 1 && voters.front() == options_.self) {
+            replica.campaign();
+        }
+    };
+    if (replica::Replica* replica = group_.replica()) {
+        alone(*replica);
+    }
+    for (const auto& [id, group] : core_.groups()) {
+        alone(group->replica());
+    }
+}
 
 bool Control::belongs(NodeId id, std::uint64_t uuid) const {
     if (model().cluster_id.empty()) {
         return true;  // nobody has led anything yet: see settle_elections()
     }
     const auto node = model().nodes.find(id);
-    return node != model().nodes.end() && node->second.uuid == uuid_text(uuid);
+    return node != model().nodes.end() &&
+           (node->second.uuid == uuid_text(uuid) || CAUSEWAY_BUG(kHearEmptiedDisk));
 }
 
 // --- the turn ----------------------------------------------------------------------------------
@@ -89,6 +113,7 @@ void Control::step(GroupId group, raft::Message message) {
     if (leads && known && options_.roles.core &&
         belongs(message.from, core_.uuid_of(message.from))) {
         control_.open_group(group);
+        settle_elections();
     }
 }
 
@@ -100,6 +125,9 @@ NodeId Control::leader() const {
 }
 
 void Control::on_ping(NodeId from, const wire::Ping& ping) {
+    if (led_.node == from) {
+        led_.node = NodeId{};  // unless it says so again
+    }
     for (const wire::Led& led : ping.led) {
         if (led.group != control::kControlGroup || led.term < led_.term) {
             continue;
@@ -110,6 +138,16 @@ void Control::on_ping(NodeId from, const wire::Ping& ping) {
             fetch(from);
         }
         behind_ = model().applied < led.applied ? led.applied : Index{};
+    }
+    // The leader may have joined while this node was away. Then its links are refused here until
+    // another node tells of it.
+    if (!leader() && !CAUSEWAY_BUG(kStateOnlyFromLeader)) {
+        calls_.call(from, "report", "", kCallMs, [this, from](bool ok, std::string_view body) {
+            const auto report = ok ? report_from(from, body) : std::nullopt;
+            if (report && !leader() && report->control_applied > model().applied) {
+                fetch(from);
+            }
+        });
     }
 }
 
@@ -167,7 +205,8 @@ void Control::set_rules_active(std::uint64_t version) {
 // node whose router does not evaluate the active rules: what it led would be routed by others. And
 // who is no member of a group any more has no reason to stand.
 void Control::settle_elections() {
-    const bool fit = !model().cluster_id.empty() && rules_active_ == model().active_rules;
+    const bool fit = !model().cluster_id.empty() &&
+                     (rules_active_ == model().active_rules || CAUSEWAY_BUG(kStandWithOldRules));
     for (const auto& [id, group] : core_.groups()) {
         bool held = !fit;
         const auto known = model().groups.find(id);
@@ -182,7 +221,7 @@ void Control::settle_elections() {
 
 // After a change of who belongs, an entry behind it shows that the new majority holds all there is.
 void Control::nudge() {
-    if (now() - nudged_at_ < kAskMs) {
+    if (now() - nudged_at_ < options_.round_ms) {
         return;
     }
     nudged_at_ = now();
@@ -242,7 +281,7 @@ void Control::lead() {
         create();
         return;
     }
-    if (now() - asked_at_ < kAskMs) {
+    if (now() - asked_at_ < options_.round_ms) {
         return;
     }
     asked_at_ = now();
@@ -255,13 +294,14 @@ void Control::lead() {
     }
     ask_all();
     for (const control::SetMembers& members : to_record(model(), reports)) {
-        if (now() - recording_[members.group] >= kAgainMs) {
+        if (now() - recording_[members.group] >= 2 * options_.round_ms) {
             recording_[members.group] = now();
             propose(members, [](const Answer&) {});
         }
     }
     for (const Order& step : steps(model(), reports)) {
-        if (now() - ordered_[step.step.group] >= kAgainMs) {
+        if (!waits_for_record(step.step, model()) &&
+            now() - ordered_[step.step.group] >= 2 * options_.round_ms) {
             ordered_[step.step.group] = now();
             order(step);
         }

@@ -45,6 +45,9 @@ struct ControlOptions {
     MonoMs balance_ms = 30'000;    // 0: leaderships are not spread
     std::uint32_t level = kLevel;  // as in NodeOptions
     MonoMs finish_upgrade_ms = 3'600'000;
+    // So often the leader asks for reports and acts on them. An order or a record that had no
+    // effect is given again after two rounds.
+    MonoMs round_ms = 500;
 };
 
 // The call by which the programs of two nodes speak, beside the control group.

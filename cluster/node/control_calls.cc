@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/control/fields.h"
+#include "cluster/node/admission.h"
 #include "cluster/node/control.h"
 
 namespace causeway::node {
@@ -327,16 +328,18 @@ void Control::on_join(std::uint64_t connection, std::string_view name, std::uint
         reply(connection, call.id, refuse("it says another name than its certificate"));
         return;
     }
+    if (model().cluster_id.empty()) {  // the answer must say how many sets there are
+        reply(connection, call.id,
+              refuse(std::string(control::text_of(control::Code::kNotCreated))));
+        return;
+    }
     propose(*command, [this, connection, id = call.id](const Answer& answer) {
         if (!answer.ok) {
             reply(connection, id, answer);
             return;
         }
-        // What is known here may be from before the join: it serves to find the others by.
-        control::FieldWriter out;
-        out.number(1, answer.outcome.node.value());
-        out.text(2, group_.newest().snapshot());
-        control_.reply(connection, wire::Reply{id, true, out.take()});
+        const Admission admission{answer.outcome.node, group_.newest()};
+        control_.reply(connection, wire::Reply{id, true, encode(admission)});
     });
 }
 

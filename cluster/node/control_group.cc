@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/seeded_bug.h"
 #include "core/replica/snapshot_install.h"
 
 namespace causeway::node {
@@ -185,7 +186,8 @@ void ControlGroup::on_role(GroupId, bool serving) {
     serving_ = serving;
     if (!serving) {
         for (Waiting& waiting : std::exchange(waiting_, {})) {
-            waiting.done(std::nullopt);
+            waiting.done(CAUSEWAY_BUG(kAnswerWithoutCommit) ? std::optional(control::Outcome{})
+                                                            : std::nullopt);
         }
     }
 }

@@ -1,6 +1,7 @@
 // A change of documents or rules is answered when the nodes know of it, not when it is committed:
 // the next request of who made it may go to any node, which would else say "there is no such
 // product". The leader asks each node that it hears, and waits for a second at most.
+#include <algorithm>
 #include <utility>
 
 #include "cluster/control/fields.h"
@@ -21,9 +22,26 @@ bool is_awaited_everywhere(const control::Command& command) {
            std::holds_alternative<control::ActivateRules>(command);
 }
 
+// The founders hold every group from the start, before that is recorded.
+bool removes_too_early(const control::Command& command, const control::Model& model,
+                       const std::vector<GroupId>& sets) {
+    const auto unrecorded = [&model](GroupId id) {
+        const auto group = model.groups.find(id);
+        return group != model.groups.end() && group->second.voters.empty();
+    };
+    const auto* remove = std::get_if<control::RemoveNode>(&command);
+    return remove != nullptr && model.nodes.contains(remove->node) &&
+           (unrecorded(control::kControlGroup) ||
+            std::any_of(sets.begin(), sets.end(), unrecorded));
+}
+
 }  // namespace
 
 void Control::decide(const control::Command& command, ControlGroup::Done done) {
+    if (removes_too_early(command, model(), core_.options().sets)) {
+        done(control::Outcome{control::Code::kStillMember, {}, 0});
+        return;
+    }
     if (!is_awaited_everywhere(command)) {
         group_.propose(command, std::move(done));
         return;

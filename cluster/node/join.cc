@@ -2,9 +2,9 @@
 
 #include <filesystem>
 
-#include "cluster/control/fields.h"
 #include "cluster/control/machine.h"
 #include "cluster/link/links.h"
+#include "cluster/node/admission.h"
 #include "cluster/node/control.h"
 #include "cluster/node/identity.h"
 #include "cluster/node/upgrade.h"
@@ -17,11 +17,6 @@ namespace causeway::node {
 namespace {
 
 constexpr std::uint64_t kAskAgainMs = 1'000;
-
-struct Admission {
-    NodeId id;
-    control::Machine machine;
-};
 
 // Dials every seed and asks whoever answers, again and again: a member that has no way to the
 // leader of the control group says so, and another may have one.
@@ -65,19 +60,8 @@ private:
             last_word = reply.body;
             return;
         }
-        Admission given;
-        std::string_view state;
-        const bool sound = control::read_fields(reply.body, nullptr, [&](const auto& field) {
-            if (field.tag == 1) {
-                return control::took(field.id(given.id));
-            }
-            if (field.tag == 2) {
-                state = field.bytes;
-                return control::Took::kYes;
-            }
-            return control::Took::kUnknown;
-        });
-        if (!sound || !given.id || !given.machine.restore(state)) {
+        auto given = decode_admission(reply.body);
+        if (!given) {
             last_word = "the answer of a member cannot be read: is it of a newer version?";
             return;
         }
@@ -156,12 +140,7 @@ Result<NodeId> join(const JoinOptions& options) {
     if (!asking.admission) {
         return fail(asking.last_word);
     }
-    const control::Machine& machine = asking.admission->machine;
-    const ControlImage image{false, machine.model().applied, "", machine.snapshot()};
-    if (auto stored = store_control(**files, encode(image)); !stored) {
-        return tl::unexpected(stored.error());
-    }
-    if (auto stored = store_membership(**files, Membership{asking.admission->id, true}); !stored) {
+    if (auto stored = store_admission(**files, *asking.admission); !stored) {
         return tl::unexpected(stored.error());
     }
     return asking.admission->id;

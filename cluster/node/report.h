@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cluster/control/model.h"
+#include "core/base/seeded_bug.h"
 #include "core/replica/replica.h"
 
 namespace causeway::node {
@@ -87,8 +88,9 @@ GroupReport report_of(GroupId group, const replica::Replica& replica, Hears hear
     for (const raft::PeerStatus& peer : raft.peers) {
         const bool self = peer.id == replica.raft().id();
         const bool refilled = !self && peer.state == raft::ProgressState::kSnapshot;
-        const bool close = peer.match.value() + kCaughtUpEntries >= raft.last.value() &&
-                           peer.match >= report.configuration_at;
+        const bool close =
+            peer.match.value() + kCaughtUpEntries >= raft.last.value() &&
+            (peer.match >= report.configuration_at || CAUSEWAY_BUG(kPromoteEmptyLearner));
         report.members.push_back(MemberReport{peer.id, self ? raft.last : peer.match,
                                               self || (!refilled && close), refilled,
                                               self || hears(peer.id)});

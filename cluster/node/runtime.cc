@@ -9,7 +9,6 @@
 #include "cluster/node/level_mark.h"
 #include "cluster/node/upgrade.h"
 #include "cluster/wire/codec.h"
-#include "core/replica/snapshot_install.h"
 
 namespace causeway::node {
 namespace {
@@ -134,6 +133,14 @@ Result<> Node::Runtime::open() {
 tl::unexpected<Error> Node::Runtime::refuse(OpenFault fault, std::string line) {
     open_fault_ = fault;
     return fail(std::move(line));
+}
+
+tl::unexpected<Error> Node::Runtime::refuse(const RecoveryError& error) {
+    if (error.fault == RecoveryFault::kTooNew) {
+        return refuse(OpenFault::kConfiguration, options_.data_dir + "/" + error.message);
+    }
+    const bool damage = error.fault == RecoveryFault::kDamage;
+    return refuse(damage ? OpenFault::kDamage : OpenFault::kNotNow, error.message);
 }
 
 // RocksDB cannot be trusted to open without space: it aborts where a write of its files is cut.
@@ -274,11 +281,7 @@ Result<> Node::Runtime::open_sets() {
         return refuse(OpenFault::kDamage, recovered.error().message);
     }
     for (const GroupId set : sets_) {
-        if (departures_->is_away(set)) {
-            continue;
-        }
-        // Who joined holds what its log knows; the rest comes when a leader calls for it.
-        if (membership_.joined && !replica::knows(writer_->log(), set)) {
+        if (departures_->is_away(set) || !recovery().holds(set)) {
             continue;
         }
         if (auto opened = open_set(set); !opened) {
@@ -310,35 +313,19 @@ Result<> Node::Runtime::open_set(GroupId set) {
         return refuse(OpenFault::kConfiguration,
                       too_old_for("the data in " + options_.data_dir, level, options_.level));
     }
-    const auto bootstrap = this->bootstrap();
-    if (!replica::knows(writer_->log(), set) && held.kv->applied().value() == 0) {
-        if (auto written = append_and_wait(replica::bootstrap_batch(set, bootstrap)); !written) {
-            return written;
-        }
+    auto recovered = recovery().open_replica(replica_options(set), held.kv->applied(),
+                                             store_->snapshot_meta(set));
+    if (!recovered) {
+        return refuse(recovered.error());
     }
-    if (auto recorded = record_snapshot(set, store_->snapshot_meta(set)); !recorded) {
-        return recorded;
-    }
-    auto start = replica::start_of(writer_->log(), set, held.kv->applied(), bootstrap);
-    if (!start) {
-        return refuse(OpenFault::kDamage, start.error().message);
-    }
-    held.reader = std::make_unique<replica::WalReader>(writer_->log(), set);
-    if (auto sound = raft::check_start(replica_options(set).raft, *start, *held.reader); !sound) {
-        return refuse(OpenFault::kDamage, sound.error().message);
-    }
-    add_set(set, *start, held, std::move(machine));
+    held.reader = std::move(recovered->reader);
+    add_set(set, recovered->start, held, std::move(machine));
     return {};
 }
 
-// A crash between installing a snapshot and logging it: the log is told now.
-Result<> Node::Runtime::record_snapshot(GroupId group, std::string_view origin) {
-    auto unrecorded =
-        replica::unrecorded_snapshot(group, replica::summary_of(writer_->log(), group), origin);
-    if (!unrecorded) {
-        return tl::unexpected(unrecorded.error());
-    }
-    return *unrecorded ? append_and_wait(std::move(**unrecorded)) : Result<>{};
+Recovery Node::Runtime::recovery() {
+    return {writer_->log(), bootstrap(),
+            [this](wal::Batch batch) { return append_and_wait(std::move(batch)); }};
 }
 
 replica::ReplicaOptions Node::Runtime::replica_options(GroupId group) const {
@@ -371,7 +358,7 @@ void Node::Runtime::run() {
     maintenance_->start(0, kMaintenanceMs);
     flushed_at_ = clock_.mono_ms();
     hook_ = loop_.at_turn_end([this] { core_->end_turn(); });
-    begin_control();
+    control_->begin();
     loop_.run();
     drop_loop_parts();
 }

@@ -26,6 +26,8 @@
 #include "cluster/node/identity.h"
 #include "cluster/node/loss_log.h"
 #include "cluster/node/node.h"
+#include "cluster/node/peer_gate.h"
+#include "cluster/node/recovery.h"
 #include "core/io/mailbox.h"
 #include "core/io/timer.h"
 #include "core/replica/apply_thread.h"
@@ -162,6 +164,7 @@ private:
     Result<> open_log();
     // Effect: says what kind of fault ends open().
     tl::unexpected<Error> refuse(OpenFault fault, std::string line);
+    tl::unexpected<Error> refuse(const RecoveryError& error);
     Result<> open_links();
     Result<> open_sets();
     Result<> open_set(GroupId set);
@@ -169,7 +172,6 @@ private:
     Result<> open_level_mark();
     void end_if_too_old(const control::Model& model);
     void keep_level_mark();
-    [[nodiscard]] std::optional<std::string> why_too_old(const link::Remote& peer) const;
     // runtime_backup.cc
     void open_backups();
     void on_backup_call(link::ConnectionId connection, const wire::Call& call);
@@ -182,7 +184,7 @@ private:
     void tell_documents(const SharedModel& model);
     void make_sets();
     Result<> open_control();
-    Result<> record_snapshot(GroupId group, std::string_view origin);
+    Recovery recovery();
     [[nodiscard]] replica::ReplicaOptions replica_options(GroupId group) const;
     void add_set(GroupId set, const raft::Start& start, Held& held,
                  std::unique_ptr<state::Machine> machine);
@@ -193,7 +195,6 @@ private:
     void seek(bool seeking);
     void look_for(const control::UpdateNode& moved);
     [[nodiscard]] raft::Configuration bootstrap() const;
-    void begin_control();
     void write_image(const std::string& bytes, Index applied, bool replica);
     Result<> append_and_wait(wal::Batch batch);
     void append_part(GroupId group, std::uint64_t seq, wal::Batch batch);
@@ -246,8 +247,7 @@ private:
     io::Loop loop_;
     std::thread thread_;
     std::unique_ptr<Core> core_;
-    std::unique_ptr<link::Links> links_;  // null: a node alone
-    std::set<NodeId> strangers_;          // at the address of a peer, with another data directory
+    std::unique_ptr<link::Links> links_;      // null: a node alone
     std::map<NodeId, link::Place> moved_to_;  // as operators said here
     bool seeking_ = false;                    // no peer is found: the seeds are asked, too
     MonoMs linked_at_ = 0;                    // a link was open
@@ -262,6 +262,7 @@ private:
     OpenFault open_fault_ = OpenFault::kNotNow;
     std::unique_ptr<replica::WalReader> control_reader_;
     std::unique_ptr<Control> control_;
+    std::unique_ptr<PeerGate> gate_;
     std::unique_ptr<Departures> departures_;
     std::unique_ptr<BackupSource> backup_source_;
     std::unique_ptr<BackupTaker> backup_taker_;
@@ -272,7 +273,6 @@ private:
     std::vector<absl::AnyInvocable<void(const SharedDocuments&)>> documents_watchers_;
     absl::AnyInvocable<void(const std::string&, Reply)> answerer_;  // empty: nobody answers
     std::uint64_t documents_told_ = 0;
-    std::map<NodeId, std::uint64_t> peers_in_;  // whose way to us is open: its data directory
     std::unique_ptr<io::Timer> tick_;
     std::unique_ptr<io::Timer> maintenance_;
     io::TurnHook hook_;

@@ -5,7 +5,6 @@
 
 #include "cluster/node/address.h"
 #include "cluster/node/runtime.h"
-#include "core/replica/snapshot_install.h"
 
 namespace causeway::node {
 namespace {
@@ -108,66 +107,18 @@ Result<> Node::Runtime::open_control() {
         options.founders.push_back({options_.name, options.address, kBoth});
     }
     control_ = std::make_unique<Control>(options, *core_, clock_, *this, *this);
+    gate_ = std::make_unique<PeerGate>(*core_, *control_, options_.version);
     auto image = load_control(*files_);
     if (!image) {
         return refuse(OpenFault::kDamage, options_.data_dir + ": " + image.error().message);
     }
-    control::Machine machine;
-    if (*image && !machine.restore((*image)->state)) {
-        return refuse(OpenFault::kConfiguration,
-                      options_.data_dir + "/control is of a version this program cannot read");
+    auto reader =
+        recovery().open_control(replica_options(control::kControlGroup), *image, control_->group());
+    if (!reader) {
+        return refuse(reader.error());
     }
-    const bool logged = replica::knows(writer_->log(), control::kControlGroup);
-    const bool own = *image && (*image)->replica;
-    const auto configuration = bootstrap();
-    if (*image && !own) {
-        control_->group().adopt(std::move(machine));
-        machine = control::Machine();
-    }
-    if (!logged && !own) {
-        if (membership_.joined) {
-            return {};
-        }
-        if (auto written =
-                append_and_wait(replica::bootstrap_batch(control::kControlGroup, configuration));
-            !written) {
-            return written;
-        }
-    }
-    if (auto recorded = record_snapshot(control::kControlGroup, own ? (*image)->origin : "");
-        !recorded) {
-        return recorded;
-    }
-    auto start = replica::start_of(writer_->log(), control::kControlGroup, machine.model().applied,
-                                   configuration);
-    if (!start) {
-        return refuse(OpenFault::kDamage, start.error().message);
-    }
-    control_reader_ = std::make_unique<replica::WalReader>(writer_->log(), control::kControlGroup);
-    const auto replica = replica_options(control::kControlGroup);
-    if (auto sound = raft::check_start(replica.raft, *start, *control_reader_); !sound) {
-        return refuse(OpenFault::kDamage, sound.error().message);
-    }
-    control_->group().hold(replica, *start, *control_reader_, std::move(machine));
+    control_reader_ = std::move(*reader);
     return {};
-}
-
-// Core loop, once it runs. A group's only voter need not wait for an election.
-void Node::Runtime::begin_control() {
-    save_again_ = std::make_unique<io::Timer>(loop_, [] {});
-    control_->begin();
-    const auto alone = [this](replica::Replica& replica) {
-        const auto& voters = replica.raft().configuration().voters;
-        if (voters.size() == 1 && voters.front() == options_.self) {
-            replica.campaign();
-        }
-    };
-    if (replica::Replica* replica = control_->group().replica()) {
-        alone(*replica);
-    }
-    for (const auto& [id, group] : core_->groups()) {
-        alone(group->replica());
-    }
 }
 
 // --- ControlPorts ------------------------------------------------------------------------------
@@ -208,10 +159,8 @@ void Node::Runtime::control_changed(const SharedModel& model) {
         return;
     }
     links_->set_peers(peers_of(*model));
-    for (const auto& [peer, uuid] : peers_in_) {
-        if (!control_->belongs(peer, uuid)) {
-            links_->reject(peer, "it is no member of this cluster any more");
-        }
+    for (const NodeId peer : gate_->former_members()) {
+        links_->reject(peer, "it is no member of this cluster any more");
     }
 }
 

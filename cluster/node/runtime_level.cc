@@ -1,10 +1,9 @@
 // The runtime's part in levels of behaviour: the mark in the data directory, and what becomes of a
-// program that is too old, this one or a peer's (docs/formats/levels.md).
+// program that is too old (docs/formats/levels.md).
 #include <utility>
 
 #include "cluster/node/level_mark.h"
 #include "cluster/node/runtime.h"
-#include "cluster/node/upgrade.h"
 #include "cluster/node/whole_file.h"
 
 namespace causeway::node {
@@ -57,19 +56,6 @@ void Node::Runtime::keep_level_mark() {
             }
         });
     });
-}
-
-// A member is heard until the level is in force, so that it learns that it is too old.
-std::optional<std::string> Node::Runtime::why_too_old(const link::Remote& peer) const {
-    const control::Model& model = control_->model();
-    const std::uint32_t required = peer.id ? model.level : model.level_required;
-    const std::uint32_t known = level_of_features(peer.features);
-    if (known >= required) {
-        return std::nullopt;
-    }
-    return "the program of " + peer.name + " knows levels up to " + std::to_string(known) +
-           " and the cluster requires level " + std::to_string(required) + ": install version " +
-           options_.version + " there";
 }
 
 }  // namespace causeway::node

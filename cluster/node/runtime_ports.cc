@@ -15,6 +15,15 @@ namespace {
 // A quarter of what resets a link.
 constexpr std::size_t kCrowdedBytes = 16U << 20;
 
+Greeting greeting_of(const link::Remote& peer) {
+    return {peer.id,
+            peer.name,
+            peer.uuid,
+            peer.boot,
+            level_of_features(peer.features),
+            peer.place.port == 0 ? "" : address_text(peer.place.host, peer.place.port)};
+}
+
 }  // namespace
 
 // --- Ports -------------------------------------------------------------------------------------
@@ -36,7 +45,7 @@ void Node::Runtime::send(NodeId to, const wire::Frame& frame) {
         from_loops_->push(FromLoop{to, frame});
         return;
     }
-    if (links_ && !strangers_.contains(to)) {
+    if (links_ && gate_->speaks_to(to)) {
         scratch_.clear();
         wire::append(frame, scratch_);
         links_->send(to, scratch_);
@@ -49,9 +58,10 @@ bool Node::Runtime::link_has_room(NodeId to) const {
 }
 
 bool Node::Runtime::links_crowded() const {
-    return links_ && std::any_of(peers_in_.begin(), peers_in_.end(), [this](const auto& peer) {
-               return links_->queued_bytes(peer.first) > kCrowdedBytes;
-           });
+    return links_ && std::any_of(gate_->admitted().begin(), gate_->admitted().end(),
+                                 [this](const auto& peer) {
+                                     return links_->queued_bytes(peer.first) > kCrowdedBytes;
+                                 });
 }
 
 GatewayLink* Node::Runtime::link_of(wire::LoopId loop) const {
@@ -251,39 +261,21 @@ void Node::Runtime::on_records(GroupId group, const replica::Route& to, std::uin
 void Node::Runtime::on_connected(const link::Remote& peer) {
     linked_at_ = clock_.mono_ms();
     seek(false);
-    if (control_->belongs(peer.id, peer.uuid)) {
-        core_->on_connected(peer.id);
-    } else {
-        strangers_.insert(peer.id);
-    }
+    gate_->on_connected(peer.id, peer.uuid);
 }
 
-void Node::Runtime::on_disconnected(NodeId peer) {
-    if (strangers_.erase(peer) == 0) {
-        core_->on_disconnected(peer);
-    }
-}
+void Node::Runtime::on_disconnected(NodeId peer) { gate_->on_disconnected(peer); }
 
 void Node::Runtime::on_peer_up(const link::Remote& peer) {
-    if (!control_->belongs(peer.id, peer.uuid)) {
-        links_->reject(peer.id, peer.name +
-                                    " has another data directory than the one it had in "
-                                    "this cluster; if that is lost: causeway cluster repair " +
-                                    peer.name);
-        return;
-    }
-    if (const auto why = why_too_old(peer)) {
+    const Greeting greeting = greeting_of(peer);
+    if (const auto why = gate_->why_refused(greeting)) {
         links_->reject(peer.id, *why);
         return;
     }
     if (rejects_origin(peer)) {
         return;
     }
-    peers_in_[peer.id] = peer.uuid;
-    if (peer.place.port != 0) {
-        control_->hear_address(peer.id, peer.boot, address_text(peer.place.host, peer.place.port));
-    }
-    core_->on_peer_up(peer.id, peer.uuid, peer.boot, level_of_features(peer.features));
+    gate_->admit(greeting);
     if (core_->leaves_behind(peer.id) && options_.note) {
         options_.note(peer.name +
                       " runs an older version than the one its data has moved on to: its copies of "
@@ -291,14 +283,10 @@ void Node::Runtime::on_peer_up(const link::Remote& peer) {
     }
 }
 
-void Node::Runtime::on_peer_down(NodeId peer) {
-    if (peers_in_.erase(peer) != 0) {
-        core_->on_peer_down(peer);
-    }
-}
+void Node::Runtime::on_peer_down(NodeId peer) { gate_->on_peer_down(peer); }
 
 void Node::Runtime::on_frame(NodeId from, std::uint8_t type, SharedBytes body) {
-    if (!peers_in_.contains(from)) {
+    if (!gate_->admitted().contains(from)) {
         return;  // it was rejected, and its connection is about to be closed
     }
     auto frame = wire::decode(type, body);
@@ -311,7 +299,7 @@ void Node::Runtime::on_frame(NodeId from, std::uint8_t type, SharedBytes body) {
 
 void Node::Runtime::on_call(link::ConnectionId connection, const link::Remote& from,
                             wire::Call call) {
-    if (const auto why = why_too_old(from)) {
+    if (const auto why = gate_->why_too_old(greeting_of(from))) {
         reply(connection, wire::Reply{call.id, false, *why});
         return;
     }

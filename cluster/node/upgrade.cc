@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "core/base/seeded_bug.h"
 #include "core/message/level.h"
 
 namespace causeway::node {
@@ -99,7 +100,8 @@ std::optional<control::RaiseLevel> raise_due(const control::Model& model, const 
         }
         // Required once more while a mark is missing: a program from before there were required
         // levels, started at the wrong moment, has passed over the command.
-        return control::RaiseLevel{levels.required, levels.marked_by_all >= levels.required};
+        return control::RaiseLevel{levels.required, levels.marked_by_all >= levels.required ||
+                                                        CAUSEWAY_BUG(kLevelBeforeMarks)};
     }
     const Upgrade upgrade = upgrade_of(model, reports);
     if (upgrade.stage == UpgradeStage::kReady && upgrade.finish_in_ms == MonoMs{0}) {

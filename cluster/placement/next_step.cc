@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/placement/place.h"
+#include "core/base/seeded_bug.h"
 
 namespace causeway::placement {
 namespace {
@@ -22,7 +23,7 @@ public:
         }
         // One voter more than wanted for the time of a move; a second one only when nobody may go
         // because too many of the others are dead.
-        if (status_.voters.size() > target_.size()) {
+        if (status_.voters.size() > target_.size() || CAUSEWAY_BUG(kLeaveBeforeArrival)) {
             if (const auto out = leave()) {
                 return out;
             }

@@ -38,6 +38,16 @@ enum class SeededBug : std::uint8_t {
     kCommandsBeforeOwnTerm,      // core/raft: commands before the empty entry is applied.
     kWillAfterTheRules,          // core/state: a will is published when the rules have seen it.
     kRiseBeforeTheCluster,       // cluster/node: a set rises as soon as its replicas know a level.
+    // In the control group, for the same simulation.
+    kAnswerWithoutCommit,  // A leader that steps down says that what it proposed is done.
+    kNodeNumberUsedAgain,  // A node that joins gets the number of one that was removed.
+    kRemoveNodeThatVotes,  // A node is removed while it holds replicas.
+    kLeaveBeforeArrival,   // A replica goes before the one that takes its place votes.
+    kPromoteEmptyLearner,  // A learner counts as caught up, whatever it has.
+    kHearEmptiedDisk,      // A node is known by its number, whatever its data directory.
+    kStandWithOldRules,    // A node that does not evaluate the active rules stands for election.
+    kLevelBeforeMarks,     // A level comes into force before every data directory requires it.
+    kStateOnlyFromLeader,  // A node that does not know the leader asks nobody else.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)

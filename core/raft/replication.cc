@@ -178,6 +178,8 @@ void Raft::on(const Message& message, const HeartbeatResponse& response) {
         return;
     }
     peer->progress.on_heartbeat_response(response.commit, log_.last());
+    // It missed the announcement, or has started again: in a quiet group no other would follow.
+    unannounced_ = unannounced_ || response.commit < log_.commit();
     replicate_due_ = true;
 }
 

@@ -239,11 +239,15 @@ std::optional<wal::Batch> Replica::compact(Index upto) {
     if (upto <= raft_.status().compacted || upto > applied_) {
         return std::nullopt;
     }
+    // Until the log says that a change of members is committed, a start needs the one before it.
+    if (raft_.configuration_index() > applied_) {
+        return std::nullopt;
+    }
     wal::Batch batch;
     batch.group = options_.group;
     batch.compaction = wal::CompactionPoint{upto, raft_.log().term_at(upto).value_or(Term{})};
-    // The entry it came with may be among those that are forgotten.
-    if (raft_.configuration_index() <= upto) {
+    // The entry it came with may be among those that are forgotten. A new replica knows none yet.
+    if (raft_.configuration_index() <= upto && !raft_.configuration().voters.empty()) {
         batch.configuration = raft::encode(raft_.configuration());
     }
     raft_.compact(upto);

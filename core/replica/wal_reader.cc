@@ -73,7 +73,11 @@ Result<raft::Start> start_of(const wal::Log& log, GroupId group, Index applied,
     if (!summary->hard_state.empty() && !decode_hard_state(summary->hard_state, start.hard_state)) {
         return fail("the hard state of set " + std::to_string(group.value()) + " is damaged");
     }
-    if (!summary->configuration.empty()) {
+    if (summary->configuration.empty() ||
+        summary->configuration == raft::encode(raft::Configuration{}).view()) {
+        // A replica that came later knows no members until an entry that names them is committed.
+        start.configurations.emplace_back();
+    } else {
         auto configuration = raft::decode_configuration(summary->configuration);
         if (!configuration) {
             return fail("the configuration of set " + std::to_string(group.value()) +

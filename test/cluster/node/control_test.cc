@@ -303,6 +303,29 @@ TEST(Control, TheGroupMovesFromADrainedNodeToANewOne) {
     EXPECT_TRUE(world.ask(4, control::UpdateNode{NodeId(4), "host:44"}).ok);
 }
 
+TEST(Control, AFounderIsNotRemovedBeforeItsReplicasAreRecorded) {
+    World world(3);
+    world.start_all();
+    ASSERT_TRUE(world.until([&] {
+        return world.leader() != nullptr && !world.leader()->control->model().nodes.empty();
+    }));
+    std::optional<Answer> answer;
+    world.leader()->control->propose(control::RemoveNode{NodeId(3)},
+                                     [&](Answer given) { answer = std::move(given); });
+    ASSERT_TRUE(world.until([&] { return answer.has_value(); }));
+    EXPECT_EQ(answer->outcome.code, control::Code::kStillMember);
+}
+
+TEST(Control, ANodeThatJoinedDoesNotTrustItsClockAlone) {
+    Created world;
+    world.join();
+    world.node(4).stop();
+    ASSERT_TRUE(world.until([&] { return world.agreed(); }));
+    world.node(4).start();
+    EXPECT_EQ(world.node(4).core->view().wall_at_boot_ms, 0U);
+    EXPECT_TRUE(world.until([&] { return world.node(4).core->view().wall_at_boot_ms != 0; }));
+}
+
 TEST(Control, AWipedDiskIsNotTheOldNode) {
     Created world;
     world.node(3).stop();

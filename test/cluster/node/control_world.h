@@ -292,7 +292,7 @@ inline void TestNode::start() {
     core_options.self = id;
     core_options.uuid = uuid;
     core_options.boot = boot;
-    core_options.nodes = 3;
+    core_options.nodes = founder ? 3 : 1;
     core = std::make_unique<Core>(core_options, *this, rules_, *this);
     ControlOptions made;
     made.self = id;

@@ -190,6 +190,15 @@ TEST_F(RaftGroup, ACommitGoesWithTheNextAppendOrTheNextTick) {
     leader.tick();
     network.drain(NodeId(1));
     EXPECT_TRUE(network.in_flight().empty()) << "nothing is new";
+    network.crash(NodeId(3));
+    network.start(NodeId(3));
+    ASSERT_FALSE(followers_know(2));
+    for (unsigned tick = 0; tick < 2 * options.heartbeat_ticks; ++tick) {
+        leader.tick();
+        network.drain(NodeId(1));
+        ASSERT_TRUE(network.settle());
+    }
+    EXPECT_TRUE(followers_know(2)) << "who has forgotten it is told again";
 }
 
 TEST_F(RaftGroup, AFollowerThatCannotApplyTakesNoMore) {

@@ -97,6 +97,28 @@ struct Follower {
     }
 };
 
+// Its log begins without members. Some logs say so by an empty configuration.
+TEST(NewReplica, StartsBeforeItsFirstConfigurationIsCommitted) {
+    for (const bool says_so : {false, true}) {
+        Follower follower(0);
+        follower.log.reset();
+        follower.disk = std::make_unique<sim::SimDisk>();
+        follower.open();
+        wal::Batch batch;
+        batch.group = kGroup;
+        batch.entries.push_back({Index(1), Term(3),
+                                 static_cast<std::uint8_t>(raft::EntryKind::kConfiguration),
+                                 raft::encode(members({1, 3}))});
+        batch.hard_state = SharedBytes::take(encode_hard_state({Term(3), NodeId{}, Index{}}));
+        if (says_so) {
+            batch.configuration = raft::encode(raft::Configuration{});
+        }
+        follower.append(batch);
+        follower.power_loss();
+        EXPECT_TRUE(follower.start().configurations.at(0).configuration.voters.empty());
+    }
+}
+
 TEST(SnapshotMeta, IsReadBackAndNothingElseIs) {
     const std::string bytes = encode(kMeta);
     const auto decoded = decode_snapshot_meta(bytes);

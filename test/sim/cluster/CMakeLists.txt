@@ -1,6 +1,7 @@
 # Whole clusters on one thread, from one seed: see world.h and run.h.
 set(simulator app.cc checker.cc device.cc device_packets.cc faults.cc gateway.cc network.cc node.cc
     node_applied.cc population.cc run.cc totals.cc upgrade.cc ../disk/sim_disk.cc
+    control_check.cc node_control.cc node_start.cc operator.cc settled.cc world.cc
     ../history/delivery_check.cc ../history/register_check.cc)
 # One compilation: most of its time goes into headers.
 set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
@@ -11,12 +12,12 @@ set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
 set(permissions acl.cc device_key.cc topic_template.cc)
 set(product)
 foreach(module core_base core_message core_raft core_state core_wal core_replica cluster_wire
-        cluster_node gateway_mqtt gateway_session)
+        cluster_control cluster_placement cluster_node gateway_mqtt gateway_session)
   get_target_property(sources ${module} SOURCES)
   get_target_property(folder ${module} SOURCE_DIR)
   list(FILTER sources INCLUDE REGEX "^[a-z_0-9]+\\.cc$")
   list(FILTER sources EXCLUDE REGEX
-       "^(posix_disk|write_behind_disk|writer|apply_thread|hello|gateway_link|identity|node|runtime[a-z_]*|backup_[a-z]*|calls|control[a-z_]*|departures|join|report|steward|upgrade|level_mark|whole_file)\\.cc$")
+       "^(posix_disk|write_behind_disk|apply_thread|hello|gateway_link|identity|node|runtime[a-z_]*|backup_[a-z]*|join)\\.cc$")
   list(TRANSFORM sources PREPEND ${folder}/)
   set_source_files_properties(${sources} PROPERTIES UNITY_GROUP ${module})
   list(APPEND product ${sources})
@@ -35,9 +36,10 @@ target_link_libraries(sim_fast PUBLIC PkgConfig::xxhash absl::any_invocable absl
 add_executable(cluster_sim cluster_sim.cc)
 target_link_libraries(cluster_sim PRIVATE sim_fast)
 # Two processes for two cores.
-add_test(NAME cluster_sim_first COMMAND cluster_sim --seeds 500)
-add_test(NAME cluster_sim_second COMMAND cluster_sim --first 501 --seeds 500)
-set_tests_properties(cluster_sim_first cluster_sim_second PROPERTIES TIMEOUT 900)
+add_test(NAME cluster_sim_first COMMAND cluster_sim --seeds 400)
+add_test(NAME cluster_sim_second COMMAND cluster_sim --first 401 --seeds 400)
+add_test(NAME cluster_sim_light COMMAND cluster_sim --light --seeds 2000)
+set_tests_properties(cluster_sim_first cluster_sim_second cluster_sim_light PROPERTIES TIMEOUT 900)
 
 # A seed is the whole run: its trace is the same each time.
 add_test(NAME cluster_sim_replays COMMAND bash -c
@@ -52,7 +54,7 @@ add_test(NAME cluster_sim_replays COMMAND bash -c
 add_executable(cluster_sim_sanitized cluster_sim.cc ${simulator})
 set_target_properties(cluster_sim_sanitized PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 target_include_directories(cluster_sim_sanitized PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(cluster_sim_sanitized PRIVATE cluster_node gateway_session gateway_mqtt)
+target_link_libraries(cluster_sim_sanitized PRIVATE cluster_node gateway_session gateway_mqtt absl::strings)
 add_test(NAME cluster_sim_sanitized COMMAND cluster_sim_sanitized --seeds 20)
 
 # The test of the tests: each bug of core/base/seeded_bug.h that is planted for it must be found, and by
@@ -62,4 +64,9 @@ foreach(bug acknowledge_before_fsync vote_before_durable applied_index_not_atomi
         suback_before_interest accept_behind_refused commands_before_own_term will_after_the_rules
         rise_before_the_cluster)
   add_test(NAME cluster_sim_${bug} COMMAND cluster_sim --bug ${bug} --seeds 300)
+endforeach()
+foreach(bug answer_without_commit node_number_used_again remove_node_that_votes
+        leave_before_arrival promote_empty_learner hear_emptied_disk
+        stand_with_old_rules level_before_marks state_only_from_leader)
+  add_test(NAME cluster_sim_${bug} COMMAND cluster_sim --light --bug ${bug} --seeds 2000)
 endforeach()

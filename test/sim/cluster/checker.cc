@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <charconv>
 
+#include "cluster/control/model.h"
 #include "core/base/hash.h"
+#include "core/raft/configuration.h"
 #include "core/replica/replica.h"
 
 namespace causeway::sim {
@@ -32,6 +34,18 @@ std::uint64_t id_of(std::string_view payload) {
     return id;
 }
 
+ClusterChecker::ClusterChecker(World& world, std::size_t founders) : world_(world) {
+    for (std::uint64_t id = 1; id <= founders; ++id) {
+        founders_.voters.push_back(NodeId(id));
+    }
+}
+
+const ClusterChecker::Configurations& ClusterChecker::configurations(GroupId group) {
+    Configurations& all = configurations_[group];
+    all.try_emplace(Index{}, founders_);
+    return all;
+}
+
 void ClusterChecker::fail(const char* rule, NodeId node, GroupId group, const std::string& what) {
     world_.fail(std::string(rule) + ": node " + std::to_string(node.value()) + " set " +
                 std::to_string(group.value()) + ": " + what);
@@ -49,6 +63,11 @@ void ClusterChecker::note_ids(GroupId group, std::uint64_t index, Term term,
 
 void ClusterChecker::appending(NodeId node, const wal::Batch& batch) {
     Shadow& shadow = this->shadow(node, batch.group);
+    if (batch.remove) {
+        shadow.erased = std::max(shadow.erased, shadow.log.size());
+        shadow.log.clear();
+        return;
+    }
     if (batch.truncate_from) {
         const std::uint64_t from = batch.truncate_from->value();
         const auto& applied = applied_[batch.group];
@@ -99,6 +118,7 @@ void ClusterChecker::replacing(NodeId node, const wal::Batch& batch) {
              "installs a snapshot at " + std::to_string(index) + ", which nobody has applied");
         return;
     }
+    totals.control_snapshots += batch.group == control::kControlGroup ? 1 : 0;
     std::uint64_t common = 0;
     while (common < std::min<std::uint64_t>(shadow.log.size(), index) &&
            shadow.log[common] == applied[common]) {
@@ -114,6 +134,10 @@ void ClusterChecker::replacing(NodeId node, const wal::Batch& batch) {
 
 void ClusterChecker::durable(NodeId node, const wal::Batch& batch) {
     Shadow& shadow = this->shadow(node, batch.group);
+    if (batch.remove) {
+        shadow.durable.clear();
+        return;
+    }
     if (batch.truncate_from && batch.truncate_from->value() <= shadow.durable.size()) {
         shadow.durable.resize(batch.truncate_from->value() - 1);
     }
@@ -200,7 +224,7 @@ void ClusterChecker::leads(NodeId node, GroupId group, Term term) {
         }
         return;
     }
-    ++totals.leaders;
+    ++(group == control::kControlGroup ? totals.control_leaders : totals.leaders);
     const Shadow& shadow = this->shadow(node, group);
     const auto& applied = applied_[group];
     const auto& under = applied_under_[group];
@@ -236,7 +260,8 @@ void ClusterChecker::status(NodeId node, GroupId group, const raft::Status& stat
     for (const raft::PeerStatus& peer : status.peers) {
         const std::uint64_t match = peer.match.value();
         const Shadow& theirs = shadow(peer.id, group);
-        if (match == 0) {
+        // A leader of a later term may have replaced what this one has not committed.
+        if (match <= theirs.erased || (theirs.term > status.term && peer.match > status.commit)) {
             continue;
         }
         if (match > theirs.durable.size() || match > own.log.size() ||
@@ -279,6 +304,11 @@ void ClusterChecker::applying(NodeId node, GroupId group, const raft::Entry& ent
     ++totals.applied;
     applied.push_back(fact);
     applied_under_[group].push_back(newest_term(group));
+    if (entry.kind == raft::EntryKind::kConfiguration) {
+        const raft::Configuration next = raft::decode_configuration(entry.payload.view()).value();
+        on_configuration(group, next);
+        configurations_[group].emplace(entry.index, next);
+    }
 }
 
 void ClusterChecker::table(NodeId node, GroupId group, Index applied, std::uint64_t hash) {
@@ -314,18 +344,25 @@ void ClusterChecker::sending(NodeId node, GroupId group, const raft::Message& me
     }
 }
 
+// A configuration acts once it is committed, so the one before it may have committed entries behind
+// it too.
+bool ClusterChecker::on_majority(const Place& place) {
+    const auto holds = [&](NodeId node) {
+        const auto& durable = shadow(node, place.group).durable;
+        return place.index <= durable.size() && durable[place.index - 1].term == place.term;
+    };
+    const Configurations& all = configurations(place.group);
+    const auto own = std::prev(all.upper_bound(Index(place.index)));
+    return std::any_of(own == all.begin() ? own : std::prev(own), all.end(), [&](const auto& one) {
+        const auto& voters = one.second.voters;
+        return std::count_if(voters.begin(), voters.end(), holds) * 2 > std::ssize(voters);
+    });
+}
+
 void ClusterChecker::acknowledged(std::uint64_t id) {
     ++totals.acknowledged;
     for (const Place& place : places_[id]) {
-        std::size_t holders = 0;
-        for (std::uint64_t node = 1; node <= nodes_; ++node) {
-            const Shadow& shadow = this->shadow(NodeId(node), place.group);
-            holders += place.index <= shadow.durable.size() &&
-                               shadow.durable[place.index - 1].term == place.term
-                           ? 1
-                           : 0;
-        }
-        if (holders * 2 > nodes_) {
+        if (on_majority(place)) {
             return;
         }
     }

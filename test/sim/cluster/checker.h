@@ -25,11 +25,13 @@ struct CheckTotals {
     std::uint64_t applied = 0;
     std::uint64_t acknowledged = 0;
     std::uint64_t snapshots = 0;  // installed
+    std::uint64_t control_leaders = 0;
+    std::uint64_t control_snapshots = 0;
 };
 
 class ClusterChecker {
 public:
-    ClusterChecker(World& world, std::size_t nodes) : world_(world), nodes_(nodes) {}
+    ClusterChecker(World& world, std::size_t founders);
 
     // What a node hands to its log, and what its log has confirmed.
     void appending(NodeId node, const wal::Batch& batch);             // I3, I12
@@ -49,6 +51,20 @@ public:
     // A device holds the acknowledgement of a message.
     void acknowledged(std::uint64_t id);  // I16
 
+    // Who holds a group: its configurations that were applied somewhere, by index.
+    using Configurations = std::map<Index, raft::Configuration>;
+    const Configurations& configurations(GroupId group);
+    const raft::Configuration& members(GroupId group) {
+        return configurations(group).rbegin()->second;
+    }
+    [[nodiscard]] const raft::Configuration& founders() const { return founders_; }
+    [[nodiscard]] Index durable_end(NodeId node, GroupId group) {
+        return Index(shadow(node, group).durable.size());
+    }
+    [[nodiscard]] Index applied_end(GroupId group) { return Index(applied_[group].size()); }
+    // Called with each new configuration, before it is among them.
+    absl::AnyInvocable<void(GroupId, const raft::Configuration&)> on_configuration;
+
     CheckTotals totals;
 
 private:
@@ -64,6 +80,7 @@ private:
         std::deque<std::uint64_t> cuts;  // truncations handed over and not confirmed, in order
         Term term;
         NodeId vote;
+        std::size_t erased = 0;  // entries that it had when the replica was moved away
     };
     struct Place {
         GroupId group;
@@ -72,12 +89,14 @@ private:
     };
     Shadow& shadow(NodeId node, GroupId group) { return shadows_[{group, node}]; }
     [[nodiscard]] Term newest_term(GroupId group) const;
+    [[nodiscard]] bool on_majority(const Place& place);
     void replacing(NodeId node, const wal::Batch& batch);
     void fail(const char* rule, NodeId node, GroupId group, const std::string& what);
     void note_ids(GroupId group, std::uint64_t index, Term term, std::string_view payload);
 
     World& world_;
-    std::size_t nodes_;
+    raft::Configuration founders_;
+    std::map<GroupId, Configurations> configurations_;
     std::map<std::pair<GroupId, NodeId>, Shadow> shadows_;
     // Of every entry ever appended anywhere: its hash, and the term before it (I3 by induction).
     std::map<std::pair<GroupId, std::pair<std::uint64_t, Term>>, std::pair<std::uint64_t, Term>>

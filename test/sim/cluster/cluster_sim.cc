@@ -1,11 +1,18 @@
 // cluster_sim --seeds N [--first S]: N runs; cluster_sim --seed S [--trace]: one, told line by
-// line. A failing seed is run again with its trace, and the last lines of it are printed.
+// line. --light chooses the light workload. Every failing seed is listed, also one that ends its
+// process; the first is run again, and the last lines of its trace are printed.
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include <array>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <new>
 #include <string>
 #include <string_view>
 
@@ -17,16 +24,11 @@ namespace {
 using causeway::sim::RunOptions;
 using causeway::sim::RunResult;
 using causeway::sim::RunTotals;
+using causeway::sim::Workload;
 
 constexpr std::size_t kTraceLines = 60;
 
-volatile std::uint64_t current_seed = 0;
-volatile bool hunting = false;  // a planted bug: it must be found
-
-// A check of the code under test ends the process; the seed must be known then too.
-void on_abort(int) {
-    std::fprintf(stderr, "\nseed %llu: aborted\n", static_cast<unsigned long long>(current_seed));
-}
+bool hunting = false;  // a planted bug: it must be found
 
 #if defined(CAUSEWAY_SEEDED_BUGS)
 using causeway::SeededBug;
@@ -42,7 +44,9 @@ constexpr struct {
     {"vote_before_durable", SeededBug::kVoteBeforeDurable, {"I11", "I6", "I1"}},
     {"applied_index_not_atomic", SeededBug::kAppliedIndexNotAtomic, {"I5"}},
     {"missed_directory_fsync", SeededBug::kMissedDirectoryFsync, {"I17"}},
-    {"deduplicate_by_packet_id", SeededBug::kDeduplicateByPacketId, {"acknowledged", "queue"}},
+    {"deduplicate_by_packet_id",
+     SeededBug::kDeduplicateByPacketId,
+     {"acknowledged", "queue", "I16"}},
     {"pubrel_before_pubrec_applied", SeededBug::kPubrelBeforePubrecApplied, {"twice"}},
     {"pubcomp_before_release", SeededBug::kPubcompBeforeRelease, {"acknowledged", "I16"}},
     {"suback_before_interest", SeededBug::kSubackBeforeInterest, {"acknowledged"}},
@@ -50,6 +54,15 @@ constexpr struct {
     {"commands_before_own_term", SeededBug::kCommandsBeforeOwnTerm, {"own term"}},
     {"will_after_the_rules", SeededBug::kWillAfterTheRules, {"presence"}},
     {"rise_before_the_cluster", SeededBug::kRiseBeforeTheCluster, {"level"}},
+    {"answer_without_commit", SeededBug::kAnswerWithoutCommit, {"INV-answer-committed"}},
+    {"node_number_used_again", SeededBug::kNodeNumberUsedAgain, {"INV-node-number"}},
+    {"remove_node_that_votes", SeededBug::kRemoveNodeThatVotes, {"INV-voters-are-members"}},
+    {"leave_before_arrival", SeededBug::kLeaveBeforeArrival, {"INV-copies-kept"}},
+    {"promote_empty_learner", SeededBug::kPromoteEmptyLearner, {"INV-filled-first"}},
+    {"hear_emptied_disk", SeededBug::kHearEmptiedDisk, {"INV-no-strangers"}},
+    {"stand_with_old_rules", SeededBug::kStandWithOldRules, {"INV-active-rules"}},
+    {"level_before_marks", SeededBug::kLevelBeforeMarks, {"INV-marks-first"}},
+    {"state_only_from_leader", SeededBug::kStateOnlyFromLeader, {"INV-members-meet"}},
 };
 
 bool plant(const std::string& name) {
@@ -83,6 +96,7 @@ struct Arguments {
     std::uint64_t first = 1;
     std::uint64_t seeds = 10;
     bool trace = false;
+    Workload workload = Workload::kFull;
     std::uint64_t seconds_max = 0;  // of this machine's time; 0: no limit
     std::size_t lines = kTraceLines;
 };
@@ -93,6 +107,10 @@ bool parse(int argc, char** argv, Arguments& out) {
         if (name == "--trace") {
             out.trace = true;
             out.lines = 10'000'000;
+            continue;
+        }
+        if (name == "--light") {
+            out.workload = Workload::kLight;
             continue;
         }
         if (++i == argc) {
@@ -129,64 +147,114 @@ void print_trace(const RunResult& result) {
     }
 }
 
+// Outlives the process that runs the seeds.
+struct Progress {
+    std::chrono::steady_clock::time_point begun = std::chrono::steady_clock::now();
+    unsigned long long seed = 0;
+    unsigned long long failed = 0;
+    RunTotals totals;
+
+    [[nodiscard]] unsigned long long seconds() const {
+        return static_cast<unsigned long long>((std::chrono::steady_clock::now() - begun) /
+                                               std::chrono::seconds(1));
+    }
+};
+
+// Returns what failed, or nothing.
+std::string run_seed(const Arguments& arguments, Progress& progress) {
+    RunOptions options{progress.seed, arguments.trace ? arguments.lines : 0, arguments.workload};
+    const RunResult result = run_cluster(options);
+    progress.totals.add(result.totals);
+    print_trace(result);
+    if (result.failure.empty()) {
+        return "";
+    }
+    std::printf("seed %llu FAILED: %s\n(%s)\n", progress.seed, result.failure.c_str(),
+                result.settings.c_str());
+    if (++progress.failed == 1 && !hunting && !arguments.trace) {
+        options.trace_lines = arguments.lines;
+        print_trace(run_cluster(options));
+        std::printf("again: cluster_sim%s --seed %llu --trace\n",
+                    arguments.workload == Workload::kLight ? " --light" : "", progress.seed);
+    }
+    return result.failure;
+}
+
+int hunt(const Arguments& arguments, Progress& progress) {
+    for (; progress.seed < arguments.first + arguments.seeds; ++progress.seed) {
+        if (const std::string failure = run_seed(arguments, progress); !failure.empty()) {
+            const bool expected = is_finding(failure);
+            std::puts(expected ? "found" : "that is no finding of the planted bug");
+            return expected ? 0 : 1;
+        }
+    }
+    std::puts("the planted bug was not found");
+    return 1;
+}
+
+int run_seeds(const Arguments& arguments, Progress& progress) {
+    for (; progress.seed < arguments.first + arguments.seeds; ++progress.seed) {
+        run_seed(arguments, progress);
+        if (progress.seed % 1000 == 0) {
+            std::fprintf(stderr, "at seed %llu, %llu s\n", progress.seed, progress.seconds());
+        }
+        if (arguments.seconds_max != 0 && progress.seconds() >= arguments.seconds_max) {
+            break;
+        }
+    }
+    const std::string missed = progress.totals.too_few(arguments.workload);
+    std::printf("%s%s%llu seeds failed\n", progress.totals.text().c_str(), missed.c_str(),
+                progress.failed);
+    return missed.empty() && progress.failed == 0 ? 0 : 1;
+}
+
+// A check of the code under test ends its process: another one goes on behind that seed.
+int supervise(const Arguments& arguments, Progress& progress) {
+    const auto work = hunting ? hunt : run_seeds;
+    if (arguments.seeds == 1) {
+        return work(arguments, progress);  // where a debugger finds it
+    }
+    while (true) {
+        const pid_t child = fork();
+        if (child == 0) {
+            prctl(PR_SET_PDEATHSIG, SIGKILL);
+            return work(arguments, progress);
+        }
+        int status = 0;
+        if (child < 0 || waitpid(child, &status, 0) != child) {
+            std::perror("cluster_sim");
+            return 2;
+        }
+        if (WIFEXITED(status)) {
+            return WEXITSTATUS(status);
+        }
+        std::printf("seed %llu FAILED: ended by signal %d\n", progress.seed, WTERMSIG(status));
+        ++progress.failed;
+        if (hunting || progress.seed++ >= arguments.first + arguments.seeds) {
+            return 1;
+        }
+    }
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
     Arguments arguments;
     if (!parse(argc, argv, arguments)) {
-        std::fprintf(
-            stderr,
-            "usage: cluster_sim [--seeds N] [--first S] [--seconds T] | --seed S [--trace]\n");
+        std::fputs(
+            "usage: cluster_sim [--light] [--bug NAME] [--seeds N] [--first S] [--seconds T]\n"
+            "       cluster_sim [--light] --seed S [--trace]\n",
+            stderr);
         return 2;
     }
-    std::signal(SIGABRT, on_abort);
-    const auto begun = std::chrono::steady_clock::now();
-    RunTotals totals;
-    for (std::uint64_t seed = arguments.first; seed < arguments.first + arguments.seeds; ++seed) {
-        current_seed = seed;
-        RunOptions options;
-        options.seed = seed;
-        options.trace_lines = arguments.trace ? arguments.lines : 0;
-        RunResult result = run_cluster(options);
-        totals.add(result.totals);
-        if (arguments.trace) {
-            print_trace(result);
-        }
-        if (!result.failure.empty()) {
-            std::printf("seed %llu FAILED: %s\n(%s)\n", static_cast<unsigned long long>(seed),
-                        result.failure.c_str(), result.settings.c_str());
-            if (hunting) {
-                const bool expected = is_finding(result.failure);
-                std::printf(expected ? "found\n" : "that is no finding of the planted bug\n");
-                return expected ? 0 : 1;
-            }
-            if (!arguments.trace) {
-                options.trace_lines = arguments.lines;
-                result = run_cluster(options);
-                print_trace(result);
-                std::printf("again: cluster_sim --seed %llu --trace\n",
-                            static_cast<unsigned long long>(seed));
-            }
-            return 1;
-        }
-        const auto spent = std::chrono::duration_cast<std::chrono::seconds>(
-            std::chrono::steady_clock::now() - begun);
-        if (totals.runs % 10 == 0 || seed == arguments.first) {
-            std::fprintf(stderr, "%llu runs, %lld s\n",
-                         static_cast<unsigned long long>(totals.runs),
-                         static_cast<long long>(spent.count()));
-        }
-        if (arguments.seconds_max != 0 &&
-            static_cast<std::uint64_t>(spent.count()) >= arguments.seconds_max) {
-            break;
-        }
+    std::setvbuf(stdout, nullptr, _IOLBF, 0);
+    void* shared =
+        mmap(nullptr, sizeof(Progress), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (shared == MAP_FAILED) {
+        std::perror("cluster_sim");
+        return 2;
     }
-    std::printf("%s", totals.text().c_str());
-    if (hunting) {
-        std::printf("the planted bug was not found\n");
-        return 1;
-    }
-    const std::string missed = totals.too_few();
-    std::printf("%s", missed.c_str());
-    return missed.empty() ? 0 : 1;
+    auto* progress = new (shared) Progress;
+    progress->seed = arguments.first;
+    return supervise(arguments, *progress);
 }

@@ -225,11 +225,16 @@ void SimDevice::connect() {
     const bool v5 = options_.version == mqtt::Version::k5;
     wiping_ = wiping_ || (options_.persistent && v5 && has_session_ && !fleet_.finishing &&
                           random.chance(1, 40));
-    clean_ = !options_.persistent || wiping_;
     // Whether a session with an expiry is still there may be unsure; before its time it must be.
     const TimeUs expiry = options_.expiry_s * kSecond;
     may_have_expired_ = options_.persistent && options_.expiry_s != ~0U &&
                         world_.now() - known_at_ + kTimeSlack > expiry * 9 / 10;
+    // A CONNECT without an answer may have made a new session in the place of one that expired.
+    // That one is "present" too, and knows nothing of the QoS 2 publishes under way.
+    wiping_ = wiping_ || (may_have_expired_ && unsure_ &&
+                          std::any_of(outgoing_.begin(), outgoing_.end(),
+                                      [](const Outgoing& out) { return out.qos == 2; }));
+    clean_ = !options_.persistent || wiping_;
     certain_ = clean_ || (!unsure_ && !may_have_expired_);
     expected_ = !clean_ && has_session_;
     mqtt::Connect packet;
@@ -417,7 +422,7 @@ void SimDevice::greet() {
     out.topic = "w/" + options_.name + "/here";
     out.packet_id = free_packet_id();
     if (risen) {
-        fleet_.presence[out.id] = {who_, connection_, world_.now(), false};
+        fleet_.presence[out.id] = {who_, connection_, connected_at_, false};
     }
     outgoing_.push_back(std::move(out));
     send_publish(outgoing_.back());

@@ -6,21 +6,25 @@
 namespace causeway::sim {
 
 Faults::Faults(World& world, Network& network, Nodes& nodes, const NodeSettings& settings)
-    : world_(world), network_(network), nodes_(nodes), settings_(settings) {
-    for (const auto& node : nodes_) {
-        node->on_snapshot_step(
-            [this](SimNode& at, SnapshotStep step) { on_snapshot_step(at, step); });
-    }
+    : world_(world), network_(network), nodes_(nodes), settings_(settings) {}
+
+void Faults::add(SimNode& node) {
+    nodes_.push_back(&node);
+    network_.add(node.id(), node);
+    node.set_rate(world_.random.between(950, 1050));
+    node.on_snapshot_step([this](SimNode& at, SnapshotStep step) { on_snapshot_step(at, step); });
 }
 
 void Faults::start() {
-    world_.after(1 * kSecond, [this] { next(); });
+    // Now and then before the founders have met.
+    world_.after(world_.random.chance(1, 8) ? 600 * kMs : 2 * kSecond, [this] { next(); });
 }
 
 SimNode* Faults::leader(GroupId set) const {
     for (const auto& node : nodes_) {
-        if (node->alive() && !node->frozen() && node->core()->group(set)->serving()) {
-            return node.get();
+        const replica::Replica* replica = node->replica_of(set);
+        if (replica != nullptr && !node->frozen() && replica->serving()) {
+            return node;
         }
     }
     return nullptr;
@@ -35,9 +39,7 @@ void Faults::heal() {
         node->slow_disk(0);
         node->fill_disk(false);
         node->repair();
-        if (!node->alive()) {
-            node->start();
-        }
+        node->start();
     }
 }
 
@@ -68,7 +70,7 @@ void Faults::next() {
         case 10:
             return jump_clock();
         case 11:
-            return fill_disk();
+            return world_.random.chance(1, 2) ? fill_disk() : flicker_disk();
         case 12:
             return damage();
         default:
@@ -121,7 +123,8 @@ void Faults::crash_all() {
 void Faults::cut_some() {
     Random& random = world_.random;
     ++totals.cuts;
-    const SimNode& node = any_node();
+    const SimNode* led = random.chance(1, 2) ? leader(any_set()) : nullptr;
+    const SimNode& node = led != nullptr ? *led : any_node();
     const SimNode& other = any_node();
     const bool alone = random.chance(1, 2);
     const bool both = random.chance(1, 2);
@@ -184,6 +187,22 @@ void Faults::fill_disk() {
     world_.after(world_.delay(100 * kMs, 5 * kSecond), [&node] { node.fill_disk(false); });
 }
 
+// A leader's slow disk is full and has room in turns, so that it takes publishes again while the
+// refusals of earlier ones are still under way.
+void Faults::flicker_disk() {
+    SimNode* led = leader(any_set());
+    SimNode& node = led != nullptr ? *led : any_node();
+    ++totals.full_disks;
+    world_.note("the disk of node " + std::to_string(node.id().value()) + " is nearly full");
+    node.slow_disk(world_.delay(50 * kMs, 300 * kMs));
+    TimeUs at = 0;
+    for (const bool full : {true, false, true, false, true, false}) {
+        world_.after(at, [this, &node, full] { node.fill_disk(full && !healed_); });
+        at += world_.delay(200 * kMs, 800 * kMs);
+    }
+    world_.after(at, [&node] { node.slow_disk(0); });
+}
+
 // A damaged record: the node stops and says where, the others go on. One at a time, for a majority.
 void Faults::damage() {
     const bool none = std::none_of(nodes_.begin(), nodes_.end(),
@@ -203,6 +222,12 @@ void Faults::damage() {
     }
 }
 
+void Faults::put_clocks_right() {
+    for (const auto& node : nodes_) {
+        node->set_wall(0);
+    }
+}
+
 // One clock is wrong, by an hour at most; the others are put right, and nobody remembers what they
 // said before. A node alone has nothing to compare its clock with when it starts: there an hour
 // that the clock jumps has passed.
@@ -214,11 +239,9 @@ void Faults::jump_clock() {
     const auto jump = [&](std::uint64_t span) {
         return static_cast<std::int64_t>(random.below(span)) - static_cast<std::int64_t>(span / 2);
     };
-    for (const auto& node : nodes_) {
-        node->set_wall(0);
-    }
+    put_clocks_right();
     const std::uint64_t span = random.chance(1, 2) ? 2 * kHourMs : 240'000;
-    if (nodes_.size() == 1) {
+    if (settings_.founders == 1) {
         any_node().set_wall(jump(1'000));  // nobody else's clock is gone by
         ++totals.clock_jumps;
         return;
@@ -234,10 +257,13 @@ void Faults::jump_clock() {
 // A crash at a step of a snapshot, more often where a moment is all there is.
 void Faults::on_snapshot_step(SimNode& node, SnapshotStep step) {
     const bool installing = step == SnapshotStep::kInstalled || step == SnapshotStep::kLogged;
-    if (healed_ || !world_.random.chance(1, installing ? 4 : 60)) {
+    const bool erasing = step == SnapshotStep::kErasing;
+    if (healed_ || !world_.random.chance(1, installing || erasing ? 4 : 60)) {
         return;
     }
-    ++(installing ? totals.crashes_in_install : totals.crashes_in_transfer);
+    ++(erasing      ? totals.crashes_in_erasure
+       : installing ? totals.crashes_in_install
+                    : totals.crashes_in_transfer);
     world_.after(0, [this, &node] {
         if (node.alive()) {
             node.crash(world_.random.chance(1, 2));

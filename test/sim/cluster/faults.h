@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <vector>
 
 #include "test/sim/cluster/network.h"
@@ -22,19 +21,23 @@ struct FaultTotals {
     std::uint64_t damages = 0;              // a bit of a log
     std::uint64_t crashes_in_transfer = 0;  // of a snapshot, on either side
     std::uint64_t crashes_in_install = 0;   // between the new table and the log that knows of it
+    std::uint64_t crashes_in_erasure = 0;
     std::uint64_t programs_put_back = 0;
-    std::uint64_t upgrades_finished = 0;
 };
 
 class Faults {
 public:
-    using Nodes = std::vector<std::unique_ptr<SimNode>>;
+    // Those that have a number and are not given up.
+    using Nodes = std::vector<SimNode*>;
     Faults(World& world, Network& network, Nodes& nodes, const NodeSettings& settings);
 
+    // Effect: the node is on the network, and faults befall it too.
+    void add(SimNode& node);
     // Effect: from now on one fault after another.
     void start();
     // Effect: no more of them; every node runs, every link and disk is well.
     void heal();
+    void put_clocks_right();
     // The node that serves the set; null: none.
     [[nodiscard]] SimNode* leader(GroupId set) const;
 
@@ -50,13 +53,15 @@ private:
     void transfer();
     void slow_disk();
     void fill_disk();
+    void flicker_disk();
     void damage();
     void jump_clock();
     void on_snapshot_step(SimNode& node, SnapshotStep step);
     void restart_later(SimNode& node);
     [[nodiscard]] SimNode& any_node() { return *nodes_[world_.random.below(nodes_.size())]; }
+    // Or the control group.
     [[nodiscard]] GroupId any_set() {
-        return GroupId(static_cast<std::uint32_t>(1 + world_.random.below(settings_.sets)));
+        return GroupId(static_cast<std::uint32_t>(world_.random.below(settings_.sets + 1)));
     }
 
     World& world_;

@@ -3,28 +3,36 @@
 namespace causeway::sim {
 
 void Network::send(NodeId from, NodeId to, std::string bytes) {
-    Way& way = this->way(from, to);
-    if (!way.up) {
-        return;
+    if (const Way& way = this->way(from, to); way.open) {
+        deliver(from, to, Packet{{from, way.connection}, std::move(bytes)});
     }
-    if (way.blocked) {
-        way.held.push_back(std::move(bytes));
-        return;
-    }
-    deliver(from, to, std::move(bytes));
 }
 
-void Network::deliver(NodeId from, NodeId to, std::string bytes) {
+void Network::reply(NodeId from, const Link& over, std::string bytes) {
+    deliver(from, over.from, Packet{over, std::move(bytes)});
+}
+
+void Network::deliver(NodeId from, NodeId to, Packet packet) {
     Way& way = this->way(from, to);
+    if (way.blocked) {
+        way.held.push_back(std::move(packet));
+        return;
+    }
     const TimeUs delay = way.lane.next(
         world_.now(), way.extra + world_.delay(options_.delay_min, options_.delay_max));
-    world_.after(delay, [this, from, to, connection = way.connection,
-                         bytes = std::move(bytes)]() mutable {
-        if (this->way(from, to).connection == connection) {
-            ends_.at(to)->later(0, [end = ends_.at(to), from, bytes = std::move(bytes)]() mutable {
-                end->on_bytes(from, std::move(bytes));
-            });
+    world_.after(delay, [this, from, to, packet = std::move(packet)]() mutable {
+        const Way& dialed = packet.over.from == from ? this->way(from, to) : this->way(to, from);
+        if (dialed.connection != packet.over.number) {
+            return;
         }
+        NetworkEnd* end = ends_.at(to);
+        if (!end->frozen()) {
+            end->on_bytes(from, packet.over, packet.bytes);
+            return;
+        }
+        end->later(0, [end, from, packet = std::move(packet)] {
+            end->on_bytes(from, packet.over, packet.bytes);
+        });
     });
 }
 
@@ -47,26 +55,27 @@ void Network::try_connect(NodeId from, NodeId to) {
     }
     const bool reachable = ends_.at(to)->alive() && !stopped_[to] && !way.blocked &&
                            !this->way(to, from).blocked && !stopped_[from];
-    if (!reachable) {
+    if (!reachable || !ends_.at(from)->knows(to) || !ends_.at(to)->knows(from)) {
         dial(from, to, world_.delay(50 * kMs, options_.backoff_max));
         return;
     }
     way.up = true;
     ++way.connection;
-    way.held.clear();
     NetworkEnd* receiver = ends_.at(to);
     if (way.down_owed) {
         way.down_owed = false;
         receiver->later(0, [receiver, from] { receiver->on_peer_down(from); });
     }
-    receiver->later(0, [receiver, from] { receiver->on_peer_up(from); });
     NetworkEnd* sender = ends_.at(from);
-    sender->later(world_.delay(options_.delay_min, options_.delay_max),
-                  [this, sender, from, to, connection = way.connection] {
-                      if (this->way(from, to).connection == connection) {
-                          sender->on_connected(to);
-                      }
-                  });
+    receiver->later(0, [receiver, hello = sender->greeting()] { receiver->on_peer_up(hello); });
+    sender->later(
+        world_.delay(options_.delay_min, options_.delay_max),
+        [this, sender, from, to, connection = way.connection, hello = receiver->greeting()] {
+            if (this->way(from, to).connection == connection) {
+                this->way(from, to).open = true;
+                sender->on_connected(hello);
+            }
+        });
 }
 
 void Network::close(NodeId from, NodeId to, TimeUs told_from, TimeUs told_to) {
@@ -74,9 +83,8 @@ void Network::close(NodeId from, NodeId to, TimeUs told_from, TimeUs told_to) {
     if (!way.up) {
         return;
     }
-    way.up = false;
+    way.up = way.open = false;
     const std::uint64_t closed = ++way.connection;
-    way.held.clear();
     way.down_owed = true;
     NetworkEnd* sender = ends_.at(from);
     sender->later(told_from, [this, sender, from, to] {
@@ -101,6 +109,9 @@ void Network::started(NodeId id) {
             way(id, peer).dialing = false;
             way(peer, id).down_owed = false;  // whoever was told is dead
             dial(id, peer, world_.delay(1 * kMs, 100 * kMs));
+            if (way(peer, id).connection == 0) {  // it may be new
+                dial(peer, id, world_.delay(1 * kMs, 100 * kMs));
+            }
         }
     }
 }
@@ -138,10 +149,8 @@ void Network::block(NodeId from, NodeId to, bool blocked) {
     }
     way.blocked = blocked;
     if (!blocked) {
-        std::deque<std::string> held;
-        held.swap(way.held);
-        for (std::string& bytes : held) {
-            deliver(from, to, std::move(bytes));
+        for (Packet& packet : std::exchange(way.held, {})) {
+            deliver(from, to, std::move(packet));
         }
         return;
     }
@@ -171,19 +180,6 @@ void Network::heal() {
         }
     }
     options_.backoff_max = 200 * kMs;
-}
-
-bool Network::whole() const {
-    for (const auto& [from, end] : ends_) {
-        for (const auto& [to, other] : ends_) {
-            const auto way = ways_.find({from, to});
-            if (from != to && end->alive() && other->alive() &&
-                (way == ways_.end() || !way->second.up)) {
-                return false;
-            }
-        }
-    }
-    return true;
 }
 
 }  // namespace causeway::sim

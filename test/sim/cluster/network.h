@@ -1,33 +1,45 @@
 // The connections between simulated nodes, as cluster/link makes them: each node dials every other
-// one and speaks on that connection only. Frames of a connection arrive in order, or it is reset
-// and everything under way is lost; then both ends are told, each in its own time. What is cut in
-// one direction stays in the kernel's buffers until the cut ends or the link has been silent too
-// long.
+// one that it knows and speaks on that connection only; just the replies to its calls come back.
+// Frames of a connection arrive in order, or it is reset and everything under way is lost; then
+// both ends are told, each in its own time. What is cut in one direction stays in the kernel's
+// buffers until the cut ends or the link has been silent too long.
 #pragma once
 
+#include <array>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "cluster/node/peer_gate.h"
 #include "core/base/tagged.h"
 #include "test/sim/cluster/world.h"
 
 namespace causeway::sim {
+
+// The connection that one node has made to another, until it is reset.
+struct Link {
+    NodeId from;
+    std::uint64_t number = 0;
+};
 
 // An end of the network: a node.
 class NetworkEnd {
 public:
     virtual ~NetworkEnd() = default;
     [[nodiscard]] virtual bool alive() const = 0;
+    [[nodiscard]] virtual bool frozen() const = 0;
+    // Whether it dials this node, and takes its handshake. Only while it is alive, as the next.
+    [[nodiscard]] virtual bool knows(NodeId peer) const = 0;
+    [[nodiscard]] virtual node::Greeting greeting() const = 0;
     // Effect: the action happens on the node's core loop, unless the process has died until then.
-    virtual void later(TimeUs delay, Action action) = 0;
-    virtual void on_connected(NodeId peer) = 0;
+    virtual void later(TimeUs delay, Action&& action) = 0;
+    virtual void on_connected(const node::Greeting& peer) = 0;
     virtual void on_disconnected(NodeId peer) = 0;
-    virtual void on_peer_up(NodeId peer) = 0;
+    virtual void on_peer_up(const node::Greeting& peer) = 0;
     virtual void on_peer_down(NodeId peer) = 0;
-    virtual void on_bytes(NodeId from, std::string bytes) = 0;
+    virtual void on_bytes(NodeId from, const Link& over, const std::string& bytes) = 0;
 };
 
 struct NetworkOptions {
@@ -43,6 +55,7 @@ public:
 
     void add(NodeId id, NetworkEnd& end) { ends_[id] = &end; }
     void send(NodeId from, NodeId to, std::string bytes);
+    void reply(NodeId from, const Link& over, std::string bytes);
 
     // The process began; it dials.
     void started(NodeId id);
@@ -57,30 +70,36 @@ public:
     void slow(NodeId from, NodeId to, TimeUs extra);
     void reset(NodeId from, NodeId to);
     void heal();
-    [[nodiscard]] bool whole() const;  // every way between living nodes is open
+    [[nodiscard]] bool is_open(NodeId from, NodeId to) { return way(from, to).open; }
 
 private:
+    static constexpr std::size_t kIdsMax = 16;
+    struct Packet {
+        Link over;
+        std::string bytes;
+    };
     struct Way {
         std::uint64_t connection = 0;  // changes with every reset
         bool up = false;
+        bool open = false;  // and the sender knows that it is up
         bool dialing = false;
         bool down_owed = false;  // the receiver has not been told of the last end yet
         bool blocked = false;
         std::uint64_t blocked_since = 0;  // number of the blockade
         TimeUs extra = 0;
         Lane lane;
-        std::deque<std::string> held;
+        std::vector<Packet> held;
     };
-    Way& way(NodeId from, NodeId to) { return ways_[{from, to}]; }
+    Way& way(NodeId from, NodeId to) { return ways_.at(from.value()).at(to.value()); }
     void dial(NodeId from, NodeId to, TimeUs delay);
     void try_connect(NodeId from, NodeId to);
-    void deliver(NodeId from, NodeId to, std::string bytes);
+    void deliver(NodeId from, NodeId to, Packet packet);
     void close(NodeId from, NodeId to, TimeUs told_from, TimeUs told_to);
 
     World& world_;
     NetworkOptions options_;
     std::map<NodeId, NetworkEnd*> ends_;
-    std::map<std::pair<NodeId, NodeId>, Way> ways_;
+    std::array<std::array<Way, kIdsMax>, kIdsMax> ways_;
     std::map<NodeId, std::uint64_t> stops_;
     std::map<NodeId, bool> stopped_;
     std::uint64_t blockades_ = 0;

@@ -3,10 +3,9 @@
 #include <algorithm>
 #include <limits>
 
+#include <absl/strings/str_cat.h>
+
 #include "cluster/wire/codec.h"
-#include "cluster/wire/frame_reader.h"
-#include "core/base/check.h"
-#include "core/replica/snapshot_install.h"
 
 namespace causeway::sim {
 namespace {
@@ -18,16 +17,19 @@ constexpr std::uint64_t kWallStart = 1'800'000'000'000;
 
 }  // namespace
 
-SimNode::SimNode(World& world, Network& network, ClusterChecker& checker, Router& router,
-                 const NodeSettings& settings, NodeId id)
-    : world_(world),
-      network_(network),
-      checker_(checker),
-      router_(router),
-      settings_(settings),
+SimNode::SimNode(const Surroundings& around, NodeId id, std::string name, control::Roles roles)
+    : world_(around.world),
+      network_(around.network),
+      checker_(around.checker),
+      control_check_(around.control_check),
+      router_(around.router),
+      settings_(around.settings),
       id_(id),
+      name_(std::move(name)),
+      roles_(roles),
       disk_(std::make_unique<SimDisk>()),
-      uuid_(world.random.next() | 1U) {
+      files_(std::make_unique<SimDisk>()),
+      uuid_(world_.random.next() | 1U) {
     for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
         kvs_.try_emplace(GroupId(set));
     }
@@ -44,188 +46,45 @@ node::Core* SimNode::core() { return process_ ? process_->core.get() : nullptr; 
 SimGateway* SimNode::gateway() { return process_ ? process_->gateway.get() : nullptr; }
 state::Machine& SimNode::machine(GroupId set) { return process_->states.at(set)->machine(); }
 
+replica::Replica* SimNode::replica_of(GroupId group) {
+    if (!process_) {
+        return nullptr;
+    }
+    if (group == control::kControlGroup) {
+        return process_->control->group().replica();
+    }
+    node::Group* set = process_->core->group(group);
+    return set == nullptr ? nullptr : &set->replica();
+}
+
 // --- the process -------------------------------------------------------------------------------
 
-void SimNode::later(TimeUs delay, Action action) {
-    if (!process_) {
-        return;
+void SimNode::later(TimeUs delay, Action&& action) {
+    if (process_) {
+        world_.after(delay, std::move(action), &life_);
     }
-    world_.after(delay, [this, incarnation = incarnation_, action = std::move(action)]() mutable {
-        if (incarnation != incarnation_) {
-            return;
-        }
-        if (frozen_) {
-            deferred_.push_back(std::move(action));
-        } else {
-            action();
-        }
-    });
 }
 
 void SimNode::freeze() {
-    if (process_ && !frozen_) {
-        frozen_ = true;
+    if (process_ && !life_.frozen) {
+        life_.frozen = true;
         network_.stopped(id_);
     }
 }
 
 void SimNode::thaw() {
-    if (!frozen_) {
+    if (!life_.frozen) {
         return;
     }
-    frozen_ = false;
+    life_.frozen = false;
     network_.resumed(id_);
     std::deque<Action> deferred;
-    deferred.swap(deferred_);
+    deferred.swap(life_.deferred);
     for (Action& action : deferred) {
         if (process_) {
             action();
         }
     }
-}
-
-bool SimNode::open_log() {
-    wal::LogOptions options;
-    options.segment_bytes = settings_.segment_bytes;
-    options.log_id = uuid_;
-    options.fill_slice_bytes = 64U << 10;
-    fill_disk(false);  // without room there is no start
-    auto log = wal::Log::open(*disk_, options);
-    if (!log && damage_ && log.error().fault == wal::LogFault::kCorrupt &&
-        log.error().file == damage_->file) {
-        world_.note("node " + std::to_string(id_.value()) + " stops: " + log.error().text());
-        ++totals.damaged_stops;
-        process_.reset();
-        return false;
-    }
-    if (!log || damage_) {
-        world_.fail(damage_ ? "I17: node " + std::to_string(id_.value()) +
-                                  " does not notice that its log is damaged"
-                            : "I17: node " + std::to_string(id_.value()) +
-                                  " cannot use its log: " + log.error().text());
-        return false;
-    }
-    process_->log = std::move(*log);
-    return true;
-}
-
-// A crash between installing a snapshot and logging it: the log is told now.
-bool SimNode::record_snapshot(GroupId set) {
-    wal::Log& log = *process_->log;
-    auto unrecorded = replica::unrecorded_snapshot(set, replica::summary_of(log, set),
-                                                   kvs_.at(set).snapshot_meta());
-    if (!unrecorded) {
-        world_.fail("the origin of a table is damaged: " + unrecorded.error().message);
-        return false;
-    }
-    if (*unrecorded) {
-        ++totals.snapshots_recorded_late;
-        checker_.appending(id_, **unrecorded);
-        log.run_jobs();
-        CW_CHECK(log.stage(**unrecorded).has_value() && log.commit().has_value());
-        checker_.durable(id_, **unrecorded);
-    }
-    return true;
-}
-
-// As Node::Runtime::open_set.
-bool SimNode::open_set(GroupId set) {
-    MemoryKv& kv = kvs_.at(set);
-    auto machine = std::make_unique<state::Machine>(kv);
-    if (const auto loaded = machine->load(); !loaded) {
-        world_.fail("a table is damaged: " + loaded.error().message);
-        return false;
-    }
-    raft::Configuration bootstrap;
-    for (std::uint64_t node = 1; node <= settings_.nodes; ++node) {
-        bootstrap.voters.push_back(NodeId(node));
-    }
-    wal::Log& log = *process_->log;
-    if (!replica::knows(log, set) && kv.applied().value() == 0) {
-        const wal::Batch batch = replica::bootstrap_batch(set, bootstrap);
-        log.run_jobs();
-        CW_CHECK(log.stage(batch).has_value() && log.commit().has_value());
-    }
-    note_table(set);
-    checker_.recovered(id_, set, log);
-    if (!record_snapshot(set)) {
-        return false;
-    }
-    auto start = replica::start_of(log, set, kv.applied(), bootstrap);
-    if (!start) {
-        world_.fail("I17: a set cannot start: " + start.error().message);
-        return false;
-    }
-    auto& reader = process_->readers[set];
-    reader = std::make_unique<replica::WalReader>(log, set);
-    replica::ReplicaOptions options;
-    options.group = set;
-    options.raft.id = id_;
-    options.raft.seed = world_.random.next();
-    options.raft.entry_bytes_max = 320U << 10;
-    options.raft.unapplied_bytes_max = settings_.unapplied_bytes_max;
-    options.raft.message_bytes_max = settings_.message_bytes_max;
-    options.entry_bytes_max = settings_.entry_bytes_max;
-    options.appends_max = settings_.appends_max;
-    if (const auto sound = raft::check_start(options.raft, *start, *reader); !sound) {
-        world_.fail("I17: a set must not start: " + sound.error().message);
-        return false;
-    }
-    process_->core->add_group(options, *start, *reader, *machine);
-    process_->states[set] =
-        std::make_unique<replica::SetState>(set, std::move(machine), *this, settings_.ring, 3);
-    return true;
-}
-
-void SimNode::start() {
-    CW_CHECK(!process_);
-    ++incarnation_;
-    ++totals.starts;
-    boot_ += 1 + world_.random.below(3);
-    frozen_ = false;
-    deferred_.clear();
-    process_ = std::make_unique<Process>();
-    process_->disk_watch.emplace(settings_.segment_bytes, settings_.segment_bytes);
-    world_.note("node " + std::to_string(id_.value()) + " starts");
-    if (!open_log()) {
-        return;
-    }
-    node::CoreOptions options;
-    options.self = id_;
-    options.uuid = uuid_;
-    options.boot = boot_;
-    for (const auto& [set, kv] : kvs_) {
-        options.sets.push_back(set);
-    }
-    options.nodes = settings_.nodes;
-    options.slots = SlotMap::even(GroupId(1), settings_.sets);
-    process_->core = std::make_unique<node::Core>(options, *this, router_, *this);
-    process_->core->view().limits.inbox_messages_max = 100'000;
-    process_->core->view().level = cluster_level_;
-    for (const auto& [set, kv] : kvs_) {
-        if (!open_set(set)) {
-            return;
-        }
-    }
-    node::StreamsOptions streams;
-    streams.sets = options.sets;
-    streams.slots = options.slots;
-    streams.window_commands = settings_.window_commands;
-    process_->gateway = std::make_unique<SimGateway>(world_, *this, streams, settings_.limits,
-                                                     world_.random.next());
-    later(0, [this] {
-        process_->core->on_new_loop(0);
-        turn();
-    });
-    if (settings_.nodes == 1) {
-        for (const auto& [set, group] : process_->core->groups()) {
-            group->replica().campaign();
-        }
-    }
-    turn();
-    tick();
-    later(world_.random.below(kMaintenance), [this] { maintain(); });
-    network_.started(id_);
 }
 
 void SimNode::crash(bool power) {
@@ -241,11 +100,12 @@ void SimNode::crash(bool power) {
         }
         disk_ = power ? disk_->crash(world_.random) : disk_->kill();
     }
+    files_ = power ? files_->crash(world_.random) : files_->kill();
     set_capacity();
     // Not under the process any more: its gateway tells its devices.
-    ++incarnation_;
-    frozen_ = false;
-    deferred_.clear();
+    ++life_.incarnation;
+    life_.frozen = false;
+    life_.deferred.clear();
     if (process_->gateway) {
         process_->gateway->die(power);
     }
@@ -289,30 +149,45 @@ void SimNode::turn() {
     process_->turn_pending = true;
     later(world_.random.below(50), [this] {
         process_->turn_pending = false;
-        process_->core->end_turn();
-        observe();
+        end_turn();
     });
 }
 
-void SimNode::observe() {
+void SimNode::end_turn() {
+    process_->core->end_turn();
     for (const auto& [set, group] : process_->core->groups()) {
-        const replica::Replica& replica = group->replica();
-        if (replica.leader() == id_) {
-            checker_.leads(id_, set, replica.term());
-            if (group->serving()) {
-                checker_.serves(id_, set, replica.term(), replica.status().applied);
-            }
-            if (world_.random.chance(1, 8)) {
-                checker_.status(id_, set, replica.status());
-            }
-        }
+        observe(group->replica());
+    }
+    if (const replica::Replica* control = process_->control->group().replica()) {
+        observe(*control);
+    }
+}
+
+void SimNode::observe(const replica::Replica& replica) {
+    if (!replica.raft().leads()) {
+        return;
+    }
+    const GroupId group = replica.group();
+    const Term term = replica.term();
+    if (std::exchange(process_->led[group], term) != term) {
+        world_.note(absl::StrCat("node ", id_.value(), " leads set ", group.value()));
+        checker_.leads(id_, group, term);
+    }
+    if (replica.serving() && std::exchange(process_->served[group], term) != term) {
+        checker_.serves(id_, group, term, replica.status().applied);
+    }
+    if (world_.random.chance(1, 8)) {
+        checker_.status(id_, group, replica.status());
     }
 }
 
 void SimNode::tick() {
     later(kNodeTick * 1000 / rate_, [this] {
+        process_->ticked_with_old_rules = rules_active() != model().active_rules;
         process_->core->on_tick();
-        turn();
+        if (!process_->turn_pending) {
+            end_turn();
+        }
         tick();
     });
 }
@@ -322,23 +197,29 @@ void SimNode::tick() {
 void SimNode::maintain() {
     later(kMaintenance, [this] { maintain(); });
     watch_disk();
+    keep_level_mark();
+    watch_departures();
     if (!world_.random.chance(kMaintenance, settings_.flush_every)) {
         return;
     }
-    for (auto& [set, kv] : kvs_) {
+    for (const auto& [set, group] : process_->core->groups()) {
+        MemoryKv& kv = kvs_.at(set);
         kv.flush();
         note_table(set);
-        node::Group& group = *process_->core->group(set);
-        replica::Replica& replica = group.replica();
-        std::uint64_t upto =
-            std::min({kv.flushed_applied(), replica.applied(), group.compaction_limit()}).value();
-        upto -= std::min(upto, settings_.kept_entries);
-        if (auto batch = replica.compact(Index(upto))) {
-            ++totals.compactions;
-            append(set, 0, std::move(*batch));
-        }
+        compact(group->replica(), std::min(kv.flushed_applied(), group->compaction_limit()));
+    }
+    if (node::ControlGroup& control = process_->control->group(); control.replica() != nullptr) {
+        compact(*control.replica(), control.compaction_limit());
     }
     turn();
+}
+
+void SimNode::compact(replica::Replica& replica, Index limit) {
+    const std::uint64_t upto = std::min(limit, replica.applied()).value();
+    if (auto batch = replica.compact(Index(upto - std::min(upto, settings_.kept_entries)))) {
+        ++totals.compactions;
+        append(replica.group(), 0, std::move(*batch));
+    }
 }
 
 void SimNode::watch_disk() {
@@ -355,8 +236,10 @@ void SimNode::fill_disk(bool full) {
 }
 
 void SimNode::set_capacity() {
-    disk_->set_capacity(disk_full_ ? disk_->used_bytes()
-                                   : std::numeric_limits<std::uint64_t>::max());
+    for (SimDisk* disk : {disk_.get(), files_.get()}) {
+        disk->set_capacity(disk_full_ ? disk->used_bytes()
+                                      : std::numeric_limits<std::uint64_t>::max());
+    }
 }
 
 bool SimNode::crash_damaged() {
@@ -388,10 +271,7 @@ bool SimNode::crash_damaged() {
 bool SimNode::refuses(const Damage& damage) const {
     const std::unique_ptr<SimDisk> copy = disk_->kill();
     copy->flip_bit(damage.file, damage.offset, damage.bit);
-    wal::LogOptions options;
-    options.segment_bytes = settings_.segment_bytes;
-    options.log_id = uuid_;
-    const auto log = wal::Log::open(*copy, options);
+    const auto log = wal::Log::open(*copy, log_options());
     return !log && log.error().fault == wal::LogFault::kCorrupt;
 }
 
@@ -403,8 +283,8 @@ void SimNode::repair() {
 }
 
 void SimNode::transfer(GroupId set, NodeId to) {
-    if (process_ && !frozen_) {
-        process_->core->group(set)->replica().transfer_leadership(to);
+    if (process_ && !life_.frozen) {
+        replica_of(set)->transfer_leadership(to);
         turn();
     }
 }
@@ -413,7 +293,15 @@ void SimNode::transfer(GroupId set, NodeId to) {
 
 void SimNode::append(GroupId group, std::uint64_t seq, wal::Batch batch) {
     checker_.appending(id_, batch);
-    process_->to_append.push_back(Append{group, seq, std::move(batch)});
+    const std::uint64_t bytes_max = process_->log->batch_bytes_max();
+    if (wal::Log::staged_bytes_of(batch) <= bytes_max) {
+        process_->to_append.push_back(Append{group, seq, std::move(batch)});
+    } else {
+        for (wal::Batch& part : wal::in_parts(std::move(batch), bytes_max)) {
+            process_->to_append.push_back(Append{group, 0, std::move(part)});
+        }
+        process_->to_append.back().seq = seq;
+    }
     begin_commit();
 }
 
@@ -481,7 +369,12 @@ void SimNode::finish_commit() {
     std::vector<Append> done;
     done.swap(process_->committing);
     for (const Append& append : done) {
-        checker_.durable(id_, append.batch);
+        if (append.group.value() <= settings_.sets) {  // else it is the record of a departure
+            checker_.durable(id_, append.batch);
+        }
+        if (append.done) {
+            later(process_->appended.next(world_.now(), world_.random.below(100)), append.done);
+        }
         if (append.batch.replaces_log) {
             step(SnapshotStep::kLogged);
         }
@@ -505,27 +398,15 @@ void SimNode::send(NodeId to, const wire::Frame& frame) {
     }
     if (const auto* raft = std::get_if<wire::RaftFrame>(&frame)) {
         checker_.sending(id_, raft->group, raft->message);
+        check_standing(*raft);
+    }
+    if (!process_->gate->speaks_to(to) || !network_.is_open(id_, to)) {
+        return;
     }
     ++totals.frames;
     std::string bytes;
     wire::append(frame, bytes);
     network_.send(id_, to, std::move(bytes));
-}
-
-void SimNode::on_bytes(NodeId from, std::string bytes) {
-    wire::FrameReader reader;
-    const bool whole = reader.feed(bytes, [&](std::uint8_t type, SharedBytes body) {
-        auto frame = wire::decode(type, body);
-        if (!frame) {
-            return false;
-        }
-        process_->core->on_frame(from, *frame);
-        return true;
-    });
-    if (!whole) {
-        world_.fail("a frame of node " + std::to_string(from.value()) + " is malformed");
-    }
-    turn();
 }
 
 void SimNode::from_loop(node::FromLoop message) {
@@ -554,24 +435,6 @@ void SimNode::tell_loops(const node::ToLoop& message) { tell_loop(0, message); }
 void SimNode::role_changed(GroupId set, bool serving) {
     world_.note("node " + std::to_string(id_.value()) + (serving ? " serves" : " leaves") +
                 " set " + std::to_string(set.value()));
-    turn();
-}
-
-void SimNode::on_connected(NodeId peer) {
-    process_->core->on_connected(peer);
-    turn();
-}
-void SimNode::on_disconnected(NodeId peer) {
-    process_->core->on_disconnected(peer);
-    turn();
-}
-void SimNode::on_peer_up(NodeId peer) {
-    const SimNode& other = *(*peers_)[peer.value() - 1];
-    process_->core->on_peer_up(peer, other.uuid_, other.boot_, other.program_level_);
-    turn();
-}
-void SimNode::on_peer_down(NodeId peer) {
-    process_->core->on_peer_down(peer);
     turn();
 }
 

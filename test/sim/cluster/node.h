@@ -1,6 +1,6 @@
-// A simulated node: the core, the write-ahead log, the applied sides and a gateway as runtime.cc
-// has them on threads, here as events of the world. What a crash leaves is the disk, the flushed
-// tables and the node's number; everything else is a Process and dies.
+// A simulated node: the core, the control group, the write-ahead log, the applied sides and a
+// gateway as runtime.cc has them on threads, here as events of the world. What a crash leaves is
+// the disk and the flushed tables; everything else is a Process and dies.
 #pragma once
 
 #include <cstdint>
@@ -14,11 +14,15 @@
 #include <variant>
 #include <vector>
 
+#include "cluster/node/admission.h"
 #include "cluster/node/core.h"
+#include "cluster/node/departures.h"
 #include "cluster/node/disk_watch.h"
+#include "cluster/node/recovery.h"
 #include "core/replica/wal_reader.h"
 #include "core/wal/log.h"
 #include "test/sim/cluster/checker.h"
+#include "test/sim/cluster/control_check.h"
 #include "test/sim/cluster/gateway.h"
 #include "test/sim/cluster/network.h"
 #include "test/sim/cluster/world.h"
@@ -29,9 +33,10 @@ namespace causeway::sim {
 
 // What every node of a run shares; drawn from the seed.
 struct NodeSettings {
-    std::size_t nodes = 3;
+    std::size_t founders = 3;
     std::uint32_t sets = 1;
     std::uint64_t segment_bytes = 1U << 20;
+    std::uint64_t block_bytes = 4096;
     std::size_t entry_bytes_max = 4U << 10;
     std::size_t unapplied_bytes_max = 384U << 10;
     std::size_t message_bytes_max = 16U << 10;
@@ -47,6 +52,11 @@ struct NodeSettings {
     std::uint64_t kept_entries = 0;  // in the log, behind what is flushed
     std::size_t piece_bytes = 1024;  // of a snapshot
     session::Limits limits;
+    MonoMs round_ms = 500;  // as in ControlOptions, and the next two
+    MonoMs balance_ms = 0;
+    MonoMs finish_upgrade_ms = 0;
+    // Of the founders' first program. Sets rose to level 1 without the control group.
+    std::uint32_t first_level = kLevel;
 };
 
 // Where a snapshot has got to on a node: the places at which a crash leaves something different.
@@ -57,6 +67,7 @@ enum class SnapshotStep : std::uint8_t {
     kAdded,      // it has added a chunk
     kInstalled,  // its table is replaced, its log knows nothing of it
     kLogged,     // its log is told
+    kErasing,    // not of a snapshot: a step in freeing a replica that was moved away
 };
 
 struct NodeTotals {
@@ -70,19 +81,33 @@ struct NodeTotals {
     std::uint64_t snapshots_recorded_late = 0;  // at a start: a crash came before the log was told
     std::uint64_t stalls = 0;                   // commits that waited for space
     std::uint64_t damaged_stops = 0;            // starts refused: a record is damaged
+    std::uint64_t strangers_refused = 0;
+};
+
+// What the nodes of a run live in.
+struct Surroundings {
+    World& world;
+    Network& network;
+    ClusterChecker& checker;
+    ControlCheck& control_check;
+    Router& router;
+    const NodeSettings& settings;
 };
 
 class SimNode final : public node::Ports,
+                      public node::ControlPorts,
+                      public node::DeparturePorts,
                       public replica::SetSink,
                       public Clock,
                       public NetworkEnd,
                       public GatewayHost {
 public:
-    SimNode(World& world, Network& network, ClusterChecker& checker, Router& router,
-            const NodeSettings& settings, NodeId id);
+    // `id` 0: it has yet to join.
+    SimNode(const Surroundings& around, NodeId id, std::string name, control::Roles roles);
     ~SimNode() override;
 
-    // Effect: the process begins. Fails the world when its own data does not let it.
+    // Effect: the process begins, unless it runs or is given up. Fails the world when its own data
+    // does not let it.
     void start();
     // Effect: the process ends. `power`: what was written and not synced is lost in part.
     void crash(bool power);
@@ -105,19 +130,37 @@ public:
     void slow_disk(TimeUs extra) { disk_extra_ = extra; }
     void set_rate(std::uint64_t per_mille) { rate_ = per_mille; }
     void transfer(GroupId set, NodeId to);
-    // The highest level that its program knows, and the one that it takes to be in force.
+    // The highest level that its program knows.
     void set_program_level(std::uint32_t level) { program_level_ = level; }
     [[nodiscard]] std::uint32_t program_level() const { return program_level_; }
-    void set_cluster_level(std::uint32_t level);
+    // Effect: the process ends, and never begins again.
+    void give_up();
+    [[nodiscard]] bool given_up() const { return given_up_; }
+    // Effect: a founder that was given up starts once more, with an empty data directory.
+    void start_emptied();
+
+    // The two ends of a join. `replied` may never be called.
+    [[nodiscard]] control::AddNode application() const;
+    using Replied = absl::AnyInvocable<void(const wire::Reply&)>;
+    void on_join(const SimNode& applicant, Replied replied);
+    void admit(const node::Admission& admission);
+    // Effect: on the core loop, soon, unless the process ends before.
+    void with_control(absl::AnyInvocable<void(node::Control&)> action);
+    // Its data directory says that there is a cluster.
+    [[nodiscard]] bool remembers_cluster() const { return remembers_cluster_; }
+    // Only while it is alive.
+    [[nodiscard]] const control::Model& model() const { return process_->control->model(); }
+    [[nodiscard]] std::uint64_t rules_active() const { return process_->rules_active; }
+    // Of a set or the control group; null: it runs none.
+    [[nodiscard]] replica::Replica* replica_of(GroupId group);
 
     [[nodiscard]] bool alive() const override { return process_ != nullptr; }
-    [[nodiscard]] bool frozen() const { return frozen_; }
+    [[nodiscard]] bool frozen() const override { return life_.frozen; }
     [[nodiscard]] NodeId id() const { return id_; }
     [[nodiscard]] node::Core* core();
     [[nodiscard]] SimGateway* gateway();
     [[nodiscard]] const MemoryKv& kv(GroupId set) const { return kvs_.at(set); }
     [[nodiscard]] state::Machine& machine(GroupId set);
-    void set_peers(const std::vector<std::unique_ptr<SimNode>>* peers) { peers_ = peers; }
     // Called at each step of a snapshot, inside the node: it must not end the process.
     void on_snapshot_step(std::function<void(SimNode&, SnapshotStep)> hook) {
         snapshot_step_ = std::move(hook);
@@ -147,6 +190,17 @@ public:
     void sinks_ready(GroupId, std::vector<std::string>) override {}
     void role_changed(GroupId set, bool serving) override;
 
+    // ControlPorts.
+    void save_control(node::ControlImage image) override;
+    void control_changed(const node::SharedModel& model) override;
+    void open_group(GroupId group) override;
+    void reply(std::uint64_t connection, const wire::Reply& reply) override;
+
+    // DeparturePorts.
+    void record(wal::Batch batch, std::function<void()> done) override;
+    void close_set(GroupId set) override;
+    void erase_state(GroupId set, std::function<void(bool)> done) override;
+
     // SetSink.
     void on_applied(replica::Applied& applied) override;
     void on_opened(GroupId group, const replica::Route& to, StreamId stream, Index index) override;
@@ -158,12 +212,14 @@ public:
                     RecordsFound found) override;
 
     // NetworkEnd.
-    void later(TimeUs delay, Action action) override;
-    void on_connected(NodeId peer) override;
+    [[nodiscard]] bool knows(NodeId peer) const override;
+    [[nodiscard]] node::Greeting greeting() const override;
+    void later(TimeUs delay, Action&& action) override;
+    void on_connected(const node::Greeting& peer) override;
     void on_disconnected(NodeId peer) override;
-    void on_peer_up(NodeId peer) override;
+    void on_peer_up(const node::Greeting& peer) override;
     void on_peer_down(NodeId peer) override;
-    void on_bytes(NodeId from, std::string bytes) override;
+    void on_bytes(NodeId from, const Link& over, const std::string& bytes) override;
 
     // GatewayHost.
     void from_loop(node::FromLoop message) override;
@@ -175,6 +231,7 @@ private:
         GroupId group;
         std::uint64_t seq = 0;
         wal::Batch batch;
+        std::function<void()> done = {};
     };
     struct Task {
         GroupId group;
@@ -191,6 +248,18 @@ private:
         std::map<GroupId, std::unique_ptr<replica::SetState>> states;
         std::map<GroupId, Held> held;
         std::unique_ptr<node::Core> core;
+        std::unique_ptr<node::Control> control;
+        std::unique_ptr<node::PeerGate> gate;
+        std::unique_ptr<node::Departures> departures;
+        std::map<NodeId, node::Greeting> greetings;  // the last of each peer
+        std::map<std::uint64_t, Replied> callers;    // who waits for a reply
+        std::uint64_t calls = 0;
+        std::uint64_t rules_told = 0;    // the version that the router is to load
+        std::uint64_t rules_active = 0;  // and the one that it has loaded
+        Lane rules;
+        bool ticked_with_old_rules = false;  // it is at a tick that a replica stands
+        std::map<GroupId, Term> led;         // as the checker was told
+        std::map<GroupId, Term> served;
         std::unique_ptr<SimGateway> gateway;
         std::deque<Append> to_append;
         std::vector<Append> committing;
@@ -216,8 +285,26 @@ private:
     };
     enum class Commit : std::uint8_t { kDone, kNoSpace, kFailed };
 
+    void begin_process();
     bool open_log();
-    bool open_set(GroupId set);
+    [[nodiscard]] wal::LogOptions log_options() const;
+    [[nodiscard]] bool is_founder() const { return id_.value() <= settings_.founders; }
+    replica::ReplicaOptions replica_options(GroupId group);
+    Result<> append_at_start(const wal::Batch& batch);
+    bool open_groups();
+    bool open_set(GroupId set, node::Recovery& recovery);
+    bool add_set(GroupId set, const raft::Start& start);
+    bool open_control(node::Recovery& recovery);
+    void read_level_mark();
+    void keep_level_mark();
+    void keep_first_level();
+    void load_rules(std::uint64_t version);
+    void check_standing(const wire::RaftFrame& frame);
+    void on_frame(NodeId from, const Link& over, wire::Frame& frame);
+    void on_call(const node::Greeting& from, const wire::Call& call, Replied replied);
+    void compact(replica::Replica& replica, Index limit);
+    void watch_departures();
+    void end_turn();
     void turn();
     void tick();
     void maintain();
@@ -235,34 +322,36 @@ private:
     // Effect: the core hears what the apply thread has told it so far.
     void hear_applied(std::uint64_t upto = ~std::uint64_t{0});
     void install(GroupId group, const raft::SnapshotMeta& meta);
-    bool record_snapshot(GroupId set);
     void step(SnapshotStep step);
     [[nodiscard]] std::uint64_t hash_of_table(GroupId group) const;
     void note_table(GroupId group);
     template <typename Message>
     void answer(const replica::Route& to, const Message& message);
-    void observe();
+    void observe(const replica::Replica& replica);
 
     World& world_;
     Network& network_;
     ClusterChecker& checker_;
+    ControlCheck& control_check_;
     Router& router_;
     const NodeSettings& settings_;
     NodeId id_;
-    const std::vector<std::unique_ptr<SimNode>>* peers_ = nullptr;
+    std::string name_;
+    control::Roles roles_;
 
     // What a crash leaves.
     std::unique_ptr<SimDisk> disk_;
+    std::unique_ptr<SimDisk> files_;  // the data directory's own small ones
     std::map<GroupId, MemoryKv> kvs_;
     std::uint64_t uuid_;
     std::uint32_t program_level_ = kLevel;
-    std::uint32_t cluster_level_ = kLevel;
+    std::uint32_t level_marked_ = 0;
+    bool remembers_cluster_ = false;
+    bool given_up_ = false;
     std::uint64_t boot_ = 0;
 
     std::unique_ptr<Process> process_;
-    std::uint64_t incarnation_ = 0;
-    bool frozen_ = false;
-    std::deque<Action> deferred_;
+    Life life_;
     std::uint64_t rate_ = 1000;
     std::int64_t wall_offset_ms_ = 0;
     TimeUs disk_extra_ = 0;

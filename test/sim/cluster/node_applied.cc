@@ -77,19 +77,13 @@ void SimNode::run_apply() {
         std::sort(touched.begin(), touched.end());
         touched.erase(std::unique(touched.begin(), touched.end()), touched.end());
         for (const GroupId group : touched) {
-            if (process_->states.at(group)->finish()) {
+            const auto state = process_->states.find(group);
+            if (state != process_->states.end() && state->second->finish()) {
                 process_->to_apply.push_back(Task{group, Action([] {})});  // QoS 0 waits
             }
         }
         run_apply();
     });
-}
-
-void SimNode::set_cluster_level(std::uint32_t level) {
-    cluster_level_ = level;
-    if (alive()) {
-        process_->core->view().level = level;
-    }
 }
 
 void SimNode::on_applied(replica::Applied& applied) {

@@ -79,7 +79,16 @@ DeviceOptions draw_reader(Random& random, std::size_t publisher) {
 
 }  // namespace
 
-std::vector<DeviceOptions> draw_devices(Random& random) {
+std::vector<DeviceOptions> draw_devices(Random& random, Workload workload) {
+    if (workload == Workload::kLight) {
+        DeviceOptions publisher = draw_publisher(random, 0, 1);
+        DeviceOptions subscriber = draw_subscriber(random, 0);
+        publisher.will = false;
+        publisher.will_delay_s = 0;
+        publisher.topics = {topic(0, 0)};
+        publisher.act_every = subscriber.act_every = 600 * kMs;
+        return {publisher, subscriber};
+    }
     std::vector<DeviceOptions> devices;
     const std::size_t publishers = 3 + random.below(3);
     const std::size_t subscribers = 2 + random.below(3);

@@ -6,6 +6,7 @@
 
 #include "test/sim/cluster/app.h"
 #include "test/sim/cluster/population.h"
+#include "test/sim/cluster/settled.h"
 #include "test/sim/cluster/upgrade.h"
 #include "test/sim/history/delivery_check.h"
 #include "test/sim/history/register_check.h"
@@ -15,7 +16,8 @@ namespace {
 
 constexpr TimeUs kLeaderWithin = 2 * kSecond;  // I20
 constexpr TimeUs kQuietWithin = 60 * kSecond;
-constexpr TimeUs kLinksWithin = 5 * kSecond;
+constexpr TimeUs kLinksWithin = 10 * kSecond;
+constexpr TimeUs kSettledWithin = 60 * kSecond;
 constexpr std::uint64_t kConfigurationsMax = 100'000;  // of a register; then nothing is said of it
 
 // One rule: what is published to kQueueFilter goes to the queue as it is.
@@ -35,6 +37,37 @@ public:
     }
 };
 
+NodeSettings draw_settings(Random& random, const RunOptions& options) {
+    const bool light = options.workload == Workload::kLight;
+    NodeSettings settings;
+    settings.founders = random.chance(1, 8) ? 1 : 3;
+    settings.sets = static_cast<std::uint32_t>(1 + random.below(light ? 2 : 3));
+    // Small segments are quickly filled with zeroes, and are often used again.
+    settings.block_bytes = !light && random.chance(1, 8) ? 4096 : 512;
+    settings.segment_bytes = settings.block_bytes * (light ? 64 : 256);
+    settings.entry_bytes_max = random.chance(1, 2) ? 256 : 4096;
+    settings.appends_max = static_cast<std::uint32_t>(1 + random.below(3));
+    settings.ring.bytes_max = random.chance(1, 3) ? 32U << 10 : 16U << 20;
+    settings.window_commands = random.chance(1, 3) ? 8 : 4096;
+    settings.sync_max = random.chance(1, 4) ? 30 * kMs : 3 * kMs;
+    settings.apply_max = random.chance(1, 4) ? 20 * kMs : 1 * kMs;
+    settings.apply_turns_per_stall = random.chance(1, 2) ? 100 : 1000;
+    settings.flush_every = random.between(1, 6) * kSecond;
+    settings.kept_entries = random.chance(1, 2) ? 0 : random.below(light ? 20 : 200);
+    settings.piece_bytes = random.chance(1, 2) ? 400 : 4096;
+    settings.limits.inflight_max = static_cast<std::uint16_t>(random.chance(1, 2) ? 4 : 1024);
+    // Short appends end between any two entries.
+    settings.message_bytes_max = light && random.chance(1, 4) ? 200 : 16U << 10;
+    // Mostly quicker than in the product, so that whole moves fit between the faults.
+    settings.round_ms = random.chance(1, 4) ? node::ControlOptions{}.round_ms : 150;
+    settings.balance_ms = random.chance(1, 2) ? 0 : 1'000;
+    settings.finish_upgrade_ms = random.chance(1, 2) ? 0 : 1'000;
+    if (options.seed % 4 == 0) {
+        settings.first_level = static_cast<std::uint32_t>(random.below(kLevel));
+    }
+    return settings;
+}
+
 class ClusterRun final : public Fleet {
 public:
     explicit ClusterRun(const RunOptions& options);
@@ -45,12 +78,17 @@ public:
     bool risen() override;
 
 private:
-    void draw_settings();
+    [[nodiscard]] bool light() const { return options_.workload == Workload::kLight; }
+    // Effect: the world runs until nothing is `missing` any more, and fails if that takes longer.
+    void expect(const char* invariant, TimeUs within, absl::FunctionRef<std::string()> missing);
+    [[nodiscard]] Faults::Nodes voters(GroupId group);
+    void expect_settled();
     void make_devices();
     void heal();
     void expect_leaders();
     void expect_quiet();
     [[nodiscard]] bool queues_empty();
+    [[nodiscard]] bool nothing_owed();
     void expect_equal();
     void check_history();
     [[nodiscard]] bool speaks_5(std::string_view client_id) const;
@@ -61,10 +99,13 @@ private:
     World world_;
     NodeSettings settings_;
     QueueRule rules_;
-    std::unique_ptr<ClusterChecker> checker_;
-    std::unique_ptr<Network> network_;
-    std::vector<std::unique_ptr<SimNode>> nodes_;
-    std::unique_ptr<Faults> faults_;
+    ClusterChecker checker_{world_, settings_.founders};
+    ControlCheck control_check_{world_, checker_};
+    Network network_{world_, NetworkOptions{}};
+    Surroundings around_{world_, network_, checker_, control_check_, rules_, settings_};
+    Faults::Nodes nodes_;
+    Faults faults_{world_, network_, nodes_, settings_};
+    Operator operator_{around_, faults_, nodes_};
     std::unique_ptr<RollingUpgrade> upgrade_;  // null: one program all the time
     std::vector<std::unique_ptr<SimDevice>> devices_;
     QueueCheck queue_{world_, history};
@@ -73,50 +114,22 @@ private:
     RunTotals totals_;
 };
 
-ClusterRun::ClusterRun(const RunOptions& options) : options_(options), world_(options.seed) {
+ClusterRun::ClusterRun(const RunOptions& options)
+    : options_(options), world_(options.seed), settings_(draw_settings(world_.random, options)) {
     world_.trace_lines = options.trace_lines;
-    draw_settings();
-    checker_ = std::make_unique<ClusterChecker>(world_, settings_.nodes);
-    network_ = std::make_unique<Network>(world_, NetworkOptions{});
-    for (std::uint64_t id = 1; id <= settings_.nodes; ++id) {
-        nodes_.push_back(
-            std::make_unique<SimNode>(world_, *network_, *checker_, rules_, settings_, NodeId(id)));
-        nodes_.back()->set_peers(&nodes_);
-        nodes_.back()->set_rate(world_.random.between(950, 1050));
-        network_->add(NodeId(id), *nodes_.back());
-    }
-    faults_ = std::make_unique<Faults>(world_, *network_, nodes_, settings_);
-    if (options.seed % 4 == 0) {
-        upgrade_ = std::make_unique<RollingUpgrade>(world_, nodes_, faults_->totals,
-                                                    world_.random.below(kLevel));
+    if (settings_.first_level < kLevel) {
+        upgrade_ =
+            std::make_unique<RollingUpgrade>(world_, nodes_, faults_.totals, settings_.first_level);
     }
     make_devices();
 }
 
-void ClusterRun::draw_settings() {
-    Random& random = world_.random;
-    settings_.nodes = random.chance(1, 8) ? 1 : 3;
-    settings_.sets = static_cast<std::uint32_t>(1 + random.below(3));
-    settings_.segment_bytes = 1U << (20 + random.below(2));
-    settings_.entry_bytes_max = random.chance(1, 2) ? 256 : 4096;
-    settings_.appends_max = static_cast<std::uint32_t>(1 + random.below(3));
-    settings_.ring.bytes_max = random.chance(1, 3) ? 32U << 10 : 16U << 20;
-    settings_.window_commands = random.chance(1, 3) ? 8 : 4096;
-    settings_.sync_max = random.chance(1, 4) ? 30 * kMs : 3 * kMs;
-    settings_.apply_max = random.chance(1, 4) ? 20 * kMs : 1 * kMs;
-    settings_.apply_turns_per_stall = random.chance(1, 2) ? 100 : 1000;
-    settings_.flush_every = random.between(1, 6) * kSecond;
-    settings_.kept_entries = random.chance(1, 2) ? 0 : random.below(200);
-    settings_.piece_bytes = random.chance(1, 2) ? 400 : 4096;
-    settings_.limits.inflight_max = static_cast<std::uint16_t>(random.chance(1, 2) ? 4 : 1024);
-}
-
 void ClusterRun::make_devices() {
-    for (DeviceOptions& options : draw_devices(world_.random)) {
-        devices_.push_back(std::make_unique<SimDevice>(world_, *this, *checker_, device_totals_,
+    for (DeviceOptions& options : draw_devices(world_.random, options_.workload)) {
+        devices_.push_back(std::make_unique<SimDevice>(world_, *this, checker_, device_totals_,
                                                        std::move(options)));
     }
-    for (std::uint64_t apps = 1 + world_.random.below(2); apps > 0; --apps) {
+    for (std::uint64_t apps = light() ? 0 : 1 + world_.random.below(2); apps > 0; --apps) {
         apps_.push_back(std::make_unique<SimApp>(world_, *this, queue_, settings_.sets));
     }
     // The queue is owed what the rule sends there.
@@ -133,7 +146,7 @@ Fleet::Gateway ClusterRun::pick_gateway() {
     std::vector<SimNode*> living;
     for (const auto& node : nodes_) {
         if (node->alive()) {
-            living.push_back(node.get());
+            living.push_back(node);
         }
     }
     if (living.empty()) {
@@ -146,7 +159,8 @@ Fleet::Gateway ClusterRun::pick_gateway() {
 bool ClusterRun::risen() {
     for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
         const bool one = std::any_of(nodes_.begin(), nodes_.end(), [&](const auto& node) {
-            return node->alive() && node->machine(GroupId(set)).limits().level >= 1;
+            return node->replica_of(GroupId(set)) != nullptr &&
+                   node->machine(GroupId(set)).limits().level >= 1;
         });
         if (!one) {
             return false;
@@ -157,63 +171,104 @@ bool ClusterRun::risen() {
 
 // --- phase 2 -----------------------------------------------------------------------------------
 
+void ClusterRun::expect(const char* invariant, TimeUs within,
+                        absl::FunctionRef<std::string()> missing) {
+    const TimeUs until = world_.now() + within;
+    while (world_.failure.empty() && !missing().empty()) {
+        if (world_.now() >= until) {
+            world_.fail(invariant + (": " + missing()) + describe_replicas(around_, nodes_));
+        }
+        world_.run_until(world_.now() + 50 * kMs);
+    }
+}
+
+Faults::Nodes ClusterRun::voters(GroupId group) {
+    Faults::Nodes voters = nodes_;
+    std::erase_if(voters,
+                  [&](SimNode* node) { return !checker_.members(group).has_voter(node->id()); });
+    return voters;
+}
+
 void ClusterRun::heal() {
+    totals_.control = control_check_.totals;
+    operator_.finish();
     if (upgrade_) {
         upgrade_->stop();
     }
-    faults_->heal();
-    const TimeUs until = world_.now() + kLinksWithin;
-    while (world_.failure.empty() && !network_->whole() && world_.now() < until) {
-        world_.run_until(world_.now() + 50 * kMs);
+    faults_.heal();
+    if (!operator_.can_outvote_a_clock()) {
+        faults_.put_clocks_right();
     }
-    if (!network_->whole()) {
-        world_.fail("the simulated network did not come back");
+    expect("INV-members-meet", kLinksWithin, [this] {
+        const std::string link = missing_link(around_, nodes_);
+        return link.empty() && operator_.waits_for_a_join() ? "a node is not let in" : link;
+    });
+}
+
+// The sets wait for the control group to found the cluster, and for the routers to load its rules.
+void ClusterRun::expect_leaders() {
+    const auto expect_leader = [this](std::uint32_t set, TimeUs until) {
+        expect("I20", until - std::min(until, world_.now()), [this, set] {
+            return faults_.leader(GroupId(set)) != nullptr
+                       ? ""
+                       : "set " + std::to_string(set) + " has no leader in time";
+        });
+    };
+    expect_leader(control::kControlGroup.value(), world_.now() + kLeaderWithin);
+    const TimeUs until = world_.now() + kLeaderWithin;
+    for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
+        expect_leader(set, until);
     }
 }
 
-void ClusterRun::expect_leaders() {
-    const TimeUs until = world_.now() + kLeaderWithin;
-    for (const auto& [set, group] : nodes_.front()->core()->groups()) {
-        while (world_.failure.empty() && faults_->leader(set) == nullptr && world_.now() < until) {
-            world_.run_until(world_.now() + 20 * kMs);
+void ClusterRun::expect_settled() {
+    finishing = true;
+    expect("INV-settles", kSettledWithin, [this] {
+        if (upgrade_ && settings_.finish_upgrade_ms == 0 &&
+            control_check_.truth().level_required < kLevel) {
+            upgrade_->finish();
         }
-        if (faults_->leader(set) == nullptr) {
-            world_.fail("I20: set " + std::to_string(set.value()) + " has no leader after 2 s");
-        }
-    }
+        const std::string job = operator_.unfinished();
+        return job.empty() ? unsettled(around_, nodes_) : job;
+    });
 }
 
 void ClusterRun::expect_quiet() {
-    finishing = true;
     const TimeUs until = world_.now() + kQuietWithin;
     std::size_t calm = 0;
     std::size_t seen = history.events.size();
     // Quiet for 18 s, so that silent gateways are declared dead, connections whose device went
-    // without a word end by their keep-alive, and wills come.
+    // without a word end by their keep-alive, and wills come. A light run has no wills, and waits
+    // for its inboxes instead.
     constexpr TimeUs kStep = 250 * kMs;
-    constexpr std::size_t kCalm = 72;
-    while (world_.failure.empty() && calm < kCalm && world_.now() < until) {
+    const std::size_t calm_steps = light() ? 1 : 72;
+    while (world_.failure.empty() && calm < calm_steps && world_.now() < until) {
         world_.run_until(world_.now() + kStep);
         const bool quiet = std::all_of(devices_.begin(), devices_.end(),
                                        [](const auto& device) { return device->quiet(); });
-        calm = quiet && queues_empty() && seen == history.events.size() ? calm + 1 : 0;
+        calm =
+            quiet && queues_empty() && (!light() || nothing_owed()) && seen == history.events.size()
+                ? calm + 1
+                : 0;
         seen = history.events.size();
     }
-    if (calm < kCalm) {
+    if (calm < calm_steps) {
         std::string who;
         for (const auto& device : devices_) {
             who += device->quiet() ? "" : "; " + device->describe();
         }
         who += queues_empty() ? "" : "; a queue is not empty";
-        world_.fail("I20: something never came to an end" + who);
+        world_.fail("I20: something never came to an end" + who +
+                    describe_replicas(around_, nodes_));
     }
 }
 
 bool ClusterRun::converged() {
-    for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
-        const raft::Status first = nodes_.front()->core()->group(GroupId(set))->replica().status();
-        for (const auto& node : nodes_) {
-            const raft::Status status = node->core()->group(GroupId(set))->replica().status();
+    for (std::uint32_t set = 0; set <= settings_.sets; ++set) {
+        const Faults::Nodes holders = voters(GroupId(set));
+        const raft::Status first = holders.front()->replica_of(GroupId(set))->status();
+        for (SimNode* node : holders) {
+            const raft::Status status = node->replica_of(GroupId(set))->status();
             if (status.applied != first.applied || status.commit != first.commit ||
                 status.last != first.commit || status.applied != status.commit) {
                 return false;
@@ -224,42 +279,20 @@ bool ClusterRun::converged() {
 }
 
 void ClusterRun::expect_equal() {
-    const TimeUs until = world_.now() + 10 * kSecond;
-    while (world_.failure.empty() && !converged() && world_.now() < until) {
-        world_.run_until(world_.now() + 20 * kMs);
-    }
-    if (!world_.failure.empty()) {
-        return;
-    }
-    if (!converged()) {
-        std::ostringstream text;
-        text << "I20: the replicas do not reach the same entry:";
-        for (const auto& node : nodes_) {
-            for (const auto& [set, group] : node->core()->groups()) {
-                const raft::Status status = group->replica().status();
-                text << " [node " << node->id().value() << " set " << set.value() << " term "
-                     << status.term.value() << " applied " << status.applied.value() << " commit "
-                     << status.commit.value() << " durable " << status.durable.value() << " last "
-                     << status.last.value() << " compacted " << status.compacted.value();
-                for (const raft::PeerStatus& peer : status.peers) {
-                    text << " (" << peer.id.value() << ": state " << static_cast<int>(peer.state)
-                         << " match " << peer.match.value() << " next " << peer.next.value() << ")";
-                }
-                text << "]";
-            }
-        }
-        world_.fail(text.str());
-        return;
-    }
+    expect("I20", 10 * kSecond, [this]() -> std::string {
+        return converged() ? "" : "the replicas do not reach the same entry";
+    });
     for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
-        const MemoryKv::Table& first = nodes_.front()->kv(GroupId(set)).committed();
-        for (const auto& node : nodes_) {
+        const MemoryKv::Table& first = voters(GroupId(set)).front()->kv(GroupId(set)).committed();
+        for (const SimNode* node : voters(GroupId(set))) {
             if (node->kv(GroupId(set)).committed() != first) {
                 world_.fail("I5: the tables of set " + std::to_string(set) + " on node " +
-                            std::to_string(node->id().value()) + " differ from those on node 1");
+                            std::to_string(node->id().value()) +
+                            " differ from those of its first voter");
             }
         }
-        const state::Statistics statistics = nodes_.front()->machine(GroupId(set)).statistics();
+        const state::Statistics statistics =
+            voters(GroupId(set)).front()->machine(GroupId(set)).statistics();
         for (const state::PeerStatus& peer : statistics.peers) {
             if (peer.messages != 0) {
                 world_.fail("set " + std::to_string(set) + " still owes set " +
@@ -287,13 +320,26 @@ void ClusterRun::will_delivered(std::uint64_t id) {
 
 bool ClusterRun::queues_empty() {
     for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
-        for (const auto& queue : nodes_.front()->machine(GroupId(set)).statistics().queues) {
+        for (const auto& queue :
+             voters(GroupId(set)).front()->machine(GroupId(set)).statistics().queues) {
             if (queue.messages != 0) {
                 return false;
             }
         }
     }
     return true;
+}
+
+bool ClusterRun::nothing_owed() {
+    for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
+        const auto statistics = voters(GroupId(set)).front()->machine(GroupId(set)).statistics();
+        if (statistics.inbox_messages != 0 ||
+            std::any_of(statistics.peers.begin(), statistics.peers.end(),
+                        [](const auto& peer) { return peer.messages != 0; })) {
+            return false;
+        }
+    }
+    return converged();
 }
 
 bool ClusterRun::speaks_5(std::string_view client_id) const {
@@ -321,7 +367,7 @@ void ClusterRun::check_history() {
     totals_.owed = report.totals.owed;
     for (const Violation& violation : report.violations) {
         // Levels before kLevelOfRefusalOrder do not remember a refusal that a 5.0 client missed.
-        if (violation.rule == Rule::kOrder && upgrade_ && faults_->totals.full_disks != 0 &&
+        if (violation.rule == Rule::kOrder && upgrade_ && faults_.totals.full_disks != 0 &&
             speaks_5(violation.publisher)) {
             continue;
         }
@@ -332,11 +378,12 @@ void ClusterRun::check_history() {
 void ClusterRun::collect(RunTotals& totals) {
     totals.runs = 1;
     totals.events = world_.events();
-    totals.log = checker_->totals;
+    totals.log = checker_.totals;
     totals.devices = device_totals_;
-    totals.faults = faults_->totals;
+    totals.faults = faults_.totals;
     totals.queue = queue_.totals;
-    for (const auto& node : nodes_) {
+    totals.operators = operator_.totals;
+    for (const auto& node : operator_.machines()) {
         if (node->alive()) {
             node->count_process();
         }
@@ -345,22 +392,21 @@ void ClusterRun::collect(RunTotals& totals) {
 }
 
 RunResult ClusterRun::run() {
-    for (const auto& node : nodes_) {
-        world_.after(world_.random.below(500 * kMs), [&node] { node->start(); });
-    }
+    operator_.start();
     for (const auto& device : devices_) {
         device->start();
     }
     for (const auto& app : apps_) {
         app->start();
     }
-    faults_->start();
-    world_.run_until(options_.faults_for);
+    faults_.start();
+    world_.run_until((light() ? 12 : 16) * kSecond);
     if (world_.failure.empty()) {
         heal();
     }
     if (world_.failure.empty()) {
         expect_leaders();
+        expect_settled();
     }
     if (world_.failure.empty()) {
         expect_quiet();
@@ -376,7 +422,7 @@ RunResult ClusterRun::run() {
     result.failure = world_.failure;
     result.totals = totals_;
     std::ostringstream text;
-    text << settings_.nodes << " nodes, " << settings_.sets << " sets, " << devices_.size()
+    text << settings_.founders << " founders, " << settings_.sets << " sets, " << devices_.size()
          << " devices, window " << settings_.window_commands << ", ring "
          << settings_.ring.bytes_max << ", sync <= " << settings_.sync_max / kMs << " ms";
     result.settings = text.str();

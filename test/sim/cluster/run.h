@@ -1,5 +1,5 @@
-// One simulated run of a whole cluster, from one seed: nodes with gateways, devices, a network, and
-// in its first phase faults; in its second everything is healed and must come right.
+// One simulated run of a whole cluster, from one seed: nodes with gateways, devices, an operator, a
+// network, and in its first phase faults; in its second everything is healed and must come right.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@ namespace causeway::sim {
 struct RunOptions {
     std::uint64_t seed = 1;
     std::size_t trace_lines = 0;  // the last so many are kept; 0: none
-    TimeUs faults_for = 15 * kSecond;
+    Workload workload = Workload::kFull;
 };
 
 struct RunResult {

@@ -13,8 +13,7 @@ std::string RunTotals::text() const {
         << faults.freezes << " freezes, " << faults.transfers << " transfers, "
         << faults.clock_jumps << " clock jumps, " << faults.full_disks << " full disks ("
         << nodes.stalls << " stalls), " << faults.damages << " damaged logs, "
-        << faults.programs_put_back << " programs put back, " << faults.upgrades_finished
-        << " upgrades finished\n"
+        << faults.programs_put_back << " programs put back\n"
         << log.leaders << " leaders, " << log.entries << " entries, " << log.applied << " applied, "
         << log.truncations << " truncations, " << nodes.compactions << " compactions, "
         << nodes.syncs << " syncs, " << nodes.frames << " frames\n"
@@ -32,11 +31,20 @@ std::string RunTotals::text() const {
         << " delayed wills, " << devices.greetings << " first words, " << devices.retained_written
         << " retained written, " << devices.retained_read << " read; queue: " << queue.received
         << " received (" << queue.received_again << " again), " << queue.acknowledged
-        << " acknowledged, " << queue.leases_lost << " too late\n";
+        << " acknowledged, " << queue.leases_lost << " too late\n"
+        << "control group: " << log.control_leaders << " leaders, " << log.control_snapshots
+        << " snapshots, " << operators.answers << " answers, " << operators.repairs << " repairs, "
+        << nodes.strangers_refused << " strangers refused, " << operators.drains_undone
+        << " drains undone, " << operators.transfers << " transfers\n"
+        << "amid faults: " << control.joins << " joins, " << control.drains << " drains, "
+        << control.removals << " removals, " << control.voters_added << " voters added, "
+        << control.voters_removed << " removed, " << control.replicas_erased << " replicas erased ("
+        << faults.crashes_in_erasure << " crashes in it), " << control.rule_versions
+        << " rule versions, " << control.level_rises << " level rises\n";
     return out.str();
 }
 
-std::string RunTotals::too_few() const {
+std::string RunTotals::too_few(Workload workload) const {
     std::ostringstream out;
     // `wanted` in a hundred runs.
     const auto at_least = [&](const char* what, std::uint64_t is, std::uint64_t wanted) {
@@ -44,6 +52,26 @@ std::string RunTotals::too_few() const {
             out << "too few " << what << ": " << is << " of " << runs * wanted / 100 << "\n";
         }
     };
+    if (runs >= 100) {
+        at_least("leaders of the control group", log.control_leaders, 150);
+        at_least("snapshots of the control group", log.control_snapshots, 10);
+        at_least("repairs", operators.repairs, 10);
+        at_least("strangers refused", nodes.strangers_refused, 10);
+        at_least("drains undone", operators.drains_undone, 5);
+        at_least("transfers by operators", operators.transfers, 20);
+        at_least("joins", control.joins, 40);
+        at_least("drains", control.drains, 30);
+        at_least("removals", control.removals, 10);
+        at_least("voters added", control.voters_added, 40);
+        at_least("voters removed", control.voters_removed, 40);
+        at_least("replicas erased", control.replicas_erased, 5);
+        at_least("rule versions", control.rule_versions, 50);
+        at_least("level rises", control.level_rises, 1);
+        at_least("deliveries", delivered, 500);
+    }
+    if (workload == Workload::kLight) {
+        return out.str();
+    }
     at_least("events", events, 200'000);
     at_least("acknowledged publishes", acknowledged, 20'000);
     at_least("leaders", log.leaders, 300);
@@ -53,7 +81,6 @@ std::string RunTotals::too_few() const {
     }
     at_least("gateway deaths", nodes.gateways_down, 20);
     at_least("takeovers with QoS 2 under way", devices.takeovers_qos2, 100);
-    at_least("truncations", log.truncations, 20);
     at_least("crashes in a commit", nodes.crashes_in_commit, 20);
     at_least("wills", devices.wills_due, 100);
     at_least("first words", devices.greetings, 100);
@@ -61,8 +88,8 @@ std::string RunTotals::too_few() const {
     if (runs < 100) {
         return out.str();
     }
+    at_least("truncations", log.truncations, 20);
     at_least("programs put back", faults.programs_put_back, 5);
-    at_least("upgrades finished", faults.upgrades_finished, 5);
     at_least("crashes in a transfer", faults.crashes_in_transfer, 5);
     at_least("crashes around an install", faults.crashes_in_install, 5);
     at_least("snapshots installed before the log knew", nodes.snapshots_recorded_late, 1);

@@ -12,6 +12,8 @@
 #include "test/sim/cluster/device.h"
 #include "test/sim/cluster/faults.h"
 #include "test/sim/cluster/node.h"
+#include "test/sim/cluster/operator.h"
+#include "test/sim/cluster/population.h"
 
 namespace causeway::sim {
 
@@ -41,13 +43,15 @@ struct RunTotals {
     DeviceTotals devices;
     NodeTotals nodes;
     QueueTotals queue;
+    ControlTotals control;
+    OperatorTotals operators;
 
     void add(const RunTotals& one);
     // Several lines.
     [[nodiscard]] std::string text() const;
     // Empty, or a line for each floor that was missed. A single run must have a minimum of events
     // and acknowledged publishes; rarer things are demanded of ten runs or more.
-    [[nodiscard]] std::string too_few() const;
+    [[nodiscard]] std::string too_few(Workload workload) const;
 };
 
 }  // namespace causeway::sim

@@ -3,14 +3,19 @@
 #include <algorithm>
 #include <string>
 
+#include "cluster/node/upgrade.h"
+
 namespace causeway::sim {
 
 RollingUpgrade::RollingUpgrade(World& world, Faults::Nodes& nodes, FaultTotals& totals,
                                std::uint32_t from)
-    : world_(world), nodes_(nodes), totals_(totals), from_(from) {
+    : world_(world),
+      nodes_(nodes),
+      totals_(totals),
+      from_(from),
+      last_founder_(nodes.back()->id()) {
     for (const auto& node : nodes_) {
         node->set_program_level(from);
-        node->set_cluster_level(from);
     }
     world_.after(2 * kSecond, [this] { next(); });
 }
@@ -23,13 +28,13 @@ void RollingUpgrade::next() {
     const auto older = std::find_if(nodes_.begin(), nodes_.end(), [](const auto& node) {
         return node->program_level() < kLevel;
     });
-    if (older == nodes_.end() && random.chance(1, 2)) {
+    world_.after(world_.delay(200 * kMs, 2 * kSecond), [this] { next(); });
+    const bool back = older == nodes_.end();
+    SimNode& node = back ? *nodes_[random.below(nodes_.size())] : **older;
+    if (back && (node.id() > last_founder_ || random.chance(4, 5))) {
         finish();
         return;
     }
-    world_.after(world_.delay(200 * kMs, 3 * kSecond), [this] { next(); });
-    const bool back = older == nodes_.end();
-    SimNode& node = back ? *nodes_[random.below(nodes_.size())] : **older;
     const bool ran = node.alive();
     world_.note("node " + std::to_string(node.id().value()) +
                 (back ? " is put back" : " is upgraded"));
@@ -44,10 +49,24 @@ void RollingUpgrade::next() {
 }
 
 void RollingUpgrade::finish() {
-    world_.note("the level rises");
-    ++totals_.upgrades_finished;
-    for (const auto& node : nodes_) {
-        world_.after(world_.random.below(kSecond), [&node] { node->set_cluster_level(kLevel); });
+    nodes_[world_.random.below(nodes_.size())]->with_control([](node::Control& control) {
+        control.view([&control](const node::ClusterView& view) {
+            const node::Upgrade upgrade = node::upgrade_of(view.model, view.reports);
+            if (upgrade.stage == node::UpgradeStage::kReady) {
+                control.propose(control::RaiseLevel{upgrade.target, false},
+                                [](const node::Answer&) {});
+            }
+        });
+    });
+}
+
+void RollingUpgrade::stop() {
+    stopped_ = true;
+    for (SimNode* node : nodes_) {
+        if (node->program_level() < kLevel) {
+            node->crash(false);
+            node->set_program_level(kLevel);
+        }
     }
 }
 

@@ -1,6 +1,5 @@
 // An operator who upgrades the cluster while everything else goes wrong: programs of two levels
-// come and go, and at some moment when all are new the level rises. Nodes hear of that one by one,
-// as they would from the control group.
+// come and go, until the control group raises the level, by itself or because it is asked to.
 #pragma once
 
 #include <cstdint>
@@ -14,17 +13,19 @@ public:
     // Effect: every node is to start with a program of level `from`.
     RollingUpgrade(World& world, Faults::Nodes& nodes, FaultTotals& totals, std::uint32_t from);
 
-    // Effect: no more programs are replaced.
-    void stop() { stopped_ = true; }
+    // Effect: every program is the new one, and stays.
+    void stop();
+    // Effect: as `causeway upgrade finish` at some node.
+    void finish();
 
 private:
     void next();
-    void finish();
 
     World& world_;
     Faults::Nodes& nodes_;
     FaultTotals& totals_;
     std::uint32_t from_;
+    NodeId last_founder_;
     bool stopped_ = false;
 };
 

@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <queue>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,28 +21,24 @@ inline constexpr TimeUs kSecond = 1'000'000;
 
 using Action = absl::AnyInvocable<void()>;
 
+// Of a process. What was meant for an earlier incarnation never happens, and what is due while it
+// is frozen waits.
+struct Life {
+    std::uint64_t incarnation = 0;
+    bool frozen = false;
+    std::deque<Action> deferred;
+};
+
 class World {
 public:
     explicit World(std::uint64_t seed) : random(seed) {}
 
-    // Effect: `action` happens `delay` after now.
-    void after(TimeUs delay, Action action) {
-        queue_.push(Event{now_ + delay, ++order_, std::move(action)});
-    }
+    // Effect: `action` happens `delay` after now; within `life`, if there is one.
+    void after(TimeUs delay, Action&& action, Life* life = nullptr);
     [[nodiscard]] TimeUs now() const { return now_; }
     [[nodiscard]] std::uint64_t events() const { return events_; }
     // Effect: events happen until `end`, or until something failed.
-    void run_until(TimeUs end) {
-        while (failure.empty() && !queue_.empty() && queue_.top().at <= end) {
-            // The action is moved out before it is popped: the queue compares times only.
-            Event event = std::move(const_cast<Event&>(queue_.top()));
-            queue_.pop();
-            now_ = event.at;
-            ++events_;
-            event.action();
-        }
-        now_ = now_ < end && failure.empty() ? end : now_;
-    }
+    void run_until(TimeUs end);
     // A delay between the two, most often near the lower: shorter ones are likelier.
     TimeUs delay(TimeUs low, TimeUs high) {
         const TimeUs span = high - low + 1;
@@ -79,16 +74,19 @@ public:
 
 private:
     struct Event {
-        TimeUs at;
-        std::uint64_t order;
         Action action;
-        bool operator<(const Event& other) const {
-            return at != other.at ? at > other.at : order > other.order;
-        }
+        Life* life = nullptr;
+        std::uint64_t incarnation = 0;
     };
-    std::priority_queue<Event> queue_;
+    // The queue moves these, and the events stay where they are.
+    struct Due {
+        TimeUs at = 0;
+        std::size_t slot = 0;
+    };
+    std::vector<Due> queue_;  // the next one last
+    std::vector<Event> slots_;
+    std::vector<std::size_t> free_;
     TimeUs now_ = 0;
-    std::uint64_t order_ = 0;
     std::uint64_t events_ = 0;
 };
 

@@ -1,0 +1,71 @@
+#include "cluster/node/recovery.h"
+
+#include <utility>
+
+#include "core/replica/snapshot_install.h"
+
+namespace causeway::node {
+namespace {
+
+tl::unexpected<RecoveryError> not_recovered(RecoveryFault fault, const Error& error) {
+    return tl::unexpected(RecoveryError{error, fault});
+}
+
+}  // namespace
+
+bool Recovery::holds(GroupId group) const {
+    return !founders_.voters.empty() || replica::knows(log_, group);
+}
+
+tl::expected<RecoveredReplica, RecoveryError> Recovery::open_replica(
+    const replica::ReplicaOptions& options, Index applied, std::string_view origin) {
+    const GroupId group = options.group;
+    if (!replica::knows(log_, group) && applied.value() == 0) {
+        if (auto written = append_(replica::bootstrap_batch(group, founders_)); !written) {
+            return not_recovered(RecoveryFault::kNotWritten, written.error());
+        }
+    }
+    auto unrecorded = replica::unrecorded_snapshot(group, replica::summary_of(log_, group), origin);
+    if (!unrecorded) {
+        return not_recovered(RecoveryFault::kDamage, unrecorded.error());
+    }
+    if (*unrecorded) {
+        if (auto written = append_(std::move(**unrecorded)); !written) {
+            return not_recovered(RecoveryFault::kNotWritten, written.error());
+        }
+    }
+    auto start = replica::start_of(log_, group, applied, founders_);
+    if (!start) {
+        return not_recovered(RecoveryFault::kDamage, start.error());
+    }
+    auto reader = std::make_unique<replica::WalReader>(log_, group);
+    if (auto sound = raft::check_start(options.raft, *start, *reader); !sound) {
+        return not_recovered(RecoveryFault::kDamage, sound.error());
+    }
+    return RecoveredReplica{std::move(*start), std::move(reader)};
+}
+
+tl::expected<std::unique_ptr<replica::WalReader>, RecoveryError> Recovery::open_control(
+    const replica::ReplicaOptions& options, const std::optional<ControlImage>& image,
+    ControlGroup& group) {
+    control::Machine machine;
+    if (image && !machine.restore(image->state)) {
+        return not_recovered(RecoveryFault::kTooNew,
+                             Error{"control is of a version this program cannot read"});
+    }
+    const bool own = image && image->replica;
+    if (image && !own) {
+        group.adopt(std::exchange(machine, control::Machine()));
+    }
+    if (!own && !holds(control::kControlGroup)) {
+        return nullptr;
+    }
+    auto recovered = open_replica(options, machine.model().applied, own ? image->origin : "");
+    if (!recovered) {
+        return tl::unexpected(recovered.error());
+    }
+    group.hold(options, recovered->start, *recovered->reader, std::move(machine));
+    return std::move(recovered->reader);
+}
+
+}  // namespace causeway::node

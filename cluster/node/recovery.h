@@ -1,0 +1,59 @@
+// How the replicas of a node go on from what its disk holds, when it starts. The runtime and the
+// simulation both start by it. Deterministic; before the core loop runs.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include <absl/functional/any_invocable.h>
+
+#include "cluster/node/control_group.h"
+#include "core/replica/wal_reader.h"
+
+namespace causeway::node {
+
+enum class RecoveryFault : std::uint8_t {
+    kNotWritten,  // the log took no append
+    kTooNew,      // a later version wrote the control state
+    kDamage,
+};
+struct RecoveryError : Error {
+    RecoveryFault fault = RecoveryFault::kDamage;
+};
+
+struct RecoveredReplica {
+    raft::Start start;
+    std::unique_ptr<replica::WalReader> reader;  // must outlive the replica
+};
+
+class Recovery {
+public:
+    // Appends to the log, and returns when that is durable.
+    using Append = absl::AnyInvocable<Result<>(wal::Batch)>;
+
+    // `founders`: the voters that every group begins with; none on a node that joined.
+    Recovery(const wal::Log& log, raft::Configuration founders, Append append)
+        : log_(log), founders_(std::move(founders)), append_(std::move(append)) {}
+
+    // A node that joined holds what its log knows; the rest comes when a leader calls for it.
+    [[nodiscard]] bool holds(GroupId group) const;
+
+    // Effect: the log is told of a group that begins, and of a snapshot that was installed just
+    // before a crash. `applied` and `origin` are those of the group's durable state.
+    tl::expected<RecoveredReplica, RecoveryError> open_replica(
+        const replica::ReplicaOptions& options, Index applied, std::string_view origin);
+
+    // Effect: `group` knows what the image says, and holds its replica if this node has one.
+    // Returns the reader of that replica's log, or null.
+    tl::expected<std::unique_ptr<replica::WalReader>, RecoveryError> open_control(
+        const replica::ReplicaOptions& options, const std::optional<ControlImage>& image,
+        ControlGroup& group);
+
+private:
+    const wal::Log& log_;
+    raft::Configuration founders_;
+    Append append_;
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,271 @@
+// What the control group of a simulated node asks of the outside, and hears from it: small files,
+// the router, links and calls.
+#include <absl/strings/str_cat.h>
+
+#include "cluster/node/level_mark.h"
+#include "cluster/node/whole_file.h"
+#include "cluster/wire/codec.h"
+#include "cluster/wire/frame_reader.h"
+#include "core/base/check.h"
+#include "test/sim/cluster/node.h"
+
+namespace causeway::sim {
+
+// --- ControlPorts ------------------------------------------------------------------------------
+
+void SimNode::save_control(node::ControlImage image) {
+    const bool created = !model().cluster_id.empty();
+    later(disk_extra_ + world_.delay(settings_.sync_min, settings_.sync_max),
+          [this, created, image = std::move(image)] {
+              if (!node::store_control(*files_, node::encode(image))) {
+                  later(kSecond, [this, image] { save_control(image); });
+                  return;
+              }
+              remembers_cluster_ = created;
+              tell_core([this, applied = image.applied, own = image.replica] {
+                  process_->control->on_saved(applied, own);
+              });
+              if (!image.origin.empty()) {
+                  step(SnapshotStep::kInstalled);
+              }
+          });
+}
+
+void SimNode::control_changed(const node::SharedModel& model) {
+    control_check_.knows(id_, *model, process_->readers[control::kControlGroup].get());
+    if (model->level_required > program_level_) {
+        // The program ends, and its operator installs the one that it asks for.
+        later(0, [this] {
+            crash(false);
+            program_level_ = kLevel;
+            world_.after(100 * kMs, [this] { start(); });
+        });
+        return;
+    }
+    process_->control->on_changed();
+    keep_first_level();
+    load_rules(model->active_rules);
+    for (const NodeId peer : process_->gate->former_members()) {
+        network_.reset(peer, id_);
+    }
+    for (const control::RemovedNode& removed : model->removed) {
+        network_.reset(id_, removed.id);
+    }
+}
+
+void SimNode::open_group(GroupId group) {
+    auto& reader = process_->readers[group];
+    reader = std::make_unique<replica::WalReader>(*process_->log, group, replica::WalReader::New{});
+    if (group == control::kControlGroup) {
+        process_->control->group().hold(replica_options(group), {}, *reader, control::Machine());
+    } else if (const auto start = process_->departures->welcome(group)) {
+        add_set(group, *start);
+    }
+}
+
+void SimNode::reply(std::uint64_t connection, const wire::Reply& reply) {
+    auto caller = process_->callers.extract(connection);
+    CW_CHECK(!caller.empty(), "a call is answered once");
+    caller.mapped()(reply);
+}
+
+// --- DeparturePorts ----------------------------------------------------------------------------
+
+void SimNode::watch_departures() {
+    if (process_->departures->tick(model())) {
+        process_->control->view([this](const node::ClusterView& view) {
+            process_->departures->on_reports(view.reports);
+        });
+    }
+}
+
+void SimNode::record(wal::Batch batch, std::function<void()> done) {
+    const GroupId group = batch.group;
+    checker_.appending(id_, batch);
+    process_->to_append.push_back(Append{group, 0, std::move(batch), std::move(done)});
+    begin_commit();
+    step(SnapshotStep::kErasing);
+}
+
+void SimNode::close_set(GroupId set) {
+    control_check_.erases(id_, set);
+    ask(set, [this, set] {
+        process_->held.erase(set);
+        process_->states.erase(set);
+    });
+}
+
+void SimNode::erase_state(GroupId set, std::function<void(bool)> done) {
+    ask(set, [this, set, done = std::move(done)] {
+        if (!disk_full_) {
+            kvs_.at(set).replace({}, Index{}, "");
+        }
+        tell_core([done, erased = !disk_full_] { done(erased); });
+    });
+}
+
+// --- rules and levels --------------------------------------------------------------------------
+
+void SimNode::load_rules(std::uint64_t version) {
+    if (std::exchange(process_->rules_told, version) == version) {
+        return;
+    }
+    const TimeUs compiling = world_.delay(1 * kMs, world_.random.chance(1, 3) ? kSecond : 20 * kMs);
+    later(process_->rules.next(world_.now(), compiling), [this, version] {
+        process_->rules_active = version;
+        process_->control->set_rules_active(version);
+        turn();
+    });
+}
+
+void SimNode::check_standing(const wire::RaftFrame& frame) {
+    const auto* request = std::get_if<raft::VoteRequest>(&frame.message.body);
+    if (request != nullptr && request->pre && frame.group != control::kControlGroup &&
+        process_->ticked_with_old_rules) {
+        world_.fail(absl::StrCat("INV-active-rules: node ", id_.value(), " stands for set ",
+                                 frame.group.value(), " with rules ", rules_active()));
+    }
+}
+
+// A program that the mark refuses is replaced by the one that it asks for.
+void SimNode::read_level_mark() {
+    const auto text = node::read_whole(*files_, node::kLevelMarkFile).value();
+    if (text && !node::check_level_mark(*text, name_, program_level_)) {
+        program_level_ = kLevel;
+    }
+}
+
+void SimNode::keep_level_mark() {
+    process_->control->set_level_marked(level_marked_);
+    const std::uint32_t level = model().level_required;
+    if (level <= level_marked_) {
+        return;
+    }
+    ask(control::kControlGroup, [this, level] {
+        if (node::write_whole(*files_, node::kLevelMarkFile,
+                              node::encode_level_mark(level, "new"))) {
+            level_marked_ = level;
+            control_check_.marked(id_, level);
+        }
+    });
+}
+
+void SimNode::keep_first_level() {
+    if (settings_.first_level < kLevelOfClusterLevels) {
+        process_->core->view().level = std::max(model().level, settings_.first_level);
+    }
+}
+
+// --- operators ---------------------------------------------------------------------------------
+
+void SimNode::with_control(absl::AnyInvocable<void(node::Control&)> action) {
+    later(world_.delay(100, 3 * kMs), [this, action = std::move(action)]() mutable {
+        action(*process_->control);
+        turn();
+    });
+}
+
+control::AddNode SimNode::application() const {
+    return {{node::uuid_text(uuid_), name_, greeting().address, roles_, ""}};
+}
+
+void SimNode::on_join(const SimNode& applicant, Replied replied) {
+    with_control([this, from = applicant.greeting(),
+                  body = control::encode(applicant.application()),
+                  replied = std::move(replied)](node::Control&) mutable {
+        on_call(from, wire::Call{1, "join", body}, std::move(replied));
+    });
+}
+
+void SimNode::admit(const node::Admission& admission) {
+    CW_CHECK(node::store_admission(*files_, admission).has_value());
+    id_ = admission.id;
+    remembers_cluster_ = true;
+}
+
+// --- links -------------------------------------------------------------------------------------
+
+bool SimNode::knows(NodeId peer) const {
+    return model().nodes.empty() ? checker_.founders().has_voter(peer)
+                                 : model().nodes.contains(peer);
+}
+
+node::Greeting SimNode::greeting() const {
+    return {id_, name_, uuid_, boot_, program_level_, name_ + ":7000"};
+}
+
+void SimNode::on_connected(const node::Greeting& peer) {
+    process_->gate->on_connected(peer.id, peer.uuid);
+    turn();
+}
+
+void SimNode::on_disconnected(NodeId peer) {
+    process_->gate->on_disconnected(peer);
+    turn();
+}
+
+void SimNode::on_peer_up(const node::Greeting& peer) {
+    process_->greetings[peer.id] = peer;
+    if (process_->gate->why_refused(peer)) {
+        ++totals.strangers_refused;
+        network_.reset(peer.id, id_);
+        return;
+    }
+    const auto& members = control_check_.truth().nodes;
+    if (const auto member = members.find(peer.id);
+        !given_up_ && member != members.end() &&
+        member->second.uuid != node::uuid_text(peer.uuid)) {
+        world_.fail(absl::StrCat("INV-no-strangers: node ", id_.value(), " hears node ",
+                                 peer.id.value(), ", whose disk was emptied"));
+    }
+    process_->gate->admit(peer);
+    turn();
+}
+
+void SimNode::on_peer_down(NodeId peer) {
+    process_->gate->on_peer_down(peer);
+    turn();
+}
+
+void SimNode::on_bytes(NodeId from, const Link& over, const std::string& bytes) {
+    wire::FrameReader reader;
+    const bool whole = reader.feed(bytes, [&](std::uint8_t type, const SharedBytes& body) {
+        auto frame = wire::decode(type, body);
+        if (frame) {
+            on_frame(from, over, *frame);
+        }
+        return frame.has_value();
+    });
+    if (!whole) {
+        world_.fail("a frame of node " + std::to_string(from.value()) + " is malformed");
+    }
+    turn();
+}
+
+void SimNode::on_frame(NodeId from, const Link& over, wire::Frame& frame) {
+    if (given_up_ && std::holds_alternative<wire::RaftFrame>(frame)) {
+        world_.fail(absl::StrCat("INV-no-strangers: node ", from.value(), " counts on node ",
+                                 id_.value(), ", whose disk was emptied"));
+    } else if (const auto* answer = std::get_if<wire::Reply>(&frame)) {
+        process_->control->on_reply(from, *answer);
+    } else if (const auto* call = std::get_if<wire::Call>(&frame)) {
+        on_call(process_->greetings.at(from), *call, [this, over](const wire::Reply& reply) {
+            std::string bytes;
+            wire::append(reply, bytes);
+            network_.reply(id_, over, std::move(bytes));
+        });
+    } else if (process_->gate->admitted().contains(from)) {
+        process_->core->on_frame(from, frame);
+    }
+}
+
+void SimNode::on_call(const node::Greeting& from, const wire::Call& call, Replied replied) {
+    if (const auto why = process_->gate->why_too_old(from)) {
+        replied(wire::Reply{call.id, false, *why});
+        return;
+    }
+    process_->callers.emplace(++process_->calls, std::move(replied));
+    process_->control->on_call(process_->calls, from.id, from.name, from.uuid, call);
+}
+
+}  // namespace causeway::sim

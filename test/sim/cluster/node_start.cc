@@ -1,0 +1,211 @@
+// How the process of a simulated node begins, from what its disks hold.
+#include <absl/strings/str_cat.h>
+
+#include "core/base/check.h"
+#include "test/sim/cluster/node.h"
+
+namespace causeway::sim {
+
+wal::LogOptions SimNode::log_options() const {
+    wal::LogOptions options;
+    options.segment_bytes = settings_.segment_bytes;
+    options.block_bytes = settings_.block_bytes;
+    options.rewrite_bytes = settings_.segment_bytes / 4;
+    options.fill_slice_bytes = 64U << 10;
+    options.log_id = uuid_;
+    return options;
+}
+
+replica::ReplicaOptions SimNode::replica_options(GroupId group) {
+    replica::ReplicaOptions options;
+    options.group = group;
+    options.erased = process_->departures->erased_end(group);
+    options.raft.id = id_;
+    options.raft.seed = world_.random.next();
+    options.raft.entry_bytes_max = 320U << 10;
+    options.raft.unapplied_bytes_max = settings_.unapplied_bytes_max;
+    options.raft.message_bytes_max = settings_.message_bytes_max;
+    options.entry_bytes_max = settings_.entry_bytes_max;
+    options.appends_max = settings_.appends_max;
+    return options;
+}
+
+bool SimNode::open_log() {
+    fill_disk(false);  // without room there is no start
+    auto log = wal::Log::open(*disk_, log_options());
+    if (!log && damage_ && log.error().fault == wal::LogFault::kCorrupt &&
+        log.error().file == damage_->file) {
+        world_.note("node " + std::to_string(id_.value()) + " stops: " + log.error().text());
+        ++totals.damaged_stops;
+        process_.reset();
+        return false;
+    }
+    if (!log || damage_) {
+        world_.fail(damage_ ? "I17: node " + std::to_string(id_.value()) +
+                                  " does not notice that its log is damaged"
+                            : "I17: node " + std::to_string(id_.value()) +
+                                  " cannot use its log: " + log.error().text());
+        return false;
+    }
+    process_->log = std::move(*log);
+    return true;
+}
+
+Result<> SimNode::append_at_start(const wal::Batch& batch) {
+    wal::Log& log = *process_->log;
+    log.run_jobs();
+    CW_CHECK(log.stage(batch).has_value() && log.commit().has_value());
+    if (batch.replaces_log) {
+        ++totals.snapshots_recorded_late;
+        checker_.appending(id_, batch);
+        checker_.durable(id_, batch);
+    }
+    return {};
+}
+
+bool SimNode::open_set(GroupId set, node::Recovery& recovery) {
+    const MemoryKv& kv = kvs_.at(set);
+    note_table(set);
+    auto recovered = recovery.open_replica(replica_options(set), kv.applied(), kv.snapshot_meta());
+    if (!recovered) {
+        world_.fail("I17: a set cannot start: " + recovered.error().message);
+        return false;
+    }
+    process_->readers[set] = std::move(recovered->reader);
+    return add_set(set, recovered->start);
+}
+
+bool SimNode::add_set(GroupId set, const raft::Start& start) {
+    auto machine = std::make_unique<state::Machine>(kvs_.at(set));
+    if (const auto loaded = machine->load(); !loaded) {
+        world_.fail("a table is damaged: " + loaded.error().message);
+        return false;
+    }
+    process_->core->add_group(replica_options(set), start, *process_->readers.at(set), *machine);
+    process_->states[set] =
+        std::make_unique<replica::SetState>(set, std::move(machine), *this, settings_.ring, 3);
+    control_check_.starts(id_, set, replica_of(set)->raft());
+    return true;
+}
+
+bool SimNode::open_control(node::Recovery& recovery) {
+    node::ControlOptions options;
+    options.self = id_;
+    options.uuid = uuid_;
+    options.boot = boot_;
+    options.name = name_;
+    options.address = greeting().address;
+    options.roles = roles_;
+    options.cluster = "simulated";
+    options.sets = settings_.sets;
+    options.level = program_level_;
+    options.round_ms = settings_.round_ms;
+    options.balance_ms = settings_.balance_ms;
+    options.finish_upgrade_ms = settings_.finish_upgrade_ms;
+    for (std::size_t id = 1; is_founder() && id <= settings_.founders; ++id) {
+        options.founders.push_back({absl::StrCat("n", id), absl::StrCat("n", id, ":7000"), roles_});
+    }
+    node::Core& core = *process_->core;
+    process_->control = std::make_unique<node::Control>(options, core, *this, *this, *this);
+    process_->gate = std::make_unique<node::PeerGate>(core, *process_->control, "");
+    auto reader =
+        recovery.open_control(replica_options(control::kControlGroup),
+                              node::load_control(*files_).value(), process_->control->group());
+    if (!reader) {
+        world_.fail("I17: the control group cannot start: " + reader.error().message);
+        return false;
+    }
+    process_->readers[control::kControlGroup] = std::move(*reader);
+    if (const replica::Replica* control = replica_of(control::kControlGroup)) {
+        control_check_.starts(id_, control::kControlGroup, control->raft());
+    }
+    if (!is_founder() && model().sets == 0) {
+        world_.fail("I17: a node that joined does not know the sets of its cluster");
+    }
+    return true;
+}
+
+bool SimNode::open_groups() {
+    node::CoreOptions options;
+    options.self = id_;
+    options.uuid = uuid_;
+    options.boot = boot_;
+    for (const auto& [set, kv] : kvs_) {
+        options.sets.push_back(set);
+    }
+    options.nodes = is_founder() ? settings_.founders : 1;
+    options.slots = SlotMap::even(GroupId(1), settings_.sets);
+    process_->core = std::make_unique<node::Core>(options, *this, router_, *this);
+    process_->core->view().limits.inbox_messages_max = 100'000;
+    process_->departures = std::make_unique<node::Departures>(*process_->core, *this);
+    CW_CHECK(process_->departures->recover(process_->log->groups()).has_value());
+    for (std::uint32_t group = 0; group <= settings_.sets && !given_up_; ++group) {
+        checker_.recovered(id_, GroupId(group), *process_->log);
+    }
+    node::Recovery recovery(*process_->log,
+                            is_founder() ? checker_.founders() : raft::Configuration{},
+                            [this](const wal::Batch& batch) { return append_at_start(batch); });
+    for (const GroupId set : options.sets) {
+        if (!process_->departures->is_away(set) && recovery.holds(set) &&
+            !open_set(set, recovery)) {
+            return false;
+        }
+    }
+    return open_control(recovery);
+}
+
+void SimNode::start() {
+    if (!process_ && !given_up_) {
+        begin_process();
+    }
+}
+
+void SimNode::begin_process() {
+    ++life_.incarnation;
+    ++totals.starts;
+    boot_ += 1 + world_.random.below(3);
+    process_ = std::make_unique<Process>();
+    process_->disk_watch.emplace(settings_.segment_bytes, settings_.segment_bytes);
+    world_.note("node " + std::to_string(id_.value()) + " starts");
+    read_level_mark();
+    if (!open_log() || !open_groups()) {
+        process_.reset();
+        return;
+    }
+    node::StreamsOptions streams;
+    streams.boot = boot_;
+    streams.sets = process_->core->options().sets;
+    streams.slots = process_->core->options().slots;
+    streams.window_commands = settings_.window_commands;
+    process_->gateway = std::make_unique<SimGateway>(world_, *this, streams, settings_.limits,
+                                                     world_.random.next());
+    later(0, [this] {
+        process_->core->on_new_loop(0);
+        maintain();
+    });
+    process_->control->begin();
+    keep_first_level();
+    turn();
+    tick();
+    network_.started(id_);
+}
+
+void SimNode::give_up() {
+    crash(true);
+    given_up_ = true;
+    world_.note(absl::StrCat("node ", id_.value(), " is given up"));
+}
+
+void SimNode::start_emptied() {
+    disk_ = std::make_unique<SimDisk>();
+    files_ = std::make_unique<SimDisk>();
+    for (auto& [set, kv] : kvs_) {
+        kv.replace({}, Index{}, "");
+    }
+    damage_.reset();
+    uuid_ = world_.random.next() | 1U;
+    boot_ = 0;
+    begin_process();
+}
+
+}  // namespace causeway::sim

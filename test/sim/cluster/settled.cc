@@ -1,0 +1,120 @@
+#include "test/sim/cluster/settled.h"
+
+#include <algorithm>
+
+#include <absl/strings/str_cat.h>
+
+namespace causeway::sim {
+namespace {
+
+std::string misplaced(const control::Model& truth, ClusterChecker& logs) {
+    std::map<NodeId, std::size_t> load;
+    for (const auto& [id, node] : truth.nodes) {
+        if (node.roles.core && !node.draining) {
+            load[id] = 0;
+        }
+    }
+    for (const auto& [group, recorded] : truth.groups) {
+        const raft::Configuration& members = logs.members(group);
+        if (!members.learners.empty() ||
+            members.voters.size() != std::min<std::size_t>(truth.voters_per_set, load.size())) {
+            return absl::StrCat("set ", group.value(), " has too many or too few replicas");
+        }
+        if (!std::ranges::equal(recorded.voters, members.voters) || !recorded.learners.empty()) {
+            return absl::StrCat("the members of set ", group.value(), " are not recorded");
+        }
+        for (const NodeId id : members.voters) {
+            if (!load.contains(id)) {
+                return absl::StrCat("node ", id.value(), " still holds set ", group.value());
+            }
+            ++load[id];
+        }
+    }
+    const auto [least, most] = std::minmax_element(
+        load.begin(), load.end(), [](const auto& a, const auto& b) { return a.second < b.second; });
+    return most->second > least->second + 1 ? "the replicas are not spread evenly" : "";
+}
+
+std::string describe(const replica::Replica& replica) {
+    std::string text;
+    const raft::Status status = replica.status();
+    absl::StrAppend(&text, "\n    set ", replica.group().value(), " term ", status.term.value(),
+                    " compacted ", status.compacted.value(), " applied ", status.applied.value(),
+                    " commit ", status.commit.value(), " durable ", status.durable.value(),
+                    " last ", status.last.value(), replica.lacks_time() ? " lacks time" : "",
+                    " voters");
+    for (const NodeId voter : status.configuration.voters) {
+        absl::StrAppend(&text, " ", voter.value());
+    }
+    for (const raft::PeerStatus& peer : status.peers) {
+        absl::StrAppend(&text, " (", peer.id.value(), ": state ", static_cast<int>(peer.state),
+                        " match ", peer.match.value(), ")");
+    }
+    return text;
+}
+
+std::string describe(const state::Statistics& statistics) {
+    std::string text = absl::StrCat("; ", statistics.inbox_messages, " in inboxes");
+    for (const state::PeerStatus& peer : statistics.peers) {
+        absl::StrAppend(&text, ", ", peer.messages, " for set ", peer.set.value());
+    }
+    return text;
+}
+
+}  // namespace
+
+std::string missing_link(const Surroundings& around, const Faults::Nodes& nodes) {
+    const auto& members = around.control_check.truth().nodes;
+    for (const SimNode* from : nodes) {
+        for (const SimNode* to : nodes) {
+            const bool due =
+                members.empty() || (members.contains(from->id()) && members.contains(to->id()));
+            if (due && from != to && !around.network.is_open(from->id(), to->id())) {
+                return absl::StrCat("node ", from->id().value(), " has no link to node ",
+                                    to->id().value());
+            }
+        }
+    }
+    return "";
+}
+
+std::string unsettled(const Surroundings& around, const Faults::Nodes& nodes) {
+    const control::Model& truth = around.control_check.truth();
+    if (truth.level != kLevel) {
+        return "the level does not rise";
+    }
+    for (SimNode* node : nodes) {
+        if (!node->alive() || node->model().applied != truth.applied ||
+            node->rules_active() != truth.active_rules) {
+            return absl::StrCat("node ", node->id().value(), " does not have the newest state");
+        }
+        for (const auto& [set, group] : node->core()->groups()) {
+            if (!around.checker.members(set).has_voter(node->id())) {
+                return absl::StrCat("node ", node->id().value(), " keeps set ", set.value());
+            }
+            if (group->level() != kLevel) {
+                return absl::StrCat("set ", set.value(), " does not follow the level");
+            }
+        }
+    }
+    return misplaced(truth, around.checker);
+}
+
+std::string describe_replicas(const Surroundings& around, const Faults::Nodes& nodes) {
+    std::string text;
+    for (SimNode* node : nodes) {
+        absl::StrAppend(&text, "\n  node ", node->id().value(), " knows the control state at ",
+                        node->alive() ? node->model().applied.value() : 0);
+        for (std::uint32_t set = 0; set <= around.settings.sets; ++set) {
+            const replica::Replica* replica = node->replica_of(GroupId(set));
+            if (replica == nullptr) {
+                continue;
+            }
+            text += describe(*replica);
+            text += set == 0 ? "" : describe(node->machine(GroupId(set)).statistics());
+        }
+    }
+    return text;
+}
+
+}  // namespace causeway::sim
