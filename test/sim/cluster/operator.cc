@@ -7,18 +7,22 @@
 namespace causeway::sim {
 namespace {
 
-// A node that is away while all nodes that it knows are removed has to join again. Those that hold
-// replicas are waited for; the others are sure to know only who came before them.
-bool strands_another(const SimNode& leaving, const Faults::Nodes& nodes,
-                     const std::set<NodeId>& drained) {
-    const SimNode* oldest = nullptr;
-    for (const SimNode* node : nodes) {
-        if (node != &leaving && (oldest == nullptr || node->id() < oldest->id())) {
-            oldest = node;
-        }
+// A node finds nobody if all nodes that it knows go while it is away (docs/cluster.md). Each knows
+// the founders and those that came before it, so only the oldest one that stays is in danger.
+bool strands_another(const SimNode& leaving, Faults::Nodes staying, const std::set<NodeId>& drained,
+                     std::size_t founders) {
+    std::erase(staying, &leaving);
+    std::sort(staying.begin(), staying.end(),
+              [](const SimNode* a, const SimNode* b) { return a->id() < b->id(); });
+    const SimNode& oldest = *staying.at(0);
+    const bool waited_for = oldest.application().node.roles.core && !drained.contains(oldest.id());
+    if (oldest.id() > leaving.id() && !waited_for) {
+        return true;
     }
-    return oldest != nullptr && oldest->id() > leaving.id() &&
-           (!oldest->application().node.roles.core || drained.contains(oldest->id()));
+    if (staying.size() == 1 || staying[1]->id().value() <= founders) {
+        return false;
+    }
+    return !oldest.alive() || !oldest.knows(staying[1]->id());
 }
 
 }  // namespace
@@ -156,7 +160,7 @@ void Operator::begin_drain() {
     if (!truth().nodes.contains(node.id()) || others < (around_.settings.founders == 1 ? 1 : 2)) {
         return;
     }
-    if (strands_another(node, nodes_, drained_)) {
+    if (strands_another(node, nodes_, drained_, around_.settings.founders)) {
         return;
     }
     const bool lost = survives_lost_disk() && (node.damaged() || world_.random.chance(1, 3));
