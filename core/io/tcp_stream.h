@@ -183,7 +183,7 @@ private:
         std::string why;
     };
 
-    // The uv_tcp_t: uv.h stays out of headers, and one allocation holds all.
+    // The uv_tcp_t: <uv.h> stays out of headers, and one allocation holds all.
     alignas(8) std::byte handle_[248];
     LoopState* state_;
     StreamOwner* owner_ = nullptr;

@@ -1,6 +1,6 @@
-// What sets say to each other. A set has one numbered stream of items to each other set (session
-// protocol, rules 12, 16 and 17); the leader of the one reads items, the leader of the other
-// proposes them as kPeerItems, and what that applied comes back as kPeerAcked:
+// What sets say to each other. A set has one numbered stream of items to each other set
+// (INV-qos2-once, INV-peer-stream, INV-suback-last); the leader of the one reads items, the leader
+// of the other proposes them as kPeerItems, and what that applied comes back as kPeerAcked:
 //
 //   items := { varint n, string item }      n ascending; numbers left out were evicted
 //   item  := u8 kind, fields

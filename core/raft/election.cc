@@ -36,10 +36,10 @@ void Raft::arm_election_timer(unsigned ticks_min, unsigned ticks_max) {
 }
 
 void Raft::become_follower(Term term, NodeId leader) {
-    CW_CHECK(term >= term_, "I6");
+    CW_CHECK(term >= term_, "INV-vote-kept");
     if (term > term_) {
         term_ = term;
-        vote_ = NodeId(0);  // Only a new term frees the vote (I6); stepping down does not.
+        vote_ = NodeId(0);  // A new term frees the vote, stepping down does not (INV-vote-kept).
     }
     const bool waited = std::holds_alternative<Follower>(role_);
     if (CAUSEWAY_BUG(kClearVoteAtStepDown) && !waited) {

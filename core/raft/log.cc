@@ -65,7 +65,7 @@ bool Log::is_covered_by(Index last_index, Term term) const {
 Index Log::cache_first() const { return after(last(), 1 - cache_.size()); }
 
 void Log::append(Entry entry) {
-    CW_CHECK(entry.index == last().next(), "I2");
+    CW_CHECK(entry.index == last().next(), "INV-append-only");
     terms_.extend(entry.index, entry.term);
     cache_bytes_ += bytes_of(entry);
     unapplied_bytes_ += bytes_of(entry);
@@ -73,8 +73,8 @@ void Log::append(Entry entry) {
 }
 
 void Log::truncate_from(Index index) {
-    CW_CHECK(index > commit_, "I12");
-    CW_CHECK(index > apply_handed_, "I12");
+    CW_CHECK(index > commit_, "INV-safe-truncation");
+    CW_CHECK(index > apply_handed_, "INV-safe-truncation");
     while (!cache_.empty() && cache_.back().index >= index) {
         cache_bytes_ -= bytes_of(cache_.back());
         unapplied_bytes_ -= bytes_of(cache_.back());
@@ -93,7 +93,7 @@ void Log::truncate_from(Index index) {
 }
 
 void Log::install(const SnapshotMeta& meta) {
-    CW_CHECK(meta.index > commit_, "I12");
+    CW_CHECK(meta.index > commit_, "INV-safe-truncation");
     // What was committed before stays true until the snapshot replaces it; the rest is dropped now.
     durable_ = std::min(durable_, commit_);
     for (std::size_t i = 0; i < fences_.size(); ++i) {
@@ -111,7 +111,7 @@ void Log::install(const SnapshotMeta& meta) {
 }
 
 void Log::commit_to(Index index) {
-    CW_CHECK(index <= last(), "I7");
+    CW_CHECK(index <= last(), "INV-index-order");
     commit_ = std::max(commit_, index);
 }
 
@@ -193,7 +193,7 @@ void Log::on_apply_done(Index index) {
     if (index <= applied_) {
         return;  // A snapshot has overtaken it.
     }
-    CW_CHECK(index <= apply_handed_, "I7: applied what was not handed out");
+    CW_CHECK(index <= apply_handed_, "INV-index-order: applied what was not handed out");
     account_applied(applied_, index);
     applied_ = index;
     trim_cache();
@@ -216,7 +216,7 @@ void Log::trim_cache() {
 }
 
 void Log::compact(Index index) {
-    CW_CHECK(index <= applied_, "I7");
+    CW_CHECK(index <= applied_, "INV-index-order");
     if (index <= compacted()) {
         return;
     }
@@ -228,11 +228,11 @@ void Log::compact(Index index) {
 }
 
 void Log::check() const {
-    CW_CHECK(commit_ <= last(), "I7");
-    CW_CHECK(durable_ <= handed_ && handed_ <= last(), "I7");
-    CW_CHECK(installing_ || apply_handed_ <= apply_limit(), "I7");
-    CW_CHECK(applied_ <= apply_handed_, "I7");
-    CW_CHECK(installing_ || compacted() <= applied_, "I7");
+    CW_CHECK(commit_ <= last(), "INV-index-order");
+    CW_CHECK(durable_ <= handed_ && handed_ <= last(), "INV-index-order");
+    CW_CHECK(installing_ || apply_handed_ <= apply_limit(), "INV-index-order");
+    CW_CHECK(applied_ <= apply_handed_, "INV-index-order");
+    CW_CHECK(installing_ || compacted() <= applied_, "INV-index-order");
 }
 
 }  // namespace causeway::raft

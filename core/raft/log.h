@@ -1,7 +1,8 @@
 // One group's log as its machine sees it: the terms of all entries, the newest entries themselves,
 // and how far they are handed to the disk, durable, committed, handed to apply and applied.
 //
-//   compacted <= applied <= apply_handed <= min(commit, durable);  durable <= handed <= last  (I7)
+//   compacted <= applied <= apply_handed <= min(commit, durable);  durable <= handed <= last
+//   (INV-index-order)
 //
 // Entries stay in memory until they are durable and applied, then while the cache has room; older
 // ones are read through LogReader. Acknowledgements of the disk are fenced: each append has a
@@ -48,7 +49,7 @@ public:
 
     // Precondition: entry.index == last() + 1.
     void append(Entry entry);
-    // Effect: drops the entries >= index. Precondition: index > commit() (I12).
+    // Effect: drops the entries >= index. Precondition: index > commit() (INV-safe-truncation).
     void truncate_from(Index index);
     // Effect: the log becomes the empty one after the snapshot. Until its fence is passed nothing
     // is handed to apply. Precondition: meta.index > commit().

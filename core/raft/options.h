@@ -54,7 +54,7 @@ struct Start {
 
 // Whether a machine may be built from this: the hard state, the applied index and the log agree. An
 // error names what is missing: then this node has lost what it once acknowledged, and must neither
-// vote nor lead (I17).
+// vote nor lead (INV-whole-recovery).
 Result<> check_start(const Options& options, const Start& start, const LogReader& reader);
 
 }  // namespace causeway::raft

@@ -139,9 +139,9 @@ void Progress::free_window(Index upto) {
 }
 
 void Progress::check() const {
-    CW_CHECK(next_ > match_, "I10");
-    CW_CHECK(window_.size() <= limits_.count_max, "I10");
-    CW_CHECK(window_bytes_ <= limits_.bytes_max || window_.size() == 1, "I10");
+    CW_CHECK(next_ > match_, "INV-send-window");
+    CW_CHECK(window_.size() <= limits_.count_max, "INV-send-window");
+    CW_CHECK(window_bytes_ <= limits_.bytes_max || window_.size() == 1, "INV-send-window");
 }
 
 }  // namespace causeway::raft

@@ -5,9 +5,9 @@
 //   kSnapshot   the entries the peer needs are compacted: nothing goes until the snapshot is
 //   reported.
 //
-// Invariants: next > match (I10); the window holds at most `count_max` messages and `bytes_max`
-// bytes, except that a single message may exceed the bytes. Lives inside the leader's role; same
-// thread.
+// Invariants: next > match (INV-send-window); the window holds at most `count_max` messages and
+// `bytes_max` bytes, except that a single message may exceed the bytes. Lives inside the leader's
+// role; same thread.
 #pragma once
 
 #include <cstddef>

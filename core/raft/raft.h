@@ -234,7 +234,7 @@ private:
     unsigned election_elapsed_ = 0;
     unsigned election_timeout_ = 0;
     bool held_ = false;
-    // The one in force, then at most one that is not committed yet (I15).
+    // The one in force, then at most one that is not committed yet (INV-one-change).
     std::vector<ConfigurationAt> configurations_;
     bool was_voter_ = false;                // In the configuration before the one in force.
     std::optional<SnapshotMeta> snapshot_;  // To install, not handed out yet.

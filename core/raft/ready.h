@@ -25,8 +25,8 @@ struct Ready {
     std::optional<SoftState> soft_state;
 
     // 2. These may leave at once, BEFORE anything below is done. A leader's disk write so runs
-    // while its
-    //    followers write. A message to this node itself is given back to step(). Any may be lost.
+    //    while its followers write. A message to this node itself is given back to step(). Any may
+    //    be lost.
     std::vector<Message> messages;
 
     // 3. When must_append, ONE append to the WAL, in this order, AFTER the append of every earlier
@@ -43,15 +43,13 @@ struct Ready {
     std::optional<HardState> hard_state;
 
     // 4. These leave AFTER on_append_done(append_seq) was called, also when must_append is false
-    // (then
-    //    append_seq is that of an earlier Ready). Messages to this node itself are the leader's own
-    //    vote for its entries, and a candidate's for itself: given back to step() then. A crash
-    //    before drops them.
+    //    (then append_seq is that of an earlier Ready). Messages to this node itself are the
+    //    leader's own vote for its entries, and a candidate's for itself: given back to step()
+    //    then. A crash before drops them.
     std::vector<Message> messages_after_append;
 
     // 5. Committed and durable here: to apply in this order, AFTER those of every earlier Ready,
-    // with
-    //    on_apply_done(index of the last applied) as often as convenient.
+    //    with on_apply_done(index of the last applied) as often as convenient.
     std::vector<Entry> committed_entries;
 
     // Effect: empties everything and keeps the memory.

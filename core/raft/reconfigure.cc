@@ -31,7 +31,7 @@ tl::expected<Index, ProposeError> Raft::propose_configuration(const Configuratio
     append_own(
         Entry{.term = {}, .index = {}, .kind = EntryKind::kConfiguration, .payload = encode(to)});
     note_configuration(index, to);
-    CW_CHECK(configurations_.size() == 2, "I15");
+    CW_CHECK(configurations_.size() == 2, "INV-one-change");
     return index;
 }
 

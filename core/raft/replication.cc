@@ -94,7 +94,8 @@ bool Raft::send_snapshot(Peer& peer) {
     if (!meta || !peer.progress.recently_active) {
         return false;
     }
-    CW_CHECK(meta->index >= log_.compacted() && meta->index <= log_.applied(), "I14");
+    CW_CHECK(meta->index >= log_.compacted() && meta->index <= log_.applied(),
+             "INV-whole-snapshot");
     peer.progress.on_snapshot_sent(meta->index);
     ++counters_.snapshots_sent;
     send(peer.id, InstallSnapshot{std::move(*meta)});
@@ -111,7 +112,7 @@ void Raft::maybe_commit(Leader& leader) {
         }
         const Index index = quorum_index(std::move(matches));
         // An entry of an older term is committed only by one of ours above it («thesis §3.6.2»;
-        // I8).
+        // INV-own-term-commit).
         const bool ours = log_.holds(index, term_) || CAUSEWAY_BUG(kCommitOldTermByCounting);
         if (index <= log_.commit() || !ours) {
             return;
@@ -164,7 +165,7 @@ void Raft::on(const Message& message, const AppendResponse& response) {
         ++counters_.malformed;
         return;
     }
-    CW_CHECK(message.from != id() || response.index <= log_.durable(), "I11");
+    CW_CHECK(message.from != id() || response.index <= log_.durable(), "INV-sync-first");
     if (progress.on_accepted(response.index)) {
         maybe_finish_transfer(*leader, *peer);
         maybe_commit(*leader);  // Last: it may replace the peers.
@@ -194,7 +195,7 @@ void Raft::report_snapshot(NodeId to, bool delivered) {
 bool Raft::follow(const Message& message) {
     const NodeId known = leader();
     if (leads() || (known && known != message.from)) {
-        ++counters_.malformed;  // Two leaders in one term (I1): one of them breaks the protocol.
+        ++counters_.malformed;  // Two leaders in one term: one of them breaks INV-one-leader.
         return false;
     }
     become_follower(term_, message.from);
@@ -226,7 +227,8 @@ void Raft::on(const Message& message, AppendRequest& request) {
     if (!follow(message)) {
         return;
     }
-    // Our committed entries are the leader's too (I4), so from there on nothing has to be compared.
+    // Our committed entries are the leader's too (INV-leader-complete), so from there on nothing
+    // has to be compared.
     const bool meets =
         request.prev_index < log_.commit() || log_.holds(request.prev_index, request.prev_term);
     if (!meets) {
@@ -255,8 +257,9 @@ void Raft::on(const Message& message, AppendRequest& request) {
     // 0002).
     const Index verified = after(request.prev_index, request.entries.size());
     take_entries(request);
-    commit_to(std::min(request.commit,
-                       CAUSEWAY_BUG(kCommitBeyondVerified) ? log_.last() : verified));  // I13
+    // INV-verified-commit
+    commit_to(
+        std::min(request.commit, CAUSEWAY_BUG(kCommitBeyondVerified) ? log_.last() : verified));
     const AppendResponse accepted{.index = CAUSEWAY_BUG(kEchoLastIndex) ? log_.last() : verified};
     if (CAUSEWAY_BUG(kAcknowledgeBeforeFsync)) {
         send(message.from, accepted);
@@ -270,7 +273,7 @@ void Raft::take_entries(AppendRequest& request) {
         const bool known =
             log_.holds(entry.index, entry.term) && !CAUSEWAY_BUG(kTruncateOnDuplicate);
         if (entry.index <= log_.commit() || known) {
-            continue;  // A duplicate or a late append cuts nothing (I12).
+            continue;  // A duplicate or a late append cuts nothing (INV-safe-truncation).
         }
         if (entry.index <= log_.last()) {
             ++counters_.truncations;

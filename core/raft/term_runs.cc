@@ -23,7 +23,7 @@ Index TermRuns::last_at_or_below(Index index, Term term) const {
 }
 
 void TermRuns::extend(Index last, Term term) {
-    CW_CHECK(last > last_ && term >= runs_.back().term, "I2");
+    CW_CHECK(last > last_ && term >= runs_.back().term, "INV-append-only");
     if (term > runs_.back().term) {
         runs_.push_back({last_.next(), term});
     }

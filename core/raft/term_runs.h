@@ -20,7 +20,8 @@ public:
     // The highest index <= `index` whose term is <= `term`; first() if there is none.
     [[nodiscard]] Index last_at_or_below(Index index, Term term) const;
 
-    // Effect: extends to `last` with `term`. Precondition: term is not below the last one (I2, I3).
+    // Effect: extends to `last` with `term`. Precondition: term is not below the last one
+    // (INV-append-only, INV-log-matching).
     void extend(Index last, Term term);
     // Effect: forgets the places >= index. Precondition: first() < index.
     void truncate_from(Index index);

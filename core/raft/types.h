@@ -45,7 +45,8 @@ struct HardState {
 };
 
 // What a snapshot stands for: the state after applying the entry (index, term), and the
-// configuration in force there (I14). The bytes of the state travel outside this module.
+// configuration in force there (INV-whole-snapshot). The bytes of the state travel outside this
+// module.
 struct SnapshotMeta {
     Index index{};
     Term term{};

@@ -90,7 +90,7 @@ struct SelfItem {
     SetMs at = 0;       // when it was made
 };
 
-// A gateway loop's stream that lives. The leader watches its gateway (rule 9).
+// A gateway loop's stream that lives. The leader watches its gateway (INV-dead-gateway).
 struct LiveStream {
     StreamId stream = 0;
     std::uint64_t node = 0;

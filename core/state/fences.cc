@@ -12,8 +12,8 @@ constexpr SetMs kKeptMs = 30'000;
 // A busy client's record is written again this often, not with each publish; it is kept this much
 // longer.
 constexpr SetMs kRefreshMs = 10'000;
-// By then a leader has declared every silent gateway dead (rule 9), and with it the stream that an
-// old command would come by.
+// By then a leader has declared every silent gateway dead (INV-dead-gateway), and with it the
+// stream that an old command would come by.
 constexpr SetMs kLedMs = 8'000;
 // Old ones to forget in one publish: more than it can add.
 constexpr int kForgetMax = 2;

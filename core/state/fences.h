@@ -1,5 +1,5 @@
-// The fence for publishers whose home is another set (session protocol, rule 8): the highest epoch
-// of each client that published here lately, so that a stopped gateway that wakes cannot overwrite
+// The fence for publishers whose home is another set (INV-publisher-fence): the highest epoch of
+// each client that published here lately, so that a stopped gateway that wakes cannot overwrite
 // what the client's newer connection published. In memory and in the table; bounded by
 // StateLimits::fences_max, the oldest go first. Apply thread only.
 #pragma once

@@ -155,7 +155,7 @@ bool Inboxes::window_open(const Session& session) const {
            streams_.alive(session.stream);  // on a dead stream it counts as detached
 }
 
-// Rule 13.
+// INV-inbox-order.
 void Inboxes::append(Session& session, const Outgoing& message, const Recipient& to,
                      std::uint64_t body_id) {
     Inbox& inbox = *session.inbox;

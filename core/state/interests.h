@@ -1,5 +1,5 @@
-// What this set asked of others for its subscriptions (session protocol, rule 17): which sets were
-// told that it wants a filter, and which SUBSCRIBEs wait until they have applied it.
+// What this set asked of others for its subscriptions (INV-suback-last): which sets were told that
+// it wants a filter, and which SUBSCRIBEs wait until they have applied it.
 //
 // A set that has applied item n of this set's stream to it has applied the interest that is item n:
 // the acknowledgement of the stream is the answer, and a later withdrawal or renewal is a later

@@ -102,9 +102,9 @@ void Machine::Parts::apply_command(std::string_view command) {
     context.out->stream(header.stream).results.push_back(std::move(result));
 }
 
-// Rule 4: a publish behind a refused one is refused too, unless the gateway knew of the refusal:
-// the client may have lost its answer, and would send both again in an order that nobody has seen.
-// `refused_of`: whose publish was refused for a reason of its own.
+// INV-refusal-order: a publish behind a refused one is refused too, unless the gateway knew of the
+// refusal: the client may have lost its answer, and would send both again in an order that nobody
+// has seen. `refused_of`: whose publish was refused for a reason of its own.
 CommandResult Machine::Parts::perform_in_order(const CommandHeader& header, ByteReader& in,
                                                const Stream& stream, std::uint64_t& refused_of) {
     CommandResult result;
@@ -328,7 +328,8 @@ ResultCode Machine::Parts::hello(const Hello& command, std::string& detail) {
     return ResultCode::kOk;
 }
 
-// Rule 9: from now on the stream's sessions count as detached; the work list gets them one by one.
+// INV-dead-gateway: from now on the stream's sessions count as detached; the work list gets them
+// one by one.
 void Machine::Parts::gateway_down(StreamId stream) {
     context.out->stream(stream).dead = true;
     context.out->closed.push_back(stream);

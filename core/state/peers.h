@@ -1,6 +1,6 @@
-// The streams between this set and each other set (session protocol, rule 16): what this set has
-// for them, numbered and kept until they have applied it, and how far their streams to this set
-// were applied here. Together with the number that rides in each item that is "exactly once".
+// The streams between this set and each other set (INV-peer-stream): what this set has for them,
+// numbered and kept until they have applied it, and how far their streams to this set were applied
+// here. Together with the number that rides in each item that is "exactly once".
 //
 // Bounds (StateLimits::peer_*): a message to subscribers evicts the oldest such message when the
 // stream is full; what is owed (publishes) is refused before it is accepted, see has_room(); what

@@ -1,5 +1,6 @@
-// A publish inside apply: the fence, the quotas, then everything it does or none of it (rules 8,
-// 10, 12, 16 and 18 of the session protocol). Apply thread only.
+// A publish inside apply: the fence, the quotas, then everything it does or none of it
+// (INV-publisher-fence, INV-all-or-nothing, INV-qos2-once, INV-peer-stream, INV-self-stream). Apply
+// thread only.
 #pragma once
 
 #include <string_view>

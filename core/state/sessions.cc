@@ -42,7 +42,7 @@ Session* Sessions::resumable(Session& session, const Open& command) {
     return left;
 }
 
-// Rule 5.
+// INV-one-owner.
 ResultCode Sessions::open(const Open& command, StreamId stream, std::string& answer) {
     Session* session = table_.of_client(command.client_id);
     const bool again = session != nullptr && session->attached && session->stream == stream &&
@@ -137,7 +137,7 @@ void Sessions::end(Session& session) {
     table_.erase(session);
 }
 
-// Rule 7.
+// INV-session-end.
 ResultCode Sessions::close(const Close& command, StreamId stream) {
     Session* session = table_.owner(command.epoch, stream);
     if (session == nullptr) {

@@ -1,7 +1,7 @@
 // RocksDB behind the Kv port: one database per node, the keys of each set under its 4-byte group
 // id. The log is the durable copy of what is not flushed yet (RocksDB's own log is off); a crash
 // leaves, for all sets together, some prefix of the commits, and flushed_applied() says which: the
-// log may be compacted up to there and no further (I7).
+// log may be compacted up to there and no further (INV-index-order).
 //
 // A set's table has a generation, which is part of its keys. An installed snapshot is written as
 // the next generation beside the one in use, and one atomic write makes it the table; what is left

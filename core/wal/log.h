@@ -4,8 +4,8 @@
 // Life: open() recovers; then rounds of stage()... commit(): one batch, one write, one sync. What
 // commit() has returned success for survives a crash, in order. Segments are made ready ahead by
 // jobs (prepare.h); a segment whose entries are all compacted, truncated or moved is recycled,
-// oldest first. Format and reasons: docs/formats/wal.md. [Raft decisions 3, 11, 13; invariants I7,
-// I12, I17-I19]
+// oldest first. Format and reasons: docs/formats/wal.md. It keeps INV-whole-recovery, INV-no-gaps
+// and INV-fail-stop; its caller keeps INV-index-order and INV-safe-truncation.
 //
 // Threads: read(), term() and status() from any; everything else from one thread at a time.
 #pragma once
@@ -60,7 +60,7 @@ public:
     // alone. Errors: kNoSpace - the next segment is not ready: nothing was written, all stays
     // staged, run the jobs and call again. kTooLarge - there are so many groups that their heads do
     // not fit. kIo, kCorrupt - final: the log refuses everything from now on, the process must exit
-    // (I19).
+    // (INV-fail-stop).
     tl::expected<void, LogError> commit();
 
     // The next thing to do for segments, if any; the caller runs it as a SegmentTask and gives the

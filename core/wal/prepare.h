@@ -27,7 +27,7 @@ public:
     // and its sync. Returns true when the job is done. After an error the job can be started again.
     DiskResult<bool> step();
 
-    // The directory is in doubt: a change was made and its sync failed (I19).
+    // The directory is in doubt: a change was made and its sync failed (INV-fail-stop).
     [[nodiscard]] bool final() const { return final_; }
     [[nodiscard]] const SegmentJob& job() const { return job_; }
     // The file of the target, once done.

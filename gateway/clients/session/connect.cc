@@ -150,7 +150,7 @@ void Session::opened(ResultCode code, std::string_view detail, Effects& out) {
     epoch_ = answer.epoch;
     if (phase_ != Phase::kOpening) {  // [MQTT-3.2.0-2]
         if (ok) {
-            submit_close(CloseReason::kLost, std::nullopt, out);  // gone meanwhile (rule 5)
+            submit_close(CloseReason::kLost, std::nullopt, out);  // gone meanwhile (INV-one-owner)
         }
         return;
     }

@@ -1,4 +1,5 @@
-// The gateway's end of the streams: session protocol, rules 1 to 3 and 9.
+// The gateway's end of the streams: INV-once-in-order, INV-stream-window, INV-reattach,
+// INV-dead-gateway.
 #include "cluster/node/streams.h"
 
 #include <gmock/gmock.h>

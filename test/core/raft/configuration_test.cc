@@ -66,7 +66,8 @@ TEST(Configuration, OneServerAtATime) {
     EXPECT_FALSE(is_single_change(make({1}, {2}), make({2, 1}, {})));
 }
 
-// Every allowed change keeps every two majorities overlapping (I15), over all small configurations.
+// Every allowed change keeps every two majorities overlapping (INV-one-change), over all small
+// configurations.
 TEST(Configuration, MajoritiesOverlap) {
     const auto from_mask = [](unsigned voters, unsigned learners) {
         Configuration out;

@@ -288,13 +288,13 @@ TEST_F(LogTest, ASnapshotReplacesTheLogWhenTheDiskHasIt) {
 TEST_F(LogTest, OurOwnMistakesStopTheProcess) {
     Log log = load(4);
     log.commit_to(Index(3));
-    EXPECT_DEATH(log.truncate_from(Index(3)), "I12");
-    EXPECT_DEATH(log.commit_to(Index(5)), "I7");
-    EXPECT_DEATH(log.append(entry(6, 2)), "I2");
-    EXPECT_DEATH(log.append(entry(5, 1)), "I2");
+    EXPECT_DEATH(log.truncate_from(Index(3)), "INV-safe-truncation");
+    EXPECT_DEATH(log.commit_to(Index(5)), "INV-index-order");
+    EXPECT_DEATH(log.append(entry(6, 2)), "INV-append-only");
+    EXPECT_DEATH(log.append(entry(5, 1)), "INV-append-only");
     EXPECT_DEATH(log.on_append_done(1), "never handed out");
-    EXPECT_DEATH(log.on_apply_done(Index(1)), "I7");
-    EXPECT_DEATH(log.compact(Index(1)), "I7");
+    EXPECT_DEATH(log.on_apply_done(Index(1)), "INV-index-order");
+    EXPECT_DEATH(log.compact(Index(1)), "INV-index-order");
 }
 
 }  // namespace

@@ -85,14 +85,14 @@ void Checker::leads(NodeId node, const Raft& raft) {
     const auto [known, first] = leaders_.try_emplace(raft.term(), node);
     if (!first) {
         if (known->second != node) {
-            fail("I1: two leaders in term " + std::to_string(raft.term().value()));
+            fail("INV-one-leader: two leaders in term " + std::to_string(raft.term().value()));
         }
         return;
     }
     for (const auto& [index, committed] : committed_) {
         const auto term = raft.log().term_at(index);
         if (index > raft.log().last() || (term && *term != committed)) {
-            fail("I4: the leader of term " + std::to_string(raft.term().value()) +
+            fail("INV-leader-complete: the leader of term " + std::to_string(raft.term().value()) +
                  " lacks committed entry " + std::to_string(index.value()));
         }
     }
@@ -103,26 +103,26 @@ void Checker::applied(NodeId id, const Entry& entry, const Nodes& nodes) {
     const auto fact = std::pair(entry.term, node.state.chain);
     const auto [known, first] = chains_.try_emplace(entry.index, fact);
     if (!first && known->second != fact) {
-        fail("I5: node " + std::to_string(id.value()) + " applied another entry at " +
+        fail("INV-same-state: node " + std::to_string(id.value()) + " applied another entry at " +
              std::to_string(entry.index.value()));
     }
     if (!holds(node, entry.index, entry.term)) {
-        fail("I7: node " + std::to_string(id.value()) + " applied before its own disk had " +
-             std::to_string(entry.index.value()));
+        fail("INV-index-order: node " + std::to_string(id.value()) +
+             " applied before its own disk had " + std::to_string(entry.index.value()));
     }
 }
 
 void Checker::persisted(NodeId node, const HardState& before, const HardState& now) {
     if (now.term < before.term ||
         (now.term == before.term && before.vote && now.vote != before.vote)) {
-        fail("I6: node " + std::to_string(node.value()) + " changed its term or vote");
+        fail("INV-vote-kept: node " + std::to_string(node.value()) + " changed its term or vote");
     }
 }
 
 void Checker::sent(const Message& message, const Node& sender) {
     const HardState& disk = sender.hard_state;
     const auto said = [&](const char* what) {
-        fail("I11: node " + std::to_string(message.from.value()) + " sent " + what +
+        fail("INV-sync-first: node " + std::to_string(message.from.value()) + " sent " + what +
              " before its disk had it");
     };
     if (const auto* vote = std::get_if<VoteResponse>(&message.body)) {
@@ -151,7 +151,7 @@ void Checker::matches(const Raft& leader, const Nodes& nodes) {
             continue;
         }
         if (!holds(found->second, peer.match, *term)) {
-            fail("I9: the leader of term " + std::to_string(leader.term().value()) +
+            fail("INV-true-match: the leader of term " + std::to_string(leader.term().value()) +
                  " counts node " + std::to_string(peer.id.value()) + " up to " +
                  std::to_string(peer.match.value()) + ", which its disk does not have");
         }
@@ -174,15 +174,16 @@ void Checker::committed(NodeId id, Nodes& nodes) {
         const auto known = committed_.find(index);
         if (known != committed_.end()) {
             if (known->second != term) {
-                fail("I4: node " + std::to_string(id.value()) + " commits another entry at " +
-                     std::to_string(index.value()));
+                fail("INV-leader-complete: node " + std::to_string(id.value()) +
+                     " commits another entry at " + std::to_string(index.value()));
             }
         } else if (index && raft.leads() &&
                    (on_majority(index, term, raft.configuration().voters) ||
                     on_majority(index, term, node.configuration_seen.voters))) {
             committed_.emplace(index, term);
         } else if (index) {
-            fail((raft.leads() ? "I8, I16: leader " : "I13: follower ") +
+            fail((raft.leads() ? "INV-own-term-commit, INV-durable-ack: leader "
+                               : "INV-verified-commit: follower ") +
                  std::to_string(id.value()) + " takes " + std::to_string(index.value()) +
                  " as committed");
         }
@@ -194,12 +195,12 @@ void Checker::committed(NodeId id, Nodes& nodes) {
     node.configuration_seen = raft.configuration();
 }
 
-// I8: what a leader commits by counting is, at its end, an entry of its own term.
+// INV-own-term-commit: what a leader commits by counting is, at its end, an entry of its own term.
 void Checker::check_own_term(const Raft& raft, const Node& node) {
     const Index commit = raft.log().commit();
     if (commit > node.commit_seen && raft.log().term_at(commit) != raft.term()) {
-        fail("I8: the leader of term " + std::to_string(raft.term().value()) + " commits entry " +
-             std::to_string(commit.value()) + " of an older term");
+        fail("INV-own-term-commit: the leader of term " + std::to_string(raft.term().value()) +
+             " commits entry " + std::to_string(commit.value()) + " of an older term");
     }
 }
 
@@ -207,8 +208,9 @@ void Checker::configured(NodeId id, const Node& node) {
     const Log& log = node.raft->log();
     if (!log.installing() && node.state.applied == log.commit() &&
         node.raft->configuration() != node.state.configuration) {
-        fail("I14: node " + std::to_string(id.value()) + " acts on another configuration than " +
-             "that of entry " + std::to_string(log.commit().value()));
+        fail("INV-whole-snapshot: node " + std::to_string(id.value()) +
+             " acts on another configuration than " + "that of entry " +
+             std::to_string(log.commit().value()));
     }
 }
 
@@ -224,7 +226,8 @@ void Checker::logs_match(const std::map<NodeId, Node>& nodes) {
                  i = Index(i.value() - 1)) {
                 const bool equal = a.log.term_at(i) == b.log.term_at(i);
                 if (same && !equal) {
-                    fail("I3: logs differ below a common entry, at " + std::to_string(i.value()));
+                    fail("INV-log-matching: logs differ below a common entry, at " +
+                         std::to_string(i.value()));
                 }
                 same = same || equal;
             }

@@ -80,14 +80,16 @@ class Checker {
 public:
     using Nodes = std::map<NodeId, Node>;
 
-    void leads(NodeId node, const Raft& raft);                                   // I1, I4
-    void applied(NodeId node, const Entry& entry, const Nodes& nodes);           // I5, I7
-    void persisted(NodeId node, const HardState& before, const HardState& now);  // I6
-    void sent(const Message& message, const Node& sender);                       // I11
-    void logs_match(const Nodes& nodes);                                         // I3
-    void matches(const Raft& leader, const Nodes& nodes);                        // I9
-    void committed(NodeId id, Nodes& nodes);                                     // I8, I13, I16
-    void configured(NodeId node, const Node& of);                                // I14
+    void leads(NodeId node, const Raft& raft);  // INV-one-leader, INV-leader-complete
+    // INV-same-state, INV-index-order
+    void applied(NodeId node, const Entry& entry, const Nodes& nodes);
+    void persisted(NodeId node, const HardState& before, const HardState& now);  // INV-vote-kept
+    void sent(const Message& message, const Node& sender);                       // INV-sync-first
+    void logs_match(const Nodes& nodes);                                         // INV-log-matching
+    void matches(const Raft& leader, const Nodes& nodes);                        // INV-true-match
+    // INV-own-term-commit, INV-verified-commit, INV-durable-ack
+    void committed(NodeId id, Nodes& nodes);
+    void configured(NodeId node, const Node& of);  // INV-whole-snapshot
     // The newest applied entry's facts; the state a snapshot at `index` stands for.
     std::uint64_t chain_at(Index index) const;
     std::uint64_t applied_count() const { return chains_.size(); }

@@ -81,7 +81,8 @@ TEST(RaftOneVoter, NothingIsCommittedBeforeItsFsync) {
     raft.step(std::move(first_vote));
     EXPECT_EQ(raft.log().commit(), Index(3));
     const auto second_vote = ready.messages_after_append.at(0);
-    EXPECT_DEATH(raft.step(second_vote), "I11");  // A driver that does not wait for the fsync.
+    EXPECT_DEATH(raft.step(second_vote),
+                 "INV-sync-first");  // A driver that does not wait for the fsync.
 }
 
 TEST(RaftOneVoter, WaitsOneElectionTimeoutByItself) {

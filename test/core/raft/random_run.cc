@@ -120,7 +120,7 @@ private:
             }
         }
         if (!network_.settle()) {
-            network_.checker.fail("I20: the group never comes to rest");
+            network_.checker.fail("INV-liveness: the group never comes to rest");
         }
     }
 
@@ -133,7 +133,7 @@ private:
             }
         }
         if (ok()) {
-            network_.checker.fail("I20: no leader within two seconds" + describe());
+            network_.checker.fail("INV-liveness: no leader within two seconds" + describe());
         }
     }
 
@@ -152,8 +152,9 @@ private:
             }
         }
         if (ok()) {
-            network_.checker.fail(
-                (proposed ? "I20: states differ" : "I20: no leader takes a command") + describe());
+            network_.checker.fail((proposed ? "INV-liveness: states differ"
+                                            : "INV-liveness: no leader takes a command") +
+                                  describe());
         }
     }
 

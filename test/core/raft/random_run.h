@@ -1,8 +1,8 @@
 // One run of a group under random faults, all of it decided by one seed: messages lost, doubled,
 // reordered and partitioned, nodes that crash and lose what they had not fsynced, slow disks,
 // snapshots, transfers, membership changes. Phase 1 looks at safety; phase 2 ends the faults and
-// demands liveness (I20), then kills the leader and demands it again. Used by the property test,
-// where a run must be clean, and by the test of seeded bugs, where one must not be.
+// demands liveness (INV-liveness), then kills the leader and demands it again. Used by the property
+// test, where a run must be clean, and by the test of seeded bugs, where one must not be.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// Delivering: the inbox of a session, its window, acknowledgements, resume. Rules 13 and 14 of the
-// session protocol; «MQTT 5.0 §4.3, §4.4, §4.9».
+// Delivering: the inbox of a session, its window, acknowledgements, resume. INV-inbox-order,
+// INV-output-ring; «MQTT 5.0 §4.3, §4.4, §4.9».
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Subscriptions whose messages are in other sets: who is told, when the SUBSCRIBE is answered, and
-// what is retained there. Rule 17 of the session protocol.
+// what is retained there. INV-suback-last.
 #include <string>
 #include <utility>
 #include <vector>

@@ -1,5 +1,6 @@
 // The streams between sets: exactly once, bounded, counted. The layout, the fence for publishers of
-// other sets, and the streams a leader watches. Rules 8, 9 and 16 of the session protocol.
+// other sets, and the streams a leader watches. INV-publisher-fence, INV-dead-gateway,
+// INV-peer-stream.
 #include <string>
 #include <vector>
 

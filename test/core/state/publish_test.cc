@@ -1,5 +1,5 @@
-// A publish and what rules made of it: all of it or nothing. Rules 10 to 12 and 18 of the session
-// protocol.
+// A publish and what rules made of it: all of it or nothing. INV-all-or-nothing, INV-qos0-unlogged,
+// INV-qos2-once, INV-self-stream.
 #include <string>
 
 #include <gmock/gmock.h>

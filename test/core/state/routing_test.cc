@@ -1,5 +1,5 @@
 // Publishes whose topic is another set's: QoS 2 at the client's home, what rules and wills make,
-// QoS 0 without the log. Rules 8, 11, 12 and 18 of the session protocol.
+// QoS 0 without the log. INV-publisher-fence, INV-qos0-unlogged, INV-qos2-once, INV-self-stream.
 #include <string>
 #include <utility>
 #include <vector>

@@ -1,5 +1,5 @@
-// Who owns a session: opening, taking over, closing, expiring, and wills. Rules 5 to 7 of the
-// session protocol; «MQTT 5.0 §3.1.2».
+// Who owns a session: opening, taking over, closing, expiring, and wills. INV-one-owner,
+// INV-epoch-fence, INV-session-end; «MQTT 5.0 §3.1.2».
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

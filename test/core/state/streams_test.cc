@@ -1,4 +1,4 @@
-// Streams between gateway loops and a set: rules 1, 3 and 9 of the session protocol.
+// Streams between gateway loops and a set: INV-once-in-order, INV-reattach, INV-dead-gateway.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
