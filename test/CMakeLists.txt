@@ -1,6 +1,7 @@
 # Each numbered statement of MQTT 3.1.1 and 5.0 has its line of code and its test.
 add_test(NAME spec_coverage COMMAND ${PROJECT_SOURCE_DIR}/scripts/spec_coverage --missing)
 add_test(NAME layers COMMAND ${PROJECT_SOURCE_DIR}/scripts/check_layers ${PROJECT_SOURCE_DIR})
+add_test(NAME docs COMMAND ${PROJECT_SOURCE_DIR}/scripts/check_docs)
 add_test(NAME docs_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/docs_test.py)
 add_test(NAME lint COMMAND ${PROJECT_SOURCE_DIR}/scripts/lint --build ${PROJECT_BINARY_DIR})
 add_test(NAME lint_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)

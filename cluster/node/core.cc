@@ -446,8 +446,9 @@ void Core::watch_gateways() {
     }
 }
 
-// Rule 9: 8 s of silence since its last word or since this node leads, or 2 s after its connection
-// was closed. Older boots of a node die with the HELLO of the newer one, or by silence here.
+// INV-dead-gateway: 8 s of silence since its last word or since this node leads, or 2 s after its
+// connection was closed. Older boots of a node die with the HELLO of the newer one, or by silence
+// here.
 void Core::on_streams(GroupId id, const std::vector<state::LiveStream>& streams) {
     Group* led = group(id);
     if (led == nullptr || !led->serving()) {

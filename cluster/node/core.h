@@ -48,7 +48,7 @@ struct CoreOptions {
     std::size_t nodes = 1;      // of the whole cluster
     SlotMap slots;
     MonoMs ping_ms = 500;
-    MonoMs gateway_silence_ms = 8'000;  // rule 9: then it is declared dead
+    MonoMs gateway_silence_ms = 8'000;  // then it is declared dead (INV-dead-gateway)
     MonoMs gateway_gone_ms = 2'000;     // ... after its connection was closed
 };
 

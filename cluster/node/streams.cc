@@ -138,7 +138,7 @@ void Streams::send_acks(Stream& stream) {
 bool Streams::submit_unlogged(std::string_view key, const Publish& publish) {
     Stream& stream = stream_of(key);
     if (!stream.open) {
-        ++unlogged_dropped_;  // rule 11: without a leader it is dropped with a count
+        ++unlogged_dropped_;  // there is no leader (INV-qos0-unlogged)
         return true;
     }
     // It has no number: this is the next one, which it comes before.

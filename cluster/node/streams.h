@@ -1,7 +1,7 @@
-// The gateway's end of the streams between one gateway loop and every set (session protocol, rules
-// 1 to 3 and 9): numbers the commands, keeps each with the tag of its connection until its result
-// is back, sends them again in order to a new leader, and bounds what is unanswered. Implements
-// Submitter.
+// The gateway's end of the streams between one gateway loop and every set (INV-once-in-order,
+// INV-stream-window, INV-reattach, INV-dead-gateway): numbers the commands, keeps each with the tag
+// of its connection until its result is back, sends them again in order to a new leader, and bounds
+// what is unanswered. Implements Submitter.
 //
 // A set is reached like this: whoever leads it is told by the node (LeaderIs); the loop attaches
 // there with the index of the outputs it has received (or opens a stream); what was not applied is
@@ -67,7 +67,7 @@ struct StreamsOptions {
     std::size_t window_bytes = 4U << 20;
     MonoMs retry_ms = 250;          // an attach without an answer is tried again
     MonoMs unavailable_ms = 2'000;  // promise 8
-    MonoMs give_up_ms = 5'000;      // promise 8 and rule 9
+    MonoMs give_up_ms = 5'000;      // promise 8 and INV-dead-gateway
 };
 
 class Streams : public Submitter, public Records {

@@ -49,7 +49,7 @@ struct SnapshotAck {
     bool refused = false;  // damaged or not wanted: begin again or give up
 };
 
-// --- a gateway loop to the leader of a set (session protocol, rules 1 to 3) ---------------------
+// --- a gateway loop to the leader of a set (INV-once-in-order, INV-reattach) ---------------------
 
 // HELLO: a stream for this loop. The node and its boot are those of the connection.
 struct OpenStream {

@@ -75,7 +75,8 @@ void ClusterChecker::appending(NodeId node, const wal::Batch& batch) {
         if (from <= shadow.log.size()) {
             ++totals.truncations;
             if (from <= applied.size() && shadow.log[from - 1] == applied[from - 1]) {
-                fail("I12", node, batch.group, "truncates committed entry " + std::to_string(from));
+                fail("INV-safe-truncation", node, batch.group,
+                     "truncates committed entry " + std::to_string(from));
             }
             shadow.log.resize(from - 1);
         }
@@ -86,7 +87,7 @@ void ClusterChecker::appending(NodeId node, const wal::Batch& batch) {
     for (const wal::Entry& entry : batch.entries) {
         const std::uint64_t index = entry.index.value();
         if (index != shadow.log.size() + 1) {
-            fail("I18", node, batch.group,
+            fail("INV-no-gaps", node, batch.group,
                  "appends " + std::to_string(index) + " behind " +
                      std::to_string(shadow.log.size()));
             return;
@@ -99,7 +100,7 @@ void ClusterChecker::appending(NodeId node, const wal::Batch& batch) {
             ++totals.entries;
             note_ids(batch.group, index, entry.term, entry.payload.view());
         } else if (known->second != std::pair(fact.hash, before)) {
-            fail("I3", node, batch.group,
+            fail("INV-log-matching", node, batch.group,
                  "another entry at " + std::to_string(index) + " of term " +
                      std::to_string(entry.term.value()));
         }
@@ -114,7 +115,7 @@ void ClusterChecker::replacing(NodeId node, const wal::Batch& batch) {
     const auto& applied = applied_[batch.group];
     const std::uint64_t index = batch.compaction->index.value();
     if (index > applied.size() || applied[index - 1].term != batch.compaction->term) {
-        fail("I14", node, batch.group,
+        fail("INV-whole-snapshot", node, batch.group,
              "installs a snapshot at " + std::to_string(index) + ", which nobody has applied");
         return;
     }
@@ -125,7 +126,7 @@ void ClusterChecker::replacing(NodeId node, const wal::Batch& batch) {
         ++common;
     }
     if (common == index && shadow.durable.size() >= index) {
-        fail("I12", node, batch.group,
+        fail("INV-safe-truncation", node, batch.group,
              "replaces a log that holds the snapshot at " + std::to_string(index));
     }
     shadow.cuts.push_back(common + 1);
@@ -157,7 +158,7 @@ void ClusterChecker::durable(NodeId node, const wal::Batch& batch) {
     if (batch.hard_state && replica::decode_hard_state(batch.hard_state->view(), state)) {
         if (state.term < shadow.term ||
             (state.term == shadow.term && shadow.vote && state.vote != shadow.vote)) {
-            fail("I6", node, batch.group, "its term fell or its vote changed");
+            fail("INV-vote-kept", node, batch.group, "its term fell or its vote changed");
         }
         shadow.term = state.term;
         shadow.vote = state.vote;
@@ -175,7 +176,7 @@ void ClusterChecker::recovered(NodeId node, GroupId group, const wal::Log& log) 
         const auto& applied = applied_[group];
         const std::uint64_t compacted = summary.compaction.index.value();
         if (compacted > applied.size()) {
-            fail("I7", node, group, "has compacted what nobody has applied");
+            fail("INV-index-order", node, group, "has compacted what nobody has applied");
             return;
         }
         std::vector<Fact> found(applied.begin(),
@@ -183,7 +184,7 @@ void ClusterChecker::recovered(NodeId node, GroupId group, const wal::Log& log) 
         for (Index at = summary.compaction.index.next(); at <= summary.last;) {
             const auto read = log.read(group, at, kReadBytes);
             if (!read || read->empty()) {
-                fail("I17", node, group, "cannot read its own log");
+                fail("INV-whole-recovery", node, group, "cannot read its own log");
                 return;
             }
             for (const wal::Entry& entry : *read) {
@@ -195,7 +196,7 @@ void ClusterChecker::recovered(NodeId node, GroupId group, const wal::Log& log) 
         for (std::size_t i = 0; i < shadow.durable.size(); ++i) {
             const bool kept = i < found.size() && found[i] == shadow.durable[i];
             if (!kept && (cut == shadow.cuts.end() || i + 1 < *cut)) {
-                fail("I17", node, group,
+                fail("INV-whole-recovery", node, group,
                      "lost entry " + std::to_string(i + 1) + " of " +
                          std::to_string(shadow.durable.size()));
                 return;
@@ -205,7 +206,7 @@ void ClusterChecker::recovered(NodeId node, GroupId group, const wal::Log& log) 
         if (!summary.hard_state.empty() && replica::decode_hard_state(summary.hard_state, state)) {
             if (state.term < shadow.term ||
                 (state.term == shadow.term && shadow.vote && state.vote != shadow.vote)) {
-                fail("I6", node, group, "forgot its term or vote");
+                fail("INV-vote-kept", node, group, "forgot its term or vote");
             }
             shadow.term = state.term;
             shadow.vote = state.vote;
@@ -220,7 +221,8 @@ void ClusterChecker::leads(NodeId node, GroupId group, Term term) {
     const auto [known, first] = leaders_.try_emplace({group, term}, node);
     if (!first) {
         if (known->second != node) {
-            fail("I1", node, group, "a second leader of term " + std::to_string(term.value()));
+            fail("INV-one-leader", node, group,
+                 "a second leader of term " + std::to_string(term.value()));
         }
         return;
     }
@@ -235,7 +237,7 @@ void ClusterChecker::leads(NodeId node, GroupId group, Term term) {
             return;
         }
         if (i >= shadow.log.size() || shadow.log[i] != applied[i]) {
-            fail("I4", node, group,
+            fail("INV-leader-complete", node, group,
                  "leads term " + std::to_string(term.value()) + " without committed entry " +
                      std::to_string(i + 1));
             return;
@@ -254,7 +256,7 @@ void ClusterChecker::serves(NodeId node, GroupId group, Term term, Index applied
 
 void ClusterChecker::status(NodeId node, GroupId group, const raft::Status& status) {
     if (status.applied > status.commit || status.applied > status.durable) {
-        fail("I7", node, group, "applied beyond commit or its own disk");
+        fail("INV-index-order", node, group, "applied beyond commit or its own disk");
     }
     const Shadow& own = shadow(node, group);
     for (const raft::PeerStatus& peer : status.peers) {
@@ -266,7 +268,7 @@ void ClusterChecker::status(NodeId node, GroupId group, const raft::Status& stat
         }
         if (match > theirs.durable.size() || match > own.log.size() ||
             theirs.durable[match - 1] != own.log[match - 1]) {
-            fail("I9", node, group,
+            fail("INV-true-match", node, group,
                  "believes node " + std::to_string(peer.id.value()) + " has " +
                      std::to_string(match));
         }
@@ -289,16 +291,19 @@ void ClusterChecker::applying(NodeId node, GroupId group, const raft::Entry& ent
                     hash_of(entry.payload.view(), static_cast<std::uint8_t>(entry.kind))};
     const Shadow& own = shadow(node, group);
     if (place >= own.durable.size() || own.durable[place] != fact) {
-        fail("I7", node, group, "applies " + std::to_string(place + 1) + " before its disk has it");
+        fail("INV-index-order", node, group,
+             "applies " + std::to_string(place + 1) + " before its disk has it");
     }
     if (place < applied.size()) {
         if (applied[place] != fact) {
-            fail("I5", node, group, "applies another entry at " + std::to_string(place + 1));
+            fail("INV-same-state", node, group,
+                 "applies another entry at " + std::to_string(place + 1));
         }
         return;
     }
     if (place > applied.size()) {
-        fail("I5", node, group, "leaves out entries before " + std::to_string(place + 1));
+        fail("INV-same-state", node, group,
+             "leaves out entries before " + std::to_string(place + 1));
         return;
     }
     ++totals.applied;
@@ -314,7 +319,7 @@ void ClusterChecker::applying(NodeId node, GroupId group, const raft::Entry& ent
 void ClusterChecker::table(NodeId node, GroupId group, Index applied, std::uint64_t hash) {
     const auto [known, first] = tables_.try_emplace({group, applied}, hash);
     if (!first && known->second != hash) {
-        fail("I5", node, group,
+        fail("INV-same-state", node, group,
              "has another table at " + std::to_string(applied.value()) + " than was seen there");
     }
 }
@@ -324,7 +329,7 @@ void ClusterChecker::snapshot_installed(NodeId node, GroupId group, Index applie
     ++totals.snapshots;
     const auto known = tables_.find({group, applied});
     if (known == tables_.end() || known->second != hash) {
-        fail("I14", node, group,
+        fail("INV-whole-snapshot", node, group,
              "has another table than the sender had at " + std::to_string(applied.value()));
     }
 }
@@ -335,11 +340,11 @@ void ClusterChecker::sending(NodeId node, GroupId group, const raft::Message& me
         const bool kept =
             own.term > message.term || (own.term == message.term && own.vote == message.to);
         if (vote->granted && !vote->pre && !kept) {
-            fail("I11", node, group, "sends a vote before its disk has it");
+            fail("INV-sync-first", node, group, "sends a vote before its disk has it");
         }
     } else if (const auto* response = std::get_if<raft::AppendResponse>(&message.body)) {
         if (!response->rejected && response->index.value() > own.durable.size()) {
-            fail("I11", node, group, "acknowledges what its disk does not have");
+            fail("INV-sync-first", node, group, "acknowledges what its disk does not have");
         }
     }
 }
@@ -366,7 +371,7 @@ void ClusterChecker::acknowledged(std::uint64_t id) {
             return;
         }
     }
-    world_.fail("I16: message " + std::to_string(id) +
+    world_.fail("INV-durable-ack: message " + std::to_string(id) +
                 " was acknowledged and is not on a majority of disks");
 }
 

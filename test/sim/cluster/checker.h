@@ -34,22 +34,25 @@ public:
     ClusterChecker(World& world, std::size_t founders);
 
     // What a node hands to its log, and what its log has confirmed.
-    void appending(NodeId node, const wal::Batch& batch);             // I3, I12
-    void durable(NodeId node, const wal::Batch& batch);               // I6
-    void recovered(NodeId node, GroupId group, const wal::Log& log);  // I17
-    void leads(NodeId node, GroupId group, Term term);                // I1, I4
+    void appending(NodeId node, const wal::Batch& batch);  // INV-log-matching, INV-safe-truncation
+    void durable(NodeId node, const wal::Batch& batch);    // INV-vote-kept
+    void recovered(NodeId node, GroupId group, const wal::Log& log);  // INV-whole-recovery
+    void leads(NodeId node, GroupId group, Term term);  // INV-one-leader, INV-leader-complete
     // It takes commands: only with an entry of its own term applied.
     void serves(NodeId node, GroupId group, Term term, Index applied);
-    void status(NodeId node, GroupId group, const raft::Status& status);  // I9, I7
-    void applying(NodeId node, GroupId group, const raft::Entry& entry);  // I5, I7
-    // A table, by its hash: when it is flushed, read for a snapshot, or found after a crash (I5);
-    // and one that was installed.
+    // INV-true-match, INV-index-order
+    void status(NodeId node, GroupId group, const raft::Status& status);
+    // INV-same-state, INV-index-order
+    void applying(NodeId node, GroupId group, const raft::Entry& entry);
+    // A table, by its hash: when it is flushed, read for a snapshot, or found after a crash
+    // (INV-same-state); and one that was installed.
     void table(NodeId node, GroupId group, Index applied, std::uint64_t hash);
-    void snapshot_installed(NodeId node, GroupId group, Index applied, std::uint64_t hash);  // I14
+    // INV-whole-snapshot
+    void snapshot_installed(NodeId node, GroupId group, Index applied, std::uint64_t hash);
     // A message leaves for another node.
-    void sending(NodeId node, GroupId group, const raft::Message& message);  // I11
+    void sending(NodeId node, GroupId group, const raft::Message& message);  // INV-sync-first
     // A device holds the acknowledgement of a message.
-    void acknowledged(std::uint64_t id);  // I16
+    void acknowledged(std::uint64_t id);  // INV-durable-ack
 
     // Who holds a group: its configurations that were applied somewhere, by index.
     using Configurations = std::map<Index, raft::Configuration>;
@@ -98,7 +101,8 @@ private:
     raft::Configuration founders_;
     std::map<GroupId, Configurations> configurations_;
     std::map<std::pair<GroupId, NodeId>, Shadow> shadows_;
-    // Of every entry ever appended anywhere: its hash, and the term before it (I3 by induction).
+    // Of every entry ever appended anywhere: its hash, and the term before it (INV-log-matching by
+    // induction).
     std::map<std::pair<GroupId, std::pair<std::uint64_t, Term>>, std::pair<std::uint64_t, Term>>
         entries_;
     std::map<std::pair<GroupId, Term>, NodeId> leaders_;

@@ -215,7 +215,7 @@ void Faults::damage() {
         ++totals.damages;
         node.start();  // it must refuse
         if (node.alive()) {
-            world_.fail("I17: a node serves from a damaged log");
+            world_.fail("INV-whole-recovery: a node serves from a damaged log");
         }
     } else {
         restart_later(node);

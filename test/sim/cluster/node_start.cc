@@ -41,9 +41,9 @@ bool SimNode::open_log() {
         return false;
     }
     if (!log || damage_) {
-        world_.fail(damage_ ? "I17: node " + std::to_string(id_.value()) +
+        world_.fail(damage_ ? "INV-whole-recovery: node " + std::to_string(id_.value()) +
                                   " does not notice that its log is damaged"
-                            : "I17: node " + std::to_string(id_.value()) +
+                            : "INV-whole-recovery: node " + std::to_string(id_.value()) +
                                   " cannot use its log: " + log.error().text());
         return false;
     }
@@ -68,7 +68,7 @@ bool SimNode::open_set(GroupId set, node::Recovery& recovery) {
     note_table(set);
     auto recovered = recovery.open_replica(replica_options(set), kv.applied(), kv.snapshot_meta());
     if (!recovered) {
-        world_.fail("I17: a set cannot start: " + recovered.error().message);
+        world_.fail("INV-whole-recovery: a set cannot start: " + recovered.error().message);
         return false;
     }
     process_->readers[set] = std::move(recovered->reader);
@@ -112,7 +112,8 @@ bool SimNode::open_control(node::Recovery& recovery) {
         recovery.open_control(replica_options(control::kControlGroup),
                               node::load_control(*files_).value(), process_->control->group());
     if (!reader) {
-        world_.fail("I17: the control group cannot start: " + reader.error().message);
+        world_.fail("INV-whole-recovery: the control group cannot start: " +
+                    reader.error().message);
         return false;
     }
     process_->readers[control::kControlGroup] = std::move(*reader);
@@ -120,7 +121,7 @@ bool SimNode::open_control(node::Recovery& recovery) {
         control_check_.starts(id_, control::kControlGroup, control->raft());
     }
     if (!is_founder() && model().sets == 0) {
-        world_.fail("I17: a node that joined does not know the sets of its cluster");
+        world_.fail("INV-whole-recovery: a node that joined does not know the sets of its cluster");
     }
     return true;
 }

@@ -14,7 +14,7 @@
 namespace causeway::sim {
 namespace {
 
-constexpr TimeUs kLeaderWithin = 2 * kSecond;  // I20
+constexpr TimeUs kLeaderWithin = 2 * kSecond;  // INV-liveness
 constexpr TimeUs kQuietWithin = 60 * kSecond;
 constexpr TimeUs kLinksWithin = 10 * kSecond;
 constexpr TimeUs kSettledWithin = 60 * kSecond;
@@ -208,7 +208,7 @@ void ClusterRun::heal() {
 // The sets wait for the control group to found the cluster, and for the routers to load its rules.
 void ClusterRun::expect_leaders() {
     const auto expect_leader = [this](std::uint32_t set, TimeUs until) {
-        expect("I20", until - std::min(until, world_.now()), [this, set] {
+        expect("INV-liveness", until - std::min(until, world_.now()), [this, set] {
             return faults_.leader(GroupId(set)) != nullptr
                        ? ""
                        : "set " + std::to_string(set) + " has no leader in time";
@@ -258,7 +258,7 @@ void ClusterRun::expect_quiet() {
             who += device->quiet() ? "" : "; " + device->describe();
         }
         who += queues_empty() ? "" : "; a queue is not empty";
-        world_.fail("I20: something never came to an end" + who +
+        world_.fail("INV-liveness: something never came to an end" + who +
                     describe_replicas(around_, nodes_));
     }
 }
@@ -279,15 +279,15 @@ bool ClusterRun::converged() {
 }
 
 void ClusterRun::expect_equal() {
-    expect("I20", 10 * kSecond, [this]() -> std::string {
+    expect("INV-liveness", 10 * kSecond, [this]() -> std::string {
         return converged() ? "" : "the replicas do not reach the same entry";
     });
     for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
         const MemoryKv::Table& first = voters(GroupId(set)).front()->kv(GroupId(set)).committed();
         for (const SimNode* node : voters(GroupId(set))) {
             if (node->kv(GroupId(set)).committed() != first) {
-                world_.fail("I5: the tables of set " + std::to_string(set) + " on node " +
-                            std::to_string(node->id().value()) +
+                world_.fail("INV-same-state: the tables of set " + std::to_string(set) +
+                            " on node " + std::to_string(node->id().value()) +
                             " differ from those of its first voter");
             }
         }
