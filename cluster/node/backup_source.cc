@@ -117,12 +117,12 @@ CutSet BackupSource::led(const replica::Replica& replica) const {
 // Only this loop gives the apply thread entries, so none comes between the first set and the gate.
 void BackupSource::hold(Share& share, CutAnswered answered) {
     auto own = std::make_shared<Cut>();
-    for (const auto& [id, group] : node_.core.groups()) {
-        if (!group->serving()) {
+    for (const auto& [id, held] : node_.core.sets()) {
+        if (!held->serving()) {
             continue;
         }
-        CutSet set = led(group->replica());
-        set.since = share.opened.base == mark_.id ? marked(*group) : 0;
+        CutSet set = led(held->replica());
+        set.since = share.opened.base == mark_.id ? marked(*held) : 0;
         node_.apply.ask(
             id, [this, id = id, own, set, parts = share.parts](replica::SetState& state) mutable {
                 state.finish();  // what was applied in this batch is committed first
@@ -222,14 +222,14 @@ void BackupSource::on_reader(absl::AnyInvocable<Result<std::string>()> task, Cut
     });
 }
 
-std::uint64_t BackupSource::marked(const Group& group) const {
-    const std::size_t set = group.id().value();
+std::uint64_t BackupSource::marked(const SetReplica& held) const {
+    const std::size_t set = held.id().value();
     const std::uint64_t index = set < mark_.indexes.size() ? mark_.indexes[set] : 0;
-    return group.replica().raft().log().compacted().value() <= index ? index : 0;
+    return held.replica().raft().log().compacted().value() <= index ? index : 0;
 }
 
-Index BackupSource::compaction_limit(const Group& group) const {
-    const Index all = group.replica().applied();
+Index BackupSource::compaction_limit(const SetReplica& held) const {
+    const Index all = held.replica().applied();
     if (node_.core.view().disk_low || node_.log.status().used_bytes > node_.kept_bytes_max) {
         return all;
     }
@@ -237,7 +237,7 @@ Index BackupSource::compaction_limit(const Group& group) const {
                     [](const auto& share) { return share.second.opened.keep_log; })) {
         return Index{};  // a mark is about to come
     }
-    const std::uint64_t index = marked(group);
+    const std::uint64_t index = marked(held);
     return index == 0 ? all : Index(index);
 }
 

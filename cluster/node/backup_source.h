@@ -51,7 +51,7 @@ public:
     void on_tick();
     [[nodiscard]] bool busy() const { return !shares_.empty(); }
     // The log of the set may be compacted up to here.
-    [[nodiscard]] Index compaction_limit(const Group& group) const;
+    [[nodiscard]] Index compaction_limit(const SetReplica& held) const;
 
 private:
     struct Gate;
@@ -71,7 +71,7 @@ private:
     void add_part(std::shared_ptr<CutParts> parts, std::string name, CutPart part);
     void on_reader(absl::AnyInvocable<Result<std::string>()> task, CutAnswered answered);
     // Where the last incremental backup ended, if the log goes back to there; else 0.
-    [[nodiscard]] std::uint64_t marked(const Group& group) const;
+    [[nodiscard]] std::uint64_t marked(const SetReplica& held) const;
     [[nodiscard]] CutSet led(const replica::Replica& replica) const;
 
     Of node_;

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/node/group.h"
+#include "cluster/node/set_replica.h"
 #include "core/base/seeded_bug.h"
 #include "core/message/command_parts.h"
 
@@ -12,7 +12,7 @@ namespace causeway::node {
 
 // --- streams -----------------------------------------------------------------------------------
 
-void Group::refuse(const Speaker& from, wire::LoopId loop, wire::Attachment attachment) {
+void SetReplica::refuse(const Sender& from, wire::LoopId loop, wire::Attachment attachment) {
     wire::StreamRefused refused;
     refused.set = id();
     refused.loop = loop;
@@ -25,7 +25,7 @@ void Group::refuse(const Speaker& from, wire::LoopId loop, wire::Attachment atta
     }
 }
 
-void Group::take(const Speaker& from, const wire::OpenStream& open) {
+void SetReplica::take(const Sender& from, const wire::OpenStream& open) {
     if (!serving_) {
         refuse(from, open.loop, open.attachment);
         return;
@@ -51,7 +51,7 @@ void Group::take(const Speaker& from, const wire::OpenStream& open) {
     propose(command);
 }
 
-void Group::take(const Speaker& from, const wire::AttachStream& attach) {
+void SetReplica::take(const Sender& from, const wire::AttachStream& attach) {
     if (!serving_) {
         refuse(from, attach.loop, attach.attachment);
         return;
@@ -67,7 +67,7 @@ void Group::take(const Speaker& from, const wire::AttachStream& attach) {
 
 // What follows from an entry is proposed behind what the entry left for the rules: apply tells of
 // that first. So a device's "online" comes behind what rules make of its last connection's will.
-void Group::take(const Speaker& from, wire::Commands& commands) {
+void SetReplica::take(const Sender& from, wire::Commands& commands) {
     if (serving_ && !in_order_.empty()) {
         in_order_.emplace_back(Behind{from, std::move(commands)});
         return;
@@ -75,7 +75,7 @@ void Group::take(const Speaker& from, wire::Commands& commands) {
     perform(from, commands);
 }
 
-void Group::perform(const Speaker& from, wire::Commands& commands) {
+void SetReplica::perform(const Sender& from, wire::Commands& commands) {
     if (!serving_) {
         refuse(from, commands.loop, commands.attachment);
         return;
@@ -105,7 +105,7 @@ void Group::perform(const Speaker& from, wire::Commands& commands) {
     }
 }
 
-void Group::take(const Speaker& from, wire::ReadRecords& read) {
+void SetReplica::take(const Sender& from, wire::ReadRecords& read) {
     const auto attached = attached_.find({from.node, read.loop});
     if (!serving_ || attached == attached_.end()) {
         refuse(from, read.loop, read.attachment);
@@ -119,7 +119,7 @@ void Group::take(const Speaker& from, wire::ReadRecords& read) {
 
 // --- commands ----------------------------------------------------------------------------------
 
-void Group::take_command(std::string_view command, StreamId stream) {
+void SetReplica::take_command(std::string_view command, StreamId stream) {
     ByteReader in(command);
     CommandHeader header;
     // A gateway speaks for its own stream only.
@@ -162,7 +162,7 @@ void Group::take_command(std::string_view command, StreamId stream) {
 
 // Those that a client sent before `next`, or all: what they retain must not undo what comes behind.
 // Gateways of older versions give them no place: behind all.
-void Group::take_unlogged(ByteReader& unlogged, std::string_view next) {
+void SetReplica::take_unlogged(ByteReader& unlogged, std::string_view next) {
     if (unlogged.at_end()) {
         return;
     }
@@ -180,7 +180,7 @@ void Group::take_unlogged(ByteReader& unlogged, std::string_view next) {
 }
 
 // What is retained or owed to a queue or sink is logged; subscribers do not wait for that.
-void Group::route_unlogged(std::string_view command) {
+void SetReplica::route_unlogged(std::string_view command) {
     ByteReader fields(command);
     CommandHeader header;
     Publish publish;
@@ -209,13 +209,13 @@ void Group::route_unlogged(std::string_view command) {
 
 // --- the leader's own --------------------------------------------------------------------------
 
-void Group::propose(std::string_view command) {
+void SetReplica::propose(std::string_view command) {
     if (serving_) {
         append_frame(command, replica_.open_entry(now()));
     }
 }
 
-void Group::propose_step() {
+void SetReplica::propose_step() {
     if (!serving_ || step_under_way_) {
         return;
     }
@@ -232,7 +232,7 @@ void Group::propose_step() {
 
 // Some items a turn: a new leader may find tens of thousands, and each may be evaluated by the
 // rules. What is proposed brings the next turn.
-void Group::propose_in_order() {
+void SetReplica::propose_in_order() {
     constexpr std::size_t kTurn = 256;
     std::size_t items = 0;
     while (serving_ && items < kTurn && !in_order_.empty()) {
@@ -246,7 +246,7 @@ void Group::propose_in_order() {
     }
 }
 
-void Group::propose_self(const state::SelfItem& item) {
+void SetReplica::propose_self(const state::SelfItem& item) {
     SelfPublish command;
     command.n = item.n;
     outputs_.clear();
@@ -258,7 +258,7 @@ void Group::propose_self(const state::SelfItem& item) {
 }
 
 // The version of the rules that were asked; 0: none.
-std::uint64_t Group::route_event(const state::SelfItem& item) {
+std::uint64_t SetReplica::route_event(const state::SelfItem& item) {
     Event event;
     if (!decode(item.event, event)) {
         return 0;  // of a newer version: nothing is made of it
@@ -270,7 +270,7 @@ std::uint64_t Group::route_event(const state::SelfItem& item) {
     return view_.router.route_event(event, now(), outputs_);
 }
 
-std::uint64_t Group::route_self(const state::SelfItem& item) {
+std::uint64_t SetReplica::route_self(const state::SelfItem& item) {
     Publish publish;
     publish.client_id = item.client_id;
     publish.topic = item.topic;
@@ -280,7 +280,7 @@ std::uint64_t Group::route_self(const state::SelfItem& item) {
     return view_.router.interested(item.topic) ? view_.router.route(publish, now(), outputs_) : 0;
 }
 
-void Group::declare_dead(StreamId stream) {
+void SetReplica::declare_dead(StreamId stream) {
     if (!serving_) {
         return;
     }
@@ -291,7 +291,7 @@ void Group::declare_dead(StreamId stream) {
 }
 
 // Whoever is away may come back with an older program.
-bool Group::all_know(std::uint32_t level) const {
+bool SetReplica::all_know(std::uint32_t level) const {
     const raft::Configuration& members = replica_.raft().configuration();
     const auto knows = [this, level](NodeId node) {
         const auto found = view_.levels.find(node);
@@ -301,7 +301,7 @@ bool Group::all_know(std::uint32_t level) const {
            std::all_of(members.learners.begin(), members.learners.end(), knows);
 }
 
-bool Group::performs_alike(NodeId node) const {
+bool SetReplica::performs_alike(NodeId node) const {
     if (applied_limits_.level == 0 || node == view_.self) {
         return true;
     }
@@ -309,7 +309,7 @@ bool Group::performs_alike(NodeId node) const {
     return known != view_.levels.end() && known->second >= applied_limits_.level;
 }
 
-void Group::propose_limits() {
+void SetReplica::propose_limits() {
     StateLimits wanted = view_.limits;
     wanted.events = view_.router.events();
     wanted.level = std::max(applied_limits_.level, proposed_level_);
@@ -330,7 +330,7 @@ void Group::propose_limits() {
     propose(scratch_);
 }
 
-void Group::propose_queues() {
+void SetReplica::propose_queues() {
     if (!serving_) {
         return;
     }

@@ -64,8 +64,8 @@ void Control::begin() {
     if (replica::Replica* replica = group_.replica()) {
         alone(*replica);
     }
-    for (const auto& [id, group] : core_.groups()) {
-        alone(group->replica());
+    for (const auto& [id, held] : core_.sets()) {
+        alone(held->replica());
     }
 }
 
@@ -207,15 +207,15 @@ void Control::set_rules_active(std::uint64_t version) {
 void Control::settle_elections() {
     const bool fit = !model().cluster_id.empty() &&
                      (rules_active_ == model().active_rules || CAUSEWAY_BUG(kStandWithOldRules));
-    for (const auto& [id, group] : core_.groups()) {
+    for (const auto& [id, own] : core_.sets()) {
         bool held = !fit;
         const auto known = model().groups.find(id);
         if (known != model().groups.end() && !known->second.voters.empty() &&
-            known->second.at >= group->replica().raft().configuration_index()) {
+            known->second.at >= own->replica().raft().configuration_index()) {
             const auto& voters = known->second.voters;
             held = held || std::find(voters.begin(), voters.end(), options_.self) == voters.end();
         }
-        group->hold(held);
+        own->hold(held);
     }
 }
 
@@ -230,9 +230,9 @@ void Control::nudge() {
         return raft.leads() && raft.log().commit() == raft.configuration_index() &&
                raft.log().last() == raft.log().commit();
     };
-    for (const auto& [id, group] : core_.groups()) {
-        if (waits(group->replica())) {
-            group->nudge();
+    for (const auto& [id, held] : core_.sets()) {
+        if (waits(held->replica())) {
+            held->nudge();
         }
     }
     if (group_.serving() && waits(*group_.replica())) {
@@ -399,9 +399,9 @@ NodeReport Control::own_report() const {
         report.groups.push_back(report_of(control::kControlGroup, *group_.replica(), hears));
         report.groups.back().level = model().level;
     }
-    for (const auto& [id, group] : core_.groups()) {
-        report.groups.push_back(report_of(id, group->replica(), hears));
-        report.groups.back().level = group->level();
+    for (const auto& [id, held] : core_.sets()) {
+        report.groups.push_back(report_of(id, held->replica(), hears));
+        report.groups.back().level = held->level();
     }
     return report;
 }

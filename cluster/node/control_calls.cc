@@ -130,7 +130,7 @@ void Control::finish(std::uint64_t id, Answer answer) {
 
 // On the leader of the order's group.
 void Control::perform(const Order& order, Answered answered) {
-    Group* set = core_.group(order.step.group);
+    SetReplica* set = core_.find_set(order.step.group);
     replica::Replica* replica = order.step.group == control::kControlGroup
                                     ? group_.replica()
                                     : (set != nullptr ? &set->replica() : nullptr);

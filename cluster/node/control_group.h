@@ -33,7 +33,7 @@ public:
     virtual void save_control(ControlImage image) = 0;
     // The cluster looks like this from now on.
     virtual void control_changed(const std::shared_ptr<const control::Model>& model) = 0;
-    // A leader sends entries of a group this node has never held: Control::hold or Core::add_group.
+    // A leader sends entries of a group this node has never held: Control::hold or Core::add_set.
     virtual void open_group(GroupId group) = 0;
     // Effect: answers a call of another node.
     virtual void reply(std::uint64_t connection, const wire::Reply& reply) = 0;

@@ -12,7 +12,7 @@ constexpr MonoMs kWatchMs = 1'000;
 // Three pings.
 constexpr MonoMs kHearsMs = 1'500;
 
-void add_counters(GroupCounters& sum, const GroupCounters& one) {
+void add_counters(SetCounters& sum, const SetCounters& one) {
     sum.commands += one.commands;
     sum.publishes += one.publishes;
     sum.unlogged += one.unlogged;
@@ -40,40 +40,40 @@ Core::Core(const CoreOptions& options, Clock& clock, Router& router, Ports& port
     }
 }
 
-Group& Core::add_group(const replica::ReplicaOptions& options, const raft::Start& start,
-                       const raft::LogReader& reader, const state::Machine& machine) {
+SetReplica& Core::add_set(const replica::ReplicaOptions& options, const raft::Start& start,
+                          const raft::LogReader& reader, const state::Machine& machine) {
     replica::ReplicaOptions with = options;
     // Followers' outputs reach nobody: a message and two wake-ups less per entry.
     with.raft.announce_commit_at_tick = true;
-    auto& group = groups_[options.group];
-    group = std::make_unique<Group>(with, start, reader, view_, machine);
-    return *group;
+    auto& held = sets_[options.group];
+    held = std::make_unique<SetReplica>(with, start, reader, view_, machine);
+    return *held;
 }
 
-void Core::remove_group(GroupId id) {
-    add_counters(of_removed_, groups_.at(id)->counters());
-    groups_.erase(id);
+void Core::remove_set(GroupId id) {
+    add_counters(of_removed_, sets_.at(id)->counters());
+    sets_.erase(id);
 }
 
-GroupCounters Core::counters() const {
-    GroupCounters sum = of_removed_;
-    for (const auto& [id, held] : groups_) {
+SetCounters Core::counters() const {
+    SetCounters sum = of_removed_;
+    for (const auto& [id, held] : sets_) {
         add_counters(sum, held->counters());
     }
     return sum;
 }
 
-Group* Core::group(GroupId id) {
-    const auto found = groups_.find(id);
-    return found == groups_.end() ? nullptr : found->second.get();
+SetReplica* Core::find_set(GroupId id) {
+    const auto found = sets_.find(id);
+    return found == sets_.end() ? nullptr : found->second.get();
 }
 
 // --- time --------------------------------------------------------------------------------------
 
 void Core::on_tick() {
     const MonoMs now = view_.clock.mono_ms();
-    for (auto& [id, group] : groups_) {
-        group->tick(now);
+    for (auto& [id, held] : sets_) {
+        held->tick(now);
     }
     if (control_ != nullptr) {
         control_->on_tick();
@@ -92,13 +92,13 @@ void Core::on_tick() {
 void Core::on_appended(GroupId id, std::uint64_t seq) {
     if (control_ != nullptr && id == control::kControlGroup) {
         control_->on_appended(seq);
-    } else if (Group* appended = group(id)) {
+    } else if (SetReplica* appended = find_set(id)) {
         appended->replica().on_append_done(seq);
     }
 }
 
 void Core::on_applied(replica::Applied& applied) {
-    if (Group* to = group(applied.group)) {
+    if (SetReplica* to = find_set(applied.group)) {
         to->on_applied(applied);
     }
 }
@@ -106,8 +106,8 @@ void Core::on_applied(replica::Applied& applied) {
 void Core::ping() {
     const MonoMs now = view_.clock.mono_ms();
     if (now - pinged_at_ >= options_.ping_ms) {
-        for (auto& [id, group] : groups_) {
-            group->beat();
+        for (auto& [id, held] : sets_) {
+            held->beat();
         }
     }
     pinged_at_ = now;
@@ -115,9 +115,9 @@ void Core::ping() {
     compare_clocks();
     wire::Ping ping;
     ping.wall_ms = view_.clock.wall_ms();
-    for (const auto& [id, group] : groups_) {
-        if (group->serving()) {
-            ping.led.push_back(wire::Led{id, group->replica().term(), group->replica().applied()});
+    for (const auto& [id, held] : sets_) {
+        if (held->serving()) {
+            ping.led.push_back(wire::Led{id, held->replica().term(), held->replica().applied()});
         }
     }
     if (control_ != nullptr) {
@@ -160,9 +160,9 @@ void Core::end_turn() {
     if (control_ != nullptr) {
         control_->end_turn();
     }
-    for (auto& [id, group] : groups_) {
-        group->drain();
-        const LeaderIs leader = group->leader();
+    for (auto& [id, held] : sets_) {
+        held->drain();
+        const LeaderIs leader = held->leader();
         if (leader.node) {
             learn_leader(leader);
         } else if (view_.leaders[id].node == options_.self) {
@@ -238,8 +238,8 @@ void Core::on_new_loop(wire::LoopId loop) {
 
 void Core::on_connected(NodeId peer) {
     peers_.try_emplace(peer);
-    for (auto& [set, group] : groups_) {
-        group->snapshots().on_peer_reset(peer);
+    for (auto& [set, held] : sets_) {
+        held->snapshots().on_peer_reset(peer);
     }
     if (control_ != nullptr) {
         control_->on_connected(peer);
@@ -266,13 +266,13 @@ void Core::on_peer_up(NodeId id, std::uint64_t uuid, std::uint64_t boot, std::ui
 }
 
 bool Core::leaves_behind(NodeId peer) const {
-    return std::any_of(groups_.begin(), groups_.end(), [peer](const auto& item) {
-        const Group& group = *item.second;
-        const raft::Configuration& members = group.replica().raft().configuration();
+    return std::any_of(sets_.begin(), sets_.end(), [peer](const auto& item) {
+        const SetReplica& held = *item.second;
+        const raft::Configuration& members = held.replica().raft().configuration();
         const auto& learners = members.learners;
         const bool member = members.has_voter(peer) ||
                             std::find(learners.begin(), learners.end(), peer) != learners.end();
-        return member && !group.performs_alike(peer);
+        return member && !held.performs_alike(peer);
     });
 }
 
@@ -281,8 +281,8 @@ void Core::on_peer_down(NodeId id) {
     Peer& peer = peers_[id];
     peer.up = false;
     peer.down_at = view_.clock.mono_ms();
-    for (auto& [set, group] : groups_) {
-        group->replica().report_disconnected(id);
+    for (auto& [set, held] : sets_) {
+        held->replica().report_disconnected(id);
     }
     if (control_ != nullptr) {
         control_->on_peer_down(id);
@@ -290,7 +290,7 @@ void Core::on_peer_down(NodeId id) {
     view_.ports.tell_loops(PeerReset{id});
 }
 
-std::uint64_t Core::uuid_of(NodeId peer) const { return speaker(peer).uuid; }
+std::uint64_t Core::uuid_of(NodeId peer) const { return sender(peer).uuid; }
 
 bool Core::hears(NodeId peer) const {
     const auto found = peers_.find(peer);
@@ -298,13 +298,13 @@ bool Core::hears(NodeId peer) const {
                                      view_.clock.mono_ms() - found->second.heard_at <= kHearsMs);
 }
 
-Speaker Core::speaker(NodeId node) const {
+Sender Core::sender(NodeId node) const {
     if (node == options_.self) {
-        return Speaker{node, options_.uuid, options_.boot};
+        return Sender{node, options_.uuid, options_.boot};
     }
     const auto found = peers_.find(node);
-    return found == peers_.end() ? Speaker{node, 0, 0}
-                                 : Speaker{node, found->second.uuid, found->second.boot};
+    return found == peers_.end() ? Sender{node, 0, 0}
+                                 : Sender{node, found->second.uuid, found->second.boot};
 }
 
 // --- frames ------------------------------------------------------------------------------------
@@ -326,7 +326,7 @@ void Core::take(NodeId from, wire::RaftFrame& frame) {
     if (frame.message.from != from) {
         return;
     }
-    Group* to = group(frame.group);
+    SetReplica* to = find_set(frame.group);
     if (to != nullptr) {
         to->step(std::move(frame.message));
     } else if (control_ != nullptr) {
@@ -337,45 +337,45 @@ void Core::take(NodeId from, wire::RaftFrame& frame) {
 void Core::take(NodeId from, wire::SnapshotChunk& chunk) {
     if (control_ != nullptr && chunk.group == control::kControlGroup) {
         control_->take(from, chunk);
-    } else if (Group* to = group(chunk.group)) {
+    } else if (SetReplica* to = find_set(chunk.group)) {
         to->snapshots().take(from, chunk);
     }
 }
 void Core::take(NodeId from, wire::SnapshotAck& ack) {
     if (control_ != nullptr && ack.group == control::kControlGroup) {
         control_->take(from, ack);
-    } else if (Group* to = group(ack.group)) {
+    } else if (SetReplica* to = find_set(ack.group)) {
         to->snapshots().take(from, ack);
     }
 }
 
 void Core::on_snapshot_opened(GroupId id, Index applied) {
-    if (Group* held = group(id)) {
+    if (SetReplica* held = find_set(id)) {
         held->snapshots().on_opened(applied);
     }
 }
 void Core::on_snapshot_piece(GroupId id, NodeId to, replica::TransferId transfer,
                              const replica::SnapshotPiece& piece) {
-    if (Group* held = group(id)) {
+    if (SetReplica* held = find_set(id)) {
         held->snapshots().on_piece(to, transfer, piece);
     }
 }
 void Core::on_snapshot_added(GroupId id, replica::TransferId transfer, std::uint64_t number,
                              bool added) {
-    if (Group* held = group(id)) {
+    if (SetReplica* held = find_set(id)) {
         held->snapshots().on_added(transfer, number, added);
     }
 }
 void Core::on_snapshot_installed(GroupId id) {
-    if (Group* held = group(id)) {
+    if (SetReplica* held = find_set(id)) {
         held->snapshots().on_installed();
     }
 }
 
 template <typename Message>
 void Core::to_group(NodeId from, Message& message) {
-    const Speaker who = speaker(from);
-    if (Group* to = group(message.set); to != nullptr && who.uuid != 0) {
+    const Sender who = sender(from);
+    if (SetReplica* to = find_set(message.set); to != nullptr && who.uuid != 0) {
         to->take(who, message);
     }
 }
@@ -395,12 +395,12 @@ void Core::take(NodeId from, wire::PeerItems& items) {
     if (known != view_.leaders.end() && items.term > known->second.term) {
         learn_leader(LeaderIs{items.from, from, items.term});
     }
-    if (Group* to = group(items.to)) {
-        to->take(speaker(from), items);
+    if (SetReplica* to = find_set(items.to)) {
+        to->take(sender(from), items);
     }
 }
 void Core::take(NodeId, wire::PeerItemsAck& ack) {
-    if (Group* to = group(ack.from)) {
+    if (SetReplica* to = find_set(ack.from)) {
         to->take(ack);
     }
 }
@@ -439,8 +439,8 @@ void Core::take(NodeId from, wire::Ping& ping) {
 // --- gateways ----------------------------------------------------------------------------------
 
 void Core::watch_gateways() {
-    for (auto& [id, group] : groups_) {
-        if (group->serving()) {
+    for (auto& [id, held] : sets_) {
+        if (held->serving()) {
             view_.ports.list_streams(id);
         }
     }
@@ -450,7 +450,7 @@ void Core::watch_gateways() {
 // connection was closed. Older boots of a node die with the HELLO of the newer one, or by silence
 // here.
 void Core::on_streams(GroupId id, const std::vector<state::LiveStream>& streams) {
-    Group* led = group(id);
+    SetReplica* led = find_set(id);
     if (led == nullptr || !led->serving()) {
         return;
     }

@@ -15,8 +15,8 @@
 #include <absl/container/flat_hash_map.h>
 
 #include "cluster/control/model.h"
-#include "cluster/node/group.h"
 #include "cluster/node/ports.h"
+#include "cluster/node/set_replica.h"
 
 namespace causeway::node {
 
@@ -57,15 +57,15 @@ public:
     Core(const CoreOptions& options, Clock& clock, Router& router, Ports& ports);
 
     // Effect: the node holds a replica of this set. Before the first event, or later.
-    Group& add_group(const replica::ReplicaOptions& options, const raft::Start& start,
-                     const raft::LogReader& reader, const state::Machine& machine);
+    SetReplica& add_set(const replica::ReplicaOptions& options, const raft::Start& start,
+                        const raft::LogReader& reader, const state::Machine& machine);
     // Effect: the node holds the replica no more; answers that still come for it are ignored.
-    void remove_group(GroupId id);
+    void remove_set(GroupId id);
     // Of all replicas, including those that were removed.
-    [[nodiscard]] GroupCounters counters() const;
-    [[nodiscard]] Group* group(GroupId id);
-    [[nodiscard]] const std::map<GroupId, std::unique_ptr<Group>>& groups() const {
-        return groups_;
+    [[nodiscard]] SetCounters counters() const;
+    [[nodiscard]] SetReplica* find_set(GroupId id);
+    [[nodiscard]] const std::map<GroupId, std::unique_ptr<SetReplica>>& sets() const {
+        return sets_;
     }
     [[nodiscard]] NodeView& view() { return view_; }
     // Effect: what concerns the control group goes there. Before the first event; without it
@@ -148,7 +148,7 @@ private:
 
     template <typename Message>
     void to_group(NodeId from, Message& message);
-    [[nodiscard]] Speaker speaker(NodeId node) const;
+    [[nodiscard]] Sender sender(NodeId node) const;
     void learn_leader(const LeaderIs& leader);
     void ping();
     void compare_clocks();
@@ -159,8 +159,8 @@ private:
     CoreOptions options_;
     NodeView view_;
     ControlEnd* control_ = nullptr;
-    std::map<GroupId, std::unique_ptr<Group>> groups_;
-    GroupCounters of_removed_;
+    std::map<GroupId, std::unique_ptr<SetReplica>> sets_;
+    SetCounters of_removed_;
     std::map<NodeId, Peer> peers_;
     MonoMs pinged_at_ = 0;
     MonoMs watched_at_ = 0;

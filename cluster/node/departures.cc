@@ -109,10 +109,10 @@ bool Departures::tick(const control::Model& model) {
         return false;
     }
     suspects_.clear();
-    for (const auto& [set, group] : core_.groups()) {
+    for (const auto& [set, held] : core_.sets()) {
         const auto members = model.groups.find(set);
         if (members != model.groups.end() && leaves_out(members->second, core_.view().self)) {
-            suspects_[set] = group->messages_heard();
+            suspects_[set] = held->messages_heard();
         }
     }
     asking_ = !suspects_.empty();
@@ -124,13 +124,12 @@ bool Departures::tick(const control::Model& model) {
 void Departures::on_reports(const Reports& reports) {
     asking_ = false;
     for (const auto& [set, heard] : std::exchange(suspects_, {})) {
-        const Group& group = *core_.group(set);
-        const raft::Raft& raft = group.replica().raft();
+        const SetReplica& held = *core_.find_set(set);
+        const raft::Raft& raft = held.replica().raft();
         const GroupReport* leader = leading(reports, set);
         const bool left = leader != nullptr && leader->settled && leader->term >= raft.term() &&
                           leaves_out(*leader, raft.id());
-        if (left && group.messages_heard() == heard && !raft.leads() &&
-            !group.receives_snapshot()) {
+        if (left && held.messages_heard() == heard && !raft.leads() && !held.receives_snapshot()) {
             depart(set, raft);
         }
     }
@@ -142,7 +141,7 @@ void Departures::depart(GroupId set, const raft::Raft& raft) {
     departure.said = raft::HardState{raft.term(), raft.status().vote, Index{}};
     // It may leave again before it has caught up with what it held the first time.
     departure.end = std::max(departure.end, {raft.log().last_term(), raft.log().last()});
-    core_.remove_group(set);
+    core_.remove_set(set);
     ports_.close_set(set);
     ports_.record(record(set, false), [this, set] { erase(set); });
 }

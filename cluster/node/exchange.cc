@@ -3,7 +3,7 @@
 // machines number and deduplicate; here anything may be lost or sent twice.
 #include <utility>
 
-#include "cluster/node/group.h"
+#include "cluster/node/set_replica.h"
 #include "core/message/peer.h"
 
 namespace causeway::node {
@@ -16,7 +16,7 @@ constexpr std::size_t kFromPeersBytesMax = 16U << 20;
 
 }  // namespace
 
-void Group::propose_layout() {
+void SetReplica::propose_layout() {
     if (view_.leaders.size() < 2) {
         return;  // one set owns every topic, which is what a state without a layout does
     }
@@ -25,7 +25,7 @@ void Group::propose_layout() {
     propose(command);
 }
 
-void Group::pump(GroupId set) {
+void SetReplica::pump(GroupId set) {
     Exchange& exchange = exchanges_[set];
     if (!serving_ || exchange.reading || !exchange.more || exchange.sent > exchange.acked) {
         return;
@@ -35,7 +35,7 @@ void Group::pump(GroupId set) {
     view_.ports.apply(id(), replica::ReadPeer{set, exchange.acked, kBatchBytes});
 }
 
-void Group::send_items(replica::PeerRead& read) {
+void SetReplica::send_items(replica::PeerRead& read) {
     Exchange& exchange = exchanges_[read.set];
     exchange.reading = false;
     if (read.batch.last == 0) {
@@ -53,7 +53,7 @@ void Group::send_items(replica::PeerRead& read) {
     }
 }
 
-void Group::retry_exchanges(MonoMs now_ms) {
+void SetReplica::retry_exchanges(MonoMs now_ms) {
     if (!serving_) {
         return;
     }
@@ -66,7 +66,7 @@ void Group::retry_exchanges(MonoMs now_ms) {
     }
 }
 
-void Group::take(const wire::PeerItemsAck& ack) {
+void SetReplica::take(const wire::PeerItemsAck& ack) {
     if (!serving_) {
         return;
     }
@@ -81,7 +81,7 @@ void Group::take(const wire::PeerItemsAck& ack) {
     pump(ack.to);
 }
 
-void Group::take(const Speaker& from, wire::PeerItems& items) {
+void SetReplica::take(const Sender& from, wire::PeerItems& items) {
     if (!serving_) {
         return;  // sent again, to whoever leads then
     }
@@ -117,7 +117,7 @@ void Group::take(const Speaker& from, wire::PeerItems& items) {
 
 // In frames of about kBatchBytes. What a link has no room for is dropped: a full one is
 // reset, with everything on it.
-void Group::send_unlogged(std::vector<state::UnloggedPeers>& all) {
+void SetReplica::send_unlogged(std::vector<state::UnloggedPeers>& all) {
     struct Batch {
         std::string frames;
         std::uint64_t publishes = 0;

@@ -99,8 +99,8 @@ std::unique_ptr<Outbox> Node::Runtime::make_outbox(io::Loop& loop, GroupId set) 
         },
         [this, set](std::string command) {
             loop_.post([this, set, command = std::move(command)] {
-                if (Group* group = core_->group(set)) {
-                    group->propose(command);
+                if (SetReplica* held = core_->find_set(set)) {
+                    held->propose(command);
                 }
             });
         },
@@ -138,7 +138,7 @@ void Node::Runtime::watch_sinks(GroupId set, SinkReady ready) {
         sink_watchers_[set] = std::move(ready);
     }
     loop_.post([this, set] {
-        if (core_->group(set) != nullptr) {
+        if (core_->find_set(set) != nullptr) {
             tell_owed(set);
         }
     });
@@ -154,8 +154,8 @@ void Node::Runtime::tell_owed(GroupId set) {
             }
         }
         loop_.post([this, set, names = std::move(names)]() mutable {
-            const Group* group = core_->group(set);
-            if (!names.empty() && group != nullptr && group->serving()) {
+            const SetReplica* held = core_->find_set(set);
+            if (!names.empty() && held != nullptr && held->serving()) {
                 sinks_ready(set, std::move(names));
             }
         });
@@ -169,12 +169,12 @@ void Node::Runtime::read_outbox(GroupId set, std::string sink, std::uint64_t aft
     // happens, or the hub is stopped.
     loop_.post([this, set, sink = std::move(sink), after, bytes_max,
                 take = std::move(take)]() mutable {
-        Group* group = core_->group(set);
-        if (group == nullptr || !group->serving()) {
+        SetReplica* held = core_->find_set(set);
+        if (held == nullptr || !held->serving()) {
             take({}, 0);  // the leader delivers
             return;
         }
-        const SetMs now = group->now();
+        const SetMs now = held->now();
         apply_thread_.ask(set, [sink = std::move(sink), after, bytes_max, now,
                                 take = std::move(take)](replica::SetState& state) mutable {
             std::vector<OwedDelivery> owed;
@@ -190,8 +190,8 @@ void Node::Runtime::read_outbox(GroupId set, std::string sink, std::uint64_t aft
 void Node::Runtime::declare_queues(std::vector<QueueDeclaration> queues) {
     loop_.post([this, queues = std::move(queues)]() mutable {
         core_->view().queues = std::move(queues);
-        for (const auto& [id, group] : core_->groups()) {
-            group->propose_queues();
+        for (const auto& [id, held] : core_->sets()) {
+            held->propose_queues();
         }
     });
 }
@@ -253,23 +253,23 @@ void Node::Runtime::status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> 
             const link::AcceptedStatus accepted = links_->status().accepted;
             status.links_refused = accepted.certificates_refused + accepted.handshakes_refused;
         }
-        for (const auto& [id, group] : core_->groups()) {
-            const raft::Status raft = group->replica().status();
+        for (const auto& [id, held] : core_->sets()) {
+            const raft::Status raft = held->replica().status();
             SetStatus set;
             set.set = id;
-            set.serving = group->serving();
+            set.serving = held->serving();
             set.leader = core_->leader_of(id).node;
             set.term = raft.term.value();
             set.commit_index = raft.commit.value();
             set.applied_index = raft.applied.value();
             set.compacted_index = raft.compacted.value();
             set.last_index = raft.last.value();
-            set.lacks_time = group->replica().lacks_time();
-            set.receives_snapshot = group->receives_snapshot();
+            set.lacks_time = held->replica().lacks_time();
+            set.receives_snapshot = held->receives_snapshot();
             status.serving = status.serving && set.leader.value() != 0;
             status.sets.push_back(set);
         }
-        const GroupCounters counters = core_->counters();
+        const SetCounters counters = core_->counters();
         status.commands = counters.commands;
         status.publishes = counters.publishes;
         status.unlogged = counters.unlogged;
@@ -277,7 +277,7 @@ void Node::Runtime::status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> 
         status.refused_disk = counters.refused_disk;
         status.gateways_down = counters.gateways_down;
         for (const GroupId set : sets_) {
-            if (core_->group(set) == nullptr) {
+            if (core_->find_set(set) == nullptr) {
                 SetStatus elsewhere;
                 elsewhere.set = set;
                 elsewhere.leader = core_->leader_of(set).node;
@@ -321,10 +321,9 @@ void Node::Runtime::queues(io::Loop& loop, absl::AnyInvocable<void(std::vector<S
     loop_.post([this, &loop, take = std::move(take)]() mutable {
         auto all = std::make_shared<Gathering>();
         all->take = std::move(take);
-        for (const auto& [id, group] : core_->groups()) {
-            const raft::Status raft = group->replica().status();
-            all->sets.push_back(
-                {id, group->serving(), raft.term.value(), raft.applied.value(), {}});
+        for (const auto& [id, held] : core_->sets()) {
+            const raft::Status raft = held->replica().status();
+            all->sets.push_back({id, held->serving(), raft.term.value(), raft.applied.value(), {}});
         }
         all->missing = all->sets.size();
         const auto give = [&loop, all] { loop.post([all] { all->take(std::move(all->sets)); }); };

@@ -340,7 +340,7 @@ replica::ReplicaOptions Node::Runtime::replica_options(GroupId group) const {
 
 void Node::Runtime::add_set(GroupId set, const raft::Start& start, Held& held,
                             std::unique_ptr<state::Machine> machine) {
-    core_->add_group(replica_options(set), start, *held.reader, *machine);
+    core_->add_set(replica_options(set), start, *held.reader, *machine);
     replica::RingLimits ring;
     // Nobody attaches again where there is no other node to go to.
     ring.bytes_max = has_links() ? ring.bytes_max : 0;
@@ -401,8 +401,8 @@ void Node::Runtime::stop() {
         std::map<GroupId, bool> asked;
         wait_until(kHandOverMax, [this, &asked] {
             bool all = true;
-            for (const auto& [id, group] : core_->groups()) {
-                all = hand_over(group->replica(), asked) && all;
+            for (const auto& [id, held] : core_->sets()) {
+                all = hand_over(held->replica(), asked) && all;
             }
             if (control_ && control_->group().replica() != nullptr) {
                 all = hand_over(*control_->group().replica(), asked) && all;
@@ -411,7 +411,7 @@ void Node::Runtime::stop() {
         });
         wait_until(kDrainMax, [this] {
             return !control_->group().saving() &&
-                   std::all_of(core_->groups().begin(), core_->groups().end(),
+                   std::all_of(core_->sets().begin(), core_->sets().end(),
                                [](const auto& item) { return item.second->idle(); });
         });
         loop_.stop();

@@ -233,7 +233,8 @@ void Node::Runtime::open_group(GroupId group) {
         }
         return;
     }
-    const auto start = core_->group(group) == nullptr ? departures_->welcome(group) : std::nullopt;
+    const auto start =
+        core_->find_set(group) == nullptr ? departures_->welcome(group) : std::nullopt;
     if (!start) {
         return;
     }

@@ -52,8 +52,9 @@ void Node::Runtime::watch_disk() {
 
 // Every replica drops the same; the one that leads says so.
 void Node::Runtime::note_losses(const replica::Applied& applied) {
-    const Group* group = applied.inbox_losses.empty() ? nullptr : core_->group(applied.group);
-    if (group != nullptr && group->serving()) {
+    const SetReplica* held =
+        applied.inbox_losses.empty() ? nullptr : core_->find_set(applied.group);
+    if (held != nullptr && held->serving()) {
         loss_log_.add(applied.inbox_losses);
     }
 }
@@ -77,7 +78,7 @@ void Node::Runtime::on_maintenance() {
         logged_bytes_ = 0;
         flushed_at_ = clock_.mono_ms();
         for (auto& [set, held] : held_) {
-            held.flush_target = core_->group(set)->replica().applied();
+            held.flush_target = core_->find_set(set)->replica().applied();
         }
         store_->flush_async();
         return;
@@ -106,14 +107,14 @@ void Node::Runtime::on_flushed(GroupId set, Index applied) {
     held.flushed = applied;
     flushing_ = std::any_of(held_.begin(), held_.end(),
                             [](const auto& item) { return item.second.flush_target != Index{}; });
-    Group& group = *core_->group(set);
-    replica::Replica& replica = group.replica();
-    std::uint64_t upto = std::min({applied, replica.applied(), group.compaction_limit()}).value();
+    SetReplica& own = *core_->find_set(set);
+    replica::Replica& replica = own.replica();
+    std::uint64_t upto = std::min({applied, replica.applied(), own.compaction_limit()}).value();
     // A replica that was away for a while is given entries rather than the whole state.
     const std::uint64_t kept =
         has_links() && !writer_->status().log.over_limit ? options_.kept_entries : 0;
     upto -= std::min(upto, kept);
-    upto = std::min(upto, backup_source_->compaction_limit(group).value());
+    upto = std::min(upto, backup_source_->compaction_limit(own).value());
     // The machine drops its cache first, then the log forgets.
     if (auto batch = replica.compact(Index(upto))) {
         append(set, 0, std::move(*batch));
@@ -128,9 +129,9 @@ std::vector<std::pair<replica::Replica*, Index>> Node::Runtime::kept_logs() {
         }
     };
     add(control_->group().replica(), control_->group().compaction_limit());
-    for (const auto& [set, group] : core_->groups()) {
-        add(&group->replica(), std::min({held_.at(set).flushed, group->compaction_limit(),
-                                         backup_source_->compaction_limit(*group)}));
+    for (const auto& [set, held] : core_->sets()) {
+        add(&held->replica(), std::min({held_.at(set).flushed, held->compaction_limit(),
+                                        backup_source_->compaction_limit(*held)}));
     }
     return kept;
 }

@@ -55,9 +55,9 @@ protected:
         replica::ReplicaOptions replica;
         replica.group = kSet;
         replica.raft.id = options_.self;
-        core_->add_group(replica, log_.start(Index{}), log_, *machine);
+        core_->add_set(replica, log_.start(Index{}), log_, *machine);
         if (time != 0) {
-            core_->group(kSet)->replica().observe_time(time, now_);
+            core_->find_set(kSet)->replica().observe_time(time, now_);
         }
         state_.emplace(kSet, std::move(machine), *this, replica::RingLimits{});
     }
@@ -67,7 +67,7 @@ protected:
         run(2 * kSecondMs);
         ping(2, 0, {{kOther, Term(5), Index(10)}});
         run(kSecondMs);
-        ASSERT_TRUE(core_->group(kSet)->serving());
+        ASSERT_TRUE(core_->find_set(kSet)->serving());
     }
     void ping(std::uint64_t from, std::int64_t ahead_ms, std::vector<wire::Led> led = {}) {
         wire::Frame frame = wire::Ping{wall_of(ahead_ms), std::move(led)};
@@ -334,11 +334,11 @@ TEST_F(CoreTest, ThreeClocksThatDifferGiveNoTime) {
 TEST_F(CoreTest, ANewSetDoesNotServeWithoutTime) {
     lead_the_set();
     run(5 * kSecondMs);
-    ASSERT_TRUE(core_->group(kSet)->replica().lacks_time());
-    EXPECT_FALSE(core_->group(kSet)->serving());
+    ASSERT_TRUE(core_->find_set(kSet)->replica().lacks_time());
+    EXPECT_FALSE(core_->find_set(kSet)->serving());
     ping(2, 0);
     run(kSecondMs);
-    EXPECT_TRUE(core_->group(kSet)->serving());
+    EXPECT_TRUE(core_->find_set(kSet)->serving());
 }
 
 // One that had a time waits, too, when it was just started: how long it was down nobody knows. Then
@@ -346,10 +346,10 @@ TEST_F(CoreTest, ANewSetDoesNotServeWithoutTime) {
 TEST_F(CoreTest, AfterAStartASetWaitsForTheTimeForAWhile) {
     lead_the_set(1'700'000'000'000);
     run(9 * kSecondMs);
-    EXPECT_TRUE(core_->group(kSet)->replica().lacks_time());
+    EXPECT_TRUE(core_->find_set(kSet)->replica().lacks_time());
     run(2 * kSecondMs);
-    EXPECT_TRUE(core_->group(kSet)->serving());
-    EXPECT_FALSE(core_->group(kSet)->replica().lacks_time());
+    EXPECT_TRUE(core_->find_set(kSet)->serving());
+    EXPECT_FALSE(core_->find_set(kSet)->replica().lacks_time());
 }
 
 // A replica on an older program performs entries in its own way, and would drift apart.
@@ -365,7 +365,7 @@ TEST_F(CoreTest, ASetKeepsToTheOldestProgramOfItsReplicas) {
     lead_the_set();
     ping(2, 0);
     run(2 * kSecondMs);
-    ASSERT_TRUE(core_->group(kSet)->serving());
+    ASSERT_TRUE(core_->find_set(kSet)->serving());
     EXPECT_EQ(limits().level, 0U);
     EXPECT_EQ(limits().all_inboxes_bytes_max, StateLimits{}.all_inboxes_bytes_max);
     core_->on_peer_down(NodeId(2));
@@ -383,7 +383,7 @@ TEST_F(CoreTest, WhoComesBackWithAnOlderProgramIsToldNothing) {
     lead_the_set();
     ping(2, 0);
     run(5 * kSecondMs);
-    ASSERT_TRUE(core_->group(kSet)->serving());
+    ASSERT_TRUE(core_->find_set(kSet)->serving());
     ASSERT_EQ(state_->machine().limits().level, kLevel);
     EXPECT_FALSE(core_->leaves_behind(voter_));
     const auto heard = [&] {
@@ -401,7 +401,7 @@ TEST_F(CoreTest, WhoComesBackWithAnOlderProgramIsToldNothing) {
     core_->on_peer_down(voter_);
     core_->on_peer_up(voter_, 2, 3);
     EXPECT_NE(heard(), 0);
-    EXPECT_TRUE(core_->group(kSet)->serving());
+    EXPECT_TRUE(core_->find_set(kSet)->serving());
 }
 
 // It was proposed to all when all knew it: what is logged behind it must not take it back.
@@ -411,7 +411,7 @@ TEST_F(CoreTest, ALevelThatIsProposedStaysWhoeverLeavesBeforeItIsApplied) {
     lead_the_set();
     ping(2, 0);
     run(3 * kSecondMs);
-    ASSERT_TRUE(core_->group(kSet)->serving());
+    ASSERT_TRUE(core_->find_set(kSet)->serving());
     ASSERT_EQ(state_->machine().limits().level, 0U);
     log_hangs_ = true;
     core_->on_peer_up(NodeId(2), 2, 2);
@@ -430,7 +430,7 @@ TEST_F(CoreTest, AResultFromBeforeAHandOverThatFailedIsNobodysAnswer) {
     lead_the_set();
     ping(2, 0);
     run(5 * kSecondMs);
-    const Group& group = *core_->group(kSet);
+    const SetReplica& group = *core_->find_set(kSet);
     ASSERT_TRUE(group.serving());
     const Term term = group.replica().term();
     log_hangs_ = true;
@@ -481,16 +481,16 @@ TEST_F(CoreTest, QoS0OfAnotherSetThatApplyDoesNotHandOutIsDropped) {
         unlogged(2, 5, one);
     }
     EXPECT_EQ(unlogged_taken_, 16);
-    EXPECT_EQ(core_->group(kSet)->counters().unlogged_dropped, 4U);
+    EXPECT_EQ(core_->find_set(kSet)->counters().unlogged_dropped, 4U);
     replica::Applied applied;
     applied.group = kSet;
-    applied.index = core_->group(kSet)->replica().applied();
+    applied.index = core_->find_set(kSet)->replica().applied();
     applied.from_peers_done = one.size() + 10;
     core_->on_applied(applied);
     unlogged(2, 5, one);
     unlogged(2, 5, one);
     EXPECT_EQ(unlogged_taken_, 17);
-    EXPECT_EQ(core_->group(kSet)->counters().unlogged_dropped, 5U);
+    EXPECT_EQ(core_->find_set(kSet)->counters().unlogged_dropped, 5U);
 }
 
 // Raft's messages are on the same link: a full one is reset.
@@ -499,15 +499,15 @@ TEST_F(CoreTest, QoS0ForAnotherSetGoesInFramesOfABoundedSizeWhileTheLinkHasRoom)
     constexpr std::size_t kLarge = 1U << 20;
     replica::Applied applied;
     applied.group = kSet;
-    applied.index = core_->group(kSet)->replica().applied();
+    applied.index = core_->find_set(kSet)->replica().applied();
     for (int i = 0; i < 70; ++i) {
         applied.unlogged_peers.push_back(state::UnloggedPeers{
-            {kOther}, std::string(kLarge, 'x'), core_->group(kSet)->replica().term()});
+            {kOther}, std::string(kLarge, 'x'), core_->find_set(kSet)->replica().term()});
     }
     core_->on_applied(applied);
     EXPECT_EQ(items_sent_.size(), 16U);
     EXPECT_LE(*std::max_element(items_sent_.begin(), items_sent_.end()), kLarge + 100);
-    EXPECT_EQ(core_->group(kSet)->counters().unlogged_dropped, 54U);
+    EXPECT_EQ(core_->find_set(kSet)->counters().unlogged_dropped, 54U);
 }
 
 // A link that is full is reset, and everything behind it would come back for the same.
@@ -515,7 +515,7 @@ TEST_F(CoreTest, LongWorkWaitsForCrowdedLinksButNotForLong) {
     lead_the_set();
     ping(2, 0);
     run(2 * kSecondMs);
-    Group& group = *core_->group(kSet);
+    SetReplica& group = *core_->find_set(kSet);
     ASSERT_TRUE(group.serving());
     const auto steps = [&] { return group.replica().status().last; };
     const auto work = [&] {
@@ -549,7 +549,7 @@ TEST_F(CoreTest, WorkThatSendsGatewaysNothingWaitsForNoLink) {
     lead_the_set();
     ping(2, 0);
     run(2 * kSecondMs);
-    Group& group = *core_->group(kSet);
+    SetReplica& group = *core_->find_set(kSet);
     ASSERT_TRUE(group.serving());
     const Index before = group.replica().status().last;
     const auto work = [&] {
@@ -646,7 +646,7 @@ TEST_F(CoreTest, WhatFollowsFromAnEntryComesBehindWhatItLeftForTheRules) {
     ASSERT_EQ(std::count(applied_.begin(), applied_.end(), CommandKind::kPublish), 1);
     const auto publish = std::find(applied_.begin(), applied_.end(), CommandKind::kPublish);
     EXPECT_EQ(std::count(applied_.begin(), publish, CommandKind::kSelfPublish), kDevices);
-    EXPECT_TRUE(core_->group(kSet)->idle());
+    EXPECT_TRUE(core_->find_set(kSet)->idle());
 }
 
 }  // namespace

@@ -51,7 +51,7 @@ struct LeftNode final : DeparturePorts {
         options.group = kMoved;
         options.raft.id = NodeId(1);
         options.erased = departures->erased_end(kMoved);
-        core->add_group(options, start, *entries, state::Machine(kv));
+        core->add_set(options, start, *entries, state::Machine(kv));
     }
     void look(const std::function<void()>& meanwhile = [] {}) {
         world.run(2'000);
@@ -76,12 +76,12 @@ struct LeftNode final : DeparturePorts {
         open(*start);
     }
     bool votes_for(std::uint64_t last) {
-        Group& group = *core->group(kMoved);
+        SetReplica& group = *core->find_set(kMoved);
         group.step(
             {NodeId(3), NodeId(1), Term(6), raft::VoteRequest{Index(last), Term(4), false, true}});
         return group.replica().status().vote == NodeId(3);
     }
-    bool holds() { return core->group(kMoved) != nullptr; }
+    bool holds() { return core->find_set(kMoved) != nullptr; }
 
     void record(wal::Batch batch, std::function<void()> done) override {
         disk.emplace_back([this, batch = std::move(batch), done = std::move(done)] {
@@ -156,7 +156,7 @@ TEST(Departures, NothingIsErasedWhileThereIsADoubt) {
     }
     LeftNode called;
     called.look([&] {
-        called.core->group(kMoved)->step({NodeId(2), NodeId(1), Term(5), raft::Heartbeat{}});
+        called.core->find_set(kMoved)->step({NodeId(2), NodeId(1), Term(5), raft::Heartbeat{}});
     });
     EXPECT_TRUE(called.holds());
 }
@@ -182,7 +182,7 @@ TEST(Departures, AnEmptyReplicaDoesNotStandHoweverOftenItHasLeft) {
         node.finish();
         node.come_back();
     }
-    replica::Replica& replica = node.core->group(kMoved)->replica();
+    replica::Replica& replica = node.core->find_set(kMoved)->replica();
     replica.step({NodeId(2), NodeId(1), Term(5), raft::Heartbeat{}});
     replica.step({NodeId(2), NodeId(1), Term(5), raft::TimeoutNow{}});
     replica.campaign();

@@ -53,7 +53,7 @@ replica::Replica* SimNode::replica_of(GroupId group) {
     if (group == control::kControlGroup) {
         return process_->control->group().replica();
     }
-    node::Group* set = process_->core->group(group);
+    node::SetReplica* set = process_->core->find_set(group);
     return set == nullptr ? nullptr : &set->replica();
 }
 
@@ -134,7 +134,7 @@ void SimNode::crash_in_commit() {
 }
 
 void SimNode::count_process() {
-    for (const auto& [set, group] : process_->core->groups()) {
+    for (const auto& [set, group] : process_->core->sets()) {
         totals.gateways_down += group->counters().gateways_down;
     }
     if (process_->gateway) {
@@ -155,7 +155,7 @@ void SimNode::turn() {
 
 void SimNode::end_turn() {
     process_->core->end_turn();
-    for (const auto& [set, group] : process_->core->groups()) {
+    for (const auto& [set, group] : process_->core->sets()) {
         observe(group->replica());
     }
     if (const replica::Replica* control = process_->control->group().replica()) {
@@ -202,7 +202,7 @@ void SimNode::maintain() {
     if (!world_.random.chance(kMaintenance, settings_.flush_every)) {
         return;
     }
-    for (const auto& [set, group] : process_->core->groups()) {
+    for (const auto& [set, group] : process_->core->sets()) {
         MemoryKv& kv = kvs_.at(set);
         kv.flush();
         note_table(set);

@@ -81,7 +81,7 @@ bool SimNode::add_set(GroupId set, const raft::Start& start) {
         world_.fail("a table is damaged: " + loaded.error().message);
         return false;
     }
-    process_->core->add_group(replica_options(set), start, *process_->readers.at(set), *machine);
+    process_->core->add_set(replica_options(set), start, *process_->readers.at(set), *machine);
     process_->states[set] =
         std::make_unique<replica::SetState>(set, std::move(machine), *this, settings_.ring, 3);
     control_check_.starts(id_, set, replica_of(set)->raft());

@@ -2,7 +2,7 @@
 // commands of the gateways' streams, routes publishes through the rules, refuses what the disk has
 // no room for, proposes the steps that let time pass, and declares silent gateways dead.
 //
-// group.cc the replica and who leads · commands.cc what becomes of commands · exchange.cc the
+// set_replica.cc the replica and who leads · commands.cc what becomes of commands · exchange.cc the
 // streams to other sets.
 // Deterministic; core loop only.
 #pragma once
@@ -56,13 +56,13 @@ struct NodeView {
 };
 
 // Who speaks: a gateway loop, of the node whose random number and boot these are.
-struct Speaker {
+struct Sender {
     NodeId node;
     std::uint64_t uuid = 0;
     std::uint64_t boot = 0;
 };
 
-struct GroupCounters {
+struct SetCounters {
     std::uint64_t commands = 0;
     std::uint64_t publishes = 0;
     std::uint64_t unlogged = 0;
@@ -72,16 +72,16 @@ struct GroupCounters {
     std::uint64_t gateways_down = 0;
 };
 
-class Group final : public replica::ReplicaPorts {
+class SetReplica final : public replica::ReplicaPorts {
 public:
-    Group(const replica::ReplicaOptions& options, const raft::Start& start,
+    SetReplica(const replica::ReplicaOptions& options, const raft::Start& start,
           const raft::LogReader& reader, NodeView& view, const state::Machine& machine);
 
     [[nodiscard]] GroupId id() const { return options_.group; }
     replica::Replica& replica() { return replica_; }
     [[nodiscard]] const replica::Replica& replica() const { return replica_; }
     [[nodiscard]] bool serving() const { return serving_; }
-    [[nodiscard]] const GroupCounters& counters() const { return counters_; }
+    [[nodiscard]] const SetCounters& counters() const { return counters_; }
     // Who leads as far as the replica knows: 0 nobody.
     [[nodiscard]] LeaderIs leader() const;
     [[nodiscard]] MonoMs serving_since() const { return serving_since_; }
@@ -95,10 +95,10 @@ public:
     void on_applied(replica::Applied& applied);
 
     // From gateway loops.
-    void take(const Speaker& from, const wire::OpenStream& open);
-    void take(const Speaker& from, const wire::AttachStream& attach);
-    void take(const Speaker& from, wire::Commands& commands);
-    void take(const Speaker& from, wire::ReadRecords& read);
+    void take(const Sender& from, const wire::OpenStream& open);
+    void take(const Sender& from, const wire::AttachStream& attach);
+    void take(const Sender& from, wire::Commands& commands);
+    void take(const Sender& from, wire::ReadRecords& read);
 
     // Between replicas.
     void step(raft::Message message);
@@ -108,7 +108,7 @@ public:
     [[nodiscard]] Index compaction_limit() const { return snapshots_.compaction_limit(); }
 
     // Between sets.
-    void take(const Speaker& from, wire::PeerItems& items);
+    void take(const Sender& from, wire::PeerItems& items);
     void take(const wire::PeerItemsAck& ack);
 
     // Effect: proposes a command of the node's own; dropped when this node does not lead.
@@ -147,7 +147,7 @@ private:
         wire::Attachment attachment = 0;
         StreamId stream = 0;
 
-        [[nodiscard]] bool newer_than(const Speaker& from, wire::Attachment other) const {
+        [[nodiscard]] bool newer_than(const Sender& from, wire::Attachment other) const {
             return uuid == from.uuid &&
                    (boot > from.boot || (boot == from.boot && attachment > other));
         }
@@ -162,7 +162,7 @@ private:
     };
     // Commands of a gateway that wait for what was born before they were asked for.
     struct Behind {
-        Speaker from;
+        Sender from;
         wire::Commands commands;
     };
     // exchange.cc
@@ -173,8 +173,8 @@ private:
     void propose_layout();
 
     void note_changed(std::vector<std::string>& keys);
-    void refuse(const Speaker& from, wire::LoopId loop, wire::Attachment attachment);
-    void perform(const Speaker& from, wire::Commands& commands);
+    void refuse(const Sender& from, wire::LoopId loop, wire::Attachment attachment);
+    void perform(const Sender& from, wire::Commands& commands);
     void take_command(std::string_view command, StreamId stream);
     void take_unlogged(ByteReader& unlogged, std::string_view next);
     void route_unlogged(std::string_view command);
@@ -218,7 +218,7 @@ private:
     std::uint64_t reign_ = 0;                     // counts how often the role changed
     std::optional<StateLimits> proposed_limits_;  // by this leader
     std::uint32_t proposed_level_ = 0;            // in this term; it may not be applied yet
-    GroupCounters counters_;
+    SetCounters counters_;
     std::string scratch_;
     std::string outputs_;
 };

@@ -1,4 +1,4 @@
-#include "cluster/node/group.h"
+#include "cluster/node/set_replica.h"
 
 #include <algorithm>
 #include <iterator>
@@ -20,7 +20,7 @@ constexpr MonoMs kCrowdedMs = 500;
 
 }  // namespace
 
-Group::Group(const replica::ReplicaOptions& options, const raft::Start& start,
+SetReplica::SetReplica(const replica::ReplicaOptions& options, const raft::Start& start,
              const raft::LogReader& reader, NodeView& view, const state::Machine& machine)
     : options_(options),
       view_(view),
@@ -32,24 +32,24 @@ Group::Group(const replica::ReplicaOptions& options, const raft::Start& start,
     had_time_at_ = started_at_ = view_.clock.mono_ms();
 }
 
-void Group::check_time() {
+void SetReplica::check_time() {
     const bool ran = view_.clock.mono_ms() - started_at_ >= kStartMs;
     replica_.know_time(view_.wall_at_boot_ms != 0 || (ran && replica_.set_time() != 0));
 }
 
-LeaderIs Group::leader() const {
+LeaderIs SetReplica::leader() const {
     if (serving_) {
         return LeaderIs{id(), view_.self, replica_.term()};
     }
     return LeaderIs{id(), NodeId{}, replica_.term()};
 }
 
-SetMs Group::now() {
+SetMs SetReplica::now() {
     const MonoMs now = view_.clock.mono_ms();
     return replica_.stamp(now, view_.wall_at_boot_ms == 0 ? 0 : view_.wall_at_boot_ms + now);
 }
 
-void Group::tick(MonoMs now_ms) {
+void SetReplica::tick(MonoMs now_ms) {
     replica_.tick();
     const bool stalls = replica_.log_stalls() && replica_.raft().leads();
     if (!replica_.lacks_time()) {
@@ -73,14 +73,14 @@ void Group::tick(MonoMs now_ms) {
     }
 }
 
-void Group::step(raft::Message message) {
+void SetReplica::step(raft::Message message) {
     ++messages_heard_;
     if (performs_alike(message.from)) {
         snapshots_.step(std::move(message));
     }
 }
 
-void Group::drain() {
+void SetReplica::drain() {
     check_time();
     propose_in_order();
     replica_.drain();
@@ -89,27 +89,27 @@ void Group::drain() {
 
 // --- ReplicaPorts ------------------------------------------------------------------------------
 
-void Group::append(GroupId group, std::uint64_t seq, wal::Batch batch) {
+void SetReplica::append(GroupId group, std::uint64_t seq, wal::Batch batch) {
     view_.ports.append(group, seq, std::move(batch));
 }
 
-void Group::apply(GroupId group, std::vector<raft::Entry> entries) {
+void SetReplica::apply(GroupId group, std::vector<raft::Entry> entries) {
     view_.ports.apply(group, replica::ApplyEntries{std::move(entries)});
 }
 
-void Group::send(GroupId group, const raft::Message& message) {
+void SetReplica::send(GroupId group, const raft::Message& message) {
     if (performs_alike(message.to)) {
         view_.ports.send(message.to, wire::RaftFrame{group, message});
     }
 }
 
-void Group::send_snapshot(GroupId, raft::Message message) { snapshots_.send(std::move(message)); }
+void SetReplica::send_snapshot(GroupId, raft::Message message) { snapshots_.send(std::move(message)); }
 
-void Group::install(GroupId group, const raft::SnapshotMeta& meta) {
+void SetReplica::install(GroupId group, const raft::SnapshotMeta& meta) {
     view_.ports.install_snapshot(group, meta);
 }
 
-void Group::on_role(GroupId group, bool serving) {
+void SetReplica::on_role(GroupId group, bool serving) {
     serving_ = serving;
     serving_since_ = view_.clock.mono_ms();
     attached_.clear();
@@ -139,7 +139,7 @@ void Group::on_role(GroupId group, bool serving) {
 
 // --- apply -------------------------------------------------------------------------------------
 
-void Group::on_applied(replica::Applied& applied) {
+void SetReplica::on_applied(replica::Applied& applied) {
     applied_limits_ = applied.limits;
     replica_.observe_time(applied.time, view_.clock.mono_ms());
     replica_.on_applied(applied.index);
@@ -183,7 +183,7 @@ void Group::on_applied(replica::Applied& applied) {
     go_on_with_work();
 }
 
-void Group::go_on_with_work() {
+void SetReplica::go_on_with_work() {
     if (quiet_work_ || !sending_waits()) {
         propose_step();
     }
@@ -191,13 +191,13 @@ void Group::go_on_with_work() {
 
 // What waits for clients comes out of it faster than a slow link takes it, and one that is full is
 // reset: all behind it would come back, and ask for the same again.
-bool Group::sending_waits() const {
+bool SetReplica::sending_waits() const {
     return work_since_ != 0 && view_.clock.mono_ms() - work_since_ < kCrowdedMs &&
            (view_.ports.links_crowded() ||
             view_.ports.loops_backlog(id()) > NewsBacklog::kTurnBytes);
 }
 
-void Group::note_changed(std::vector<std::string>& keys) {
+void SetReplica::note_changed(std::vector<std::string>& keys) {
     if (keys.empty()) {
         return;
     }
@@ -214,7 +214,7 @@ void Group::note_changed(std::vector<std::string>& keys) {
     }
 }
 
-void Group::hold(bool held) {
+void SetReplica::hold(bool held) {
     const bool released = held_ && !held;
     held_ = held;
     snapshots_.hold_elections(held);
@@ -224,13 +224,13 @@ void Group::hold(bool held) {
     }
 }
 
-bool Group::idle() const {
+bool SetReplica::idle() const {
     const raft::Status status = replica_.status();
     return !serving_ ||
            (in_order_.empty() && !replica_.has_waiting() && status.applied == status.last);
 }
 
-void Group::beat() {
+void SetReplica::beat() {
     if (serving_) {
         view_.ports.apply(id(), replica::Beat{});
     }
