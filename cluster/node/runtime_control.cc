@@ -129,7 +129,7 @@ void Node::Runtime::save_control(ControlImage image) {
 
 // No space, or worse: the state is in the log as well, so trying again is all there is to do.
 void Node::Runtime::write_image(const std::string& bytes, Index applied, bool replica) {
-    apply_thread_.run_there([this, bytes, applied, replica] {
+    apply_thread_.run_apart([this, bytes, applied, replica] {
         const auto stored = store_control(*files_, bytes);
         const std::string why = stored ? "" : stored.error().message;
         loop_.post([this, why, bytes, applied, replica] {

@@ -37,7 +37,7 @@ void Node::Runtime::keep_level_mark() {
     if (level <= mark_.level || std::exchange(mark_.writing, true)) {
         return;
     }
-    apply_thread_.run_there([this, level] {
+    apply_thread_.run_apart([this, level] {
         loop_.post([this, level,
                     written = write_whole(*files_, kLevelMarkFile,
                                           encode_level_mark(level, options_.version))] {

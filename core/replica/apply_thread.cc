@@ -46,6 +46,7 @@ void ApplyThread::push(Item item) {
 void ApplyThread::push(GroupId group, Work work) { push(Item{group, std::move(work)}); }
 void ApplyThread::ask(GroupId group, Query query) { push(Item{group, std::move(query)}); }
 void ApplyThread::run_there(Task task) { push(Item{GroupId{}, std::move(task)}); }
+void ApplyThread::run_apart(Task task) { push(Item{GroupId{}, std::move(task), true}); }
 void ApplyThread::adopt(GroupId group, std::unique_ptr<SetState> state) {
     push(Item{group, std::move(state)});
 }
@@ -100,7 +101,9 @@ bool ApplyThread::finish() {
 
 void ApplyThread::take(Item& item) {
     if (auto* task = std::get_if<Task>(&item.what)) {
-        wait_for_parked();
+        if (!item.apart) {
+            wait_for_parked();
+        }
         (*task)();
         return;
     }

@@ -1,7 +1,7 @@
 // The apply thread: owns the applied side of its sets and is the only thread that may wait for
 // RocksDB. Work and questions come in one queue and are taken in order; after each batch the state
 // machines commit and report. A set whose entries have to wait for a gateway loop is parked, with
-// all that follows for it, and the other sets go on. Only a task waits for every set.
+// all that follows for it, and the other sets go on. Only run_there() waits for every set.
 //
 // Bounded by what feeds it: committed entries by the raft machine's unapplied_bytes_max, QoS 0
 // publishes by the window of each gateway stream.
@@ -54,11 +54,14 @@ public:
     // Runs something that waits and concerns no set. Thread-safe, in order with the rest.
     using Task = absl::AnyInvocable<void()>;
     void run_there(Task task);
+    // The same for what need not come behind the sets: it passes those that are parked.
+    void run_apart(Task task);
 
 private:
     struct Item {
         GroupId group;
         std::variant<Work, Query, Task, std::unique_ptr<SetState>> what;
+        bool apart = false;
     };
 
     void push(Item item);

@@ -84,6 +84,13 @@ TEST_F(ParkedSet, ComesBeforeATask) {
     thread.stop();
 }
 
+TEST_F(ParkedSet, HoldsUpNoTaskThatRunsApart) {
+    bool ran = false;
+    thread.run_apart([&ran] { ran = true; });
+    EXPECT_EQ(ask(kOther).get(), Index(2));
+    EXPECT_TRUE(ran);
+}
+
 TEST_F(ParkedSet, IsFinishedAtTheEnd) {
     EXPECT_EQ(ask(kOther).get(), Index(2));
     thread.stop();
