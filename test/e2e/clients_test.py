@@ -340,6 +340,7 @@ def test_queue_over_mqtt():
         lazy = Wire(hub, "lazy", clean=True, expiry=0).accepted().subscribe("$queue/brief", 1)
         assert hub.post("/v1/queues/brief/messages", {"payload": "again"})[0] == 201
         assert lazy.message()[0] == "again"
+        lazy.socket.sendall(packet(0xA2, b"\0\2\0" + text("$queue/brief")))  # subscribed, it could win it again
         worker.messages.clear()
         worker.subscribe("$queue/brief")
         worker.expect("again")
