@@ -18,7 +18,7 @@ from pathlib import Path
 from benchmarks import arguments, machine
 from benchmarks.arguments import count
 from benchmarks.workloads import Workloads, fresh_broker
-from rig.report import Json, comparison, in_turns, table
+from rig.report import Json, comparison, in_turns, means, table
 
 CORE = ("publish", "fan-out", "connect", "memory")
 FIGURES = {
@@ -37,7 +37,8 @@ FLUSH_SOON = {"store": {"flush_interval_s": 1}}
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     arguments.add_program(parser)
     parser.add_argument("--against", type=arguments.program, help="the build B to compare it with")
-    parser.add_argument("--rounds", type=count, default=5, help="measurements of each build")
+    parser.add_argument("--rounds", type=count, default=5, help="figures of each build")
+    parser.add_argument("--turns", type=count, default=1, help="measurements whose mean is a round's figure")
     parser.add_argument("--duration", type=float, default=8, help="publish, fan-out, connect: seconds measured")
     parser.add_argument("--warmup", type=float, default=1, help="publish, fan-out: seconds before that")
     parser.add_argument("--qos", type=int, choices=(0, 1, 2), default=1, help="publish, fan-out")
@@ -80,11 +81,11 @@ def run(options: argparse.Namespace, folder: Path) -> None:
     for mode in modes:
         def turn(number: int, side: str) -> Json:
             figures = measure(mode, programs[side], options, folder)
-            print(f"{mode}, round {number}, {side}: {figures}", flush=True)
+            print(f"{mode}, turn {number}, {side}: {figures}", flush=True)
             return figures
-        rounds = results[mode] = in_turns(list(programs), options.rounds, turn)
+        turns = results[mode] = in_turns(list(programs), options.rounds * options.turns, turn)
         arguments.write_json(options, {"surroundings": facts, "rounds": results})
-        rows += [[mode, label, *comparison([[side[key] for side in one] for one in rounds], FORMS[key])]
+        rows += [[mode, label, *comparison(means(turns, key, options.turns), FORMS[key])]
                  for key, label in FIGURES[mode].items()]
     head = ["mode", "median (least to most)", *programs] + (["A / B"] if options.against else [])
     print("\n" + table(head, rows), end="")

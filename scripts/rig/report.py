@@ -19,6 +19,12 @@ def in_turns(sides: Sequence[Side], rounds: int, measure: Callable[[int, Side], 
     return results
 
 
+def means(turns: Sequence[Sequence[Json]], key: str, together: int) -> list[list[float]]:
+    """One figure of each side, averaged over every `together` turns. Many short turns cancel more drift than one."""
+    return [[statistics.fmean(result[key] for result in side) for side in zip(*turns[at:at + together])]
+            for at in range(0, len(turns), together)]
+
+
 class Spread(NamedTuple):
     median: float
     min: float

@@ -28,6 +28,11 @@ def test_turns_alternate_and_results_keep_their_side():
     assert rounds == [["A1", "B1"], ["A2", "B2"], ["A3", "B3"]]
 
 
+def test_a_round_is_the_mean_of_its_turns():
+    turns = [[{"x": a}, {"x": 10 * a}] for a in (1, 3, 5, 9)]
+    assert report.means(turns, "x", 2) == [[2, 20], [7, 70]]
+
+
 def test_the_ratio_is_of_pairs_and_not_of_medians():
     assert report.comparison([(10, 5), (20, 40), (90, 30)], ".0f") == [
         "20 (10 to 90)", "30 (5 to 40)", "2.000 (0.500 to 3.000)"]
