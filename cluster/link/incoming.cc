@@ -94,6 +94,7 @@ bool Incoming::on_hello(const SharedBytes& body) {
         return false;
     }
     if (remote->id && !hub_.knows(remote->id, remote->name)) {
+        hub_.events.on_unknown(*remote);
         refuse(false, "it is not a member as node " + std::to_string(remote->id.value()));
         return false;
     }

@@ -115,6 +115,9 @@ public:
     virtual void on_call(ConnectionId connection, const Remote& from, wire::Call call) = 0;
     // The answer of a Call sent with send(). None comes when on_disconnected comes first.
     virtual void on_reply(NodeId from, wire::Reply reply) = 0;
+    // A node with a good certificate and handshake is about to be refused, because the table of
+    // peers does not have it.
+    virtual void on_unknown(const Remote&) {}
     // Someone was refused, by us or us by a peer; one line for the log. At most one per try.
     virtual void on_refused(std::string_view line) = 0;
 };

@@ -69,6 +69,10 @@ public:
     // Whether a node that shows this name, id and data directory is the one we know. A wiped disk
     // has another number, so what it says is not heard: it once said things it has forgotten.
     [[nodiscard]] bool belongs(NodeId id, std::uint64_t uuid) const;
+    // Of the control group; 0: none is known.
+    [[nodiscard]] NodeId leader() const;
+    // Effect: asks that node for the control state, and takes it if it is newer.
+    void fetch(NodeId from);
 
     // --- from Core -----------------------------------------------------------------------------
     void on_tick() override;
@@ -128,7 +132,6 @@ private:
         absl::AnyInvocable<void(bool known)> done;
     };
 
-    [[nodiscard]] NodeId leader() const;
     [[nodiscard]] MonoMs now() const { return clock_.mono_ms(); }
     [[nodiscard]] NodeReport own_report() const;
     [[nodiscard]] std::uint32_t level_of(NodeId node) const;
@@ -141,7 +144,6 @@ private:
     void perform(const Order& order, Answered answered);
     [[nodiscard]] Answer change(const Order& order, replica::Replica& replica,
                                 const GroupReport& report) const;
-    void fetch(NodeId from);
     void keep_addresses();
     void nudge();
     void settle_elections();

@@ -1,5 +1,9 @@
 #include "cluster/node/peer_gate.h"
 
+#include <utility>
+
+#include "core/base/seeded_bug.h"
+
 namespace causeway::node {
 
 void PeerGate::on_connected(NodeId peer, std::uint64_t uuid) {
@@ -14,6 +18,29 @@ void PeerGate::on_disconnected(NodeId peer) {
     if (strangers_.erase(peer) == 0) {
         core_.on_disconnected(peer);
     }
+}
+
+bool PeerGate::on_unknown(const Greeting& peer) {
+    const control::Model& model = control_.model();
+    if (peer.id < model.next_node || control_.leader() || CAUSEWAY_BUG(kStateOnlyFromLeader) ||
+        model.cluster_id.empty() ||
+        (newcomers_.size() >= control::kNodesMax && !newcomers_.contains(peer.id))) {
+        return false;
+    }
+    const bool changed = std::exchange(newcomers_[peer.id], peer.address) != peer.address;
+    if (strangers_.contains(peer.id)) {  // our way is open since one of its earlier tries
+        control_.fetch(peer.id);
+    }
+    return changed;
+}
+
+std::vector<NodeId> PeerGate::forget_newcomers() {
+    std::vector<NodeId> known;
+    while (!newcomers_.empty() && newcomers_.begin()->first < control_.model().next_node) {
+        known.push_back(newcomers_.begin()->first);
+        newcomers_.erase(newcomers_.begin());
+    }
+    return known;
 }
 
 std::optional<std::string> PeerGate::why_refused(const Greeting& peer) const {

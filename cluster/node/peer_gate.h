@@ -33,7 +33,20 @@ public:
     // Our way to a peer.
     void on_connected(NodeId peer, std::uint64_t uuid);
     void on_disconnected(NodeId peer);
-    [[nodiscard]] bool speaks_to(NodeId peer) const { return !strangers_.contains(peer); }
+    [[nodiscard]] bool speaks_to(NodeId peer, const wire::Frame& frame) const {
+        return !strangers_.contains(peer) ||
+               (newcomers_.contains(peer) && std::holds_alternative<wire::Call>(frame));
+    }
+
+    // A newcomer says that it joined after all that this node knows. It is not heard. But while
+    // there is no leader to tell of it, it is dialed and asked for the control state: every node
+    // that this one knows may be gone. True: newcomers() has changed.
+    bool on_unknown(const Greeting& peer);
+    // Each with its address.
+    [[nodiscard]] const std::map<NodeId, std::string>& newcomers() const { return newcomers_; }
+    // Effect: forgets those that the control state has caught up with, and returns them. Our ways
+    // to them are to be closed.
+    std::vector<NodeId> forget_newcomers();
 
     // Its way to us. A reason is a line for the operator; nullopt: there is none.
     [[nodiscard]] std::optional<std::string> why_refused(const Greeting& peer) const;
@@ -51,6 +64,7 @@ private:
     std::string version_;
     std::set<NodeId> strangers_;  // at the address of a peer, with another data directory
     std::map<NodeId, std::uint64_t> admitted_;
+    std::map<NodeId, std::string> newcomers_;
 };
 
 }  // namespace causeway::node

@@ -130,6 +130,7 @@ public:
     void on_disconnected(NodeId peer) override;
     void on_peer_up(const link::Remote& peer) override;
     void on_peer_down(NodeId peer) override;
+    void on_unknown(const link::Remote& peer) override;
     void on_frame(NodeId from, std::uint8_t type, SharedBytes body) override;
     void on_call(link::ConnectionId connection, const link::Remote& from, wire::Call call) override;
     void on_reply(NodeId from, wire::Reply reply) override;

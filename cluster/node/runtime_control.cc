@@ -158,6 +158,7 @@ void Node::Runtime::control_changed(const SharedModel& model) {
     if (!links_) {
         return;
     }
+    gate_->forget_newcomers();  // the links close a way whose line gets a name
     links_->set_peers(peers_of(*model));
     for (const NodeId peer : gate_->former_members()) {
         links_->reject(peer, "it is no member of this cluster any more");
@@ -178,6 +179,10 @@ std::vector<link::PeerAddress> Node::Runtime::peers_of(const control::Model& mod
                 peers.back().others.push_back({member.host, member.port});
             }
         }
+    }
+    for (const auto& [id, address] : gate_->newcomers()) {
+        auto [host, port] = split_address(address);
+        peers.push_back(link::PeerAddress{id, "", std::move(host), port});
     }
     for (std::size_t i = 0; seeking_ && i < options_.seeds.size(); ++i) {
         const auto& [host, port] = options_.seeds[i];

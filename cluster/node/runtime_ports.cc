@@ -45,7 +45,7 @@ void Node::Runtime::send(NodeId to, const wire::Frame& frame) {
         from_loops_->push(FromLoop{to, frame});
         return;
     }
-    if (links_ && gate_->speaks_to(to)) {
+    if (links_ && gate_->speaks_to(to, frame)) {
         scratch_.clear();
         wire::append(frame, scratch_);
         links_->send(to, scratch_);
@@ -280,6 +280,12 @@ void Node::Runtime::on_peer_up(const link::Remote& peer) {
         options_.note(peer.name +
                       " runs an older version than the one its data has moved on to: its copies of "
                       "the data stand still until it is started with the newer version again");
+    }
+}
+
+void Node::Runtime::on_unknown(const link::Remote& peer) {
+    if (peer.place.port != 0 && gate_->on_unknown(greeting_of(peer))) {
+        links_->set_peers(peers_of(control_->model()));
     }
 }
 

@@ -365,12 +365,33 @@ def test_a_node_that_is_only_a_gateway_holds_nothing_and_one_that_is_only_core_l
     sub.disconnect()
 
 
+def test_a_node_meets_one_that_joined_while_it_was_away_although_all_that_it_knew_are_gone():
+    away, newcomer = next(one for one in cluster.nodes if one.number == 5), add_node(7, ["gateway"])
+    away.stop()
+    code, text, error = cli("join", "--config", str(newcomer.folder / "config.json"))
+    assert code == 0, (text, error)
+    others = [one for one in cluster.nodes if one is not away]
+    cluster.nodes.append(newcomer)
+    newcomer.start(cluster.program)
+    wait_serving(newcomer)
+    wait_until("it knows that it is a member", lambda: of(view(newcomer), "n7"))
+    for one in others:
+        one.kill()
+    away.start(cluster.program)
+
+    def have_met():
+        status, seen = away.get("/v1/cluster")
+        return status == 200 and (of(seen, "n7") or {}).get("alive")
+    wait_until("they have met", have_met, 60)
+
+
 TESTS = [test_every_node_shows_the_same_cluster, test_a_leadership_is_handed_over,
          test_leaderships_are_spread_again, test_rules_applied_by_one_node_are_active_on_all,
          test_a_fourth_node_joins_and_gets_its_share, test_a_drained_node_erases_its_replicas_and_gets_them_back,
          test_a_node_is_drained_and_removed, test_a_wiped_disk_is_not_the_old_node,
          test_a_damaged_record_stops_one_node_which_is_refilled,
-         test_a_node_that_is_only_a_gateway_holds_nothing_and_one_that_is_only_core_lets_nobody_in]
+         test_a_node_that_is_only_a_gateway_holds_nothing_and_one_that_is_only_core_lets_nobody_in,
+         test_a_node_meets_one_that_joined_while_it_was_away_although_all_that_it_knew_are_gone]
 
 
 def main():

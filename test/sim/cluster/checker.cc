@@ -343,7 +343,9 @@ void ClusterChecker::sending(NodeId node, GroupId group, const raft::Message& me
             fail("INV-sync-first", node, group, "sends a vote before its disk has it");
         }
     } else if (const auto* response = std::get_if<raft::AppendResponse>(&message.body)) {
-        if (!response->rejected && response->index.value() > own.durable.size()) {
+        // One sync may have made it durable, and cut it off again for the leader of a later term.
+        if (!response->rejected && own.term <= message.term &&
+            response->index.value() > own.durable.size()) {
             fail("INV-sync-first", node, group, "acknowledges what its disk does not have");
         }
     }

@@ -50,12 +50,16 @@ void Network::dial(NodeId from, NodeId to, TimeUs delay) {
 
 void Network::try_connect(NodeId from, NodeId to) {
     Way& way = this->way(from, to);
-    if (way.up || !ends_.at(from)->alive()) {
+    if (way.up || way.end_owed || !ends_.at(from)->alive()) {
         return;
     }
     const bool reachable = ends_.at(to)->alive() && !stopped_[to] && !way.blocked &&
                            !this->way(to, from).blocked && !stopped_[from];
-    if (!reachable || !ends_.at(from)->knows(to) || !ends_.at(to)->knows(from)) {
+    const bool arrives = reachable && ends_.at(from)->dials(to);
+    if (NetworkEnd* end = ends_.at(to); !arrives || !end->knows(from)) {
+        if (arrives) {
+            end->later(0, [end, hello = ends_.at(from)->greeting()] { end->on_unknown(hello); });
+        }
         dial(from, to, world_.delay(50 * kMs, options_.backoff_max));
         return;
     }
@@ -85,9 +89,10 @@ void Network::close(NodeId from, NodeId to, TimeUs told_from, TimeUs told_to) {
     }
     way.up = way.open = false;
     const std::uint64_t closed = ++way.connection;
-    way.down_owed = true;
+    way.down_owed = way.end_owed = true;
     NetworkEnd* sender = ends_.at(from);
     sender->later(told_from, [this, sender, from, to] {
+        this->way(from, to).end_owed = false;
         sender->on_disconnected(to);
         dial(from, to, world_.delay(25 * kMs, options_.backoff_max / 4));
     });
@@ -106,7 +111,7 @@ void Network::started(NodeId id) {
     ++stops_[id];
     for (const auto& [peer, end] : ends_) {
         if (peer != id) {
-            way(id, peer).dialing = false;
+            way(id, peer).dialing = way(id, peer).end_owed = false;
             way(peer, id).down_owed = false;  // whoever was told is dead
             dial(id, peer, world_.delay(1 * kMs, 100 * kMs));
             if (way(peer, id).connection == 0) {  // it may be new

@@ -30,8 +30,9 @@ public:
     virtual ~NetworkEnd() = default;
     [[nodiscard]] virtual bool alive() const = 0;
     [[nodiscard]] virtual bool frozen() const = 0;
-    // Whether it dials this node, and takes its handshake. Only while it is alive, as the next.
+    // Whether it takes the handshake of this node. Only while it is alive, as the next two.
     [[nodiscard]] virtual bool knows(NodeId peer) const = 0;
+    [[nodiscard]] virtual bool dials(NodeId peer) const = 0;
     [[nodiscard]] virtual node::Greeting greeting() const = 0;
     // Effect: the action happens on the node's core loop, unless the process has died until then.
     virtual void later(TimeUs delay, Action&& action) = 0;
@@ -39,6 +40,7 @@ public:
     virtual void on_disconnected(NodeId peer) = 0;
     virtual void on_peer_up(const node::Greeting& peer) = 0;
     virtual void on_peer_down(NodeId peer) = 0;
+    virtual void on_unknown(const node::Greeting& peer) = 0;
     virtual void on_bytes(NodeId from, const Link& over, const std::string& bytes) = 0;
 };
 
@@ -83,6 +85,7 @@ private:
         bool up = false;
         bool open = false;  // and the sender knows that it is up
         bool dialing = false;
+        bool end_owed = false;   // the sender has not been told of the last end yet
         bool down_owed = false;  // the receiver has not been told of the last end yet
         bool blocked = false;
         std::uint64_t blocked_since = 0;  // number of the blockade

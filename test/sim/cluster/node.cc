@@ -400,7 +400,7 @@ void SimNode::send(NodeId to, const wire::Frame& frame) {
         checker_.sending(id_, raft->group, raft->message);
         check_standing(*raft);
     }
-    if (!process_->gate->speaks_to(to) || !network_.is_open(id_, to)) {
+    if (!process_->gate->speaks_to(to, frame) || !network_.is_open(id_, to)) {
         return;
     }
     ++totals.frames;

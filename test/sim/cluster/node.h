@@ -213,12 +213,14 @@ public:
 
     // NetworkEnd.
     [[nodiscard]] bool knows(NodeId peer) const override;
+    [[nodiscard]] bool dials(NodeId peer) const override;
     [[nodiscard]] node::Greeting greeting() const override;
     void later(TimeUs delay, Action&& action) override;
     void on_connected(const node::Greeting& peer) override;
     void on_disconnected(NodeId peer) override;
     void on_peer_up(const node::Greeting& peer) override;
     void on_peer_down(NodeId peer) override;
+    void on_unknown(const node::Greeting& peer) override;
     void on_bytes(NodeId from, const Link& over, const std::string& bytes) override;
 
     // GatewayHost.

@@ -48,6 +48,9 @@ void SimNode::control_changed(const node::SharedModel& model) {
     for (const NodeId peer : process_->gate->former_members()) {
         network_.reset(peer, id_);
     }
+    for (const NodeId peer : process_->gate->forget_newcomers()) {
+        network_.reset(id_, peer);
+    }
     for (const control::RemovedNode& removed : model->removed) {
         network_.reset(id_, removed.id);
     }
@@ -219,6 +222,15 @@ void SimNode::on_peer_up(const node::Greeting& peer) {
                                  peer.id.value(), ", whose disk was emptied"));
     }
     process_->gate->admit(peer);
+    turn();
+}
+
+bool SimNode::dials(NodeId peer) const {
+    return knows(peer) || process_->gate->newcomers().contains(peer);
+}
+
+void SimNode::on_unknown(const node::Greeting& peer) {
+    process_->gate->on_unknown(peer);
     turn();
 }
 

@@ -5,27 +5,6 @@
 #include <absl/strings/str_cat.h>
 
 namespace causeway::sim {
-namespace {
-
-// A node finds nobody if all nodes that it knows go while it is away (docs/cluster.md). Each knows
-// the founders and those that came before it, so only the oldest one that stays is in danger.
-bool strands_another(const SimNode& leaving, Faults::Nodes staying, const std::set<NodeId>& drained,
-                     std::size_t founders) {
-    std::erase(staying, &leaving);
-    std::sort(staying.begin(), staying.end(),
-              [](const SimNode* a, const SimNode* b) { return a->id() < b->id(); });
-    const SimNode& oldest = *staying.at(0);
-    const bool waited_for = oldest.application().node.roles.core && !drained.contains(oldest.id());
-    if (oldest.id() > leaving.id() && !waited_for) {
-        return true;
-    }
-    if (staying.size() == 1 || staying[1]->id().value() <= founders) {
-        return false;
-    }
-    return !oldest.alive() || !oldest.knows(staying[1]->id());
-}
-
-}  // namespace
 
 Operator::Operator(const Surroundings& around, Faults& faults, Faults::Nodes& nodes)
     : around_(around),
@@ -158,9 +137,6 @@ void Operator::begin_drain() {
                !drained_.contains(other->id());
     });
     if (!truth().nodes.contains(node.id()) || others < (around_.settings.founders == 1 ? 1 : 2)) {
-        return;
-    }
-    if (strands_another(node, nodes_, drained_, around_.settings.founders)) {
         return;
     }
     const bool lost = survives_lost_disk() && (node.damaged() || world_.random.chance(1, 3));
