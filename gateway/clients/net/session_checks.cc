@@ -46,10 +46,10 @@ void SessionChecks::check_catalogue(std::uint64_t nonce) {
 // A client that is no device: it came before the ban, or before it was known whose name it has.
 void SessionChecks::check_nobody(Connection& connection) {
     const session::Session& session = connection.session();
-    const std::string_view client_id =
-        connection.channel().standing() == transport::Standing::kQueued
-            ? connection.queued_connect().client_id
-            : std::string_view(session.client_id());
+    std::string_view client_id = session.client_id();
+    if (connection.channel().standing() == transport::Standing::kQueued) {
+        client_id = connection.queued_connect().client_id;
+    }
     bool welcome = !memberships_.is_banned(session.host(), client_id);
     if (welcome && memberships_.is_device_client_id(client_id)) {
         const auto certificate = connection.channel().certificate();
