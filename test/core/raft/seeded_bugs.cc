@@ -114,7 +114,7 @@ TEST_P(SeededBugs, IsFound) {
     const Found found = hunt(GetParam().bug, kSeedsMax);
     ASSERT_TRUE(found.found) << GetParam().name << " was not found in " << kSeedsMax << " seeds";
     // A violation of an invariant, by a checker or by the machine's own check: not any crash.
-    EXPECT_THAT(found.text, testing::ContainsRegex("I[0-9]+"));
+    EXPECT_THAT(found.text, testing::ContainsRegex("INV-[a-z]+"));
     const std::string line = found.text.substr(0, found.text.find('\n'));
     std::printf("%s: seed %llu (%s): %s\n", GetParam().name,
                 static_cast<unsigned long long>(found.seed),
