@@ -54,7 +54,6 @@ class Program:
         done = subprocess.run(command + ["-t", topic, "-q", str(qos), "-m", payload], capture_output=True,
                               text=True, timeout=60)
         assert done.returncode == 0, (command, done.stdout, done.stderr)
-        return done.stdout + done.stderr
 
 
 class Mosquitto(Program):
@@ -83,30 +82,31 @@ class PahoC(Program):
 
 
 class PahoCSynchronous(PahoC):
-    """The same over its synchronous library. On a busy machine that sometimes reads the answer to its WebSocket
-    upgrade as MQTT, and ends with status 0 without having connected. Only such a run is repeated."""
+    """The same over its synchronous library. Over wss on a busy machine, that sometimes reads the answer to its
+    upgrade as MQTT, and ends with status 0 without having connected. Only a run that missed its upgrade is repeated."""
     name = "paho_cs"
-    READ_HTTP_AS_MQTT = "<- PUBACK msgid: 21584"  # "HTTP": H is a PUBACK, TP its packet id
     TRIES = 10
 
-    def command(self, *arguments):
-        return super().command(*arguments) + ["--trace", "protocol"]
-
-    def subscribe(self, *arguments):
+    def start(self, what, hub, transport, version, client_id, *words):
+        command = self.command(what, hub, transport, version, client_id) + ["--trace", "protocol", *words]
         for _ in range(self.TRIES):
-            program = super().subscribe(*arguments)
-            wait_until("an answer to paho_cs_sub", lambda: re.search("<- (CONNACK|PUBACK)", program.printed()), 60)
-            if self.READ_HTTP_AS_MQTT not in program.printed():
+            program = RunningProgram(command)
+            wait_until(f"{client_id} connects or ends",
+                       lambda: program.process.poll() is not None or "-> CONNECT" in program.printed(), 60)
+            printed = program.printed()
+            if transport != "wss" or "WebSocket connection upgraded" in printed:
                 return program
+            program.process.kill()
             program.stop()
-        raise AssertionError(f"paho_cs_sub never connects: {arguments}")
+        raise AssertionError(f"{client_id} never connects: {printed}")
 
-    def publish(self, *arguments):
-        for _ in range(self.TRIES):
-            printed = super().publish(*arguments)
-            if self.READ_HTTP_AS_MQTT not in printed:
-                break
-        assert "-> PUBLISH" in printed, (arguments, printed)
+    def subscribe(self, hub, transport, version, client_id, topic):
+        return self.start("sub", hub, transport, version, client_id, "-t", topic, "-q", "2")
+
+    def publish(self, hub, transport, version, client_id, topic, payload, qos):
+        program = self.start("pub", hub, transport, version, client_id, "-t", topic, "-q", str(qos), "-m", payload)
+        assert program.process.wait(60) == 0 and "-> PUBLISH" in program.printed(), program.printed()
+        program.stop()
 
 
 class PahoPython:

@@ -370,7 +370,7 @@ def test_a_node_meets_one_that_joined_while_it_was_away_although_all_that_it_kne
     away.stop()
     code, text, error = cli("join", "--config", str(newcomer.folder / "config.json"))
     assert code == 0, (text, error)
-    others = [one for one in cluster.nodes if one is not away]
+    others = [one for one in cluster.nodes if one.pid]
     cluster.nodes.append(newcomer)
     newcomer.start(cluster.program)
     wait_serving(newcomer)
