@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/base/check.h"
+
 namespace causeway::net {
 namespace {
 
@@ -76,8 +78,9 @@ void SessionChecks::check_device(std::uint64_t nonce, std::shared_ptr<const auth
 
 void SessionChecks::apply_rights(Connection& connection,
                                  std::shared_ptr<const auth::Device> device) {
-    auto rights = memberships_.recheck(*connection.channel().membership(), device_of(connection),
-                                       std::move(device));
+    identity::Membership* membership = connection.channel().membership();
+    CW_CHECK(membership != nullptr, "only a device has rights to check again");
+    auto rights = memberships_.recheck(*membership, device_of(connection), std::move(device));
     if (rights.policy == nullptr) {
         close(connection);
         return;
