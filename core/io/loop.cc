@@ -92,8 +92,11 @@ std::unique_ptr<OutputQueue> LoopState::take_queue() {
 }
 
 void LoopState::give_queue(std::unique_ptr<OutputQueue> queue) {
-    if (queue != nullptr && spare_queues.size() < kSpareQueuesMax) {
-        queue->reset();
+    if (queue == nullptr || spare_queues.size() >= kSpareQueuesMax) {
+        return;
+    }
+    queue->reset();
+    if (spare_queues.size() < kLargeSpareQueuesMax || queue->buffer_bytes() <= kSmallQueueBytes) {
         spare_queues.push_back(std::move(queue));
     }
 }

@@ -20,7 +20,11 @@ namespace causeway::io {
 class TcpStream;
 
 inline constexpr std::size_t kReadBufferBytes = std::size_t{64} * 1024;
-inline constexpr std::size_t kSpareQueuesMax = 64;
+// Emptied queues that a loop keeps, so that a message to many streams allocates nothing. Beyond
+// the first few, only small ones.
+inline constexpr std::size_t kSpareQueuesMax = 1024;
+inline constexpr std::size_t kLargeSpareQueuesMax = 64;
+inline constexpr std::size_t kSmallQueueBytes = 1024;
 inline constexpr unsigned kHandshakesPerTurn = 4;  // About 3 ms on one core.
 
 struct LoopState {
@@ -57,6 +61,8 @@ struct LoopState {
     std::vector<TcpStream*> flushing;   // The same while they are being flushed.
     std::deque<TcpStream*> late;        // Beyond a turn's share; first in, first out.
     std::uint32_t late_first = 0;       // The number of late.front().
+    std::size_t urgent_streams = 0;     // Among dirty and late.
+    std::uint64_t flushed_at_ns = 0;    // The end of the last flush that left streams waiting.
     std::vector<TcpStream*> lingering;  // Ownerless streams that still send their last bytes.
 
     unsigned handshakes_per_turn = kHandshakesPerTurn;

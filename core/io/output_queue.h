@@ -1,5 +1,5 @@
 // Corked output of one stream: small owned pieces are appended to one contiguous buffer, large
-// immutable bodies are kept by reference, and the whole is handed out in order as views for writev
+// immutable bodies are kept by reference, and the whole is handed out in order as views for sendmsg
 // or for TLS. Pure; owned by one TcpStream.
 #pragma once
 
@@ -37,6 +37,10 @@ public:
     [[nodiscard]] bool empty() const { return size_ == 0; }
     // How many views gather() needs for all.
     [[nodiscard]] std::size_t piece_count() const { return pieces_.size() - first_; }
+    // The memory of its own buffers, used or not.
+    [[nodiscard]] std::size_t buffer_bytes() const {
+        return heads_.capacity() + pieces_.capacity() * sizeof(Piece);
+    }
 
 private:
     // Either a body, or (body empty) the next `size` bytes of heads_ from `offset`.

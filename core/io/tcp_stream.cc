@@ -285,7 +285,7 @@ void TcpStream::close() {
     if (dirty_) {
         (late_ ? state_->late[dirty_index_ - state_->late_first] : state_->dirty[dirty_index_]) =
             nullptr;
-        dirty_ = false;
+        mark_clean();
     }
     if (lingering_) {
         std::erase(state_->lingering, this);

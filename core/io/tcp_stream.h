@@ -1,6 +1,6 @@
 // A TCP connection on a loop, in the clear or under TLS. The owner gets plaintext and writes
 // plaintext; output is corked: it is collected during the turn and sent at its end (or, behind many
-// others, that of a later one) with one writev (or as full TLS records). An idle connection holds
+// others, that of a later one) with one send (or as full TLS records). An idle connection holds
 // no buffers: reading goes through the loop's one buffer, and the output queue is borrowed from the
 // loop while there is output.
 //
@@ -32,6 +32,10 @@ inline constexpr std::size_t kWritableMarkBytes = std::size_t{64} * 1024;
 // Streams with new output that are flushed at a turn's end, and as many of those that wait from
 // earlier ones: a message to ten thousand streams leaves room for others between them.
 inline constexpr std::size_t kFlushesPerTurn = 256;
+// The same while turns are short and no urgent stream waits. A stream is urgent if it is outgoing,
+// is finishing, or has more output than kUrgentOutputBytes.
+inline constexpr std::size_t kFlushesPerShortTurn = 64;
+inline constexpr std::size_t kUrgentOutputBytes = std::size_t{16} * 1024;
 
 enum class StreamEnd : std::uint8_t {
     kPeerClosed,     // The peer will send no more (FIN or close_notify); writing is still possible.
@@ -164,6 +168,7 @@ private:
     OutputQueue& output();
     void release_output();
     void mark_dirty();
+    void mark_clean();
     void flush_at_turn_end();
     void flush();
     bool flush_plain();
@@ -196,7 +201,8 @@ private:
     std::uint64_t linger_until_ = 0;
     std::uint32_t dirty_index_ = 0;
     bool dirty_ : 1 = false;
-    bool late_ : 1 = false;  // dirty_index_ counts in LoopState::late.
+    bool late_ : 1 = false;    // dirty_index_ counts in LoopState::late.
+    bool urgent_ : 1 = false;  // Counted in LoopState::urgent_streams.
     bool reading_ : 1 = false;
     bool opened_ : 1 = false;      // on_open was called or is not due.
     bool closing_ : 1 = false;     // uv_close was called.

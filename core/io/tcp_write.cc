@@ -1,10 +1,11 @@
-// TcpStream: corked output. At the turn's end as much as the socket takes is sent with writev, in
+// TcpStream: corked output. At the turn's end as much as the socket takes is sent at once, in
 // the clear or encrypted in full records; the rest goes to one uv_write, whose request owns the
 // bytes, and nothing more is sent or encrypted until that completes.
 #include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <utility>
 
 #include "core/io/loop_state.h"
@@ -19,9 +20,61 @@ constexpr std::size_t kTlsRecordBytes = std::size_t{16} * 1024;
 constexpr std::size_t kCipherAheadBytes = std::size_t{64} * 1024;
 constexpr unsigned kRestReads = 16;  // of a buffer each
 constexpr std::size_t kKeptScratchBytesMax = std::size_t{128} * 1024;
+constexpr std::uint64_t kLongTurnNs = 1'000'000;
+
+// A send costs about the same for one small message as for ten. The sooner the loop looks for new
+// work, the more of it joins output that waits anyway. But a small share would starve the streams
+// where the rest of a turn is long.
+std::size_t flush_share(const LoopState& state) {
+    const bool long_turn = !state.late.empty() && uv_hrtime() - state.flushed_at_ns > kLongTurnNs;
+    return long_turn || state.urgent_streams != 0 ? kFlushesPerTurn : kFlushesPerShortTurn;
+}
 
 uv_buf_t to_buf(std::string_view bytes) {
     return uv_buf_init(const_cast<char*>(bytes.data()), static_cast<unsigned>(bytes.size()));
+}
+
+// A call that never sleeps is never interrupted by a signal.
+constexpr int kSendFlags = MSG_DONTWAIT | MSG_NOSIGNAL;
+
+struct SendOutcome {
+    std::size_t offered = 0;
+    ssize_t taken = 0;  // Negative: an error of libuv.
+};
+
+// -1 if there is none, so that a call on it fails.
+uv_os_fd_t socket_of(const uv_stream_t* stream) {
+    uv_os_fd_t fd = -1;
+    uv_fileno(reinterpret_cast<const uv_handle_t*>(stream), &fd);
+    return fd;
+}
+
+// Cheaper than uv_try_write, whose write(2) goes through the kernel's checks for files first.
+// Precondition: no uv_write is under way, since this would overtake it.
+SendOutcome send_bytes(const uv_stream_t* stream, std::string_view bytes) {
+    const ssize_t taken = ::send(socket_of(stream), bytes.data(), bytes.size(), kSendFlags);
+    return {bytes.size(), taken < 0 ? uv_translate_sys_error(errno) : taken};
+}
+
+// The same for the first pieces of a queue.
+SendOutcome send_front(const uv_stream_t* stream, const OutputQueue& queue) {
+    if (queue.piece_count() == 1) {
+        std::string_view all;
+        queue.gather({&all, 1});
+        return send_bytes(stream, all);
+    }
+    std::array<std::string_view, kViewsMax> views;
+    std::array<iovec, kViewsMax> parts;
+    msghdr message{};
+    message.msg_iov = parts.data();
+    message.msg_iovlen = queue.gather(views);
+    std::size_t offered = 0;
+    for (std::size_t i = 0; i < message.msg_iovlen; ++i) {
+        parts[i] = {const_cast<char*>(views[i].data()), views[i].size()};
+        offered += views[i].size();
+    }
+    const ssize_t taken = ::sendmsg(socket_of(stream), &message, kSendFlags);
+    return {offered, taken < 0 ? uv_translate_sys_error(errno) : taken};
 }
 
 }  // namespace
@@ -72,7 +125,15 @@ void TcpStream::finish() {
 }
 
 void TcpStream::mark_dirty() {
-    if (dirty_ || closing_) {
+    if (closing_) {
+        return;
+    }
+    const bool much = out_ != nullptr && out_->size() > kUrgentOutputBytes;
+    if (!urgent_ && (much || finishing_ || !accepted_)) {
+        urgent_ = true;
+        ++state_->urgent_streams;
+    }
+    if (dirty_) {
         return;
     }
     dirty_ = true;
@@ -80,17 +141,25 @@ void TcpStream::mark_dirty() {
     state_->dirty.push_back(this);
 }
 
+void TcpStream::mark_clean() {
+    state_->urgent_streams -= urgent_ ? 1 : 0;
+    urgent_ = false;
+    dirty_ = false;
+    late_ = false;
+}
+
 void flush_streams(LoopState& state) {
+    const std::size_t share = flush_share(state);
     state.flushing.swap(state.dirty);
     std::erase(state.flushing, nullptr);
-    for (std::size_t i = kFlushesPerTurn; i < state.flushing.size(); ++i) {
+    for (std::size_t i = share; i < state.flushing.size(); ++i) {
         TcpStream& stream = *state.flushing[i];
         stream.late_ = true;
         stream.dirty_index_ = state.late_first + static_cast<std::uint32_t>(state.late.size());
         state.late.push_back(&stream);
     }
-    state.flushing.resize(std::min(state.flushing.size(), kFlushesPerTurn));
-    for (std::size_t i = 0; i < kFlushesPerTurn && !state.late.empty(); ++i) {
+    state.flushing.resize(std::min(state.flushing.size(), share));
+    for (std::size_t i = 0; i < share && !state.late.empty(); ++i) {
         if (state.late.front() != nullptr) {
             state.flushing.push_back(state.late.front());
         }
@@ -98,14 +167,14 @@ void flush_streams(LoopState& state) {
         ++state.late_first;
     }
     for (TcpStream* stream : state.flushing) {
-        stream->dirty_ = false;
-        stream->late_ = false;
+        stream->mark_clean();
     }
     for (TcpStream* stream : state.flushing) {
         stream->flush_at_turn_end();  // Closed meanwhile: still there, closes after the turn.
     }
     state.flushing.clear();
     if (!state.dirty.empty() || !state.late.empty()) {
+        state.flushed_at_ns = uv_hrtime();
         stay_awake(state);
     }
 }
@@ -143,20 +212,12 @@ void TcpStream::flush() {
 
 bool TcpStream::flush_plain() {
     while (out_ != nullptr && !out_->empty()) {
-        std::array<std::string_view, kViewsMax> views;
-        std::array<uv_buf_t, kViewsMax> bufs;
-        const std::size_t count = out_->gather(views);
-        std::size_t offered = 0;
-        for (std::size_t i = 0; i < count; ++i) {
-            bufs[i] = to_buf(views[i]);
-            offered += views[i].size();
-        }
-        const int taken = uv_try_write(handle(), bufs.data(), static_cast<unsigned>(count));
+        const auto [offered, taken] = send_front(handle(), *out_);
         if (taken < 0 && taken != UV_EAGAIN) {
-            write_failed(taken);
+            write_failed(static_cast<int>(taken));
             return false;
         }
-        out_->consume(static_cast<std::size_t>(std::max(taken, 0)));
+        out_->consume(static_cast<std::size_t>(std::max<ssize_t>(taken, 0)));
         if (taken < 0 || static_cast<std::size_t>(taken) < offered) {
             park_output();
             return false;
@@ -199,13 +260,12 @@ bool TcpStream::send_cipher() {
     if (cipher_.empty()) {
         return true;
     }
-    const uv_buf_t buf = to_buf(cipher_);
-    const int taken = uv_try_write(handle(), &buf, 1);
+    const ssize_t taken = send_bytes(handle(), cipher_).taken;
     if (taken < 0 && taken != UV_EAGAIN) {
-        write_failed(taken);
+        write_failed(static_cast<int>(taken));
         return false;
     }
-    const auto sent = static_cast<std::size_t>(std::max(taken, 0));
+    const auto sent = static_cast<std::size_t>(std::max<ssize_t>(taken, 0));
     if (sent < cipher_.size()) {
         park_cipher(sent);
         return false;
@@ -228,9 +288,9 @@ void TcpStream::write_failed(int status) {
 // A peer that leaves with bytes unread resets the connection; the kernel still has what it said
 // last, which libuv would read only in a later turn.
 void TcpStream::take_rest() {
-    uv_os_fd_t fd = -1;
+    const uv_os_fd_t fd = socket_of(handle());
     const bool heard = owner_ != nullptr && opened_ && (tls_ == nullptr || tls_->can_write());
-    if (!heard || read_ended_ || uv_fileno(reinterpret_cast<uv_handle_t*>(handle_), &fd) != 0) {
+    if (!heard || read_ended_) {
         return;
     }
     for (unsigned reads = 0; reads < kRestReads && !closing_ && !read_ended_; ++reads) {

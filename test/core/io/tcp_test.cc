@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -549,6 +550,62 @@ TEST(TcpStream, OutputForManyLeavesRoomForOthersInBetween) {
     loop.turn();
     EXPECT_TRUE(clients[many].has_bytes());
     EXPECT_TRUE(run_until(loop, [&] { return count() == many - 1; }));
+}
+
+// More accepted streams than a short turn flushes, each with a byte to send.
+class FlushShare : public testing::Test {
+protected:
+    void SetUp() override {
+        const auto listener = TcpListener::listen(loop_, {}, [&](StreamPtr stream) {
+                                  stream->start(owner_);
+                                  streams_.push_back(std::move(stream));
+                              }).value();
+        while (clients_.size() < kFlushesPerTurn) {
+            clients_.emplace_back(listener->port());
+            ASSERT_TRUE(run_until(loop_, [&] { return streams_.size() == clients_.size(); }));
+        }
+        for (const StreamPtr& stream : streams_) {
+            stream->write("x");
+        }
+    }
+    std::size_t flushed_after_a_turn() {
+        loop_.post([] {});
+        loop_.turn();
+        return static_cast<std::size_t>(
+            std::count_if(streams_.begin(), streams_.end(),
+                          [](const StreamPtr& stream) { return stream->queued_bytes() == 0; }));
+    }
+
+    Loop loop_;
+    Recorder owner_;
+    std::vector<StreamPtr> streams_;
+    std::vector<RawClient> clients_;
+};
+
+TEST_F(FlushShare, IsSmallUntilATurnIsLong) {
+    EXPECT_EQ(flushed_after_a_turn(), 2 * kFlushesPerShortTurn);
+    std::this_thread::sleep_for(std::chrono::milliseconds(2));
+    EXPECT_EQ(flushed_after_a_turn(), streams_.size());
+}
+
+TEST_F(FlushShare, IsFullWhileAStreamHasMuchOutput) {
+    streams_.back()->write(std::string(kUrgentOutputBytes, 'x'));
+    EXPECT_EQ(flushed_after_a_turn(), streams_.size());
+    for (const StreamPtr& stream : streams_) {
+        stream->write("y");
+    }
+    EXPECT_EQ(flushed_after_a_turn(), 2 * kFlushesPerShortTurn);
+}
+
+TEST_F(FlushShare, IsFullWhileAStreamFinishes) {
+    streams_.back()->finish();
+    EXPECT_EQ(flushed_after_a_turn(), streams_.size());
+}
+
+TEST_F(FlushShare, IsSmallOnceTheUrgentStreamIsClosed) {
+    streams_.back()->finish();
+    streams_.pop_back();
+    EXPECT_EQ(flushed_after_a_turn(), 2 * kFlushesPerShortTurn);
 }
 
 TEST(TcpListener, MayBeDestroyedWhileItAccepts) {
