@@ -7,8 +7,20 @@
 #include "cluster/node/set_replica.h"
 #include "core/base/seeded_bug.h"
 #include "core/message/command_parts.h"
+#include "core/message/queue_command.h"
 
 namespace causeway::node {
+namespace {
+
+bool takes_space(CommandKind kind, ByteReader in) {
+    if (mq::Command command; kind == CommandKind::kQueue && decode(in, command)) {
+        return mq::takes_space(command);
+    }
+    return kind == CommandKind::kPublish || kind == CommandKind::kQueueSend ||
+           kind == CommandKind::kRecordPut;
+}
+
+}  // namespace
 
 // --- streams -----------------------------------------------------------------------------------
 
@@ -128,8 +140,7 @@ void SetReplica::take_command(std::string_view command, StreamId stream) {
     }
     ++counters_.commands;
     const bool publish = header.kind == CommandKind::kPublish;
-    if (view_.disk_low && (publish || header.kind == CommandKind::kQueueSend ||
-                           header.kind == CommandKind::kRecordPut)) {
+    if (view_.disk_low && takes_space(header.kind, in)) {
         ++counters_.refused_disk;
         Refused refused{ResultCode::kQuotaExceeded};
         Publish fields;

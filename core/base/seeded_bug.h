@@ -48,6 +48,15 @@ enum class SeededBug : std::uint8_t {
     kStandWithOldRules,    // A node that does not evaluate the active rules stands for election.
     kLevelBeforeMarks,     // A level comes into force before every data directory requires it.
     kStateOnlyFromLeader,  // A node that does not know the leader asks nobody else.
+    // In core/state/queue, for the same simulation.
+    kAnyLeaseAcknowledges,  // A receipt counts after its message was received again.
+    kForgetDeduplication,   // Deduplication ids are forgotten before their window ends.
+    kKeyFreedByRetry,       // A message that waits for its retry lets the next of its key pass.
+    kSendsWithoutReceipt,   // What goes with an acknowledgement is sent though that fails.
+    kForgetDecision,        // A transaction that has ended can be prepared again.
+    kFanOutInPart,          // A topic's message is taken though one queue has no room for it.
+    kRedriveIntoFull,       // A dead letter is removed though its target has no room.
+    kRewindForEverybody,    // A rewind for one consumer reaches the others.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)

@@ -53,6 +53,7 @@ enum class CommandKind : std::uint8_t {
     kPeerAcked,   // another set has applied items of this set's stream to it (peer.h)
     kRecordPut,
     kRecordDelete,
+    kQueue,  // queues and their topics from level 3 on (queue_command.h)
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.

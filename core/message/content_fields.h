@@ -76,11 +76,12 @@ void fields(auto& a, flat::Is<NumberedPeerItem> auto& v) {
 void fields(auto& a, flat::Is<PeerItem> auto& v) {
     using Kind = PeerItemKind;
     a.fixed("kind", v.kind);
-    a.check("1 to 7", v.kind >= Kind::kMessage && v.kind <= Kind::kGroup);
+    a.check("1 to 8", v.kind >= Kind::kMessage && v.kind <= Kind::kQueue);
+    a.when("kind 8", v.kind == Kind::kQueue, [&] { a.string("queue command", v.body); });
     const bool plain = v.kind == Kind::kMessage || v.kind == Kind::kPublish;
     a.when("kind 5 or 6", v.kind == Kind::kRetainedAsk || v.kind == Kind::kRetained,
            [&] { a.varint("session", v.session); });
-    a.when("kind 3 to 7", !plain, [&] {
+    a.when("kind 3 to 7", !plain && v.kind != Kind::kQueue, [&] {
         a.string("filter", v.filter);
         a.check("a valid filter", [&] { return valid_topic_filter(v.filter); });
     });

@@ -14,8 +14,10 @@ inline constexpr std::uint32_t kLevelOfClusterLevels = 2;
 inline constexpr std::uint32_t kLevelOfDepartures = 2;
 // From this level on a set remembers the publishes it has refused.
 inline constexpr std::uint32_t kLevelOfRefusalOrder = 2;
+// From this level on queues are kept in blocks, and take the commands of queue_command.h.
+inline constexpr std::uint32_t kLevelOfQueues = 3;
 
 // The highest level of these sources. They perform every level below it, too.
-inline constexpr std::uint32_t kLevel = 2;
+inline constexpr std::uint32_t kLevel = 3;
 
 }  // namespace causeway

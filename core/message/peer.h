@@ -51,6 +51,7 @@ enum class PeerItemKind : std::uint8_t {
     kRetainedAsk,   // send what is retained under `filter` for `session` of the sending set
     kRetained,      // the answer, one topic each
     kGroup,         // a message for one member of the shared subscription `filter`
+    kQueue,         // `body` is a command of queue_command.h, without a header
 };
 
 struct PeerItem {

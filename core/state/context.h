@@ -134,6 +134,9 @@ struct Outputs {
     void clear() { *this = Outputs{}; }
 };
 
+// Of two times, of which 0 is none.
+constexpr SetMs earlier(SetMs a, SetMs b) { return a == 0 || (b != 0 && b < a) ? b : a; }
+
 struct Timer {
     enum class Kind : std::uint8_t { kSession, kQueue, kSubscribe, kRetained, kFormerOwner };
     SetMs at = 0;

@@ -13,16 +13,17 @@ namespace {
 constexpr std::size_t kHeadMax = 1024;
 constexpr std::size_t kReadRows = 64;
 
-std::string row_key(std::uint64_t queue, SetMs at, std::uint64_t n) {
-    std::string key = key_of(Table::kDue, queue, at);
+std::string row_key(std::string_view prefix, SetMs at, std::uint64_t n) {
+    std::string key(prefix);
+    ByteWriter(key).key_u64(at);
     ByteWriter(key).key_u64(n);
     return key;
 }
 
 }  // namespace
 
-void DueRows::put(Kv& kv, std::uint64_t queue, SetMs at, std::uint64_t n) {
-    kv.put(row_key(queue, at, n), {});
+void DueRows::put(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n) {
+    kv.put(row_key(prefix, at, n), {});
     const Row row{at, n};
     if (row >= known_) {
         return;
@@ -35,18 +36,18 @@ void DueRows::put(Kv& kv, std::uint64_t queue, SetMs at, std::uint64_t n) {
     }
 }
 
-void DueRows::erase(Kv& kv, std::uint64_t queue, SetMs at, std::uint64_t n) {
-    kv.erase(row_key(queue, at, n));
+void DueRows::erase(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n) {
+    kv.erase(row_key(prefix, at, n));
     head_.erase(Row{at, n});
 }
 
-void DueRows::read(Kv& kv, std::uint64_t queue, const Row& to, std::size_t max) {
+void DueRows::read(Kv& kv, std::string_view prefix, const Row& to, std::size_t max) {
     const std::string end =
-        to == kEnd ? after_prefix(key_of(Table::kDue, queue)) : row_key(queue, to.at, to.n);
+        to == kEnd ? after_prefix(std::string(prefix)) : row_key(prefix, to.at, to.n);
     std::size_t found = 0;
     Row next = to;
-    kv.scan(row_key(queue, known_.at, known_.n), end, [&](std::string_view key, std::string_view) {
-        ByteReader in(key.substr(9));
+    kv.scan(row_key(prefix, known_.at, known_.n), end, [&](std::string_view key, std::string_view) {
+        ByteReader in(key.substr(prefix.size()));
         Row row;
         row.at = in.key_u64();
         row.n = in.key_u64();
@@ -60,11 +61,11 @@ void DueRows::read(Kv& kv, std::uint64_t queue, const Row& to, std::size_t max) 
     known_ = next;
 }
 
-std::vector<std::uint64_t> DueRows::first(Kv& kv, std::uint64_t queue, SetMs until,
+std::vector<std::uint64_t> DueRows::first(Kv& kv, std::string_view prefix, SetMs until,
                                           std::size_t max) {
     const Row to{until + 1, 0};
     if (head_.size() < max && known_ < to) {
-        read(kv, queue, to, max - head_.size());
+        read(kv, prefix, to, max - head_.size());
     }
     std::vector<std::uint64_t> items;
     for (const Row& row : head_) {
@@ -76,11 +77,11 @@ std::vector<std::uint64_t> DueRows::first(Kv& kv, std::uint64_t queue, SetMs unt
     return items;
 }
 
-SetMs DueRows::next(Kv& kv, std::uint64_t queue) {
+DueRows::Row DueRows::next(Kv& kv, std::string_view prefix) {
     if (head_.empty() && known_ < kEnd) {
-        read(kv, queue, kEnd, kReadRows);
+        read(kv, prefix, kEnd, kReadRows);
     }
-    return head_.empty() ? 0 : head_.begin()->at;
+    return head_.empty() ? Row{} : *head_.begin();
 }
 
 }  // namespace causeway::state

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <string_view>
 #include <vector>
 
 #include <absl/container/btree_set.h>
@@ -21,26 +22,29 @@ namespace causeway::state {
 
 class DueRows {
 public:
-    void put(Kv& kv, std::uint64_t queue, SetMs at, std::uint64_t n);
-    void erase(Kv& kv, std::uint64_t queue, SetMs at, std::uint64_t n);
-
-    // The first items that are visible by `until`, at most `max` of them, by time.
-    [[nodiscard]] std::vector<std::uint64_t> first(Kv& kv, std::uint64_t queue, SetMs until,
-                                                   std::size_t max);
-    // When the next item becomes visible; 0: there is none.
-    [[nodiscard]] SetMs next(Kv& kv, std::uint64_t queue);
-
-private:
     struct Row {
         SetMs at = 0;
         std::uint64_t n = 0;
         auto operator<=>(const Row&) const = default;  // NOLINT(modernize-use-nullptr): no pointer
     };
+
+    // `prefix` is that of the rows' keys, and the same in every call.
+    void put(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n);
+    void erase(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n);
+
+    // The first items that are visible by `until`, at most `max` of them, by time.
+    [[nodiscard]] std::vector<std::uint64_t> first(Kv& kv, std::string_view prefix, SetMs until,
+                                                   std::size_t max);
+    // The first row; zeros: there is none.
+    [[nodiscard]] Row next(Kv& kv, std::string_view prefix);
+    [[nodiscard]] std::size_t rows_in_memory() const { return head_.size(); }
+
+private:
     static constexpr Row kEnd{std::numeric_limits<SetMs>::max(),
                               std::numeric_limits<std::uint64_t>::max()};
 
     // Effect: up to `max` rows more are in memory, all before `to`.
-    void read(Kv& kv, std::uint64_t queue, const Row& to, std::size_t max);
+    void read(Kv& kv, std::string_view prefix, const Row& to, std::size_t max);
 
     absl::btree_set<Row> head_;  // every row before `known_`
     Row known_;

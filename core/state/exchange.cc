@@ -89,6 +89,9 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
             work_.add(std::move(replay));
             break;
         }
+        case PeerItemKind::kQueue:
+            queues_.take_from_peer(item.body);
+            break;
         case PeerItemKind::kGroup:
             sharing_.deliver_to_group(item.filter, message);
             break;

@@ -13,6 +13,7 @@
 #include "core/state/late_answers.h"
 #include "core/state/peers.h"
 #include "core/state/publish.h"
+#include "core/state/queue/service.h"
 #include "core/state/session_table.h"
 #include "core/state/share.h"
 #include "core/state/subscription_index.h"
@@ -33,6 +34,7 @@ public:
         Sharing& sharing;
         Fanout& fanout;
         LateAnswers& late_answers;
+        QueueService& queues;
     };
     Exchange(Context& context, const Uses& uses)
         : context_(context),
@@ -44,7 +46,8 @@ public:
           inboxes_(uses.inboxes),
           sharing_(uses.sharing),
           fanout_(uses.fanout),
-          late_answers_(uses.late_answers) {}
+          late_answers_(uses.late_answers),
+          queues_(uses.queues) {}
 
     ResultCode set_layout(const SetLayout& command);
     // `answer`: varint, the last item of that set that was applied.
@@ -68,6 +71,7 @@ private:
     Sharing& sharing_;
     Fanout& fanout_;
     LateAnswers& late_answers_;
+    QueueService& queues_;
 };
 
 }  // namespace causeway::state

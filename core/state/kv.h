@@ -34,6 +34,8 @@ public:
 
     virtual void put(std::string_view key, std::string_view value) = 0;
     virtual void erase(std::string_view key) = 0;
+    // The same for a value of about `bytes` bytes whose space should come back soon.
+    virtual void erase_large(std::string_view key, std::size_t /*bytes*/) { erase(key); }
 
     // Effect: the writes since the last commit become one atomic step that also records `applied`.
     virtual void commit(Index applied) = 0;

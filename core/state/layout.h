@@ -21,6 +21,7 @@ public:
 
     // There are other sets.
     [[nodiscard]] bool shared() const { return !others_.empty(); }
+    [[nodiscard]] const std::vector<GroupId>& others() const { return others_; }
     // 0 before the first layout.
     [[nodiscard]] GroupId self() const { return layout_ ? layout_->self : GroupId(); }
     // Whether a topic, or a client's session, belongs here.

@@ -33,7 +33,8 @@ Result<> Machine::load() {
     p.retained.load();
     const bool ok = p.context.layout.load(p.context.kv) && p.streams.load() && p.queues.load() &&
                     p.work.load() && p.peers.load() && p.interests.load() && p.fences.load() &&
-                    p.sessions.load() && p.records.load() && p.refusals.load();
+                    p.sessions.load() && p.records.load() && p.refusals.load() &&
+                    p.queue_service.load();
     if (!ok) {
         return fail(
             "a record of the state is damaged: refill this node from its peers or a backup");
@@ -56,6 +57,7 @@ void Machine::apply(Index index, const SharedBytes& entry, Outputs& out) {
         while (next_frame(in, command)) {
             p.apply_command(command);
         }
+        p.queue_service.end_entry();
     }
     for (StreamOutputs& stream : out.streams) {
         stream.time = p.context.now();
@@ -182,10 +184,8 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
             });
             break;
         case CommandKind::kSetLimits:
-            result.code = with<StateLimits>(in, [&](const StateLimits& limits) {
-                context.meta.limits = limits;
-                return ResultCode::kOk;
-            });
+            result.code = with<StateLimits>(
+                in, [&](const StateLimits& limits) { return set_limits(limits); });
             break;
         case CommandKind::kRecordPut:
             result.code = with<RecordPut>(
@@ -195,6 +195,7 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
             result.code = with<RecordDelete>(
                 in, [&](const RecordDelete& command) { return records.erase(command); });
             break;
+        case CommandKind::kQueue:
         case CommandKind::kQueueDeclare:
         case CommandKind::kQueueSend:
         case CommandKind::kQueueReceive:
@@ -213,6 +214,16 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
     }
     publish_wills();
     return result;
+}
+
+// An item of another set may have raised the level since the leader proposed these.
+ResultCode Machine::Parts::set_limits(const StateLimits& limits) {
+    const bool risen = context.since(kLevelOfQueues);
+    context.meta.limits = limits;
+    if (risen || context.since(kLevelOfQueues)) {
+        queue_service.rise();
+    }
+    return ResultCode::kOk;
 }
 
 // With the command that ended the connection: whoever is told of its end comes behind the will.
@@ -267,6 +278,9 @@ ResultCode Machine::Parts::perform_session(const CommandHeader& header, ByteRead
 
 ResultCode Machine::Parts::perform_queue(const CommandHeader& header, ByteReader& in,
                                          std::string& detail) {
+    if (context.since(kLevelOfQueues) && header.kind != CommandKind::kOutboxDone) {
+        return queue_service.perform(header.kind, in, detail);
+    }
     switch (header.kind) {
         case CommandKind::kQueueDeclare:
             return with<QueueDeclare>(in, [&](const QueueDeclare& c) {
@@ -426,6 +440,7 @@ void Machine::Parts::step(bool quiet) {
         const std::size_t share = (left + kept) / expiring.size();
         expire(timer, static_cast<std::uint32_t>(std::max<std::size_t>(share, 1)));
     }
+    queue_service.step();
 }
 
 void Machine::Parts::publish_unlogged(const Publish& publish, const SharedBytes& owner,
@@ -453,6 +468,7 @@ void Machine::skip_numbers(Index index, std::uint64_t count) {
     parts_->applied = index;
     parts_->context.meta.next_id += count;
     parts_->queues.skip_numbers(count);
+    parts_->queue_service.skip_numbers(count);
 }
 
 void Machine::commit() {
@@ -462,6 +478,7 @@ void Machine::commit() {
     }
     p.sessions.flush();
     p.queues.flush();
+    p.queue_service.flush();
     p.streams.flush();
     p.peers.flush();
     p.records.flush();
@@ -477,10 +494,12 @@ const StateLimits& Machine::limits() const { return parts_->context.meta.limits;
 
 SetMs Machine::next_timer() const {
     const auto& timers = parts_->context.timers;
-    return timers.empty() ? 0 : timers.begin()->at;
+    return earlier(timers.empty() ? 0 : timers.begin()->at, parts_->queue_service.next_timer());
 }
 
-bool Machine::has_work() const { return !parts_->work.empty(); }
-bool Machine::has_quiet_work() const { return parts_->work.has_quiet(); }
+bool Machine::has_work() const { return !parts_->work.empty() || parts_->queue_service.has_work(); }
+bool Machine::has_quiet_work() const {
+    return parts_->work.has_quiet() || parts_->queue_service.has_work();
+}
 
 }  // namespace causeway::state

@@ -11,6 +11,7 @@
 #include "core/state/machine.h"
 #include "core/state/peers.h"
 #include "core/state/publish.h"
+#include "core/state/queue/service.h"
 #include "core/state/records.h"
 #include "core/state/refused_publishes.h"
 #include "core/state/retained.h"
@@ -28,6 +29,7 @@ struct Machine::Parts {
           streams(context),
           work(context),
           peers(context, items),
+          queue_service(context, items, queues, peers),
           interests(context, peers),
           fences(context),
           refusals(context),
@@ -38,7 +40,7 @@ struct Machine::Parts {
                               sessions.sharing, sessions.fanout}),
           exchange(context,
                    {peers, work, publisher, sessions.table, sessions.index, sessions.inboxes,
-                    sessions.sharing, sessions.fanout, sessions.late_answers}) {}
+                    sessions.sharing, sessions.fanout, sessions.late_answers, queue_service}) {}
 
     Context context;
     Items items;
@@ -46,6 +48,7 @@ struct Machine::Parts {
     Streams streams;
     WorkList work;
     Peers peers;
+    QueueService queue_service;
     Interests interests;
     Fences fences;
     RefusedPublishes refusals;
@@ -67,6 +70,7 @@ struct Machine::Parts {
     ResultCode perform_peer(const CommandHeader& header, ByteReader& in, std::string& detail);
     ResultCode hello(const Hello& command, std::string& detail);
     void publish_wills();
+    ResultCode set_limits(const StateLimits& limits);
     void publish_unlogged(const Publish& publish, const SharedBytes& owner, Outputs& out,
                           bool from_peer);
     void gateway_down(StreamId stream);

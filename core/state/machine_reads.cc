@@ -43,7 +43,12 @@ PeerBatch Machine::read_peer(GroupId set, std::uint64_t after, std::uint64_t byt
 }
 
 RecordsFound Machine::read_records(const RecordQuery& query) const {
-    RecordsFound found = parts_->records.read(query);
+    RecordsFound found;
+    if (auto view = parts_->queue_service.read(query.key)) {
+        found.records.push_back(Record{{}, 0, std::move(*view)});
+    } else {
+        found = parts_->records.read(query);
+    }
     found.index = parts_->applied;
     return found;
 }
@@ -79,7 +84,8 @@ Statistics Machine::statistics() const {
     all.records = p.records.count();
     all.records_bytes = p.records.bytes();
     all.counters = p.context.meta.counters;
-    all.queues = p.queues.status(QueueKind::kOperator);
+    all.queues = p.context.since(kLevelOfQueues) ? p.queue_service.status()
+                                                 : p.queues.status(QueueKind::kOperator);
     all.outboxes = p.queues.status(QueueKind::kOutbox);
     all.held_interests = p.sessions.index.held_interests();
     all.asked_interests = p.interests.asked();

@@ -19,7 +19,7 @@ bool evictable(std::string_view item) {
 
 bool control(PeerItemKind kind) {
     return kind == PeerItemKind::kInterestAdd || kind == PeerItemKind::kInterestDrop ||
-           kind == PeerItemKind::kRetainedAsk;
+           kind == PeerItemKind::kRetainedAsk || kind == PeerItemKind::kQueue;
 }
 
 // As it counts against the limit, given the size of the encoded item.

@@ -36,7 +36,10 @@ public:
         }
     }
     void add_forwarded(std::string_view topic, std::string_view body, std::string_view client_id) {
-        const GroupId set = context_.layout.owner(topic);
+        add_for_peer(topic, peer_item_bytes_max(topic.size(), body.size(), client_id.size()));
+    }
+    void add_for_peer(std::string_view topic_or_queue, std::uint64_t bytes) {
+        const GroupId set = context_.layout.owner(topic_or_queue);
         PeerNeed* need = nullptr;
         for (PeerNeed& other : peers_) {
             need = other.set == set ? &other : need;
@@ -45,7 +48,7 @@ public:
             need = &peers_.emplace_back(PeerNeed{set, 0, 0});
         }
         ++need->messages;
-        need->bytes += peer_item_bytes_max(topic.size(), body.size(), client_id.size());
+        need->bytes += bytes;
     }
     [[nodiscard]] bool fit(const Queues& queues, const Peers& peers) const {
         return table_.has_room(retained) &&
@@ -103,7 +106,12 @@ ResultCode Publisher::check(const Publish& command, const Origin& origin) const 
         if (output.kind == RouteKind::kRepublish) {
             needs.add_republish(output, command.client_id);
         } else {
-            needs.add_item(output, item_of(output, origin).bytes());
+            const std::uint64_t bytes = item_of(output, origin).bytes();
+            needs.add_item(output, bytes);
+            if (queues_.forwards(queue_kind(output.kind), output.target)) {
+                needs.add_for_peer(output.target, peer_item_bytes_max(output.target.size(), bytes,
+                                                                      origin.client_id.size()));
+            }
         }
     }
     if (in.failed()) {
@@ -159,7 +167,7 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
         }
         // Only queues know a delay: an outbox is read in order.
         const std::uint32_t delay_s = kind == QueueKind::kOperator ? output.delay_s : 0;
-        queues_.send(queues_.open(kind, output.target), item, delay_s);
+        queues_.put(kind, output.target, item, delay_s);
     }
 }
 

@@ -19,6 +19,8 @@ std::string name_key(QueueKind kind, std::string_view name) {
     return key.append(name);
 }
 
+std::string due_key(const Queue& queue) { return key_of(Table::kDue, queue.id); }
+
 // A rule puts many in a row into one queue.
 void note_once(std::vector<std::string>& names, const std::string& name) {
     if (names.empty() || names.back() != name) {
@@ -120,6 +122,9 @@ void Queues::declare(const QueueDeclare& command) {
 
 bool Queues::has_room(QueueKind kind, std::string_view name, std::uint64_t messages,
                       std::uint64_t bytes) const {
+    if (handed_over(kind)) {
+        return successor_->has_room(name, messages, bytes);
+    }
     const StateLimits& limits = context_.meta.limits;
     const bool outbox = kind == QueueKind::kOutbox;
     std::uint64_t messages_max = outbox ? limits.outbox_messages_max : limits.queue_messages_max;
@@ -134,12 +139,38 @@ bool Queues::has_room(QueueKind kind, std::string_view name, std::uint64_t messa
     return queue.messages + messages <= messages_max && queue.bytes + bytes <= bytes_max;
 }
 
+bool Queues::forwards(QueueKind kind, std::string_view name) const {
+    return handed_over(kind) && successor_->forwards(name);
+}
+
+void Queues::put(QueueKind kind, std::string_view name, const Item& item, std::uint32_t delay_s) {
+    if (handed_over(kind)) {
+        successor_->put(name, item, delay_s, {});
+    } else {
+        send(open(kind, name), item, delay_s);
+    }
+}
+
+std::vector<std::unique_ptr<Queue>> Queues::hand_over() {
+    flush();
+    std::vector<std::unique_ptr<Queue>> all;
+    auto at = by_name_.lower_bound(name_key(QueueKind::kOperator, {}));
+    while (at != by_name_.end() && at->second->kind == QueueKind::kOperator) {
+        const Queue& queue = *all.emplace_back(std::move(at->second));
+        context_.timers.erase(Timer{queue.timer_at, Timer::Kind::kQueue, queue.id});
+        context_.kv.erase(key_of(Table::kQueue, at->first));
+        by_id_.erase(queue.id);
+        at = by_name_.erase(at);
+    }
+    return all;
+}
+
 std::uint64_t Queues::send(Queue& queue, Item item, std::uint32_t delay_s) {
     const std::uint64_t n = ++queue.tail;
     item.sent_at = context_.now();
     if (delay_s != 0) {
         item.visible_at = context_.now() + std::uint64_t{delay_s} * 1000;
-        queue.due.put(context_.kv, queue.id, item.visible_at, n);
+        queue.due.put(context_.kv, due_key(queue), item.visible_at, n);
         ++queue.leased;
     }
     items_.put(queue.id, n, item);
@@ -168,7 +199,7 @@ std::uint64_t Queues::send(Queue& queue, Item item, std::uint32_t delay_s) {
 
 void Queues::remove(Queue& queue, std::uint64_t n, const Item& item) {
     if (item.visible_at != 0) {
-        queue.due.erase(context_.kv, queue.id, item.visible_at, n);
+        queue.due.erase(context_.kv, due_key(queue), item.visible_at, n);
         --queue.leased;
     }
     --queue.messages;
@@ -233,7 +264,11 @@ void Queues::move_to_dead_letter(const Queue& from, std::string_view name, const
         ++context_.counters().queue_evicted;
         return;
     }
-    send(open(QueueKind::kOperator, name), dead, 0);
+    if (handed_over(QueueKind::kOperator)) {
+        successor_->put(name, dead, 0, from.name);
+    } else {
+        send(open(QueueKind::kOperator, name), dead, 0);
+    }
 }
 
 bool Queues::lease(Queue& queue, std::uint64_t n, std::uint32_t visibility_s, std::string& answer) {
@@ -250,7 +285,7 @@ bool Queues::lease(Queue& queue, std::uint64_t n, std::uint32_t visibility_s, st
         return false;
     }
     if (item.visible_at != 0) {
-        queue.due.erase(context_.kv, queue.id, item.visible_at, n);
+        queue.due.erase(context_.kv, due_key(queue), item.visible_at, n);
     } else {
         ++queue.leased;
     }
@@ -258,7 +293,7 @@ bool Queues::lease(Queue& queue, std::uint64_t n, std::uint32_t visibility_s, st
     item.lease = context_.meta.next_id++;
     item.first_received_at = item.receive_count == 0 ? context_.now() : item.first_received_at;
     ++item.receive_count;
-    queue.due.put(context_.kv, queue.id, item.visible_at, n);
+    queue.due.put(context_.kv, due_key(queue), item.visible_at, n);
     items_.put(queue.id, n, item);
     mark(queue);
     QueueMessage message;
@@ -290,14 +325,15 @@ ResultCode Queues::receive(const QueueReceive& command, std::string& answer) {
     std::string messages;
     std::uint32_t taken = 0;
     // First what came back or is due, then what was never received.
-    for (const std::uint64_t n : queue->due.first(context_.kv, queue->id, context_.now(), max)) {
+    for (const std::uint64_t n :
+         queue->due.first(context_.kv, due_key(*queue), context_.now(), max)) {
         if (messages.size() < kReceiveBytesMax) {
             taken += lease(*queue, n, visibility_s, messages) ? 1 : 0;
         }
     }
     const bool more = take_fresh(*queue, max - taken, visibility_s, messages);
     ByteWriter writer(answer);
-    const SetMs due = more ? context_.now() : queue->due.next(context_.kv, queue->id);
+    const SetMs due = more ? context_.now() : queue->due.next(context_.kv, due_key(*queue)).at;
     // As a span: nobody else knows the set's time. Never 0, which says none.
     writer.varint(due == 0 ? 0 : std::max(due, context_.now() + 1) - context_.now());
     writer.raw(messages);

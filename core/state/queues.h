@@ -1,5 +1,5 @@
-// Named queues of a set: operator queues, the outbox of each sink, and the set's stream to itself
-// (wills and delayed messages). All on the item primitive (item.h).
+// Named queues of a set with a row for each item (item.h): the outbox of each sink, the set's
+// stream to itself, and below level 3 operator queues. From then on core/state/queue has those.
 //
 // An operator queue is received with a visibility timeout: a received item is leased until then and
 // comes back unless it is acknowledged with the receipt of that very lease. Fresh items come in
@@ -61,9 +61,24 @@ struct OutboxItem {
     std::string request;
 };
 
+// What keeps operator queues from kLevelOfQueues on.
+class OperatorQueues {
+public:
+    virtual ~OperatorQueues() = default;
+    [[nodiscard]] virtual bool has_room(std::string_view name, std::uint64_t messages,
+                                        std::uint64_t bytes) const = 0;
+    [[nodiscard]] virtual bool forwards(std::string_view name) const = 0;
+    // `sink`: the one that has given the item up, if any.
+    virtual void put(std::string_view name, const Item& item, std::uint32_t delay_s,
+                     std::string_view sink) = 0;
+};
+
 class Queues {
 public:
     Queues(Context& context, Items& items) : context_(context), items_(items) {}
+    void attach(OperatorQueues& successor) { successor_ = &successor; }
+    // Effect: forgets the operator queues. The rows of their items stay.
+    std::vector<std::unique_ptr<Queue>> hand_over();
 
     // At start: reads the queue records. False: a record is damaged.
     bool load();
@@ -82,6 +97,10 @@ public:
     [[nodiscard]] bool has_room(QueueKind kind, std::string_view name, std::uint64_t messages,
                                 std::uint64_t bytes) const;
 
+    // Whether what is put into it travels to the set of its name.
+    [[nodiscard]] bool forwards(QueueKind kind, std::string_view name) const;
+    // Effect: send() to the queue of that name, which is made if there is none.
+    void put(QueueKind kind, std::string_view name, const Item& item, std::uint32_t delay_s);
     // Effect: appends an item and says to the leader that something is ready.
     std::uint64_t send(Queue& queue, Item item, std::uint32_t delay_s);
     // Effect: leases up to `command.max` items (at most 256) into `answer`, encoded QueueMessages
@@ -112,6 +131,9 @@ public:
     [[nodiscard]] std::vector<QueueStatus> status(QueueKind kind) const;
 
 private:
+    [[nodiscard]] bool handed_over(QueueKind kind) const {
+        return kind == QueueKind::kOperator && context_.since(kLevelOfQueues);
+    }
     bool lease(Queue& queue, std::uint64_t n, std::uint32_t visibility_s, std::string& answer);
     // True: there may be more that was not looked at.
     bool take_fresh(Queue& queue, std::uint32_t max, std::uint32_t visibility_s,
@@ -126,6 +148,7 @@ private:
 
     Context& context_;
     Items& items_;
+    OperatorQueues* successor_ = nullptr;
     // By kind and name, so that status and flush go in an order of content.
     absl::btree_map<std::string, std::unique_ptr<Queue>> by_name_;
     absl::flat_hash_map<std::uint64_t, Queue*> by_id_;

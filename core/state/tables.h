@@ -33,6 +33,25 @@ enum class Table : char {
     kRecord = 'D',       // key of a record
     kRefused = 'x',      // place in a circle: a publish that was refused
     kRecordTotals = 'R',
+    // Queues from level 3 on (core/state/queue).
+    kPart = 'q',           // name
+    kDefinition = 'n',     // name
+    kJobs = 'j',           // name
+    kBlock = 'B',          // storage, last n
+    kMarks = 'k',          // storage, last n
+    kAttempts = 'h',       // storage, n
+    kLane = 'l',           // storage or queue id, lane, time, n
+    kKey = 'o',            // storage, hash of a key; with n: a message that is behind
+    kSharedBody = 'C',     // body id
+    kBodyUsers = 'c',      // body id
+    kTransaction = 't',    // queue id, number
+    kPrepared = 'p',       // queue id, number: its messages
+    kTransactionId = 'v',  // queue id, id: its number
+    kDeduplication = 'U',  // see recollections.h
+    kDecision = 'V',       // the same
+    kTopic = 'T',          // name
+    kTopicCounts = 'z',    // name
+    kTrash = 'X',          // storage or queue id: the key that erasing goes on from
 };
 
 inline std::string key_of(Table table) { return {static_cast<char>(table)}; }

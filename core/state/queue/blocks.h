@@ -1,0 +1,106 @@
+// Where the messages of queues lie. Those that one entry gives to one queue are stored together as
+// a block, which is written once and erased as a whole. What becomes of each is in the block's
+// marks, and lanes say which block comes next. So the table is written some times for each block,
+// and not for each message.
+//
+// The blocks that were used last are in memory; that decides nothing. Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <absl/container/btree_map.h>
+#include <absl/container/inlined_vector.h>
+
+#include "core/state/item.h"
+#include "core/state/queue/lanes.h"
+#include "core/state/queue/parts.h"
+
+namespace causeway::state {
+
+inline constexpr std::uint32_t kBlockMessagesMax = 64;
+inline constexpr std::uint64_t kBlockBytes = 64U << 10;  // it ends with the message that reaches it
+
+struct Block : MarksRow {
+    using Listings = absl::InlinedVector<std::pair<Lane, SetMs>, 4>;
+
+    std::uint64_t storage = 0;
+    std::uint64_t last = 0;  // the numbers of its messages end here, and have no gaps
+    SetMs sent_at = 0;
+    std::string row;
+    std::vector<Stored> messages;  // with views into `row`
+    Listings listed;               // where the lanes have it; sorted
+    bool has_marks_row = false;
+    bool touched = false;
+
+    [[nodiscard]] std::size_t size() const { return messages.size(); }
+    [[nodiscard]] std::uint64_t first() const { return last + 1 - size(); }
+    // What it costs to look at it, in about the time that one message takes.
+    [[nodiscard]] std::int64_t cost() const {
+        return static_cast<std::int64_t>(4 + size() + row.size() / 2048);
+    }
+};
+
+// One message. Like a Block&, it is valid until Blocks::write().
+struct Place {
+    Part& part;
+    Block& block;
+    std::size_t index = 0;
+
+    [[nodiscard]] std::uint64_t n() const { return block.first() + index; }
+    [[nodiscard]] const Stored& stored() const { return block.messages[index]; }
+    [[nodiscard]] const Mark& mark() const { return block.marks[index]; }
+};
+
+[[nodiscard]] mq::Message message_of(const Item& item);
+[[nodiscard]] bool passes(const mq::Filter& filter, const Place& place);
+
+class Blocks {
+public:
+    Blocks(Context& context, Items& items, QueueParts& parts, Lanes& lanes)
+        : context_(context), items_(items), parts_(parts), lanes_(lanes) {}
+
+    // Effect: stores `row`, which is a varint time and Stored records. All its messages are ready.
+    Block& add(Part& part, std::uint64_t last, std::string row);
+    // One that a lane names.
+    Block& at(const Part& part, std::uint64_t last);
+    // Effect: if the message is still an item, it becomes a block.
+    std::optional<Place> find(Part& part, std::uint64_t n);
+    // Effect: the next items become blocks. Returns the cost.
+    std::int64_t adopt_some(Part& part);
+
+    // Effect: the next write() stores it.
+    Mark& change(const Place& place);
+    // Effect: the table and the lanes have all changes, and a block with nothing left is erased.
+    void write();
+
+    // Effect: stores a body for so many Stored records. Returns its id.
+    std::uint64_t share_body(std::string_view body, std::uint64_t users);
+    // Effect: erases a block's row, and the bodies that it used last.
+    void erase_row(std::string_view key, std::string_view row);
+
+private:
+    using Cache = std::list<Block>;
+
+    Block& keep(std::uint64_t storage, std::uint64_t last, std::string row);
+    Block& load(std::uint64_t storage, std::uint64_t last, std::string row);
+    Block* cached(std::uint64_t storage, std::uint64_t n);
+    Block* adopt(Part& part, std::uint64_t n);
+    void write(Part& part, Block& block);
+    void forget(const Block& block);
+
+    Context& context_;
+    Items& items_;
+    QueueParts& parts_;
+    Lanes& lanes_;
+    Cache cache_;  // the one used last comes last
+    absl::btree_map<std::pair<std::uint64_t, std::uint64_t>, Cache::iterator> by_number_;
+    std::size_t cache_bytes_ = 0;
+    std::vector<std::pair<Part*, Block*>> touched_;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,267 @@
+#include "core/state/queue/consuming.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "core/base/seeded_bug.h"
+#include "core/message/queue_name.h"
+
+namespace causeway::state {
+namespace {
+
+// What one receive may look at, in Block::cost().
+constexpr std::int64_t kTakingBudget = 4096;
+// An answer ends behind so many bytes, and all of one entry behind so many: they go in one frame.
+constexpr std::size_t kTakenBytes = 1U << 20;
+constexpr std::size_t kTakenBytesOfEntry = 8U << 20;
+// A dead letter that finds no room waits so long where it is.
+constexpr SetMs kDeadLetterWaitMs = 30'000;
+constexpr std::string_view kUsedUp = "receive count exceeded";
+
+bool is_used_up(const Place& place) {
+    const std::uint32_t max = place.part.settings().receive_count_max;
+    return max != 0 && place.mark().receive_count >= max;
+}
+
+}  // namespace
+
+struct Consuming::Taking {
+    const mq::Receive& command;
+    SetMs until = 0;
+    std::uint32_t left = 0;
+    std::int64_t budget = kTakingBudget;
+    absl::InlinedVector<Lane, 4> lanes{};
+
+    void add_lanes(std::string_view consumer) {
+        if (command.tags.empty()) {
+            lanes.push_back(ready_lane(consumer, {}));
+        }
+        for (const std::string_view tag : command.tags) {
+            lanes.push_back(ready_lane(consumer, tag));
+        }
+    }
+    // By lanes and not by names, so that a block which they list always has something.
+    [[nodiscard]] bool matches(const Place& place) const {
+        const std::string_view consumer =
+            place.mark().reserved ? place.mark().consumer : std::string_view();
+        const auto asked = [&](std::string_view tag) {
+            return std::find(lanes.begin(), lanes.end(), ready_lane(consumer, tag)) != lanes.end();
+        };
+        bool found = asked({});
+        for (ByteReader in(place.stored().message.tags); !found && !in.at_end();) {
+            found = asked(in.string());
+        }
+        return found;
+    }
+};
+
+bool Consuming::wants_more(const Taking& taking) const {
+    return taking.left != 0 && taken_.size() < kTakenBytes && entry_bytes_ < kTakenBytesOfEntry;
+}
+
+void Consuming::receive(Part& part, const mq::Receive& command, mq::Answer& answer) {
+    const std::uint32_t timeout_s =
+        command.visibility_timeout_s.value_or(part.settings().visibility_timeout_s);
+    Taking taking{command, context_.now() + ms_of(timeout_s),
+                  std::clamp(command.max, 1U, mq::kReceiveMax)};
+    taking.add_lanes({});
+    if (!command.consumer.empty() && part.counts.rewound != 0) {
+        taking.add_lanes(command.consumer);
+    }
+    taken_.clear();
+    std::int64_t for_time = kTakingBudget / 4;
+    messages_.pass_time(part, for_time);
+    std::uint64_t last = 0;
+    while (wants_more(taking) && taking.budget > 0 && (last = next_block(part, taking)) != 0) {
+        Block& block = blocks_.at(part, last);
+        taking.budget -= block.cost();
+        for (std::size_t i = 0; i < block.size() && wants_more(taking); ++i) {
+            take(Place{part, block, i}, taking);
+        }
+        blocks_.write();
+    }
+    const bool stopped = !wants_more(taking) || taking.budget <= 0;
+    answer.more = stopped && part.counts.ready() != 0;
+    if (part.counts.leased + part.counts.delayed != 0) {
+        const SetMs due = lanes_.first(part.storage, Lane::kDue).at;
+        answer.due_in_ms = std::max(due, context_.now() + 1) - context_.now();
+    }
+    answer.messages = taken_;
+    entry_bytes_ += taken_.size();
+}
+
+// Older messages that are still items come first. What this entry has sent comes last, and is
+// sealed only when it is needed, so that the entry's sends can share a block.
+std::uint64_t Consuming::next_block(Part& part, Taking& taking) {
+    while (taking.budget > 0) {
+        std::uint64_t last = 0;
+        for (const Lane lane : taking.lanes) {
+            last = earlier(last, lanes_.first(part.storage, lane).n);
+        }
+        if (part.adopting() && (last == 0 || last > part.adopted)) {
+            taking.budget -= blocks_.adopt_some(part);
+            if (taken_.empty()) {
+                messages_.pass_time(part, taking.budget);
+            }
+        } else if (last == 0 && part.staged_count != 0) {
+            messages_.seal(part);
+            blocks_.write();
+        } else {
+            return last;
+        }
+    }
+    return 0;
+}
+
+void Consuming::take(const Place& place, Taking& taking) {
+    if (place.mark().standing != mq::Standing::kReady || !taking.matches(place)) {
+        return;
+    }
+    if (messages_.is_preceded(place)) {
+        messages_.give_back(place, 0);
+        return;
+    }
+    if (is_used_up(place)) {
+        make_dead_letter(place, kUsedUp);
+        return;
+    }
+    hand_out(place, taking);
+    while (taking.command.runs && place.mark().keyed && wants_more(taking)) {
+        const std::optional<Place> next = messages_.next_of_key(place);
+        if (!next || next->mark().until > context_.now() || is_used_up(*next) ||
+            !taking.matches(*next)) {
+            break;
+        }
+        hand_out(*next, taking);
+    }
+}
+
+void Consuming::hand_out(const Place& place, Taking& taking) {
+    messages_.lease(place, taking.until, taking.command.consumer);
+    mq::append(messages_.read(place), taken_);
+    --taking.left;
+}
+
+void Consuming::make_dead_letter(const Place& place, std::string_view reason) {
+    const std::string& target = place.part.settings().dead_letter;
+    mq::Message message = messages_.read(place).message;
+    message.reason = reason;
+    message.source = place.part.name;
+    message.delay_s = 0;
+    if (!target.empty() && !sending_.has_room(target, message)) {
+        messages_.give_back(place, context_.now() + kDeadLetterWaitMs);
+        return;
+    }
+    if (!message.from_event && context_.wants(EventKind::kQueueDeadLetter)) {
+        Event event;
+        event.kind = EventKind::kQueueDeadLetter;
+        event.client_id = message.client_id;
+        event.topic = message.topic;
+        event.body = message.body;
+        event.reason = reason;
+        event.queue = place.part.name;
+        event.dead_letter = target;
+        event.key = message.key;
+        events_.emit(event);
+    }
+    if (!target.empty()) {
+        sending_.put(target, Stored{message});
+    }
+    messages_.end(place, QueueMessages::End::kDeadLetter);
+}
+
+mq::Fault Consuming::check(const std::optional<Place>& place, const mq::Receipt& receipt) const {
+    if (!place || !place->mark().live() || receipt.lease == 0 ||
+        (place->mark().lease != receipt.lease && !CAUSEWAY_BUG(kAnyLeaseAcknowledges))) {
+        return mq::Fault::kBadReceipt;
+    }
+    const bool runs =
+        place->mark().standing == mq::Standing::kLeased && place->mark().until > context_.now();
+    return runs || receipt.action == mq::Receipt::Action::kAcknowledgeLate ? mq::Fault::kNone
+                                                                           : mq::Fault::kLeaseOver;
+}
+
+// On false the answer says what stands in the way.
+bool Consuming::check_all(Part& part, const mq::Settle& command, mq::Answer& answer) {
+    const auto note = [&answer](mq::Fault fault, std::string_view queue) {
+        answer.outcomes.push_back({fault});
+        if (answer.fault == mq::Fault::kNone && fault != mq::Fault::kNone) {
+            answer.fault = fault;
+            answer.blamed = queue;
+        }
+    };
+    std::set<std::uint64_t> seen;
+    for (const mq::Receipt& receipt : command.receipts) {
+        const bool valid = receipt.action <= mq::Receipt::Action::kAcknowledgeLate &&
+                           seen.insert(receipt.n).second;
+        if (!CAUSEWAY_BUG(kSendsWithoutReceipt)) {
+            note(valid ? check(blocks_.find(part, receipt.n), receipt) : mq::Fault::kInvalid, {});
+        }
+    }
+    std::map<std::string_view, Sending::Amount> amounts;
+    for (const mq::Addressed& send : command.sends) {
+        note(is_queue_name(send.queue)
+                 ? sending_.check(send.queue, send.message, amounts[send.queue])
+                 : mq::Fault::kInvalid,
+             send.queue);
+    }
+    return answer.fault == mq::Fault::kNone;
+}
+
+void Consuming::settle(Part& part, const mq::Settle& command, mq::Answer& answer) {
+    if (!command.sends.empty() && !check_all(part, command, answer)) {
+        return;
+    }
+    answer.outcomes.clear();
+    answer.outcomes.reserve(command.receipts.size() + command.sends.size());
+    for (const mq::Receipt& receipt : command.receipts) {
+        const std::optional<Place> place = blocks_.find(part, receipt.n);
+        const mq::Fault fault = check(place, receipt);
+        if (fault == mq::Fault::kNone) {
+            perform(*place, receipt);
+        }
+        answer.outcomes.push_back({fault});
+        // The receipts may be of as many blocks, which must not all stay in memory.
+        if (answer.outcomes.size() % kBlockMessagesMax == 0) {
+            blocks_.write();
+        }
+    }
+    for (const mq::Addressed& send : command.sends) {
+        answer.outcomes.push_back(sending_.put(send.queue, Stored{send.message}));
+    }
+}
+
+void Consuming::perform(const Place& place, const mq::Receipt& receipt) {
+    using Action = mq::Receipt::Action;
+    using End = mq::Attempt::End;
+    switch (receipt.action) {
+        case Action::kAcknowledge:
+        case Action::kAcknowledgeLate:
+            messages_.end(place, QueueMessages::End::kAcknowledged);
+            break;
+        case Action::kExtend:
+            blocks_.change(place).until = context_.now() + ms_of(receipt.seconds);
+            break;
+        case Action::kRelease:
+        case Action::kRetry: {
+            const bool retry = receipt.action == Action::kRetry;
+            const std::uint32_t delay_s =
+                retry ? mq::retry_delay_s(place.part.settings(), place.mark().receive_count)
+                      : receipt.seconds;
+            messages_.note_attempt(place, retry ? End::kRetried : End::kReleased, receipt.note);
+            if (is_used_up(place)) {
+                make_dead_letter(place, kUsedUp);
+            } else {
+                messages_.give_back(place, context_.now() + ms_of(delay_s));
+            }
+            break;
+        }
+        case Action::kReject:
+            messages_.note_attempt(place, End::kRejected, receipt.note);
+            make_dead_letter(place, receipt.note.empty() ? "rejected" : receipt.note);
+            break;
+    }
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,133 @@
+#include "core/state/queue/definitions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/message/queue_name.h"
+
+namespace causeway::state {
+namespace {
+
+// `declared` is a QueueDeclare or a Queue.
+mq::Settings with_declared(mq::Settings settings, const auto& declared) {
+    settings.messages_max = declared.messages_max;
+    settings.bytes_max = declared.bytes_max;
+    settings.visibility_timeout_s = std::max(declared.visibility_timeout_s, 1U);
+    settings.retention_s = declared.retention_s;
+    settings.receive_count_max = declared.receive_count_max;
+    settings.dead_letter = declared.dead_letter;
+    return settings;
+}
+
+}  // namespace
+
+mq::Fault Definitions::define(std::string_view name, const mq::Define& command,
+                              mq::Answer& answer) {
+    const std::string& dead_letter = command.settings.dead_letter;
+    if (dead_letter == name || (!dead_letter.empty() && !is_queue_name(dead_letter))) {
+        return mq::Fault::kInvalid;
+    }
+    const Part* known = parts_.find(name);
+    answer.number = known == nullptr ? 0 : known->definition.revision.number;
+    if (known != nullptr && answer.number != 0 && known->settings() == command.settings) {
+        return mq::Fault::kNone;
+    }
+    if (command.expected != kAnyRevision && command.expected != answer.number) {
+        return mq::Fault::kConflict;
+    }
+    if (known == nullptr && parts_.all().size() >= mq::kQueuesMax) {
+        return mq::Fault::kTooMany;
+    }
+    if (!sending_.can_tell_others()) {
+        return mq::Fault::kFull;
+    }
+    Part& part = parts_.open(name);
+    revise(part, command.settings);
+    answer.number = part.definition.revision.number;
+    return mq::Fault::kNone;
+}
+
+// Every set gets the declaration from its own leader, before what the rules put into the queue.
+void Definitions::declare(const QueueDeclare& command) {
+    Part& part = parts_.open(command.queue);
+    mq::Settings settings = with_declared(part.settings(), command);
+    const bool changes = settings != part.settings();
+    if (context_.layout.owns(part.name) && (changes || part.definition.revision.number == 0)) {
+        revise(part, std::move(settings));
+    } else if (changes) {
+        store(part, {part.definition.revision, std::move(settings)});
+    }
+}
+
+void Definitions::revise(Part& part, mq::Settings settings) {
+    const mq::Revision revision{context_.meta.next_id++, part.definition.revision.created_at,
+                                context_.now()};
+    store(part, {revision, std::move(settings)});
+    sending_.tell_others({part.name, part.definition});
+}
+
+void Definitions::store(Part& part, mq::Defined definition) {
+    messages_.seal(part);
+    part.definition = std::move(definition);
+    put_row(context_.kv, key_of(Table::kDefinition, part.name), part.definition);
+    context_.out->changed_records.push_back(std::string(mq::kQueueChanged) + part.name);
+    // A retention or a timeout may be shorter now.
+    if (part.counts.messages + part.counts.transactions != 0) {
+        parts_.wake_at(part, context_.now());
+    }
+}
+
+void Definitions::adopt(const Queue& queue) {
+    Part& part = parts_.open(queue.name);
+    part.storage = queue.id;
+    part.tail = queue.tail;
+    part.adopt_upto = queue.messages == 0 ? 0 : queue.tail;
+    part.counts.messages = queue.messages;
+    part.counts.leased = queue.leased;
+    part.counts.bytes = queue.bytes;
+    part.counts.sent = queue.sent;
+    part.counts.acknowledged = queue.acknowledged;
+    part.counts.expired = queue.expired;
+    part.counts.dead_lettered = queue.dead_lettered;
+    store(part, {part.definition.revision, with_declared({}, queue)});
+}
+
+std::uint64_t Definitions::purge(Part& part) {
+    messages_.seal_all();
+    mq::Counts& counts = part.counts;
+    const std::uint64_t purged = counts.messages;
+    if (purged + counts.kept != 0) {
+        trash_.add(std::exchange(part.storage, context_.meta.next_id++));
+    }
+    counts.purged += purged;
+    context_.counters().queue_evicted += purged;
+    counts.messages = counts.leased = counts.delayed = counts.behind = counts.bytes = 0;
+    counts.kept = counts.kept_bytes = 0;
+    part.adopted = part.adopt_upto = 0;
+    parts_.mark(part);
+    return purged;
+}
+
+mq::Fault Definitions::erase_everywhere(std::string_view name) {
+    if (!sending_.can_tell_others()) {
+        return mq::Fault::kFull;
+    }
+    sending_.tell_others({name, mq::Delete{}});
+    return erase(name);
+}
+
+mq::Fault Definitions::erase(std::string_view name) {
+    Part* part = parts_.find(name);
+    if (part == nullptr) {
+        return mq::Fault::kNotFound;
+    }
+    purge(*part);
+    if (part->counts.transactions != 0) {
+        trash_.add(part->id);
+    }
+    parts_.erase(*part);
+    context_.out->changed_records.push_back(std::string(mq::kQueueChanged).append(name));
+    return mq::Fault::kNone;
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,42 @@
+// Queues as a whole: how they are defined, purged and deleted. The home decides on a definition,
+// and the streams between sets bring it to the others in its order. Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "core/state/queue/sending.h"
+#include "core/state/queue/trash.h"
+#include "core/state/queues.h"
+
+namespace causeway::state {
+
+class Definitions {
+public:
+    Definitions(Context& context, QueueParts& parts, QueueMessages& messages, Sending& sending,
+                Trash& trash)
+        : context_(context), parts_(parts), messages_(messages), sending_(sending), trash_(trash) {}
+
+    mq::Fault define(std::string_view name, const mq::Define& command, mq::Answer& answer);
+    // Effect: the settings that a rule file has are replaced, and the others stay.
+    void declare(const QueueDeclare& command);
+    // Effect: the part has this definition.
+    void store(Part& part, mq::Defined definition);
+    // Effect: a queue of a level below 3 becomes a part. Its items follow in steps.
+    void adopt(const Queue& queue);
+
+    std::uint64_t purge(Part& part);
+    mq::Fault erase_everywhere(std::string_view name);
+    mq::Fault erase(std::string_view name);
+
+private:
+    void revise(Part& part, mq::Settings settings);
+
+    Context& context_;
+    QueueParts& parts_;
+    QueueMessages& messages_;
+    Sending& sending_;
+    Trash& trash_;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,179 @@
+#include "core/state/queue/jobs.h"
+
+#include <algorithm>
+
+#include "core/base/seeded_bug.h"
+#include "core/message/queue_name.h"
+
+namespace causeway::state {
+namespace {
+
+using JobKind = mq::JobOrder::Kind;
+
+// Steps come with the leader's ticks. A job catches up on so much, but not on a time without
+// leader.
+constexpr SetMs kJobCatchUpMs = 250;
+constexpr SetMs kJobWaitMs = 1'000;  // for room
+
+}  // namespace
+
+SetMs Jobs::next_due(const Part& part) {
+    const JobsRow& work = part.work;
+    return work.jobs.empty() || !work.jobs.back().active()
+               ? 0
+               : std::max<SetMs>(work.next_at_us / 1000, 1);
+}
+
+mq::Fault Jobs::start(Part& part, const mq::JobOrder& order) {
+    JobsRow& work = part.work;
+    if (std::any_of(work.jobs.begin(), work.jobs.end(),
+                    [&](const mq::Job& job) { return job.order.id == order.id; })) {
+        return mq::Fault::kNone;
+    }
+    const bool rewind = order.kind == JobKind::kRewind;
+    if (order.target == part.name || (!order.target.empty() && !is_queue_name(order.target))) {
+        return mq::Fault::kInvalid;
+    }
+    if (next_due(part) != 0) {
+        return mq::Fault::kBusy;
+    }
+    if (rewind && part.settings().rewind_s == 0 && part.counts.kept == 0) {
+        return mq::Fault::kNoRewind;
+    }
+    if (work.jobs.size() == mq::kJobsMax) {
+        work.jobs.erase(work.jobs.begin());
+    }
+    messages_.seal_all();
+    mq::Job& job = work.jobs.emplace_back();
+    job.order = order;
+    if (order.ago_ms != 0) {
+        job.order.since = context_.now() - std::min(context_.now(), order.ago_ms);
+    }
+    job.started_at = context_.now();
+    job.total = rewind ? part.counts.kept : part.counts.messages;
+    work.cursor = {order.filter.sent_from, 0};
+    work.upto = part.tail;
+    work.next_at_us = context_.now() * 1000;
+    if (order.filter.n != 0) {
+        const std::optional<Place> only = blocks_.find(part, order.filter.n);
+        work.cursor = {only ? only->block.sent_at : 0, order.filter.n - 1};
+        work.upto = only ? order.filter.n : 0;
+        job.total = only ? 1 : 0;
+        blocks_.write();
+    }
+    put_row(context_.kv, key_of(Table::kJobs, part.name), work);
+    return mq::Fault::kNone;
+}
+
+mq::Fault Jobs::cancel(Part& part, std::uint64_t id) {
+    if (next_due(part) == 0 || (id != 0 && part.work.jobs.back().order.id != id)) {
+        return mq::Fault::kNoJob;
+    }
+    part.work.jobs.back().state = mq::Job::State::kCancelled;
+    part.work.jobs.back().ended_at = context_.now();
+    put_row(context_.kv, key_of(Table::kJobs, part.name), part.work);
+    return mq::Fault::kNone;
+}
+
+void Jobs::pass_time(Part& part, std::int64_t& budget) {
+    if (next_due(part) == 0 || next_due(part) > context_.now() || part.adopting()) {
+        return;
+    }
+    JobsRow& work = part.work;
+    mq::Job& job = work.jobs.back();
+    job.state = mq::Job::State::kRunning;
+    work.next_at_us = std::max(work.next_at_us,
+                               (context_.now() - std::min(context_.now(), kJobCatchUpMs)) * 1000);
+    const Lane lane = job.order.kind == JobKind::kRewind ? Lane::kKept : Lane::kLive;
+    const SetMs sent_before = job.order.filter.sent_before;
+    for (bool goes_on = true; goes_on && budget > 0;) {
+        const auto next = lanes_.behind(part.storage, lane, {work.cursor.at, work.cursor.n}, 1);
+        if (next.empty() || work.cursor.n >= work.upto ||
+            (sent_before != 0 && next.front().at >= sent_before)) {
+            job.state = mq::Job::State::kDone;
+            job.ended_at = context_.now();
+            break;
+        }
+        Block& block = blocks_.at(part, next.front().n);
+        budget -= block.cost();
+        goes_on = go_through(part, block, job);
+        blocks_.write();
+    }
+    put_row(context_.kv, key_of(Table::kJobs, part.name), work);
+}
+
+bool Jobs::go_through(Part& part, Block& block, mq::Job& job) {
+    JobsRow& work = part.work;
+    const mq::JobOrder& order = job.order;
+    const bool rewind = order.kind == JobKind::kRewind;
+    for (std::uint64_t n = std::max(block.first(), work.cursor.n + 1); n <= block.last; ++n) {
+        const Place place{part, block, n - block.first()};
+        const Mark& mark = place.mark();
+        // What is acknowledged while a rewind runs is not what it was ordered for.
+        const bool counts = n <= work.upto && (rewind ? mark.standing == mq::Standing::kKept &&
+                                                            mark.at <= job.started_at
+                                                      : mark.live());
+        if (counts && passes(order.filter, place) && (!rewind || mark.at >= order.since)) {
+            if (work.next_at_us / 1000 > context_.now()) {
+                return false;
+            }
+            const Handled handled = handle(place, order);
+            if (handled == Handled::kNoRoom) {
+                job.state = mq::Job::State::kTargetFull;
+                work.next_at_us = (context_.now() + kJobWaitMs) * 1000;
+                return false;
+            }
+            ++(handled == Handled::kDone ? job.done : job.skipped);
+            if (order.rate_per_s != 0 && handled == Handled::kDone) {
+                work.next_at_us += 999'999 / order.rate_per_s + 1;
+            }
+        }
+        job.seen += static_cast<std::uint64_t>(counts);
+        work.cursor = {block.sent_at, n};
+    }
+    return true;
+}
+
+Jobs::Handled Jobs::handle(const Place& place, const mq::JobOrder& order) {
+    if (order.kind == JobKind::kRedrive) {
+        return redrive(place, order);
+    }
+    const std::uint32_t retention_s = place.part.settings().retention_s;
+    if (order.kind == JobKind::kDrop) {
+        messages_.end(place, QueueMessages::End::kPurged);
+    } else if (retention_s == 0 || place.block.sent_at + ms_of(retention_s) > context_.now()) {
+        messages_.rewind(place, order.consumer);
+    } else {
+        return Handled::kSkipped;
+    }
+    return Handled::kDone;
+}
+
+Jobs::Handled Jobs::redrive(const Place& place, const mq::JobOrder& order) {
+    mq::Message message = messages_.read(place).message;
+    const std::string_view target = order.target.empty() ? message.source : order.target;
+    if (target.empty() || place.mark().standing == mq::Standing::kLeased) {
+        return Handled::kSkipped;
+    }
+    message.reason = message.source = {};
+    message.delay_s = 0;
+    if (target.starts_with(mq::kSinkSource)) {
+        const std::string_view sink = target.substr(mq::kSinkSource.size());
+        Item item;
+        item.message = {message.topic, message.client_id, message.body};
+        item.key = message.key;
+        item.from_event = message.from_event;
+        if (!outboxes_.has_room(QueueKind::kOutbox, sink, 1, item.bytes())) {
+            return Handled::kNoRoom;
+        }
+        outboxes_.put(QueueKind::kOutbox, sink, item, 0);
+    } else if (sending_.has_room(target, message)) {
+        sending_.put(target, Stored{message});
+    } else if (!CAUSEWAY_BUG(kRedriveIntoFull)) {
+        return Handled::kNoRoom;
+    }
+    messages_.end(place, QueueMessages::End::kRedriven);
+    return Handled::kDone;
+}
+
+}  // namespace causeway::state

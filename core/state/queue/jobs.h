@@ -1,0 +1,45 @@
+// Redrives, rewinds and purges by filter. A job is part of the state and goes on in steps, so it
+// outlives its leader, and no message is moved twice. Apply thread only.
+#pragma once
+
+#include <cstdint>
+
+#include "core/state/queue/sending.h"
+#include "core/state/queues.h"
+
+namespace causeway::state {
+
+class Jobs {
+public:
+    Jobs(Context& context, Lanes& lanes, Blocks& blocks, QueueMessages& messages, Sending& sending,
+         Queues& outboxes)
+        : context_(context),
+          lanes_(lanes),
+          blocks_(blocks),
+          messages_(messages),
+          sending_(sending),
+          outboxes_(outboxes) {}
+
+    mq::Fault start(Part& part, const mq::JobOrder& order);
+    mq::Fault cancel(Part& part, std::uint64_t id);
+    // Effect: the job goes on while `budget` is above 0 and its rate allows.
+    void pass_time(Part& part, std::int64_t& budget);
+    [[nodiscard]] static SetMs next_due(const Part& part);
+
+private:
+    enum class Handled : std::uint8_t { kDone, kSkipped, kNoRoom };
+
+    // False: the job has to wait.
+    bool go_through(Part& part, Block& block, mq::Job& job);
+    Handled handle(const Place& place, const mq::JobOrder& order);
+    Handled redrive(const Place& place, const mq::JobOrder& order);
+
+    Context& context_;
+    Lanes& lanes_;
+    Blocks& blocks_;
+    QueueMessages& messages_;
+    Sending& sending_;
+    Queues& outboxes_;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,373 @@
+#include "core/state/queue/messages.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "core/base/hash.h"
+#include "core/base/seeded_bug.h"
+#include "core/state/tables.h"
+
+namespace causeway::state {
+namespace {
+
+using mq::Standing;
+
+std::uint64_t* count_of(mq::Counts& counts, Standing standing) {
+    switch (standing) {
+        case Standing::kLeased:
+            return &counts.leased;
+        case Standing::kDelayed:
+            return &counts.delayed;
+        case Standing::kBehind:
+            return &counts.behind;
+        case Standing::kKept:
+            return &counts.kept;
+        default:
+            return nullptr;
+    }
+}
+
+std::string with_number(std::string key, std::uint64_t n) {
+    ByteWriter(key).key_u64(n);
+    return key;
+}
+
+std::string attempts_key(const Place& place) {
+    return key_of(Table::kAttempts, place.part.storage, place.n());
+}
+
+}  // namespace
+
+std::uint64_t QueueMessages::stage(Part& part, Stored stored) {
+    if (part.staged_count == 0) {
+        ByteWriter(part.staged).varint(context_.now());
+        staging_.push_back(&part);
+        parts_.mark(part);
+    }
+    if (!stored.message.delay_s && part.settings().delay_s != 0) {
+        stored.message.delay_s = part.settings().delay_s;
+    }
+    RowCodec<Stored>::write(stored, part.staged);
+    ++part.tail;
+    ++part.counts.messages;
+    ++part.counts.sent;
+    ++context_.counters().queue_made;
+    part.counts.bytes += stored.bytes();
+    part.staged_bytes += stored.bytes();
+    if (++part.staged_count == kBlockMessagesMax || part.staged_bytes >= kBlockBytes) {
+        seal(part);
+    }
+    return part.tail;
+}
+
+void QueueMessages::seal(Part& part) {
+    if (part.staged_count == 0) {
+        return;
+    }
+    part.staged_count = 0;
+    part.staged_bytes = 0;
+    Block& block = blocks_.add(part, part.tail, std::exchange(part.staged, {}));
+    for (std::size_t i = 0; i < block.size(); ++i) {
+        if (const std::uint32_t delay_s = block.messages[i].message.delay_s.value_or(0)) {
+            block.marks[i].until = block.sent_at + ms_of(delay_s);
+        }
+        enter(Place{part, block, i});
+    }
+}
+
+void QueueMessages::seal_all() {
+    for (Part* part : staging_) {
+        seal(*part);
+    }
+    staging_.clear();
+    blocks_.write();
+}
+
+std::uint64_t QueueMessages::uid_of(std::uint64_t id, std::uint64_t n) const {
+    const std::array<std::uint64_t, 3> all{context_.layout.self().value(), id, n};
+    return hash64({reinterpret_cast<const char*>(all.data()), sizeof(all)}) | 1;
+}
+
+mq::Held QueueMessages::read(const Place& place) {
+    const Mark& mark = place.mark();
+    mq::Held held{place.n(),
+                  mark.lease,
+                  mark.standing,
+                  place.block.sent_at,
+                  mark.first_received_at,
+                  mark.until,
+                  mark.receive_count,
+                  place.stored().message};
+    mq::Message& message = held.message;
+    message.delay_s.reset();
+    message.uid = message.uid != 0 ? message.uid : uid_of(place.part.id, held.n);
+    message.first_sent_at = earlier(message.first_sent_at, held.sent_at);
+    if (const std::uint64_t id = place.stored().body_id) {
+        CW_CHECK(context_.kv.get(key_of(Table::kSharedBody, id), body_));
+        message.body = body_;
+    }
+    if (mark.has_attempts) {
+        CW_CHECK(context_.kv.get(attempts_key(place), attempts_));
+        message.attempts = attempts_;
+    }
+    return held;
+}
+
+void QueueMessages::set(const Place& place, Standing standing) {
+    Mark& mark = blocks_.change(place);
+    if (std::uint64_t* count = count_of(place.part.counts, mark.standing)) {
+        --*count;
+    }
+    if (std::uint64_t* count = count_of(place.part.counts, standing)) {
+        ++*count;
+    }
+    if (standing >= Standing::kKept) {
+        mark = Mark{};
+    }
+    mark.standing = standing;
+}
+
+// Who waits is told of a delayed one too, and so learns when to look again.
+void QueueMessages::bring_out(const Place& place) {
+    set(place, place.mark().until > context_.now() ? Standing::kDelayed : Standing::kReady);
+    std::vector<std::string>& ready = context_.out->ready_queues;
+    if (ready.empty() || ready.back() != place.part.name) {
+        ready.push_back(place.part.name);
+    }
+}
+
+void QueueMessages::enter(const Place& place) {
+    if (!place.part.settings().ordered || place.stored().message.key.empty()) {
+        bring_out(place);
+        return;
+    }
+    blocks_.change(place).keyed = true;
+    Line line = line_of(place);
+    if (line.row.out == 0) {
+        ++line.row.out;
+        bring_out(place);
+    } else {
+        line_up(place, line);
+    }
+    advance(place.part, line);
+}
+
+void QueueMessages::lease(const Place& place, SetMs until, std::string_view consumer) {
+    if (place.mark().standing == Standing::kBehind) {
+        Line line = line_of(place);
+        leave(place, line);
+        line.row.from = place.n() + 1;
+        ++line.row.out;
+        advance(place.part, line);
+    }
+    set(place, Standing::kLeased);
+    Mark& mark = blocks_.change(place);
+    mark.lease = context_.meta.next_id++;
+    mark.at = context_.now();
+    mark.until = until;
+    mark.first_received_at = earlier(mark.first_received_at, mark.at);
+    mark.consumer = consumer;
+    ++mark.receive_count;
+}
+
+void QueueMessages::note_attempt(const Place& place, mq::Attempt::End end, std::string_view note) {
+    Mark& mark = blocks_.change(place);
+    std::string before(place.stored().message.attempts);
+    CW_CHECK(!mark.has_attempts || context_.kv.get(attempts_key(place), before));
+    std::vector<mq::Attempt> all = mq::attempts_of(before);
+    all.push_back({mark.at, std::min(mark.until, context_.now()), end, mark.consumer, note});
+    std::string row;
+    for (std::size_t i = all.size() - std::min(all.size(), mq::kAttemptsMax); i < all.size(); ++i) {
+        mq::append(all[i], row);
+    }
+    context_.kv.put(attempts_key(place), row);
+    mark.has_attempts = true;
+}
+
+void QueueMessages::give_back(const Place& place, SetMs at) {
+    blocks_.change(place).until = at;
+    if (!place.mark().keyed) {
+        bring_out(place);
+        return;
+    }
+    Line line = line_of(place);
+    leave(place, line);
+    if (CAUSEWAY_BUG(kKeyFreedByRetry) && at > context_.now()) {
+        advance(place.part, line);
+    }
+    line_up(place, line);
+    advance(place.part, line);
+}
+
+void QueueMessages::end(const Place& place, End why) {
+    if (place.mark().keyed) {
+        Line line = line_of(place);
+        leave(place, line);
+        advance(place.part, line);
+    }
+    if (place.mark().has_attempts) {
+        context_.kv.erase(attempts_key(place));
+    }
+    mq::Counts& counts = place.part.counts;
+    Counters& all = context_.counters();
+    --counts.messages;
+    counts.bytes -= place.stored().bytes();
+    switch (why) {
+        case End::kAcknowledged:
+        case End::kRedriven:
+            ++(why == End::kRedriven ? counts.redriven : counts.acknowledged);
+            ++all.queue_acknowledged;
+            break;
+        case End::kExpired:
+            ++counts.expired;
+            ++all.queue_expired;
+            break;
+        case End::kDeadLetter:
+            ++counts.dead_lettered;
+            ++all.queue_dead_lettered;
+            break;
+        case End::kPurged:
+            ++counts.purged;
+            ++all.queue_evicted;
+            break;
+    }
+    const std::uint32_t rewind_s = why == End::kAcknowledged ? place.part.settings().rewind_s : 0;
+    set(place, rewind_s != 0 ? Standing::kKept : Standing::kGone);
+    if (rewind_s != 0) {
+        Mark& mark = blocks_.change(place);
+        mark.at = context_.now();
+        // To a whole second, so that the messages of a block go together.
+        mark.until = (mark.at + 999) / 1000 * 1000 + ms_of(rewind_s);
+        counts.kept_bytes += place.stored().bytes();
+    }
+}
+
+void QueueMessages::rewind(const Place& place, std::string_view consumer) {
+    mq::Counts& counts = place.part.counts;
+    counts.kept_bytes -= place.stored().bytes();
+    counts.bytes += place.stored().bytes();
+    ++counts.messages;
+    ++counts.rewound;
+    ++context_.counters().queue_made;
+    set(place, Standing::kGone);
+    if (!consumer.empty() && !CAUSEWAY_BUG(kRewindForEverybody)) {
+        Mark& mark = blocks_.change(place);
+        mark.reserved = true;
+        mark.consumer = consumer;
+    }
+    enter(place);
+}
+
+// --- time ---------------------------------------------------------------------------------------
+
+SetMs QueueMessages::next_expiry(const Part& part) {
+    if (part.settings().retention_s == 0) {
+        return 0;
+    }
+    const Lanes::Row oldest = lanes_.first(part.storage, Lane::kLive);
+    return oldest.n == 0 ? 0 : oldest.at + ms_of(part.settings().retention_s);
+}
+
+SetMs QueueMessages::next_due(const Part& part) {
+    return earlier(lanes_.first(part.storage, Lane::kDue).at, next_expiry(part));
+}
+
+void QueueMessages::pass_time(Part& part, std::int64_t& budget) {
+    for (SetMs due = next_due(part); budget > 0 && due != 0 && due <= context_.now();
+         due = next_due(part)) {
+        const Lane lane = due == next_expiry(part) ? Lane::kLive : Lane::kDue;
+        Block& block = blocks_.at(part, lanes_.first(part.storage, lane).n);
+        budget -= block.cost();
+        for (std::size_t i = 0; i < block.size(); ++i) {
+            if (lane == Lane::kDue) {
+                pass_time(Place{part, block, i});
+            } else if (block.marks[i].live()) {
+                end(Place{part, block, i}, End::kExpired);
+            }
+        }
+        blocks_.write();
+    }
+}
+
+void QueueMessages::pass_time(const Place& place) {
+    const Mark& mark = place.mark();
+    if (mark.until > context_.now()) {
+        return;
+    }
+    if (mark.standing == Standing::kLeased) {
+        note_attempt(place, mq::Attempt::End::kTimedOut, {});
+        give_back(place, mark.until);
+    } else if (mark.standing == Standing::kDelayed) {
+        bring_out(place);
+    } else if (mark.standing == Standing::kKept) {
+        place.part.counts.kept_bytes -= place.stored().bytes();
+        set(place, Standing::kGone);
+    }
+}
+
+// --- the lines of keys --------------------------------------------------------------------------
+
+// Two keys with one hash would share a line, which keeps the order of both.
+QueueMessages::Line QueueMessages::line_of(const Place& place) {
+    Line line{key_of(Table::kKey, place.part.storage, hash64(place.stored().message.key)), {}};
+    get_row(context_.kv, line.key, line.row);
+    return line;
+}
+
+Place QueueMessages::first_behind(Part& part, const Line& line) {
+    std::uint64_t n = 0;
+    context_.kv.scan(with_number(line.key, line.row.from), after_prefix(line.key),
+                     [&](std::string_view key, std::string_view) {
+                         n = ByteReader(key.substr(line.key.size())).key_u64();
+                         return false;
+                     });
+    const std::optional<Place> first = blocks_.find(part, n);
+    CW_CHECK(first.has_value());
+    return *first;
+}
+
+void QueueMessages::line_up(const Place& place, Line& line) {
+    context_.kv.put(with_number(line.key, place.n()), {});
+    line.row.from = line.row.behind++ == 0 ? place.n() : std::min(line.row.from, place.n());
+    set(place, Standing::kBehind);
+}
+
+void QueueMessages::leave(const Place& place, Line& line) {
+    if (place.mark().standing == Standing::kBehind) {
+        context_.kv.erase(with_number(line.key, place.n()));
+        --line.row.behind;
+    } else {
+        --line.row.out;
+    }
+}
+
+void QueueMessages::advance(Part& part, Line& line) {
+    if (line.row.out == 0 && line.row.behind != 0) {
+        const Place first = first_behind(part, line);
+        leave(first, line);
+        line.row.from = first.n() + 1;
+        ++line.row.out;
+        bring_out(first);
+    }
+    if (line.row.out == 0) {
+        context_.kv.erase(line.key);
+    } else {
+        put_row(context_.kv, line.key, line.row);
+    }
+}
+
+std::optional<Place> QueueMessages::next_of_key(const Place& place) {
+    const Line line = line_of(place);
+    return line.row.behind == 0 ? std::nullopt : std::optional(first_behind(place.part, line));
+}
+
+bool QueueMessages::is_preceded(const Place& place) {
+    if (!place.mark().keyed || place.part.counts.rewound == 0) {
+        return false;
+    }
+    const Line line = line_of(place);
+    return line.row.behind != 0 && line.row.from < place.n();
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,81 @@
+// The life of a message in its queue. Every change of its standing goes through here, so that the
+// counts and the lines of keys stay right (INV-key-order). Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/state/queue/blocks.h"
+
+namespace causeway::state {
+
+class QueueMessages {
+public:
+    enum class End : std::uint8_t { kAcknowledged, kExpired, kDeadLetter, kRedriven, kPurged };
+
+    QueueMessages(Context& context, QueueParts& parts, Lanes& lanes, Blocks& blocks)
+        : context_(context), parts_(parts), lanes_(lanes), blocks_(blocks) {}
+
+    // Effect: the message counts at once, and can be found once it is sealed. Returns its number.
+    std::uint64_t stage(Part& part, Stored stored);
+    // Effect: what is staged becomes a block.
+    void seal(Part& part);
+    // The same for all parts, with Blocks::write().
+    void seal_all();
+
+    // The whole message. Its views are valid until the next call, and as long as the Place.
+    mq::Held read(const Place& place);
+    // Of a message that was first sent to this queue or topic.
+    [[nodiscard]] std::uint64_t uid_of(std::uint64_t id, std::uint64_t n) const;
+
+    // Of one that is ready, or next_of_key().
+    void lease(const Place& place, SetMs until, std::string_view consumer);
+    // Effect: notes that its lease ends in this way.
+    void note_attempt(const Place& place, mq::Attempt::End end, std::string_view note);
+    // Effect: one that is ready, leased or delayed can be received from `at` on, in its key's turn.
+    void give_back(const Place& place, SetMs at);
+    // Of one that is live.
+    void end(const Place& place, End why);
+    // Of one that is kept.
+    void rewind(const Place& place, std::string_view consumer);
+
+    // The first that is behind in the line of its key.
+    std::optional<Place> next_of_key(const Place& place);
+    // A rewind has put an older one into that line.
+    [[nodiscard]] bool is_preceded(const Place& place);
+
+    // Effect: ends the leases, delays and retentions that are over, while `budget` is above 0.
+    void pass_time(Part& part, std::int64_t& budget);
+    [[nodiscard]] SetMs next_due(const Part& part);
+
+private:
+    struct Line {
+        std::string key;
+        KeyRow row;
+    };
+
+    void set(const Place& place, mq::Standing standing);
+    void enter(const Place& place);
+    void bring_out(const Place& place);
+    void pass_time(const Place& place);
+    [[nodiscard]] SetMs next_expiry(const Part& part);
+    Line line_of(const Place& place);
+    Place first_behind(Part& part, const Line& line);
+    void line_up(const Place& place, Line& line);
+    void leave(const Place& place, Line& line);
+    // Effect: stores the line. If none is out, the first that is behind comes out.
+    void advance(Part& part, Line& line);
+
+    Context& context_;
+    QueueParts& parts_;
+    Lanes& lanes_;
+    Blocks& blocks_;
+    std::vector<Part*> staging_;
+    std::string body_;
+    std::string attempts_;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,149 @@
+// What a set keeps of its queues, as plain records, and their bytes (fields.h).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/check.h"
+#include "core/message/queue_command.h"
+#include "core/message/queue_query.h"
+#include "core/state/kv.h"
+
+namespace causeway::state {
+
+constexpr SetMs ms_of(std::uint32_t seconds) { return SetMs{seconds} * 1000; }
+
+// What changes with every message.
+struct PartRow {
+    std::uint64_t id = 0;
+    std::uint64_t storage = 0;  // in the keys of its messages; a purge takes a new one
+    std::uint64_t tail = 0;     // number of the newest message
+    SetMs timer_at = 0;         // nothing is due before; 0: nothing ever is
+    // Between these two, messages may still be items as a level below 3 has stored them.
+    std::uint64_t adopted = 0;
+    std::uint64_t adopt_upto = 0;
+    bool crowded = false;  // the home takes nothing more from other sets
+    mq::Counts counts;
+};
+
+// Only the last job can be active, and the rest of the row is about it.
+struct JobsRow {
+    std::vector<mq::Job> jobs;
+    mq::Cursor cursor;
+    std::uint64_t upto = 0;
+    std::uint64_t next_at_us = 0;  // set time at which its rate allows the next message
+};
+
+// A set's part of a queue.
+struct Part : PartRow {
+    std::string name;
+    mq::Defined definition;
+    JobsRow work;
+    // The messages of the entry at hand that are in no block yet.
+    std::string staged;
+    std::uint32_t staged_count = 0;
+    std::uint64_t staged_bytes = 0;
+    bool dirty = false;
+
+    [[nodiscard]] const mq::Settings& settings() const { return definition.settings; }
+    [[nodiscard]] bool adopting() const { return adopted < adopt_upto; }
+};
+
+// A message as its block has it. It never changes.
+struct Stored {
+    mq::Message message;
+    std::uint64_t body_id = 0;  // the body is shared, and not in `message`
+    std::uint64_t body_bytes = 0;
+
+    [[nodiscard]] std::uint64_t bytes() const { return message.bytes() + body_bytes; }
+};
+
+// What has become of a message.
+struct Mark {
+    mq::Standing standing{};
+    bool keyed = false;
+    bool reserved = false;  // for `consumer`
+    bool has_attempts = false;
+    std::uint32_t receive_count = 0;
+    std::uint64_t lease = 0;  // the latest
+    SetMs at = 0;             // of that lease, or of the acknowledgement
+    SetMs until = 0;          // the end of the lease, of the delay, or of being kept
+    SetMs first_received_at = 0;
+    std::string consumer;
+
+    [[nodiscard]] bool live() const { return standing < mq::Standing::kKept; }
+    friend bool operator==(const Mark&, const Mark&) = default;
+};
+
+// A block has no such row until one of its marks differs from a new one.
+struct MarksRow {
+    std::vector<Mark> marks;
+};
+
+// The line of one key in an ordered queue.
+struct KeyRow {
+    std::uint64_t out = 0;  // ready, leased or delayed; more than one only in a run
+    std::uint64_t behind = 0;
+    std::uint64_t from = 0;  // none of those is below this number
+};
+
+struct TransactionRow {
+    mq::Transaction transaction;
+    std::uint64_t content = 0;  // hash of its payloads and keys
+};
+
+struct Recollection {
+    SetMs until = 0;
+    std::uint64_t n = 0;
+    std::uint64_t uid = 0;
+};
+struct RecollectionRange {
+    std::uint64_t first = 0;
+    std::uint64_t end = 0;
+    SetMs timer_at = 0;
+};
+
+struct TopicRow {
+    mq::Revision revision;
+    mq::TopicSettings settings;
+};
+struct TopicCounts {
+    std::uint64_t id = 0;
+    std::uint64_t published = 0;
+    std::uint64_t unmatched = 0;
+    std::uint64_t copies = 0;
+};
+
+// For the records above, mq::Defined and std::uint64_t.
+template <typename Row>
+struct RowCodec {
+    static void write(const Row& row, std::string& out);
+    static bool read(ByteReader& in, Row& row);
+};
+
+template <typename Row>
+bool read_row(std::string_view bytes, Row& row) {
+    ByteReader in(bytes);
+    return RowCodec<Row>::read(in, row);
+}
+
+template <typename Row>
+void put_row(Kv& kv, std::string_view key, const Row& row) {
+    std::string bytes;
+    RowCodec<Row>::write(row, bytes);
+    kv.put(key, bytes);
+}
+
+// False: there is none. Not for rows with views. The store has checksums, so bytes that are no row
+// are our own mistake.
+template <typename Row>
+bool get_row(Kv& kv, std::string_view key, Row& row) {
+    std::string bytes;
+    const bool found = kv.get(key, bytes);
+    CW_CHECK(!found || read_row(bytes, row));
+    return found;
+}
+
+}  // namespace causeway::state

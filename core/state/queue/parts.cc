@@ -1,0 +1,94 @@
+#include "core/state/queue/parts.h"
+
+#include "core/state/tables.h"
+
+namespace causeway::state {
+
+bool QueueParts::load() {
+    bool ok = true;
+    const auto each = [&](Table table, auto read) {
+        const std::string prefix = key_of(table);
+        context_.kv.scan(prefix, after_prefix(prefix),
+                         [&](std::string_view key, std::string_view row) {
+                             ok = ok && read(row, by_name_[std::string(key.substr(1))]);
+                             return ok;
+                         });
+    };
+    each(Table::kPart, [](auto row, Part& part) { return read_row<PartRow>(row, part); });
+    each(Table::kDefinition, [](auto row, Part& part) { return read_row(row, part.definition); });
+    each(Table::kJobs, [](auto row, Part& part) { return read_row(row, part.work); });
+    for (auto& [name, part] : by_name_) {
+        part.name = name;
+        ok = ok && part.id != 0;
+        if (part.timer_at != 0) {
+            timers_[{part.timer_at, part.id}] = &part;
+        }
+    }
+    return ok;
+}
+
+void QueueParts::flush() {
+    for (Part* part : dirty_) {
+        put_row<PartRow>(context_.kv, key_of(Table::kPart, part->name), *part);
+        part->dirty = false;
+    }
+    dirty_.clear();
+}
+
+Part* QueueParts::find(std::string_view name) {
+    const auto found = by_name_.find(name);
+    return found == by_name_.end() ? nullptr : &found->second;
+}
+
+Part& QueueParts::open(std::string_view name) {
+    if (Part* found = find(name)) {
+        return *found;
+    }
+    Part& part = by_name_[std::string(name)];
+    part.name = name;
+    part.id = context_.meta.next_id++;
+    part.storage = context_.meta.next_id++;
+    part.definition.revision = {0, context_.now(), context_.now()};
+    put_row(context_.kv, key_of(Table::kDefinition, name), part.definition);
+    context_.out->changed_records.push_back(std::string(mq::kQueueChanged).append(name));
+    mark(part);
+    return part;
+}
+
+void QueueParts::erase(Part& part) {
+    std::erase(dirty_, &part);
+    timers_.erase({part.timer_at, part.id});
+    for (const Table table : {Table::kPart, Table::kDefinition, Table::kJobs}) {
+        context_.kv.erase(key_of(table, part.name));
+    }
+    by_name_.erase(by_name_.find(part.name));
+}
+
+void QueueParts::mark(Part& part) {
+    if (!part.dirty) {
+        part.dirty = true;
+        dirty_.push_back(&part);
+    }
+}
+
+void QueueParts::wake_at(Part& part, SetMs at) {
+    if (earlier(part.timer_at, at) != part.timer_at) {
+        timers_.erase({part.timer_at, part.id});
+        part.timer_at = at;
+        timers_[{at, part.id}] = &part;
+        mark(part);
+    }
+}
+
+Part* QueueParts::take_due() {
+    if (timers_.empty() || next_timer() > context_.now()) {
+        return nullptr;
+    }
+    Part* part = timers_.begin()->second;
+    timers_.erase(timers_.begin());
+    part->timer_at = 0;
+    mark(*part);
+    return part;
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,156 @@
+#include "core/state/queue/reads.h"
+
+#include <algorithm>
+
+#include <absl/strings/match.h>
+
+namespace causeway::state {
+namespace {
+
+using QueryKind = mq::Query::Kind;
+
+constexpr std::size_t kViewBytes = 512U << 10;  // a page ends behind them
+constexpr std::int64_t kBrowseBudget = 8192;    // in Block::cost()
+
+mq::QueueView view_of(const Part& part) {
+    return {part.name, part.definition.revision, part.settings(), part.counts, 0, {}};
+}
+
+bool is_listed(const Part& part, const mq::Query& query) {
+    switch (query.kind) {
+        case QueryKind::kCalledQueues:
+            return part.settings().called;
+        case QueryKind::kSourceQueues:
+            return part.settings().dead_letter == query.name;
+        case QueryKind::kAlikeQueues:
+            return absl::EqualsIgnoreCase(part.name, query.name) && part.name != query.name;
+        default:
+            return true;
+    }
+}
+
+auto first_of_page(auto& by_name, std::string_view prefix, const std::string& after) {
+    return after.compare(prefix) < 0 ? by_name.lower_bound(prefix) : by_name.upper_bound(after);
+}
+
+bool page_is_full(std::size_t names, std::size_t bytes, const mq::Query& query) {
+    return names >= std::clamp<std::size_t>(query.max, 1, mq::kBatchMax) || bytes >= kViewBytes;
+}
+
+}  // namespace
+
+mq::View QueueReads::read(const mq::Query& query) {
+    mq::View view;
+    Part* part = parts_.find(query.name);
+    if (query.kind > QueryKind::kTopics) {
+        view.fault = mq::Fault::kInvalid;
+    } else if (query.kind >= QueryKind::kTopic) {
+        list_topics(query, view);
+    } else if (query.kind >= QueryKind::kQueues && query.kind <= QueryKind::kAlikeQueues) {
+        list_queues(query, view);
+    } else if (part == nullptr) {
+        view.fault = mq::Fault::kNotFound;
+    } else if (query.kind == QueryKind::kQueue) {
+        mq::QueueView& queue = view.queues.emplace_back(view_of(*part));
+        queue.oldest_sent_at = lanes_.first(part->storage, Lane::kLive).at;
+        queue.jobs = part->work.jobs;
+    } else if (query.kind == QueryKind::kTransaction) {
+        transactions_.find(*part, query.after, view);
+    } else if (query.kind == QueryKind::kTransactions) {
+        transactions_.list(*part, query, view);
+    } else if (part->adopting()) {
+        view.fault = mq::Fault::kUpgrading;
+    } else {
+        browse(*part, query, view);
+        blocks_.write();  // nothing has changed, but memory is bounded there
+    }
+    return view;
+}
+
+void QueueReads::list_queues(const mq::Query& query, mq::View& view) {
+    const std::string_view prefix =
+        query.kind <= QueryKind::kCalledQueues ? query.name : std::string_view();
+    std::size_t bytes = 0;
+    for (auto at = first_of_page(parts_.all(), prefix, query.after);
+         at != parts_.all().end() && at->first.starts_with(prefix); ++at) {
+        if (!is_listed(at->second, query)) {
+            continue;
+        }
+        if (page_is_full(view.queues.size(), bytes, query)) {
+            view.more = true;
+            return;
+        }
+        bytes += view.queues.emplace_back(view_of(at->second)).settings.document.size();
+    }
+}
+
+void QueueReads::list_topics(const mq::Query& query, mq::View& view) const {
+    const bool one = query.kind == QueryKind::kTopic;
+    std::string encoded;
+    for (auto at = first_of_page(topics_.all(), query.name, query.after);
+         at != topics_.all().end() &&
+         (one ? at->first == query.name : at->first.starts_with(query.name));
+         ++at) {
+        if (page_is_full(view.topics.size(), encoded.size(), query)) {
+            view.more = true;
+            return;
+        }
+        const Topics::Topic& topic = at->second;
+        view.topics.push_back({at->first, topic.revision, topic.settings, topic.counts.published,
+                               topic.counts.unmatched, topic.counts.copies});
+        RowCodec<TopicRow>::write(topic, encoded);
+    }
+    if (one && view.topics.empty()) {
+        view.fault = mq::Fault::kNotFound;
+    }
+}
+
+bool QueueReads::show(const Place& place, const mq::Query& query, mq::View& view) {
+    const bool asked = query.kind == QueryKind::kMessages
+                           ? place.mark().live()
+                           : place.mark().standing == mq::Standing::kKept;
+    if (!asked || !passes(query.filter, place)) {
+        return false;
+    }
+    mq::Held held = messages_.read(place);
+    held.lease = 0;
+    mq::append(held, view.messages);
+    return true;
+}
+
+void QueueReads::browse(Part& part, const mq::Query& query, mq::View& view) {
+    view.cursor = query.cursor;
+    if (query.filter.n != 0) {
+        if (const std::optional<Place> only = blocks_.find(part, query.filter.n)) {
+            show(*only, query, view);
+        }
+        return;
+    }
+    const Lane lane = query.kind == QueryKind::kMessages ? Lane::kLive : Lane::kKept;
+    const Lanes::Row from = std::max(Lanes::Row{query.cursor.at, query.cursor.n},
+                                     Lanes::Row{query.filter.sent_from, 0});
+    const auto rows = lanes_.behind(part.storage, lane, from, mq::kBatchMax);
+    std::uint32_t left = std::clamp(query.max, 1U, mq::kReceiveMax);
+    std::int64_t budget = kBrowseBudget;
+    for (const Lanes::Row& row : rows) {
+        if (query.filter.sent_before != 0 && row.at >= query.filter.sent_before) {
+            return;
+        }
+        Block& block = blocks_.at(part, row.n);
+        for (std::size_t i = 0; i < block.size(); ++i) {
+            const Place place{part, block, i};
+            if (left == 0 || budget <= 0 || view.messages.size() >= kViewBytes) {
+                view.more = true;
+                return;
+            }
+            if (Lanes::Row{row.at, place.n()} > from) {
+                left -= show(place, query, view) ? 1 : 0;
+                view.cursor = {row.at, place.n()};
+            }
+        }
+        budget -= block.cost();
+    }
+    view.more = rows.size() == mq::kBatchMax;
+}
+
+}  // namespace causeway::state

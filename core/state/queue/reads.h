@@ -1,0 +1,37 @@
+// Answers to core/message/queue_query.h. They change nothing. Apply thread only, between entries.
+#pragma once
+
+#include "core/state/queue/topics.h"
+#include "core/state/queue/transactions.h"
+
+namespace causeway::state {
+
+class QueueReads {
+public:
+    QueueReads(QueueParts& parts, Lanes& lanes, Blocks& blocks, QueueMessages& messages,
+               Transactions& transactions, const Topics& topics)
+        : parts_(parts),
+          lanes_(lanes),
+          blocks_(blocks),
+          messages_(messages),
+          transactions_(transactions),
+          topics_(topics) {}
+
+    mq::View read(const mq::Query& query);
+
+private:
+    void list_queues(const mq::Query& query, mq::View& view);
+    void list_topics(const mq::Query& query, mq::View& view) const;
+    void browse(Part& part, const mq::Query& query, mq::View& view);
+    // False: it is not one that the query asks for.
+    bool show(const Place& place, const mq::Query& query, mq::View& view);
+
+    QueueParts& parts_;
+    Lanes& lanes_;
+    Blocks& blocks_;
+    QueueMessages& messages_;
+    Transactions& transactions_;
+    const Topics& topics_;
+};
+
+}  // namespace causeway::state

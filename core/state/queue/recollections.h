@@ -1,0 +1,42 @@
+// Ids that are remembered for a fixed time, in the table and not in memory. Behind the table's
+// letter, `i` owner id has the Recollection, `n` number has that key in the order of coming, and
+// nothing has the RecollectionRange. Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/state/context.h"
+#include "core/state/queue/model.h"
+#include "core/state/tables.h"
+
+namespace causeway::state {
+
+class Recollections {
+public:
+    Recollections(Context& context, Table table, SetMs window_ms)
+        : context_(context), table_(table), window_ms_(window_ms) {}
+    void load() { get_row(context_.kv, key_of(table_), range_); }
+    void flush();
+
+    // The empty id is never remembered.
+    [[nodiscard]] std::optional<Recollection> find(std::uint64_t owner, std::string_view id) const;
+    void add(std::uint64_t owner, std::string_view id, std::uint64_t n, std::uint64_t uid);
+
+    // Effect: erases up to `max` whose time is over.
+    void forget(std::uint32_t max);
+    [[nodiscard]] SetMs next_timer() const { return range_.timer_at; }
+
+private:
+    [[nodiscard]] std::string key(char kind, std::uint64_t number, std::string_view id = {}) const;
+
+    Context& context_;
+    Table table_;
+    SetMs window_ms_;
+    RecollectionRange range_;
+    bool dirty_ = false;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,165 @@
+#include "core/state/queue/sending.h"
+
+#include <algorithm>
+
+#include "core/message/body.h"
+
+namespace causeway::state {
+namespace {
+
+// A message that has been in a queue or topic before was no duplicate then.
+std::string_view deduplication_id_of(const mq::Message& message) {
+    return message.first_sent_at == 0 ? message.deduplication_id : std::string_view();
+}
+
+}  // namespace
+
+void Sending::load() {
+    for (const auto& [name, part] : parts_.all()) {
+        if (part.crowded && context_.layout.owns(name)) {
+            crowded_.insert(name);
+        }
+    }
+}
+
+bool Sending::forwards(std::string_view queue, const mq::Message& message) const {
+    if (context_.layout.owns(queue)) {
+        return false;
+    }
+    const Part* part = parts_.find(queue);
+    return !deduplication_id_of(message).empty() || (part != nullptr && part->settings().ordered);
+}
+
+Sending::Amount Sending::room_of(const Part* part) const {
+    const StateLimits& limits = context_.meta.limits;
+    Amount room{limits.queue_messages_max, limits.queue_bytes_max};
+    if (part != nullptr) {
+        const mq::Settings& settings = part->settings();
+        const mq::Counts& counts = part->counts;
+        room.messages = settings.messages_max != 0 ? settings.messages_max : room.messages;
+        room.bytes = settings.bytes_max != 0 ? settings.bytes_max : room.bytes;
+        room.messages -= std::min(room.messages, counts.messages + counts.prepared);
+        room.bytes -=
+            std::min(room.bytes, counts.bytes + counts.kept_bytes + counts.prepared_bytes);
+    }
+    return room;
+}
+
+bool Sending::has_room(std::string_view queue, bool forwarded, Amount amount) const {
+    const Part* part = parts_.find(queue);
+    if (forwarded) {
+        return (part == nullptr || !part->crowded) &&
+               peers_.has_room(context_.layout.owner(queue), amount.messages, amount.bytes);
+    }
+    const Amount room = room_of(part);
+    return amount.messages <= room.messages && amount.bytes <= room.bytes;
+}
+
+mq::Fault Sending::check(std::string_view queue, const mq::Message& message, Amount& before) const {
+    const Part* part = parts_.find(queue);
+    const std::uint32_t bytes_max = part == nullptr ? 0 : part->settings().message_bytes_max;
+    if (bytes_max != 0 && parse_body(message.body).payload.size() > bytes_max) {
+        return mq::Fault::kTooLarge;
+    }
+    ++before.messages;
+    before.bytes += message.bytes();
+    return has_room(queue, forwards(queue, message), before) ? mq::Fault::kNone : mq::Fault::kFull;
+}
+
+mq::Outcome Sending::put(std::string_view queue, Stored stored) {
+    mq::Message& message = stored.message;
+    if (forwards(queue, message)) {
+        message.uid = message.uid != 0 ? message.uid : messages_.uid_of(0, context_.meta.next_id++);
+        tell(context_.layout.owner(queue), {queue, mq::Send{{message}}});
+        return {{}, false, 0, message.uid};
+    }
+    Part& part = parts_.open(queue);
+    const std::string_view id = deduplication_id_of(message);
+    if (const auto first = ids_.find(part.id, id)) {
+        ++part.counts.duplicates;
+        parts_.mark(part);
+        return {{}, true, first->n, first->uid};
+    }
+    const std::uint64_t n = messages_.stage(part, stored);
+    const std::uint64_t uid = message.uid != 0 ? message.uid : messages_.uid_of(part.id, n);
+    ids_.add(part.id, id, n, uid);
+    return {{}, false, n, uid};
+}
+
+void Sending::send(std::string_view queue, const mq::Send& command, mq::Answer& answer) {
+    if (!command.creates && parts_.find(queue) == nullptr) {
+        answer.fault = mq::Fault::kNotFound;
+        return;
+    }
+    std::set<std::string_view> refused_keys;
+    answer.outcomes.reserve(command.messages.size());
+    for (const mq::Message& message : command.messages) {
+        Amount alone;
+        const mq::Fault fault =
+            refused_keys.contains(message.key) ? mq::Fault::kFull : check(queue, message, alone);
+        const Part* part = fault == mq::Fault::kNone ? nullptr : parts_.find(queue);
+        // Who repeats a send must not hear that it failed, when the first one has filled the queue.
+        if (fault == mq::Fault::kNone ||
+            (part != nullptr && ids_.find(part->id, deduplication_id_of(message)))) {
+            answer.outcomes.push_back(put(queue, Stored{message}));
+            continue;
+        }
+        answer.outcomes.push_back({fault});
+        if (fault == mq::Fault::kFull && part != nullptr && part->settings().ordered &&
+            !message.key.empty()) {
+            refused_keys.insert(message.key);
+        }
+    }
+}
+
+void Sending::take_forwarded(std::string_view queue, const mq::Send& command) {
+    for (const mq::Message& message : command.messages) {
+        put(queue, Stored{message});
+    }
+    Part& part = parts_.open(queue);
+    if (!part.crowded && context_.layout.owns(queue) && !has_room(queue, false, {1, 1})) {
+        part.crowded = true;
+        parts_.mark(part);
+        crowded_.insert(part.name);
+        tell_others({queue, mq::Crowded{true}});
+    }
+}
+
+// Only when a tenth is free, or every message would be told of twice.
+void Sending::end_entry() {
+    std::erase_if(crowded_, [this](const std::string& name) {
+        Part* part = parts_.find(name);
+        if (part == nullptr || !part->crowded) {
+            return true;
+        }
+        if (has_room(name, false, {1 + part->counts.messages / 10, 1 + part->counts.bytes / 10})) {
+            part->crowded = false;
+            parts_.mark(*part);
+            tell_others({name, mq::Crowded{false}});
+        }
+        return !part->crowded;
+    });
+}
+
+void Sending::tell(GroupId set, const mq::Command& command) {
+    std::string bytes;
+    mq::encode(command, bytes);
+    PeerItem item;
+    item.kind = PeerItemKind::kQueue;
+    item.body = bytes;
+    peers_.append(set, item);
+}
+
+void Sending::tell_others(const mq::Command& command) {
+    for (const GroupId set : context_.layout.others()) {
+        tell(set, command);
+    }
+}
+
+bool Sending::can_tell_others() const {
+    const std::vector<GroupId>& others = context_.layout.others();
+    return std::all_of(others.begin(), others.end(),
+                       [this](GroupId set) { return peers_.has_room_for_control(set); });
+}
+
+}  // namespace causeway::state

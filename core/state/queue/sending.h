@@ -1,0 +1,63 @@
+// How a message gets into a queue: room, deduplication, and the way to the queue's home.
+//
+// A message stays in the set whose entry has made it. Only order and deduplication need one place
+// for the whole queue, so such messages go to the home by the stream between the two sets
+// (INV-peer-stream). The home cannot refuse them. It tells the others when it is full, and so
+// exceeds its limits by what those streams hold at most. Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "core/state/peers.h"
+#include "core/state/queue/messages.h"
+#include "core/state/queue/recollections.h"
+
+namespace causeway::state {
+
+class Sending {
+public:
+    struct Amount {
+        std::uint64_t messages = 0;
+        std::uint64_t bytes = 0;
+    };
+
+    Sending(Context& context, QueueParts& parts, QueueMessages& messages, Recollections& ids,
+            Peers& peers)
+        : context_(context), parts_(parts), messages_(messages), ids_(ids), peers_(peers) {}
+    // After the parts.
+    void load();
+
+    [[nodiscard]] bool forwards(std::string_view queue, const mq::Message& message) const;
+    [[nodiscard]] bool has_room(std::string_view queue, bool forwarded, Amount amount) const;
+    [[nodiscard]] bool has_room(std::string_view queue, const mq::Message& message) const {
+        return has_room(queue, forwards(queue, message), {1, message.bytes()});
+    }
+    // Whether an app may send it behind `before`, to which it is added.
+    [[nodiscard]] mq::Fault check(std::string_view queue, const mq::Message& message,
+                                  Amount& before) const;
+    // Effect: takes it whether there is room or not. The queue is made if there is none.
+    mq::Outcome put(std::string_view queue, Stored stored);
+
+    void send(std::string_view queue, const mq::Send& command, mq::Answer& answer);
+    void take_forwarded(std::string_view queue, const mq::Send& command);
+    void tell_others(const mq::Command& command);
+    [[nodiscard]] bool can_tell_others() const;
+    // Effect: tells the other sets of queues that have room again.
+    void end_entry();
+
+private:
+    [[nodiscard]] Amount room_of(const Part* part) const;
+    void tell(GroupId set, const mq::Command& command);
+
+    Context& context_;
+    QueueParts& parts_;
+    QueueMessages& messages_;
+    Recollections& ids_;
+    Peers& peers_;
+    std::set<std::string> crowded_;  // those that are at home here
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,364 @@
+#include "core/state/queue/service.h"
+
+#include <algorithm>
+#include <type_traits>
+#include <variant>
+
+#include "core/message/queue_name.h"
+#include "core/state/queue/consuming.h"
+#include "core/state/queue/definitions.h"
+#include "core/state/queue/jobs.h"
+#include "core/state/queue/reads.h"
+
+namespace causeway::state {
+namespace {
+
+// Of one step, in Block::cost(): some milliseconds.
+constexpr std::int64_t kQueueStepBudget = 2048;
+constexpr std::uint32_t kForgetAtOnce = 256;
+
+template <typename T, typename... Any>
+constexpr bool kIsAnyOf = (std::is_same_v<T, Any> || ...);
+
+}  // namespace
+
+struct QueueService::Wiring {
+    Context& context;
+    Items& items;
+    Queues& older;
+    Peers& peers;
+    QueueParts parts{context};
+    Lanes lanes{context.kv};
+    Recollections ids{context, Table::kDeduplication, mq::kDeduplicationMs};
+    Recollections decisions{context, Table::kDecision, mq::kDecisionMs};
+    Blocks blocks{context, items, parts, lanes};
+    Trash trash{context.kv, blocks};
+    QueueMessages messages{context, parts, lanes, blocks};
+    Sending sending{context, parts, messages, ids, peers};
+    Consuming consuming{context, lanes, blocks, messages, sending, older};
+    Transactions transactions{context, parts, lanes, sending, decisions};
+    Topics topics{context, blocks, messages, sending, ids};
+    Jobs jobs{context, lanes, blocks, messages, sending, older};
+    Definitions definitions{context, parts, messages, sending, trash};
+    QueueReads reads{parts, lanes, blocks, messages, transactions, topics};
+
+    template <typename Action>
+    void at_home(std::string_view name, const Action& action, mq::Answer& answer) {
+        if constexpr (kIsAnyOf<Action, mq::Define>) {
+            answer.fault = definitions.define(name, action, answer);
+        } else if constexpr (kIsAnyOf<Action, mq::Delete>) {
+            answer.fault = definitions.erase_everywhere(name);
+        } else if constexpr (kIsAnyOf<Action, mq::Prepare>) {
+            answer.fault = transactions.prepare(parts.open(name), action);
+        } else if constexpr (kIsAnyOf<Action, mq::Decide>) {
+            // A rollback may overtake the prepare that would make the queue.
+            Part* part = action.commit ? parts.find(name) : &parts.open(name);
+            answer.fault =
+                part == nullptr ? mq::Fault::kNotFound : transactions.decide(*part, action, answer);
+        } else if constexpr (kIsAnyOf<Action, mq::DefineTopic>) {
+            answer.fault = topics.define(name, action, answer);
+        } else if constexpr (kIsAnyOf<Action, mq::DeleteTopic>) {
+            answer.fault = topics.erase(name);
+        } else if constexpr (kIsAnyOf<Action, mq::FanOut>) {
+            answer.fault = topics.fan_out(name, action, answer);
+        } else {
+            answer.fault = mq::Fault::kInvalid;
+        }
+    }
+
+    template <typename Action>
+    void in_part(Part& part, const Action& action, mq::Answer& answer) {
+        if constexpr (kIsAnyOf<Action, mq::Receive>) {
+            consuming.receive(part, action, answer);
+        } else if constexpr (kIsAnyOf<Action, mq::Settle>) {
+            consuming.settle(part, action, answer);
+        } else if constexpr (kIsAnyOf<Action, mq::TakeChecks>) {
+            transactions.take_checks(part, action, answer);
+        } else if constexpr (kIsAnyOf<Action, mq::Purge>) {
+            answer.number = definitions.purge(part);
+        } else if constexpr (kIsAnyOf<Action, mq::CancelJob>) {
+            answer.fault = jobs.cancel(part, action.id);
+        } else {
+            answer.fault = jobs.start(part, action.order);
+            std::int64_t budget = kQueueStepBudget;
+            pass_time(part, budget);
+        }
+    }
+
+    template <typename Action>
+    mq::Answer act(std::string_view name, const Action& action) {
+        mq::Answer answer;
+        if constexpr (kIsAnyOf<Action, mq::Send>) {
+            sending.send(name, action, answer);
+        } else if constexpr (kIsAnyOf<Action, mq::Receive, mq::Settle, mq::TakeChecks, mq::Purge,
+                                      mq::CancelJob, mq::StartJob>) {
+            if (Part* part = parts.find(name)) {
+                in_part(*part, action, answer);
+            } else {
+                answer.fault = mq::Fault::kNotFound;
+            }
+        } else if (context.layout.owns(name)) {
+            at_home(name, action, answer);
+        } else {
+            answer.fault = mq::Fault::kInvalid;
+        }
+        return answer;
+    }
+
+    ResultCode perform(const mq::Command& command, std::string& detail);
+    ResultCode perform(const QueueDeclare& command, std::string& detail);
+    ResultCode perform(const QueueSend& command, std::string& detail);
+    ResultCode perform(const QueueReceive& command, std::string& detail);
+    ResultCode perform(const QueueAck& command, std::string& detail);
+    void pass_time(Part& part, std::int64_t& budget);
+};
+
+ResultCode QueueService::Wiring::perform(const mq::Command& command, std::string& detail) {
+    mq::Answer answer;
+    answer.fault = mq::Fault::kInvalid;
+    if (is_queue_name(command.name)) {
+        answer = std::visit([&](const auto& action) { return act(command.name, action); },
+                            command.action);
+    }
+    mq::encode(answer, detail);
+    return ResultCode::kOk;
+}
+
+ResultCode QueueService::Wiring::perform(const QueueDeclare& command, std::string&) {
+    definitions.declare(command);
+    return ResultCode::kOk;
+}
+
+ResultCode QueueService::Wiring::perform(const QueueSend& command, std::string& detail) {
+    mq::Message message;
+    message.body = command.body;
+    message.key = command.key;
+    if (command.delay_s != 0) {
+        message.delay_s = command.delay_s;
+    }
+    const mq::Outcome outcome = act(command.queue, mq::Send{{message}}).outcomes.front();
+    if (outcome.fault != mq::Fault::kNone) {
+        return ResultCode::kQuotaExceeded;
+    }
+    ByteWriter(detail).varint(outcome.n);
+    return ResultCode::kOk;
+}
+
+ResultCode QueueService::Wiring::perform(const QueueReceive& command, std::string& detail) {
+    mq::Receive receive;
+    receive.max = command.max;
+    if (command.visibility_timeout_s != 0) {
+        receive.visibility_timeout_s = command.visibility_timeout_s;
+    }
+    const mq::Answer answer = act(command.queue, receive);
+    if (answer.fault != mq::Fault::kNone) {
+        return ResultCode::kNotFound;
+    }
+    const std::vector<mq::Held> all = mq::messages_of(answer.messages);
+    ByteWriter(detail).varint(answer.more && all.size() < command.max ? 1 : answer.due_in_ms);
+    for (const mq::Held& held : all) {
+        const mq::Message& message = held.message;
+        append_queue_message({held.n, held.lease, held.sent_at, held.first_received_at,
+                              held.visible_at, held.receive_count, message.key, message.topic,
+                              message.client_id, message.reason, message.tags, message.body},
+                             detail);
+    }
+    return ResultCode::kOk;
+}
+
+ResultCode QueueService::Wiring::perform(const QueueAck& command, std::string& detail) {
+    mq::Settle settle;
+    for (const QueueReceipt& receipt : command.receipts) {
+        settle.receipts.push_back(
+            {receipt.n, receipt.lease, mq::Receipt::Action::kAcknowledge, 0, {}});
+    }
+    const auto code_of = [](mq::Fault fault) {
+        return fault == mq::Fault::kNone ? ResultCode::kOk : ResultCode::kNotFound;
+    };
+    const mq::Answer answer = act(command.queue, settle);
+    for (const mq::Outcome& outcome : answer.outcomes) {
+        detail.push_back(static_cast<char>(code_of(outcome.fault)));
+    }
+    return code_of(answer.fault);
+}
+
+// What is left is due now, and so comes behind the parts that have waited.
+void QueueService::Wiring::pass_time(Part& part, std::int64_t& budget) {
+    if (part.adopting()) {
+        budget -= blocks.adopt_some(part);
+        context.out->ready_queues.push_back(part.name);
+    }
+    transactions.pass_time(part, budget);
+    messages.pass_time(part, budget);
+    jobs.pass_time(part, budget);
+    const SetMs next = earlier(earlier(messages.next_due(part), transactions.next_due(part)),
+                               Jobs::next_due(part));
+    if (part.adopting() || next != 0) {
+        parts.wake_at(part, part.adopting() ? context.now() : std::max(next, context.now()));
+    }
+}
+
+QueueService::QueueService(Context& context, Items& items, Queues& older, Peers& peers)
+    : wiring_(new Wiring{context, items, older, peers}) {
+    older.attach(*this);
+}
+
+QueueService::~QueueService() = default;
+
+bool QueueService::load() {
+    Wiring& w = *wiring_;
+    if (!w.parts.load() || !w.topics.load()) {
+        return false;
+    }
+    w.ids.load();
+    w.decisions.load();
+    w.trash.load();
+    w.sending.load();
+    return true;
+}
+
+void QueueService::flush() {
+    wiring_->parts.flush();
+    wiring_->ids.flush();
+    wiring_->decisions.flush();
+}
+
+void QueueService::rise() {
+    std::uint32_t& level = wiring_->context.meta.limits.level;
+    level = std::max(level, kLevelOfQueues);
+    for (const auto& queue : wiring_->older.hand_over()) {
+        wiring_->definitions.adopt(*queue);
+    }
+}
+
+void QueueService::skip_numbers(std::uint64_t count) {
+    for (auto& [name, part] : wiring_->parts.all()) {
+        part.tail += count;
+        wiring_->parts.mark(part);
+    }
+}
+
+ResultCode QueueService::perform(CommandKind kind, ByteReader& in, std::string& detail) {
+    const auto as = [&](auto command) {
+        const ResultCode code =
+            decode(in, command) ? wiring_->perform(command, detail) : ResultCode::kInvalid;
+        wiring_->blocks.write();
+        return code;
+    };
+    switch (kind) {
+        case CommandKind::kQueueDeclare:
+            return as(QueueDeclare{});
+        case CommandKind::kQueueSend:
+            return as(QueueSend{});
+        case CommandKind::kQueueReceive:
+            return as(QueueReceive{});
+        case CommandKind::kQueueAck:
+            return as(QueueAck{});
+        default:
+            return as(mq::Command{});
+    }
+}
+
+// Only a set at the level sends such an item. So the level is in force in the cluster, every
+// program knows it, and this set need not wait for its leader to say so.
+void QueueService::take_from_peer(std::string_view bytes) {
+    Wiring& w = *wiring_;
+    ByteReader in(bytes);
+    mq::Command command;
+    if (!decode(in, command)) {
+        return;
+    }
+    if (!w.context.since(kLevelOfQueues)) {
+        rise();
+    }
+    if (const auto* send = std::get_if<mq::Send>(&command.action)) {
+        w.sending.take_forwarded(command.name, *send);
+    } else if (const auto* defined = std::get_if<mq::Defined>(&command.action)) {
+        w.definitions.store(w.parts.open(command.name), *defined);
+    } else if (const auto* crowded = std::get_if<mq::Crowded>(&command.action);
+               crowded != nullptr && !w.context.layout.owns(command.name)) {
+        Part& part = w.parts.open(command.name);
+        part.crowded = crowded->full;
+        w.parts.mark(part);
+    } else if (std::holds_alternative<mq::Delete>(command.action)) {
+        w.definitions.erase(command.name);
+    }
+    w.blocks.write();
+}
+
+void QueueService::step() {
+    constexpr std::int64_t kCostOfLook = 8;
+    Wiring& w = *wiring_;
+    for (std::int64_t budget = kQueueStepBudget; budget > 0; budget -= kCostOfLook) {
+        Part* part = w.parts.take_due();
+        if (part == nullptr) {
+            break;
+        }
+        w.pass_time(*part, budget);
+    }
+    w.trash.erase_some(kQueueStepBudget);
+    w.ids.forget(kForgetAtOnce);
+    w.decisions.forget(kForgetAtOnce);
+}
+
+void QueueService::end_entry() {
+    wiring_->messages.seal_all();
+    wiring_->sending.end_entry();
+    wiring_->consuming.end_entry();
+}
+
+SetMs QueueService::next_timer() const {
+    const Wiring& w = *wiring_;
+    return earlier(w.parts.next_timer(), earlier(w.ids.next_timer(), w.decisions.next_timer()));
+}
+
+bool QueueService::has_work() const {
+    const SetMs next = next_timer();
+    return !wiring_->trash.empty() || (next != 0 && next <= wiring_->context.now());
+}
+
+std::optional<std::string> QueueService::read(std::string_view record_key) const {
+    const std::optional<mq::Query> query = mq::query_of(record_key);
+    if (!query || !wiring_->context.since(kLevelOfQueues)) {
+        return std::nullopt;
+    }
+    mq::View view = wiring_->reads.read(*query);
+    view.now = wiring_->context.now();
+    std::string bytes;
+    mq::encode(view, bytes);
+    return bytes;
+}
+
+std::vector<QueueStatus> QueueService::status() const {
+    std::vector<QueueStatus> all;
+    for (const auto& [name, part] : wiring_->parts.all()) {
+        const mq::Counts& counts = part.counts;
+        all.push_back({name, counts.messages, counts.leased + counts.delayed, counts.bytes,
+                       counts.sent, counts.acknowledged, counts.expired, counts.dead_lettered});
+    }
+    return all;
+}
+
+bool QueueService::has_room(std::string_view name, std::uint64_t messages,
+                            std::uint64_t bytes) const {
+    return wiring_->sending.has_room(name, forwards(name), {messages, bytes});
+}
+
+bool QueueService::forwards(std::string_view name) const {
+    return wiring_->sending.forwards(name, {});
+}
+
+void QueueService::put(std::string_view name, const Item& item, std::uint32_t delay_s,
+                       std::string_view sink) {
+    const std::string source =
+        sink.empty() ? std::string() : std::string(mq::kSinkSource).append(sink);
+    Stored stored{message_of(item)};
+    stored.message.source = source;
+    if (delay_s != 0 || !sink.empty()) {
+        stored.message.delay_s = delay_s;
+    }
+    wiring_->sending.put(name, stored);
+    wiring_->blocks.write();
+}
+
+}  // namespace causeway::state

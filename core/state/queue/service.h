@@ -1,0 +1,55 @@
+// Operator queues and their topics from level 3 on, as the rest of the state machine sees them.
+// docs/decisions/0028-queues-in-blocks.md says why they are made as they are. Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/state/peers.h"
+#include "core/state/queues.h"
+
+namespace causeway::state {
+
+class QueueService final : OperatorQueues {
+public:
+    QueueService(Context& context, Items& items, Queues& older, Peers& peers);
+    ~QueueService() override;
+
+    // False: a row is damaged. Its time grows with the queues, and not with their messages.
+    bool load();
+    void flush();
+    // Effect: the set is at kLevelOfQueues at least, and its operator queues are here.
+    void rise();
+    // See Machine::skip_numbers().
+    void skip_numbers(std::uint64_t count);
+
+    // kQueue, or one of the four commands that every level has.
+    ResultCode perform(CommandKind kind, ByteReader& in, std::string& detail);
+    void take_from_peer(std::string_view bytes);
+    // Effect: a bounded slice of what is due.
+    void step();
+    void end_entry();
+    [[nodiscard]] SetMs next_timer() const;
+    [[nodiscard]] bool has_work() const;
+
+    // The encoded view; nothing: the key is no query, or the set is below the level.
+    [[nodiscard]] std::optional<std::string> read(std::string_view record_key) const;
+    // Sorted by name.
+    [[nodiscard]] std::vector<QueueStatus> status() const;
+
+private:
+    [[nodiscard]] bool has_room(std::string_view name, std::uint64_t messages,
+                                std::uint64_t bytes) const override;
+    [[nodiscard]] bool forwards(std::string_view name) const override;
+    void put(std::string_view name, const Item& item, std::uint32_t delay_s,
+             std::string_view sink) override;
+
+    struct Wiring;
+    std::unique_ptr<Wiring> wiring_;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,135 @@
+#include "core/state/queue/topics.h"
+
+#include <algorithm>
+#include <set>
+#include <vector>
+
+#include "core/base/seeded_bug.h"
+#include "core/message/queue_name.h"
+
+namespace causeway::state {
+namespace {
+
+// A smaller body takes less than the rows by which it would be shared.
+constexpr std::size_t kSharedBodyBytesMin = 64;
+
+}  // namespace
+
+bool Topics::load() {
+    bool ok = true;
+    const std::string prefix = key_of(Table::kTopic);
+    context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view row) {
+        ok = read_row<TopicRow>(row, topics_[std::string(key.substr(1))]);
+        return ok;
+    });
+    for (auto& [name, topic] : topics_) {
+        ok = ok && get_row(context_.kv, key_of(Table::kTopicCounts, name), topic.counts);
+    }
+    return ok;
+}
+
+mq::Fault Topics::define(std::string_view name, const mq::DefineTopic& command,
+                         mq::Answer& answer) {
+    for (const mq::Subscription& subscription : command.settings.subscriptions) {
+        if (!is_queue_name(subscription.queue)) {
+            return mq::Fault::kInvalid;
+        }
+    }
+    const auto found = topics_.find(name);
+    const bool fresh = found == topics_.end();
+    answer.number = fresh ? 0 : found->second.revision.number;
+    if (!fresh && found->second.settings == command.settings) {
+        return mq::Fault::kNone;
+    }
+    if (command.expected != kAnyRevision && command.expected != answer.number) {
+        return mq::Fault::kConflict;
+    }
+    if (fresh && topics_.size() >= mq::kTopicsMax) {
+        return mq::Fault::kTooMany;
+    }
+    Topic& topic = topics_[std::string(name)];
+    answer.number = context_.meta.next_id++;
+    topic.revision = {answer.number, earlier(topic.revision.created_at, context_.now()),
+                      context_.now()};
+    topic.settings = command.settings;
+    topic.counts.id = fresh ? answer.number : topic.counts.id;
+    put_row<TopicRow>(context_.kv, key_of(Table::kTopic, name), topic);
+    put_row(context_.kv, key_of(Table::kTopicCounts, name), topic.counts);
+    context_.out->changed_records.push_back(std::string(mq::kTopicChanged).append(name));
+    return mq::Fault::kNone;
+}
+
+mq::Fault Topics::erase(std::string_view name) {
+    if (topics_.erase(std::string(name)) == 0) {
+        return mq::Fault::kNotFound;
+    }
+    context_.kv.erase(key_of(Table::kTopic, name));
+    context_.kv.erase(key_of(Table::kTopicCounts, name));
+    context_.out->changed_records.push_back(std::string(mq::kTopicChanged).append(name));
+    return mq::Fault::kNone;
+}
+
+mq::Fault Topics::fan_out(std::string_view name, const mq::FanOut& command, mq::Answer& answer) {
+    const auto found = topics_.find(name);
+    if (found == topics_.end()) {
+        return mq::Fault::kNotFound;
+    }
+    Topic& topic = found->second;
+    std::set<std::string_view> refused_keys;  // some of its queues may be ordered
+    for (const mq::Message& message : command.messages) {
+        mq::Outcome outcome{mq::Fault::kFull};
+        if (const auto first = ids_.find(topic.counts.id, message.deduplication_id)) {
+            outcome = {{}, true, first->n, first->uid};
+        } else if (!refused_keys.contains(message.key)) {
+            outcome = fan_out(topic, message, answer.blamed);
+        }
+        if (outcome.fault == mq::Fault::kFull && !message.key.empty()) {
+            refused_keys.insert(message.key);
+        }
+        answer.outcomes.push_back(outcome);
+        blocks_.write();
+    }
+    put_row(context_.kv, key_of(Table::kTopicCounts, name), topic.counts);
+    return mq::Fault::kNone;
+}
+
+mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blamed) {
+    if (message.topic.size() > mq::kIdBytesMax) {
+        return {mq::Fault::kInvalid};
+    }
+    message.first_sent_at = context_.now();
+    std::vector<std::string_view> queues;
+    std::uint64_t here = 0;
+    for (const mq::Subscription& one : topic.settings.subscriptions) {
+        if (!mq::wants(one, message) ||
+            std::find(queues.begin(), queues.end(), one.queue) != queues.end()) {
+            continue;
+        }
+        Sending::Amount alone;
+        if (const auto fault = sending_.check(one.queue, message, alone);
+            fault == mq::Fault::kNone) {
+            queues.push_back(one.queue);
+            here += sending_.forwards(one.queue, message) ? 0 : 1;
+        } else if (!CAUSEWAY_BUG(kFanOutInPart)) {
+            blamed = one.queue;
+            return {fault};
+        }
+    }
+    message.uid = messages_.uid_of(0, context_.meta.next_id++);
+    Stored shared{message};
+    if (here > 1 && message.body.size() >= kSharedBodyBytesMin) {
+        shared.body_id = blocks_.share_body(message.body, here);
+        shared.body_bytes = message.body.size();
+        shared.message.body = {};
+    }
+    for (const std::string_view queue : queues) {
+        sending_.put(queue, sending_.forwards(queue, message) ? Stored{message} : shared);
+    }
+    ids_.add(topic.counts.id, message.deduplication_id, queues.size(), message.uid);
+    ++topic.counts.published;
+    topic.counts.unmatched += queues.empty() ? 1 : 0;
+    topic.counts.copies += queues.size();
+    return {{}, false, queues.size(), message.uid};
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,43 @@
+// The topics of apps, which fan out to queues. A topic is in the set of its name, and so are the
+// copies of its messages: they come with one entry, and share their body. Apply thread only.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "core/state/queue/sending.h"
+
+namespace causeway::state {
+
+class Topics {
+public:
+    struct Topic : TopicRow {
+        TopicCounts counts;
+    };
+    using ByName = std::map<std::string, Topic, std::less<>>;
+
+    Topics(Context& context, Blocks& blocks, QueueMessages& messages, Sending& sending,
+           Recollections& ids)
+        : context_(context), blocks_(blocks), messages_(messages), sending_(sending), ids_(ids) {}
+    // False: a row is damaged.
+    bool load();
+
+    mq::Fault define(std::string_view name, const mq::DefineTopic& command, mq::Answer& answer);
+    mq::Fault erase(std::string_view name);
+    mq::Fault fan_out(std::string_view name, const mq::FanOut& command, mq::Answer& answer);
+    [[nodiscard]] const ByName& all() const { return topics_; }
+
+private:
+    mq::Outcome fan_out(Topic& topic, mq::Message message, std::string& blamed);
+
+    Context& context_;
+    Blocks& blocks_;
+    QueueMessages& messages_;
+    Sending& sending_;
+    Recollections& ids_;
+    ByName topics_;
+};
+
+}  // namespace causeway::state

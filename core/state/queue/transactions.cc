@@ -1,0 +1,184 @@
+#include "core/state/queue/transactions.h"
+
+#include <algorithm>
+
+#include "core/base/hash.h"
+#include "core/base/seeded_bug.h"
+
+namespace causeway::state {
+namespace {
+
+bool is_commit(const Recollection& decided) {
+    return decided.n == static_cast<std::uint64_t>(mq::Decision::kCommitted);
+}
+
+mq::Fault fault_of(const Recollection& decided) {
+    return is_commit(decided) ? mq::Fault::kCommitted : mq::Fault::kRolledBack;
+}
+
+}  // namespace
+
+std::uint64_t Transactions::number_of(const Part& part, std::string_view id) {
+    std::uint64_t number = 0;
+    get_row(context_.kv, key_of(Table::kTransactionId, part.id, id), number);
+    return number;
+}
+
+TransactionRow Transactions::row_of(const Part& part, std::uint64_t number) {
+    TransactionRow row;
+    CW_CHECK(get_row(context_.kv, key_of(Table::kTransaction, part.id, number), row));
+    return row;
+}
+
+void Transactions::schedule(const Part& part, std::uint64_t number, TransactionRow& row) {
+    const mq::Settings& settings = part.settings();
+    mq::Transaction& transaction = row.transaction;
+    transaction.check_at = 0;
+    if (settings.checks_max == 0 || transaction.checks < settings.checks_max) {
+        transaction.check_at = context_.now() + ms_of(std::max(settings.check_after_s, 1U));
+        lanes_.put(part.id, Lane::kChecks, {transaction.check_at, number});
+    }
+    put_row(context_.kv, key_of(Table::kTransaction, part.id, number), row);
+}
+
+mq::Fault Transactions::prepare(Part& part, const mq::Prepare& command) {
+    if (command.transaction.empty() || command.messages.empty()) {
+        return mq::Fault::kInvalid;
+    }
+    if (const auto decided = decisions_.find(part.id, command.transaction);
+        decided && !CAUSEWAY_BUG(kForgetDecision)) {
+        return fault_of(*decided);
+    }
+    TransactionRow row;
+    for (const mq::Message& message : command.messages) {
+        row.content = hash64(message.body, hash64(message.key, row.content));
+    }
+    if (const std::uint64_t known = number_of(part, command.transaction)) {
+        return row_of(part, known).content == row.content ? mq::Fault::kNone : mq::Fault::kConflict;
+    }
+    Sending::Amount amount;
+    std::string messages;
+    for (const mq::Message& message : command.messages) {
+        if (const auto fault = sending_.check(part.name, message, amount);
+            fault != mq::Fault::kNone) {
+            return fault;
+        }
+        RowCodec<Stored>::write(Stored{message}, messages);
+    }
+    row.transaction.id = command.transaction;
+    row.transaction.prepared_at = context_.now();
+    row.transaction.messages = amount.messages;
+    row.transaction.bytes = amount.bytes;
+    row.transaction.key = command.messages.front().key.substr(0, mq::kIdBytesMax);
+    const std::uint64_t number = context_.meta.next_id++;
+    context_.kv.put(key_of(Table::kPrepared, part.id, number), messages);
+    put_row(context_.kv, key_of(Table::kTransactionId, part.id, command.transaction), number);
+    lanes_.put(part.id, Lane::kPrepared, {context_.now(), number});
+    schedule(part, number, row);
+    ++part.counts.transactions;
+    part.counts.prepared += amount.messages;
+    part.counts.prepared_bytes += amount.bytes;
+    parts_.mark(part);
+    parts_.wake_at(part, next_due(part));
+    if (lanes_.first(part.id, Lane::kChecks).n == number) {
+        context_.out->ready_queues.push_back(std::string(mq::kChecksOf) + part.name);
+    }
+    return mq::Fault::kNone;
+}
+
+mq::Fault Transactions::decide(Part& part, const mq::Decide& command, mq::Answer& answer) {
+    const auto decision = command.commit ? mq::Decision::kCommitted : mq::Decision::kRolledBack;
+    const std::uint64_t number = number_of(part, command.transaction);
+    if (number == 0) {
+        if (const auto decided = decisions_.find(part.id, command.transaction)) {
+            return is_commit(*decided) == command.commit ? mq::Fault::kNone : fault_of(*decided);
+        }
+        if (command.commit) {
+            return mq::Fault::kNoTransaction;
+        }
+        decisions_.add(part.id, command.transaction, static_cast<std::uint64_t>(decision), 0);
+        return mq::Fault::kNone;
+    }
+    std::string messages;
+    CW_CHECK(!command.commit ||
+             context_.kv.get(key_of(Table::kPrepared, part.id, number), messages));
+    for (ByteReader in(messages); !in.at_end();) {
+        Stored stored;
+        CW_CHECK(RowCodec<Stored>::read(in, stored));
+        answer.outcomes.push_back(sending_.put(part.name, stored));
+    }
+    end(part, number, decision);
+    return mq::Fault::kNone;
+}
+
+void Transactions::end(Part& part, std::uint64_t number, mq::Decision decision) {
+    const mq::Transaction transaction = row_of(part, number).transaction;
+    context_.kv.erase(key_of(Table::kTransaction, part.id, number));
+    context_.kv.erase(key_of(Table::kTransactionId, part.id, transaction.id));
+    context_.kv.erase_large(key_of(Table::kPrepared, part.id, number), transaction.bytes);
+    lanes_.erase(part.id, Lane::kPrepared, {transaction.prepared_at, number});
+    if (transaction.check_at != 0) {
+        lanes_.erase(part.id, Lane::kChecks, {transaction.check_at, number});
+    }
+    decisions_.add(part.id, transaction.id, static_cast<std::uint64_t>(decision), 0);
+    --part.counts.transactions;
+    part.counts.prepared -= transaction.messages;
+    part.counts.prepared_bytes -= transaction.bytes;
+    parts_.mark(part);
+}
+
+void Transactions::take_checks(Part& part, const mq::TakeChecks& command, mq::Answer& answer) {
+    const std::size_t max = std::clamp(command.max, 1U, mq::kReceiveMax);
+    for (Lanes::Row next; (next = lanes_.first(part.id, Lane::kChecks)).n != 0;) {
+        if (next.at > context_.now() || answer.transactions.size() == max) {
+            answer.more = next.at <= context_.now();
+            answer.due_in_ms = answer.more ? 1 : next.at - context_.now();
+            return;
+        }
+        lanes_.erase(part.id, Lane::kChecks, next);
+        TransactionRow row = row_of(part, next.n);
+        ++row.transaction.checks;
+        schedule(part, next.n, row);
+        answer.transactions.push_back(std::move(row.transaction));
+    }
+}
+
+SetMs Transactions::next_due(const Part& part) {
+    const std::uint32_t timeout_s = part.settings().transaction_timeout_s;
+    return timeout_s == 0 || part.counts.transactions == 0
+               ? 0
+               : lanes_.first(part.id, Lane::kPrepared).at + ms_of(timeout_s);
+}
+
+void Transactions::pass_time(Part& part, std::int64_t& budget) {
+    constexpr std::int64_t kCost = 8;
+    for (; budget > 0 && next_due(part) != 0 && next_due(part) <= context_.now(); budget -= kCost) {
+        end(part, lanes_.first(part.id, Lane::kPrepared).n, mq::Decision::kRolledBack);
+    }
+}
+
+void Transactions::find(const Part& part, std::string_view id, mq::View& view) {
+    if (const std::uint64_t number = number_of(part, id)) {
+        view.transactions.push_back(row_of(part, number).transaction);
+    } else if (const auto decided = decisions_.find(part.id, id)) {
+        mq::Transaction& transaction = view.transactions.emplace_back();
+        transaction.id = id;
+        transaction.decision = static_cast<mq::Decision>(decided->n);
+    } else {
+        view.fault = mq::Fault::kNoTransaction;
+    }
+}
+
+void Transactions::list(const Part& part, const mq::Query& query, mq::View& view) {
+    const std::size_t max = std::clamp(query.max, 1U, mq::kReceiveMax);
+    for (const Lanes::Row& row :
+         lanes_.behind(part.id, Lane::kPrepared, {query.cursor.at, query.cursor.n}, max + 1)) {
+        view.more = view.transactions.size() == max;
+        if (!view.more) {
+            view.transactions.push_back(row_of(part, row.n).transaction);
+            view.cursor = {row.at, row.n};
+        }
+    }
+}
+
+}  // namespace causeway::state

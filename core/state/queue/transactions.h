@@ -1,0 +1,48 @@
+// Sending in two phases (INV-one-decision). A prepared transaction has its room in the queue, so a
+// commit is never refused for want of it. Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "core/state/queue/sending.h"
+
+namespace causeway::state {
+
+class Transactions {
+public:
+    Transactions(Context& context, QueueParts& parts, Lanes& lanes, Sending& sending,
+                 Recollections& decisions)
+        : context_(context),
+          parts_(parts),
+          lanes_(lanes),
+          sending_(sending),
+          decisions_(decisions) {}
+
+    mq::Fault prepare(Part& part, const mq::Prepare& command);
+    mq::Fault decide(Part& part, const mq::Decide& command, mq::Answer& answer);
+    void take_checks(Part& part, const mq::TakeChecks& command, mq::Answer& answer);
+
+    // Effect: rolls back those that have timed out, while `budget` is above 0.
+    void pass_time(Part& part, std::int64_t& budget);
+    [[nodiscard]] SetMs next_due(const Part& part);
+
+    void find(const Part& part, std::string_view id, mq::View& view);
+    void list(const Part& part, const mq::Query& query, mq::View& view);
+
+private:
+    // 0: none with this id is prepared.
+    std::uint64_t number_of(const Part& part, std::string_view id);
+    TransactionRow row_of(const Part& part, std::uint64_t number);
+    // Effect: stores the row with the time of its next check-back.
+    void schedule(const Part& part, std::uint64_t number, TransactionRow& row);
+    void end(Part& part, std::uint64_t number, mq::Decision decision);
+
+    Context& context_;
+    QueueParts& parts_;
+    Lanes& lanes_;
+    Sending& sending_;
+    Recollections& decisions_;  // `n` is the mq::Decision
+};
+
+}  // namespace causeway::state

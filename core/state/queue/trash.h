@@ -1,0 +1,32 @@
+// The rows of purged and deleted queues, which nobody finds any more. Steps erase them. Apply
+// thread only.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "core/state/queue/blocks.h"
+
+namespace causeway::state {
+
+class Trash {
+public:
+    Trash(Kv& kv, Blocks& blocks) : kv_(kv), blocks_(blocks) {}
+    void load();
+
+    // `owner` is the storage or the id of a part.
+    void add(std::uint64_t owner);
+    [[nodiscard]] bool empty() const { return owners_.empty(); }
+    void erase_some(std::int64_t budget);
+
+private:
+    // False: rows are left, from `from` on.
+    bool erase_rows(std::uint64_t owner, std::string& from, std::int64_t& budget);
+
+    Kv& kv_;
+    Blocks& blocks_;
+    std::map<std::uint64_t, std::string> owners_;
+};
+
+}  // namespace causeway::state
