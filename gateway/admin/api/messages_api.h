@@ -1,4 +1,4 @@
-// Queues and publishes by HTTP (docs/api.md, "Send", "Publish"). Inside this module; the API's
+// Queues and publishes by HTTP (docs/api.md, "Publish"). Inside this module; the API's
 // loop.
 #pragma once
 
