@@ -1,0 +1,32 @@
+// Message::attributes of a queue message: { string name, string type, string value }. The types are
+// those of SQS: String, Number or Binary, perhaps with a dot and a word of the app's. Pure; any
+// thread.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "core/base/encoding.h"
+
+namespace causeway::mq {
+
+struct Attribute {
+    std::string_view name;
+    std::string_view type;
+    std::string_view value;
+};
+
+inline void append(const Attribute& attribute, std::string& attributes) {
+    ByteWriter out(attributes);
+    out.string(attribute.name);
+    out.string(attribute.type);
+    out.string(attribute.value);
+}
+
+// Takes one off the front; false at the end.
+inline bool next_attribute(ByteReader& in, Attribute& out) {
+    out = Attribute{in.string(), in.string(), in.string()};
+    return !in.failed();
+}
+
+}  // namespace causeway::mq

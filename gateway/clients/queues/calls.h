@@ -1,0 +1,105 @@
+// Commands and reads of queues that are under way from one loop, and what waits for a time.
+//
+// In this whole module, a `done` is called once, unless it was cancelled. It may call into the
+// module again, and its arguments live only during the call. It is not called from inside the
+// function that was given it, unless that says so. Their number is bounded by the callers' own
+// limits. Deterministic; the loop's thread only.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <absl/container/flat_hash_map.h>
+#include <absl/functional/any_invocable.h>
+
+#include "core/message/queue_query.h"
+#include "core/message/submitter.h"
+#include "gateway/clients/queues/message_parts.h"
+
+namespace causeway::queues {
+
+class Calls {
+public:
+    static constexpr std::uint32_t kSlot = ~1U;  // in the tags of its commands
+    using Now = std::function<MonoMs()>;
+    using Done = absl::AnyInvocable<void(const mq::Answer& answer)>;
+    using Seen = absl::AnyInvocable<void(mq::View view)>;
+    using Alarm = std::pair<MonoMs, std::uint64_t>;
+
+    Calls(Submitter& submitter, Now now) : submitter_(submitter), now_(std::move(now)) {}
+
+    [[nodiscard]] GroupId home(std::string_view name) const { return submitter_.home(name); }
+    [[nodiscard]] const std::vector<GroupId>& sets() const { return submitter_.sets(); }
+    [[nodiscard]] MonoMs now() const { return now_(); }
+
+    // Effect: the set performs it. One with messages waits here while the core has no room. Returns
+    // its number for withdraw().
+    std::uint64_t call(GroupId set, const mq::Command& command, Done done);
+    // The same at the home of its name.
+    std::uint64_t call(const mq::Command& command, Done done) {
+        return call(home(command.name), command, std::move(done));
+    }
+    std::uint64_t call_encoded(GroupId set, std::string command, bool waits_for_room, Done done);
+    // Effect: if it still waits for room, it is not performed, and is answered kUnavailable.
+    void withdraw(std::uint64_t call);
+    // In every set, with the numbers summed. The fault is that of any set, though others may have
+    // performed it. It is kNotFound, kNoJob or kNoRewind only if none has.
+    void call_all(const mq::Command& command, Done done);
+    // Each in the set that gave it, with one outcome for each. The answer has a fault only if no
+    // set could look at its receipts.
+    void settle(std::string_view queue, const std::vector<SetReceipt>& receipts, Done done);
+
+    void read(GroupId set, const mq::Query& query, Seen seen);
+    // The views are in the order of sets().
+    void read_all(const mq::Query& query, absl::AnyInvocable<void(std::vector<mq::View>)> seen);
+
+    Alarm after(MonoMs delay_ms, absl::AnyInvocable<void()> task);
+    void cancel(Alarm alarm) { alarms_.erase(alarm); }
+
+    // For the loop's owner: the results with kSlot, and on_room() also for a lost home.
+    void on_result(const CommandTag& tag, ResultCode code, std::string_view detail);
+    void on_result_lost(const CommandTag& tag, bool sent);
+    void on_room();
+    void on_timer();
+    // When on_timer() is wanted; 0: never. Ask at the end of each turn.
+    [[nodiscard]] MonoMs deadline() const {
+        return alarms_.empty() ? 0 : alarms_.begin()->first.first;
+    }
+
+private:
+    struct Call {
+        GroupId set;
+        std::string command;
+        Done done;
+    };
+
+    void submit(std::uint64_t id);
+    void answer(std::uint64_t id, const mq::Answer& answer);
+    void refuse(std::uint64_t id, mq::Fault fault);
+    void refuse_soon(std::uint64_t id, mq::Fault fault);
+    void try_older(std::uint64_t id);
+    void read_next();
+
+    struct Read {
+        GroupId set;
+        std::string key;
+        Seen seen;
+    };
+
+    Submitter& submitter_;
+    Now now_;
+    std::uint64_t last_id_ = 0;
+    absl::flat_hash_map<std::uint64_t, Call> calls_;
+    std::map<GroupId, std::set<std::uint64_t>> held_;
+    std::map<std::uint64_t, Read> reads_;  // that wait for their turn
+    std::size_t reading_ = 0;
+    std::map<Alarm, absl::AnyInvocable<void()>> alarms_;
+};
+
+}  // namespace causeway::queues
