@@ -10,6 +10,7 @@
 #include "core/message/content_fields.h"
 #include "core/raft/stored_fields.h"
 #include "core/state/chunk_fields.h"
+#include "core/state/queue/fields.h"
 #include "core/state/row_fields.h"
 #include "core/wal/record_fields.h"
 #include "test/formats/describer.h"
@@ -111,6 +112,17 @@ std::vector<Table> tables() {
         {"commands.md", "peer items",
          records({row<NumberedPeerItem>("numbered item"), row<PeerItem>("item")})},
         {"state.md", "rows", state_rows()},
+        {"queues.md", "actions", kinds("action", mq::kActionKinds)},
+        {"queues.md", "records",
+         records({row<mq::Command>("command"), row<mq::Answer>("answer"),
+                  row<mq::Held>("held message"), row<mq::Attempt>("attempt"),
+                  row<mq::Query>("query"), row<mq::View>("view")})},
+        {"queues.md", "rows",
+         records({row<state::PartRow>("part"), row<state::JobsRow>("jobs"),
+                  row<state::Stored>("stored message"), row<state::MarksRow>("marks"),
+                  row<state::KeyRow>("key line"), row<state::TransactionRow>("transaction"),
+                  row<state::Recollection>("recollection"), row<state::RecollectionRange>("range"),
+                  row<state::TopicRow>("topic"), row<state::TopicCounts>("topic counts")})},
         {"snapshot.md", "chunk",
          records({row<state::ChunkHead>("head"), row<state::ChunkRecord>("record")})},
         {"snapshot.md", "origin", records({row<raft::SnapshotMeta>("origin")})},

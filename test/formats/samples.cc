@@ -10,6 +10,7 @@
 #include "core/replica/replica.h"
 #include "core/replica/snapshot_install.h"
 #include "core/state/interests.h"
+#include "core/state/queue/model.h"
 #include "core/state/queues.h"
 #include "core/state/rows.h"
 #include "core/state/session.h"
@@ -429,6 +430,79 @@ void add_control(Samples& all) {
     snapshot("control/snapshot_level_2");
 }
 
+template <typename Row>
+void queue_row(Samples& all, const char* name, Row row) {
+    add(all, name, std::move(row), state::RowCodec<Row>::write, state::read_row<Row>);
+}
+
+void add_queues(Samples& all) {
+    const mq::Message message{"body", "key",  "tags", "attributes", "id",     "t",        "c",
+                              300,    kNonce, kTime,  "why",        "source", "attempts", true};
+    const mq::Settings settings{1, 2,  3,  4,    5,     6,      7,        8,
+                                9, 10, 11, true, false, "dead", {1, 300}, "{}"};
+    const mq::TopicSettings topic{{{"s", "q", {"tag"}, {"a.#"}}}, "{}"};
+    const mq::Filter filter{1, 2, kTime, "key", "tag", "why", "source"};
+    const mq::JobOrder order{kNonce, mq::JobOrder::Kind::kRewind, filter, 300, "to", 4, 5, "me"};
+    const mq::Job job{order, mq::Job::State::kTargetFull, kTime, 2, 3, 4, 5, 6};
+    const mq::Counts counts{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18};
+    const mq::Transaction transaction{"t", mq::Decision::kCommitted, kTime, 2, 3, 4, 5, "key"};
+    const auto action = [&](const char* name, mq::Action what) {
+        command(all, name, mq::Command{"q", std::move(what)});
+    };
+    action("queue/define", mq::Define{300, settings});
+    action("queue/delete", mq::Delete{});
+    action("queue/purge", mq::Purge{});
+    action("queue/send", mq::Send{{message, {}}, true});
+    action("queue/receive", mq::Receive{10, 300, {"a", "b"}, "me", false});
+    action("queue/settle",
+           mq::Settle{{{1, 2, mq::Receipt::Action::kRelease, 300, "note"}}, {{"to", message}}});
+    action("queue/prepare", mq::Prepare{"t", {message}});
+    action("queue/decide", mq::Decide{"t", true});
+    action("queue/take_checks", mq::TakeChecks{10});
+    action("queue/start_job", mq::StartJob{order});
+    action("queue/cancel_job", mq::CancelJob{kNonce});
+    action("queue/define_topic", mq::DefineTopic{300, topic});
+    action("queue/delete_topic", mq::DeleteTopic{});
+    action("queue/fan_out", mq::FanOut{{message}});
+    action("queue/defined", mq::Defined{{1, 2, kTime}, settings});
+    action("queue/crowded", mq::Crowded{true});
+    plain(all, "queue/answer",
+          mq::Answer{mq::Fault::kFull,
+                     300,
+                     {{mq::Fault::kNoRewind, true, 2, kNonce}},
+                     "to",
+                     true,
+                     4,
+                     {transaction},
+                     "held"});
+    add(
+        all, "queue/query",
+        mq::Query{mq::Query::Kind::kTopics, "q", "after", {kTime, 2}, 300, filter},
+        [](const mq::Query& query, std::string& out) { out += mq::record_key_of(query); },
+        unwrapped(mq::query_of));
+    plain(all, "queue/view",
+          mq::View{mq::Fault::kNotFound,
+                   kTime,
+                   true,
+                   {1, 2},
+                   {{"q", {1, 2, 3}, settings, counts, 4, {job}}},
+                   {{"t", {1, 2, 3}, topic, 4, 5, 6}},
+                   {transaction},
+                   "held"});
+    queue_row(all, "queue/row_part", state::PartRow{1, 2, 3, kTime, 5, 6, true, counts});
+    queue_row(all, "queue/row_jobs", state::JobsRow{{job}, {1, 2}, 3, 4});
+    queue_row(all, "queue/row_stored", state::Stored{message, 1, 300});
+    queue_row(
+        all, "queue/row_marks",
+        state::MarksRow{{{mq::Standing::kKept, true, false, true, 1, 2, 3, kTime, 5, "me"}, {}}});
+    queue_row(all, "queue/row_key", state::KeyRow{1, 2, 300});
+    queue_row(all, "queue/row_transaction", state::TransactionRow{transaction, kNonce});
+    queue_row(all, "queue/row_recollection", state::Recollection{kTime, 2, kNonce});
+    queue_row(all, "queue/row_range", state::RecollectionRange{1, 2, kTime});
+    queue_row(all, "queue/row_topic", state::TopicRow{{1, 2, kTime}, topic});
+    queue_row(all, "queue/row_topic_counts", state::TopicCounts{1, 2, 3, 300});
+}
+
 }  // namespace
 
 std::vector<Sample> samples() {
@@ -441,6 +515,7 @@ std::vector<Sample> samples() {
     add_raft_frames(all);
     add_frames(all);
     add_control(all);
+    add_queues(all);
     return all;
 }
 
