@@ -159,7 +159,9 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
         Item item = item_of(output, origin);
         item.from_event = context_.from_event;
         const QueueKind kind = queue_kind(output.kind);
-        if (!queues_.has_room(kind, output.target, 1, item.bytes())) {
+        // The copies of a republish may have filled the way to the queue's home since the check.
+        if (!queues_.has_room(kind, output.target, 1, item.bytes()) &&
+            !(origin.checked && queues_.forwards(kind, output.target))) {
             auto& counters = context_.counters();
             ++(kind == QueueKind::kOutbox ? counters.sink_made : counters.queue_made);
             ++(kind == QueueKind::kOutbox ? counters.sink_evicted : counters.queue_evicted);
@@ -204,7 +206,7 @@ ResultCode Publisher::publish(const Publish& command, StreamId stream) {
     }
     const SetMs expires_at =
         command.expiry_s == 0 ? 0 : context_.now() + std::uint64_t{command.expiry_s} * 1000;
-    const Origin origin{command.topic, command.client_id, expires_at};
+    const Origin origin{command.topic, command.client_id, expires_at, true};
     const ResultCode checked = check(command, origin);
     if (checked != ResultCode::kOk) {
         ++context_.counters().publishes_refused;

@@ -62,6 +62,7 @@ private:
         std::string_view topic;
         std::string_view client_id;
         SetMs expires_at = 0;
+        bool checked = false;  // check() has found room for all its outputs
     };
     static Item item_of(const RouteOutput& output, const Origin& origin);
     // kOk, kQuotaExceeded or kInvalid (bytes that are no outputs). The message, unless it goes to

@@ -89,6 +89,7 @@ Block& Blocks::keep(std::uint64_t storage, std::uint64_t last, std::string row) 
     block.sent_at = in.varint();
     while (!in.at_end()) {
         CW_CHECK(RowCodec<Stored>::read(in, block.messages.emplace_back()));
+        block.shared_bytes += block.messages.back().body_bytes;
     }
     block.marks.resize(block.size());
     by_number_[{storage, last}] = std::prev(cache_.end());
@@ -222,6 +223,7 @@ Mark& Blocks::change(const Place& place) {
     if (!place.block.touched) {
         place.block.touched = true;
         touched_.emplace_back(&place.part, &place.block);
+        touched_cost_ += place.block.cost();
         parts_.mark(place.part);
     }
     return place.block.marks[place.index];
@@ -232,9 +234,27 @@ void Blocks::write() {
         write(*part, *block);
     }
     touched_.clear();
+    touched_cost_ = 0;
+    trim();
+}
+
+// By what has changed and not by what is in memory, so that all replicas write alike.
+void Blocks::write_if_large() {
+    constexpr std::int64_t kCostMax = 2048;
+    if (touched_cost_ >= kCostMax) {
+        write();
+    } else {
+        trim();
+    }
+}
+
+void Blocks::trim() {
     const std::size_t sets = context_.layout.others().size() + 1;
-    while (cache_bytes_ > kBlockCacheBytesMin && cache_bytes_ * sets > kBlockCacheBytes) {
-        forget(cache_.front());
+    const std::size_t bytes_max = std::max(kBlockCacheBytesMin, kBlockCacheBytes / sets);
+    for (auto next = cache_.begin(); cache_bytes_ > bytes_max && next != cache_.end();) {
+        if (const Block& block = *next++; !block.touched) {
+            forget(block);
+        }
     }
 }
 

@@ -32,8 +32,9 @@ struct Block : MarksRow {
     std::uint64_t last = 0;  // the numbers of its messages end here, and have no gaps
     SetMs sent_at = 0;
     std::string row;
-    std::vector<Stored> messages;  // with views into `row`
-    Listings listed;               // where the lanes have it; sorted
+    std::vector<Stored> messages;    // with views into `row`
+    Listings listed;                 // where the lanes have it; sorted
+    std::uint64_t shared_bytes = 0;  // of the bodies that are not in `row`
     bool has_marks_row = false;
     bool touched = false;
 
@@ -41,11 +42,11 @@ struct Block : MarksRow {
     [[nodiscard]] std::uint64_t first() const { return last + 1 - size(); }
     // What it costs to look at it, in about the time that one message takes.
     [[nodiscard]] std::int64_t cost() const {
-        return static_cast<std::int64_t>(4 + size() + row.size() / 2048);
+        return static_cast<std::int64_t>(4 + size() + (row.size() + shared_bytes) / 2048);
     }
 };
 
-// One message. Like a Block&, it is valid until Blocks::write().
+// One message. Like a Block&, it is valid until Blocks::write() or write_if_large().
 struct Place {
     Part& part;
     Block& block;
@@ -77,6 +78,8 @@ public:
     Mark& change(const Place& place);
     // Effect: the table and the lanes have all changes, and a block with nothing left is erased.
     void write();
+    // The same, but only once the changed blocks take much memory. For a loop over many.
+    void write_if_large();
 
     // Effect: stores a body for so many Stored records. Returns its id.
     std::uint64_t share_body(std::string_view body, std::uint64_t users);
@@ -92,6 +95,7 @@ private:
     Block* adopt(Part& part, std::uint64_t n);
     void write(Part& part, Block& block);
     void forget(const Block& block);
+    void trim();
 
     Context& context_;
     Items& items_;
@@ -101,6 +105,7 @@ private:
     absl::btree_map<std::pair<std::uint64_t, std::uint64_t>, Cache::iterator> by_number_;
     std::size_t cache_bytes_ = 0;
     std::vector<std::pair<Part*, Block*>> touched_;
+    std::int64_t touched_cost_ = 0;
 };
 
 }  // namespace causeway::state

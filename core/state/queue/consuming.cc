@@ -198,6 +198,7 @@ bool Consuming::check_all(Part& part, const mq::Settle& command, mq::Answer& ans
         if (!CAUSEWAY_BUG(kSendsWithoutReceipt)) {
             note(valid ? check(blocks_.find(part, receipt.n), receipt) : mq::Fault::kInvalid, {});
         }
+        blocks_.write_if_large();
     }
     std::map<std::string_view, Sending::Amount> amounts;
     for (const mq::Addressed& send : command.sends) {
@@ -222,10 +223,7 @@ void Consuming::settle(Part& part, const mq::Settle& command, mq::Answer& answer
             perform(*place, receipt);
         }
         answer.outcomes.push_back({fault});
-        // The receipts may be of as many blocks, which must not all stay in memory.
-        if (answer.outcomes.size() % kBlockMessagesMax == 0) {
-            blocks_.write();
-        }
+        blocks_.write_if_large();
     }
     for (const mq::Addressed& send : command.sends) {
         answer.outcomes.push_back(sending_.put(send.queue, Stored{send.message}));

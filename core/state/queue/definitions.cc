@@ -35,7 +35,7 @@ mq::Fault Definitions::define(std::string_view name, const mq::Define& command,
     if (command.expected != kAnyRevision && command.expected != answer.number) {
         return mq::Fault::kConflict;
     }
-    if (known == nullptr && parts_.all().size() >= mq::kQueuesMax) {
+    if (known == nullptr && !parts_.has_room()) {
         return mq::Fault::kTooMany;
     }
     if (!sending_.can_tell_others()) {

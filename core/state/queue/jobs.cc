@@ -107,6 +107,8 @@ bool Jobs::go_through(Part& part, Block& block, mq::Job& job) {
     const mq::JobOrder& order = job.order;
     const bool rewind = order.kind == JobKind::kRewind;
     for (std::uint64_t n = std::max(block.first(), work.cursor.n + 1); n <= block.last; ++n) {
+        // If it waits here, it need not pass what was erased before this block again.
+        work.cursor = {block.sent_at, n - 1};
         const Place place{part, block, n - block.first()};
         const Mark& mark = place.mark();
         // What is acknowledged while a rewind runs is not what it was ordered for.
@@ -129,7 +131,7 @@ bool Jobs::go_through(Part& part, Block& block, mq::Job& job) {
             }
         }
         job.seen += static_cast<std::uint64_t>(counts);
-        work.cursor = {block.sent_at, n};
+        work.cursor.n = n;
     }
     return true;
 }

@@ -27,6 +27,8 @@ public:
     [[nodiscard]] Part* find(std::string_view name);
     // Effect: it is made if there is none.
     Part& open(std::string_view name);
+    // Whether an app may make one more.
+    [[nodiscard]] bool has_room() const { return by_name_.size() < mq::kQueuesMax; }
     // Only its own rows; those of its messages are for the Trash.
     void erase(Part& part);
     [[nodiscard]] ByName& all() { return by_name_; }

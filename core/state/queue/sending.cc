@@ -16,7 +16,7 @@ std::string_view deduplication_id_of(const mq::Message& message) {
 
 void Sending::load() {
     for (const auto& [name, part] : parts_.all()) {
-        if (part.crowded && context_.layout.owns(name)) {
+        if (part.crowded) {
             crowded_.insert(name);
         }
     }
@@ -57,6 +57,9 @@ bool Sending::has_room(std::string_view queue, bool forwarded, Amount amount) co
 
 mq::Fault Sending::check(std::string_view queue, const mq::Message& message, Amount& before) const {
     const Part* part = parts_.find(queue);
+    if (part == nullptr && !parts_.has_room()) {
+        return mq::Fault::kTooMany;
+    }
     const std::uint32_t bytes_max = part == nullptr ? 0 : part->settings().message_bytes_max;
     if (bytes_max != 0 && parse_body(message.body).payload.size() > bytes_max) {
         return mq::Fault::kTooLarge;
@@ -118,10 +121,16 @@ void Sending::take_forwarded(std::string_view queue, const mq::Send& command) {
     }
     Part& part = parts_.open(queue);
     if (!part.crowded && context_.layout.owns(queue) && !has_room(queue, false, {1, 1})) {
-        part.crowded = true;
-        parts_.mark(part);
-        crowded_.insert(part.name);
+        set_crowded(part, true);
         tell_others({queue, mq::Crowded{true}});
+    }
+}
+
+void Sending::set_crowded(Part& part, bool full) {
+    part.crowded = full;
+    parts_.mark(part);
+    if (full) {
+        crowded_.insert(part.name);
     }
 }
 
@@ -132,9 +141,9 @@ void Sending::end_entry() {
         if (part == nullptr || !part->crowded) {
             return true;
         }
-        if (has_room(name, false, {1 + part->counts.messages / 10, 1 + part->counts.bytes / 10})) {
-            part->crowded = false;
-            parts_.mark(*part);
+        if (context_.layout.owns(name) &&
+            has_room(name, false, {1 + part->counts.messages / 10, 1 + part->counts.bytes / 10})) {
+            set_crowded(*part, false);
             tell_others({name, mq::Crowded{false}});
         }
         return !part->crowded;

@@ -43,6 +43,7 @@ public:
 
     void send(std::string_view queue, const mq::Send& command, mq::Answer& answer);
     void take_forwarded(std::string_view queue, const mq::Send& command);
+    void set_crowded(Part& part, bool full);
     void tell_others(const mq::Command& command);
     [[nodiscard]] bool can_tell_others() const;
     // Effect: tells the other sets of queues that have room again.
@@ -57,7 +58,7 @@ private:
     QueueMessages& messages_;
     Recollections& ids_;
     Peers& peers_;
-    std::set<std::string> crowded_;  // those that are at home here
+    std::set<std::string> crowded_;  // wherever their home is, since the layout may change
 };
 
 }  // namespace causeway::state

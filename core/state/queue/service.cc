@@ -49,10 +49,10 @@ struct QueueService::Wiring {
         } else if constexpr (kIsAnyOf<Action, mq::Delete>) {
             answer.fault = definitions.erase_everywhere(name);
         } else if constexpr (kIsAnyOf<Action, mq::Prepare>) {
-            answer.fault = transactions.prepare(parts.open(name), action);
+            answer.fault = transactions.prepare(name, action);
         } else if constexpr (kIsAnyOf<Action, mq::Decide>) {
             // A rollback may overtake the prepare that would make the queue.
-            Part* part = action.commit ? parts.find(name) : &parts.open(name);
+            Part* part = action.commit || !parts.has_room() ? parts.find(name) : &parts.open(name);
             answer.fault =
                 part == nullptr ? mq::Fault::kNotFound : transactions.decide(*part, action, answer);
         } else if constexpr (kIsAnyOf<Action, mq::DefineTopic>) {
@@ -277,9 +277,7 @@ void QueueService::take_from_peer(std::string_view bytes) {
         w.definitions.store(w.parts.open(command.name), *defined);
     } else if (const auto* crowded = std::get_if<mq::Crowded>(&command.action);
                crowded != nullptr && !w.context.layout.owns(command.name)) {
-        Part& part = w.parts.open(command.name);
-        part.crowded = crowded->full;
-        w.parts.mark(part);
+        w.sending.set_crowded(w.parts.open(command.name), crowded->full);
     } else if (std::holds_alternative<mq::Delete>(command.action)) {
         w.definitions.erase(command.name);
     }

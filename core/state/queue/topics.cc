@@ -12,6 +12,21 @@ namespace {
 
 // A smaller body takes less than the rows by which it would be shared.
 constexpr std::size_t kSharedBodyBytesMin = 64;
+// What one command may take, in comparisons of a word; to store four bytes counts as one. The
+// messages behind that are refused like those for a full queue, and can be sent again.
+constexpr std::uint64_t kFanOutCostMax = 8U << 20;
+
+// At most, to find out whether the subscription wants the message.
+std::uint64_t cost_of_matching(const mq::Subscription& subscription, const mq::Message& message) {
+    const auto words = [](std::string_view key) {
+        return 1 + static_cast<std::uint64_t>(std::count(key.begin(), key.end(), '.'));
+    };
+    std::uint64_t cost = subscription.tags.size() * (1 + message.tags.size() / 8);
+    for (const std::string& key : subscription.binding_keys) {
+        cost += words(key) * (key.find("#.") == std::string::npos ? 1 : words(message.topic));
+    }
+    return cost;
+}
 
 }  // namespace
 
@@ -76,12 +91,13 @@ mq::Fault Topics::fan_out(std::string_view name, const mq::FanOut& command, mq::
     }
     Topic& topic = found->second;
     std::set<std::string_view> refused_keys;  // some of its queues may be ordered
+    std::uint64_t cost = 0;
     for (const mq::Message& message : command.messages) {
         mq::Outcome outcome{mq::Fault::kFull};
         if (const auto first = ids_.find(topic.counts.id, message.deduplication_id)) {
             outcome = {{}, true, first->n, first->uid};
-        } else if (!refused_keys.contains(message.key)) {
-            outcome = fan_out(topic, message, answer.blamed);
+        } else if (cost < kFanOutCostMax && !refused_keys.contains(message.key)) {
+            outcome = fan_out(topic, message, answer.blamed, cost);
         }
         if (outcome.fault == mq::Fault::kFull && !message.key.empty()) {
             refused_keys.insert(message.key);
@@ -93,7 +109,8 @@ mq::Fault Topics::fan_out(std::string_view name, const mq::FanOut& command, mq::
     return mq::Fault::kNone;
 }
 
-mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blamed) {
+mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blamed,
+                            std::uint64_t& cost) {
     if (message.topic.size() > mq::kIdBytesMax) {
         return {mq::Fault::kInvalid};
     }
@@ -101,6 +118,7 @@ mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blam
     std::vector<std::string_view> queues;
     std::uint64_t here = 0;
     for (const mq::Subscription& one : topic.settings.subscriptions) {
+        cost += cost_of_matching(one, message);
         if (!mq::wants(one, message) ||
             std::find(queues.begin(), queues.end(), one.queue) != queues.end()) {
             continue;
@@ -123,7 +141,9 @@ mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blam
         shared.message.body = {};
     }
     for (const std::string_view queue : queues) {
-        sending_.put(queue, sending_.forwards(queue, message) ? Stored{message} : shared);
+        const Stored copy = sending_.forwards(queue, message) ? Stored{message} : shared;
+        cost += copy.message.bytes() / 4;
+        sending_.put(queue, copy);
     }
     ids_.add(topic.counts.id, message.deduplication_id, queues.size(), message.uid);
     ++topic.counts.published;

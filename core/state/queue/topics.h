@@ -30,7 +30,8 @@ public:
     [[nodiscard]] const ByName& all() const { return topics_; }
 
 private:
-    mq::Outcome fan_out(Topic& topic, mq::Message message, std::string& blamed);
+    mq::Outcome fan_out(Topic& topic, mq::Message message, std::string& blamed,
+                        std::uint64_t& cost);
 
     Context& context_;
     Blocks& blocks_;

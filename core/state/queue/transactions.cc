@@ -41,30 +41,33 @@ void Transactions::schedule(const Part& part, std::uint64_t number, TransactionR
     put_row(context_.kv, key_of(Table::kTransaction, part.id, number), row);
 }
 
-mq::Fault Transactions::prepare(Part& part, const mq::Prepare& command) {
+mq::Fault Transactions::prepare(std::string_view queue, const mq::Prepare& command) {
     if (command.transaction.empty() || command.messages.empty()) {
         return mq::Fault::kInvalid;
-    }
-    if (const auto decided = decisions_.find(part.id, command.transaction);
-        decided && !CAUSEWAY_BUG(kForgetDecision)) {
-        return fault_of(*decided);
     }
     TransactionRow row;
     for (const mq::Message& message : command.messages) {
         row.content = hash64(message.body, hash64(message.key, row.content));
     }
-    if (const std::uint64_t known = number_of(part, command.transaction)) {
-        return row_of(part, known).content == row.content ? mq::Fault::kNone : mq::Fault::kConflict;
+    if (const Part* found = parts_.find(queue)) {
+        if (const auto decided = decisions_.find(found->id, command.transaction);
+            decided && !CAUSEWAY_BUG(kForgetDecision)) {
+            return fault_of(*decided);
+        }
+        if (const std::uint64_t known = number_of(*found, command.transaction)) {
+            return row_of(*found, known).content == row.content ? mq::Fault::kNone
+                                                                : mq::Fault::kConflict;
+        }
     }
     Sending::Amount amount;
     std::string messages;
     for (const mq::Message& message : command.messages) {
-        if (const auto fault = sending_.check(part.name, message, amount);
-            fault != mq::Fault::kNone) {
+        if (const auto fault = sending_.check(queue, message, amount); fault != mq::Fault::kNone) {
             return fault;
         }
         RowCodec<Stored>::write(Stored{message}, messages);
     }
+    Part& part = parts_.open(queue);
     row.transaction.id = command.transaction;
     row.transaction.prepared_at = context_.now();
     row.transaction.messages = amount.messages;

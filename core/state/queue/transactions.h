@@ -19,7 +19,7 @@ public:
           sending_(sending),
           decisions_(decisions) {}
 
-    mq::Fault prepare(Part& part, const mq::Prepare& command);
+    mq::Fault prepare(std::string_view queue, const mq::Prepare& command);
     mq::Fault decide(Part& part, const mq::Decide& command, mq::Answer& answer);
     void take_checks(Part& part, const mq::TakeChecks& command, mq::Answer& answer);
 
