@@ -1,5 +1,5 @@
 # The machine under test, a table in memory, and what audits both.
-add_library(state_rig STATIC audit.cc rig.cc sets.cc workload.cc)
+add_library(state_rig STATIC audit.cc queue_audit.cc queue_dice.cc rig.cc sets.cc workload.cc)
 causeway_precompile(state_rig optimized_test)
 target_include_directories(state_rig PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(state_rig PUBLIC core_state GTest::gmock)
@@ -13,4 +13,7 @@ causeway_test(core_state_random_test OPTIMIZED
   DEPS core_state state_rig)
 causeway_test(core_state_peers_test
   SOURCES interests_test.cc peers_test.cc routing_test.cc world_test.cc
+  DEPS core_state state_rig)
+causeway_test(core_state_queue_test
+  SOURCES queue_model.cc queue_model_test.cc queue_operations_test.cc queue_storage_test.cc
   DEPS core_state state_rig)

@@ -9,6 +9,7 @@
 #include "core/state/item.h"
 #include "core/state/tables.h"
 #include "core/state/work.h"
+#include "test/core/state/queue_audit.h"
 
 namespace causeway::state {
 namespace {
@@ -34,11 +35,14 @@ void scan_table(Kv& kv, Table table, Kv::Visitor visitor) {
     kv.scan(prefix, after_prefix(prefix), visitor);
 }
 
-Found read_tables(Kv& kv) {
+Found read_tables(Kv& kv, const std::set<std::uint64_t>& trash) {
     Found found;
     scan_table(kv, Table::kItem, [&](std::string_view key, std::string_view value) {
         ByteReader reader(key.substr(1));
         const std::uint64_t queue = reader.key_u64();
+        if (trash.contains(queue)) {
+            return true;
+        }
         const std::uint64_t n = reader.key_u64();
         Item item;
         found.damaged += decode(value, item) ? 0 : 1;
@@ -54,6 +58,9 @@ Found read_tables(Kv& kv) {
     scan_table(kv, Table::kDue, [&](std::string_view key, std::string_view) {
         ByteReader reader(key.substr(1));
         const std::uint64_t queue = reader.key_u64();
+        if (trash.contains(queue)) {
+            return true;
+        }
         reader.key_u64();
         ++found.by_queue[queue].due;
         found.damaged += found.due_items.contains({queue, reader.key_u64()}) ? 0 : 1;
@@ -108,7 +115,8 @@ private:
 }  // namespace
 
 std::string audit(Kv& kv, const Machine& machine) {
-    const Found found = read_tables(kv);
+    const QueueTables blocks = audit_queues(kv);
+    const Found found = read_tables(kv, blocks.trash);
     const Statistics all = machine.statistics();
     const Counters& c = all.counters;
     Report report;
@@ -148,10 +156,10 @@ std::string audit(Kv& kv, const Machine& machine) {
                  c.peer_made);
     report.equal("items of other sets", c.peer_done + c.peer_expired + c.peer_invalid,
                  c.peer_accepted);
-    report.equal("item records", items,
+    report.equal("item records", items + blocks.messages,
                  queued + owed + all.inbox_messages + (c.self_made - c.self_done) + for_peers);
-    report.equal("due records", due, leased);
-    report.equal("items that are due", found.due_items.size(), leased);
+    report.equal("due records", due + blocks.hidden, leased);
+    report.equal("items that are due", found.due_items.size() + blocks.hidden, leased);
     report.equal("body records", found.bodies.size(), all.bodies);
     report.equal("retained records", found.retained, all.retained_messages);
     if (found.bodies != found.referenced) {
@@ -159,7 +167,7 @@ std::string audit(Kv& kv, const Machine& machine) {
                      found.referenced.size());
         report.equal("bodies are the ones referenced", 0, 1);
     }
-    return report.text();
+    return blocks.faults + report.text();
 }
 
 }  // namespace causeway::state

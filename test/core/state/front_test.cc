@@ -17,11 +17,11 @@ constexpr int kMany = 5'000;
 // Each of these few rows may be passed by this or that command.
 constexpr std::uint64_t kFew = 300;
 
-class Front : public ::testing::Test {
+class Front : public ::testing::TestWithParam<std::uint32_t> {
 protected:
     Front() { limits(StateLimits{}); }
     void limits(StateLimits limits) {
-        limits.level = kLevel;
+        limits.level = GetParam();
         rig.limits(limits);
     }
     void send(int count, std::uint32_t delay_s = 0) {
@@ -59,8 +59,12 @@ protected:
 
     Rig rig{Rig::Mode::kLive};
 };
+INSTANTIATE_TEST_SUITE_P(Levels, Front, ::testing::Values(kLevel));
+// Queues lie in items at one level, and in blocks at the other.
+class QueueFront : public Front {};
+INSTANTIATE_TEST_SUITE_P(Levels, QueueFront, ::testing::Values(2U, kLevel));
 
-TEST_F(Front, OfAQueueIsFoundAtOnceAfterManyAcknowledgements) {
+TEST_P(QueueFront, OfAQueueIsFoundAtOnceAfterManyAcknowledgements) {
     send(kMany);
     while (consume() != 0) {
         rig.pass_ms(10);
@@ -76,7 +80,7 @@ TEST_F(Front, OfAQueueIsFoundAtOnceAfterManyAcknowledgements) {
 
 // Leases of ten minutes end behind those of thirty seconds: the dead rows of the former lie between
 // the latter and what comes next.
-TEST_F(Front, IsFoundAmongLeasesOfDifferentLengths) {
+TEST_P(QueueFront, IsFoundAmongLeasesOfDifferentLengths) {
     send(10, 3600);
     send(kMany);
     while (consume(600) != 0) {
@@ -98,7 +102,7 @@ TEST_F(Front, IsFoundAmongLeasesOfDifferentLengths) {
     EXPECT_LE(rig.passed(), kFew);
 }
 
-TEST_F(Front, OfManyLeasesIsReadInParts) {
+TEST_P(QueueFront, OfManyLeasesIsReadInParts) {
     send(kMany);
     std::size_t held = 0;
     while (const std::size_t got = receive(250, 30).size()) {
@@ -115,7 +119,7 @@ TEST_F(Front, OfManyLeasesIsReadInParts) {
     EXPECT_LE(rig.passed(), 4 * kMany);
 }
 
-TEST_F(Front, OfAQueueWithRetention) {
+TEST_P(QueueFront, OfAQueueWithRetention) {
     QueueDeclare declare;
     declare.queue = "q";
     declare.retention_s = 10;
@@ -135,7 +139,7 @@ TEST_F(Front, OfAQueueWithRetention) {
 }
 
 // A dispatcher looks at its outbox from the front now and then.
-TEST_F(Front, OfAnOutbox) {
+TEST_P(Front, OfAnOutbox) {
     RouteOutput output;
     output.kind = RouteKind::kSink;
     output.target = "hook";
@@ -159,7 +163,7 @@ TEST_F(Front, OfAnOutbox) {
 }
 
 // A session that has consumed much and leaves or ends while something waits.
-TEST_F(Front, OfAnInboxInASharedSubscription) {
+TEST_P(Front, OfAnInboxInASharedSubscription) {
     const StreamId s = rig.hello(1);
     std::uint64_t epoch = rig.open(s, "c", 1);
     rig.subscribe(s, epoch, "$share/g/t", 1);
@@ -186,7 +190,7 @@ TEST_F(Front, OfAnInboxInASharedSubscription) {
 
 // One message is not acknowledged, thousands behind it were dropped: each connection begins with
 // the one and goes on behind the others.
-TEST_F(Front, OfAnInboxBehindWhatWasDropped) {
+TEST_P(Front, OfAnInboxBehindWhatWasDropped) {
     StateLimits few;
     few.inbox_messages_max = 10;
     limits(few);

@@ -1,6 +1,7 @@
 // Operator queues and outboxes: leases, visibility, receipts, delay, dead letters, retention,
-// quotas.
+// quotas. The four commands of every level, with items and with blocks.
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <gmock/gmock.h>
@@ -25,8 +26,16 @@ struct Got {
     SetMs visible_at = 0;
 };
 
-class QueueTest : public StateTest {
+class QueueTest : public ::testing::TestWithParam<std::tuple<Rig::Mode, std::uint32_t>> {
 protected:
+    QueueTest() {
+        StateLimits limits;
+        limits.level = std::get<1>(GetParam());
+        rig.limits(limits);
+    }
+
+    Rig rig{std::get<0>(GetParam())};
+    const bool in_blocks = std::get<1>(GetParam()) >= kLevelOfQueues;
     std::uint64_t due_in = 0;  // ms
 
     void declare(QueueDeclare command = {}) {
@@ -67,12 +76,24 @@ protected:
     }
 };
 
-CAUSEWAY_STATE_TESTS_OF(OperatorQueue, QueueTest);
-CAUSEWAY_STATE_TESTS_OF(Lease, QueueTest);
-CAUSEWAY_STATE_TESTS_OF(Delay, QueueTest);
-CAUSEWAY_STATE_TESTS_OF(DeadLetter, QueueTest);
-CAUSEWAY_STATE_TESTS_OF(Retention, QueueTest);
-CAUSEWAY_STATE_TESTS_OF(OutboxQueue, QueueTest);
+std::string mode_and_level(const ::testing::TestParamInfo<QueueTest::ParamType>& info) {
+    return mode_name({std::get<0>(info.param), 0}) + std::to_string(std::get<1>(info.param));
+}
+
+#define CAUSEWAY_QUEUE_TESTS(Suite)                                                     \
+    class Suite : public QueueTest {};                                                  \
+    INSTANTIATE_TEST_SUITE_P(                                                           \
+        Modes, Suite,                                                                   \
+        ::testing::Combine(::testing::Values(Rig::Mode::kLive, Rig::Mode::kRestarting), \
+                           ::testing::Values(2U, kLevel)),                              \
+        mode_and_level)
+
+CAUSEWAY_QUEUE_TESTS(OperatorQueue);
+CAUSEWAY_QUEUE_TESTS(Lease);
+CAUSEWAY_QUEUE_TESTS(Delay);
+CAUSEWAY_QUEUE_TESTS(DeadLetter);
+CAUSEWAY_QUEUE_TESTS(Retention);
+CAUSEWAY_QUEUE_TESTS(OutboxQueue);
 
 TEST_P(OperatorQueue, IsFirstInFirstOut) {
     send("1");
@@ -160,7 +181,7 @@ TEST_P(Lease, HidesUntilTheVisibilityTimeoutAndComesBackFirst) {
     EXPECT_EQ(again[0].receive_count, 2U);
 }
 
-TEST_P(Lease, RedeliveriesComeInTheOrderTheyBecameVisible) {
+TEST_P(Lease, RedeliveriesComeInTheOrderTheyBecameVisibleOrWereSent) {
     for (const char* body : {"1", "2", "3", "4"}) {
         send(body);
     }
@@ -168,7 +189,8 @@ TEST_P(Lease, RedeliveriesComeInTheOrderTheyBecameVisible) {
     receive(1, 10);
     receive(2, 20);
     rig.pass_ms(30'000);
-    EXPECT_THAT(bodies(receive(9)), ElementsAre("2", "3", "4", "1"));
+    EXPECT_THAT(bodies(receive(9)),
+                in_blocks ? ElementsAre("1", "2", "3", "4") : ElementsAre("2", "3", "4", "1"));
 }
 
 TEST_P(Lease, OnlyTheReceiptOfTheLatestLeaseAcknowledges) {
@@ -237,7 +259,7 @@ TEST_P(DeadLetter, AMessageReceivedTooOftenMovesAway) {
         rig.pass_ms(1000);
     }
     EXPECT_THAT(receive(1), IsEmpty());
-    EXPECT_THAT(rig.out().ready_queues, ElementsAre("dead"));
+    EXPECT_THAT(rig.out().ready_queues, ::testing::Contains("dead"));
     EXPECT_EQ(rig.counters().queue_dead_lettered, 1U);
     const auto dead = receive(9, 0, "dead");
     ASSERT_THAT(bodies(dead), ElementsAre("poison"));
@@ -267,8 +289,8 @@ TEST_P(DeadLetter, WithoutOrWithAFullOneTheMessageIsCounted) {
     receive(1);
     rig.pass_ms(1000);
     EXPECT_THAT(receive(1), IsEmpty());
-    EXPECT_EQ(rig.counters().queue_dead_lettered, 2U);
-    EXPECT_EQ(rig.counters().queue_evicted, 1U);
+    EXPECT_EQ(rig.counters().queue_dead_lettered, in_blocks ? 1U : 2U) << "in a block it waits";
+    EXPECT_EQ(rig.counters().queue_evicted, in_blocks ? 0U : 1U);
 }
 
 TEST_P(Retention, EndsAMessageAfterItsTime) {
@@ -311,17 +333,18 @@ TEST_P(Retention, ManyEndInSlices) {
     declared.retention_s = 1;
     declare(declared);
     std::vector<std::string> commands;
-    for (int i = 0; i < 600; ++i) {
+    const unsigned count = in_blocks ? 2400 : 600;
+    for (unsigned i = 0; i < count; ++i) {
         commands.push_back(rig.numbered(0, QueueSend{"q", "", "x", i % 2 == 0 ? 0U : 50U}));
     }
     rig.entry(commands);
     rig.pass_s(1);
     EXPECT_GT(rig.counters().queue_expired, 0U);
-    EXPECT_LE(rig.counters().queue_expired, 256U);
+    EXPECT_LE(rig.counters().queue_expired, in_blocks ? 2048U : 256U);
     for (int i = 0; i < 5; ++i) {
         rig.step();
     }
-    EXPECT_EQ(rig.counters().queue_expired, 600U);
+    EXPECT_EQ(rig.counters().queue_expired, count);
 }
 
 TEST_P(OutboxQueue, IsReadInOrderAndEmptiedByTheRunner) {

@@ -96,6 +96,9 @@ public:
     sim::MemoryKv& kv() { return kv_; }
     // Rows that were erased and that the store passed over since the last call.
     std::uint64_t passed() { return counted_.take_passed(); }
+    // Rows that were put or erased, and bytes of values that were read, since the last call.
+    std::uint64_t written() { return counted_.take_written(); }
+    std::uint64_t read_bytes() { return counted_.take_read_bytes(); }
     void apply(const SharedBytes& entry);
     void restart();
 

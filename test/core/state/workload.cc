@@ -14,6 +14,8 @@ const std::vector<std::string> kTopics = {"t", "t/1", "t/2", "u/1/x", "$x/y"};
 const std::vector<std::string> kFilters = {"t", "t/+", "t/#", "#", "+/1/x", "$x/#", "u/1/x"};
 const std::vector<std::string> kQueues = {"q", "r"};
 constexpr std::size_t kKeptMax = 64;
+// Its commands of queue_command.h have this number, plus the index of their queue.
+constexpr std::uint64_t kQueueSeq = 5000;
 
 template <typename T>
 void keep(std::vector<T>& all, T value) {
@@ -230,6 +232,23 @@ void Workload::queue_ack(std::string& out) {
     encode(header(any_stream()), command, out);
 }
 
+void Workload::queue_command(std::string& out) {
+    const mq::Command command = dice_.command();
+    encode(CommandHeader{{}, 0, kQueueSeq + (command.name == kQueues[0] ? 0 : 1)}, command, out);
+}
+
+std::string Workload::queue_item() {
+    mq::Command command = dice_.command();
+    if (std::holds_alternative<mq::Receive>(command.action)) {
+        command.action = mq::Defined{{}, dice_.settings(command.name)};
+    } else if (std::holds_alternative<mq::Settle>(command.action)) {
+        command.action = mq::Crowded{random_.chance(1, 2)};
+    }
+    std::string bytes;
+    encode(command, bytes);
+    return bytes;
+}
+
 void Workload::outbox_done(std::string& out) {
     const std::string sink(any(kQueues));
     const auto owed = machine_->read_outbox(sink, 0, 100);
@@ -266,7 +285,7 @@ void Workload::refused(std::string& out) {
 
 void Workload::limits(std::string& out) {
     StateLimits command;
-    command.level = random_.chance(1, 4) ? 0 : kLevel;
+    command.level = random_.chance(1, 4) ? 0 : random_.chance(1, 3) ? 2 : kLevel;
     if (!large_) {
         command.sessions_max = 4 + random_.below(4);
         command.subscriptions_per_session_max = 2 + random_.below(4);
@@ -308,6 +327,12 @@ void Workload::peer_items(std::string& out) {
         item.retain_only = random_.chance(1, 6);
         item.filter = any(kFilters);
         item.session = 1 + random_.below(30);
+        std::string of_queue;
+        if (random_.chance(1, machine_->limits().level < kLevelOfQueues ? 200 : 4)) {
+            of_queue = queue_item();
+            item.kind = PeerItemKind::kQueue;
+            item.body = of_queue;
+        }
         std::string bytes;
         encode(item, bytes);
         append_peer_item(given, random_.chance(1, 40) ? "\x55" : bytes, items);
@@ -398,12 +423,21 @@ std::string Workload::entry(Machine& machine) {
     }
     for (std::uint64_t i = random_.below(8); i != 0; --i) {
         append_frame(command(), bytes);
+        if (random_.chance(1, 2)) {
+            std::string of_queue;
+            queue_command(of_queue);
+            append_frame(of_queue, bytes);
+        }
     }
     return bytes;
 }
 
 void Workload::observe(const Outputs& outputs) {
     for (const CommandResult& result : outputs.leader) {
+        if (mq::Answer answer; result.seq >= kQueueSeq && decode(result.detail, answer)) {
+            dice_.learn(kQueues[result.seq % 2], answer.messages);
+            continue;
+        }
         // Whatever it was, some of them are stream ids.
         const auto id = static_cast<StreamId>(ByteReader(result.detail).varint());
         const bool is_new = std::find(streams_.begin(), streams_.end(), id) == streams_.end();

@@ -14,6 +14,7 @@
 #include "core/base/random.h"
 #include "core/message/command.h"
 #include "core/state/machine.h"
+#include "test/core/state/queue_dice.h"
 
 namespace causeway::state {
 
@@ -59,6 +60,8 @@ private:
     void send(std::string& out);
     void receive(std::string& out);
     void queue_ack(std::string& out);
+    void queue_command(std::string& out);
+    std::string queue_item();
     void outbox_done(std::string& out);
     void self_publish(std::string& out);
     void record(std::string& out);
@@ -70,6 +73,7 @@ private:
     void burst(std::string& entry);
 
     Random random_;
+    QueueDice dice_{random_};
     Machine* machine_ = nullptr;
     SetMs now_ = 1'000'000;
     bool large_ = false;   // limits and bursts beyond the slices of long work
