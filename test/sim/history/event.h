@@ -16,6 +16,8 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include "test/sim/history/queue_operation.h"
+
 namespace causeway::sim {
 
 // A client id, a topic or a filter, interned.
@@ -88,6 +90,7 @@ struct History {
     Names names;
     std::vector<Event> events;
     std::vector<Operation> operations;
+    std::vector<QueueOperation> queue_operations;
 };
 
 }  // namespace causeway::sim

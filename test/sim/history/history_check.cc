@@ -2,6 +2,7 @@
 // Exit status 0: every promise was kept; 1: not, and standard output says which; 2: bad input.
 //   --gap-ms N  also fail when somebody waited longer than N ms without any acknowledgement
 //   --owed N    also fail when fewer than N deliveries were owed: then the run tested nothing
+#include <algorithm>
 #include <charconv>
 #include <cinttypes>
 #include <cstdio>
@@ -14,6 +15,7 @@
 #include "test/sim/history/availability.h"
 #include "test/sim/history/delivery_check.h"
 #include "test/sim/history/json_lines.h"
+#include "test/sim/history/queue_check.h"
 #include "test/sim/history/register_check.h"
 
 namespace causeway::sim {
@@ -79,6 +81,17 @@ bool show_registers(const History& history) {
     return report.ok();
 }
 
+bool show_queues(const History& history) {
+    const auto& all = history.queue_operations;
+    std::printf("queues: operations %zu, done %td\n", all.size(),
+                std::count_if(all.begin(), all.end(), [](const auto& op) { return op.done(); }));
+    const std::vector<std::string> violations = check_queues(all);
+    for (const std::string& text : violations) {
+        std::printf("FAIL queue %s\n", text.c_str());
+    }
+    return violations.empty();
+}
+
 bool show_availability(const History& history, std::uint64_t gap_ms_max) {
     const Availability a = availability(history);
     std::printf("availability: %" PRIu64 " of %" PRIu64 " seconds, longest wait %" PRIu64
@@ -112,8 +125,9 @@ int run(int count, char** words) {
     }
     const bool deliveries = show_deliveries(*history, arguments->owed_min);
     const bool registers = show_registers(*history);
+    const bool queues = show_queues(*history);
     const bool served = show_availability(*history, arguments->gap_ms_max);
-    return deliveries && registers && served ? 0 : 1;
+    return deliveries && registers && queues && served ? 0 : 1;
 }
 
 }  // namespace

@@ -35,6 +35,61 @@ struct Line {
     Operation operation;
 };
 
+template <typename Value>
+bool read_value(const simdjson::dom::element& value, Value& into) {
+    return value.get(into) == simdjson::SUCCESS;
+}
+
+bool read_value(const simdjson::dom::element& value, std::string& into) {
+    std::string_view text;
+    const bool good = read_value(value, text);
+    into = text;
+    return good;
+}
+
+bool read_value(const simdjson::dom::element& value, std::vector<std::string>& into) {
+    simdjson::dom::array all;
+    if (!read_value(value, all)) {
+        return false;
+    }
+    for (const simdjson::dom::element one : all) {
+        if (!read_value(one, into.emplace_back())) {
+            return false;
+        }
+    }
+    return true;
+}
+
+const char* read_queue_operation(const simdjson::dom::object& object, QueueOperation& op) {
+    const auto field = [&](std::string_view key, auto& into) {
+        simdjson::dom::element value;
+        return object[key].get(value) != simdjson::SUCCESS || read_value(value, into);
+    };
+    const auto word = [&]<typename Enum>(std::string_view key, const auto& names, Enum& into) {
+        std::string_view text;
+        field(key, text);
+        const auto* found = std::find(names.begin(), names.end(), text);
+        into = static_cast<Enum>(found - names.begin());
+        return found != names.end();
+    };
+    if (!word("op", kQueueKindNames, op.kind) || !word("outcome", kQueueOutcomeNames, op.outcome)) {
+        return "has no known \"op\" and \"outcome\"";
+    }
+    const bool good = field("call", op.call_us) && field("return", op.return_us) &&
+                      field("request", op.request) && field("id", op.id) && field("set", op.set) &&
+                      field("n", op.n) && field("lease", op.lease) && field("uid", op.uid) &&
+                      field("count", op.count) && field("attempts", op.attempts) &&
+                      field("seconds", op.seconds) && field("at_ms", op.at_ms) &&
+                      field("sent_ms", op.sent_ms) && field("revision", op.revision) &&
+                      field("expected", op.expected) && field("duplicate", op.duplicate) &&
+                      field("ordered", op.ordered) && field("runs", op.runs) &&
+                      field("queue", op.queue) && field("key", op.key) &&
+                      field("route", op.route) && field("consumer", op.consumer) &&
+                      field("transaction", op.transaction) && field("source", op.source) &&
+                      field("target", op.target) && field("tags", op.tags);
+    return good ? nullptr : "has a field of the wrong type";
+}
+
 class Reader {
 public:
     // Nullptr: added to the history. Else what is wrong.
@@ -44,6 +99,9 @@ public:
             return "is not a JSON object";
         }
         Line line;
+        if (object["e"].get(line.kind) == simdjson::SUCCESS && line.kind == "queue") {
+            return read_queue_operation(object, history.queue_operations.emplace_back());
+        }
         for (const auto field : object) {
             if (const char* wrong = take(field.key, field.value, line, history)) {
                 return wrong;
@@ -168,6 +226,8 @@ Result<History> read_json_lines(std::string_view text) {
     }
     std::stable_sort(history.events.begin(), history.events.end(),
                      [](const Event& a, const Event& b) { return a.at_us < b.at_us; });
+    std::stable_sort(history.queue_operations.begin(), history.queue_operations.end(),
+                     [](const auto& a, const auto& b) { return a.request < b.request; });
     return history;
 }
 
