@@ -5,6 +5,10 @@ set(simulator app.cc checker.cc device.cc device_packets.cc faults.cc gateway.cc
     ../history/delivery_check.cc ../history/register_check.cc)
 # One compilation: most of its time goes into headers.
 set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
+set(apps queue_apps.cc queue_requests.cc)
+set_source_files_properties(${apps} PROPERTIES UNITY_GROUP apps)
+set(judge ../history/queue_check.cc ../history/queue_lease_check.cc ../history/queue_ledger.cc)
+set_source_files_properties(${judge} PROPERTIES UNITY_GROUP judge)
 
 # The product once more, optimized and without sanitizers (docs/decisions/0014). Only what the
 # simulation needs: neither sockets, threads, RocksDB nor protobuf. A module is one compilation.
@@ -12,19 +16,26 @@ set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
 set(permissions acl.cc device_key.cc topic_template.cc)
 set(product)
 foreach(module core_base core_message core_raft core_state core_wal core_replica cluster_wire
-        cluster_control cluster_placement cluster_node gateway_mqtt gateway_session)
+        cluster_control cluster_placement cluster_node gateway_mqtt gateway_queues gateway_session)
   get_target_property(sources ${module} SOURCES)
   get_target_property(folder ${module} SOURCE_DIR)
-  list(FILTER sources INCLUDE REGEX "^[a-z_0-9]+\\.cc$")
+  list(FILTER sources INCLUDE REGEX "^(queue/)?[a-z_0-9]+\\.cc$")
   list(FILTER sources EXCLUDE REGEX
        "^(posix_disk|write_behind_disk|apply_thread|hello|gateway_link|identity|node|runtime[a-z_]*|backup_[a-z]*|join)\\.cc$")
+  if(module STREQUAL gateway_queues)
+    set(sources calls.cc older_level.cc polls.cc)
+  endif()
   list(TRANSFORM sources PREPEND ${folder}/)
   set_source_files_properties(${sources} PROPERTIES UNITY_GROUP ${module})
   list(APPEND product ${sources})
+  list(FILTER sources INCLUDE REGEX "/state/queue/")
+  if(sources)
+    set_source_files_properties(${sources} PROPERTIES UNITY_GROUP core_state_queue)
+  endif()
 endforeach()
 # What a session may; the rest of gateway/clients/auth is of no use here.
 list(TRANSFORM permissions PREPEND ${PROJECT_SOURCE_DIR}/gateway/clients/auth/)
-add_library(sim_fast STATIC ${product} ${permissions} ${simulator})
+add_library(sim_fast STATIC ${product} ${permissions} ${simulator} ${apps} ${judge})
 set_target_properties(sim_fast PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 target_include_directories(sim_fast PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_definitions(sim_fast PUBLIC CAUSEWAY_SEEDED_BUGS=1)
@@ -39,23 +50,27 @@ target_link_libraries(cluster_sim PRIVATE sim_fast)
 add_test(NAME cluster_sim_first COMMAND cluster_sim --seeds 400)
 add_test(NAME cluster_sim_second COMMAND cluster_sim --first 401 --seeds 400)
 add_test(NAME cluster_sim_light COMMAND cluster_sim --light --seeds 2000)
-set_tests_properties(cluster_sim_first cluster_sim_second cluster_sim_light PROPERTIES TIMEOUT 900)
+add_test(NAME cluster_sim_queues COMMAND cluster_sim --queues --seeds 200)
+set_tests_properties(cluster_sim_first cluster_sim_second cluster_sim_light cluster_sim_queues
+  PROPERTIES TIMEOUT 900)
 
 # A seed is the whole run: its trace is the same each time.
 add_test(NAME cluster_sim_replays COMMAND bash -c
-  "trace() { $0 --seed $1 --trace | grep -v ' runs, '; }; \
-   for seed in 3 9 27; do \
+  "trace() { $0 --seed $* --trace | grep -v ' runs, '; }; \
+   for seed in 3 9 27 '5 --queues'; do \
      once=$(trace $seed); \
      [ $(wc -l <<< \"$once\") -gt 500 ] && [ \"$once\" = \"$(trace $seed)\" ] || exit 1; \
    done"
   $<TARGET_FILE:cluster_sim>)
 
 # The same under the sanitizers, a few.
-add_executable(cluster_sim_sanitized cluster_sim.cc ${simulator})
+add_executable(cluster_sim_sanitized cluster_sim.cc ${simulator} ${apps} ${judge})
 set_target_properties(cluster_sim_sanitized PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 target_include_directories(cluster_sim_sanitized PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(cluster_sim_sanitized PRIVATE cluster_node gateway_session gateway_mqtt absl::strings)
+target_link_libraries(cluster_sim_sanitized PRIVATE cluster_node gateway_session gateway_mqtt gateway_queues
+  absl::strings)
 add_test(NAME cluster_sim_sanitized COMMAND cluster_sim_sanitized --seeds 20)
+add_test(NAME cluster_sim_sanitized_queues COMMAND cluster_sim_sanitized --queues --seeds 4)
 
 # The test of the tests: each bug of core/base/seeded_bug.h that is planted for it must be found, and by
 # the check that is there for it.
@@ -69,4 +84,8 @@ foreach(bug answer_without_commit node_number_used_again remove_node_that_votes
         leave_before_arrival promote_empty_learner hear_emptied_disk
         stand_with_old_rules level_before_marks state_only_from_leader)
   add_test(NAME cluster_sim_${bug} COMMAND cluster_sim --light --bug ${bug} --seeds 2000)
+endforeach()
+foreach(bug any_lease_acknowledges forget_deduplication key_freed_by_retry sends_without_receipt
+        forget_decision fan_out_in_part redrive_into_full rewind_for_everybody)
+  add_test(NAME cluster_sim_${bug} COMMAND cluster_sim --queues --bug ${bug} --seeds 300)
 endforeach()

@@ -1,6 +1,6 @@
 // cluster_sim --seeds N [--first S]: N runs; cluster_sim --seed S [--trace]: one, told line by
-// line. --light chooses the light workload. Every failing seed is listed, also one that ends its
-// process; the first is run again, and the last lines of its trace are printed.
+// line. --light and --queues choose other workloads. Every failing seed is listed, also one that
+// ends its process; the first is run again, and the last lines of its trace are printed.
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -32,8 +32,8 @@ bool hunting = false;  // a planted bug: it must be found
 
 #if defined(CAUSEWAY_SEEDED_BUGS)
 using causeway::SeededBug;
-// What finds a bug: the beginning of the failure, one of several. Another failure is none of its
-// findings.
+// What finds a bug: the beginning of a line of the failure, one of several. Another failure is none
+// of its findings.
 constexpr struct {
     const char* name;
     SeededBug bug;
@@ -69,6 +69,16 @@ constexpr struct {
     {"stand_with_old_rules", SeededBug::kStandWithOldRules, {"INV-active-rules"}},
     {"level_before_marks", SeededBug::kLevelBeforeMarks, {"INV-marks-first"}},
     {"state_only_from_leader", SeededBug::kStateOnlyFromLeader, {"INV-members-meet"}},
+    {"any_lease_acknowledges",
+     SeededBug::kAnyLeaseAcknowledges,
+     {"queue receipt", "queue early", "queue order"}},
+    {"forget_deduplication", SeededBug::kForgetDeduplication, {"queue twice"}},
+    {"key_freed_by_retry", SeededBug::kKeyFreedByRetry, {"queue order"}},
+    {"sends_without_receipt", SeededBug::kSendsWithoutReceipt, {"queue phantom"}},
+    {"forget_decision", SeededBug::kForgetDecision, {"queue transaction"}},
+    {"fan_out_in_part", SeededBug::kFanOutInPart, {"queue lost"}},
+    {"redrive_into_full", SeededBug::kRedriveIntoFull, {"queue lost"}},
+    {"rewind_for_everybody", SeededBug::kRewindForEverybody, {"queue returned"}},
 };
 
 bool plant(const std::string& name) {
@@ -86,7 +96,8 @@ bool is_finding(const std::string& failure) {
     for (const auto& known : kBugs) {
         for (const std::string_view finding : known.findings) {
             if (known.bug == causeway::seeded_bug && !finding.empty() &&
-                failure.starts_with(finding)) {
+                (failure.starts_with(finding) ||
+                 failure.find("\n" + std::string(finding)) != std::string::npos)) {
                 return true;
             }
         }
@@ -115,8 +126,8 @@ bool parse(int argc, char** argv, Arguments& out) {
             out.lines = 10'000'000;
             continue;
         }
-        if (name == "--light") {
-            out.workload = Workload::kLight;
+        if (name == "--light" || name == "--queues") {
+            out.workload = name == "--light" ? Workload::kLight : Workload::kQueues;
             continue;
         }
         if (++i == argc) {
@@ -180,8 +191,9 @@ std::string run_seed(const Arguments& arguments, Progress& progress) {
     if (++progress.failed == 1 && !hunting && !arguments.trace) {
         options.trace_lines = arguments.lines;
         print_trace(run_cluster(options));
+        constexpr std::array kSwitches{"", " --light", " --queues"};
         std::printf("again: cluster_sim%s --seed %llu --trace\n",
-                    arguments.workload == Workload::kLight ? " --light" : "", progress.seed);
+                    kSwitches.at(static_cast<std::size_t>(arguments.workload)), progress.seed);
     }
     return result.failure;
 }
@@ -248,8 +260,9 @@ int main(int argc, char** argv) {
     Arguments arguments;
     if (!parse(argc, argv, arguments)) {
         std::fputs(
-            "usage: cluster_sim [--light] [--bug NAME] [--seeds N] [--first S] [--seconds T]\n"
-            "       cluster_sim [--light] --seed S [--trace]\n",
+            "usage: cluster_sim [--light|--queues] [--bug NAME] [--seeds N] [--first S] [--seconds "
+            "T]\n"
+            "       cluster_sim [--light|--queues] --seed S [--trace]\n",
             stderr);
         return 2;
     }

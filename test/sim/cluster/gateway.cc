@@ -49,12 +49,22 @@ void SimGateway::tick() {
         }
     }
     streams_.on_tick(now);
+    calls_.on_timer();
     flush();
 }
 
 void SimGateway::take(std::vector<node::ToLoop>& messages) {
     streams_.take(messages, host_.now_ms());
     flush();
+}
+
+void SimGateway::queues_ready(std::vector<std::string> queues) {
+    if (polls_.waiters()->load() != 0) {
+        host_.soon(world_.delay(20, 2 * kMs), [this, queues = std::move(queues)] {
+            polls_.wake(queues);
+            flush();
+        });
+    }
 }
 
 void SimGateway::die(bool silent) {
@@ -279,6 +289,10 @@ void SimGateway::release_if_done(Connection& connection) {
 // --- SubmitterEvents ---------------------------------------------------------------------------
 
 void SimGateway::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {
+    if (tag.slot == queues::Calls::kSlot) {
+        calls_.on_result(tag, code, detail);
+        return;
+    }
     if (tag.slot == kApplications) {
         asked_.extract(tag.token).mapped()(code, detail);
         return;
@@ -300,6 +314,10 @@ void SimGateway::on_result(const CommandTag& tag, ResultCode code, std::string_v
 }
 
 void SimGateway::on_result_lost(const CommandTag& tag, bool sent) {
+    if (tag.slot == queues::Calls::kSlot) {
+        calls_.on_result_lost(tag, sent);
+        return;
+    }
     if (tag.slot == kApplications) {
         asked_.erase(tag.token);
         return;
@@ -338,6 +356,7 @@ void SimGateway::on_outputs(const StreamOutputs& outputs) {
 }
 
 void SimGateway::on_room() {
+    calls_.on_room();
     for (const std::uint64_t nonce : std::exchange(paused_, {})) {
         Connection* connection = find(nonce);
         if (connection == nullptr) {
@@ -358,6 +377,7 @@ void SimGateway::on_room() {
 }
 
 void SimGateway::on_home_lost(GroupId home) {
+    calls_.on_room();
     for (std::size_t i = 0; i < slots_.size(); ++i) {
         Connection* connection = slots_[i].connection.get();
         if (connection != nullptr && streams_.home(connection->session.client_id()) == home) {

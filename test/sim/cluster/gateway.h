@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "cluster/node/streams.h"
+#include "gateway/clients/queues/polls.h"
 #include "gateway/clients/session/session.h"
 #include "test/sim/cluster/world.h"
 
@@ -58,6 +59,7 @@ public:
 
     // --- from the node -------------------------------------------------------------------------
     void take(std::vector<node::ToLoop>& messages);
+    void queues_ready(std::vector<std::string> queues);
     // The process dies: devices are told at once, or find out themselves.
     void die(bool silent);
 
@@ -73,6 +75,10 @@ public:
     // result, unless it is lost.
     using Answer = absl::AnyInvocable<void(ResultCode code, std::string_view detail)>;
     void ask(GroupId set, std::string_view command, Answer answer);
+    // Who has used these calls flush().
+    [[nodiscard]] queues::Calls& calls() { return calls_; }
+    [[nodiscard]] queues::Polls& polls() { return polls_; }
+    void flush() { streams_.flush(); }
 
     [[nodiscard]] const session::Counters& counters() const { return counters_; }
     [[nodiscard]] const node::Streams& streams() const { return streams_; }
@@ -112,11 +118,12 @@ private:
     void close(Connection& connection, bool flush);
     void release_if_done(Connection& connection);
     void tick();
-    void flush() { streams_.flush(); }
 
     World& world_;
     GatewayHost& host_;
     node::Streams streams_;
+    queues::Calls calls_{streams_, [this] { return host_.now_ms(); }};
+    queues::Polls polls_{calls_};
     session::Limits limits_;
     session::Counters counters_;
     std::uint64_t random_;

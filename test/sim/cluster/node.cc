@@ -432,6 +432,12 @@ void SimNode::tell_loop(wire::LoopId loop, node::ToLoop message) {
 
 void SimNode::tell_loops(const node::ToLoop& message) { tell_loop(0, message); }
 
+void SimNode::queues_ready(std::vector<std::string> queues) {
+    if (process_->gateway) {
+        process_->gateway->queues_ready(std::move(queues));
+    }
+}
+
 void SimNode::role_changed(GroupId set, bool serving) {
     world_.note("node " + std::to_string(id_.value()) + (serving ? " serves" : " leaves") +
                 " set " + std::to_string(set.value()));

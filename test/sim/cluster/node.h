@@ -186,7 +186,7 @@ public:
     void send(NodeId to, const wire::Frame& frame) override;
     void tell_loop(wire::LoopId loop, node::ToLoop message) override;
     void tell_loops(const node::ToLoop& message) override;
-    void queues_ready(std::vector<std::string>) override {}
+    void queues_ready(std::vector<std::string> queues) override;
     void sinks_ready(GroupId, std::vector<std::string>) override {}
     void role_changed(GroupId set, bool serving) override;
 

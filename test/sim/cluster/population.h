@@ -12,9 +12,10 @@ namespace causeway::sim {
 // What is published there goes to the queue too (app.h).
 inline constexpr std::string_view kQueueFilter = "d/+/t1";
 
-// Both have all faults and all that an operator does. A light run has one slow publisher without a
-// will and one subscriber, so that many more seeds fit into the same time.
-enum class Workload : std::uint8_t { kFull, kLight };
+// All have all faults and all that an operator does. A light run has one slow publisher without a
+// will and one subscriber, so that many more seeds fit into the same time. A run of queues has
+// these two, and the apps of queue_apps.h.
+enum class Workload : std::uint8_t { kFull, kLight, kQueues };
 
 std::vector<DeviceOptions> draw_devices(Random& random, Workload workload);
 

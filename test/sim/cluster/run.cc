@@ -4,11 +4,15 @@
 #include <memory>
 #include <sstream>
 
+#include <absl/strings/str_join.h>
+
 #include "test/sim/cluster/app.h"
 #include "test/sim/cluster/population.h"
+#include "test/sim/cluster/queue_apps.h"
 #include "test/sim/cluster/settled.h"
 #include "test/sim/cluster/upgrade.h"
 #include "test/sim/history/delivery_check.h"
+#include "test/sim/history/queue_check.h"
 #include "test/sim/history/register_check.h"
 
 namespace causeway::sim {
@@ -78,7 +82,7 @@ public:
     bool risen() override;
 
 private:
-    [[nodiscard]] bool light() const { return options_.workload == Workload::kLight; }
+    [[nodiscard]] bool light() const { return options_.workload != Workload::kFull; }
     // Effect: the world runs until nothing is `missing` any more, and fails if that takes longer.
     void expect(const char* invariant, TimeUs within, absl::FunctionRef<std::string()> missing);
     [[nodiscard]] Faults::Nodes voters(GroupId group);
@@ -86,6 +90,7 @@ private:
     void make_devices();
     void heal();
     void expect_leaders();
+    void expect_drained();
     void expect_quiet();
     [[nodiscard]] bool queues_empty();
     [[nodiscard]] bool nothing_owed();
@@ -110,6 +115,7 @@ private:
     std::vector<std::unique_ptr<SimDevice>> devices_;
     QueueCheck queue_{world_, history};
     std::vector<std::unique_ptr<SimApp>> apps_;
+    std::unique_ptr<QueueApps> queue_apps_;  // null: another workload
     DeviceTotals device_totals_;
     RunTotals totals_;
 };
@@ -131,6 +137,9 @@ void ClusterRun::make_devices() {
     }
     for (std::uint64_t apps = light() ? 0 : 1 + world_.random.below(2); apps > 0; --apps) {
         apps_.push_back(std::make_unique<SimApp>(world_, *this, queue_, settings_.sets));
+    }
+    if (options_.workload == Workload::kQueues) {
+        queue_apps_ = std::make_unique<QueueApps>(world_, *this, settings_.sets);
     }
     // The queue is owed what the rule sends there.
     Event event;
@@ -233,6 +242,17 @@ void ClusterRun::expect_settled() {
     });
 }
 
+void ClusterRun::expect_drained() {
+    // The level may have risen only now, with messages and leases from before.
+    world_.run_until(world_.now() + (upgrade_ ? 4 * kSecond : 0));
+    queue_apps_->finish();
+    expect("INV-liveness", kQuietWithin, [this] {
+        return queue_apps_->idle() && queues_empty() && nothing_owed()
+                   ? ""
+                   : "the apps cannot empty the queues";
+    });
+}
+
 void ClusterRun::expect_quiet() {
     const TimeUs until = world_.now() + kQuietWithin;
     std::size_t calm = 0;
@@ -300,7 +320,7 @@ void ClusterRun::expect_equal() {
             }
         }
         for (const QueueStatus& queue : statistics.queues) {
-            if (queue.sent != queue.acknowledged) {
+            if (queue.name == kQueue && queue.sent != queue.acknowledged) {
                 world_.fail("queue: set " + std::to_string(set) + " counts " +
                             std::to_string(queue.sent) + " sent and " +
                             std::to_string(queue.acknowledged) + " acknowledged");
@@ -355,6 +375,11 @@ void ClusterRun::check_history() {
         device->settle_wills();
     }
     queue_.finish();
+    if (queue_apps_) {
+        if (const auto all = check_queues(queue_apps_->requests().history()); !all.empty()) {
+            world_.fail("queue " + absl::StrJoin(all, "\nqueue "));
+        }
+    }
     const RegisterReport registers = check_registers(history, kConfigurationsMax);
     for (const std::string& violation : registers.violations) {
         world_.fail("retained: " + violation);
@@ -382,6 +407,7 @@ void ClusterRun::collect(RunTotals& totals) {
     totals.devices = device_totals_;
     totals.faults = faults_.totals;
     totals.queue = queue_.totals;
+    totals.requests = queue_apps_ ? queue_apps_->requests().totals() : RequestTotals{};
     totals.operators = operator_.totals;
     for (const auto& node : operator_.machines()) {
         if (node->alive()) {
@@ -407,6 +433,9 @@ RunResult ClusterRun::run() {
     if (world_.failure.empty()) {
         expect_leaders();
         expect_settled();
+    }
+    if (world_.failure.empty() && queue_apps_) {
+        expect_drained();
     }
     if (world_.failure.empty()) {
         expect_quiet();

@@ -1,8 +1,27 @@
 #include "test/sim/cluster/totals.h"
 
 #include <sstream>
+#include <utility>
 
 namespace causeway::sim {
+namespace {
+
+// With each, how many are wanted in a hundred runs.
+void each_count(const RequestTotals& totals, auto take) {
+    for (std::size_t i = 0; i < totals.done.size(); ++i) {
+        take(kQueueKindNames[i], totals.done[i], kQueueKindNames[i] == "cancel" ? 3 : 20);
+    }
+    for (std::size_t i = 0; i < totals.outcomes.size(); ++i) {
+        take(kQueueOutcomeNames[i], totals.outcomes[i], 500);
+    }
+    take("duplicates", totals.duplicates, 200);
+    take("dead letters", totals.dead_letters, 100);
+    take("forwards to other sets", totals.to_other_sets, 50);
+    take("sends below level 3", totals.below_level, 20);
+}
+
+}  // namespace
+
 void RunTotals::add(const RunTotals& one) { sum_counters(*this, one); }
 
 std::string RunTotals::text() const {
@@ -41,17 +60,30 @@ std::string RunTotals::text() const {
         << control.voters_removed << " removed, " << control.replicas_erased << " replicas erased ("
         << faults.crashes_in_erasure << " crashes in it), " << control.rule_versions
         << " rule versions, " << control.level_rises << " level rises\n";
+    if (requests.outcomes != RequestTotals{}.outcomes) {
+        const char* before = "apps: ";
+        each_count(requests, [&](std::string_view what, std::uint64_t count, std::uint64_t) {
+            out << std::exchange(before, ", ") << count << " " << what;
+        });
+        out << "\n";
+    }
     return out.str();
 }
 
 std::string RunTotals::too_few(Workload workload) const {
     std::ostringstream out;
     // `wanted` in a hundred runs.
-    const auto at_least = [&](const char* what, std::uint64_t is, std::uint64_t wanted) {
+    const auto at_least = [&](std::string_view what, std::uint64_t is, std::uint64_t wanted) {
         if (is * 100 < runs * wanted) {
             out << "too few " << what << ": " << is << " of " << runs * wanted / 100 << "\n";
         }
     };
+    if (workload == Workload::kQueues) {
+        if (runs >= 100) {
+            each_count(requests, at_least);
+        }
+        return out.str();
+    }
     if (runs >= 100) {
         at_least("leaders of the control group", log.control_leaders, 150);
         at_least("snapshots of the control group", log.control_snapshots, 10);

@@ -14,6 +14,7 @@
 #include "test/sim/cluster/node.h"
 #include "test/sim/cluster/operator.h"
 #include "test/sim/cluster/population.h"
+#include "test/sim/cluster/queue_requests.h"
 
 namespace causeway::sim {
 
@@ -43,6 +44,7 @@ struct RunTotals {
     DeviceTotals devices;
     NodeTotals nodes;
     QueueTotals queue;
+    RequestTotals requests;
     ControlTotals control;
     OperatorTotals operators;
 
