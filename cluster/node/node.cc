@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <unordered_map>
 #include <utility>
 
 #include "cluster/node/runtime.h"
@@ -218,14 +219,18 @@ void add(state::Statistics& sum, state::Statistics one) {
     sum.counters += one.counters;
     sum.memory += one.memory;
     const auto add_queues = [](std::vector<QueueStatus>& into, std::vector<QueueStatus>& from) {
+        into.reserve(into.size() + from.size());  // so that the names stay where they are
+        std::unordered_map<std::string_view, QueueStatus*> by_name;
+        for (QueueStatus& queue : into) {
+            by_name.emplace(queue.name, &queue);
+        }
         for (QueueStatus& queue : from) {
-            const auto same = std::find_if(into.begin(), into.end(), [&](const QueueStatus& other) {
-                return other.name == queue.name;
-            });
-            if (same == into.end()) {
+            const auto found = by_name.find(queue.name);
+            if (found == by_name.end()) {
                 into.push_back(std::move(queue));
                 continue;
             }
+            QueueStatus* same = found->second;
             same->messages += queue.messages;
             same->leased += queue.leased;
             same->bytes += queue.bytes;
