@@ -137,7 +137,13 @@ void HttpConnection::dispatch(HttpRequest request) {
     exchange_ = std::make_shared<HttpExchange>();
     exchange_->connection = this;
     exchange_->client_gone = peer_ended_;
-    host_.handle(std::move(request), HttpResponder(exchange_), stream_->peer_address());
+    if (peer_.empty()) {
+        peer_ = stream_->peer_address();
+    }
+    if (input_.empty()) {
+        input_.shrink_to_fit();  // Thousands of connections may wait after one large request each.
+    }
+    host_.handle(std::move(request), HttpResponder(exchange_), peer_);
 }
 
 void HttpConnection::answer(HttpResponse response) {

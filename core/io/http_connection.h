@@ -74,6 +74,7 @@ private:
 
     HttpHost& host_;
     StreamPtr stream_;
+    std::string peer_;  // From the first request on.
     std::string input_;
     std::unique_ptr<HttpParser> parser_;      // Only while a request is coming in.
     std::shared_ptr<HttpExchange> exchange_;  // Only while a request is being answered.
