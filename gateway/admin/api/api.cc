@@ -1,5 +1,6 @@
 #include "gateway/admin/api/api.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "gateway/admin/api/audit_api.h"
@@ -10,6 +11,7 @@
 #include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/memory.h"
 #include "gateway/admin/api/metrics.h"
+#include "gateway/admin/api/queues_api.h"
 #include "gateway/admin/api/rules_api.h"
 #include "gateway/admin/api/whole_lists.h"
 #include "gateway/clients/auth/repeated_key.h"
@@ -49,20 +51,33 @@ Api::Api(io::Loop& loop, const ApiOptions& options, const ApiParts& parts, MoreM
       guard_(loop, options.access, parts.directory, parts.log),
       documents_(std::make_unique<DocumentsApi>(loop, parts.node, parts.directory, records_)),
       devices_(std::make_unique<DevicesApi>(parts.directory, records_)),
-      messages_(loop) {}
+      queue_timer_(loop, [this] { queue_client_->calls.on_timer(); }) {}
 
 void Api::attach() {
     submitter_ = node_.link(loop_, *this);
     records_.attach(submitter_.get());
     messages_.attach(submitter_.get());
-    hook_ = loop_.at_turn_end([this] { submitter_->flush(); });
+    queue_client_ =
+        std::make_unique<queues::Client>(*submitter_, [this] { return loop_.now_ms(); });
+    queues_ = std::make_unique<QueuesApi>(
+        QueuesApi{*queue_client_, *submitter_, guard_, evaluated_.active});
+    hook_ = loop_.at_turn_end([this] { end_turn(); });
     node_.watch_queues(
-        loop_, messages_.waiters(),
+        loop_, queue_client_->polls.waiters(),
         [this, alive = std::weak_ptr<bool>(alive_)](const std::vector<std::string>& queues) {
             if (alive.lock()) {
-                messages_.wake(queues);
+                queue_client_->polls.wake(queues);
             }
         });
+}
+
+void Api::end_turn() {
+    submitter_->flush();
+    const MonoMs at = queue_client_->calls.deadline();
+    if (at != 0 && (!queue_timer_.active() || at < queue_timer_at_)) {
+        queue_timer_at_ = at;
+        queue_timer_.start(at - std::min(at, loop_.now_ms()));
+    }
 }
 
 Api::~Api() = default;
@@ -75,11 +90,16 @@ Result<std::unique_ptr<Api>> Api::open(io::Loop& loop, const ApiOptions& options
     http.host = options.host;
     http.port = options.port;
     http.limits.body_bytes_max = options.body_bytes_max;
+    http.connections_max = options.connections_max;
     http.tls = options.tls;
     auto server = io::HttpServer::listen(
         loop, http,
         [self = api.get()](io::HttpRequest request, io::HttpResponder responder,
                            std::string_view peer) {
+            if (request.path.starts_with(QueuesApi::kRoot)) {
+                self->queues_->handle(std::move(request), std::move(responder), peer);
+                return;
+            }
             self->guard_.admit(std::move(request), std::move(responder), peer,
                                [self](io::HttpRequest admitted, io::HttpResponder to,
                                       const access::Principal& who) {
@@ -127,7 +147,7 @@ void Api::handle(io::HttpRequest request, io::HttpResponder responder,
                  const access::Principal& who) {
     const std::string_view path = request.path;
     if (path == "*") {  // OPTIONS, of the server as a whole
-        responder.respond(not_allowed(request, "GET, POST, PUT, DELETE"));
+        responder.respond(not_allowed(request, "GET, POST, PUT, PATCH, DELETE"));
         return;
     }
     // Of an import each line is an object.
@@ -186,32 +206,35 @@ void Api::handle(io::HttpRequest request, io::HttpResponder responder,
         messages_.publish(request, std::move(responder), who);
         return;
     }
-    constexpr std::string_view kQueues = "/v1/queues/";
-    if (path.starts_with(kQueues)) {
-        messages_.handle(path.substr(kQueues.size()), request, std::move(responder));
-        return;
-    }
     responder.respond(error(404, "no such resource; docs/api.md lists them"));
 }
 
 void Api::on_room() {
     devices_->on_room();
     messages_.on_room();
+    queue_client_->calls.on_room();
 }
 
-void Api::on_home_lost(GroupId) { messages_.on_room(); }
+void Api::on_home_lost(GroupId) {
+    messages_.on_room();
+    queue_client_->calls.on_room();
+}
 
 void Api::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {
     if (tag.slot == RecordClient::kSlot) {
         records_.on_result(tag, code, detail);
+    } else if (tag.slot == queues::Calls::kSlot) {
+        queue_client_->calls.on_result(tag, code, detail);
     } else {
-        messages_.on_result(tag, code, detail);
+        messages_.on_result(tag, code);
     }
 }
 
 void Api::on_result_lost(const CommandTag& tag, bool sent) {
     if (tag.slot == RecordClient::kSlot) {
         records_.on_lost(tag, sent);
+    } else if (tag.slot == queues::Calls::kSlot) {
+        queue_client_->calls.on_result_lost(tag, sent);
     } else {
         messages_.on_result_lost(tag, sent);
     }

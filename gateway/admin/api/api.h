@@ -25,13 +25,18 @@
 #include "rules/engine/rule_set.h"
 #include "rules/runner/reach.h"
 
+namespace causeway::queues {
+struct Client;
+}
+
 namespace causeway::api {
 
 struct ApiOptions {
     std::string host = "127.0.0.1";
     std::uint16_t port = 8080;
     std::size_t body_bytes_max = 2U << 20;  // of a request
-    std::shared_ptr<ssl_ctx_st> tls;        // null: in the clear
+    std::size_t connections_max = 16'384;
+    std::shared_ptr<ssl_ctx_st> tls;  // null: in the clear
     AccessOptions access;
     std::optional<RegisterOptions> registration;  // none: devices cannot register
 };
@@ -52,6 +57,7 @@ class RulesApi;
 class WholeLists;
 class DocumentsApi;
 class DevicesApi;
+struct QueuesApi;
 
 // What the API works on. All must outlive it; `log` may be null: nothing is recorded.
 struct ApiParts {
@@ -91,6 +97,7 @@ private:
         EvaluatedRules rules);
     // Last: from here on the core sends to this object until it has stopped.
     void attach();
+    void end_turn();
     void handle(io::HttpRequest request, io::HttpResponder responder, const access::Principal& who);
     [[nodiscard]] bool serves(const node::NodeStatus& node, const net::ShardStatus& shards) const;
     void health(io::HttpResponder responder);
@@ -112,10 +119,14 @@ private:
     std::unique_ptr<DocumentsApi> documents_;
     std::unique_ptr<DevicesApi> devices_;
     std::unique_ptr<Submitter> submitter_;
+    std::unique_ptr<queues::Client> queue_client_;
+    io::Timer queue_timer_;
+    MonoMs queue_timer_at_ = 0;
+    std::unique_ptr<QueuesApi> queues_;
     io::TurnHook hook_;
     std::unique_ptr<RegisterApi> registration_;
-    std::unique_ptr<io::HttpServer> server_;
     MessagesApi messages_;
+    std::unique_ptr<io::HttpServer> server_;  // ends first, so that no request meets half an API
     std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

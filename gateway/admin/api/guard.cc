@@ -134,6 +134,17 @@ tl::expected<access::Principal, Guard::Refusal> Guard::identify(const io::HttpRe
     return by_loopback(request, peer);
 }
 
+std::optional<access::Principal> Guard::recognize(const io::HttpRequest& request,
+                                                  io::HttpResponder& responder,
+                                                  std::string_view peer) {
+    auto who = identify(request, peer);
+    if (!who) {
+        refuse(who.error(), request, responder, peer);
+        return std::nullopt;
+    }
+    return std::move(*who);
+}
+
 void Guard::admit(io::HttpRequest request, io::HttpResponder responder, std::string_view peer,
                   Go go) {
     const access::RequestNeed need = access::need_of(request.method, request.path);
@@ -141,9 +152,8 @@ void Guard::admit(io::HttpRequest request, io::HttpResponder responder, std::str
         go(std::move(request), std::move(responder), {});
         return;
     }
-    const auto who = identify(request, peer);
+    const auto who = recognize(request, responder, peer);
     if (!who) {
-        refuse(who.error(), request, responder, peer);
         return;
     }
     if (!access::may(*who, need)) {
@@ -184,8 +194,12 @@ void Guard::change(io::HttpRequest request, io::HttpResponder responder,
         Change{std::move(request), std::move(responder), who, std::string(peer), std::move(go)}));
 }
 
-void Guard::refuse(const Refusal& refusal, const io::HttpRequest& request,
-                   io::HttpResponder& responder, std::string_view peer) {
+void Guard::note_forbidden(const io::HttpRequest& request, const access::Principal& who,
+                           std::string_view peer, std::string why) {
+    note({403, std::move(why), who.id}, request, peer);
+}
+
+void Guard::note(const Refusal& refusal, const io::HttpRequest& request, std::string_view peer) {
     ++(refusal.status == 401 ? refused_.unknown
                              : (refusal.foreign ? refused_.foreign : refused_.forbidden));
     if (log_ != nullptr) {
@@ -199,6 +213,11 @@ void Guard::refuse(const Refusal& refusal, const io::HttpRequest& request,
             refusals_timer_.start(Refusals::kEveryMs, Refusals::kEveryMs);
         }
     }
+}
+
+void Guard::refuse(const Refusal& refusal, const io::HttpRequest& request,
+                   io::HttpResponder& responder, std::string_view peer) {
+    note(refusal, request, peer);
     io::HttpResponse response = error(refusal.status, refusal.text);
     if (refusal.status == 401) {
         response.headers.emplace_back("WWW-Authenticate", "Bearer realm=\"causeway\"");

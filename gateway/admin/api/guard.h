@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -53,6 +54,13 @@ public:
     void change(io::HttpRequest request, io::HttpResponder responder, const access::Principal& who,
                 std::string_view peer, Go go);
 
+    // For a part that decides about rights itself. Who asks; nothing: that is answered.
+    std::optional<access::Principal> recognize(const io::HttpRequest& request,
+                                               io::HttpResponder& responder, std::string_view peer);
+    // Effect: counts and records that such a part answers 403.
+    void note_forbidden(const io::HttpRequest& request, const access::Principal& who,
+                        std::string_view peer, std::string why);
+
     [[nodiscard]] const RefusedCounters& refused() const { return refused_; }
 
 private:
@@ -73,6 +81,7 @@ private:
         const io::HttpRequest& request, std::string_view peer) const;
     void refuse(const Refusal& refusal, const io::HttpRequest& request,
                 io::HttpResponder& responder, std::string_view peer);
+    void note(const Refusal& refusal, const io::HttpRequest& request, std::string_view peer);
     void record_refusals(MonoMs now);
     void record(std::shared_ptr<Change> change);
     void note_result(audit::Event event, io::HttpResponse response, io::HttpResponder responder);

@@ -5,9 +5,6 @@
 
 #include <absl/strings/escaping.h>
 
-#include "core/message/body.h"
-#include "core/message/topic.h"
-
 namespace causeway::api {
 namespace {
 
@@ -104,41 +101,6 @@ std::optional<std::string> payload_of(const Json& json) {
         return bytes;
     }
     return std::nullopt;
-}
-
-Json to_json(const QueueMessage& message, GroupId set) {
-    const std::string_view payload = causeway::parse_body(message.body).payload;
-    // valid_utf8 refuses U+0000, which JSON can carry; base64 serves as well.
-    const bool text = valid_utf8(payload);
-    Json json = {
-        {"id", message.n},
-        {"set", set.value()},
-        {"receipt", std::to_string(set.value()) + "." + std::to_string(message.n) + "." +
-                        std::to_string(message.lease)},
-        {"payload", text ? std::string(payload)
-                         : absl::Base64Escape(absl::string_view(payload.data(), payload.size()))},
-        {"encoding", text ? "utf8" : "base64"},
-        {"receive_count", message.receive_count},
-        {"sent_at_ms", message.sent_at},
-        {"first_received_at_ms", message.first_received_at},
-        {"visible_at_ms", message.visible_at},
-    };
-    const std::pair<const char*, std::string_view> optional[] = {
-        {"key", message.key},
-        {"topic", message.topic},
-        {"clientid", message.client_id},
-        {"reason", message.reason},
-    };
-    for (const auto& [key, value] : optional) {
-        if (!value.empty()) {
-            json[key] = value;
-        }
-    }
-    ByteReader tags(message.tags);
-    while (!tags.at_end() && !tags.failed()) {
-        json["tags"].push_back(tags.string());
-    }
-    return json;
 }
 
 std::optional<std::uint64_t> number_of(const io::HttpRequest& request, std::string_view name,

@@ -46,7 +46,4 @@ std::optional<std::uint64_t> number_of(const io::HttpRequest& request, std::stri
 // The payload of {"payload": "...", "encoding": "utf8" | "base64"}; nullopt when malformed.
 std::optional<std::string> payload_of(const Json& json);
 
-// A received message; the payload as UTF-8 when it is, else base64, told by "encoding".
-Json to_json(const QueueMessage& message, GroupId set);
-
 }  // namespace causeway::api

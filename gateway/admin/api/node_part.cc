@@ -7,6 +7,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "gateway/admin/api/fast_json.h"
 #include "gateway/admin/api/json_body.h"
 
 namespace causeway::api {
@@ -16,30 +17,30 @@ std::string text_of(const Json& json) {
     return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
-Json queues_of(const std::vector<node::SetQueues>& held, bool led_only) {
-    Json sets = Json::array();
+std::string queues_of(const std::vector<node::SetQueues>& held, bool brief, bool led_only) {
+    std::string out = R"({"sets":[)";
     for (const node::SetQueues& set : held) {
         if (led_only && !set.leads) {
             continue;
         }
-        Json queues = Json::array();
+        put_comma(out);
+        absl::StrAppend(&out, R"({"set":)", set.set.value(), R"(,"leads":)",
+                        set.leads ? "true" : "false", R"(,"term":)", set.term,
+                        R"(,"applied_index":)", set.applied_index, R"(,"queues":[)");
         for (const QueueStatus& queue : set.queues) {
-            queues.push_back(Json{{"name", queue.name},
-                                  {"messages", queue.messages},
-                                  {"leased", queue.leased},
-                                  {"bytes", queue.bytes},
-                                  {"sent", queue.sent},
-                                  {"acknowledged", queue.acknowledged},
-                                  {"expired", queue.expired},
-                                  {"dead_lettered", queue.dead_lettered}});
+            put_comma(out);
+            put_text(R"({"name":)", queue.name, out);
+            for (const auto& [key, count] : kListedCounts) {
+                if (!brief || queue.*count != 0) {
+                    put_number("\":", queue.*count, out.append(",\"").append(key));
+                }
+            }
+            out.push_back('}');
         }
-        sets.push_back(Json{{"set", set.set.value()},
-                            {"leads", set.leads},
-                            {"term", set.term},
-                            {"applied_index", set.applied_index},
-                            {"queues", std::move(queues)}});
+        out.append("]}");
     }
-    return Json{{"sets", std::move(sets)}};
+    out.append("]}");
+    return out;
 }
 
 // The counters of rules are written as text. A tree of JSON values for ten thousand rules would
@@ -98,14 +99,14 @@ void answer_part(io::Loop& loop, node::Node& node, const EvaluatedRules& rules,
                  std::string_view question, absl::AnyInvocable<void(std::string)> take) {
     const std::string_view what = question.substr(0, question.find(' '));
     if (what == kQueuesPart) {
-        node.queues(loop,
-                    [take = std::move(take)](const std::vector<node::SetQueues>& held) mutable {
-                        std::string text = text_of(queues_of(held, false));
-                        if (text.size() > node::Node::kReplyBytesMax) {
-                            text = text_of(queues_of(held, true));
-                        }
-                        take(std::move(text));
-                    });
+        node.queues(loop, [brief = question == kBriefQueuesPart, take = std::move(take)](
+                              const std::vector<node::SetQueues>& held) mutable {
+            std::string text = queues_of(held, brief, false);
+            if (text.size() > node::Node::kReplyBytesMax) {
+                text = queues_of(held, brief, true);
+            }
+            take(std::move(text));
+        });
     } else if (what == kRulesPart) {
         const bool one = what.size() < question.size();
         take(rules_of(rules, one ? question.substr(what.size() + 1) : ""));

@@ -3,8 +3,10 @@
 // API.
 #pragma once
 
+#include <array>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <absl/functional/any_invocable.h>
 
@@ -14,8 +16,21 @@ namespace causeway::api {
 
 // The questions; kRulesPart may be followed by a blank and the id of a rule.
 inline constexpr std::string_view kQueuesPart = "queues";
+// The same without counts that are 0, as those of most parts are. An older node gives them anyway.
+inline constexpr std::string_view kBriefQueuesPart = "queues brief";
 inline constexpr std::string_view kRulesPart = "rules";
 inline constexpr std::string_view kRuleSetPart = "rule-set";
+
+// The counts of a queue in such an answer.
+inline constexpr std::array kListedCounts = {
+    std::pair(std::string_view("messages"), &QueueStatus::messages),
+    std::pair(std::string_view("leased"), &QueueStatus::leased),
+    std::pair(std::string_view("bytes"), &QueueStatus::bytes),
+    std::pair(std::string_view("sent"), &QueueStatus::sent),
+    std::pair(std::string_view("acknowledged"), &QueueStatus::acknowledged),
+    std::pair(std::string_view("expired"), &QueueStatus::expired),
+    std::pair(std::string_view("dead_lettered"), &QueueStatus::dead_lettered),
+};
 
 // How a rule set is named; nullptr: empty.
 [[nodiscard]] std::string hash_text(const rules::RuleSet* set);

@@ -7,15 +7,17 @@
 #include <tuple>
 #include <utility>
 
+#include "gateway/admin/api/fast_json.h"
+
 namespace causeway::api {
 namespace {
 
 constexpr MonoMs kQueuesMs = 3'000;  // longer than a set is without a leader
 constexpr MonoMs kAgainMs = 200;
 
-std::uint64_t count_of(const Json& json, const char* key) {
-    const auto found = json.find(key);
-    return found != json.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
+std::uint64_t count_of(const JsonView& json, std::string_view key) {
+    const JsonView* found = json.find(key);
+    return found == nullptr ? 0 : found->number.value_or(0);
 }
 
 // The array under `key` of what a node answered; null: it answered nothing of the kind.
@@ -55,52 +57,77 @@ void add(Json& into, const Json& from) {
     }
 }
 
-// Of one node's word about a set.
-bool leads(const Json& set) { return set.is_object() && set.value("leads", Json()) == true; }
+// One node's word about a set.
+struct ToldSet {
+    // What counts more is greater: whether it leads, in which term, and what it has applied.
+    std::tuple<bool, std::uint64_t, std::uint64_t> weight;
+    std::vector<QueueStatus> queues;
+};
 
-// What counts more is greater.
-std::tuple<bool, std::uint64_t, std::uint64_t> weight_of(const Json& set) {
-    const bool leader = leads(set);
-    return {leader, leader ? count_of(set, "term") : 0, count_of(set, "applied_index")};
+void keep_if_best(const JsonView& set, std::map<std::uint64_t, ToldSet>& best) {
+    const JsonView* queues = set.find("queues");
+    const JsonView* leads = set.find("leads");
+    const bool leader = leads != nullptr && leads->kind == JsonView::Kind::kTrue;
+    ToldSet told{{leader, leader ? count_of(set, "term") : 0, count_of(set, "applied_index")}, {}};
+    const auto known = best.find(count_of(set, "set"));
+    if (queues == nullptr || (known != best.end() && known->second.weight >= told.weight)) {
+        return;
+    }
+    for (const JsonView& queue : queues->items) {
+        if (const JsonView* name = queue.find("name")) {
+            told.queues.emplace_back().name = name->text;
+            for (const auto& [key, count] : kListedCounts) {
+                told.queues.back().*count = count_of(queue, key);
+            }
+        }
+    }
+    best[count_of(set, "set")] = std::move(told);
+}
+
+std::map<std::uint64_t, ToldSet> best_by_set(const std::vector<Part>& parts) {
+    std::map<std::uint64_t, ToldSet> best;
+    for (const Part& part : parts) {
+        const std::string_view text = part.text ? *part.text : std::string_view();
+        const auto view = view_json(text, text.size());
+        if (const JsonView* sets = view ? view->find("sets") : nullptr) {
+            for (const JsonView& set : sets->items) {
+                keep_if_best(set, best);
+            }
+        }
+    }
+    return best;
 }
 
 }  // namespace
 
 Json whole_queues(const std::vector<Part>& parts, const std::vector<GroupId>& sets) {
-    std::map<std::uint64_t, Json> best;  // by set
-    for (const Part& part : parts) {
-        for (Json& set : array_of(part, "sets")) {
-            Json& known = best[count_of(set, "set")];
-            if (known.is_null() || weight_of(known) < weight_of(set)) {
-                known = std::move(set);
-            }
-        }
-    }
-    std::map<std::string, Json> queues;
+    const std::map<std::uint64_t, ToldSet> best = best_by_set(parts);
+    std::map<std::string_view, QueueStatus> sums;
     Json missing = Json::array();
     Json stale = Json::array();
     for (const GroupId set : sets) {
         const auto found = best.find(set.value());
-        if (found == best.end() || !found->second.contains("queues")) {
+        if (found == best.end()) {
             missing.push_back(set.value());
             continue;
         }
-        if (!leads(found->second)) {
+        if (!std::get<bool>(found->second.weight)) {
             stale.push_back(set.value());
         }
-        for (Json& queue : found->second["queues"]) {
-            const std::string name = text_under(queue, "name");
-            const auto [known, added] = queues.try_emplace(name);
-            if (added) {
-                known->second = std::move(queue);
-            } else {
-                add(known->second, queue);
+        for (const QueueStatus& queue : found->second.queues) {
+            QueueStatus& sum = sums[queue.name];
+            for (const auto& [key, count] : kListedCounts) {
+                sum.*count += queue.*count;
             }
         }
     }
     Json all = Json::array();
-    for (auto& [name, queue] : queues) {
-        all.push_back(std::move(queue));
+    for (const auto& [name, sum] : sums) {
+        Json& queue = all.emplace_back();
+        queue["name"] = name;
+        for (const auto& [key, count] : kListedCounts) {
+            queue[key] = sum.*count;
+        }
     }
     return Json{{"queues", std::move(all)},
                 {"missing_sets", std::move(missing)},
@@ -153,7 +180,7 @@ void WholeLists::queues(io::HttpResponder responder) {
 }
 
 void WholeLists::ask_queues(const std::shared_ptr<Waiting>& waiting) {
-    ask(std::string(kQueuesPart), [this, waiting](const std::vector<Part>& parts) {
+    ask(std::string(kBriefQueuesPart), [this, waiting](const std::vector<Part>& parts) {
         const Json whole = whole_queues(parts, node_.sets());
         const bool fresh = whole["missing_sets"].empty() && whole["stale_sets"].empty();
         const bool refused =

@@ -137,6 +137,7 @@ std::string read_api(const Json& json, Config& out) {
     section.flag("enabled", out.api_enabled);
     section.flag("plaintext", plaintext);
     section.endpoint("bind", out.api);
+    section.number("connections_max", out.api_connections_max, 1, 1'000'000);
     section.text("certificate", access.certificate);
     section.text("private_key", access.private_key);
     section.text("client_ca", access.client_ca);

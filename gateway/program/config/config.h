@@ -99,6 +99,7 @@ struct Config {
     std::vector<ListenerConfig> listeners;
     bool api_enabled = true;
     Endpoint api{"127.0.0.1", 8080};
+    std::size_t api_connections_max = 16'384;
     ApiAccessConfig api_access;
     RegistrationConfig registration;
     std::string rules_dir;  // empty: no rules

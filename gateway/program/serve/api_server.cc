@@ -33,6 +33,7 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
     api::ApiOptions options;
     options.host = config.api.host;
     options.port = config.api.port;
+    options.connections_max = config.api_connections_max;
     // A payload as large as a packet, in base64, and the JSON around it.
     constexpr std::size_t kAround = 64U << 10;
     options.body_bytes_max =

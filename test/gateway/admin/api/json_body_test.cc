@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "gateway/admin/api/fast_json.h"
+
 namespace causeway::api {
 namespace {
 
@@ -36,6 +38,22 @@ TEST(ParseJson, TakesManyObjectsInOneArray) {
         text += ",{}";
     }
     EXPECT_EQ(parse_json(text + "]").size(), 300'000U);
+}
+
+TEST(FastJson, EveryByteAtEveryPlaceOfAWordIsReadBack) {
+    for (int byte = 0; byte < 256; ++byte) {
+        for (std::size_t place = 0; place < 20; ++place) {
+            std::string text(20, '#');
+            text[place] = static_cast<char>(byte);
+            std::string out;
+            put_text("", text, out);
+            ASSERT_EQ(Json::parse(out), byte < 128 ? text : text.replace(place, 1, "\xEF\xBF\xBD"));
+        }
+    }
+    const std::string longest(3'000, '\1');
+    std::string out;
+    put_text("", longest, out);
+    EXPECT_EQ(Json::parse(out), longest);
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "core/io/http_connection.h"
 #include "core/message/command.h"
 #include "gateway/admin/api/json_body.h"
+#include "gateway/admin/api/queues_api.h"
 
 namespace causeway::api {
 namespace {
@@ -22,8 +23,8 @@ using ::testing::SizeIs;
 
 constexpr GroupId kSet{1};
 
-// Takes commands and answers none.
-class TestSet final : public Submitter {
+// Takes commands and answers none. Reads find nothing.
+class TestSet final : public Submitter, public Records {
 public:
     [[nodiscard]] GroupId home(std::string_view) const override { return kSet; }
     bool submit_to(GroupId, std::string_view command, const CommandTag& tag) override {
@@ -41,7 +42,12 @@ public:
     [[nodiscard]] bool available(GroupId) const override { return leader; }
     [[nodiscard]] bool all_available() const override { return leader; }
     void flush() override {}
+    Records* records() override { return this; }
+    void find(std::string_view, Take take) override { reads.push_back(std::move(take)); }
+    void read(GroupId, const RecordQuery&, Take take) override { reads.push_back(std::move(take)); }
+    void watch(Changed) override {}
 
+    std::vector<Take> reads;
     std::vector<std::pair<CommandKind, CommandTag>> taken;
     bool room = true;
     bool leader = true;
@@ -50,20 +56,44 @@ private:
     std::vector<GroupId> sets_{kSet};
 };
 
-class MessagesTest : public testing::Test {
+// By a queue, or else by a publish.
+class MessagesTest : public testing::TestWithParam<bool> {
 protected:
     MessagesTest() { messages.attach(&set); }
 
     void ask(const std::string& path, const std::string& body) {
         io::HttpRequest request;
         request.method = "POST";
+        request.path = path;
         request.body = body;
         exchange = std::make_shared<io::HttpExchange>();
         io::HttpResponder responder(exchange);
         responder.filter([this](const io::HttpResponse& response, const io::HttpResponder&) {
             answers.push_back(response.status);
         });
-        messages.handle(path, request, std::move(responder));
+        if (path == "/v1/publish") {
+            messages.publish(request, std::move(responder),
+                             {"local", access::Role::kAdmin, {}, {}});
+        } else {
+            queues_api.handle(request, std::move(responder), "127.0.0.1:9");
+        }
+        const RecordsFound nothing{};
+        for (auto& take : std::exchange(set.reads, {})) {
+            take(&nothing);
+        }
+        client.calls.on_timer();
+    }
+    void send() {
+        if (GetParam()) {
+            ask("/v1/queues/q/messages", R"({"payload": "x"})");
+        } else {
+            ask("/v1/publish", R"({"topic": "t", "payload": "x"})");
+        }
+    }
+    void on_room() {
+        messages.on_room();
+        client.calls.on_room();
+        client.calls.on_timer();
     }
     [[nodiscard]] std::vector<CommandKind> taken() const {
         std::vector<CommandKind> kinds;
@@ -75,57 +105,66 @@ protected:
 
     io::Loop loop;
     TestSet set;
-    MessagesApi messages{loop};
+    MessagesApi messages;
+    registry::Directory directory;
+    Guard guard{loop, {}, directory, nullptr};
+    queues::Client client{set, [] { return MonoMs{1}; }};
+    QueuesApi queues_api{client, set, guard, nullptr};
     std::vector<int> answers;
     std::shared_ptr<io::HttpExchange> exchange;  // of the last request
 };
 
-TEST_F(MessagesTest, AMessageWaitsForRoomAndIsNotRefused) {
+INSTANTIATE_TEST_SUITE_P(Ways, MessagesTest, testing::Bool());
+
+TEST_P(MessagesTest, AMessageWaitsForRoomAndIsNotRefused) {
     set.room = false;
-    ask("q/messages", R"({"payload": "1"})");
-    ask("q/messages", R"({"payload": "2"})");
-    messages.on_room();
+    send();
+    send();
+    on_room();
     EXPECT_THAT(answers, IsEmpty());
     EXPECT_THAT(set.taken, IsEmpty());
     set.room = true;
-    ask("q/messages", R"({"payload": "3"})");
+    send();
     EXPECT_THAT(set.taken, IsEmpty()) << "not before those that wait";
-    messages.on_room();
+    on_room();
     ASSERT_THAT(set.taken, SizeIs(3));
     EXPECT_LT(set.taken[0].second.token, set.taken[1].second.token);
     EXPECT_LT(set.taken[1].second.token, set.taken[2].second.token);
     std::string detail;
-    ByteWriter(detail).varint(7);
-    messages.on_result(set.taken[0].second, ResultCode::kOk, detail);
-    EXPECT_THAT(answers, ElementsAre(201));
+    mq::Answer sent;
+    sent.outcomes.resize(1);
+    mq::encode(sent, detail);
+    client.calls.on_result(set.taken[0].second, ResultCode::kOk, detail);
+    messages.on_result(set.taken[0].second, ResultCode::kOk);
+    EXPECT_THAT(answers, ElementsAre(GetParam() ? 201 : 200));
 }
 
-TEST_F(MessagesTest, WhatSomebodyGaveUpWaitingForIsNotSent) {
+TEST_P(MessagesTest, WhatSomebodyGaveUpWaitingForIsNotSent) {
     set.room = false;
-    ask("q/messages", R"({"payload": "1"})");
+    send();
     ASSERT_TRUE(exchange->on_gone);
     std::exchange(exchange->on_gone, nullptr)();
     set.room = true;
-    messages.on_room();
+    on_room();
     EXPECT_THAT(set.taken, IsEmpty());
 }
 
 // An empty answer would say that there is nothing in the queue.
-TEST_F(MessagesTest, ConsumersWaitForNoRoom) {
+TEST_P(MessagesTest, ConsumersWaitForNoRoom) {
     set.room = false;
-    ask("q/receive", "{}");
-    ask("q/ack", R"({"receipts": ["1.1.9"]})");
-    EXPECT_THAT(taken(), ElementsAre(CommandKind::kQueueReceive, CommandKind::kQueueAck));
+    ask("/v1/queues/q/receive", "{}");
+    ask("/v1/queues/q/ack", R"({"receipts": ["1.1.9"]})");
+    EXPECT_THAT(taken(), ElementsAre(CommandKind::kQueue, CommandKind::kQueue));
     EXPECT_THAT(answers, IsEmpty());
 }
 
-TEST_F(MessagesTest, WhoWaitsHearsThatTheLeaderIsGone) {
+TEST_P(MessagesTest, WhoWaitsHearsThatTheLeaderIsGone) {
     set.room = false;
-    ask("q/messages", R"({"payload": "1"})");
+    send();
     set.leader = false;
-    messages.on_room();
+    on_room();
     EXPECT_THAT(answers, ElementsAre(503));
-    ask("q/messages", R"({"payload": "1"})");
+    send();
     EXPECT_THAT(answers, ElementsAre(503, 503));
     EXPECT_THAT(set.taken, IsEmpty());
 }

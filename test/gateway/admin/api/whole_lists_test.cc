@@ -31,9 +31,14 @@ TEST(WholeLists, QueuesAreTheSumOfTheirSets) {
          part("n2", R"({"sets":[)" + led(2, 1, queue("jobs", 3)) + "," + led(3, 1, queue("a", 5)) +
                         "]}")},
         kSets);
-    EXPECT_EQ(whole, Json::parse(R"({"queues":[{"name":"a","messages":5},{"name":"b","messages":1},
-                                     {"name":"jobs","messages":5}],"missing_sets":[],
-                                     "stale_sets":[]})"));
+    Json expected = Json::parse(R"({"queues":[{"name":"a","messages":5},{"name":"b","messages":1},
+                                    {"name":"jobs","messages":5}],"missing_sets":[],
+                                    "stale_sets":[]})");
+    for (Json& one : expected["queues"]) {
+        one.update(Json::parse(R"({"leased":0,"bytes":0,"sent":0,"acknowledged":0,"expired":0,
+                                   "dead_lettered":0})"));
+    }
+    EXPECT_EQ(whole, expected);
 }
 
 TEST(WholeLists, ASetIsCountedOnceAndOneThatNobodyLeadsIsNamed) {

@@ -1,0 +1,46 @@
+// JSON where speed counts: read by simdjson into views, and written as text. Inside this module;
+// any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <initializer_list>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <tl/expected.hpp>
+
+namespace causeway::api {
+
+struct JsonView {
+    enum class Kind : std::uint8_t { kNull, kFalse, kTrue, kNumber, kText, kList, kObject };
+    Kind kind{};
+    std::string_view key;  // in the object around it
+    std::string_view text;
+    std::optional<std::uint64_t> number;  // if it is whole and not negative
+    std::vector<JsonView> items;
+
+    // The first member of that name; null: none.
+    [[nodiscard]] const JsonView* find(std::string_view name) const;
+};
+
+inline constexpr std::size_t kJsonValuesMax = 200'000;
+
+// The texts live until this thread's next call. Mind that answering a request may let the next one
+// in. An empty text is {}. Errors: a sentence about "the body".
+[[nodiscard]] tl::expected<JsonView, std::string> view_json(
+    std::string_view text, std::size_t values_max = kJsonValuesMax);
+
+// Each appends `before` as it is, and then the value. What is not UTF-8 becomes U+FFFD.
+void put_text(std::string_view before, std::string_view text, std::string& out);
+// For a text that is known to be UTF-8.
+void put_utf8(std::string_view before, std::string_view text, std::string& out);
+void put_number(std::string_view before, std::uint64_t number, std::string& out);
+// Appends a comma, unless a list or an object has just begun.
+void put_comma(std::string& out);
+
+[[nodiscard]] std::string sentence(std::initializer_list<std::string_view> parts);
+
+}  // namespace causeway::api
