@@ -192,7 +192,9 @@ void QueueChange::answer(const queues::Definition& stored) const {
 
 void describe(const QueueRequestPtr& request) {
     request->client.catalog.describe(request->queue, [request](const queues::Description& found) {
-        if (request->refuse_fault(found.fault)) {
+        // What only rules or dead letters have filled may be in just the set that is missing.
+        const bool unsure = found.fault == mq::Fault::kNotFound && !found.missing.empty();
+        if (request->refuse_fault(unsure ? mq::Fault::kUnavailable : found.fault)) {
             return;
         }
         Json json = definition_json(*request, found);

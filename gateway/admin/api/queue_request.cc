@@ -147,6 +147,9 @@ mq::Query QueueRequest::query_of(mq::Query::Kind kind) const {
 void QueueRequest::call(GroupId set, mq::Action action, queues::Calls::Done done) {
     const std::uint64_t number =
         client.calls.call(set, {queue, std::move(action)}, std::move(done));
+    if (responder.gone()) {
+        client.calls.withdraw(number);
+    }
     responder.on_gone([&calls = client.calls, number] { calls.withdraw(number); });
     shrink();
 }

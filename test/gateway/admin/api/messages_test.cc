@@ -56,6 +56,20 @@ private:
     std::vector<GroupId> sets_{kSet};
 };
 
+// A caller without a connection counts as gone. No answer reaches this one.
+struct IdleServer final : io::HttpHost {
+    explicit IdleServer(io::Loop& loop) : wheel(loop, {}, [](std::uint64_t) {}) {}
+    void handle(io::HttpRequest, io::HttpResponder, std::string_view) override {}
+    void retire(std::uint32_t) override {}
+    [[nodiscard]] const io::HttpServerOptions& options() const override { return defaults; }
+    [[nodiscard]] io::LoopTimers& timers() override { return wheel; }
+    bool hold(std::size_t, std::size_t) override { return true; }
+    [[nodiscard]] std::int64_t now_s() const override { return 0; }
+
+    io::HttpServerOptions defaults;
+    io::LoopTimers wheel;
+};
+
 // By a queue, or else by a publish.
 class MessagesTest : public testing::TestWithParam<bool> {
 protected:
@@ -67,8 +81,11 @@ protected:
         request.path = path;
         request.body = body;
         exchange = std::make_shared<io::HttpExchange>();
+        exchange->connection = &connection;
         io::HttpResponder responder(exchange);
-        responder.filter([this](const io::HttpResponse& response, const io::HttpResponder&) {
+        responder.filter([this, of = exchange.get()](const io::HttpResponse& response,
+                                                     const io::HttpResponder&) {
+            of->connection = nullptr;
             answers.push_back(response.status);
         });
         if (path == "/v1/publish") {
@@ -76,6 +93,10 @@ protected:
                              {"local", access::Role::kAdmin, {}, {}});
         } else {
             queues_api.handle(request, std::move(responder), "127.0.0.1:9");
+        }
+        exchange->client_gone = leaves_at_once;
+        if (leaves_at_once && exchange->on_gone) {
+            std::exchange(exchange->on_gone, nullptr)();
         }
         const RecordsFound nothing{};
         for (auto& take : std::exchange(set.reads, {})) {
@@ -104,13 +125,16 @@ protected:
     }
 
     io::Loop loop;
+    IdleServer server{loop};
+    io::HttpConnection connection{server, 0, nullptr};
+    std::vector<int> answers;
+    bool leaves_at_once = false;
     TestSet set;
     MessagesApi messages;
     registry::Directory directory;
     Guard guard{loop, {}, directory, nullptr};
     queues::Client client{set, [] { return MonoMs{1}; }};
     QueuesApi queues_api{client, set, guard, nullptr};
-    std::vector<int> answers;
     std::shared_ptr<io::HttpExchange> exchange;  // of the last request
 };
 
@@ -144,6 +168,8 @@ TEST_P(MessagesTest, WhatSomebodyGaveUpWaitingForIsNotSent) {
     send();
     ASSERT_TRUE(exchange->on_gone);
     std::exchange(exchange->on_gone, nullptr)();
+    leaves_at_once = true;  // while the queue is looked up
+    send();
     set.room = true;
     on_room();
     EXPECT_THAT(set.taken, IsEmpty());
