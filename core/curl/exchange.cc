@@ -60,8 +60,9 @@ bool Exchange::set_up(const Call& call, std::string_view body) {
     set(CURLOPT_FOLLOWLOCATION, 0L);
     set(CURLOPT_NOSIGNAL, 1L);
     set(CURLOPT_QUICK_EXIT, 1L);  // What is cut does not wait for the resolver's thread.
-    set(CURLOPT_TIMEOUT_MS, static_cast<long>(options_.timeout_ms));
-    set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(options_.timeout_ms));
+    const long timeout_ms = call.timeout_ms != 0 ? call.timeout_ms : options_.timeout_ms;
+    set(CURLOPT_TIMEOUT_MS, timeout_ms);
+    set(CURLOPT_CONNECTTIMEOUT_MS, timeout_ms);
     set(CURLOPT_TCP_KEEPALIVE, 1L);
     set(CURLOPT_USERAGENT, options_.user_agent.c_str());
     set(CURLOPT_WRITEFUNCTION, &Exchange::on_body);
