@@ -11,10 +11,13 @@
 #include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/memory.h"
 #include "gateway/admin/api/metrics.h"
+#include "gateway/admin/api/queue_json.h"
 #include "gateway/admin/api/queues_api.h"
 #include "gateway/admin/api/rules_api.h"
+#include "gateway/admin/api/topics_api.h"
 #include "gateway/admin/api/whole_lists.h"
 #include "gateway/clients/auth/repeated_key.h"
+#include "gateway/clients/push/pusher.h"
 
 namespace causeway::api {
 namespace {
@@ -71,6 +74,18 @@ void Api::attach() {
         });
 }
 
+void Api::start_pushing(const ApiParts& parts) {
+    pusher_ = std::make_unique<push::Pusher>(
+        loop_, *queue_client_, push::JsonWriters{put_message, put_transaction}, parts.warn);
+    node_.watch_queues(
+        loop_, pusher_->waiters(),
+        [this, alive = std::weak_ptr<bool>(alive_)](const std::vector<std::string>& queues) {
+            if (alive.lock()) {
+                pusher_->wake(queues);
+            }
+        });
+}
+
 void Api::end_turn() {
     submitter_->flush();
     const MonoMs at = queue_client_->calls.deadline();
@@ -100,6 +115,10 @@ Result<std::unique_ptr<Api>> Api::open(io::Loop& loop, const ApiOptions& options
                 self->queues_->handle(std::move(request), std::move(responder), peer);
                 return;
             }
+            if (is_topics_path(request.path)) {
+                answer_topics(*self->queues_, std::move(request), std::move(responder), peer);
+                return;
+            }
             self->guard_.admit(std::move(request), std::move(responder), peer,
                                [self](io::HttpRequest admitted, io::HttpResponder to,
                                       const access::Principal& who) {
@@ -119,6 +138,7 @@ Result<std::unique_ptr<Api>> Api::open(io::Loop& loop, const ApiOptions& options
         api->registration_ = std::move(*registration);
     }
     api->attach();
+    api->start_pushing(parts);
     return api;
 }
 
@@ -288,7 +308,7 @@ void Api::metrics(io::HttpResponder responder) {
             io::HttpResponse response;
             response.content_type = "text/plain; version=0.0.4";
             response.body =
-                render_metrics(node, shards) +
+                render_metrics(node, shards) + render_push(pusher_->status()) +
                 render_access(guard_.refused(),
                               registration_ ? registration_->counters() : RegisterCounters{}) +
                 (more_ ? more_() : std::string{});

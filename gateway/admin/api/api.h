@@ -25,6 +25,9 @@
 #include "rules/engine/rule_set.h"
 #include "rules/runner/reach.h"
 
+namespace causeway::push {
+class Pusher;
+}
 namespace causeway::queues {
 struct Client;
 }
@@ -67,6 +70,8 @@ struct ApiParts {
     audit::Log* log = nullptr;
     // Lines for everybody who asks for health: what runs and needs somebody. Empty: none.
     std::function<std::vector<std::string>()> problems = nullptr;
+    // Takes lines for the program's log.
+    std::function<void(const std::string&)> warn = [](const std::string&) {};
 };
 
 class Api final : public SubmitterEvents {
@@ -98,6 +103,7 @@ private:
     // Last: from here on the core sends to this object until it has stopped.
     void attach();
     void end_turn();
+    void start_pushing(const ApiParts& parts);
     void handle(io::HttpRequest request, io::HttpResponder responder, const access::Principal& who);
     [[nodiscard]] bool serves(const node::NodeStatus& node, const net::ShardStatus& shards) const;
     void health(io::HttpResponder responder);
@@ -124,6 +130,7 @@ private:
     MonoMs queue_timer_at_ = 0;
     std::unique_ptr<QueuesApi> queues_;
     io::TurnHook hook_;
+    std::unique_ptr<push::Pusher> pusher_;
     std::unique_ptr<RegisterApi> registration_;
     MessagesApi messages_;
     std::unique_ptr<io::HttpServer> server_;  // ends first, so that no request meets half an API

@@ -284,6 +284,30 @@ std::string render_access(const RefusedCounters& refused, const RegisterCounters
     return families.text();
 }
 
+std::string render_push(const push::Status& push) {
+    Families families;
+    families.add(MetricType::Counter, "causeway_push_deliveries_total",
+                 "Requests with a message to the endpoint of a queue", "outcome",
+                 {{"delivered", push.delivered}, {"failed", push.failed}});
+    families.add(MetricType::Counter, "causeway_push_checks_total",
+                 "Check-backs at the endpoint of a queue, by their answer", "outcome",
+                 {{"commit", push.commits},
+                  {"rollback", push.rollbacks},
+                  {"unknown", push.undecided},
+                  {"failed", push.checks_failed}});
+    families.counter("causeway_push_unrecorded_total",
+                     "Outcomes of such requests that the queue did not confirm", push.unrecorded);
+    families.gauge("causeway_push_in_flight", "Requests under way to the endpoints of queues",
+                   push.in_flight);
+    std::vector<Sample> failing;
+    for (const std::string& queue : push.failing) {
+        failing.push_back({queue, 1});
+    }
+    families.add(MetricType::Gauge, "causeway_push_failing",
+                 "The last request to an endpoint of this queue failed", "queue", failing);
+    return families.text();
+}
+
 std::string render_metrics(const node::NodeStatus& node, const net::ShardStatus& gateway) {
     Families families;
     add_gateway(gateway, families);

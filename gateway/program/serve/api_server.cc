@@ -53,6 +53,7 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
         options.registration = std::move(registration);
     }
     parts.log = server->log_.get();
+    parts.warn = [](const std::string& line) { spdlog::warn("{}", line); };
     auto api = api::Api::open(loop, options, parts, std::move(more), std::move(rules));
     if (!api) {
         return tl::unexpected(audit::OpenError{api.error()});
