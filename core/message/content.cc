@@ -1,5 +1,5 @@
-// The codec of what content_fields.h describes; declared in command.h, event.h, output.h and
-// peer.h.
+// The codec of what content_fields.h describes; declared in command.h, event.h, output.h, peer.h
+// and session_queues.h.
 #include "core/base/flat_reader.h"
 #include "core/base/flat_writer.h"
 #include "core/message/content_fields.h"
@@ -18,6 +18,20 @@ bool next_route_output(ByteReader& in, RouteOutput& out) {
 void encode(const OpenAnswer& answer, std::string& out) { flat::write(answer, out); }
 bool decode(std::string_view in, OpenAnswer& out) {
     return flat::read<flat::Refuse::kOverflow>(in, out);
+}
+
+void encode(const SessionQueues& queues, std::string& out) { flat::write(queues, out); }
+bool decode(std::string_view in, SessionQueues& out) {
+    return flat::read<flat::Refuse::kOverflow>(in, out);
+}
+std::optional<SessionQueues> queues_of_open(std::string_view detail) {
+    ByteReader in(detail);
+    OpenAnswer answer;
+    SessionQueues queues;
+    if (!flat::read<flat::Refuse::kOverflow>(in, answer) || !decode(in.rest(), queues)) {
+        return std::nullopt;
+    }
+    return queues;
 }
 
 void append_queue_message(const QueueMessage& message, std::string& out) {

@@ -6,6 +6,7 @@
 #include "core/message/event.h"
 #include "core/message/output.h"
 #include "core/message/peer.h"
+#include "core/message/session_queues.h"
 #include "core/message/topic.h"
 
 namespace causeway {
@@ -28,6 +29,20 @@ void fields(auto& a, flat::Is<OpenAnswer> auto& v) {
     a.varint("epoch", v.epoch);
     a.varint("granted session expiry in s", v.session_expiry_interval_s);
     a.boolean("session present", v.session_present);
+}
+
+void fields(auto& a, flat::Is<SessionQueues::Queue> auto& v) {
+    a.string("name", v.name);
+    a.varint("subscription identifier", v.identifier);
+    a.fixed("QoS", v.qos);
+}
+
+void fields(auto& a, flat::Is<SessionQueues> auto& v) {
+    a.list("queues", v.queues, kSessionQueuesMax);
+    a.when("there are queues", !v.queues.empty(), [&] {
+        a.varint("first inbox number whose packet id may be in use", v.first);
+        a.varint("last such number", v.last);
+    });
 }
 
 void fields(auto& a, flat::Is<QueueMessage> auto& v) {

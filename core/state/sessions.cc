@@ -72,6 +72,7 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
         }
     }
     encode(OpenAnswer{session->epoch, session->expiry_s, session->present}, answer);
+    subscriptions_.tell_queues(*session, answer);
     if (!again && !former_owners_.awaited(session->id)) {
         inboxes_.resume(*session);
     }

@@ -1,9 +1,12 @@
 #include "core/state/subscribe.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
 #include "core/base/seeded_bug.h"
+#include "core/message/queue_name.h"
+#include "core/message/session_queues.h"
 #include "core/message/topic.h"
 #include "core/state/tables.h"
 
@@ -13,7 +16,37 @@ namespace {
 constexpr char kQuotaExceededCode = '\x97';
 constexpr char kNoSubscriptionExisted = '\x11';
 
+// A session from level 0 may have any filter under the prefix, and any number of them.
+SessionQueues queues_of(Session& session) {
+    SessionQueues all;
+    for (auto at = subscription_at(session, kQueuePrefix);
+         at != session.subscriptions.end() && is_queue_filter(at->filter); ++at) {
+        const std::string_view name = queue_of_filter(at->filter);
+        if (is_queue_name(name) && all.queues.size() < kSessionQueuesMax) {
+            all.queues.push_back({name, at->identifier, std::min<std::uint8_t>(at->qos, 1)});
+        }
+    }
+    if (const Inbox* inbox = session.inbox.get()) {
+        all.first = inbox->cursor + 1;
+        if (!inbox->in_flight.empty()) {
+            all.first = std::min(all.first, inbox->in_flight.front().n);
+        }
+        all.last = inbox->pushed;
+    }
+    return all;
+}
+
 }  // namespace
+
+bool Subscriptions::names_queue(std::string_view filter) const {
+    return is_queue_filter(filter) && context_.since(kLevelOfQueues);
+}
+
+void Subscriptions::tell_queues(Session& session, std::string& answer) const {
+    if (context_.since(kLevelOfQueues)) {
+        encode(queues_of(session), answer);
+    }
+}
 
 bool Subscriptions::load() {
     bool ok = true;
@@ -48,6 +81,10 @@ ResultCode Subscriptions::subscribe(const Subscribe& command, const CommandHeade
         const char code = subscribe_one(*session, request, waiting);
         waiting.detail.push_back(code);
     }
+    if (std::any_of(command.filters.begin(), command.filters.end(),
+                    [this](const SubscriptionRequest& one) { return names_queue(one.filter); })) {
+        tell_queues(*session, waiting.detail);
+    }
     answer = waiting.detail;
     if (waiting.filters.empty() || CAUSEWAY_BUG(kSubackBeforeInterest)) {
         return ResultCode::kOk;
@@ -62,9 +99,12 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
     auto& held = session.subscriptions;
     const auto same = subscription_at(session, request.filter);
     const bool is_new = same == held.end() || same->filter != request.filter;
-    const bool full = is_new && held.size() >= context_.meta.limits.subscriptions_per_session_max;
+    const bool queue = names_queue(request.filter);
+    const bool full =
+        is_new && (held.size() >= context_.meta.limits.subscriptions_per_session_max ||
+                   (queue && queues_of(session).queues.size() >= kSessionQueuesMax));
     const bool across =
-        context_.layout.shared() && !context_.layout.reached(request.filter).empty();
+        !queue && context_.layout.shared() && !context_.layout.reached(request.filter).empty();
     if (full || (across && (!interests_.has_room(request.filter) || !interests_.may_wait()))) {
         return kQuotaExceededCode;
     }
@@ -104,7 +144,7 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
     // Retain handling: 0 always, 1 only for a new subscription, 2 never («MQTT 5.0 §3.8.3.1»).
     // [MQTT-3.3.1-9] [MQTT-3.3.1-10] [MQTT-3.3.1-11]
     const bool wanted = request.retain_handling == 0 || (request.retain_handling == 1 && is_new);
-    if (wanted && !shared) {
+    if (wanted && !shared && !queue) {
         ask_retained(session, request);
     }
     if (shared) {
@@ -203,7 +243,9 @@ std::uint32_t Subscriptions::fit_slice(WorkItem& item, std::uint32_t budget, boo
         item.after = next->first;
         ++looked_at;
         for (const Subscription& held : next->second->subscriptions) {
-            interests_.fit(held.filter);
+            if (!names_queue(held.filter)) {
+                interests_.fit(held.filter);
+            }
             ++looked_at;
         }
     }

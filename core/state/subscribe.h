@@ -9,6 +9,8 @@
 // - Other sets that a filter reaches are told of it with its first subscription here, and are told
 //   that it is over with the last.
 // - Unsubscribing drops nothing from an inbox.
+// - A subscription to a queue is only kept here. The gateway fetches its messages, so no other set
+//   is told of it.
 #pragma once
 
 #include <cstdint>
@@ -63,6 +65,8 @@ public:
     ResultCode subscribe(const Subscribe& command, const CommandHeader& header,
                          std::string& answer);
     ResultCode unsubscribe(const Unsubscribe& command, StreamId stream, std::string& answer);
+    // Effect: from kLevelOfQueues on, appends its SessionQueues to `answer`.
+    void tell_queues(Session& session, std::string& answer) const;
     // For a session that ends. It makes no events.
     void unsubscribe_all(Session& session);
 
@@ -75,6 +79,7 @@ public:
     std::uint32_t fit_slice(WorkItem& item, std::uint32_t budget, bool& more);
 
 private:
+    [[nodiscard]] bool names_queue(std::string_view filter) const;
     // The filter's byte of the answer; `waiting` gets what it waits for.
     char subscribe_one(Session& session, const SubscriptionRequest& request,
                        WaitingSubscribe& waiting);

@@ -346,10 +346,8 @@ def test_queue_over_mqtt():
         worker.expect("again")
         assert int(dict(worker.messages[0].properties.UserProperty)["receive_count"]) > 1
         lazy.close()
-        # Refused: no name, a wildcard, and a session that outlives its connection.
+        # Refused: no name, and a wildcard.
         assert worker.subscribe("$queue/a/b") == [0x8F] and worker.subscribe("$queue/+") == [0x8F]
-        kept = Client("kept", V5, clean=False, expiry=60).connect(hub)
-        assert kept.subscribe("$queue/jobs") == [0x83]
 
 
 def jobs_in(hub):

@@ -327,6 +327,43 @@ def test_queue_consumers_on_every_node():
         one.disconnect()
 
 
+def test_queue_in_a_session_that_lasts():
+    """It is consumed at another node without a SUBSCRIBE, beside an inbox, after the loss of the leader."""
+    queue = "/v1/queues/lasting"
+    home = set_of("lasting", SETS)  # of the queue and of the client with that name
+    leader = cluster.leader_of(home)
+    first, second = others(leader)
+    assert first.send("PUT", queue, {"visibility_timeout_s": 3600, "rewind_s": 3600})[0] == 201
+    wire = Wire(first, "lasting").accepted().subscribe("$queue/lasting", 1).subscribe("lasting/own", 2)
+    wire.subscribe("$share/g/lasting/shared", 1)
+    publisher = Client("lasting-source", V5).connect(second)
+    publisher.publish("lasting/own", "inbox", 2)
+    assert first.post(queue + "/messages", {"payload": "job", "tags": ["eu"], "attributes": {"a": "b"}})[0] == 201
+    ids = dict(wire.message()[:2] for _ in range(2))
+    assert ids["inbox"] != ids["job"], ids
+    publisher.disconnect()
+    wire.close()
+    wait_until("the job is back long before its lease ends", lambda: first.read(queue)["counts"]["ready"] == 1)
+    with down(leader.number):
+        cluster.wait_serving([first.number, second.number])
+        later = {"payload": "later", "deduplication_id": "1"}
+        wait_until("a new leader", lambda: second.post(queue + "/messages", later)[0] in (200, 201))
+        worker = Client("lasting", V5, clean=False, expiry=60).connect(second)
+        worker.publish("lasting/shared", "shared")
+        wait_until("all four", lambda: set(worker.payloads()) == {"inbox", "job", "later", "shared"})
+        got = {message.payload: message for message in worker.messages}
+        assert got[b"inbox"].mid == ids["inbox"]
+        told = dict(got[b"job"].properties.UserProperty)
+        assert (told["tag"], told["a"], told["receive_count"]) == ("eu", "b", "2"), told
+        wait_until("both are acknowledged", lambda: second.read(queue)["counts"]["kept"] == 2)
+        worker.disconnect()
+    assert second.post(queue + "/rewind", {"to": "1h", "consumer": "lasting"})[0] == 202
+    assert second.post(queue + "/receive", {})[1]["messages"] == []
+    worker = Client("lasting", V3, clean=False).connect(leader)
+    wait_until("what was rewound for it", lambda: {"job", "later"} <= set(worker.payloads()))
+    worker.disconnect()
+
+
 def test_minority():
     """Two of three down: nothing is acknowledged, nothing is called refused, and it all comes back."""
     three, four = Wire(node(1), "minor-5").accepted(), Client("minor-4", V3, clean=False).connect(node(1))

@@ -87,6 +87,7 @@ void Consuming::receive(Part& part, const mq::Receive& command, mq::Answer& answ
         const SetMs due = lanes_.first(part.storage, Lane::kDue).at;
         answer.due_in_ms = std::max(due, context_.now() + 1) - context_.now();
     }
+    answer.number = ms_of(timeout_s);
     answer.messages = taken_;
     entry_bytes_ += taken_.size();
 }

@@ -78,6 +78,9 @@ void Connections::perform(Connection& connection) {
     for (session::QueueDelivery& done : effects.queue_done) {
         queues_.acknowledge(std::move(done));
     }
+    for (session::QueueDelivery& returned : effects.queue_returned) {
+        queues_.give_back(std::move(returned));
+    }
     const bool queues_changed = effects.queues_changed;
     const bool queue_room = effects.queue_room;
     const session::End end = effects.end;

@@ -9,7 +9,6 @@ constexpr MonoMs kLookAgainMs = 30'000;
 // A client at QoS 0 whose output was full says nothing when it is not.
 constexpr MonoMs kFullAgainMs = 1'000;
 constexpr MonoMs kLostAgainMs = 500;  // after a question whose answer is lost
-constexpr std::size_t kReceiptsMax = 256;
 constexpr std::size_t kWokenMax = 4;  // of a queue's consumers that found nothing
 
 }  // namespace
@@ -101,28 +100,25 @@ std::uint32_t QueueConsumers::share_of(const Consumer& consumer) {
 // Asks the next set, if there is one and room for what it may give.
 void QueueConsumers::go_on(Id id, Consumer& consumer, MonoMs now) {
     const std::uint32_t room = share_of(consumer);
-    if (room == 0) {
+    if (room == 0 || host_.stands_back(consumer.nonce, consumer.queue)) {
         consumer.state = State::kFull;
         look_at(id, consumer, now + kFullAgainMs);
         return;
     }
     const std::vector<GroupId>& sets = host_.sets();
     while (consumer.asked < sets.size()) {
-        consumer.set = sets[consumer.next % sets.size()];
+        const GroupId set = sets[consumer.next % sets.size()];
         ++consumer.asked;
-        if (!host_.may_ask(consumer.set)) {
+        if (!host_.may_ask(set)) {
             consumer.blocked = true;
             ++consumer.next;
             continue;
         }
         consumer.state = State::kAsking;
         consumer.asked_at = ++asks_;
-        QueueReceive command;
-        command.queue = consumer.queue;
-        command.max = consumer.asked_for = room;
-        std::string bytes;
-        encode(CommandHeader{}, command, bytes);
-        host_.ask(consumer.set, bytes, id);
+        consumer.asked_for = room;
+        const auto& question = questions_[id] = leases_.question(set, consumer.queue, now);
+        host_.ask(set, question.command(room, host_.client_id(consumer.nonce)), id);
         return;
     }
     if (consumer.woken) {  // the answers may be from before
@@ -139,29 +135,34 @@ void QueueConsumers::go_on(Id id, Consumer& consumer, MonoMs now) {
 
 void QueueConsumers::on_result(std::uint64_t token, ResultCode code, std::string_view detail,
                                MonoMs now) {
+    const auto asked = questions_.extract(token);
+    if (!asked) {
+        return;
+    }
+    const std::string& queue = asked.mapped().queue;
+    const QueueLeases::Answer answer = leases_.read(asked.mapped(), code, detail, now);
     const auto found = consumers_.find(token);
     if (found == consumers_.end()) {
-        return;  // gone meanwhile: what was leased comes back by itself
+        for (const session::LeasedMessage& leased : answer.messages) {
+            give_back(leased.source());
+        }
+        return;
     }
-    ++found->second.next;
-    const std::uint32_t asked_for = std::exchange(found->second.asked_for, 0);
-    const std::uint64_t nonce = found->second.nonce;
-    const std::string queue = found->second.queue;
-    const GroupId set = found->second.set;
-    std::uint32_t count = 0;
-    // A queue nobody sent to yet is not there: the consumer may be first.
-    if (code == ResultCode::kOk) {
-        ByteReader in(detail);
-        const MonoMs due_in = in.varint();
-        MonoMs& soonest = found->second.due_in;
-        if (due_in != 0) {
-            soonest = soonest == 0 ? due_in : std::min(soonest, due_in);
-        }
-        QueueMessage message;
-        while (next_queue_message(in, message)) {
-            ++count;
-            host_.deliver(nonce, queue, set, message);  // may end this consumer
-        }
+    Consumer& consumer = found->second;
+    if (answer.ask_again) {
+        --consumer.asked;
+    } else {
+        ++consumer.next;
+    }
+    if (answer.due_in != 0) {
+        consumer.due_in =
+            consumer.due_in == 0 ? answer.due_in : std::min(consumer.due_in, answer.due_in);
+    }
+    const std::uint32_t asked_for = std::exchange(consumer.asked_for, 0);
+    const std::uint64_t nonce = consumer.nonce;
+    const std::size_t count = answer.messages.size();
+    for (const session::LeasedMessage& leased : answer.messages) {
+        host_.deliver(nonce, leased);  // may end this consumer
     }
     if (count != 0 && count >= asked_for) {
         wake_queue(queue, 1, now);  // there may be more than one can take
@@ -179,6 +180,7 @@ void QueueConsumers::on_result(std::uint64_t token, ResultCode code, std::string
 }
 
 void QueueConsumers::on_result_lost(std::uint64_t token, MonoMs now) {
+    questions_.erase(token);
     const auto found = consumers_.find(token);
     if (found != consumers_.end()) {
         found->second.state = State::kBlocked;
@@ -242,8 +244,9 @@ void QueueConsumers::wake_queue(const std::string& queue, std::size_t count, Mon
         Consumer& consumer = consumers_.at(id);
         if (consumer.state != State::kIdle) {
             consumer.woken = true;  // and looks once more when it is through
-        } else if (count-- != 0) {
+        } else if (count != 0) {
             begin_round(id, consumer, now);
+            count -= consumer.state == State::kFull ? 0 : 1;  // else another must look
         } else {
             return;
         }
@@ -260,23 +263,17 @@ void QueueConsumers::on_timer(MonoMs now) {
 // --- acknowledging -----------------------------------------------------------------------------
 
 void QueueConsumers::acknowledge(session::QueueDelivery delivery) {
-    done_[{delivery.set, std::move(delivery.queue)}].push_back(delivery.receipt);
+    leases_.end(std::move(delivery), true);
+}
+
+void QueueConsumers::give_back(session::QueueDelivery delivery) {
+    leases_.end(std::move(delivery), false);
 }
 
 void QueueConsumers::flush() {
-    for (auto& [to, receipts] : done_) {
-        for (std::size_t at = 0; at < receipts.size(); at += kReceiptsMax) {
-            QueueAck command;
-            command.queue = to.second;
-            const std::size_t upto = std::min(receipts.size(), at + kReceiptsMax);
-            command.receipts.assign(receipts.begin() + static_cast<std::ptrdiff_t>(at),
-                                    receipts.begin() + static_cast<std::ptrdiff_t>(upto));
-            std::string bytes;
-            encode(CommandHeader{}, command, bytes);
-            host_.ask(to.first, bytes, 0);
-        }
+    for (const auto& [set, command] : leases_.take_commands()) {
+        host_.ask(set, command, 0);
     }
-    done_.clear();
 }
 
 }  // namespace causeway::net

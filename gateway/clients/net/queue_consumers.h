@@ -13,7 +13,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -26,6 +25,7 @@
 
 #include "core/base/time.h"
 #include "core/message/output.h"
+#include "gateway/clients/net/queue_leases.h"
 #include "gateway/clients/session/types.h"
 
 namespace causeway::net {
@@ -42,8 +42,10 @@ public:
         virtual void ask(GroupId set, std::string_view command, std::uint64_t token) = 0;
         // So many messages the client can be sent now.
         [[nodiscard]] virtual std::uint32_t room(std::uint64_t nonce) = 0;
-        virtual void deliver(std::uint64_t nonce, std::string_view queue, GroupId set,
-                             const QueueMessage& message) = 0;
+        // These two only of a client that has room.
+        [[nodiscard]] virtual bool stands_back(std::uint64_t nonce, std::string_view queue) = 0;
+        [[nodiscard]] virtual std::string_view client_id(std::uint64_t nonce) = 0;
+        virtual void deliver(std::uint64_t nonce, const session::LeasedMessage& leased) = 0;
     };
     // `waiters` counts the consumers of all loops: up before one asks for the first time.
     QueueConsumers(Host& host, std::atomic<std::size_t>& waiters)
@@ -66,6 +68,8 @@ public:
 
     // Effect: the message is removed from its queue. Sent at flush(), many in one command.
     void acknowledge(session::QueueDelivery delivery);
+    // Likewise, but anyone can receive it again. Below kLevelOfQueues its lease must run out.
+    void give_back(session::QueueDelivery delivery);
     void flush();
 
     [[nodiscard]] std::size_t size() const { return consumers_.size(); }
@@ -74,7 +78,7 @@ private:
     using Id = std::uint64_t;
     enum class State : std::uint8_t {
         kIdle,     // there was nothing: until it is woken
-        kFull,     // the client has no room
+        kFull,     // the client has no room, or stands back
         kBlocked,  // no set could be asked
         kAsking,
     };
@@ -86,7 +90,6 @@ private:
         bool blocked = false;         // some set could not be asked in this round
         std::size_t next = 0;         // the set to ask next
         std::size_t asked = 0;        // sets that had nothing in this round
-        GroupId set;                  // that is asked
         std::uint32_t asked_for = 0;  // messages, while it asks
         std::uint64_t asked_at = 0;   // when it asked last, in numbers of questions
         MonoMs due_in = 0;            // of what is leased or delayed; 0: none
@@ -113,7 +116,8 @@ private:
     absl::btree_set<std::pair<MonoMs, Id>> due_;
     std::size_t turn_ = 0;  // who of a queue is woken first
     std::uint64_t asks_ = 0;
-    std::map<std::pair<GroupId, std::string>, std::vector<QueueReceipt>> done_;
+    absl::flat_hash_map<Id, QueueLeases::Question> questions_;  // these outlast their consumers
+    QueueLeases leases_;
 };
 
 }  // namespace causeway::net

@@ -37,14 +37,22 @@ std::uint32_t QueueFeed::room(std::uint64_t nonce) {
                : connection->session().queue_room();
 }
 
-void QueueFeed::deliver(std::uint64_t nonce, std::string_view queue, GroupId set,
-                        const QueueMessage& message) {
+bool QueueFeed::stands_back(std::uint64_t nonce, std::string_view queue) {
+    return connections_->find_open(nonce)->session().stands_back(queue, loop_.now_ms());
+}
+
+std::string_view QueueFeed::client_id(std::uint64_t nonce) {
+    return connections_->find_open(nonce)->session().client_id();
+}
+
+void QueueFeed::deliver(std::uint64_t nonce, const session::LeasedMessage& leased) {
     Connection* connection = connections_->find_open(nonce);
     if (connection == nullptr || !connection->reachable()) {
+        consumers_.give_back(leased.source());
         return;
     }
     connections_->step(*connection, [&](auto& session, auto& out) {
-        session.on_queue_message(queue, set, message, loop_.now_ms(), out);
+        session.on_queue_message(leased, loop_.now_ms(), out);
     });
 }
 

@@ -39,8 +39,9 @@ private:
     [[nodiscard]] bool may_ask(GroupId set) const override;
     void ask(GroupId set, std::string_view command, std::uint64_t token) override;
     [[nodiscard]] std::uint32_t room(std::uint64_t nonce) override;
-    void deliver(std::uint64_t nonce, std::string_view queue, GroupId set,
-                 const QueueMessage& message) override;
+    [[nodiscard]] bool stands_back(std::uint64_t nonce, std::string_view queue) override;
+    [[nodiscard]] std::string_view client_id(std::uint64_t nonce) override;
+    void deliver(std::uint64_t nonce, const session::LeasedMessage& leased) override;
 
     io::Loop& loop_;
     std::uint32_t output_bytes_max_;

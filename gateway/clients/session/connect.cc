@@ -161,9 +161,6 @@ void Session::opened(ResultCode code, std::string_view detail, Effects& out) {
                        out);
         return;
     }
-    if (asked_expiry_s_ != 0 || answer.session_present) {
-        numbers_ = Numbers::kInbox;
-    }
     mqtt::Connack packet;
     packet.session_present = answer.session_present;  // [MQTT-3.2.2-2] [MQTT-3.2.2-3]
     mqtt::ConnackProperties& properties = packet.properties;
@@ -194,6 +191,7 @@ void Session::opened(ResultCode code, std::string_view detail, Effects& out) {
     }
     phase_ = Phase::kOnline;  // [MQTT-3.1.4-5] [MQTT-3.2.0-1]
     ++counters_->connects_ok;
+    open_queues(asked_expiry_s_ != 0 || answer.session_present, detail, out);
     if (extras_) {
         extras_->assigned_client_id = {};
         drop_idle_extras();

@@ -44,7 +44,7 @@ void Session::on_delivery(const Delivery& delivery, const Message& message, cons
             ++counters_->deliveries_dropped_full;
             return;
         }
-        send_publish(delivery, 0, message, arrival.set_now, out);
+        write_publish(delivery, 0, message, arrival.set_now, out);
         return;
     }
     if (arrival.output_full) {
@@ -52,36 +52,59 @@ void Session::on_delivery(const Delivery& delivery, const Message& message, cons
         fail(ReasonCode::kQuotaExceeded, "the client does not read what it is sent", out);
         return;
     }
-    if (delivery.n != 0) {
-        send_publish(delivery, delivery.n, message, arrival.set_now, out);
+    if ((!extras_ || extras_->held == nullptr) && may_send(delivery)) {
+        send_numbered(delivery, message, arrival.set_now, out);
         return;
-    }
-    if (window_open() && (!extras_ || extras_->held == nullptr)) {
-        send_publish(delivery, next_local_n_++, message, arrival.set_now, out);
-        return;
-    }
-    std::unique_ptr<HeldBack>& held = extras().held;
-    if (held == nullptr) {
-        held = std::make_unique<HeldBack>();
     }
     // only deliveries wait [MQTT-3.3.4-10] [MQTT-4.9.0-3]
-    held->deliveries.push_back(Held{delivery, message, arrival.set_now, arrival.now, nullptr});
-    held->bytes += held->deliveries.back().bytes();
-    if (held->bytes > limits_->waiting_bytes_max) {
+    hold(Held{delivery, message, arrival.set_now, arrival.now, nullptr});
+    // The core bounds what it pushes from an inbox.
+    if (delivery.n == 0 && extras_->held->bytes > limits_->waiting_bytes_max) {
         ++counters_->slow_closed;
         fail(ReasonCode::kQuotaExceeded, "the client does not acknowledge what it is sent", out);
     }
 }
 
-bool Session::send_publish(const Delivery& delivery, std::uint64_t n, const Message& message,
-                           SetMs now, Effects& out) {
+bool Session::may_send(const Delivery& delivery) const {
+    if (delivery.n == 0 && !window_open()) {
+        return false;
+    }
+    return consumer() == nullptr ||
+           (shared_window_left() != 0 &&
+            !is_queue_message(packet_id_of(delivery.n != 0 ? delivery.n : next_local_n_)));
+}
+
+void Session::hold(Held one) {
+    std::unique_ptr<HeldBack>& held = extras().held;
+    if (held == nullptr) {
+        held = std::make_unique<HeldBack>();
+    }
+    held->bytes += one.bytes();
+    held->deliveries.push_back(std::move(one));
+}
+
+void Session::send_numbered(const Delivery& delivery, const Message& message, SetMs now,
+                            Effects& out) {
+    const std::uint64_t n = delivery.n != 0 ? delivery.n : next_local_n_++;
+    if (write_publish(delivery, packet_id_of(n), message, now, out)) {
+        add_outstanding(n, delivery.qos);
+    } else if (delivery.n != 0) {
+        acknowledge(n, out);
+    }
+    if (Consumer* own = consumer()) {
+        own->flight.passed(n);
+    }
+}
+
+bool Session::write_publish(const Delivery& delivery, std::uint16_t packet_id,
+                            const Message& message, SetMs now, Effects& out) {
     const BodyView body = parse_body(message.body.view());
     mqtt::PublishHead head;
     head.topic = message.topic.view();
     head.qos = delivery.qos;
     head.retain = delivery.retain;
     head.duplicate = delivery.dup;  // [MQTT-3.3.1-1] [MQTT-4.3.1-1]
-    head.packet_id = packet_id_of(n);
+    head.packet_id = packet_id;
     if (message.expires_at != 0) {
         head.message_expiry_interval_s = seconds_left(message.expires_at, now);  // [MQTT-3.3.2-6]
     }
@@ -101,9 +124,6 @@ bool Session::send_publish(const Delivery& delivery, std::uint64_t n, const Mess
     if ((client_packet_bytes_max_ != 0 && size > client_packet_bytes_max_) ||
         !mqtt::encode_publish_head(head, version_, out.bytes)) {
         ++counters_->deliveries_dropped_too_large;
-        if (delivery.n != 0) {
-            acknowledge(n, out);
-        }
         return false;
     }
     if (head.topic_alias && !head.topic.empty()) {
@@ -115,9 +135,6 @@ bool Session::send_publish(const Delivery& delivery, std::uint64_t n, const Mess
         out.bytes.append(tail);
     } else {
         out.pieces.push_back(Effects::Piece{out.bytes.size(), message.body.slice_of(tail)});
-    }
-    if (delivery.qos != 0) {
-        add_outstanding(n, delivery.qos);
     }
     return true;
 }
@@ -180,13 +197,17 @@ void Session::complete(Outstanding& item, Effects& out) {
         outstanding_head_ = 0;
     }
     send_held(out);
-    out.queue_room = out.queue_room || (extras_ && !extras_->queues.empty());
+    out.queue_room = out.queue_room || consumer() != nullptr;
 }
 
 void Session::send_held(Effects& out) {
     // By extras_ each time: a delivery may end the session, and extras_ with it.
-    while (extras_ && extras_->held && window_open()) {
+    while (extras_ && extras_->held) {
         HeldBack& held = *extras_->held;
+        const Held& front = held.deliveries.front();
+        if (front.source ? shared_window_left() == 0 : !may_send(front.delivery)) {
+            return;
+        }
         Held next = std::move(held.deliveries.front());
         held.deliveries.pop_front();
         held.bytes -= next.bytes();
@@ -195,26 +216,26 @@ void Session::send_held(Effects& out) {
             drop_idle_extras();
         }
         if (next.source) {
-            if (!consumes(next.source->queue)) {
-                continue;  // its lease runs out, and it is back in its queue
-            }
-            send_queue_message(next.delivery, std::move(next.source), next.message, out);
-            continue;
-        }
-        // The permission may have gone while it waited. It has no number: the core is owed nothing.
-        if (access() != nullptr &&
-            !access()->may_receive(next.message.topic.view(), next.delivery.qos)) {
-            ++counters_->deliveries_denied;
+            send_queue_message(next, out);
             continue;
         }
         // This is called while a packet is handled, so last_packet_at_ is now.
         const MonoMs waited = last_packet_at_ - std::min(next.since, last_packet_at_);
         const SetMs set_now = next.set_now + waited;
-        if (next.message.expires_at != 0 && next.message.expires_at <= set_now) {
-            ++counters_->deliveries_expired;  // [MQTT-3.3.2-5]
+        // The permission may have gone while it waited.
+        const bool denied = access() != nullptr &&
+                            !access()->may_receive(next.message.topic.view(), next.delivery.qos);
+        // [MQTT-3.3.2-5], but what was sent once is completed.
+        const bool expired = !next.delivery.dup && next.message.expires_at != 0 &&
+                             next.message.expires_at <= set_now;
+        if (!denied && !expired) {
+            send_numbered(next.delivery, next.message, set_now, out);
             continue;
         }
-        send_publish(next.delivery, next_local_n_++, next.message, set_now, out);
+        ++(denied ? counters_->deliveries_denied : counters_->deliveries_expired);
+        if (next.delivery.n != 0) {
+            acknowledge(next.delivery.n, out);
+        }
     }
 }
 
@@ -235,27 +256,25 @@ bool Session::window_open() const {
 void Session::handle(const mqtt::Puback& packet, Effects& out) {
     Outstanding* item = find_outstanding(packet.packet_id);
     if (item == nullptr) {
-        return;  // a late answer to an earlier connection's packet
+        queue_message_answered(packet, out);
+        return;
     }
     if (item->qos != 1) {  // [MQTT-4.3.3-3]
         fail(ReasonCode::kProtocolError, "PUBACK for a QoS 2 message", out);
         return;
-    }
-    if (extras_ && !extras_->queue_deliveries.empty()) {
-        queue_delivery_ended(item->n, !mqtt::is_error(packet.reason_code), out);
     }
     complete(*item, out);
 }
 
 void Session::handle(const mqtt::Pubrec& packet, Effects& out) {
     Outstanding* item = find_outstanding(packet.packet_id);
-    if (item == nullptr) {
+    if (item == nullptr && !is_queue_message(packet.packet_id)) {
         if (!mqtt::is_error(packet.reason_code)) {  // else there is nothing to release
             send_pubrel(packet.packet_id, ReasonCode::kPacketIdentifierNotFound, out);
         }
         return;
     }
-    if (item->qos != 2) {
+    if (item == nullptr || item->qos != 2) {
         fail(ReasonCode::kProtocolError, "PUBREC for a QoS 1 message", out);
         return;
     }
@@ -307,10 +326,10 @@ void Session::noted(std::uint64_t n, ResultCode code, Effects& out) {
 
 void Session::handle(const mqtt::Pubcomp& packet, Effects& out) {
     Outstanding* item = find_outstanding(packet.packet_id);
-    if (item == nullptr) {
+    if (item == nullptr && !is_queue_message(packet.packet_id)) {
         return;
     }
-    if (item->qos != 2 || !item->released) {
+    if (item == nullptr || item->qos != 2 || !item->released) {
         fail(ReasonCode::kProtocolError, "PUBCOMP without PUBREL", out);
         return;
     }

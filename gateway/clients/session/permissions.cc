@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "core/message/own_topic.h"
-#include "core/message/queue_name.h"
 #include "core/message/topic.h"
 #include "gateway/clients/session/effects.h"
 
@@ -78,13 +77,7 @@ void Session::on_policy(std::shared_ptr<const auth::Policy> policy, Effects& out
         on_shutdown(ReasonCode::kNotAuthorized, out);
         return;
     }
-    if (!extras_) {
-        return;
-    }
-    const std::size_t let_go = std::erase_if(extras_->queues, [this](const QueueSubscription& one) {
-        return !access()->may_subscribe(std::string(kQueuePrefix).append(one.queue), one.qos);
-    });
-    out.queues_changed = out.queues_changed || let_go != 0;
+    check_queues_again(out);
     drop_idle_extras();
 }
 

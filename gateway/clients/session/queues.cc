@@ -1,15 +1,17 @@
 // `$queue/NAME`: a client consumes an operator queue. The driver leases messages for it
 // (gateway/clients/net/queue_consumers.h); here they become QoS 1 publishes whose PUBACK removes
-// the message from its queue. What is not acknowledged comes back to the queue when its visibility
-// timeout is over.
+// the message from its queue.
 //
-// Only for a session without an inbox: one with it has the core's numbers for packet ids, and a
-// message of a queue has none. An inbox has who asked for an expiry interval, who found a session
-// from before, and who is in a shared subscription at QoS 1 or 2.
+// A subscription belongs to the session, so the core keeps it if the session can outlast this
+// connection. A message belongs to its queue, and goes back there when the connection ends.
 #include <algorithm>
 
+#include "core/base/one_line.h"
 #include "core/message/body.h"
+#include "core/message/queue_attributes.h"
 #include "core/message/queue_name.h"
+#include "core/message/topic.h"
+#include "gateway/clients/auth/crypto.h"
 #include "gateway/clients/session/effects.h"
 
 namespace causeway::session {
@@ -18,153 +20,273 @@ using mqtt::ReasonCode;
 
 namespace {
 
-constexpr std::size_t kQueuesMax = 64;       // of one client
-constexpr std::uint32_t kQueueRoomMax = 64;  // leased for a client in advance
+constexpr std::size_t kQueueRoomMax = 64;  // leased for a client in advance
 
-}  // namespace
-
-std::span<const QueueSubscription> Session::queues() const {
-    return extras_ ? std::span<const QueueSubscription>(extras_->queues)
-                   : std::span<const QueueSubscription>();
+auto is_named(std::string_view name) {
+    return [name](const QueueSubscription& one) { return one.queue == name; };
 }
 
-bool Session::consumes(std::string_view queue) const {
-    const auto all = queues();
-    return std::any_of(all.begin(), all.end(),
-                       [queue](const QueueSubscription& one) { return one.queue == queue; });
+// Left out if MQTT has no such string.
+void add_user_property(std::string_view name, std::string_view value, std::string& out) {
+    mqtt::ForwardProperties one;
+    one.user_properties.push_back({name, value});
+    const std::size_t before = out.size();
+    if (!valid_utf8(value) || !mqtt::append_forward_properties(one, out)) {
+        out.resize(before);
+    }
 }
 
-ReasonCode Session::subscribe_queue(const mqtt::Subscription& subscription,
-                                    std::uint32_t identifier, Effects& out) {
-    const std::string_view name = queue_of_filter(subscription.filter);
-    if (!is_queue_name(name)) {
-        return ReasonCode::kTopicFilterInvalid;
-    }
-    if (numbers_ == Numbers::kInbox) {
-        return ReasonCode::kImplementationSpecificError;
-    }
-    auto& queues = extras().queues;
-    const auto known =
-        std::find_if(queues.begin(), queues.end(),
-                     [name](const QueueSubscription& one) { return one.queue == name; });
-    if (known == queues.end() && queues.size() >= kQueuesMax) {
-        return ReasonCode::kQuotaExceeded;
-    }
-    numbers_ = Numbers::kQueues;
-    QueueSubscription& queue =
-        known == queues.end() ? queues.emplace_back() : *known;  // [MQTT-3.8.4-3]
-    queue.queue = name;
-    queue.identifier = identifier;
-    queue.qos = std::min<std::uint8_t>(subscription.qos, 1);
-    out.queues_changed = true;
-    return queue.qos == 0 ? ReasonCode::kSuccess : ReasonCode::kGrantedQos1;
+// What a sender could pass off as the hub's word, and the system attributes of SQS.
+bool is_hidden_attribute(std::string_view name) {
+    const auto own = {"topic", "clientid", "key", "reason", "receive_count", "sent_at_ms", "tag"};
+    return name.starts_with("AWS.") || std::find(own.begin(), own.end(), name) != own.end();
 }
 
-ReasonCode Session::unsubscribe_queue(std::string_view filter, Effects& out) {
-    const std::string_view name = queue_of_filter(filter);
-    const bool known = extras_ && std::erase_if(extras_->queues, [name](const auto& one) {
-                                      return one.queue == name;
-                                  }) != 0;
-    out.queues_changed = out.queues_changed || known;
-    drop_idle_extras();
-    return known ? ReasonCode::kSuccess : ReasonCode::kNoSubscriptionExisted;
-}
-
-std::uint32_t Session::queue_room() const {
-    if (phase_ != Phase::kOnline || !extras_ || extras_->queues.empty() || !window_open()) {
-        return 0;
+// one_line(), because a client may close on a control character («MQTT 5.0 §1.5.4»).
+std::string properties_of(const LeasedMessage& leased, std::string_view of_publish) {
+    const QueueMessage& message = leased.message;
+    std::string all(of_publish);
+    ByteReader attributes(leased.attributes);
+    for (mq::Attribute one; mq::next_attribute(attributes, one);) {
+        if (is_hidden_attribute(one.name)) {
+            continue;
+        }
+        const bool binary = one.type.starts_with("Binary");
+        add_user_property(one_line(one.name),
+                          binary ? auth::to_base64(one.value) : one_line(one.value), all);
     }
-    const std::size_t busy = outstanding() + (extras_->held ? extras_->held->deliveries.size() : 0);
-    return busy >= window() ? 0
-                            : std::min<std::uint32_t>(static_cast<std::uint32_t>(window() - busy),
-                                                      kQueueRoomMax);
-}
-
-void Session::on_queue_message(std::string_view name, GroupId set, const QueueMessage& message,
-                               MonoMs now, Effects& out) {
-    if (phase_ != Phase::kOnline || !extras_) {
-        return;
-    }
-    const auto& queues = extras_->queues;
-    const auto queue = std::find_if(queues.begin(), queues.end(),
-                                    [name](const auto& one) { return one.queue == name; });
-    if (queue == queues.end()) {
-        return;  // it does not consume it any more: the lease runs out
-    }
-    Delivery delivery;
-    delivery.qos = queue->qos;
-    if (queue->identifier != 0) {
-        delivery.subscription_ids.push_back(queue->identifier);
-    }
-    const BodyView body = parse_body(message.body);
-    mqtt::ForwardProperties properties;
+    const std::string reason = one_line(message.reason);
     const std::string received = std::to_string(message.receive_count);
     const std::string sent = std::to_string(message.sent_at);
-    for (const auto& [key, value] :
+    for (const auto& [name, value] :
          {std::pair<std::string_view, std::string_view>{"topic", message.topic},
           {"clientid", message.client_id},
           {"key", message.key},
-          {"reason", message.reason},
+          {"reason", reason},
           {"receive_count", received},
           {"sent_at_ms", sent}}) {
         if (!value.empty()) {
-            properties.user_properties.push_back({key, value});
+            add_user_property(name, value, all);
         }
     }
-    std::string all(body.properties);
-    if (!mqtt::append_forward_properties(properties, all)) {
-        all = body.properties;  // a dead letter's reason may be longer than a string of MQTT
+    for (ByteReader tags(message.tags); !tags.at_end() && !tags.failed();) {
+        add_user_property("tag", one_line(tags.string()), all);
     }
-    Message out_message;
-    out_message.topic = SharedBytes::copy(std::string(kQueuePrefix).append(name));
-    out_message.body = SharedBytes::take(make_body(all, body.payload));
-    auto source = std::make_unique<QueueDelivery>(
-        QueueDelivery{0, set, std::string(name), {message.n, message.lease}});
-    if (window_open() && extras_->held == nullptr) {
-        send_queue_message(delivery, std::move(source), out_message, out);
+    return all;
+}
+
+}  // namespace
+
+// --- subscriptions -----------------------------------------------------------------------------
+
+std::span<const QueueSubscription> Session::queues() const {
+    return consumer() != nullptr ? std::span<const QueueSubscription>(consumer()->queues)
+                                 : std::span<const QueueSubscription>();
+}
+
+const QueueSubscription* Session::find_queue(std::string_view name) const {
+    const auto all = queues();
+    const auto found = std::find_if(all.begin(), all.end(), is_named(name));
+    return found == all.end() ? nullptr : &*found;
+}
+
+Session::Consumer& Session::provide_consumer() {
+    std::unique_ptr<Consumer>& own = extras().consumer;
+    if (own == nullptr) {
+        own = std::make_unique<Consumer>(random_);
+        own->flight.passed(next_local_n_ - 1);
+        if (queue_use_ != QueueUse::kOfSession && outstanding() != 0) {  // else the core tells
+            own->flight.passed(outstanding_.back().n);
+        }
+    }
+    return *own;
+}
+
+void Session::open_queues(bool lasts, std::string_view detail, Effects& out) {
+    const std::optional<SessionQueues> kept = queues_of_open(detail);
+    if (!kept) {
+        queue_use_ = lasts ? QueueUse::kRefused : QueueUse::kUndecided;
         return;
     }
-    // Other deliveries came first; no more was leased than there was room for.
-    if (extras_->held == nullptr) {
-        extras_->held = std::make_unique<HeldBack>();
-    }
-    HeldBack& held = *extras_->held;
-    Held one{delivery, out_message, 0, now, std::move(source)};
-    if (held.bytes + one.bytes() <= limits_->waiting_bytes_max) {  // else its lease runs out
-        held.bytes += one.bytes();
-        held.deliveries.push_back(std::move(one));
+    queue_use_ = lasts ? QueueUse::kOfSession : QueueUse::kOfConnection;
+    for (const SessionQueues::Queue& one : kept->queues) {
+        provide_consumer().flight.reserve(kept->first, kept->last);
+        add_queue({std::string(one.name), one.identifier, one.qos}, out);
     }
 }
 
-void Session::send_queue_message(const Delivery& delivery, std::unique_ptr<QueueDelivery> source,
-                                 const Message& message, Effects& out) {
-    source->local_n = delivery.qos == 0 ? 0 : next_local_n_++;
-    if (!send_publish(delivery, source->local_n, message, 0, out)) {
-        return;  // too large for the client: it comes back to its queue
+void Session::add_queue(QueueSubscription queue, Effects& out) {
+    Consumer& own = provide_consumer();
+    std::erase_if(own.queues, is_named(queue.queue));  // [MQTT-3.8.4-3]
+    std::erase_if(own.denied, is_named(queue.queue));
+    if (access() == nullptr ||
+        access()->may_subscribe(std::string(kQueuePrefix).append(queue.queue), queue.qos)) {
+        own.queues.push_back(std::move(queue));
+    } else if (queue_use_ == QueueUse::kOfSession) {
+        own.denied.push_back(std::move(queue));
     }
-    if (delivery.qos == 0) {
-        out.queue_done.push_back(std::move(*source));  // at most once
+    out.queues_changed = true;
+}
+
+void Session::check_queues_again(Effects& out) {
+    if (Consumer* own = consumer()) {
+        std::vector<QueueSubscription> all = own->queues;
+        all.insert(all.end(), own->denied.begin(), own->denied.end());
+        for (QueueSubscription& one : all) {
+            add_queue(std::move(one), out);
+        }
+    }
+}
+
+std::optional<ReasonCode> Session::subscribe_queue(const mqtt::Subscription& subscription,
+                                                   std::uint32_t identifier,
+                                                   causeway::Subscribe& command,
+                                                   PendingFilters& pending, Effects& out) {
+    const std::string_view name = queue_of_filter(subscription.filter);
+    const auto qos = std::min<std::uint8_t>(subscription.qos, 1);
+    if (!is_queue_name(name)) {
+        return ReasonCode::kTopicFilterInvalid;
+    }
+    if (queue_use_ == QueueUse::kRefused) {
+        return ReasonCode::kImplementationSpecificError;
+    }
+    if (queue_use_ == QueueUse::kOfSession) {
+        provide_consumer();  // now: the answer may come behind deliveries that it knows nothing of
+        command.filters.push_back(SubscriptionRequest{subscription.filter, identifier, qos});
+        pending.queues.emplace_back(name);
+        return std::nullopt;
+    }
+    if (find_queue(name) == nullptr && queues().size() >= kSessionQueuesMax) {
+        return ReasonCode::kQuotaExceeded;
+    }
+    if (queue_use_ == QueueUse::kUndecided) {
+        queue_use_ = QueueUse::kWithoutInbox;
+    }
+    add_queue({std::string(name), identifier, qos}, out);
+    return qos == 0 ? ReasonCode::kSuccess : ReasonCode::kGrantedQos1;
+}
+
+void Session::queues_subscribed(const PendingFilters& pending, std::size_t overtaken,
+                                std::string_view record, Effects& out) {
+    SessionQueues kept;
+    if (pending.queues.empty() || !decode(record, kept)) {
+        return;
+    }
+    consumer()->flight.reserve(kept.first, kept.last);
+    for (const SessionQueues::Queue& one : kept.queues) {
+        if (std::count(pending.queues.begin(), pending.queues.end(), one.name) == 0) {
+            continue;
+        }
+        add_queue({std::string(one.name), one.identifier, one.qos}, out);
+        for (std::size_t i = 0; i < overtaken; ++i) {
+            std::erase(extras().subscribes[i].queues, one.name);
+        }
+    }
+}
+
+std::optional<ReasonCode> Session::unsubscribe_queue(std::string_view filter, Effects& out) {
+    const std::string_view name = queue_of_filter(filter);
+    bool known = false;
+    if (Consumer* own = consumer()) {
+        known = std::erase_if(own->queues, is_named(name)) != 0;
+        std::erase_if(own->denied, is_named(name));
+        for (PendingFilters& pending : extras_->subscribes) {
+            std::erase(pending.queues, name);
+        }
+    }
+    out.queues_changed = out.queues_changed || known;
+    if (queue_use_ == QueueUse::kOfSession) {
+        return std::nullopt;
+    }
+    return known ? ReasonCode::kSuccess : ReasonCode::kNoSubscriptionExisted;
+}
+
+// --- messages ----------------------------------------------------------------------------------
+
+std::uint32_t Session::queue_room() const {
+    if (phase_ != Phase::kOnline || queues().empty() || extras_->held != nullptr) {
+        return 0;
+    }
+    return static_cast<std::uint32_t>(std::min(
+        {shared_window_left(), consumer()->flight.ids_left(oldest_outstanding()), kQueueRoomMax}));
+}
+
+bool Session::stands_back(std::string_view queue, MonoMs now) const {
+    return consumer() != nullptr && consumer()->flight.lapses(queue, now);
+}
+
+std::size_t Session::shared_window_left() const {
+    return window() - std::min<std::size_t>(window(), outstanding() + consumer()->flight.size());
+}
+
+void Session::on_queue_message(const LeasedMessage& leased, MonoMs now, Effects& out) {
+    const QueueSubscription* queue = find_queue(leased.queue);
+    if (queue == nullptr) {
+        out.queue_returned.push_back(leased.source());
+        return;
+    }
+    Held one{{}, {}, 0, now, std::make_unique<QueueDelivery>(leased.source())};
+    one.delivery.qos = queue->qos;
+    if (queue->identifier != 0) {
+        one.delivery.subscription_ids.push_back(queue->identifier);
+    }
+    const BodyView body = parse_body(leased.message.body);
+    const std::string properties =
+        version_ == mqtt::Version::k5 ? properties_of(leased, body.properties) : std::string();
+    one.message.topic = SharedBytes::copy(std::string(kQueuePrefix).append(leased.queue));
+    one.message.body = SharedBytes::take(make_body(properties, body.payload));
+    const HeldBack* held = extras_->held.get();
+    if (held == nullptr && shared_window_left() != 0) {
+        send_queue_message(one, out);
+    } else if ((held == nullptr ? 0 : held->bytes) + one.bytes() <= limits_->waiting_bytes_max) {
+        hold(std::move(one));  // other deliveries took the room for which it was leased
     } else {
-        extras().queue_deliveries.push_back(std::move(*source));
+        out.queue_returned.push_back(std::move(*one.source));
     }
 }
 
-void Session::queue_delivery_ended(std::uint64_t n, bool done, Effects& out) {
-    if (!extras_) {
+void Session::send_queue_message(Held& one, Effects& out) {
+    QueueFlight& flight = consumer()->flight;
+    if (find_queue(one.source->queue) == nullptr || flight.ids_left(oldest_outstanding()) == 0) {
+        out.queue_returned.push_back(std::move(*one.source));
         return;
     }
-    auto& all = extras_->queue_deliveries;
-    const auto found = std::find_if(all.begin(), all.end(), [n](const QueueDelivery& delivery) {
-        return delivery.local_n == n;
-    });
-    if (found == all.end()) {
+    const std::uint16_t packet_id = flight.next_id(oldest_outstanding());
+    if (!write_publish(one.delivery, packet_id, one.message, 0, out)) {
+        return;  // too large for the client: its lease runs out, or it would be here again at once
+    }
+    if (one.delivery.qos == 0) {
+        out.queue_done.push_back(std::move(*one.source));  // at most once
+    } else {
+        flight.add(packet_id, std::move(*one.source));
+    }
+}
+
+void Session::queue_message_answered(const mqtt::Puback& packet, Effects& out) {
+    auto source = consumer() != nullptr ? consumer()->flight.take(packet.packet_id) : std::nullopt;
+    if (!source) {
+        return;  // a late answer to an earlier connection's packet
+    }
+    if (!mqtt::is_error(packet.reason_code)) {  // else its lease runs out
+        out.queue_done.push_back(std::move(*source));
+    }
+    send_held(out);
+    out.queue_room = true;
+}
+
+void Session::return_queue_messages(Effects& out) {
+    if (consumer() == nullptr) {
         return;
     }
-    if (done) {
-        out.queue_done.push_back(std::move(*found));
+    out.queues_changed = true;
+    consumer()->flight.take_all(out.queue_returned);
+    if (extras_->held != nullptr) {
+        for (Held& one : extras_->held->deliveries) {
+            if (one.source) {
+                out.queue_returned.push_back(std::move(*one.source));
+            }
+        }
     }
-    all.erase(found);
-    drop_idle_extras();
 }
 
 }  // namespace causeway::session

@@ -35,9 +35,9 @@ Session::Extras& Session::extras() {
 
 bool Session::Extras::idle() const {
     return aliases.empty() && sent_aliases.empty() && held == nullptr && subscribes.empty() &&
-           unsubscribes.empty() && queues.empty() && queue_deliveries.empty() && shared.empty() &&
-           receiving.empty() && assigned_client_id.empty() && auth_method.empty() &&
-           exchange == nullptr && paid_messages_us == 0 && paid_bytes_us == 0;
+           unsubscribes.empty() && consumer == nullptr && shared.empty() && receiving.empty() &&
+           assigned_client_id.empty() && auth_method.empty() && exchange == nullptr &&
+           paid_messages_us == 0 && paid_bytes_us == 0;
 }
 
 void Session::drop_idle_extras() {
@@ -412,6 +412,7 @@ void Session::finish(End end, std::string_view why, Effects& out) {
     outstanding_.clear();
     outstanding_.shrink_to_fit();
     outstanding_head_ = 0;
+    return_queue_messages(out);
     extras_.reset();
     out.end = end;
     out.why = why;

@@ -23,11 +23,13 @@
 #include <vector>
 
 #include "core/message/output.h"
+#include "core/message/session_queues.h"
 #include "gateway/clients/auth/acl.h"
 #include "gateway/clients/mqtt/decode.h"
 #include "gateway/clients/mqtt/encode.h"
 #include "gateway/clients/mqtt/packet.h"
 #include "gateway/clients/session/authentication.h"
+#include "gateway/clients/session/queue_flight.h"
 #include "gateway/clients/session/types.h"
 
 namespace causeway::session {
@@ -126,9 +128,8 @@ public:
     // The result of one submission will never be known: nothing of it may be answered, so the
     // connection ends; the session at home goes on. Not `sent`: it was not performed.
     void on_result_lost(bool sent, Effects& out);
-    // A message of the named queue, leased for this client; never more of them than queue_room().
-    void on_queue_message(std::string_view queue, GroupId set, const QueueMessage& message,
-                          MonoMs now, Effects& out);
+    // A message of a queue, leased for this client; never more of them than queue_room().
+    void on_queue_message(const LeasedMessage& leased, MonoMs now, Effects& out);
     // What became of Effects::withdraw. `never`: the OPEN will not be performed and has no result.
     void on_withdrawn(bool never, Effects& out);
 
@@ -147,6 +148,8 @@ public:
     // The queues it consumes, and how many messages of them it can be sent now.
     [[nodiscard]] std::span<const QueueSubscription> queues() const;
     [[nodiscard]] std::uint32_t queue_room() const;
+    // It has left a message of this queue unanswered, which others are to find first.
+    [[nodiscard]] bool stands_back(std::string_view queue, MonoMs now) const;
     [[nodiscard]] bool online() const { return phase_ == Phase::kOnline; }
     // No CONNECT was accepted yet.
     [[nodiscard]] bool half_open() const {
@@ -165,10 +168,16 @@ public:
 private:
     enum class Phase : std::uint8_t { kNew, kAuthenticating, kOpening, kOnline, kEnded };
 
-    // Whose numbers, and so packet ids, its deliveries at QoS 1 and 2 have. The core's from its
-    // first message on, if the session has an inbox; messages of queues have this connection's.
-    // Both would begin with the same ids, so who has one is refused the other.
-    enum class Numbers : std::uint8_t { kUndecided, kInbox, kQueues };
+    // What a subscription to a queue is for this client.
+    enum class QueueUse : std::uint8_t {
+        // Its home was below kLevelOfQueues at CONNECT. It may have either queues or an inbox.
+        kUndecided,
+        kRefused,
+        kWithoutInbox,
+        // From that level on.
+        kOfConnection,  // the session begins and ends with it, so the core need not know
+        kOfSession,
+    };
 
     // A delivery at QoS 1 or 2 that the client has not finished with.
     struct Outstanding {
@@ -177,7 +186,8 @@ private:
         bool received = false;  // PUBREC came
         bool released = false;  // PUBREL was sent
     };
-    // Waits until the client's Receive Maximum allows it (sessions without an inbox only).
+    // Waits until the client's Receive Maximum allows it, and its packet id is free. What comes
+    // from an inbox waits only for messages of queues, which the core does not count.
     struct Held {
         Delivery delivery;
         Message message;
@@ -190,6 +200,7 @@ private:
     struct PendingFilters {
         std::uint16_t packet_id = 0;
         std::vector<std::optional<mqtt::ReasonCode>> codes;  // nullopt: the core decides
+        std::vector<std::string> queues;  // of a SUBSCRIBE, unless a later packet has decided
     };
     // A QoS 2 packet id of the client, from PUBLISH to PUBCOMP.
     enum class Stage : std::uint8_t { kUnanswered, kReceived, kReleasing };
@@ -211,6 +222,14 @@ private:
         std::deque<Held> deliveries;
         std::size_t bytes = 0;
     };
+    // From its first queue on.
+    struct Consumer {
+        explicit Consumer(std::uint64_t random) : flight(random) {}
+
+        std::vector<QueueSubscription> queues;
+        std::vector<QueueSubscription> denied;  // the session has them, but not the permission
+        QueueFlight flight;
+    };
     // What few connections need, or only for a moment: an idle one has none (drop_idle_extras).
     struct Extras {
         std::vector<std::string> aliases;       // the client's, by topic alias - 1
@@ -218,8 +237,7 @@ private:
         std::unique_ptr<HeldBack> held;         // null: nothing waits
         std::vector<PendingFilters> subscribes;
         std::vector<PendingFilters> unsubscribes;
-        std::vector<QueueSubscription> queues;
-        std::vector<QueueDelivery> queue_deliveries;
+        std::unique_ptr<Consumer> consumer;
         std::vector<SharedFilter> shared;  // asked for on this connection, by who has permissions
         std::vector<Receiving> receiving;  // sorted by packet id
         std::string assigned_client_id;    // until CONNACK
@@ -276,8 +294,13 @@ private:
     void handle(const mqtt::Pubrec& packet, Effects& out);
     void handle(const mqtt::Pubcomp& packet, Effects& out);
     // False: the client would not take so large a packet.
-    bool send_publish(const Delivery& delivery, std::uint64_t n, const Message& message, SetMs now,
-                      Effects& out);
+    bool write_publish(const Delivery& delivery, std::uint16_t packet_id, const Message& message,
+                       SetMs now, Effects& out);
+    // At QoS 1 or 2, under the core's number or the next of this connection.
+    void send_numbered(const Delivery& delivery, const Message& message, SetMs now, Effects& out);
+    // Whether that may be done now, if nothing waits in front of it.
+    [[nodiscard]] bool may_send(const Delivery& delivery) const;
+    void hold(Held one);
     void send_pubrel(std::uint16_t packet_id, mqtt::ReasonCode code, Effects& out);
     // Sends by alias what was sent with it before; gives the topic one as long as there are any.
     void choose_alias(mqtt::PublishHead& head);
@@ -291,6 +314,9 @@ private:
     void send_held(Effects& out);
     [[nodiscard]] std::size_t outstanding() const {
         return outstanding_.size() - outstanding_head_;
+    }
+    [[nodiscard]] std::uint64_t oldest_outstanding() const {
+        return outstanding() == 0 ? 0 : outstanding_[outstanding_head_].n;
     }
     // The next number of this connection's own may be sent.
     [[nodiscard]] bool window_open() const;
@@ -315,14 +341,31 @@ private:
     void leave_groups(const causeway::Unsubscribe& groups, Effects& out);
 
     // queues.cc
-    mqtt::ReasonCode subscribe_queue(const mqtt::Subscription& subscription,
-                                     std::uint32_t identifier, Effects& out);
-    mqtt::ReasonCode unsubscribe_queue(std::string_view filter, Effects& out);
-    [[nodiscard]] bool consumes(std::string_view queue) const;
-    void send_queue_message(const Delivery& delivery, std::unique_ptr<QueueDelivery> source,
-                            const Message& message, Effects& out);
-    // A message of a queue is no longer outstanding; `done`: the client has it.
-    void queue_delivery_ended(std::uint64_t n, bool done, Effects& out);
+    [[nodiscard]] Consumer* consumer() const { return extras_ ? extras_->consumer.get() : nullptr; }
+    Consumer& provide_consumer();
+    [[nodiscard]] const QueueSubscription* find_queue(std::string_view name) const;
+    // `lasts`: the session began before this connection or may end after it. `detail`: of its OPEN.
+    void open_queues(bool lasts, std::string_view detail, Effects& out);
+    // Effect: it consumes the queue in this way, if it has the permission.
+    void add_queue(QueueSubscription queue, Effects& out);
+    void check_queues_again(Effects& out);
+    // Of both, nullopt: the core decides.
+    std::optional<mqtt::ReasonCode> subscribe_queue(const mqtt::Subscription& subscription,
+                                                    std::uint32_t identifier,
+                                                    causeway::Subscribe& command,
+                                                    PendingFilters& pending, Effects& out);
+    std::optional<mqtt::ReasonCode> unsubscribe_queue(std::string_view filter, Effects& out);
+    // So many SUBSCRIBEs were `overtaken` by this one. `record`: SessionQueues.
+    void queues_subscribed(const PendingFilters& pending, std::size_t overtaken,
+                           std::string_view record, Effects& out);
+    // For queues and other deliveries together. Precondition: consumer().
+    [[nodiscard]] std::size_t shared_window_left() const;
+    [[nodiscard]] bool is_queue_message(std::uint16_t packet_id) const {
+        return consumer() != nullptr && consumer()->flight.uses(packet_id);
+    }
+    void send_queue_message(Held& one, Effects& out);
+    void queue_message_answered(const mqtt::Puback& packet, Effects& out);
+    void return_queue_messages(Effects& out);
 
     // session.cc
     // One more command waits for its result.
@@ -375,7 +418,7 @@ private:
     std::uint16_t unflushed_acks_ = 0;
     Phase phase_ = Phase::kNew;
     mqtt::Version version_ = mqtt::Version::k311;
-    Numbers numbers_ : 2 = Numbers::kUndecided;
+    QueueUse queue_use_ : 3 = QueueUse::kUndecided;
     bool stale_ : 1 = false;                   // the core has detached it already: no CLOSE
     bool crowded_ : 1 = false;                 // too many commands have no result
     bool behind_will_ : 1 = false;             // OPEN was answered kLater, and not again yet

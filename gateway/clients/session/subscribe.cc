@@ -46,17 +46,20 @@ void Session::handle(const mqtt::Subscribe& packet, Effects& out) {
             continue;
         }
         if (is_queue_filter(subscription.filter)) {
-            pending.codes.push_back(subscribe_queue(
-                subscription, packet.properties.subscription_identifier.value_or(0), out));
+            pending.codes.push_back(
+                subscribe_queue(subscription, packet.properties.subscription_identifier.value_or(0),
+                                command, pending, out));
             continue;
         }
-        // At home the session gets an inbox by it: see Numbers.
+        // At home the session gets an inbox by it: see QueueUse.
         const bool member = subscription.qos != 0 && is_shared_filter(subscription.filter);
-        if (member && numbers_ == Numbers::kQueues) {
+        if (member && queue_use_ == QueueUse::kWithoutInbox) {
             pending.codes.push_back(ReasonCode::kImplementationSpecificError);
             continue;
         }
-        numbers_ = member ? Numbers::kInbox : numbers_;
+        if (member && queue_use_ == QueueUse::kUndecided) {
+            queue_use_ = QueueUse::kRefused;
+        }
         if (access() != nullptr && is_shared_filter(subscription.filter) &&
             !note_shared(subscription)) {
             pending.codes.push_back(ReasonCode::kQuotaExceeded);
@@ -95,6 +98,7 @@ void Session::subscribed(std::uint16_t packet_id, ResultCode code, std::string_v
                      [packet_id](const PendingFilters& one) { return one.packet_id == packet_id; });
     CW_CHECK(asked != subscribes.end(), "a result belongs to a SUBSCRIBE");
     const PendingFilters pending = std::move(*asked);
+    const auto overtaken = static_cast<std::size_t>(asked - subscribes.begin());
     subscribes.erase(asked);
     drop_idle_extras();
     const ReasonCode refused = code == ResultCode::kQuotaExceeded ? ReasonCode::kQuotaExceeded
@@ -110,6 +114,7 @@ void Session::subscribed(std::uint16_t packet_id, ResultCode code, std::string_v
         }
         packet.reason_codes.push_back(*reason);  // [MQTT-3.8.4-6]
     }
+    queues_subscribed(pending, overtaken, detail.substr(next), out);
     send_suback(packet, out);
 }
 
@@ -133,11 +138,11 @@ void Session::handle(const mqtt::Unsubscribe& packet, Effects& out) {
     PendingFilters pending;
     pending.packet_id = packet.packet_id;
     for (const std::string_view filter : packet.filters) {
-        if (is_queue_filter(filter)) {
-            pending.codes.push_back(unsubscribe_queue(filter, out));
+        pending.codes.push_back(is_queue_filter(filter) ? unsubscribe_queue(filter, out)
+                                                        : std::nullopt);
+        if (pending.codes.back()) {
             continue;
         }
-        pending.codes.push_back(std::nullopt);
         command.filters.push_back(filter);
         if (extras_) {
             std::erase_if(extras_->shared,

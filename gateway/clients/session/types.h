@@ -11,6 +11,7 @@
 #include "core/base/bytes.h"
 #include "core/base/time.h"
 #include "core/message/command.h"
+#include "core/message/output.h"
 #include "gateway/clients/mqtt/reason_code.h"
 
 namespace causeway::session {
@@ -84,10 +85,23 @@ struct QueueSubscription {
 
 // A message of a queue that is leased for the client.
 struct QueueDelivery {
-    std::uint64_t local_n = 0;  // as which it is outstanding at the client
+    MonoMs lease_ends_at = 0;  // at the earliest; 0: the set does not tell
     GroupId set;
     std::string queue;
     QueueReceipt receipt;
+};
+
+// The same with what it holds. The views live during the call that it is given to.
+struct LeasedMessage {
+    std::string_view queue;
+    GroupId set;
+    QueueMessage message;
+    std::string_view attributes{};  // core/message/queue_attributes.h
+    MonoMs lease_ends_at = 0;
+
+    [[nodiscard]] QueueDelivery source() const {
+        return {lease_ends_at, set, std::string(queue), {message.n, message.lease}};
+    }
 };
 
 struct Effects {
@@ -124,9 +138,10 @@ struct Effects {
     std::string_view why;  // for the log, when `end` is set; static
     bool deadline_changed = false;
     // For clients that consume queues.
-    bool queues_changed = false;            // Session::queues()
-    bool queue_room = false;                // Session::queue_room() may have grown
-    std::vector<QueueDelivery> queue_done;  // acknowledged
+    bool queues_changed = false;                // Session::queues()
+    bool queue_room = false;                    // Session::queue_room() may have grown
+    std::vector<QueueDelivery> queue_done;      // acknowledged
+    std::vector<QueueDelivery> queue_returned;  // the client can answer them no more
 
     void clear() {
         bytes.clear();
@@ -143,6 +158,7 @@ struct Effects {
         queues_changed = false;
         queue_room = false;
         queue_done.clear();
+        queue_returned.clear();
     }
 };
 

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "core/message/session_queues.h"
 #include "test/core/state/rig.h"
 
 namespace causeway::state {
@@ -53,6 +54,35 @@ TEST_P(Lifetime, ASessionIsPresentWhenItWasThere) {
     const OpenAnswer second = rig.open(t, command(2, 60));
     EXPECT_TRUE(second.session_present);
     EXPECT_GT(second.epoch, first.epoch);
+}
+
+TEST_P(Lifetime, AnOpenTellsTheQueuesOfTheSessionAndTheNumbersInUse) {
+    EXPECT_FALSE(queues_of_open(rig.run(s, command(1, 60)).detail)) << "below the level";
+    rig.rise();
+    const std::uint64_t epoch = rig.open(s, command(2, 60)).epoch;
+    EXPECT_EQ(rig.subscribe(s, epoch, "t", 2), "\2");
+    for (std::size_t i = 0; i <= kSessionQueuesMax; ++i) {
+        EXPECT_EQ(rig.subscribe(s, epoch, "$queue/q" + std::to_string(i), 1)[0],
+                  i < kSessionQueuesMax ? '\1' : '\x97');
+    }
+    rig.unsubscribe(s, epoch, "$queue/q0");
+    for (int i = 0; i < 4; ++i) {
+        rig.publish("t", "x", 2);
+    }
+    rig.ack(s, {{epoch, 1, 1}});
+    rig.close(s, epoch);
+    rig.publish("t", "not sent yet", 2);
+    // The second of these finds only one of the three sent again.
+    for (Open narrow : {command(3, 60), command(4, 60)}) {
+        narrow.receive_maximum = 1;
+        const std::string detail = rig.run(t, narrow).detail;
+        const SessionQueues kept = queues_of_open(detail).value();
+        ASSERT_EQ(kept.queues.size(), kSessionQueuesMax - 1);
+        EXPECT_EQ(kept.queues[0].name, "q1");
+        EXPECT_EQ(kept.first, 2U);
+        EXPECT_EQ(kept.last, 4U);
+    }
+    EXPECT_TRUE(queues_of_open(rig.run(t, command(5, 60, true)).detail).value().queues.empty());
 }
 
 TEST_P(Lifetime, CleanStartBeginsANewSession) {  // [MQTT-3.1.2-4] [MQTT-3.1.4-4] [MQTT-3.2.2-2]

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "core/base/check.h"
+#include "core/message/queue_command.h"
 
 namespace causeway::net {
 namespace {
@@ -22,6 +23,7 @@ protected:
         std::uint64_t token = 0;
         std::uint32_t max = 0;
         std::string queue;
+        std::optional<std::string> consumer;  // none: by the older command
     };
     void consume(std::uint64_t nonce, std::initializer_list<std::string_view> names) {
         std::vector<session::QueueSubscription> queues;
@@ -32,14 +34,22 @@ protected:
     }
     // Answers the oldest question with so many messages.
     void answer(std::uint64_t messages, MonoMs due_in = 0) {
+        const Asked asked = take();
         std::string detail;
+        std::string held;
         ByteWriter(detail).varint(due_in);
         for (std::uint64_t i = 0; i < messages; ++i) {
-            QueueMessage message;
-            message.n = ++last_n_;
-            append_queue_message(message, detail);
+            append_queue_message(QueueMessage{}, detail);
+            mq::append(mq::Held{}, held);
         }
-        const Asked asked = take();
+        if (asked.consumer) {
+            mq::Answer newer;
+            newer.number = 30'000;
+            newer.due_in_ms = due_in;
+            newer.messages = held;
+            detail.clear();
+            mq::encode(newer, detail);
+        }
         consumers.on_result(asked.token, ResultCode::kOk, detail, now);
     }
     Asked take() {
@@ -75,15 +85,38 @@ protected:
                                std::to_string(ack.receipts.size()));
             return;
         }
-        QueueReceive receive;
-        CW_CHECK(decode(in, receive) && token != 0);
         if (waiters_when_asked_ == 0) {
             waiters_when_asked_ = waiters;  // of the first question
         }
-        asked_.push_back(Asked{set, token, receive.max, std::string(receive.queue)});
+        if (header.kind == CommandKind::kQueueReceive) {
+            QueueReceive receive;
+            CW_CHECK(decode(in, receive) && token != 0);
+            asked_.push_back(Asked{set, token, receive.max, std::string(receive.queue), {}});
+            return;
+        }
+        mq::Command newer;
+        CW_CHECK(mq::decode(in, newer));
+        if (const auto* receive = std::get_if<mq::Receive>(&newer.action)) {
+            asked_.push_back(Asked{set, token, receive->max, std::string(newer.name),
+                                   std::string(receive->consumer)});
+            return;
+        }
+        int done = 0;
+        for (const mq::Receipt& receipt : std::get<mq::Settle>(newer.action).receipts) {
+            ++(receipt.action == mq::Receipt::Action::kRelease ? given_back_ : done);
+        }
+        if (done != 0) {
+            removed_.push_back(std::string(newer.name) + "@" + std::to_string(set.value()) + ":" +
+                               std::to_string(done));
+        }
     }
+    bool stands_back(std::uint64_t nonce, std::string_view) override {
+        return standing_back_.contains(nonce);
+    }
+    std::string_view client_id(std::uint64_t) override { return client_id_; }
     [[nodiscard]] std::uint32_t room(std::uint64_t nonce) override { return rooms_[nonce]; }
-    void deliver(std::uint64_t nonce, std::string_view, GroupId, const QueueMessage&) override {
+    void deliver(std::uint64_t nonce, const session::LeasedMessage& leased) override {
+        last_ = leased.source();
         ++delivered_[nonce];
         rooms_[nonce] -= rooms_[nonce] == 0 ? 0 : 1;
         if (leaves_ == nonce) {
@@ -99,7 +132,10 @@ protected:
     std::map<std::uint64_t, std::uint32_t> rooms_{{7, 10}, {8, 10}};
     std::map<std::uint64_t, int> delivered_;
     std::uint64_t leaves_ = 0;
-    std::uint64_t last_n_ = 0;
+    std::set<std::uint64_t> standing_back_;
+    std::string client_id_ = "worker";
+    session::QueueDelivery last_;
+    int given_back_ = 0;
     std::size_t waiters_when_asked_ = 0;
     std::atomic<std::size_t> waiters{0};
     QueueConsumers consumers{*this, waiters};
@@ -305,6 +341,49 @@ TEST_F(ConsumersTest, AConnectionThatEndsIsForgotten) {
     EXPECT_EQ(consumers.deadline(), 0U);
     consumers.flush();
     EXPECT_THAT(removed_, ElementsAre("q@2:1")) << "what it acknowledged is removed all the same";
+    EXPECT_EQ(given_back_, 1);
+}
+
+TEST_F(ConsumersTest, ASetBelowLevel3GetsTheOlderCommandsUntilItHasRisen) {
+    sets_ = {GroupId(1)};
+    consume(7, {"q"});
+    consumers.on_result(take().token, ResultCode::kInvalid, {}, now);
+    ASSERT_EQ(asked_.size(), 1U);
+    EXPECT_FALSE(asked_[0].consumer);
+    answer(2);
+    EXPECT_EQ(delivered_[7], 2);
+    consumers.acknowledge(last_);
+    consumers.give_back(last_);
+    consumers.flush();
+    EXPECT_THAT(removed_, ElementsAre("q@1:1"));
+    EXPECT_EQ(given_back_, 0);
+    run_dry();
+    consumers.on_timer(now += 30'000);
+    EXPECT_EQ(asked_.at(0).consumer, "worker");
+    answer(1);
+    EXPECT_EQ(last_.lease_ends_at, now + 30'000);
+}
+
+TEST_F(ConsumersTest, ALongClientIdIsCutBetweenCharacters) {
+    client_id_ = std::string(63, 'a') + "äb";
+    consume(7, {"q"});
+    EXPECT_EQ(asked_.at(0).consumer, std::string(63, 'a'));
+}
+
+TEST_F(ConsumersTest, WhoStandsBackLeavesItsTurnToAnother) {
+    for (std::uint64_t nonce = 1; nonce <= 9; ++nonce) {
+        rooms_[nonce] = 2;
+        consume(nonce, {"q"});
+        run_dry();
+    }
+    standing_back_ = {1, 2, 3, 4, 5, 6, 7, 8};
+    consumers.wake({"q"}, now);
+    ASSERT_EQ(asked_.size(), 1U);
+    EXPECT_EQ(asked_[0].token, 9U);
+    run_dry();
+    standing_back_.erase(1);
+    consumers.on_timer(now += 1'000);
+    EXPECT_EQ(asked_.size(), 1U);
 }
 
 TEST_F(ConsumersTest, AcknowledgementsGoTogether) {

@@ -139,7 +139,11 @@ void Device::release(std::uint64_t n) {
 }
 
 void Device::queue_message(std::string_view queue, GroupId set, const QueueMessage& message) {
-    session.on_queue_message(queue, set, message, now, effects_);
+    queue_message({queue, set, message});
+}
+
+void Device::queue_message(const LeasedMessage& leased) {
+    session.on_queue_message(leased, now, effects_);
     settle();
 }
 
@@ -270,6 +274,8 @@ void Device::settle() {
     CW_CHECK(!was_over || (effects_.acknowledged.empty() && effects_.queue_done.empty()));
     std::move(effects_.queue_done.begin(), effects_.queue_done.end(),
               std::back_inserter(queue_done));
+    std::move(effects_.queue_returned.begin(), effects_.queue_returned.end(),
+              std::back_inserter(queue_returned));
     queue_room_told = queue_room_told || effects_.queue_room;
     acknowledged.insert(acknowledged.end(), effects_.acknowledged.begin(),
                         effects_.acknowledged.end());

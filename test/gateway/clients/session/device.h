@@ -76,6 +76,7 @@ public:
     void deliver(const Delivery& delivery, const Message& message);
     void release(std::uint64_t n);
     void queue_message(std::string_view queue, GroupId set, const QueueMessage& message);
+    void queue_message(const LeasedMessage& leased);
     void takeover(std::uint64_t epoch);
     void stream_lost();
 
@@ -113,6 +114,7 @@ public:
     MonoMs now = 1'000'000;
     SetMs set_now = 1'800'000'000'000;
     std::vector<QueueDelivery> queue_done;
+    std::vector<QueueDelivery> queue_returned;
     bool queue_room_told = false;
     bool core_available = true;
     bool commands_sent = true;  // those asked: false: they wait for somebody to lead
