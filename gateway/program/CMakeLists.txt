@@ -8,6 +8,7 @@ add_library(gateway_program STATIC
   cli/api_json.cc cli/api_url.cc cli/audit_commands.cc cli/backup_commands.cc cli/cert_commands.cc
   cli/cluster_commands.cc cli/completion.cc cli/device_commands.cc cli/device_import.cc cli/http_client.cc
   cli/password.cc cli/product_commands.cc cli/queue_commands.cc cli/rotate.cc cli/rules_cluster_commands.cc
+  cli/queue_call.cc cli/queue_definitions.cc cli/queue_jobs.cc cli/queue_messages.cc cli/queue_text.cc
   cli/rules_commands.cc cli/rules_offline.cc cli/serve_command.cc cli/standard_output.cc cli/terminal.cc
   cli/token_commands.cc cli/upgrade_commands.cc cli/upgrade_plan.cc)
 target_compile_definitions(gateway_program PUBLIC CAUSEWAY_VERSION="${PROJECT_VERSION}")

@@ -1,0 +1,38 @@
+// How `causeway queue` and `causeway topic` read and show things. Whatever others have written is
+// shown so that it cannot steer a terminal.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+namespace causeway::root::queue_cli {
+
+using Json = nlohmann::json;
+using Rows = std::vector<std::vector<std::string>>;
+
+// "90", "90s", "1h30m" or "7d".
+[[nodiscard]] std::optional<std::uint32_t> seconds_of(std::string_view text);
+[[nodiscard]] std::string duration_text(std::uint64_t seconds);
+// "1 message", "2 messages".
+[[nodiscard]] std::string counted(std::uint64_t count, const std::string& noun);
+
+// A member for people, and "-" if it is absent or empty. The end of its name tells whether it is a
+// duration (_s) or a time (_ms).
+[[nodiscard]] std::string cell(const Json& object, const std::string& name);
+// Each of its lines is made harmless, and all but the first begin with `indent`.
+[[nodiscard]] std::string harmless_lines(std::string_view text, std::string_view indent);
+
+void print_rows(const Rows& rows, std::string_view indent = "");
+// A row for each object, with a column for each name.
+void print_table(const Json& objects, const std::vector<std::string>& names);
+// A row for each of the members that is there and not empty.
+[[nodiscard]] Rows rows_of(const Json& object, const std::vector<std::string>& names);
+// On one line.
+void print_json(const Json& value);
+
+}  // namespace causeway::root::queue_cli

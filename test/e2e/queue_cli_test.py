@@ -1,0 +1,152 @@
+"""`causeway queue` and `causeway topic` against one real hub, in a pipe and at a terminal.
+
+Usage: queue_cli_test.py PATH_OF_CAUSEWAY [-v]    (-v shows every command and what it prints)
+"""
+import contextlib
+import json
+import os
+import shlex
+import subprocess
+import sys
+
+from hub import Hub, run_tests
+
+PROGRAM = sys.argv[1]
+hub = None
+
+
+def run(line, code=0, **options):
+    """What `causeway LINE` prints, or with an exit code what it complains of."""
+    options = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, **options}
+    done = subprocess.run([PROGRAM, *shlex.split(line), "--api", hub.api], stderr=subprocess.PIPE, timeout=120,
+                          **options)
+    out, errors = (done.stdout or b"").decode(), done.stderr.decode()
+    if "-v" in sys.argv:
+        print(f"$ causeway {line}\n{errors}{out}".replace("\x1b", "^["), end="")
+    assert done.returncode == code, done
+    return errors if code else out
+
+
+def at_terminal(line, typed=b"", code=0):
+    ours, theirs = os.openpty()
+    os.write(ours, typed)
+    run(line, code, stdin=theirs, stdout=theirs)
+    os.close(theirs)
+    shown = b""
+    with contextlib.suppress(OSError):
+        while more := os.read(ours, 4096):
+            shown += more
+    os.close(ours)
+    return shown.decode()
+
+
+def values(line):
+    return [json.loads(one) for one in run(line + " --json").splitlines()]
+
+
+def counts(queue):
+    return hub.read(f"/v1/queues/{queue}")["counts"]
+
+
+def fill(queue, payloads, **more):
+    messages = [{"payload": str(payload), **more} for payload in payloads]
+    assert hub.post(f"/v1/queues/{queue}/messages", {"messages": messages})[0] == 200
+
+
+def test_an_update_changes_only_what_it_names():
+    a, b, c = ("token:" + letter * 12 for letter in "abc")
+    run(f"queue create --grant {a}=send --grant {b}=send,receive own --retry 10,1m,1h30m --ordered --label x=y=z")
+    assert "queue update" in run("queue create own", 2)
+    assert "nobody" in run("queue update own --revoke nobody", 2)
+    run(f"""queue update own --revoke {a} --grant {c}=manage --no-ordered --settings '{{"retention_s": 86400}}'""")
+    own, = values("queue describe own")
+    assert own["rights"] == {b: ["send", "receive"], c: ["manage"]} and own["labels"] == {"x": "y=z"}, own
+    assert (own["retry_s"], own["ordered"], own["retention_s"]) == ([10, 60, 5400], False, 86400), own
+    assert "10s,1m,1h30m" in run("queue describe own")
+    assert "--yes" in run("queue delete own", 2)
+    run("queue delete own --yes")
+    assert "own" not in run("queue list")
+
+
+def test_from_a_send_to_a_dead_letter_and_back():
+    run("queue create jobs --visibility-timeout 1h --retry 1h --max-receives 9 --dead-letter failed --rewind 1d")
+    run("queue send jobs 0 --tag eu --tag new --attribute by=me --key k")
+    fill("jobs", range(1, 6))
+    receipts = run("queue receive jobs --max 6 --receipts --consumer billing").split()[::2]
+    run(f"queue extend jobs {receipts[5]} --visibility-timeout 2h")
+    run(f"queue ack jobs {receipts[5]}")
+    assert receipts[5] in run(f"queue release jobs {receipts[4]} {receipts[5]} --delay 1h", 1)
+    run(f"queue retry jobs {receipts[3]}")
+    run(f"queue reject jobs {receipts[0]} {receipts[1]} --note 'no such account'")
+    run(f"queue reject jobs {receipts[2]} --note timeout")
+    assert (counts("jobs")["delayed"], counts("failed")["ready"]) == (2, 3)
+    shown = run("queue peek failed")
+    assert all(words in shown for words in ("eu,new", "by=me", "rejected by billing: no such account")), shown
+    _, line = run("queue browse failed --reason timeout --from 1h").splitlines()
+    assert "moved 1 message," in run(f"queue redrive failed --id {line.split()[0]}")
+    assert "moved 2 messages" in run("queue redrive failed --reason 'such acc' --rate 1")
+    assert [one["payload"] for one in values("queue browse jobs --kept")] == ["5"]
+    assert "brought back 1 message" in run("queue rewind jobs --to 1h --consumer audit")
+    assert sorted(run("queue receive jobs --max 9").split()) == ["0", "1", "2"]
+    assert run("queue receive jobs --consumer audit") == "5\n"
+
+
+def test_pages_a_cancelled_job_and_a_purge():
+    fill("many", range(700))
+    assert [int(one["payload"]) for one in values("queue browse many --max 300")] == list(range(300))
+    job = run("queue redrive many --all --to elsewhere --rate 1 --detach").strip()
+    assert "cancelled" in run(f"queue jobs many --cancel {job}") and job in run("queue jobs many")
+    left = counts("many")["messages"]
+    assert f"{left} messages" in run("queue purge many", 2)
+    at_terminal("queue purge many", b"\n", 1)
+    assert f"purged {left} messages" in at_terminal("queue purge many", b"y\n")
+    assert "no message" in run("queue peek many", 1)
+
+
+def test_transactions():
+    run("queue send pay yes --transaction 'a/b c'")
+    run("queue send pay no --transaction second")
+    assert "a/b c" in run("queue transactions pay") and counts("pay")["messages"] == 0
+    run("queue commit pay 'a/b c'")
+    run("queue rollback pay second")
+    assert "rolled_back" in run("queue transactions pay second")
+    assert run("queue receive pay --max 9") == "yes\n"
+
+
+def test_a_message_cannot_steer_the_terminal():
+    text = "a\x1b[2J\x9b\u202e\nb"
+    fill("odd", [text] * 3, key=text, tags=[text], attributes={"x": text})
+    for line in ("peek odd", "browse odd", "peek odd --json", "receive odd"):
+        shown = at_terminal("queue " + line)
+        assert "[2J" in shown and not set(shown) & set("\x1b\x9b\u202e"), (line, shown)
+    assert run("queue receive odd") == text + "\n", "a program gets the bytes"
+    assert run("queue receive odd --receipts").count("\n") == 1
+
+
+def test_a_slip_is_refused():
+    for line, words in (("create q --retry 1m,soon", "10s,1m,1h"), ("rewind q --to 600", "such as 10m"),
+                        ("redrive q", "--all"), ("redrive q --reason ''", "--reason"),
+                        ("jobs q --cancel ..", "--cancel")):
+        assert words in run("queue " + line, 2), line
+
+
+def test_topics():
+    run("topic create orders --label team=shop")
+    assert "topic update" in run("topic create orders", 2)
+    assert values("topic update orders --grant token:aaaaaaaaaaaa=send")[0]["labels"] == {"team": "shop"}
+    run("topic subscribe orders billing --queue invoices")
+    run("topic subscribe orders europe --queue customs --binding-key 'eu.#' --tag new")
+    assert "2 queues" in run("topic publish orders seven --routing-key eu.fr --tag new")
+    run("topic unsubscribe orders billing")
+    assert "no subscription" in run("topic publish orders eight --routing-key us --tag new")
+    assert counts("invoices")["messages"] == counts("customs")["messages"] == 1
+    assert "eu.#" in run("topic describe orders")
+    assert run("topic list").splitlines()[1].split() == ["orders", "1", "2", "1", "2"]
+    at_terminal("topic delete orders", b"yes\n")
+    assert values("topic list") == [{"topics": []}]
+
+
+if __name__ == "__main__":
+    with Hub(PROGRAM) as hub:
+        failed = run_tests([function for name, function in list(globals().items()) if name.startswith("test_")])
+    sys.exit(failed)
