@@ -64,7 +64,7 @@ foreach(module
     rules/sql rules/engine rules/sink rules/runner
     gateway/clients/mqtt gateway/clients/session gateway/clients/auth
     gateway/admin/access gateway/admin/audit gateway/admin/registry
-    gateway/clients/identity gateway/clients/transport gateway/clients/queues gateway/clients/push
+    gateway/clients/identity gateway/clients/transport gateway/clients/queues gateway/clients/push gateway/clients/sqs
     gateway/clients/net gateway/clients/callout gateway/clients/router
     gateway/admin/backup gateway/admin/api gateway/program/bench gateway/program)
   if(EXISTS ${PROJECT_SOURCE_DIR}/${module}/CMakeLists.txt)

@@ -19,6 +19,10 @@ add_test(NAME e2e_node_clients
          COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/node_clients_test.py $<TARGET_FILE:causeway>
                  ${CMAKE_CURRENT_BINARY_DIR}/node)
 set_tests_properties(e2e_node_clients PROPERTIES TIMEOUT 600 LABELS e2e SKIP_RETURN_CODE 77)
+add_test(NAME e2e_sqs
+         COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sqs_test.py $<TARGET_FILE:causeway>
+                 ${CMAKE_CURRENT_BINARY_DIR}/sqs)
+set_tests_properties(e2e_sqs PROPERTIES TIMEOUT 900 LABELS e2e SKIP_RETURN_CODE 77)
 add_test(NAME e2e_spec
          COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/spec_test.py $<TARGET_FILE:causeway>)
 set_tests_properties(e2e_spec PROPERTIES TIMEOUT 600 LABELS e2e)

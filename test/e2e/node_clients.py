@@ -21,17 +21,17 @@ class NotInstalled(Exception):
     pass
 
 
-def install(folder):
+def install(folder, source=HERE):
     """Makes folder/node_modules what the lock file says; does nothing when it is."""
     folder = pathlib.Path(folder).resolve()
     folder.mkdir(parents=True, exist_ok=True)
-    lock, stamp = (HERE / "package-lock.json").read_bytes(), folder / "installed.json"
+    lock, stamp = (source / "package-lock.json").read_bytes(), folder / "installed.json"
     if stamp.exists() and stamp.read_bytes() == lock:
         return folder
     if not (shutil.which("node") and shutil.which("npm")):
         raise NotInstalled("node or npm is missing: run scripts/deps")
     for name in ("package.json", "package-lock.json"):
-        shutil.copy(HERE / name, folder / name)
+        shutil.copy(source / name, folder / name)
     try:
         # The packages need no scripts of their own to be installed.
         done = subprocess.run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"],
@@ -46,13 +46,13 @@ def install(folder):
     return folder
 
 
-def install_or_skip(folder):
+def install_or_skip(folder, installer=install, what="the clients of the npm registry"):
     """Without the registry a developer's run is skipped, in sight; a run of CI fails."""
     try:
-        return install(folder)
+        return installer(folder)
     except NotInstalled as problem:
         in_ci = os.environ.get("CI", "") not in ("", "0", "false")
-        print(f"{'FAILED ' if in_ci else 'SKIPPED'} the clients of the npm registry: {problem}", flush=True)
+        print(f"{'FAILED ' if in_ci else 'SKIPPED'} {what}: {problem}", flush=True)
         raise SystemExit(1 if in_ci else SKIPPED)
 
 

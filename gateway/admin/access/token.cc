@@ -98,6 +98,10 @@ bool is_queue_pattern(std::string_view pattern) {
     return is_queue_name(open ? pattern.substr(0, pattern.size() - 1) : pattern);
 }
 
+bool is_live(const Token& token, std::uint64_t now_s) {
+    return token.expires_s == 0 || now_s < token.expires_s;
+}
+
 }  // namespace
 
 std::string_view name(Role role) {
@@ -180,7 +184,7 @@ Result<Token> parse_token(std::string_view text) {
         read_number(json, "created_s", token.created_s) &&
         read_number(json, "expires_s", token.expires_s) &&
         read_names(json, "queues", token.queues) && read_names(json, "topics", token.topics) &&
-        read_areas(json, token.areas);
+        read_areas(json, token.areas) && read_text(json, "sqs_secret", kShort, token.sqs_secret);
     const auto parsed = parse_role(role);
     if (!sound || !parsed) {
         return fail("not a token's document");
@@ -212,6 +216,11 @@ std::string to_json(const Token& token, bool hash) {
     if (hash) {
         json["sha256"] = token.sha256;
     }
+    if (!token.sqs_secret.empty() && hash) {
+        json["sqs_secret"] = token.sqs_secret;
+    } else if (!token.sqs_secret.empty()) {
+        json["sqs"] = true;
+    }
     return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
@@ -220,6 +229,8 @@ std::string token_text(std::string_view id, std::string_view secret) {
 }
 
 std::string hash_of(std::string_view text) { return auth::to_hex(auth::sha256(text)); }
+
+bool is_token_id(std::string_view text) { return is_hex(text, kTokenIdBytes); }
 
 void Tokens::add(Token token) { tokens_[token.id] = std::move(token); }
 
@@ -235,8 +246,14 @@ const Token* Tokens::find(std::string_view text, std::uint64_t now_s) const {
         return nullptr;
     }
     const Token& token = found->second;
-    const bool live = token.expires_s == 0 || now_s < token.expires_s;
+    const bool live = is_live(token, now_s);
     return auth::equal_secrets(hash_of(text), token.sha256) && live ? &token : nullptr;
+}
+
+const Token* Tokens::signer(const std::string& id, std::uint64_t now_s) const {
+    const auto found = tokens_.find(id);
+    const bool signs = found != tokens_.end() && !found->second.sqs_secret.empty();
+    return signs && is_live(found->second, now_s) ? &found->second : nullptr;
 }
 
 }  // namespace causeway::access

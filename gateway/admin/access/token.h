@@ -50,13 +50,16 @@ struct Token {
     std::vector<std::string> topics;
     // Of an operator or admin; none: whatever its role may.
     std::vector<Area> areas;
+    // The secret access key for SQS's signatures, which no hash can check; empty: it has none. It
+    // is random, so neither the text nor the hash follows from it, nor it from them.
+    std::string sqs_secret{};
 
     friend bool operator==(const Token&, const Token&) = default;
 };
 
 // Effect: reads and checks a token's document. The error is one line and holds no secret.
 Result<Token> parse_token(std::string_view json);
-// `hash`: with the SHA-256, as the document has it; without, for people.
+// `hash`: with the SHA-256 and the secret for SQS, as the document has it; without, for people.
 [[nodiscard]] std::string to_json(const Token& token, bool hash);
 // One line that says what is wrong with the lists, or nothing.
 [[nodiscard]] std::string check_scopes(const Token& token);
@@ -64,6 +67,7 @@ Result<Token> parse_token(std::string_view json);
 // "cw_ID_SECRET", the secret in base64url. Preconditions: the sizes above.
 [[nodiscard]] std::string token_text(std::string_view id, std::string_view secret);
 [[nodiscard]] std::string hash_of(std::string_view text);
+[[nodiscard]] bool is_token_id(std::string_view text);
 
 // All tokens at one time.
 class Tokens {
@@ -72,6 +76,8 @@ public:
     void add(Token token);
     // The token whose text this is, unless it has expired. Compares in constant time. Null: none.
     [[nodiscard]] const Token* find(std::string_view text, std::uint64_t now_s) const;
+    // The same by the id of one that has a secret for SQS. The caller checks the signature.
+    [[nodiscard]] const Token* signer(const std::string& id, std::uint64_t now_s) const;
     [[nodiscard]] const absl::flat_hash_map<std::string, Token>& all() const { return tokens_; }
 
 private:

@@ -14,6 +14,7 @@
 #include "gateway/admin/api/queue_json.h"
 #include "gateway/admin/api/queues_api.h"
 #include "gateway/admin/api/rules_api.h"
+#include "gateway/admin/api/sqs_api.h"
 #include "gateway/admin/api/topics_api.h"
 #include "gateway/admin/api/whole_lists.h"
 #include "gateway/clients/auth/repeated_key.h"
@@ -109,14 +110,18 @@ Result<std::unique_ptr<Api>> Api::open(io::Loop& loop, const ApiOptions& options
     http.tls = options.tls;
     auto server = io::HttpServer::listen(
         loop, http,
-        [self = api.get()](io::HttpRequest request, io::HttpResponder responder,
-                           std::string_view peer) {
+        [self = api.get(), secure = options.tls != nullptr](
+            io::HttpRequest request, io::HttpResponder responder, std::string_view peer) {
             if (request.path.starts_with(QueuesApi::kRoot)) {
                 self->queues_->handle(std::move(request), std::move(responder), peer);
                 return;
             }
             if (is_topics_path(request.path)) {
                 answer_topics(*self->queues_, std::move(request), std::move(responder), peer);
+                return;
+            }
+            if (sqs::is_for_sqs(request.method, request.path)) {
+                answer_sqs(*self->queues_, std::move(request), std::move(responder), peer, secure);
                 return;
             }
             self->guard_.admit(std::move(request), std::move(responder), peer,

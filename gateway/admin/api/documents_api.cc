@@ -383,8 +383,8 @@ void DocumentsApi::tokens(const io::HttpRequest& request, io::HttpResponder resp
 
 void DocumentsApi::make_token(const io::HttpRequest& request, io::HttpResponder responder) {
     constexpr std::uint64_t kExpiryMaxS = 10ULL * 366 * 86'400;
-    const auto body =
-        parse_body(request, {"role", "description", "expires_in_s", "queues", "topics", "areas"});
+    const auto body = parse_body(
+        request, {"role", "description", "expires_in_s", "queues", "topics", "areas", "sqs"});
     if (!body) {
         responder.respond(body.error());
         return;
@@ -392,6 +392,11 @@ void DocumentsApi::make_token(const io::HttpRequest& request, io::HttpResponder 
     const auto expires_in = number(*body, "expires_in_s", 1, kExpiryMaxS, 0);
     if (!expires_in) {
         responder.respond(error(400, "expires_in_s: seconds, at most ten years"));
+        return;
+    }
+    const Json for_sqs = body->value("sqs", Json(false));
+    if (!for_sqs.is_boolean()) {
+        responder.respond(error(400, "sqs: true or false"));
         return;
     }
     if (directory_.tokens().all().size() >= access::kTokensMax) {
@@ -409,6 +414,9 @@ void DocumentsApi::make_token(const io::HttpRequest& request, io::HttpResponder 
     if (*expires_in != 0) {
         json["expires_s"] = now_s() + *expires_in;
     }
+    if (for_sqs == true) {
+        json["sqs_secret"] = auth::to_hex(random_bytes(access::kTokenSecretBytes));
+    }
     auto token = access::parse_token(json.dump(-1, ' ', false, Json::error_handler_t::replace));
     if (!token) {
         responder.respond(
@@ -419,6 +427,10 @@ void DocumentsApi::make_token(const io::HttpRequest& request, io::HttpResponder 
     }
     Json shown = Json::parse(access::to_json(*token, false));
     shown["token"] = text;
+    if (for_sqs == true) {
+        shown["access_key_id"] = id;
+        shown["secret_access_key"] = token->sqs_secret;
+    }
     io::HttpResponse answer = ok(shown, 201);
     answer.notes.emplace_back("token", access::to_json(*token, false));
     propose(control::PutDocument{std::string(access::kTokenDocuments), id, 0,

@@ -145,6 +145,62 @@ std::optional<access::Principal> Guard::recognize(const io::HttpRequest& request
     return std::move(*who);
 }
 
+sqs::Or<access::Principal> Guard::by_signature(const io::HttpRequest& request,
+                                               const sqs::Signature& signature) const {
+    const access::Token* token = directory_.tokens().signer(signature.key_id, now_s());
+    if (token == nullptr) {
+        return sqs::refuse(sqs::kInvalidKey, "the token ", signature.key_id,
+                           " is not known, revoked, expired or made without --sqs");
+    }
+    const sqs::Http http{request.method, request.path, request.query, request.headers,
+                         request.body};
+    if (const auto good = sqs::verify(signature, http, token->sqs_secret, now_s()); !good) {
+        return tl::unexpected(good.error());
+    }
+    return access::principal_of(*token);
+}
+
+sqs::Or<access::Principal> Guard::recognize_signed(
+    const io::HttpRequest& request, const sqs::Or<std::optional<sqs::Signature>>& signature,
+    std::string_view peer) {
+    const std::string key = signature && *signature ? (*signature)->key_id : std::string();
+    if (!signature || (access::is_token_id(key) && key != sqs::kAccount)) {
+        if (!directory_.documents()) {  // an SDK would not try an unknown key again
+            return sqs::refuse(sqs::kUnavailable,
+                               "the control group has not spoken yet: try again");
+        }
+        auto signer =
+            signature ? by_signature(request, **signature) : tl::unexpected(signature.error());
+        if (!signer) {
+            note({401, signer.error().text, ""}, request, peer);
+        }
+        return signer;
+    }
+    // SDKs cannot do without keys, so made-up ones count as none.
+    tl::expected<access::Principal, Refusal> who;
+    if (!*signature) {
+        who = identify(request, peer);
+    } else {
+        who = request.client_name.starts_with(kOperator) ? by_certificate(request)
+                                                         : by_loopback(request, peer);
+    }
+    // Here a GET changes things, and any web page can have a browser send one without an Origin.
+    if (who && request.method != "POST" && !request.header("Authorization")) {
+        who = tl::unexpected(
+            Refusal{403, "a GET needs the keys of a token: sign it, or use POST", "", true});
+    }
+    if (who) {
+        return std::move(*who);
+    }
+    note(who.error(), request, peer);
+    if (who.error().status == 401) {
+        return sqs::refuse(
+            sqs::kInvalidKey,
+            "sign with the keys of a token, which causeway token create --sqs makes");
+    }
+    return sqs::refuse(sqs::kAccessDenied, who.error().text);
+}
+
 void Guard::admit(io::HttpRequest request, io::HttpResponder responder, std::string_view peer,
                   Go go) {
     const access::RequestNeed need = access::need_of(request.method, request.path);

@@ -18,6 +18,7 @@
 #include "gateway/admin/api/refusals.h"
 #include "gateway/admin/audit/log.h"
 #include "gateway/admin/registry/directory.h"
+#include "gateway/clients/sqs/signature.h"
 
 namespace causeway::api {
 
@@ -57,6 +58,11 @@ public:
     // For a part that decides about rights itself. Who asks; nothing: that is answered.
     std::optional<access::Principal> recognize(const io::HttpRequest& request,
                                                io::HttpResponder& responder, std::string_view peer);
+    // The same for SQS's protocol, where a signature counts too. A refusal is counted and recorded,
+    // and the caller answers it.
+    sqs::Or<access::Principal> recognize_signed(
+        const io::HttpRequest& request, const sqs::Or<std::optional<sqs::Signature>>& signature,
+        std::string_view peer);
     // Effect: counts and records that such a part answers 403.
     void note_forbidden(const io::HttpRequest& request, const access::Principal& who,
                         std::string_view peer, std::string why);
@@ -79,6 +85,8 @@ private:
     [[nodiscard]] tl::expected<access::Principal, Refusal> by_token(std::string_view text) const;
     [[nodiscard]] tl::expected<access::Principal, Refusal> by_loopback(
         const io::HttpRequest& request, std::string_view peer) const;
+    [[nodiscard]] sqs::Or<access::Principal> by_signature(const io::HttpRequest& request,
+                                                          const sqs::Signature& signature) const;
     void refuse(const Refusal& refusal, const io::HttpRequest& request,
                 io::HttpResponder& responder, std::string_view peer);
     void note(const Refusal& refusal, const io::HttpRequest& request, std::string_view peer);

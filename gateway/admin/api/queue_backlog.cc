@@ -136,23 +136,9 @@ void answer_started(const QueueRequestPtr& request, const mq::JobOrder& order) {
 // All sets are looked at first, so that a job does not begin in some while others refuse it.
 void start_job_in(const QueueRequestPtr& request, mq::JobOrder order, GroupId only,
                   const std::vector<mq::View>& views) {
-    mq::Fault fault = fault_of_all(views);
-    std::uint32_t sharing = 0;
-    const bool rewinds = order.kind == mq::JobOrder::Kind::kRewind;
-    for (const mq::View& view : views) {
-        for (const mq::QueueView& part : view.queues) {
-            sharing += static_cast<std::uint32_t>(
-                (rewinds ? part.counts.kept : part.counts.messages) != 0);
-            fault = !part.jobs.empty() && part.jobs.back().active() ? mq::Fault::kBusy : fault;
-        }
-    }
-    if (request->refuse_fault(fault)) {
+    if (request->refuse_fault(plan_job(views, order))) {
         return;
     }
-    if (order.rate_per_s != 0 && sharing != 0) {
-        order.rate_per_s = std::max(order.rate_per_s / sharing, 1U);
-    }
-    order.id = 1 + (hash64(random_bytes(8), 0) >> 16);
     const auto done = [request, order](const mq::Answer& answer) {
         if (!request->refuse_fault(answer.fault)) {
             answer_started(request, order);
@@ -184,6 +170,24 @@ void purge_now(const QueueRequestPtr& request) {
 }
 
 }  // namespace
+
+mq::Fault plan_job(const std::vector<mq::View>& views, mq::JobOrder& order) {
+    mq::Fault fault = fault_of_all(views);
+    std::uint32_t sharing = 0;
+    const bool rewinds = order.kind == mq::JobOrder::Kind::kRewind;
+    for (const mq::View& view : views) {
+        for (const mq::QueueView& part : view.queues) {
+            sharing += static_cast<std::uint32_t>(
+                (rewinds ? part.counts.kept : part.counts.messages) != 0);
+            fault = !part.jobs.empty() && part.jobs.back().active() ? mq::Fault::kBusy : fault;
+        }
+    }
+    if (order.rate_per_s != 0 && sharing != 0) {
+        order.rate_per_s = std::max(order.rate_per_s / sharing, 1U);
+    }
+    order.id = 1 + (hash64(random_bytes(8), 0) >> 16);
+    return fault;
+}
 
 void browse(const QueueRequestPtr& request) {
     JsonFields fields = request->query();

@@ -112,5 +112,9 @@ void show_transaction(const QueueRequestPtr& request);
 void list_transactions(const QueueRequestPtr& request);
 void take_checks(const QueueRequestPtr& request);
 
+// Effect: the order gets an id and one set's share of its rate. `views` are those of the queue in
+// all sets. Returns what stands in its way.
+[[nodiscard]] mq::Fault plan_job(const std::vector<mq::View>& views, mq::JobOrder& order);
+
 }  // namespace queue_operations
 }  // namespace causeway::api

@@ -25,6 +25,7 @@ struct TokenArguments {
     std::vector<std::string> topics;
     std::vector<std::string> areas;
     std::uint64_t expires_in_s = 0;
+    bool sqs = false;
     bool json = false;
 };
 
@@ -54,9 +55,17 @@ int create(const TokenArguments& arguments) {
     if (!arguments.areas.empty()) {
         body["areas"] = arguments.areas;
     }
+    if (arguments.sqs) {
+        body["sqs"] = true;
+    }
     const Json made = ask_api("POST", arguments.api + "/v1/tokens", body.dump());
     if (made.is_null()) {
         return 2;
+    }
+    if (arguments.sqs && !arguments.json) {
+        std::cout << "AWS_ACCESS_KEY_ID=" << made.value("access_key_id", "")
+                  << "\nAWS_SECRET_ACCESS_KEY=" << made.value("secret_access_key", "")
+                  << "\nCAUSEWAY_TOKEN=";
     }
     std::cout << (arguments.json ? made.dump(2) : made["token"].get<std::string>()) << "\n";
     return end_output("nobody knows the token: make another, and causeway token revoke " +
@@ -83,6 +92,7 @@ int list_tokens(const TokenArguments& arguments) {
         for (const Json& area : token.value("areas", Json::array())) {
             text += " (" + area.get<std::string>() + ")";
         }
+        text += token.value("sqs", false) ? " [has keys for SQS]" : "";
         char line[512];
         std::snprintf(line, sizeof(line), "%-13s %-10s %-28s %s\n",
                       token["id"].get<std::string>().c_str(),
@@ -145,6 +155,7 @@ void add_token_commands(CLI::App& app, int& exit_code) {
         "Examples:\n"
         "  causeway token create operator --description \"night shift\" --expires-in 86400\n"
         "  causeway token create app --queue alarms --topic 'plant/+/cmd'\n"
+        "  causeway token create app --queue 'orders*' --sqs > orders.env\n"
         "  causeway token create operator --area rules --area queues\n"
         "  causeway token revoke 0a1b2c3d4e5f\n"
         "A token is shown once, when it is made. Exit code: 0 done, 2 the request failed.");
@@ -164,6 +175,8 @@ void add_token_commands(CLI::App& app, int& exit_code) {
                      "Of an operator or admin: what it may change [all its role may]")
         ->check(CLI::IsMember(
             {"rules", "products", "devices", "bans", "queues", "publish", "cluster"}));
+    creating->add_flag("--sqs", arguments->sqs,
+                       "Also make keys for clients of SQS, and print all as NAME=VALUE lines");
     creating->callback([arguments, &exit_code] { exit_code = create(*arguments); });
     CLI::App* listing = token->add_subcommand("list", "Every token, without what it is");
     add_api(listing, arguments->api, arguments->json);

@@ -42,6 +42,20 @@ TEST(Token, ComesBackAsItWas) {
     EXPECT_EQ(*back, held);
 }
 
+TEST(Token, SignsOnlyWithASecretAndWhileItIsLive) {
+    Token token = make();
+    token.expires_s = 200;
+    Tokens tokens;
+    tokens.add(token);
+    EXPECT_EQ(tokens.signer(kId, 199), nullptr);
+    token.sqs_secret = "for-signatures";
+    tokens.add(parse_token(to_json(token, true)).value());
+    ASSERT_NE(tokens.signer(kId, 199), nullptr);
+    EXPECT_EQ(*tokens.signer(kId, 199), token);
+    EXPECT_EQ(tokens.signer(kId, 200), nullptr);
+    EXPECT_EQ(to_json(token, false).find(token.sqs_secret), std::string::npos);
+}
+
 TEST(Token, DocumentsThatAreNoneAreRefused) {
     const std::string good = to_json(make(), true);
     ASSERT_TRUE(parse_token(good));

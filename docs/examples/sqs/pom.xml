@@ -1,0 +1,29 @@
+<!-- `mvn dependency:copy-dependencies` puts what Orders.java needs into target/dependency. -->
+<project>
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>causeway</groupId>
+  <artifactId>sqs-example</artifactId>
+  <version>1</version>
+  <dependencies>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>sqs</artifactId>
+      <version>2.35.10</version>
+      <exclusions>
+        <!-- Only the asynchronous client needs it. -->
+        <exclusion>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>netty-nio-client</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+  </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.8.1</version>
+      </plugin>
+    </plugins>
+  </build>
+</project>

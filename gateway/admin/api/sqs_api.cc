@@ -1,0 +1,160 @@
+#include "gateway/admin/api/sqs_api.h"
+
+#include <utility>
+
+#include "core/base/encoding.h"
+#include "gateway/admin/api/queue_request.h"
+#include "gateway/admin/api/queue_settings.h"
+#include "gateway/admin/api/secrets.h"
+#include "gateway/clients/sqs/messages.h"
+
+namespace causeway::api {
+namespace {
+
+// SDKs give up sooner than a set has its next leader.
+constexpr MonoMs kSqsLookUpMs = 3'000;
+constexpr MonoMs kSqsLookUpPauseMs = 100;
+
+void admit_sqs(const SqsCallPtr& call, const queues::Definition& queue) {
+    const sqs::Request& request = call->request;
+    const bool there = queue.fault != mq::Fault::kNotFound;
+    if (there && call->failed(queue.fault)) {
+        return;
+    }
+    // Apps create their queue at each start, and that changes nothing once it is there.
+    const bool creates = request.action == sqs::Action::kCreateQueue;
+    std::uint8_t right = there && !creates ? request.right : 0;
+    if (creates && !there) {
+        right = queues::kMaySend;
+    }
+    if (call->lacks(right, request.queue, queue.document)) {
+        return;
+    }
+    if (!there && !creates) {
+        sqs::Problem problem = sqs::problem_of(queue.fault, request.queue);
+        problem.code = request.action >= sqs::Action::kStartMove ? sqs::kNoResource : problem.code;
+        call->answer(tl::unexpected(problem));
+    } else if (there && right != queues::kMayManage) {
+        perform_sqs(call, queue);
+    } else {
+        call->api.guard.change(call->summary(), std::move(call->responder), call->who, call->peer,
+                               [call, queue](const io::HttpRequest&, io::HttpResponder recorded,
+                                             const access::Principal&) {
+                                   call->responder = std::move(recorded);
+                                   perform_sqs(call, queue);
+                               });
+    }
+}
+
+void look_up_for_sqs(const SqsCallPtr& call, MonoMs until) {
+    call->api.client.catalog.find(
+        call->request.queue, [call, until](const queues::Definition& queue) {
+            queues::Calls& calls = call->api.client.calls;
+            if (queue.fault == mq::Fault::kUnavailable && calls.now() < until &&
+                !call->responder.gone()) {
+                calls.after(kSqsLookUpPauseMs, [call, until] { look_up_for_sqs(call, until); });
+            } else {
+                admit_sqs(call, queue);
+            }
+        });
+}
+
+}  // namespace
+
+void SqsCall::answer(const sqs::Or<sqs::Json>& result) {
+    const std::string id = sqs::uuid_of(ByteReader(random_bytes(8)).u64());
+    sqs::Reply reply = sqs::reply_of(form, request.name, result, id);
+    io::HttpResponse response{reply.status,
+                              std::move(reply.content_type),
+                              std::move(reply.body),
+                              std::move(reply.headers),
+                              false,
+                              {}};
+    if (result && !changed.empty()) {
+        response.notes.emplace_back("changed", changed);
+    }
+    responder.respond(std::move(response));
+}
+
+bool SqsCall::failed(const sqs::Or<void>& step) {
+    if (!step) {
+        answer(tl::unexpected(step.error()));
+    }
+    return !step;
+}
+
+bool SqsCall::failed(mq::Fault fault) {
+    return fault != mq::Fault::kNone &&
+           failed(tl::unexpected(sqs::problem_of(fault, request.queue)));
+}
+
+bool SqsCall::may(std::uint8_t right, std::string_view name,
+                  const queues::Document& document) const {
+    if (right != 0) {
+        return has_queue_right(who, name, document, right);
+    }
+    return who.role != access::Role::kApp ||
+           has_queue_right(who, name, document, queues::kMaySend | queues::kMayReceive);
+}
+
+bool SqsCall::lacks(std::uint8_t right, std::string_view name, const queues::Document& document) {
+    if (may(right, name, document)) {
+        return false;
+    }
+    forbid(
+        who.id +
+        (right == 0 ? " has no right" : " lacks the right to " + std::string(right_name(right))) +
+        " at the queue " + std::string(name) + ": ask its owner or an operator");
+    return true;
+}
+
+void SqsCall::forbid(const std::string& why) {
+    api.guard.note_forbidden(summary(), who, peer, why);
+    answer(sqs::refuse(sqs::kAccessDenied, why));
+}
+
+io::HttpRequest SqsCall::summary() const {
+    io::HttpRequest http;
+    http.method = "POST";
+    http.target.append(sqs::kPath)
+        .append("/")
+        .append(request.queue)
+        .append("?Action=")
+        .append(request.name);
+    return http;
+}
+
+void answer_sqs(const QueuesApi& api, io::HttpRequest http, io::HttpResponder responder,
+                std::string_view peer, bool secure) {
+    if (http.method != "POST" && http.method != "GET") {
+        responder.respond(not_allowed(http, "GET, POST"));
+        return;
+    }
+    http.target =
+        http.path;  // for the audit log: the query may hold a message and a valid signature
+    const sqs::Http view{http.method, http.path, http.query, http.headers, http.body};
+    const auto call = std::make_shared<SqsCall>(
+        SqsCall{api, std::move(responder), std::string(peer), sqs::form_of(view)});
+    const auto signature = sqs::signature_of(view);
+    auto who = api.guard.recognize_signed(http, signature, peer);
+    auto request = who ? sqs::request_of(view) : tl::unexpected(who.error());
+    if (!request) {
+        call->answer(tl::unexpected(request.error()));
+        return;
+    }
+    call->who = std::move(*who);
+    call->request = std::move(*request);
+    call->site.origin =
+        secure || view.header("X-Forwarded-Proto") == "https" ? "https://" : "http://";
+    call->site.origin += view.header("Host").substr(0, 260);  // a name of DNS and a port
+    if (signature->has_value()) {
+        call->site.region = (*signature)->region;
+    }
+    if (call->request.action == sqs::Action::kListQueues) {
+        perform_sqs(call, {});
+    } else {
+        look_up_for_sqs(call, api.client.calls.now() + kSqsLookUpMs);
+    }
+}
+
+}  // namespace causeway::api

@@ -1,0 +1,90 @@
+"""AWS's own clients of SQS: installs the versions that docs/examples/sqs pins, and keeps them on loopback."""
+import concurrent.futures
+import importlib
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+
+import node_clients
+
+EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "docs/examples/sqs"
+REGION = "eu-west-1"
+SHORT_JAVA = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
+# Debian's AWS CLI describes SQS as it was before JSON. With that description boto3 speaks the Query form.
+QUERY_MODEL = pathlib.Path("/usr/lib/python3/dist-packages/awscli/botocore/data/sqs")
+
+
+def install_pinned(folder, pins, *command):
+    wanted, stamp = (EXAMPLES / pins).read_bytes(), folder / "installed"
+    if stamp.exists() and stamp.read_bytes() == wanted:
+        return
+    shutil.rmtree(folder, ignore_errors=True)
+    folder.mkdir(parents=True)
+    shutil.copy(EXAMPLES / pins, folder)
+    environment = dict(os.environ, MAVEN_OPTS=" ".join([os.environ.get("MAVEN_OPTS", ""), SHORT_JAVA[0]]))
+    try:
+        done = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, timeout=400)
+    except (OSError, subprocess.TimeoutExpired) as problem:
+        raise node_clients.NotInstalled(f"{problem}; run scripts/deps, and see whether the registry is reachable")
+    if done.returncode != 0:
+        raise node_clients.NotInstalled(f"{' '.join(command)} in {folder}: {(done.stdout + done.stderr)[:1000]}")
+    stamp.write_bytes(wanted)
+
+
+def install(folder):
+    if not QUERY_MODEL.exists():
+        raise node_clients.NotInstalled("awscli is missing: run scripts/deps")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        for job in [pool.submit(install_pinned, folder / "python", "requirements.txt", sys.executable, "-m", "pip",
+                                "install", "--quiet", "--no-compile", "--no-deps", "--only-binary=:all:", "--target=.",
+                                "--requirement=requirements.txt"),
+                    pool.submit(install_pinned, folder / "java", "pom.xml", "mvn", "--batch-mode", "--quiet",
+                                "dependency:copy-dependencies"),
+                    pool.submit(node_clients.install, folder / "node", EXAMPLES)]:
+            job.result()
+    shutil.copy(EXAMPLES / "orders.mjs", folder / "node")
+    shutil.copytree(QUERY_MODEL, folder / "query/sqs", dirs_exist_ok=True,
+                    ignore=shutil.ignore_patterns("endpoint-rule-set*"))
+
+
+class Clients:
+    """After this, boto3 can be imported, and no client knows the user's own account or proxy."""
+
+    def __init__(self, folder):
+        self.folder = pathlib.Path(folder).resolve()
+        node_clients.install_or_skip(self.folder, install, "the clients of SQS")
+        for name in [name for name in os.environ if name.startswith("AWS_") or name.lower().endswith("_proxy")]:
+            del os.environ[name]
+        os.environ.update(AWS_EC2_METADATA_DISABLED="true", AWS_CONFIG_FILE=os.devnull, AWS_PAGER="",
+                          AWS_SHARED_CREDENTIALS_FILE=os.devnull, AWS_REGION=REGION, AWS_DEFAULT_REGION=REGION)
+        os.environ["BOTO_DISABLE_CRT"] = "true"  # Debian's awscrt is far older than this boto3
+        sys.path.insert(0, str(self.folder / "python"))
+        importlib.invalidate_caches()
+        import boto3
+        import botocore.session
+        older = botocore.session.Session()
+        older.set_config_variable("data_path", str(self.folder / "query"))
+        self.sessions = {"json": boto3.Session(), "query": boto3.Session(botocore_session=older)}
+
+    def boto3(self, hub, keys=("dummy", "dummy"), form="json", attempts=1):
+        import botocore.config
+        config = botocore.config.Config(parameter_validation=False, retries={"total_max_attempts": attempts})
+        client = self.sessions[form].client("sqs", REGION, endpoint_url=hub.api + "/sqs", config=config,
+                                            aws_access_key_id=keys[0], aws_secret_access_key=keys[1])
+        assert client.meta.service_model.protocol == form
+        return client
+
+    def run_example(self, name, endpoint, keys):
+        command, more = {
+            "orders.py": ([sys.executable, EXAMPLES / name], {"PYTHONPATH": str(self.folder / "python")}),
+            "orders.sh": ([EXAMPLES / name], {"PATH": "/usr/bin:/bin"}),
+            "orders.mjs": (["node", self.folder / "node" / name], {}),
+            "Orders.java": (["java", *SHORT_JAVA, "-cp", f"{self.folder}/java/target/dependency/*", EXAMPLES / name],
+                            {})}[name]
+        environment = dict(os.environ, AWS_ENDPOINT_URL_SQS=endpoint, AWS_ACCESS_KEY_ID=keys[0],
+                           AWS_SECRET_ACCESS_KEY=keys[1], AWS_MAX_ATTEMPTS="10", **more)
+        done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=300)
+        assert done.returncode == 0, done
+        return done.stdout
