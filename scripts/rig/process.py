@@ -50,8 +50,9 @@ def cpu_s_at_rest(pid: int) -> float:
     return used
 
 
-def resident_bytes(pid: int) -> int:
+def resident_bytes(pid: int, field: str = "VmRSS") -> int:
+    """With VmHWM, the most since the process started."""
     for line in Path(f"/proc/{pid}/status").read_text().splitlines():
-        if line.startswith("VmRSS:"):
+        if line.startswith(field + ":"):
             return int(line.split()[1]) * 1024
     raise Failed(f"process {pid} has ended")
