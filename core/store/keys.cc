@@ -52,6 +52,14 @@ std::string table_prefix(GroupId group, std::uint64_t generation) {
     return prefix;
 }
 
+std::string_view row_key_of(std::string_view key) {
+    if (key.size() <= kGroupBytes || static_cast<Part>(key[kGroupBytes]) == Part::kMeta) {
+        return {};
+    }
+    const bool later = static_cast<Part>(key[kGroupBytes]) == Part::kLater;
+    return key.substr(std::min(key.size(), kGroupBytes + 1 + (later ? sizeof(std::uint64_t) : 0)));
+}
+
 std::string end_of(std::string prefix) {
     // Never empty: the byte of a part is below 0xFF.
     while (static_cast<unsigned char>(prefix.back()) == 0xFF) {

@@ -57,6 +57,11 @@ public:
         impl_.require(batch_.Delete(full(key)), "an erase");
     }
 
+    void erase_large(std::string_view key, std::size_t /*bytes*/) override {
+        erase(key);
+        erased_large_ = true;
+    }
+
     void commit(Index applied) override {
         std::string value;
         ByteWriter(value).u64(applied.value());
@@ -66,6 +71,10 @@ public:
         }
         batch_.Clear();
         applied_ = applied;
+        if (erased_large_) {
+            erased_large_ = false;
+            impl_.reclaimer->note_erased();
+        }
     }
 
     [[nodiscard]] Index applied() const override { return applied_; }
@@ -84,6 +93,7 @@ private:
     std::string key_;
     rocksdb::WriteBatchWithIndex batch_{rocksdb::BytewiseComparator(), 0, true};
     Index applied_;
+    bool erased_large_ = false;  // in batch_
 };
 
 }  // namespace

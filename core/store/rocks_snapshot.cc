@@ -99,6 +99,7 @@ private:
         impl_.erase_range(batch, old, end_of(old));
         auto written = write(batch);
         live_ = written.has_value();
+        impl_.reclaimer->note_erased();
         return written;
     }
 

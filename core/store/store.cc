@@ -19,6 +19,7 @@
 
 #include "core/base/encoding.h"
 #include "core/store/private_file_system.h"
+#include "core/store/queue_files.h"
 #include "core/store/store_impl.h"
 
 namespace causeway::store {
@@ -87,6 +88,9 @@ rocksdb::Options rocks_options(Store::Impl& impl) {
     options.max_write_buffer_number = 3;
     options.max_open_files = impl.options.open_files_max;
     options.max_background_jobs = 2;
+    options.target_file_size_base = impl.options.file_bytes;
+    options.max_bytes_for_level_base = 4 * impl.options.file_bytes;
+    arrange_queue_files(options);
     options.avoid_flush_during_shutdown = !impl.options.flush_on_close;
     options.info_log = std::make_shared<NoInfoLog>();
     options.stats_dump_period_sec = 0;
@@ -173,6 +177,7 @@ tl::expected<std::unique_ptr<Store>, StoreError> Store::open(const std::string& 
             StoreError{{"cannot open the store in " + directory + ": " + status.ToString()},
                        status.IsCorruption()});
     }
+    impl->reclaimer = std::make_unique<Reclaimer>(*impl);
     return std::unique_ptr<Store>(new Store(std::move(impl)));
 }
 
@@ -282,7 +287,9 @@ StoreStatus Store::status() const {
         .files_bytes = property(db, rocksdb::DB::Properties::kTotalSstFilesSize),
         .flushes = impl_->flushes,
         .cache_bytes = property(db, rocksdb::DB::Properties::kBlockCacheUsage),
-        .reader_bytes = property(db, rocksdb::DB::Properties::kEstimateTableReadersMem)};
+        .reader_bytes = property(db, rocksdb::DB::Properties::kEstimateTableReadersMem),
+        .compacting = property(db, rocksdb::DB::Properties::kCompactionPending) != 0 ||
+                      property(db, rocksdb::DB::Properties::kNumRunningCompactions) != 0};
 }
 
 }  // namespace causeway::store

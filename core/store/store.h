@@ -40,6 +40,8 @@ using FileSystemLayer =
 struct StoreOptions {
     std::size_t write_buffer_bytes = 32U << 20;  // Unflushed writes; up to three such buffers.
     std::size_t block_cache_bytes = 32U << 20;
+    std::uint64_t file_bytes = 64U << 20;      // What compaction aims at.
+    std::uint32_t reclaim_interval_ms = 2000;  // The least time between looks for erased rows.
     int open_files_max = 256;
     bool flush_on_close = true;  // Only saves replaying the log at the next start.
     // Called at most once, from any thread, with one line for a person; must not return. If empty
@@ -56,6 +58,7 @@ struct StoreStatus {
     // In memory beside the unflushed ones: the block cache, and readers of open files.
     std::uint64_t cache_bytes = 0;
     std::uint64_t reader_bytes = 0;
+    bool compacting = false;  // Or about to.
 };
 
 struct StoreError : Error {

@@ -1,5 +1,5 @@
 // The inside of a Store, shared by store.cc and rocks_kv.cc. Not part of the module's interface:
-// the only headers that see RocksDB are this one and those of the two file systems.
+// the only headers that see RocksDB are this one, queue_files.h and those of the two file systems.
 #pragma once
 
 #include <rocksdb/db.h>
@@ -12,6 +12,7 @@
 #include <mutex>
 #include <string>
 
+#include "core/store/reclaimer.h"
 #include "core/store/store.h"
 
 namespace causeway::store {
@@ -25,6 +26,8 @@ enum class Part : char { kMeta = 0, kFirst = 1, kLater = 2, kEnd = 3 };
 
 std::string group_prefix(GroupId group, Part part);
 std::string table_prefix(GroupId group, std::uint64_t generation);
+// The caller's key in a key of the store. Empty for the store's own keys.
+std::string_view row_key_of(std::string_view key);
 // The first key behind every key that starts with `prefix`.
 std::string end_of(std::string prefix);
 std::string applied_key(GroupId group);
@@ -59,6 +62,7 @@ struct Store::Impl {
     std::map<GroupId, std::uint64_t> last_generation;
     std::unique_ptr<rocksdb::Env> env;  // Outlives db.
     std::unique_ptr<rocksdb::DB> db;
+    std::unique_ptr<Reclaimer> reclaimer;  // Ends before db.
 };
 
 // In rocks_kv.cc.

@@ -251,12 +251,15 @@ TEST(Store, DamageFoundAtTheStartIsAnErrorThatNamesTheDirectory) {
 }
 
 TEST(StoreDeathTest, ADamagedTableEndsTheProcessWithALine) {
+    GTEST_FLAG_SET(death_test_style, "threadsafe");  // The store's thread may hold a lock.
     const TempDir dir;
     write_many(dir);
     damage_tables(dir, 20000);
     StoreOptions options = crash_options();
-    options.fatal = [](const std::string& line) {
+    options.fatal = [&dir](const std::string& line) {
         std::fprintf(stderr, "fatal: %s\n", line.c_str());
+        std::error_code ignored;
+        std::filesystem::remove_all(std::filesystem::path(dir.path()).parent_path(), ignored);
         std::_Exit(3);
     };
     const auto store = open(dir, options);

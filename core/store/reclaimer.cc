@@ -1,0 +1,105 @@
+#include "core/store/reclaimer.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "core/store/queue_files.h"
+#include "core/store/store_impl.h"
+
+namespace causeway::store {
+
+Reclaimer::Reclaimer(Store::Impl& impl) : impl_(impl), thread_([this] { run(); }) {}
+
+Reclaimer::~Reclaimer() {
+    {
+        const std::lock_guard lock(mutex_);
+        closing_ = true;
+    }
+    wake_.notify_one();
+    impl_.db->DisableManualCompaction();
+    thread_.join();
+}
+
+void Reclaimer::note_erased() { erased_ = true; }
+
+// What a snapshot still sees would only be copied.
+bool Reclaimer::must_wait() const {
+    std::uint64_t snapshots = 0;
+    impl_.db->GetIntProperty(rocksdb::DB::Properties::kNumSnapshots, &snapshots);
+    return snapshots != 0 || closing_ || impl_.stopping || impl_.out_of_space;
+}
+
+void Reclaimer::run() {
+    using Steady = std::chrono::steady_clock;
+    constexpr int kPausePerLook = 20;  // However many files there are, looking takes 5 % at most.
+    const Steady::duration interval = std::chrono::milliseconds(impl_.options.reclaim_interval_ms);
+    Steady::duration pause = interval;
+    std::uint64_t erased_seq = 0;
+    std::uint64_t seen_seq = 0;
+    bool unfinished = true;
+    while (true) {
+        if (std::unique_lock lock(mutex_);
+            wake_.wait_for(lock, pause, [this] { return closing_.load(); })) {
+            return;
+        }
+        pause = interval;
+        if (erased_.exchange(false)) {
+            erased_seq = impl_.db->GetLatestSequenceNumber();
+        }
+        const std::uint64_t flushed_seq = impl_.flushed_seq;
+        if ((!unfinished && seen_seq >= std::min(erased_seq, flushed_seq)) || must_wait()) {
+            continue;
+        }
+        seen_seq = flushed_seq;
+        const auto began = Steady::now();
+        const auto keys = find_waste();
+        pause = std::max(interval, (Steady::now() - began) * kPausePerLook);
+        unfinished = !keys || !keys->empty();
+        for (std::size_t i = 0; keys && i < keys->size() && !must_wait(); ++i) {
+            compact((*keys)[i]);
+        }
+    }
+}
+
+std::optional<std::vector<std::string>> Reclaimer::find_waste() {
+    rocksdb::TablePropertiesCollection files;
+    if (!impl_.db->GetPropertiesOfAllTables(&files).ok()) {
+        return std::nullopt;
+    }
+    rocksdb::ReadOptions flushed;
+    flushed.read_tier = rocksdb::kPersistedTier;
+    flushed.fill_cache = false;
+    std::vector<std::string> keys;
+    std::uint64_t bytes = 0;
+    std::string value;
+    for (const auto& [name, file] : files) {
+        RowSample erased = sample_of(*file);
+        std::erase_if(erased.keys, [&](const std::string& key) {
+            return closing_ || !impl_.db->Get(flushed, key, &value).IsNotFound();
+        });
+        // RocksDB counts 8 bytes of its own with each key.
+        const std::uint64_t all = file->raw_key_size + file->raw_value_size - 8 * file->num_entries;
+        if (2 * erased.keys.size() * erased.bytes_each > all) {
+            keys.push_back(erased.keys[erased.keys.size() / 2]);
+            bytes += file->data_size;
+        }
+    }
+    if (bytes < impl_.options.file_bytes / 8) {
+        keys.clear();
+    }
+    std::sort(keys.begin(), keys.end());
+    return keys;
+}
+
+// This takes the file with the key's tombstone, and so with those of its neighbours, down to the
+// file with the row. A range could have the whole backlog of another queue in its middle.
+void Reclaimer::compact(const std::string& key) {
+    rocksdb::CompactRangeOptions how;
+    how.exclusive_manual_compaction = false;
+    how.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+    const rocksdb::Slice at(key);
+    // A failure of the disk also reaches the store's listener. The next look finds what is left.
+    impl_.db->CompactRange(how, &at, &at).PermitUncheckedError();
+}
+
+}  // namespace causeway::store

@@ -1,0 +1,46 @@
+// Gives back the space of erased queue rows (docs/decisions/0029). RocksDB compacts when levels
+// grow, and erasing makes none grow. So a thread looks for files that are mostly erased, and has
+// them compacted. It knows only what the files say, so a restart loses nothing.
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "core/store/store.h"
+
+namespace causeway::store {
+
+class Reclaimer {
+public:
+    // Precondition: the database is open, and outlives this.
+    explicit Reclaimer(Store::Impl& impl);
+    // Cancels the compaction that is under way.
+    ~Reclaimer();
+    Reclaimer(const Reclaimer&) = delete;
+    Reclaimer& operator=(const Reclaimer&) = delete;
+
+    // Effect: the files are looked at when what was written so far is flushed. Does not wait.
+    void note_erased();
+
+private:
+    void run();
+    // An erased key of each file that is worth compacting. None: they cannot be read now.
+    std::optional<std::vector<std::string>> find_waste();
+    void compact(const std::string& key);
+    [[nodiscard]] bool must_wait() const;
+
+    Store::Impl& impl_;
+    std::atomic<bool> erased_ = false;
+    std::atomic<bool> closing_ = false;
+    std::mutex mutex_;  // Only for wake_.
+    std::condition_variable wake_;
+    std::thread thread_;
+};
+
+}  // namespace causeway::store
