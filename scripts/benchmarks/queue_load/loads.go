@@ -21,11 +21,13 @@ type ledger struct {
 	scratch      []byte
 }
 
+// For each client, a batch is being sent, one waits, one is being received and one acknowledged.
+func window() int { return 4 * *clients * *batch }
+
 func (l *ledger) nextBatch() (first int64, open bool) {
 	l.Lock()
 	defer l.Unlock()
-	// One batch each is being sent, waits, is being received and is being acknowledged.
-	for !l.closed && len(l.received)-l.acknowledged >= 4**clients**batch {
+	for !l.closed && len(l.received)-l.acknowledged >= window() {
 		l.room.Wait()
 	}
 	if l.closed {
@@ -93,6 +95,7 @@ func cycle() {
 			}
 		}
 	})
+	started := time.Now()
 	producers := onClients(func(c client) {
 		payloads := make([][]byte, *batch)
 		for first, open := book.nextBatch(); open; first, open = book.nextBatch() {
@@ -105,6 +108,9 @@ func cycle() {
 	after, took := book.settle(0), time.Since(began)
 	book.close()
 	await("every message is received and acknowledged", book.complete)
+	if after-before < 4*window() { // What was under way would distort so small a count.
+		before, after, took = 0, book.settle(0), time.Since(started)
+	}
 	producers()
 	consumers()
 	owner = connect(0)
