@@ -357,8 +357,8 @@ def test_queue_in_a_session_that_lasts():
         assert (told["tag"], told["a"], told["receive_count"]) == ("eu", "b", "2"), told
         wait_until("both are acknowledged", lambda: second.read(queue)["counts"]["kept"] == 2)
         worker.disconnect()
-    assert second.post(queue + "/rewind", {"to": "1h", "consumer": "lasting"})[0] == 202
-    assert second.post(queue + "/receive", {})[1]["messages"] == []
+        assert second.post(queue + "/rewind", {"to": "1h", "consumer": "lasting"})[0] == 202
+        assert second.post(queue + "/receive", {})[1]["messages"] == []
     worker = Client("lasting", V3, clean=False).connect(leader)
     wait_until("what was rewound for it", lambda: {"job", "later"} <= set(worker.payloads()))
     worker.disconnect()
