@@ -40,6 +40,7 @@ struct Send {
     bool creates = true;  // the queue, if there is none
 };
 
+// Answer::number is the length of its leases in ms.
 struct Receive {
     std::uint32_t max = 1;
     std::optional<std::uint32_t> visibility_timeout_s;  // none: the queue's

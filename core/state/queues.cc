@@ -21,6 +21,10 @@ std::string name_key(QueueKind kind, std::string_view name) {
 
 std::string due_key(const Queue& queue) { return key_of(Table::kDue, queue.id); }
 
+bool handed_over(const Context& context, QueueKind kind) {
+    return kind == QueueKind::kOperator && context.since(kLevelOfQueues);
+}
+
 // A rule puts many in a row into one queue.
 void note_once(std::vector<std::string>& names, const std::string& name) {
     if (names.empty() || names.back() != name) {
@@ -122,7 +126,7 @@ void Queues::declare(const QueueDeclare& command) {
 
 bool Queues::has_room(QueueKind kind, std::string_view name, std::uint64_t messages,
                       std::uint64_t bytes) const {
-    if (handed_over(kind)) {
+    if (handed_over(context_, kind)) {
         return successor_->has_room(name, messages, bytes);
     }
     const StateLimits& limits = context_.meta.limits;
@@ -140,11 +144,11 @@ bool Queues::has_room(QueueKind kind, std::string_view name, std::uint64_t messa
 }
 
 bool Queues::forwards(QueueKind kind, std::string_view name) const {
-    return handed_over(kind) && successor_->forwards(name);
+    return handed_over(context_, kind) && successor_->forwards(name);
 }
 
 void Queues::put(QueueKind kind, std::string_view name, const Item& item, std::uint32_t delay_s) {
-    if (handed_over(kind)) {
+    if (handed_over(context_, kind)) {
         successor_->put(name, item, delay_s, {});
     } else {
         send(open(kind, name), item, delay_s);
@@ -264,7 +268,7 @@ void Queues::move_to_dead_letter(const Queue& from, std::string_view name, const
         ++context_.counters().queue_evicted;
         return;
     }
-    if (handed_over(QueueKind::kOperator)) {
+    if (handed_over(context_, QueueKind::kOperator)) {
         successor_->put(name, dead, 0, from.name);
     } else {
         send(open(QueueKind::kOperator, name), dead, 0);

@@ -131,9 +131,6 @@ public:
     [[nodiscard]] std::vector<QueueStatus> status(QueueKind kind) const;
 
 private:
-    [[nodiscard]] bool handed_over(QueueKind kind) const {
-        return kind == QueueKind::kOperator && context_.since(kLevelOfQueues);
-    }
     bool lease(Queue& queue, std::uint64_t n, std::uint32_t visibility_s, std::string& answer);
     // True: there may be more that was not looked at.
     bool take_fresh(Queue& queue, std::uint32_t max, std::uint32_t visibility_s,
