@@ -10,6 +10,7 @@ namespace {
 
 // The rest of Records::kRecordReadsMax is for devices.
 constexpr std::size_t kReadingMax = 1'024;
+constexpr std::size_t kWaitingReadsMax = 65'536;  // one more is answered kUnavailable
 
 // The answers of several sets, which become one.
 struct Gathering {
@@ -202,6 +203,10 @@ void Calls::settle(std::string_view queue, const std::vector<SetReceipt>& receip
 }
 
 void Calls::read(GroupId set, const mq::Query& query, Seen seen) {
+    if (reads_.size() >= kWaitingReadsMax) {
+        after(0, [told = std::move(seen)]() mutable { told(view_in(nullptr)); });
+        return;
+    }
     reads_.emplace(++last_id_, Read{set, mq::record_key_of(query), std::move(seen)});
     read_next();
 }

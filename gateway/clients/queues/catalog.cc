@@ -53,6 +53,12 @@ void add_part(const mq::QueueView& part, bool home, Description& whole) {
     }
 }
 
+// A queue that only rules fill may be in the one set that does not answer.
+mq::Fault fault_for_change(const Description& found) {
+    return found.fault == mq::Fault::kNotFound && !found.missing.empty() ? mq::Fault::kUnavailable
+                                                                         : found.fault;
+}
+
 mq::View merged(std::vector<mq::View>& views, std::size_t max) {
     mq::View whole;
     std::map<std::string, mq::QueueView> by_name;
@@ -178,11 +184,11 @@ void Catalog::change(std::string_view queue, Edit edit, Known done) {
 }
 
 void Catalog::try_change(const std::shared_ptr<Change>& change) {
-    cache_.erase(change->queue);
-    find(change->queue, [this, change](const Definition& found) {
-        change->definition = found;
-        if (found.fault != mq::Fault::kNone && found.fault != mq::Fault::kNotFound) {
-            change->end(found.fault);
+    describe(change->queue, [this, change](const Description& found) {
+        change->definition = {found.fault, found.revision, found.settings, found.document};
+        const mq::Fault fault = fault_for_change(found);
+        if (fault != mq::Fault::kNone && fault != mq::Fault::kNotFound) {
+            change->end(fault);
         } else if (change->edit(change->definition)) {
             change->definition.revision = found.revision;
             define(change);
@@ -230,11 +236,11 @@ void Catalog::erase(std::string_view queue, absl::AnyInvocable<void(mq::Fault)> 
         });
     };
     cache_.erase(change->queue);
-    find(queue, [this, change, deleted](const Definition& found) {
+    describe(queue, [this, change, deleted](const Description& found) {
         if (found.fault == mq::Fault::kNone) {
             calls_.call({change->queue, mq::Delete{}}, deleted);
         } else {
-            change->end(found.fault);
+            change->end(fault_for_change(found));
         }
     });
 }
