@@ -7,8 +7,11 @@
 namespace causeway::queues {
 namespace {
 
-constexpr MonoMs kLookAgainMs = 5'000;  // what another node tells may be lost on the way
 constexpr MonoMs kAfterFaultMs = 500;
+
+// What another node tells may be lost on the way. But thousands of idle queues must not fill the
+// log.
+MonoMs look_again_ms(std::size_t groups) { return std::max<MonoMs>(5'000, 4 * groups); }
 
 std::string encoded(const mq::Command& command) {
     std::string bytes;
@@ -104,7 +107,7 @@ void Polls::wait(std::uint64_t id) {
     poll.group->second.waiting.insert(id);
     poll.end = calls_.after(poll.until - std::min(poll.until, calls_.now()),
                             [this, id] { conclude(id, {}, {}); });
-    look_again(poll.group->second, kLookAgainMs);
+    look_again(poll.group->second, look_again_ms(groups_.size()));
 }
 
 void Polls::cancel(std::uint64_t poll) {
@@ -130,7 +133,7 @@ void Polls::conclude(std::uint64_t id, GroupId set, const mq::Answer& answer) {
         calls_.cancel(peers.look_again);
         groups_.erase(poll.group);
     } else if (!peers.waiting.empty()) {
-        look_again(peers, kLookAgainMs);
+        look_again(peers, look_again_ms(groups_.size()));
     }
     poll.done(set, answer);
 }
