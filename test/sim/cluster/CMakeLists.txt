@@ -13,7 +13,7 @@ set_source_files_properties(${judge} PROPERTIES UNITY_GROUP judge)
 # The product once more, optimized and without sanitizers (docs/decisions/0014). Only what the
 # simulation needs: neither sockets, threads, RocksDB nor protobuf. A module is one compilation.
 # The planted bugs are in it, switched off.
-set(permissions acl.cc device_key.cc topic_template.cc)
+set(permissions acl.cc crypto.cc device_key.cc topic_template.cc)
 set(product)
 foreach(module core_base core_message core_raft core_state core_wal core_replica cluster_wire
         cluster_control cluster_placement cluster_node gateway_mqtt gateway_queues gateway_session)
@@ -33,7 +33,7 @@ foreach(module core_base core_message core_raft core_state core_wal core_replica
     set_source_files_properties(${sources} PROPERTIES UNITY_GROUP core_state_queue)
   endif()
 endforeach()
-# What a session may; the rest of gateway/clients/auth is of no use here.
+# What a session may, and its base64; the rest of gateway/clients/auth is of no use here.
 list(TRANSFORM permissions PREPEND ${PROJECT_SOURCE_DIR}/gateway/clients/auth/)
 add_library(sim_fast STATIC ${product} ${permissions} ${simulator} ${apps} ${judge})
 set_target_properties(sim_fast PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
@@ -42,7 +42,8 @@ target_compile_definitions(sim_fast PUBLIC CAUSEWAY_SEEDED_BUGS=1)
 target_compile_options(sim_fast PUBLIC -fno-sanitize=all -O2)
 target_link_options(sim_fast PUBLIC -fno-sanitize=all)
 target_link_libraries(sim_fast PUBLIC PkgConfig::xxhash absl::any_invocable absl::btree absl::flat_hash_map
-  absl::flat_hash_set absl::function_ref absl::hash absl::inlined_vector absl::span absl::strings)
+  absl::flat_hash_set absl::function_ref absl::hash absl::inlined_vector absl::span absl::strings
+  OpenSSL::Crypto)
 
 add_executable(cluster_sim cluster_sim.cc)
 target_link_libraries(cluster_sim PRIVATE sim_fast)
