@@ -173,7 +173,8 @@ class Cluster:
                             "private_key": f"{certs}/nodes/n{i}.key"}}
             if rules:
                 config["rules_dir"] = str(rules)
-            config.update(overrides or {})
+            for key, value in (overrides or {}).items():
+                config[key] = config[key] | value if key == "cluster" else value
             (node.folder / "config.json").write_text(json.dumps(config, indent=2) + "\n")
         (folder / "cluster.json").write_text(
             json.dumps({"program": program, "nodes": nodes, "sets": sets, "hosts": hosts,

@@ -53,3 +53,5 @@ add_test(NAME e2e_nemesis
                  --checker $<TARGET_FILE:history_check> --duration 90 --seed 1)
 set_tests_properties(e2e_nemesis PROPERTIES TIMEOUT 600 LABELS e2e SKIP_RETURN_CODE 77)
 set_tests_properties(e2e_rules e2e_backup_faults e2e_upgrade PROPERTIES COST 400)
+# On a new machine, Go first compiles its library.
+set_tests_properties(e2e_queue_examples PROPERTIES TIMEOUT 900)

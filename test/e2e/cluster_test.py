@@ -343,7 +343,8 @@ def test_queue_in_a_session_that_lasts():
     assert ids["inbox"] != ids["job"], ids
     publisher.disconnect()
     wire.close()
-    wait_until("the job is back long before its lease ends", lambda: first.read(queue)["counts"]["ready"] == 1)
+    wait_until("the job is back long before its lease ends",
+               lambda: first.get(queue)[1].get("counts", {}).get("ready") == 1)
     with down(leader.number):
         cluster.wait_serving([first.number, second.number])
         later = {"payload": "later", "deduplication_id": "1"}
@@ -355,8 +356,9 @@ def test_queue_in_a_session_that_lasts():
         assert got[b"inbox"].mid == ids["inbox"]
         told = dict(got[b"job"].properties.UserProperty)
         assert (told["tag"], told["a"], told["receive_count"]) == ("eu", "b", "2"), told
-        wait_until("both are acknowledged", lambda: second.read(queue)["counts"]["kept"] == 2)
+        wait_until("both are acknowledged", lambda: second.get(queue)[1].get("counts", {}).get("kept") == 2)
         worker.disconnect()
+        wait_until("every set has a leader", lambda: second.get(queue)[1].get("missing_sets") == [], 60)
         assert second.post(queue + "/rewind", {"to": "1h", "consumer": "lasting"})[0] == 202
         assert second.post(queue + "/receive", {})[1]["messages"] == []
     worker = Client("lasting", V3, clean=False).connect(leader)

@@ -11,6 +11,8 @@ from hub import wait_until  # also puts scripts/ on the path
 from rig.cluster import Cluster, own_hosts
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+# For requests that cannot be repeated: a leader that moves by itself can leave their outcome unknown.
+STEADY_LEADERS = {"cluster": {"balance_leaders_after_s": 0}}
 
 
 class LocalCluster(Cluster):

@@ -114,8 +114,9 @@ def test_settings():
     assert api("PUT", "Orders", **read)["revision"] == read["revision"], "nothing changed, not even the secrets"
     patched = api("PATCH", "Orders", delay_s=None, ordered=True)
     assert (patched["delay_s"], patched["ordered"], patched["labels"]) == (0, True, {"a": "b"})
+    wait_until("its record", lambda: "delay_s=0, ordered=true" in json.dumps(api("GET", "/v1/audit?max=1000")))
     log = json.dumps([read, patched, api("GET", "/v1/audit?max=1000")])
-    assert "hush" not in log and "delay_s=0, ordered=true" in log
+    assert "hush" not in log
     api.refused("conflict", "read it again", "PUT", "Orders", read)
     api.refused("invalid", "check.secret", "PATCH", "Orders",
                 {"check": {**read["check"], "url": "http://127.0.0.1:1/b"}})
@@ -301,8 +302,10 @@ def steer(api, without_leader):
         assert api("GET", "pay/transactions/b")["state"] == "rolled_back"
         api.refused("rolled_back", "new id", "POST", "pay/transactions/b/commit")
         api.refused("committed", "new id", "POST", "pay/transactions/a%2F1/rollback")
+        api.counts("pay-dead")  # waits for all sets, which a job needs
         api.refused("busy", "cancel", "POST", "pay-dead/redrive")
-        job, = (one for one in api("GET", "pay-dead/jobs")["jobs"] if one["state"] == "target_full")
+        job, = wait_until("the job waits for room", lambda: [
+            one for one in api("GET", "pay-dead/jobs")["jobs"] if one["state"] == "target_full"], 120, 0.1)
         assert api("DELETE", "pay-dead/jobs/" + job["id"])["state"] == "cancelled"
         api("PATCH", "pay", max_messages=None)
         start_job(api, "pay-dead/redrive")

@@ -20,7 +20,7 @@ import urllib.error
 import urllib.request
 
 from hub import Hub, open_url, run_tests, wait_until
-from local_cluster import LocalCluster
+from local_cluster import STEADY_LEADERS, LocalCluster
 from sqs_clients import REGION, Clients
 
 PROGRAM, CLIENTS = sys.argv[1], Clients(sys.argv[2])
@@ -303,9 +303,10 @@ def test_rights(sqs, name):
         assert watched.counts() == [1, 0, 0]
         for action in (watched.take, watched.purge_queue, lambda: create(watched.sqs, "new")):
             refused("AccessDenied", action)
-    records = {(one["who"], one["action"], one.get("status")) for one in HUB.read("/v1/audit?max=1000")["records"]}
-    assert ("token:" + owner_id, f"POST /sqs/{own.name}?Action=AddPermission", 200) in records
-    assert ("token:" + guest_id, f"POST /sqs/{own.name}?Action=GetQueueAttributes", 403) in records
+    wanted = {("token:" + owner_id, f"POST /sqs/{own.name}?Action=AddPermission", 200),
+              ("token:" + guest_id, f"POST /sqs/{own.name}?Action=GetQueueAttributes", 403)}
+    wait_until("both records", lambda: wanted <= {(one["who"], one["action"], one.get("status"))
+                                                  for one in HUB.read("/v1/audit?max=1000")["records"]})
 
 
 def test_signatures():
@@ -408,6 +409,7 @@ def test_cluster_moves_dead_letters_back():
     handle = sqs.start_message_move_task(**slowly)["TaskHandle"]
     refused(INVALID, sqs.start_message_move_task, **slowly)
     wait_until("the task", lambda: tasks()[0].items() >= {"Status": "RUNNING", "TaskHandle": handle, **slowly}.items())
+    wait_until("its first step", lambda: source.counts()[0], 60)
     moved = sqs.cancel_message_move_task(TaskHandle=handle)["ApproximateNumberOfMessagesMoved"]
     wait_until("what was moved", lambda: 0 < moved == source.counts()[0])
     wait_until("both", lambda: [task["Status"] for task in tasks()] == ["CANCELLED", "COMPLETED"])
@@ -482,6 +484,6 @@ if __name__ == "__main__":
     with Hub(PROGRAM, rules=RULES) as HUB:
         status = run_tests(chosen(False))
     if chosen(True):
-        with LocalCluster.fresh(PROGRAM) as CLUSTER:
+        with LocalCluster.fresh(PROGRAM, overrides=STEADY_LEADERS) as CLUSTER:
             status |= run_tests(chosen(True))
     sys.exit(status)

@@ -10,7 +10,7 @@ import time
 import urllib.parse
 
 from hub import Api, Hub, wait_until
-from local_cluster import LocalCluster, chosen_tests, run_tests
+from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
 from ports import reserved_port
 
 Call = collections.namedtuple("Call", "headers body")
@@ -165,7 +165,8 @@ def test_rights():
     ask("DELETE", "topics/shop/subscriptions/s", by=other)
     ask("PUT", "topics/shop", {"rights": {other.id: ["send"]}}, by=owner)
     assert ask("POST", "topics/shop/messages", {"payload": "x"}, by=other)["copies"] == 1
-    assert "DELETE /v1/topics/shop/subscriptions/s" in json.dumps(ask("GET", "audit?from=1&max=1000"))
+    until("its record",
+          lambda: "DELETE /v1/topics/shop/subscriptions/s" in json.dumps(ask("GET", "audit?from=1&max=1000")))
 
 
 def test_http_subscriptions():
@@ -230,9 +231,11 @@ def test_a_dead_endpoint_is_tried_slowly_until_it_is_back():
     back = Server(port=port)
     await_empty("down")
     assert len(back.bodies()) == 30
+    until("the log says so", lambda: any("queue down: push to" in line and "works again" in line
+                                         for node in cluster.nodes for line in node.log_text().splitlines()))
     log = [line for node in cluster.nodes for line in node.log_text().splitlines() if "queue down: push to" in line]
     assert 1 <= sum("failed: no answer" in line for line in log) <= 3 * (2 + (time.monotonic() - begin) // 60), log
-    assert "works again" in str(log) and "hush" not in str(log), log
+    assert "hush" not in str(log), log
 
 
 def test_endpoints_that_hang_are_bounded_and_leave_room():
@@ -312,5 +315,5 @@ def test_another_node_delivers_what_a_killed_one_had_under_way():
 
 
 if __name__ == "__main__":
-    with LocalCluster.fresh(sys.argv[1], sets=3) as cluster:
+    with LocalCluster.fresh(sys.argv[1], sets=3, overrides=STEADY_LEADERS) as cluster:
         run_tests(cluster, chosen_tests(sys.modules[__name__]))
