@@ -32,6 +32,7 @@ bool Reclaimer::must_wait() const {
 void Reclaimer::run() {
     using Steady = std::chrono::steady_clock;
     constexpr int kPausePerLook = 20;  // However many files there are, looking takes 5 % at most.
+    constexpr int kIntervalsAfterFailure = 30;  // Each try may fill the disk that the log is on.
     const Steady::duration interval = std::chrono::milliseconds(impl_.options.reclaim_interval_ms);
     Steady::duration pause = interval;
     std::uint64_t erased_seq = 0;
@@ -56,7 +57,10 @@ void Reclaimer::run() {
         pause = std::max(interval, (Steady::now() - began) * kPausePerLook);
         unfinished = !keys || !keys->empty();
         for (std::size_t i = 0; keys && i < keys->size() && !must_wait(); ++i) {
-            compact((*keys)[i]);
+            if (!compact((*keys)[i])) {
+                pause = interval * kIntervalsAfterFailure;
+                break;
+            }
         }
     }
 }
@@ -93,13 +97,13 @@ std::optional<std::vector<std::string>> Reclaimer::find_waste() {
 
 // This takes the file with the key's tombstone, and so with those of its neighbours, down to the
 // file with the row. A range could have the whole backlog of another queue in its middle.
-void Reclaimer::compact(const std::string& key) {
+bool Reclaimer::compact(const std::string& key) {
     rocksdb::CompactRangeOptions how;
     how.exclusive_manual_compaction = false;
     how.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
     const rocksdb::Slice at(key);
     // A failure of the disk also reaches the store's listener. The next look finds what is left.
-    impl_.db->CompactRange(how, &at, &at).PermitUncheckedError();
+    return impl_.db->CompactRange(how, &at, &at).ok();
 }
 
 }  // namespace causeway::store

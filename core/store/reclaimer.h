@@ -32,7 +32,8 @@ private:
     void run();
     // An erased key of each file that is worth compacting. None: they cannot be read now.
     std::optional<std::vector<std::string>> find_waste();
-    void compact(const std::string& key);
+    // False: it has failed.
+    bool compact(const std::string& key);
     [[nodiscard]] bool must_wait() const;
 
     Store::Impl& impl_;
