@@ -29,6 +29,7 @@ void list_as_ready(const Mark& mark, std::string_view tags, Block::Listings& lis
 
 Block::Listings listings_of(const Block& block) {
     Block::Listings listings;
+    listings.reserve(4);
     SetMs due = 0;
     bool live = false;
     bool kept = false;

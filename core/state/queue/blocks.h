@@ -14,7 +14,6 @@
 #include <vector>
 
 #include <absl/container/btree_map.h>
-#include <absl/container/inlined_vector.h>
 
 #include "core/state/item.h"
 #include "core/state/queue/lanes.h"
@@ -26,7 +25,7 @@ inline constexpr std::uint32_t kBlockMessagesMax = 64;
 inline constexpr std::uint64_t kBlockBytes = 64U << 10;  // it ends with the message that reaches it
 
 struct Block : MarksRow {
-    using Listings = absl::InlinedVector<std::pair<Lane, SetMs>, 4>;
+    using Listings = std::vector<std::pair<Lane, SetMs>>;
 
     std::uint64_t storage = 0;
     std::uint64_t last = 0;  // the numbers of its messages end here, and have no gaps
