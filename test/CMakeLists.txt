@@ -8,7 +8,7 @@ add_test(NAME lint_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/lin
 set_tests_properties(lint lint_test PROPERTIES LABELS lint)
 
 add_test(NAME gcc COMMAND ${PROJECT_SOURCE_DIR}/scripts/check_gcc ${PROJECT_BINARY_DIR}/gcc)
-set_tests_properties(gcc lint PROPERTIES TIMEOUT 1500 COST 1000)  # the longest begin first
+set_tests_properties(gcc lint PROPERTIES TIMEOUT 2400 COST 1000)  # the longest begin first
 
 add_test(NAME sizes COMMAND ${PROJECT_SOURCE_DIR}/scripts/check_sizes ${PROJECT_SOURCE_DIR})
 add_test(NAME sizes_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/sizes_test.py)

@@ -55,7 +55,7 @@ constexpr auto kQueueRoutes = std::to_array<QueueRoute>({
 
 // Effect: notes the queue and the id. Returns the path as the routes have it.
 std::string read_queue_path(QueueRequest& request) {
-    const auto below = std::string_view(request.http.path).substr(QueuesApi::kRoot.size());
+    const auto below = std::string_view{request.http.path}.substr(QueuesApi::kRoot.size());
     request.queue = below.substr(0, below.find('/'));
     std::string path(below.substr(request.queue.size()));
     if (const std::size_t slash = path.find('/', 1); slash != std::string::npos) {

@@ -196,7 +196,7 @@ std::string read_topic_path(TopicRequest& request) {
     if (request.http.path == kTopicsRoot) {
         return {};
     }
-    std::string_view rest = std::string_view(request.http.path).substr(kTopicsRoot.size() + 1);
+    std::string_view rest = std::string_view{request.http.path}.substr(kTopicsRoot.size() + 1);
     request.queue = rest.substr(0, rest.find('/'));
     rest.remove_prefix(request.queue.size());
     if (!is_queue_name(request.queue)) {

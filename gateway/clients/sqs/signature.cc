@@ -61,7 +61,7 @@ std::uint64_t seconds_of(std::string_view time) {
         return 0;
     }
     const auto days =
-        static_cast<std::uint64_t>(std::chrono::sys_days(date).time_since_epoch().count());
+        static_cast<std::uint64_t>(std::chrono::sys_days{date}.time_since_epoch().count());
     return days * 86'400 + *clock / 10'000 * 3'600 + *clock / 100 % 100 * 60 + *clock % 100;
 }
 
