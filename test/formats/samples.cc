@@ -7,6 +7,7 @@
 #include "cluster/control/machine.h"
 #include "cluster/wire/codec.h"
 #include "core/message/command_parts.h"
+#include "core/message/session_queues.h"
 #include "core/replica/replica.h"
 #include "core/replica/snapshot_install.h"
 #include "core/state/interests.h"
@@ -489,6 +490,7 @@ void add_queues(Samples& all) {
                    {{"t", {1, 2, 3}, topic, 4, 5, 6}},
                    {transaction},
                    "held"});
+    plain(all, "queue/of_session", SessionQueues{{{"q", 300, 1}}, 2, 70'000});
     queue_row(all, "queue/row_part", state::PartRow{1, 2, 3, kTime, 5, 6, true, counts});
     queue_row(all, "queue/row_jobs", state::JobsRow{{job}, {1, 2}, 3, 4});
     queue_row(all, "queue/row_stored", state::Stored{message, 1, 300});
