@@ -25,7 +25,7 @@ PROGRAM = sys.argv[1]
 RULES = [{"id": "all", "sql": "SELECT * FROM 'up/#'", "actions": [{"queue": {"name": "all"}}]}]
 FLUSHING = {"store": {"disk_reserve_bytes": 1 << 20, "flush_interval_s": 1}}
 # Every table of a set alone but those that a start, or the leap of numbers, changes: meta, streams, queues, fences.
-TABLES = "suidbregDR"
+TABLES = "suidbregDRBkl"
 
 
 def place():
@@ -79,7 +79,7 @@ def test_increments_give_the_rows_of_a_full_backup():
     sets = [one["cut"]["sets"][1] for one in made]
     assert [one["since"] for one in sets] == [0, sets[0]["index"], sets[1]["index"]]
     assert made[-1]["bytes"] < full["bytes"] / 2
-    assert {chr(key[0]) for _, key in rows_of(full, TABLES)} >= set("suidbrDR")
+    assert {chr(key[0]) for _, key in rows_of(full, TABLES)} >= set("suibrDRBkl")
     assert [json.loads(line) for line in run("backup", "list", chain, "--json").stdout.splitlines()] == made
     restored = empty_hub()
     restore(chain, restored)
