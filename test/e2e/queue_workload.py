@@ -37,24 +37,25 @@ class QueueApps:
         self.numbers = itertools.count(1)
         self.running, self.problem = True, None
         self.threads = [threading.Thread(target=self.run, daemon=True) for _ in range(2)]
-        self.apis = []
         self.old_receipt, self.hub_ms = None, 0
         self.taken, self.seen = set(), set()  # ids for the ordered queue, which may be on their way between sets
 
     def ask(self, path, body=None, method="POST"):
         """The answer, and what all lines of the request have in common."""
         line = {"request": next(self.numbers), "call": now_us(), "queue": path.split("/")[1]}
-        api, headers = self.random.choice(self.apis)
-        request = urllib.request.Request(f"{api}/v1/{path}", method=method, headers=headers,
-                                         data=None if body is None else json.dumps(body).encode())
+        node = self.random.choice(self.nodes)
         try:
+            headers = node.headers()  # a node has a new token after each start
+            request = urllib.request.Request(f"{node.api}/v1/{path}", method=method, headers=headers,
+                                             data=None if body is None else json.dumps(body).encode())
             try:
                 response = open_url(request, timeout=5)
             except urllib.error.HTTPError as error:
                 response = error
             with response:
                 answer = json.load(response)
-            assert response.status not in (400, 401, 403, 405), (path, body, answer)
+            assert response.status not in (400, 403, 405), (path, body, answer)
+            assert response.status != 401 or headers != node.headers(), (path, answer)
             if response.status >= 300:
                 answer.setdefault("code", "unknown")
         except (OSError, ValueError, http.client.HTTPException):
@@ -72,7 +73,6 @@ class QueueApps:
         return heard[1]
 
     def define(self):
-        self.apis = [(node.api, node.headers()) for node in self.nodes]
         for queue, settings in QUEUES.items():
             self.write("define", self.put(f"queues/{queue}", {**settings, "retry_s": [1], "check_after_s": 1}),
                        count=settings.get("max_receive_count", 0), target=settings.get("dead_letter", ""),
