@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(causeway VERSION 1.1.0 LANGUAGES CXX)
+project(causeway VERSION 1.2.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -66,7 +66,9 @@ foreach(module
     gateway/admin/access gateway/admin/audit gateway/admin/registry
     gateway/clients/identity gateway/clients/transport gateway/clients/queues gateway/clients/push gateway/clients/sqs
     gateway/clients/net gateway/clients/callout gateway/clients/router
-    gateway/admin/backup gateway/admin/api gateway/program/bench gateway/program)
+    gateway/admin/backup gateway/admin/api
+    gateway/admin/sessions gateway/admin/tracing gateway/admin/alarms gateway/admin/live gateway/admin/console
+    gateway/program/bench gateway/program)
   if(EXISTS ${PROJECT_SOURCE_DIR}/${module}/CMakeLists.txt)
     add_subdirectory(${module})
   endif()

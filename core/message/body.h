@@ -2,7 +2,8 @@
 // received the publish, and stays the same immutable bytes in the log entry, the store and every
 // subscriber's socket.
 //
-//   body := varint(size of properties) properties payload
+//   body := [mark] varint(size of properties) properties payload
+//   mark := 0x80 0x00, 16 bytes of trace id, 8 bytes of message id       (trace.h)
 //
 // `properties` is the MQTT 5 wire encoding, without its length prefix, of what a server forwards
 // unaltered: payload format indicator, content type, response topic, correlation data, user
@@ -16,6 +17,19 @@
 #include "core/base/encoding.h"
 
 namespace causeway {
+
+// No size is written like this, because 0 takes one byte.
+inline constexpr std::string_view kMarkPrefix{"\x80\0", 2};
+inline constexpr std::size_t kMarkBytes = kMarkPrefix.size() + 24;
+
+// Whether the message is traced. No client ever sees the mark.
+inline bool is_marked(std::string_view body) {
+    return body.size() > kMarkBytes && body.starts_with(kMarkPrefix);
+}
+
+inline std::string_view without_mark(std::string_view body) {
+    return is_marked(body) ? body.substr(kMarkBytes) : body;
+}
 
 struct BodyView {
     std::string_view properties;
@@ -39,7 +53,7 @@ inline std::string make_body(std::string_view properties, std::string_view paylo
 // Bytes that are no body give an empty view (a body is made by our own gateways only; a damaged log
 // is caught by its checksums).
 inline BodyView parse_body(std::string_view body) {
-    ByteReader reader(body);
+    ByteReader reader(without_mark(body));
     const std::uint64_t size = reader.varint();
     const std::string_view both = reader.rest();
     if (reader.failed() || size > both.size()) {

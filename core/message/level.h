@@ -16,8 +16,10 @@ inline constexpr std::uint32_t kLevelOfDepartures = 2;
 inline constexpr std::uint32_t kLevelOfRefusalOrder = 2;
 // From this level on queues are kept in blocks, and take the commands of queue_command.h.
 inline constexpr std::uint32_t kLevelOfQueues = 3;
+// From this level on messages are traced, alarms are replicated, and operators change sessions.
+inline constexpr std::uint32_t kLevelOfInsight = 4;
 
 // The highest level of these sources. They perform every level below it, too.
-inline constexpr std::uint32_t kLevel = 3;
+inline constexpr std::uint32_t kLevel = 4;
 
 }  // namespace causeway

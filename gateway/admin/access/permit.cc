@@ -1,15 +1,12 @@
 #include "gateway/admin/access/permit.h"
 
 #include <algorithm>
+#include <array>
 
 #include "core/message/topic.h"
 
 namespace causeway::access {
 namespace {
-
-bool below(std::string_view path, std::string_view root) {
-    return path.starts_with(root) && (path.size() == root.size() || path[root.size()] == '/');
-}
 
 bool names(const std::vector<std::string>& patterns, std::string_view queue) {
     return std::any_of(patterns.begin(), patterns.end(), [queue](std::string_view pattern) {
@@ -32,12 +29,24 @@ RequestNeed queue_need(std::string_view method, std::string_view path) {
 std::optional<Area> operated(std::string_view path) {
     for (const auto& [root, area] :
          {std::pair("/v1/rules", Area::kRules), std::pair("/v1/products", Area::kProducts),
-          std::pair("/v1/devices", Area::kDevices), std::pair("/v1/bans", Area::kBans)}) {
+          std::pair("/v1/devices", Area::kDevices), std::pair("/v1/bans", Area::kBans),
+          std::pair("/v1/clients", Area::kDevices), std::pair("/v1/traces", Area::kDevices),
+          std::pair("/v1/retained", Area::kPublish), std::pair("/v1/sinks", Area::kRules)}) {
         if (below(path, root)) {
             return area;
         }
     }
     return std::nullopt;
+}
+
+bool is_for_readers(std::string_view path) {
+    constexpr std::array kRoots = {"/v1/cluster",  "/v1/rules",  "/v1/products", "/v1/devices",
+                                   "/v1/bans",     "/v1/audit",  "/v1/clients",  "/v1/subscribers",
+                                   "/v1/retained", "/v1/traces", "/v1/alarms",   "/v1/sinks",
+                                   "/v1/overview", "/v1/log"};
+    return path == "/metrics" || path == "/v1/memory" ||
+           std::any_of(kRoots.begin(), kRoots.end(),
+                       [path](const char* root) { return below(path, root); });
 }
 
 // Whether the token's areas leave room for it. Reading is in no area.
@@ -47,6 +56,10 @@ bool in_areas(const Principal& who, const RequestNeed& need) {
 }
 
 }  // namespace
+
+bool below(std::string_view path, std::string_view root) {
+    return path.starts_with(root) && (path.size() == root.size() || path[root.size()] == '/');
+}
 
 Principal principal_of(const Token& token) {
     return {"token:" + token.id, token.role, token.queues, token.topics, token.areas};
@@ -70,11 +83,7 @@ RequestNeed need_of(std::string_view method, std::string_view path) {
         return {Need::kAdmin, {}, !get};
     }
     if (get) {
-        const bool known = path == "/metrics" || path == "/v1/memory" ||
-                           below(path, "/v1/cluster") || below(path, "/v1/rules") ||
-                           below(path, "/v1/products") || below(path, "/v1/devices") ||
-                           below(path, "/v1/bans") || below(path, "/v1/audit");
-        return {known ? Need::kRead : Need::kAdmin, {}, false};
+        return {is_for_readers(path) ? Need::kRead : Need::kAdmin, {}, false};
     }
     if (const auto area = operated(path)) {
         return {Need::kOperate, {}, true, area};
@@ -104,6 +113,10 @@ bool may(const Principal& who, const RequestNeed& need) {
 }
 
 bool may_see_rule_files(const Principal& who) { return may(who, need_of("PUT", "/v1/rules")); }
+
+bool may_see_payloads(const Principal& who) {
+    return may(who, {Need::kOperate, {}, false, Area::kPublish});
+}
 
 bool may_publish(const Principal& who, std::string_view topic) {
     return who.role >= Role::kOperator ||

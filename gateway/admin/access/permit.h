@@ -5,6 +5,7 @@
 //   queue messages                     –          its queues yes       yes
 //   publish                            –          its topics yes       yes
 //   rules, products, devices, bans     –          –          yes       yes
+//   clients, traces, retained, sinks   –          –          yes       yes
 //   cluster, tokens                    –          –          –         yes
 //   audit log                          yes        –          yes       yes
 //
@@ -48,12 +49,16 @@ struct RequestNeed {
     bool change = false;
     std::optional<Area> area{};  // none: only for who is not held to any
 };
+// Whether `path` is `root` or something in it.
+[[nodiscard]] bool below(std::string_view path, std::string_view root);
 // `path` as sent, without a query.
 [[nodiscard]] RequestNeed need_of(std::string_view method, std::string_view path);
 
 [[nodiscard]] bool may(const Principal& who, const RequestNeed& need);
 // Rule files may hold secrets that stand in them as text: only who may write them reads them.
 [[nodiscard]] bool may_see_rule_files(const Principal& who);
+// Those of any topic: retained, in an inbox, or in a rule's failure.
+[[nodiscard]] bool may_see_payloads(const Principal& who);
 [[nodiscard]] bool may_publish(const Principal& who, std::string_view topic);
 
 }  // namespace causeway::access

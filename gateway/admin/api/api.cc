@@ -23,6 +23,8 @@
 namespace causeway::api {
 namespace {
 
+using access::below;
+
 Json sets_of(const node::NodeStatus& status) {
     Json sets = Json::array();
     for (const node::SetStatus& set : status.sets) {
@@ -45,6 +47,7 @@ Api::Api(io::Loop& loop, const ApiOptions& options, const ApiParts& parts, MoreM
     : loop_(loop),
       node_(parts.node),
       gateway_(parts.gateway),
+      routes_(parts.routes),
       more_(std::move(more)),
       problems_(parts.problems),
       cluster_(std::make_unique<ClusterApi>(loop, parts.node)),
@@ -160,14 +163,6 @@ void Api::set_tls(std::shared_ptr<ssl_ctx_st> api, std::shared_ptr<ssl_ctx_st> r
     }
 }
 
-namespace {
-
-bool below(std::string_view path, std::string_view root) {
-    return path.starts_with(root) && (path.size() == root.size() || path[root.size()] == '/');
-}
-
-}  // namespace
-
 void Api::handle(io::HttpRequest request, io::HttpResponder responder,
                  const access::Principal& who) {
     const std::string_view path = request.path;
@@ -180,6 +175,10 @@ void Api::handle(io::HttpRequest request, io::HttpResponder responder,
         path == "/v1/devices/import" ? std::string() : auth::repeated_key(request.body);
     if (!twice.empty()) {
         responder.respond(error(400, "the key " + twice + " is given twice"));
+        return;
+    }
+    if (const Routes::Handler* handler = routes_.find(path)) {
+        (*handler)(request, std::move(responder), who);
         return;
     }
     if (path == "/healthz" || path == "/metrics" || path == "/v1/queues" || path == "/v1/memory") {
@@ -205,24 +204,19 @@ void Api::handle(io::HttpRequest request, io::HttpResponder responder,
         return;
     }
     if (below(path, "/v1/products")) {
-        documents_->products(request, std::move(responder));
-        return;
+        return documents_->products(request, std::move(responder));
     }
     if (below(path, "/v1/bans")) {
-        documents_->bans(request, std::move(responder));
-        return;
+        return documents_->bans(request, std::move(responder));
     }
     if (below(path, "/v1/tokens")) {
-        documents_->tokens(request, std::move(responder));
-        return;
+        return documents_->tokens(request, std::move(responder));
     }
     if (below(path, "/v1/devices")) {
-        devices_->handle(request, std::move(responder));
-        return;
+        return devices_->handle(request, std::move(responder));
     }
     if (below(path, "/v1/audit")) {
-        answer_audit(loop_, log_, request, std::move(responder));
-        return;
+        return answer_audit(loop_, log_, request, std::move(responder));
     }
     if (below(path, "/v1/backups")) {
         return answer_backups(loop_, node_, request, std::move(responder));

@@ -21,6 +21,7 @@
 #include "gateway/admin/api/messages_api.h"
 #include "gateway/admin/api/record_client.h"
 #include "gateway/admin/api/register_api.h"
+#include "gateway/admin/api/routes.h"
 #include "gateway/clients/net/gateway.h"
 #include "rules/engine/rule_set.h"
 #include "rules/runner/reach.h"
@@ -67,6 +68,7 @@ struct ApiParts {
     node::Node& node;
     net::Gateway& gateway;
     const registry::Directory& directory;
+    const Routes& routes;
     audit::Log* log = nullptr;
     // Lines for everybody who asks for health: what runs and needs somebody. Empty: none.
     std::function<std::vector<std::string>()> problems = nullptr;
@@ -113,6 +115,7 @@ private:
     io::Loop& loop_;
     node::Node& node_;
     net::Gateway& gateway_;
+    const Routes& routes_;
     MoreMetrics more_;
     std::function<std::vector<std::string>()> problems_;
     std::unique_ptr<ClusterApi> cluster_;

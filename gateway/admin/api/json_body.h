@@ -1,5 +1,5 @@
-// Request bodies and payloads of the API as JSON. Inside this module only: the header brings in
-// nlohmann.
+// Request bodies and payloads of the API as JSON. Only for sources that answer requests: the header
+// brings in nlohmann.
 #pragma once
 
 #include <optional>

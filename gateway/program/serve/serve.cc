@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <iostream>
 #include <memory>
+#include <optional>
 #include <thread>
 #include <utility>
 
@@ -17,6 +18,7 @@
 #include "core/io/clock.h"
 #include "core/io/signals.h"
 #include "gateway/admin/api/node_part.h"
+#include "gateway/admin/api/questions.h"
 #include "gateway/admin/registry/directory.h"
 #include "gateway/clients/net/gateway.h"
 #include "gateway/clients/router/rule_metrics.h"
@@ -147,6 +149,8 @@ private:
     registry::Directory directory_;
     AuthSetup auth_;
     ApiTls api_tls_;
+    api::Routes routes_;
+    std::optional<api::Questions> questions_;
     std::unique_ptr<ApiServer> api_;
     io::Timer rules_timer_;
     io::Timer files_timer_;
@@ -209,9 +213,11 @@ Result<> Hub::open() {
     if (auto opened = open_gateway(); !opened) {
         return opened;
     }
-    node_->answer_nodes(admin_, [this](const std::string& question, node::Node::Reply reply) {
-        api::answer_part(admin_, *node_, evaluated(), question, std::move(reply));
-    });
+    questions_.emplace(admin_, *node_, config_.node.name,
+                       [this](std::string_view question, node::Node::Reply reply) {
+                           api::answer_part(admin_, *node_, evaluated(), question,
+                                            std::move(reply));
+                       });
     if (config_.api_enabled) {
         if (auto opened = open_api(); !opened) {
             return opened;
@@ -230,7 +236,8 @@ Result<> Hub::open_api() {
     exit_status_ = kExitNotNow;
     auto api = ApiServer::open(
         admin_, config_, api_tls_,
-        {*node_, *gateway_, directory_, nullptr, [this] { return problems_of(standings()); }},
+        {*node_, *gateway_, directory_, routes_, nullptr,
+         [this] { return problems_of(standings()); }},
         [this] { return more_metrics(); }, evaluated());
     if (!api) {
         exit_status_ = api.error().damaged ? kExitDisk : kExitNotNow;
