@@ -27,7 +27,7 @@ inline bool is_marked(std::string_view body) {
     return body.size() > kMarkBytes && body.starts_with(kMarkPrefix);
 }
 
-inline std::string_view without_mark(std::string_view body) {
+inline std::string_view unmarked(std::string_view body) {
     return is_marked(body) ? body.substr(kMarkBytes) : body;
 }
 
@@ -53,7 +53,7 @@ inline std::string make_body(std::string_view properties, std::string_view paylo
 // Bytes that are no body give an empty view (a body is made by our own gateways only; a damaged log
 // is caught by its checksums).
 inline BodyView parse_body(std::string_view body) {
-    ByteReader reader(without_mark(body));
+    ByteReader reader(unmarked(body));
     const std::uint64_t size = reader.varint();
     const std::string_view both = reader.rest();
     if (reader.failed() || size > both.size()) {
