@@ -61,4 +61,18 @@ std::string traceparent_of(const Mark& mark) {
                         "-", absl::Hex(mark.message, absl::kZeroPad16), "-01");
 }
 
+std::string cut_text(std::string_view text) {
+    std::size_t size = std::min(text.size(), kStepTextBytesMax);
+    while (size != 0 && size < text.size() &&
+           (static_cast<std::uint8_t>(text[size]) & 0xC0U) == 0x80U) {
+        --size;
+    }
+    return std::string(text.substr(0, size));
+}
+
+Step make_step(const Mark& mark, StepKind kind, Copy copy, std::string_view detail,
+               Outcome outcome) {
+    return {mark, kind, copy.branch, outcome, cut_text(copy.subject), cut_text(detail)};
+}
+
 }  // namespace causeway::trace

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -51,7 +52,7 @@ struct Selection {
     std::vector<Wanted> wanted;
     std::uint32_t one_in = 0;           // of all messages; 0: none
     bool follow_traceparent = false;    // also those whose traceparent says `sampled`
-    std::uint32_t marks_per_s_max = 0;  // of one loop
+    std::uint32_t marks_per_s_max = 0;  // of one loop; 0: any
 };
 
 // The comments say what Step::subject is.
@@ -87,6 +88,9 @@ enum class Outcome : std::uint8_t { kOk, kSkipped, kFailed };
 
 // Texts of a step are cut to this.
 inline constexpr std::size_t kStepTextBytesMax = 256;
+// For so many subscribers of a message an entry, or a gateway loop, records steps. One step without
+// a subject stands for the rest.
+inline constexpr std::uint32_t kSubscribersTracedMax = 100;
 
 struct Step {
     Mark mark;
@@ -103,8 +107,20 @@ struct Step {
     std::uint64_t parent = 0;             // the publisher's span; 0: none
     std::vector<std::uint64_t> wanted{};  // the ids of Selection::Wanted that it met
     std::uint32_t payload_bytes = 0;
-    std::uint8_t qos = 0;
+    std::uint8_t qos = 0;   // of kDelivered too
+    bool replayed = false;  // made again from the log after a restart: its time means nothing
 };
+
+// Of one copy of a message: whose it is.
+struct Copy {
+    Branch branch{};
+    std::string_view subject{};
+};
+
+// The texts are cut between two characters.
+[[nodiscard]] Step make_step(const Mark& mark, StepKind kind, Copy copy = {},
+                             std::string_view detail = {}, Outcome outcome = Outcome::kOk);
+[[nodiscard]] std::string cut_text(std::string_view text);
 
 // The port to a node's ring of steps.
 class Recorder {
@@ -112,6 +128,20 @@ public:
     virtual ~Recorder() = default;
     // Effect: keeps the step with the time of this call, or counts it as lost. Any thread.
     virtual void record(Step step) = 0;
+
+    // Which messages it wants. Any thread, as are the next two.
+    [[nodiscard]] virtual Selection selection() const { return {}; }
+    [[nodiscard]] std::uint64_t selection_version() const {
+        return selection_version_.load(std::memory_order_acquire);
+    }
+    // Effect: counts a message that got no mark because of Selection::marks_per_s_max.
+    virtual void passed_over() {}
+
+protected:
+    void selection_changed() { selection_version_.fetch_add(1, std::memory_order_release); }
+
+private:
+    std::atomic<std::uint64_t> selection_version_{0};
 };
 
 }  // namespace causeway::trace
