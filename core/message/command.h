@@ -54,6 +54,7 @@ enum class CommandKind : std::uint8_t {
     kRecordPut,
     kRecordDelete,
     kQueue,  // queues and their topics from level 3 on (queue_command.h)
+    kSteer,  // an operator changes a session or retained messages, from level 4 on (steer.h)
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.
