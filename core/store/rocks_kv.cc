@@ -1,5 +1,11 @@
-// The table of one set: reads see the batch being built, commit writes it with the applied index.
-#include <rocksdb/utilities/write_batch_with_index.h>
+// The table of one set: reads see the pending changes, and commit writes them with the applied
+// index. RocksDB gets only the last change of each row, in the order of the keys.
+#include <rocksdb/write_batch.h>
+
+#include <algorithm>
+#include <map>
+#include <memory_resource>
+#include <optional>
 
 #include "core/base/encoding.h"
 #include "core/store/store_impl.h"
@@ -17,7 +23,11 @@ public:
           applied_(impl.number({}, applied_key(group))) {}
 
     bool get(std::string_view key, std::string& value) override {
-        const auto status = batch_.GetFromBatchAndDB(impl_.db.get(), {}, full(key), &value);
+        if (const auto change = pending_.find(key); change != pending_.end()) {
+            value = change->second.value_or(std::string_view());
+            return change->second.has_value();
+        }
+        const auto status = impl_.db->Get({}, full(key), &value);
         if (status.IsNotFound()) {
             return false;
         }
@@ -34,28 +44,33 @@ public:
         const rocksdb::Slice upper(last);
         rocksdb::ReadOptions options;
         options.iterate_upper_bound = &upper;
-        const std::unique_ptr<rocksdb::Iterator> it(batch_.NewIteratorWithBase(
-            impl_.db->DefaultColumnFamily(), impl_.db->NewIterator(options), &options));
-        for (it->Seek(first); it->Valid(); it->Next()) {
-            const rocksdb::Slice key = it->key();
-            if (key.compare(upper) >= 0) {
-                break;
+        const std::unique_ptr<rocksdb::Iterator> stored(impl_.db->NewIterator(options));
+        stored->Seek(first);
+        auto change = pending_.lower_bound(from);
+        while (true) {
+            impl_.require(stored->status(), "a scan");
+            const std::string_view key =
+                stored->Valid() ? stored->key().ToStringView().substr(prefix_.size()) : to;
+            for (; change != pending_.end() && change->first < key; ++change) {
+                if (change->second && !visitor(change->first, *change->second)) {
+                    return;
+                }
             }
-            if (!visitor(std::string_view(key.data(), key.size()).substr(prefix_.size()),
-                         it->value().ToStringView())) {
-                break;
+            if (!stored->Valid()) {
+                return;
             }
+            const bool changed = change != pending_.end() && change->first == key;
+            const Value value = changed ? change++->second : stored->value().ToStringView();
+            if (value && !visitor(key, *value)) {
+                return;
+            }
+            stored->Next();
         }
-        impl_.require(it->status(), "a scan");
     }
 
-    void put(std::string_view key, std::string_view value) override {
-        impl_.require(batch_.Put(full(key), rocksdb::Slice(value.data(), value.size())), "a put");
-    }
+    void put(std::string_view key, std::string_view value) override { note(key, keep(value)); }
 
-    void erase(std::string_view key) override {
-        impl_.require(batch_.Delete(full(key)), "an erase");
-    }
+    void erase(std::string_view key) override { note(key, std::nullopt); }
 
     void erase_large(std::string_view key, std::size_t /*bytes*/) override {
         erase(key);
@@ -63,13 +78,18 @@ public:
     }
 
     void commit(Index applied) override {
+        batch_.Clear();
+        for (const auto& [key, row] : pending_) {
+            impl_.require(row ? batch_.Put(full(key), *row) : batch_.Delete(full(key)), "a change");
+        }
         std::string value;
         ByteWriter(value).u64(applied.value());
         impl_.require(batch_.Put(applied_key(group_), value), "a put");
-        if (!impl_.write(*batch_.GetWriteBatch())) {
+        if (!impl_.write(batch_)) {
             return;
         }
-        batch_.Clear();
+        pending_.clear();
+        arena_.release();
         applied_ = applied;
         if (erased_large_) {
             erased_large_ = false;
@@ -80,6 +100,24 @@ public:
     [[nodiscard]] Index applied() const override { return applied_; }
 
 private:
+    using Value = std::optional<std::string_view>;  // nothing: erased
+    static constexpr std::size_t kFirstArenaBytes = 16U << 10;
+
+    std::string_view keep(std::string_view bytes) {
+        auto* copy = static_cast<char*>(arena_.allocate(bytes.size(), 1));
+        std::copy(bytes.begin(), bytes.end(), copy);
+        return {copy, bytes.size()};
+    }
+
+    void note(std::string_view key, Value value) {
+        const auto at = pending_.lower_bound(key);
+        if (at != pending_.end() && at->first == key) {
+            at->second = value;
+        } else {
+            pending_.emplace_hint(at, keep(key), value);
+        }
+    }
+
     // Valid until the next call.
     const std::string& full(std::string_view key) {
         key_.resize(prefix_.size());
@@ -91,9 +129,11 @@ private:
     const GroupId group_;
     const std::string prefix_;
     std::string key_;
-    rocksdb::WriteBatchWithIndex batch_{rocksdb::BytewiseComparator(), 0, true};
+    std::pmr::monotonic_buffer_resource arena_{kFirstArenaBytes};  // pending_, with its bytes
+    std::pmr::map<std::string_view, Value> pending_{&arena_};
+    rocksdb::WriteBatch batch_;
     Index applied_;
-    bool erased_large_ = false;  // in batch_
+    bool erased_large_ = false;  // in pending_
 };
 
 }  // namespace
