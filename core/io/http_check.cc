@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <ctime>
 #include <string_view>
+#include <utility>
 
 namespace causeway::io {
 namespace {
@@ -102,13 +103,17 @@ std::optional<HttpResponse> objection_to(HttpRequest& request) {
 }
 
 std::string http_date(std::int64_t at_s) {
+    thread_local std::optional<std::int64_t> last_s;
+    thread_local std::array<char, 64> text{};
+    if (std::exchange(last_s, at_s) == at_s) {
+        return text.data();
+    }
     constexpr std::array<const char*, 7> kDays = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
     constexpr std::array<const char*, 12> kMonths = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
                                                      "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
     const std::time_t at = at_s;
     std::tm date{};
     gmtime_r(&at, &date);
-    std::array<char, 64> text{};
     std::snprintf(text.data(), text.size(), "%s, %02d %s %04d %02d:%02d:%02d GMT",
                   kDays.at(static_cast<std::size_t>(date.tm_wday)), date.tm_mday,
                   kMonths.at(static_cast<std::size_t>(date.tm_mon)), date.tm_year + 1900,

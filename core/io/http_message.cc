@@ -19,7 +19,8 @@ int hex_value(char c) {
 }
 
 bool breaks_line(std::string_view text) {
-    return text.find_first_of(std::string_view("\r\n\0", 3)) != std::string_view::npos;
+    return std::any_of(text.begin(), text.end(),
+                       [](char c) { return c == '\r' || c == '\n' || c == '\0'; });
 }
 
 }  // namespace
@@ -86,13 +87,16 @@ std::string http_response_head(const HttpResponse& response, bool keep_alive) {
     namespace http = boost::beast::http;
     const auto reason = http::obsolete_reason(
         http::int_to_status(response.status > 0 ? static_cast<unsigned>(response.status) : 0U));
-    std::string head = "HTTP/1.1 " + std::to_string(response.status) + " ";
+    constexpr std::size_t kUsualBytes = 160;
+    std::string head;
+    head.reserve(kUsualBytes);
+    head.append("HTTP/1.1 ").append(std::to_string(response.status)).append(" ");
     head.append(reason.data(), reason.size());
     head += "\r\n";
     if (response.status >= 200 && response.status != 204) {
         head += "Content-Length: " + std::to_string(response.body.size()) + "\r\n";
         if (!response.content_type.empty() && !breaks_line(response.content_type)) {
-            head += "Content-Type: " + response.content_type + "\r\n";
+            head.append("Content-Type: ").append(response.content_type).append("\r\n");
         }
     }
     if (response.status >= 200 && !keep_alive) {
@@ -100,10 +104,11 @@ std::string http_response_head(const HttpResponse& response, bool keep_alive) {
     }
     for (const auto& [name, value] : response.headers) {
         if (!breaks_line(name) && !breaks_line(value)) {
-            head += name + ": " + value + "\r\n";
+            head.append(name).append(": ").append(value).append("\r\n");
         }
     }
-    return head + "\r\n";
+    head += "\r\n";
+    return head;
 }
 
 }  // namespace causeway::io

@@ -16,6 +16,12 @@ bool read_record(ByteReader& in, auto& out) {
     return !in.failed();
 }
 
+// A string that grew by itself would copy the payloads again and again.
+void write_sized(const auto& record, std::string& out) {
+    out.reserve(out.size() + flat::size_of(record));
+    flat::write(record, out);
+}
+
 template <typename T>
 std::vector<T> read_all(std::string_view bytes) {
     std::vector<T> all;
@@ -45,10 +51,10 @@ void encode(const CommandHeader& header, const Command& command, std::string& ou
     encode_header({CommandKind::kQueue, header.stream, header.seq, header.behind}, out);
     encode(command, out);
 }
-void encode(const Command& command, std::string& out) { flat::write(command, out); }
+void encode(const Command& command, std::string& out) { write_sized(command, out); }
 bool decode(ByteReader& in, Command& out) { return read_record(in, out); }
 
-void encode(const Answer& answer, std::string& out) { flat::write(answer, out); }
+void encode(const Answer& answer, std::string& out) { write_sized(answer, out); }
 bool decode(std::string_view in, Answer& out) {
     ByteReader reader(in);
     return read_record(reader, out);

@@ -1,5 +1,6 @@
 #include "gateway/admin/api/fast_json.h"
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <charconv>
@@ -7,7 +8,6 @@
 
 #include <simdjson.h>
 
-#include "core/message/topic.h"
 #include "gateway/admin/api/json_body.h"
 
 namespace causeway::api {
@@ -37,6 +37,7 @@ bool fill_view(simdjson::dom::element from, int depth, std::size_t& left, JsonVi
         }
     } else if (from.get(array) == simdjson::SUCCESS) {
         to.kind = JsonView::Kind::kList;
+        to.items.reserve(std::min(array.size(), left));
         for (const auto item : array) {
             if (!fill_view(item, depth + 1, left, to.items.emplace_back())) {
                 return false;
@@ -77,6 +78,24 @@ std::size_t plain_bytes(const char* bytes) {
     const std::uint64_t borrows =
         (word - kEach * ' ') | ((word ^ (kEach * '"')) - kEach) | ((word ^ (kEach * '\\')) - kEach);
     return static_cast<std::size_t>(std::countr_zero(borrows & ~word & (kEach * 0x80))) / 8;
+}
+
+// So many bytes at the front, in whole pieces, are ASCII that needs no escape. The inner loop has
+// no branch, so that it becomes vector instructions.
+std::size_t plain_front(std::string_view text) {
+    constexpr std::size_t kPiece = 64;
+    std::size_t done = 0;
+    for (; text.size() - done >= kPiece; done += kPiece) {
+        std::uint8_t others = 0;
+        for (std::size_t i = 0; i < kPiece; ++i) {
+            const auto c = static_cast<signed char>(text[done + i]);
+            others += (c < ' ' ? 1 : 0) + (c == '"' ? 1 : 0) + (c == '\\' ? 1 : 0);
+        }
+        if (others != 0) {
+            break;
+        }
+    }
+    return done;
 }
 
 char* write_escaped(char c, char* to) {
@@ -134,7 +153,8 @@ void put_utf8(std::string_view before, std::string_view text, std::string& out) 
     constexpr std::size_t kPiece = 1024;
     std::array<char, 6 * kPiece> escaped;
     out.append(before).push_back('"');
-    for (std::size_t done = 0; done < text.size(); done += kPiece) {
+    std::size_t done = plain_front(text);
+    for (out.append(text.substr(0, done)); done < text.size(); done += kPiece) {
         const char* from = text.data() + done;
         const char* end = from + text.substr(done, kPiece).size();
         char* to = escaped.data();
@@ -157,8 +177,12 @@ void put_utf8(std::string_view before, std::string_view text, std::string& out) 
     out.push_back('"');
 }
 
+bool is_text(std::string_view bytes) {
+    return bytes.find('\0') == std::string_view::npos && simdjson::validate_utf8(bytes);
+}
+
 void put_text(std::string_view before, std::string_view text, std::string& out) {
-    if (valid_utf8(text)) {
+    if (is_text(text)) {
         put_utf8(before, text, out);
     } else {
         out.append(before).append(Json(text).dump(-1, ' ', false, Json::error_handler_t::replace));

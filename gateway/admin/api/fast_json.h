@@ -43,4 +43,7 @@ void put_comma(std::string& out);
 
 [[nodiscard]] std::string sentence(std::initializer_list<std::string_view> parts);
 
+// UTF-8 without U+0000. Quicker than valid_utf8() for a payload.
+[[nodiscard]] bool is_text(std::string_view bytes);
+
 }  // namespace causeway::api

@@ -10,7 +10,6 @@
 #include <absl/strings/numbers.h>
 
 #include "core/message/body.h"
-#include "core/message/topic.h"
 #include "gateway/clients/auth/crypto.h"
 #include "gateway/clients/queues/message_parts.h"
 
@@ -182,8 +181,7 @@ void put_message(GroupId set, const mq::Held& held, std::string& out) {
         put_utf8(R"(,"state":)",
                  word_at(held.standing, {"ready", "leased", "delayed", "behind", "kept"}), out);
     }
-    // valid_utf8 refuses U+0000, which JSON can carry; base64 serves as well.
-    if (const auto payload = causeway::parse_body(message.body).payload; valid_utf8(payload)) {
+    if (const auto payload = causeway::parse_body(message.body).payload; is_text(payload)) {
         put_utf8(R"(,"encoding":"utf8","payload":)", payload, out);
     } else {
         put_base64(R"(,"encoding":"base64","payload":)", payload, out);

@@ -40,10 +40,10 @@ TEST(ParseJson, TakesManyObjectsInOneArray) {
     EXPECT_EQ(parse_json(text + "]").size(), 300'000U);
 }
 
-TEST(FastJson, EveryByteAtEveryPlaceOfAWordIsReadBack) {
+TEST(FastJson, EveryByteAtEveryPlaceOfAWordOrPieceIsReadBack) {
     for (int byte = 0; byte < 256; ++byte) {
-        for (std::size_t place = 0; place < 20; ++place) {
-            std::string text(20, '#');
+        for (std::size_t place = 0; place < 150; ++place) {
+            std::string text(150, '#');
             text[place] = static_cast<char>(byte);
             std::string out;
             put_text("", text, out);
