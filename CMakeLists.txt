@@ -62,7 +62,7 @@ foreach(module
     cluster/wire cluster/control cluster/placement cluster/link cluster/node
     certs
     rules/sql rules/engine rules/sink rules/runner
-    gateway/clients/mqtt gateway/clients/session gateway/clients/auth
+    gateway/clients/mqtt gateway/clients/history gateway/clients/session gateway/clients/auth
     gateway/admin/access gateway/admin/audit gateway/admin/registry
     gateway/clients/identity gateway/clients/transport gateway/clients/queues gateway/clients/push gateway/clients/sqs
     gateway/clients/net gateway/clients/callout gateway/clients/router

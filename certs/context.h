@@ -17,6 +17,7 @@
 #include "core/base/result.h"
 
 struct ssl_st;
+struct x509_st;
 struct ssl_ctx_st;
 
 namespace causeway::certs {
@@ -99,6 +100,9 @@ bool still_trusted(SslContext* context, const ssl_st* session);
 bool certificate_expired(const ssl_st* session);
 // When that date is, in seconds since 1970; 0 without a certificate.
 std::uint64_t certificate_end_s(const ssl_st* session);
+// The certificate of the session's peer, also if the handshake failed over it; null: none. It lives
+// as long as the session.
+const x509_st* shown_certificate(const ssl_st* session);
 // Effect: the context takes no ticket any more that holds the certificate of this session's peer:
 // who has another by now is asked for it. None without a certificate. Remembers about 1,000; any
 // thread.

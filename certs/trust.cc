@@ -203,6 +203,29 @@ int on_verified(int ok, X509_STORE_CTX* context) {
     return good ? 1 : 0;
 }
 
+// Where a session holds the certificate that it has refused, which OpenSSL would drop.
+int refused_index() {
+    static const int index = SSL_get_ex_new_index(
+        0, nullptr, nullptr, nullptr, [](void*, void* kept, CRYPTO_EX_DATA*, int, long, void*) {
+            X509_free(static_cast<X509*>(kept));
+        });
+    return index;
+}
+
+int verify_and_keep_refused(int ok, X509_STORE_CTX* context) {
+    if (on_verified(ok, context) == 1) {
+        return 1;
+    }
+    auto* ssl = static_cast<SSL*>(
+        X509_STORE_CTX_get_ex_data(context, SSL_get_ex_data_X509_STORE_CTX_idx()));
+    X509* leaf = X509_STORE_CTX_get0_cert(context);
+    if (ssl != nullptr && leaf != nullptr && SSL_get_ex_data(ssl, refused_index()) == nullptr &&
+        SSL_set_ex_data(ssl, refused_index(), leaf) == 1) {
+        X509_up_ref(leaf);
+    }
+    return 0;
+}
+
 // Of several CAs with one name OpenSSL takes one that fits, and a certificate without an authority
 // key id fits each. Then who has signed it decides; of several the one that ends last.
 int find_signer(X509** issuer, X509_STORE_CTX* context, X509* certificate) {
@@ -294,7 +317,15 @@ Result<> trust(SSL_CTX* context, const TrustRules& rules) {
     return {};
 }
 
-void verify_peers(SSL_CTX* context, int mode) { SSL_CTX_set_verify(context, mode, on_verified); }
+void verify_peers(SSL_CTX* context, int mode) {
+    SSL_CTX_set_verify(context, mode, verify_and_keep_refused);
+}
+
+const x509_st* shown_certificate(const ssl_st* session) {
+    const X509* taken = SSL_get0_peer_certificate(session);
+    return taken != nullptr ? taken
+                            : static_cast<const X509*>(SSL_get_ex_data(session, refused_index()));
+}
 
 bool still_trusted(SslContext* context, const ssl_st* session) {
     X509* leaf = SSL_get0_peer_certificate(session);

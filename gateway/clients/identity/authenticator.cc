@@ -87,6 +87,7 @@ Verdict Authenticator::deny(Denial denial, const auth::Presented& presented,
     }
     Verdict verdict;
     verdict.denial = denial;
+    verdict.why = why;
     verdict.retry_after_s = static_cast<std::uint32_t>((out_ms + 999) / 1000);
     return verdict;
 }

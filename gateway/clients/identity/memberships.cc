@@ -150,13 +150,13 @@ bool Memberships::stale(const Membership& membership, std::string_view device_ke
 }
 
 bool Memberships::is_banned(std::string_view host, std::string_view client_id) const {
-    const auto catalogue = registry_ == nullptr ? nullptr : registry_->catalogue();
+    const auto catalogue = known_catalogue();
     return catalogue != nullptr &&
            auth::find_ban(*catalogue, host, client_id, {}, now_s()) != nullptr;
 }
 
 bool Memberships::is_device_client_id(std::string_view client_id) const {
-    const auto catalogue = registry_ == nullptr ? nullptr : registry_->catalogue();
+    const auto catalogue = known_catalogue();
     return catalogue != nullptr && auth::is_device_client_id(*catalogue, client_id);
 }
 
@@ -173,14 +173,23 @@ Memberships::Rights Memberships::recheck(Membership& membership, std::string_vie
     if (membership.scram != nullptr && !membership.scram->proven.empty()) {
         proof.credential = membership.scram->proven;
     }
-    const bool good = product != nullptr && product->enabled && product->auth.has(proof.scheme) &&
-                      auth::still_signed(proof, *options_.settings) &&
-                      auth::find_ban(*catalogue, membership.host, proof.client_id, device_key,
-                                     now_s()) == nullptr &&
-                      (device == nullptr || auth::still_good(proof, *device, *catalogue, now_s()));
-    if (!good) {
+    Rights rights;
+    if (auth::find_ban(*catalogue, membership.host, proof.client_id, device_key, now_s()) !=
+        nullptr) {
+        rights.denial = Denial::kBanned;
+    } else if (product == nullptr) {
+        rights.denial = Denial::kUnknownDevice;
+    } else if (!product->enabled || (device != nullptr && !device->enabled)) {
+        rights.denial = Denial::kDisabled;
+    } else if (!product->auth.has(proof.scheme)) {
+        rights.denial = Denial::kSchemeNotAllowed;
+    } else if (!auth::still_signed(proof, *options_.settings) ||
+               (device != nullptr && !auth::still_good(proof, *device, *catalogue, now_s()))) {
+        rights.denial = Denial::kBadCredentials;
+    }
+    if (rights.denial != Denial::kNone) {
         ++status_.closed;
-        return {};
+        return rights;
     }
     membership.product = product;
     if (device != nullptr) {
@@ -188,7 +197,6 @@ Memberships::Rights Memberships::recheck(Membership& membership, std::string_vie
         const bool own = !device->permissions.empty() || device->limits != auth::DeviceLimits{};
         membership.own = own ? std::move(device) : nullptr;
     }
-    Rights rights;
     rights.policy = policy_for(membership.own.get(), *product, membership.listener);
     rights.limits = membership.own != nullptr && membership.own->limits != auth::DeviceLimits{}
                         ? membership.own->limits

@@ -42,7 +42,8 @@ public:
     struct Rights {
         std::shared_ptr<const auth::Policy> policy;
         auth::DeviceLimits limits;
-        MonoMs expires_at = 0;  // 0: it need not end
+        MonoMs expires_at = 0;                      // 0: it need not end
+        auth::Denial denial = auth::Denial::kNone;  // why it must
     };
     // Effect: decides again, by the products and bans of now and by `device` if it was looked up
     // (null: by what is kept of it); brings `membership` up to date.
@@ -58,6 +59,10 @@ public:
     // Of a client that is no device.
     [[nodiscard]] bool is_banned(std::string_view host, std::string_view client_id) const;
     [[nodiscard]] bool is_device_client_id(std::string_view client_id) const;
+    // Null: there is none, or none yet.
+    [[nodiscard]] std::shared_ptr<const auth::Catalogue> known_catalogue() const {
+        return registry_ == nullptr ? nullptr : registry_->catalogue();
+    }
     void look_up(std::string_view device_key, auth::Registry::Found found);
     // The time by which credentials and bans end, in seconds since 1970.
     [[nodiscard]] std::uint64_t now_s() const;

@@ -6,10 +6,13 @@
 #include <variant>
 
 #include "core/base/check.h"
+#include "core/io/clock.h"
 #include "gateway/clients/net/device_scram.h"
 
 namespace causeway::net {
 namespace {
+
+using history::Cause;
 
 constexpr std::string_view kSubprotocols[] = {"mqtt", "mqttv3.1"};  // the second: MQTT 3.1's
 
@@ -46,6 +49,22 @@ std::optional<mqtt::ReasonCode> refusal_of(const transport::Decision& decision) 
     return std::nullopt;
 }
 
+// The note with what the connection knows, where it says nothing itself.
+history::Note completed(history::Note note, Connection& connection) {
+    const session::Session& session = connection.session();
+    if (note.client_id.empty()) {
+        note.client_id = session.client_id();
+    }
+    if (note.name.empty()) {
+        note.name = device_of(connection);
+    }
+    note.address = session.host();
+    note.listener = connection.channel().listener().name;
+    note.epoch = session.epoch();
+    note.time_ms = io::SystemClock().wall_ms();
+    return note;
+}
+
 }  // namespace
 
 // An idle connection costs little more than this, and a node has a million of them.
@@ -70,6 +89,13 @@ void Connection::note_stage() {
     if (session_.online()) {
         if (in_core) {
             channel_.step(transport::event::Accepted{});
+            if (!end_noted_) {
+                const history::Note note = completed({.kind = history::Kind::kConnected}, *this);
+                channel_.online()->since_ms = note.time_ms;
+                shared_.history.add(note);
+                shared_.roster.add(*this);
+                listed_ = true;
+            }
         }
     } else if (session_.opening()) {
         channel_.step(transport::event::Submitted{});
@@ -78,14 +104,59 @@ void Connection::note_stage() {
     }
 }
 
+void Connection::note_end(history::Note note) {
+    if (end_noted_) {
+        return;
+    }
+    end_noted_ = true;
+    note = completed(note, *this);
+    if (listed_) {
+        listed_ = false;
+        shared_.roster.remove(*this);
+        note.kind = history::Kind::kDisconnected;
+        shared_.history.add(note);
+        return;
+    }
+    std::string certificate;
+    if (note.name.empty()) {
+        certificate = channel_.certificate_name();
+        note.name = certificate;
+    }
+    if (note.client_id.empty() && has_packets()) {  // its CONNECT may have waited for the hub
+        const auto result = mqtt::decode(kept_, session_.decode_options());
+        const auto* decoded = std::get_if<mqtt::Decoded>(&result);
+        if (decoded != nullptr && std::holds_alternative<mqtt::Connect>(decoded->packet)) {
+            note.client_id =
+                session_.client_id_for(std::get<mqtt::Connect>(decoded->packet).client_id);
+            if (note.cause == Cause::kNoConnect) {
+                note.cause = paused_ ? Cause::kNoLeader : Cause::kUnavailable;
+            }
+        }
+    }
+    shared_.history.add(note);
+}
+
 void Connection::on_distrusted() {
-    session_.on_shutdown(mqtt::ReasonCode::kNotAuthorized, shared_.effects);
+    session_.on_shutdown(mqtt::ReasonCode::kNotAuthorized, shared_.effects, Cause::kDistrusted);
     shared_.host.perform(*this);
     close(session::End::kNow);
     shared_.host.release_if_done(*this);
 }
 
 void Connection::abandon(session::End end) {
+    namespace stage = transport::stage;
+    const bool websocket = end == session::End::kFlush;
+    if (listed_) {
+        note_end({.cause = gone_ && !websocket ? Cause::kBroken : Cause::kClosed});
+    } else if (websocket && channel_.in<stage::AwaitsConnect>()) {
+        note_end({.cause = Cause::kWebsocket});
+    } else if (open() && kept_.empty() && channel_.stream().tls() == nullptr &&
+               channel_.in<stage::AwaitsProxyHeader, stage::AwaitsClientHello,
+                           stage::AwaitsConnect>()) {
+        end_noted_ = true;  // it has asked for nothing, like the health check of a load balancer
+    } else {
+        note_end({.cause = Cause::kGaveUp});
+    }
     close(end);
     session_.on_closed(shared_.effects);
     shared_.host.perform(*this);
@@ -199,6 +270,9 @@ std::size_t Connection::take_packets(std::string_view bytes) {
         const bool available = connect == nullptr ||
                                shared_.host.available(session_.client_id_for(connect->client_id));
         taken += decoded.consumed;
+        if (transport::stage::Online* online = channel_.online()) {
+            online->bytes_in += decoded.consumed;
+        }
         session_.on_packet(decoded.packet, shared_.loop.now_ms(), available, shared_.effects);
         shared_.host.perform(*this);
     }
@@ -221,6 +295,13 @@ transport::Decision::Kind Connection::admit_connect(const mqtt::Connect& connect
     }
     if (const auto reason = refusal_of(decision)) {
         session_.on_refused(connect, *reason, decision.retry_after_s, shared_.effects);
+        if (decision.kind == transport::Decision::Kind::kDenied) {
+            note_end({.cause = history::cause_of(decision.denial),
+                      .code = static_cast<std::uint8_t>(*reason),
+                      .client_id = decision.client_id,
+                      .name = decision.device,
+                      .detail = decision.why});
+        }
         shared_.host.perform(*this);
     }
     return decision.kind;
@@ -268,11 +349,14 @@ void Connection::send(session::Effects& effects) {
     if (gone_) {
         return;
     }
+    std::size_t size = effects.bytes.size();
+    for (const session::Effects::Piece& piece : effects.pieces) {
+        size += piece.body.size();
+    }
+    if (transport::stage::Online* online = channel_.online()) {
+        online->bytes_out += size;
+    }
     if (channel_.framed()) {
-        std::size_t size = effects.bytes.size();
-        for (const session::Effects::Piece& piece : effects.pieces) {
-            size += piece.body.size();
-        }
         channel_.begin_frame(size);
     }
     const std::string_view bytes = effects.bytes;

@@ -9,6 +9,7 @@
 
 #include "core/io/timer.h"
 #include "gateway/clients/net/options.h"
+#include "gateway/clients/net/roster.h"
 #include "gateway/clients/net/status.h"
 #include "gateway/clients/session/session.h"
 #include "gateway/clients/transport/channel.h"
@@ -37,6 +38,8 @@ public:
         io::Loop& loop;
         const ShardOptions& options;
         ShardStatus& status;
+        history::History history{options.history_events_max, options.random};
+        Roster roster{};
         session::Effects effects{};  // of the step that is being made
         bool reads = true;           // false: the gateway shuts down
     };
@@ -48,6 +51,7 @@ public:
     void resume() override;
     // Effect: tells the channel how far the session has come. After every step of the session.
     void note_stage();
+    void note_end(history::Note note) override;
     // Of a connection whose standing is kQueued. It points into the bytes that are kept.
     [[nodiscard]] mqtt::Connect queued_connect() const;
     // Effect: answers the CONNECT that waits in the queue: not now.
@@ -99,7 +103,9 @@ private:
     io::TimerWheel::Id timer_;
     std::uint32_t wanted_ = 0;                    // kept_ is of no use below this size
     session::End leaving_ = session::End::kNone;  // how it ends when all was taken
-    bool gone_ = false;                           // nothing can be sent any more
+    bool gone_ : 1 = false;                       // nothing can be sent any more
+    bool listed_ : 1 = false;                     // in the roster
+    bool end_noted_ : 1 = false;
     bool paused_ = false;
     bool unread_ = false;  // it is not read until it takes what it was sent
     session::Session session_;

@@ -35,6 +35,12 @@ Connection* Connections::find_open(std::uint64_t nonce) const {
     return connection != nullptr && connection->open() ? connection : nullptr;
 }
 
+void Connections::dismiss(Connection& connection, history::Cause cause) {
+    step(connection, [cause](auto& session, auto& out) {
+        session.on_shutdown(mqtt::ReasonCode::kAdministrativeAction, out, cause);
+    });
+}
+
 bool Connections::submit(Connection& connection) {
     session::Effects& effects = shared_.effects;
     session::Session& session = connection.session();
@@ -84,6 +90,11 @@ void Connections::perform(Connection& connection) {
     const bool queues_changed = effects.queues_changed;
     const bool queue_room = effects.queue_room;
     const session::End end = effects.end;
+    if (end != session::End::kNone) {
+        connection.note_end({.cause = effects.cause,
+                             .code = static_cast<std::uint8_t>(effects.code),
+                             .detail = effects.detail});
+    }
     effects.clear();
     if (queues_changed) {
         queues_.set_queues(connection.nonce(), connection.session().queues(),

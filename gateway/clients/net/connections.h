@@ -39,13 +39,17 @@ public:
         perform(connection);
         release_if_done(connection);
     }
+    // Effect: closes it with kAdministrativeAction. Its will is published.
+    void dismiss(Connection& connection, history::Cause cause);
+    [[nodiscard]] const Roster& roster() const { return shared_.roster; }
+    [[nodiscard]] history::History& past() { return shared_.history; }
     // Effect: nobody is read any more; each connection is closed with kServerShuttingDown when all
     // that it sent was taken and its publishes are answered.
     void stop_reading();
     [[nodiscard]] bool reads() const { return shared_.reads; }
-    // Of slots and timers.
+    // Of slots, timers and the history.
     [[nodiscard]] std::size_t table_bytes() const {
-        return slots_.memory_bytes() + timers_.memory_bytes();
+        return slots_.memory_bytes() + timers_.memory_bytes() + shared_.history.memory_bytes();
     }
 
     // From the core, as in SubmitterEvents.

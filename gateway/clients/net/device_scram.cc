@@ -56,7 +56,11 @@ private:
     Step fail(ReasonCode reason, Denial why = Denial::kBadCredentials) {
         under_way_ = false;
         of_.failed(why);
-        return Step{Outcome::kFailure, {}, reason};
+        const bool nobody = of_.start_.after_proof == Denial::kUnknownDevice;
+        return Step{Outcome::kFailure,
+                    {},
+                    reason,
+                    history::cause_of(nobody ? Denial::kUnknownDevice : why)};
     }
 
     Step first(std::string_view data) {
@@ -83,7 +87,7 @@ private:
         const Denial denial =
             of_.authenticator_.scram_succeeded(of_.start_.user, *of_.start_.proof);
         if (denial != Denial::kNone) {
-            return Step{Outcome::kFailure, {}, reason_of(denial)};
+            return Step{Outcome::kFailure, {}, reason_of(denial), history::cause_of(denial)};
         }
         return Step{Outcome::kSuccess, std::move(*final), ReasonCode::kSuccess};
     }

@@ -29,6 +29,8 @@ public:
 
     // The port of each listener, in the order of the options.
     [[nodiscard]] const std::vector<std::uint16_t>& ports() const { return ports_; }
+    // Each may be used only in a task that is posted to its loop.
+    [[nodiscard]] const std::vector<std::unique_ptr<Shard>>& shards() const { return shards_; }
     void start();
     // Effect: stops accepting, answers what is in flight for at most `grace_ms`, closes every
     // connection. The loops keep running until stop(), so that the core's last results arrive.

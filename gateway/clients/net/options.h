@@ -24,6 +24,7 @@ struct ShardOptions {
     std::uint32_t core_wait_ms = 2'000;
     std::uint32_t output_bytes_max = 8U << 20;  // half as much again for answers
     std::uint32_t tls_handshakes_per_turn = 4;  // that go on in one turn of the loop
+    std::uint32_t history_events_max = 4'096;
     AdmissionOptions admission;
     AuthOptions auth;
     std::uint64_t random = 1;

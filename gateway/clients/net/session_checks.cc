@@ -5,18 +5,6 @@
 #include "core/base/check.h"
 
 namespace causeway::net {
-namespace {
-
-// Empty: it is no device's.
-std::string_view device_of(Connection& connection) {
-    const auth::Access* access = connection.session().permissions();
-    if (access == nullptr || connection.channel().membership() == nullptr) {
-        return {};
-    }
-    return access->device_key();
-}
-
-}  // namespace
 
 std::optional<transport::Recheck::Client> SessionChecks::client_at(std::size_t slot) const {
     Connection* connection = connections_.slots().at(slot);
@@ -52,14 +40,16 @@ void SessionChecks::check_nobody(Connection& connection) {
     if (connection.channel().standing() == transport::Standing::kQueued) {
         client_id = connection.queued_connect().client_id;
     }
-    bool welcome = !memberships_.is_banned(session.host(), client_id);
+    const bool banned = memberships_.is_banned(session.host(), client_id);
+    bool welcome = !banned;
     if (welcome && memberships_.is_device_client_id(client_id)) {
         const auto certificate = connection.channel().certificate();
         welcome = certificate && auth::is_client_id_of(client_id, auth::named_device(*certificate));
     }
     if (!welcome) {
         memberships_.count_closed();
-        close(connection);
+        connections_.dismiss(connection,
+                             banned ? history::Cause::kBanned : history::Cause::kClientId);
     }
 }
 
@@ -70,7 +60,7 @@ void SessionChecks::check_device(std::uint64_t nonce, std::shared_ptr<const auth
     }
     if (device == nullptr) {
         memberships_.count_closed();
-        close(*connection);
+        connections_.dismiss(*connection, history::Cause::kUnknownDevice);
     } else {
         apply_rights(*connection, std::move(device));
     }
@@ -82,19 +72,15 @@ void SessionChecks::apply_rights(Connection& connection,
     CW_CHECK(membership != nullptr, "only a device has rights to check again");
     auto rights = memberships_.recheck(*membership, device_of(connection), std::move(device));
     if (rights.policy == nullptr) {
-        close(connection);
+        connections_.dismiss(connection, rights.denial == auth::Denial::kBadCredentials
+                                             ? history::Cause::kCredentialsChanged
+                                             : history::cause_of(rights.denial));
         return;
     }
     connections_.step(connection, [&](auto& session, auto& out) {
         session.set_rates(rights.limits.publish_rate_max, rights.limits.publish_bytes_rate_max);
         session.set_expiry(rights.expires_at, out);
         session.on_policy(std::move(rights.policy), out);
-    });
-}
-
-void SessionChecks::close(Connection& connection) {
-    connections_.step(connection, [](auto& session, auto& out) {
-        session.on_shutdown(mqtt::ReasonCode::kAdministrativeAction, out);
     });
 }
 

@@ -33,7 +33,6 @@ private:
     void check_nobody(Connection& connection);
     // Null `device`: by what is kept of it.
     void apply_rights(Connection& connection, std::shared_ptr<const auth::Device> device);
-    void close(Connection& connection);
 
     Connections& connections_;
     identity::Memberships& memberships_;

@@ -1,5 +1,6 @@
 #include "gateway/clients/net/shard.h"
 
+#include "core/io/clock.h"
 #include "core/message/body.h"
 
 namespace causeway::net {
@@ -67,13 +68,22 @@ void Shard::set_tls(std::size_t listener, const ListenerTls& tls, bool recheck) 
 
 void Shard::accept(io::StreamPtr stream, const transport::Listener& listener) {
     ++status_.accepted;
+    std::string host = transport::host_of(*stream);
+    const auto note_refusal = [&](history::Cause cause) {
+        connections_.past().add({.cause = cause,
+                                 .address = host,
+                                 .listener = listener.name,
+                                 .time_ms = io::SystemClock().wall_ms()});
+    };
     if (status_.connections >= options_.connections_max || shut_down_.begun) {
         ++status_.refused_full;
+        note_refusal(shut_down_.begun ? history::Cause::kStopping : history::Cause::kNodeFull);
         return;
     }
-    std::string host = transport::host_of(*stream);
     if (listener.options.proxy_protocol || admission_.admit_address(host)) {
         connections_.add(std::move(stream), std::move(host), listener);
+    } else {
+        note_refusal(history::Cause::kAddressRate);
     }
 }
 

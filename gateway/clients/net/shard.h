@@ -48,6 +48,8 @@ public:
     Shard& operator=(const Shard&) = delete;
 
     [[nodiscard]] io::Loop& loop() { return loop_; }
+    [[nodiscard]] Connections& connections() { return connections_; }
+    [[nodiscard]] identity::Memberships& memberships() { return authenticator_.memberships(); }
 
     // Effect: listens; returns the port bound. Before the loop runs.
     Result<std::uint16_t> listen(const ListenerOptions& options) {

@@ -20,7 +20,7 @@ struct ShardStatus : transport::AdmissionStatus, transport::ChannelStatus {
     // Now.
     std::uint64_t connections = 0;
     std::uint64_t connection_bytes = 0;  // in memory, without TLS and what is on the way
-    std::uint64_t table_bytes = 0;       // of slots and timers
+    std::uint64_t table_bytes = 0;       // of slots, timers and the history
     std::uint64_t unavailable = 0;       // 1: some set cannot be reached from this loop
 };
 

@@ -46,9 +46,9 @@ void Session::authenticate(std::string_view data, Effects& out) {
                 const bool carried = mqtt::may_carry(mqtt::PacketType::kDisconnect, step.reason,
                                                      mqtt::Sender::kServer);
                 fail(carried ? step.reason : ReasonCode::kNotAuthorized, "re-authentication failed",
-                     out);
+                     out, step.cause);
             } else {
-                refuse_connect(step.reason, out);  // [MQTT-4.12.0-4]
+                refuse_connect(step.reason, out, step.cause);  // [MQTT-4.12.0-4]
             }
             return;
         case AuthExchange::Outcome::kSuccess:
@@ -60,7 +60,8 @@ void Session::authenticate(std::string_view data, Effects& out) {
         return;
     }
     if (will_denied()) {
-        refuse_connect(ReasonCode::kNotAuthorized, out);
+        out.detail = will_->topic;
+        refuse_connect(ReasonCode::kNotAuthorized, out, Cause::kWillDenied);
         return;
     }
     extra.auth_data = std::move(step.data);

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "gateway/clients/history/cause.h"
 #include "gateway/clients/mqtt/reason_code.h"
 
 namespace causeway::session {
@@ -21,6 +22,7 @@ public:
         std::string data;  // for the client; not with kFailure
         // kFailure: for CONNACK, or DISCONNECT if it is one of its codes
         mqtt::ReasonCode reason = mqtt::ReasonCode::kNotAuthorized;
+        history::Cause cause = history::Cause::kBadCredentials;  // the same for the operator
     };
 
     AuthExchange() = default;

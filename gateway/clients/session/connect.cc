@@ -45,6 +45,24 @@ WillView view_of(const mqtt::Will& will, std::string_view body) {
     return view;
 }
 
+// Of a CONNECT that is refused although its client may log in.
+Cause cause_of_refusal(ReasonCode code) {
+    switch (code) {
+        case ReasonCode::kClientIdentifierNotValid:
+            return Cause::kEmptyId;
+        case ReasonCode::kNotAuthorized:
+            return Cause::kWillDenied;
+        case ReasonCode::kTopicNameInvalid:
+            return Cause::kTopicLimit;
+        case ReasonCode::kConnectionRateExceeded:
+            return Cause::kClientRate;
+        case ReasonCode::kServerBusy:
+            return Cause::kCrowd;
+        default:
+            return Cause::kNoLeader;
+    }
+}
+
 }  // namespace
 
 std::optional<ReasonCode> Session::refusal(const mqtt::Connect& packet, bool core_available) const {
@@ -81,17 +99,22 @@ void Session::handle(const mqtt::Connect& packet, bool core_available, Effects& 
     const bool v5 = version_ == Version::k5;
     client_packet_bytes_max_ = packet.properties.maximum_packet_size.value_or(0);
     no_problem_information_ = !packet.properties.request_problem_information;
+    client_id_ = std::string(client_id_for(packet.client_id));  // [MQTT-3.1.3-5]
     if (const auto code = refusal(packet, core_available)) {
         counters_->limit_topic += *code == ReasonCode::kTopicNameInvalid ? 1 : 0;  // of the will
-        refuse_connect(*code, out);
+        const Cause cause = peer_.may_connect ? cause_of_refusal(*code) : Cause::kNoCredentials;
+        if (cause == Cause::kWillDenied || cause == Cause::kTopicLimit) {
+            out.detail = packet.will->topic;
+        }
+        refuse_connect(*code, out, cause);
         return;
     }
     if (packet.properties.authentication_method &&
         !begin_authentication(*packet.properties.authentication_method)) {
-        refuse_connect(ReasonCode::kBadAuthenticationMethod, out);  // [MQTT-4.12.0-1]
+        // [MQTT-4.12.0-1]
+        refuse_connect(ReasonCode::kBadAuthenticationMethod, out, Cause::kMethod);
         return;
     }
-    client_id_ = std::string(client_id_for(packet.client_id));  // [MQTT-3.1.3-5]
     if (client_id_.empty()) {
         client_id_ = make_client_id(random_, nonce_);  // [MQTT-3.1.3-6] [MQTT-3.2.2-16]
         extras().assigned_client_id = client_id_;
@@ -156,9 +179,10 @@ void Session::opened(ResultCode code, std::string_view detail, Effects& out) {
     }
     if (!ok) {
         counters_->limit_sessions += code == ResultCode::kQuotaExceeded ? 1 : 0;
-        refuse_connect(code == ResultCode::kQuotaExceeded ? ReasonCode::kQuotaExceeded
-                                                          : ReasonCode::kServerUnavailable,
-                       out);
+        refuse_connect(
+            code == ResultCode::kQuotaExceeded ? ReasonCode::kQuotaExceeded
+                                               : ReasonCode::kServerUnavailable,
+            out, code == ResultCode::kQuotaExceeded ? Cause::kSessionsFull : Cause::kNoLeader);
         return;
     }
     mqtt::Connack packet;
@@ -186,7 +210,8 @@ void Session::opened(ResultCode code, std::string_view detail, Effects& out) {
     if (!send(packet, out)) {  // [MQTT-3.1.2-24]
         ++counters_->connects_refused;
         submit_close(CloseReason::kLost, std::nullopt, out);
-        finish(End::kNow, "the client takes no packet as large as CONNACK", out);
+        finish(End::kNow, "the client takes no packet as large as CONNACK", out,
+               Cause::kTakesTooLittle);
         return;
     }
     phase_ = Phase::kOnline;  // [MQTT-3.1.4-5] [MQTT-3.2.0-1]
@@ -209,10 +234,11 @@ void Session::on_refused(const mqtt::Connect& packet, mqtt::ReasonCode code,
         properties.reason_string = reason;
         properties.user_properties = {{"retry-after", seconds}};
     }
-    refuse_connect(code, out, properties);
+    client_id_ = std::string(client_id_for(packet.client_id));
+    refuse_connect(code, out, cause_of_refusal(code), properties);
 }
 
-void Session::refuse_connect(mqtt::ReasonCode code, Effects& out,
+void Session::refuse_connect(mqtt::ReasonCode code, Effects& out, Cause cause,
                              const mqtt::ConnackProperties& properties) {
     ++counters_->connects_refused;
     mqtt::Connack packet;
@@ -223,7 +249,8 @@ void Session::refuse_connect(mqtt::ReasonCode code, Effects& out,
         packet.properties = {};
         send(packet, out);
     }
-    finish(End::kFlush, "CONNECT refused", out);  // [MQTT-3.2.2-7] [MQTT-4.13.2-1]
+    out.code = code;
+    finish(End::kFlush, "CONNECT refused", out, cause);  // [MQTT-3.2.2-7] [MQTT-4.13.2-1]
 }
 
 void Session::submit_close(CloseReason reason, std::optional<std::uint32_t> expiry, Effects& out) {
@@ -246,7 +273,8 @@ void Session::handle(const mqtt::Disconnect& packet, Effects& out) {
     // Only 0x00 discards the will [MQTT-3.14.4-3].
     const bool normal = packet.reason_code == ReasonCode::kSuccess;
     submit_close(normal ? CloseReason::kNormal : CloseReason::kWithWill, expiry, out);
-    finish(End::kNow, "DISCONNECT", out);
+    out.code = packet.reason_code;
+    finish(End::kNow, "DISCONNECT", out, Cause::kDisconnect);
 }
 
 }  // namespace causeway::session

@@ -42,6 +42,7 @@ void Session::on_delivery(const Delivery& delivery, const Message& message, cons
     if (delivery.qos == 0) {
         if (arrival.output_full) {
             ++counters_->deliveries_dropped_full;
+            ++tally_.dropped_qos0;
             return;
         }
         write_publish(delivery, 0, message, arrival.set_now, out);
@@ -49,7 +50,8 @@ void Session::on_delivery(const Delivery& delivery, const Message& message, cons
     }
     if (arrival.output_full) {
         ++counters_->slow_closed;
-        fail(ReasonCode::kQuotaExceeded, "the client does not read what it is sent", out);
+        fail(ReasonCode::kQuotaExceeded, "the client does not read what it is sent", out,
+             Cause::kNotReading);
         return;
     }
     if ((!extras_ || extras_->held == nullptr) && may_send(delivery)) {
@@ -61,7 +63,8 @@ void Session::on_delivery(const Delivery& delivery, const Message& message, cons
     // The core bounds what it pushes from an inbox.
     if (delivery.n == 0 && extras_->held->bytes > limits_->waiting_bytes_max) {
         ++counters_->slow_closed;
-        fail(ReasonCode::kQuotaExceeded, "the client does not acknowledge what it is sent", out);
+        fail(ReasonCode::kQuotaExceeded, "the client does not acknowledge what it is sent", out,
+             Cause::kNotAcknowledging);
     }
 }
 
@@ -124,12 +127,14 @@ bool Session::write_publish(const Delivery& delivery, std::uint16_t packet_id,
     if ((client_packet_bytes_max_ != 0 && size > client_packet_bytes_max_) ||
         !mqtt::encode_publish_head(head, version_, out.bytes)) {
         ++counters_->deliveries_dropped_too_large;
+        tally_.dropped_qos0 += delivery.qos == 0 ? 1 : 0;
         return false;
     }
     if (head.topic_alias && !head.topic.empty()) {
         extras().sent_aliases.emplace_back(head.topic);
     }
     ++counters_->deliveries_sent[delivery.qos];
+    ++tally_.messages_out;
     const std::string_view tail = version_ == Version::k5 ? body.both : body.payload;
     if (tail.size() <= kCopyMax) {
         out.bytes.append(tail);
@@ -311,7 +316,7 @@ void Session::noted(std::uint64_t n, ResultCode code, Effects& out) {
         return;  // the client has refused it meanwhile
     }
     if (code != ResultCode::kOk && code != ResultCode::kNotFound) {  // [MQTT-4.3.3-6]
-        fail(ReasonCode::kQuotaExceeded, "a PUBREC could not be noted", out);
+        fail(ReasonCode::kQuotaExceeded, "a PUBREC could not be noted", out, Cause::kNotStored);
         return;
     }
     if (CAUSEWAY_BUG(kPubrelBeforePubrecApplied)) {

@@ -31,7 +31,7 @@ bool Session::send(const Packet& packet, Effects& out) {
     constexpr bool kFirstOrLast =
         std::is_same_v<Packet, mqtt::Connack> || std::is_same_v<Packet, mqtt::Disconnect>;
     if constexpr (!kFirstOrLast) {
-        fail(mqtt::ReasonCode::kPacketTooLarge, "MQTT-3.1.2-24", out);
+        fail(mqtt::ReasonCode::kPacketTooLarge, "MQTT-3.1.2-24", out, Cause::kTakesTooLittle);
     }
     return false;
 }

@@ -57,7 +57,7 @@ void Session::on_policy(std::shared_ptr<const auth::Policy> policy, Effects& out
         return;
     }
     if (!admission_->access->replace(std::move(policy))) {
-        on_shutdown(ReasonCode::kNotAuthorized, out);
+        on_shutdown(ReasonCode::kNotAuthorized, out, Cause::kPermissionsChanged);
         return;
     }
     if (half_open()) {
@@ -74,7 +74,7 @@ void Session::on_policy(std::shared_ptr<const auth::Policy> policy, Effects& out
     // Closed, because the core may have a message for it on the way, which others get then.
     if (!denied.filters.empty() || will_denied()) {
         leave_groups(denied, out);
-        on_shutdown(ReasonCode::kNotAuthorized, out);
+        on_shutdown(ReasonCode::kNotAuthorized, out, Cause::kPermissionsChanged);
         return;
     }
     check_queues_again(out);

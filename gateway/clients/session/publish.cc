@@ -64,6 +64,7 @@ bool Session::resolve_alias(const mqtt::Publish& packet, std::string_view& topic
 
 void Session::handle(const mqtt::Publish& packet, Effects& out) {
     ++counters_->publishes_received[packet.qos];
+    ++tally_.messages_in;
     pay(packet, out);
     std::string_view topic;
     if (!resolve_alias(packet, topic, out)) {
@@ -83,7 +84,7 @@ void Session::handle(const mqtt::Publish& packet, Effects& out) {
     if (packet.qos != 0 && v5 && receiving_ >= limits_->receive_maximum) {
         ++counters_->publishes_refused;
         ++counters_->limit_receive_maximum;
-        fail(ReasonCode::kReceiveMaximumExceeded, "MQTT-3.3.4-7", out);
+        fail(ReasonCode::kReceiveMaximumExceeded, "MQTT-3.3.4-7", out, Cause::kReceiveMaximum);
         return;
     }
     if (topic.size() > limits_->topic_bytes_max ||
@@ -101,6 +102,7 @@ void Session::handle(const mqtt::Publish& packet, Effects& out) {
 
 void Session::deny_publish(const mqtt::Publish& packet, Effects& out) {
     ++counters_->publishes_denied;
+    ++tally_.denied_publishes;
     if (version_ == Version::k5 || packet.qos == 0 || limits_->close_denied) {
         refuse_topic(packet, ReasonCode::kNotAuthorized, out);
         return;
@@ -157,8 +159,11 @@ void Session::refuse_topic(const mqtt::Publish& packet, ReasonCode code, Effects
         return;
     }
     if (version_ != Version::k5) {
-        // 3.1.1 [MQTT-3.3.5-2]
-        fail(code, "a topic clients may not publish to", out);  // 3.1.1 has no negative answer
+        const Cause cause =
+            code == ReasonCode::kNotAuthorized ? Cause::kPublishDenied : Cause::kTopicLimit;
+        out.detail = packet.topic;
+        // There is no negative answer in 3.1.1 [MQTT-3.3.5-2]
+        fail(code, "a topic clients may not publish to", out, cause);
     } else if (packet.qos == 1) {
         send(mqtt::Puback{packet.packet_id, code, {}}, out);
     } else {
@@ -230,7 +235,7 @@ void Session::published(std::uint64_t what, ResultCode code, Effects& out) {
     }
     if (!ok && version_ != Version::k5) {
         // 3.1.1 cannot say no, and silence would stall the client: it sends again after connecting.
-        fail(reason, "a publish was refused: quota exceeded", out);
+        fail(reason, "a publish was refused: quota exceeded", out, Cause::kNotStored);
         return;
     }
     if (!qos2) {
@@ -273,7 +278,7 @@ void Session::released(std::uint16_t packet_id, ResultCode code, Effects& out) {
     if (code != ResultCode::kOk && code != ResultCode::kNotFound) {
         // The core still has the packet id: after PUBCOMP it would take the next message for a
         // repetition of this one.
-        fail(ReasonCode::kQuotaExceeded, "a PUBREL could not be noted", out);
+        fail(ReasonCode::kQuotaExceeded, "a PUBREL could not be noted", out, Cause::kNotStored);
         return;
     }
     const Receiving* item = find_receiving(packet_id);

@@ -15,6 +15,21 @@ namespace {
 // password are at most 5 * 64 KiB; as much as one of them is left for properties.
 constexpr std::uint32_t kFirstPacketBytesMax = 6U << 16;
 
+Cause cause_of(const mqtt::DecodeError& error, bool first_packet) {
+    if (first_packet && error.type != mqtt::PacketType::kConnect) {
+        return Cause::kNotMqtt;
+    }
+    if (error.reason_code == ReasonCode::kPacketTooLarge) {
+        return Cause::kPacketTooLarge;
+    }
+    if (first_packet && error.reason_code == ReasonCode::kUnsupportedProtocolVersion) {
+        return Cause::kVersion;
+    }
+    // A record of TLS begins like a CONNECT with wrong flags.
+    return first_packet && error.statement == "MQTT-2.1.3-1" ? Cause::kNotMqtt
+                                                             : Cause::kProtocolError;
+}
+
 }  // namespace
 
 Session::Session(std::uint64_t nonce, Peer peer, const Limits& limits, Counters& counters,
@@ -66,7 +81,7 @@ void Session::on_packet(const mqtt::Packet& packet, MonoMs now, bool core_availa
             handle(*connect, core_available, out);
         } else {
             ++counters_->protocol_errors;  // [MQTT-3.1.0-1]
-            finish(End::kNow, "the first packet was not CONNECT", out);
+            finish(End::kNow, "the first packet was not CONNECT", out, Cause::kNotMqtt);
         }
         return;
     }
@@ -74,7 +89,7 @@ void Session::on_packet(const mqtt::Packet& packet, MonoMs now, bool core_availa
         if (const auto* auth = std::get_if<mqtt::Auth>(&packet)) {
             handle(*auth, out);
         } else if (std::holds_alternative<mqtt::Disconnect>(packet)) {
-            finish(End::kNow, "DISCONNECT", out);
+            finish(End::kNow, "DISCONNECT", out, Cause::kGaveUp);
         } else {
             fail(ReasonCode::kProtocolError, "§3.1.2.11.9: neither AUTH nor DISCONNECT", out);
         }
@@ -99,8 +114,10 @@ void Session::on_decode_error(const mqtt::DecodeError& error, Effects& out) {
     if (phase_ == Phase::kEnded) {
         return;
     }
+    const Cause cause = cause_of(error, phase_ == Phase::kNew);
     if (phase_ == Phase::kNew) {
         version_ = error.version;
+        out.detail = cause == Cause::kProtocolError ? error.statement : std::string_view{};
         const bool protocol = error.reason_code == ReasonCode::kProtocolError;
         ++(protocol ? counters_->protocol_errors : counters_->malformed);
         counters_->limit_packet_bytes += error.reason_code == ReasonCode::kPacketTooLarge ? 1 : 0;
@@ -110,10 +127,10 @@ void Session::on_decode_error(const mqtt::DecodeError& error, Effects& out) {
                             (version_ == Version::k5 ||
                              error.reason_code == ReasonCode::kUnsupportedProtocolVersion);
         if (answer) {
-            refuse_connect(error.reason_code, out);
+            refuse_connect(error.reason_code, out, cause);
             return;
         }
-        finish(End::kNow, "malformed bytes before CONNECT", out);
+        finish(End::kNow, "malformed bytes before CONNECT", out, cause);
         return;
     }
     // A second CONNECT is one also when it cannot be read [MQTT-3.1.0-2].
@@ -123,7 +140,7 @@ void Session::on_decode_error(const mqtt::DecodeError& error, Effects& out) {
         ++counters_->malformed;
     }
     counters_->limit_packet_bytes += code == ReasonCode::kPacketTooLarge ? 1 : 0;
-    fail(code, error.statement, out);
+    fail(code, error.statement, out, cause);
 }
 
 void Session::on_result(std::uint64_t token, ResultCode code, std::string_view detail,
@@ -154,12 +171,13 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
     if (code == ResultCode::kDuplicate || code == ResultCode::kDead ||
         code == ResultCode::kResync) {
         // Apply has not said what became of it, so nobody may.
-        fail(ReasonCode::kServerBusy, "a command without an outcome", out);
+        fail(ReasonCode::kServerBusy, "a command without an outcome", out, Cause::kNoLeader);
         return;
     }
     if (code == ResultCode::kStale) {
         ++counters_->takeovers;
-        fail(ReasonCode::kSessionTakenOver, "the session has another owner", out);
+        fail(ReasonCode::kSessionTakenOver, "the session has another owner", out,
+             Cause::kTakenOver);
         return;
     }
     switch (ticket_of(token)) {
@@ -261,7 +279,7 @@ void Session::on_timer(MonoMs now, Effects& out) {
         return;
     }
     if (phase_ == Phase::kNew) {
-        finish(End::kNow, "no CONNECT in time", out);
+        finish(End::kNow, "no CONNECT in time", out, Cause::kNoConnect);
         return;
     }
     if (phase_ == Phase::kOpening) {
@@ -269,17 +287,18 @@ void Session::on_timer(MonoMs now, Effects& out) {
         return;
     }
     if (phase_ == Phase::kAuthenticating) {
-        refuse_connect(ReasonCode::kNotAuthorized, out);
+        refuse_connect(ReasonCode::kNotAuthorized, out, Cause::kNoConnect);
         return;
     }
     if (admission_ && admission_->expires_at != 0 && admission_->expires_at <= now) {
         ++counters_->credentials_expired;
-        fail(ReasonCode::kNotAuthorized, "the credentials have expired", out);
+        fail(ReasonCode::kNotAuthorized, "the credentials have expired", out, Cause::kExpired);
         return;
     }
     if (unread_since_ != 0) {
         ++counters_->slow_closed;
-        fail(ReasonCode::kQuotaExceeded, "the client does not read what it is sent", out);
+        fail(ReasonCode::kQuotaExceeded, "the client does not read what it is sent", out,
+             Cause::kNotReading);
         return;
     }
     if (held_until_ != 0) {
@@ -290,11 +309,13 @@ void Session::on_timer(MonoMs now, Effects& out) {
     }
     if (const MonoMs partial = partial_deadline(); partial != 0 && partial <= now) {
         ++counters_->packet_timeouts;
-        fail(ReasonCode::kImplementationSpecificError, "a packet was not complete in time", out);
+        fail(ReasonCode::kImplementationSpecificError, "a packet was not complete in time", out,
+             Cause::kPacketTimeout);
         return;
     }
     ++counters_->keep_alive_timeouts;
-    fail(ReasonCode::kKeepAliveTimeout, "keep alive timeout", out);
+    out.detail = std::to_string(keep_alive_s_) + " s";
+    fail(ReasonCode::kKeepAliveTimeout, "keep alive timeout", out, Cause::kKeepAlive);
 }
 
 // A 5.0 client that publishes more than Receive Maximum is told so [MQTT-3.3.4-7], which takes
@@ -328,7 +349,8 @@ void Session::on_takeover(std::uint64_t epoch, Effects& out) {
     }
     ++counters_->takeovers;
     // With CLOSE: the new owner waits for the last word of this one.
-    fail(ReasonCode::kSessionTakenOver, "session taken over", out);  // [MQTT-3.1.4-3]
+    fail(ReasonCode::kSessionTakenOver, "session taken over", out,
+         Cause::kTakenOver);  // [MQTT-3.1.4-3]
 }
 
 void Session::on_stream_lost(Effects& out) {
@@ -336,17 +358,18 @@ void Session::on_stream_lost(Effects& out) {
     results_due_ = phase_ == Phase::kOpening ? 1 : 0;
     if (phase_ == Phase::kOnline) {
         stale_ = true;  // the core has detached the session already
-        fail(ReasonCode::kUseAnotherServer, "this gateway lost its stream to the core", out);
+        fail(ReasonCode::kUseAnotherServer, "this gateway lost its stream to the core", out,
+             Cause::kNoLeader);
     }
 }
 
 void Session::on_result_lost(bool sent, Effects& out) {
     results_due_ -= results_due_ == 0 ? 0 : 1;
     if (phase_ == Phase::kOpening && !sent) {
-        refuse_connect(ReasonCode::kServerUnavailable, out);
+        refuse_connect(ReasonCode::kServerUnavailable, out, Cause::kNoLeader);
         return;
     }
-    fail(ReasonCode::kUseAnotherServer, "the core lost track of a command", out);
+    fail(ReasonCode::kUseAnotherServer, "the core lost track of a command", out, Cause::kNoLeader);
 }
 
 void Session::on_withdrawn(bool never, Effects& out) {
@@ -355,9 +378,9 @@ void Session::on_withdrawn(bool never, Effects& out) {
         return;
     }
     if (never) {
-        refuse_connect(ReasonCode::kServerUnavailable, out);
+        refuse_connect(ReasonCode::kServerUnavailable, out, Cause::kNoLeader);
     } else {  // an unknown outcome is never answered
-        finish(End::kNow, "no answer of the core to CONNECT in time", out);
+        finish(End::kNow, "no answer of the core to CONNECT in time", out, Cause::kNoLeader);
     }
 }
 
@@ -367,21 +390,21 @@ void Session::on_closed(Effects& out) {
     } else if (phase_ == Phase::kOpening) {
         out.withdraw = make_token(Ticket::kOpen, 0);
     }
-    finish(End::kNow, "the peer closed the connection", out);
+    finish(End::kNow, "the peer closed the connection", out, Cause::kClosed);
 }
 
-void Session::on_shutdown(mqtt::ReasonCode code, Effects& out) {
+void Session::on_shutdown(mqtt::ReasonCode code, Effects& out, Cause cause) {
     if (phase_ == Phase::kOnline) {
-        fail(code, "closed by the server", out);
+        fail(code, "closed by the server", out, cause);
     } else if (phase_ != Phase::kEnded) {
         if (phase_ == Phase::kOpening) {
             out.withdraw = make_token(Ticket::kOpen, 0);
         }
-        finish(End::kNow, "closed by the server", out);
+        finish(End::kNow, "closed by the server", out, cause);
     }
 }
 
-void Session::fail(mqtt::ReasonCode code, std::string_view why, Effects& out) {
+void Session::fail(mqtt::ReasonCode code, std::string_view why, Effects& out, Cause cause) {
     if (phase_ == Phase::kEnded) {
         return;
     }
@@ -399,10 +422,14 @@ void Session::fail(mqtt::ReasonCode code, std::string_view why, Effects& out) {
     if (phase_ == Phase::kOnline) {
         submit_close(CloseReason::kLost, std::nullopt, out);
     }
-    finish(End::kFlush, why, out);  // [MQTT-3.14.4-1] [MQTT-3.14.4-2] [MQTT-4.13.2-1]
+    out.code = code;
+    if (cause == Cause::kProtocolError) {
+        out.detail = why;
+    }
+    finish(End::kFlush, why, out, cause);  // [MQTT-3.14.4-1] [MQTT-3.14.4-2] [MQTT-4.13.2-1]
 }
 
-void Session::finish(End end, std::string_view why, Effects& out) {
+void Session::finish(End end, std::string_view why, Effects& out, Cause cause) {
     if (phase_ == Phase::kEnded) {
         return;
     }
@@ -416,6 +443,7 @@ void Session::finish(End end, std::string_view why, Effects& out) {
     extras_.reset();
     out.end = end;
     out.why = why;
+    out.cause = cause;
     out.deadline_changed = true;
 }
 

@@ -112,7 +112,7 @@ public:
     // ... and reads on.
     void on_read_again(MonoMs now, Effects& out);
     // Close from our side, e.g. kServerShuttingDown. The will is published («MQTT 5.0 §3.1.2.5»).
-    void on_shutdown(mqtt::ReasonCode code, Effects& out);
+    void on_shutdown(mqtt::ReasonCode code, Effects& out, Cause cause = Cause::kStopping);
     // From now on `policy`: queues it may not consume any more are let go, deliveries and publishes
     // are checked against it. Closed is a client whose values do not go into it, one whose will it
     // forbids (which is dropped), and one that has a shared subscription it forbids (which it has
@@ -164,6 +164,9 @@ public:
     [[nodiscard]] std::uint64_t epoch() const { return epoch_; }
     [[nodiscard]] const std::string& client_id() const { return client_id_; }
     [[nodiscard]] mqtt::Version version() const { return version_; }
+    [[nodiscard]] const std::string& username() const { return username_; }
+    [[nodiscard]] std::uint16_t keep_alive_s() const { return keep_alive_s_; }
+    [[nodiscard]] const Tally& tally() const { return tally_; }
 
 private:
     enum class Phase : std::uint8_t { kNew, kAuthenticating, kOpening, kOnline, kEnded };
@@ -260,12 +263,13 @@ private:
     [[nodiscard]] std::optional<mqtt::ReasonCode> refusal(const mqtt::Connect& packet,
                                                           bool core_available) const;
     void opened(ResultCode code, std::string_view detail, Effects& out);
-    void refuse_connect(mqtt::ReasonCode code, Effects& out,
+    void refuse_connect(mqtt::ReasonCode code, Effects& out, Cause cause,
                         const mqtt::ConnackProperties& properties = {});
     void submit_close(CloseReason reason, std::optional<std::uint32_t> expiry, Effects& out);
     // Ends with DISCONNECT (5.0) and the reason; the will is published.
-    void fail(mqtt::ReasonCode code, std::string_view why, Effects& out);
-    void finish(End end, std::string_view why, Effects& out);
+    void fail(mqtt::ReasonCode code, std::string_view why, Effects& out,
+              Cause cause = Cause::kProtocolError);
+    void finish(End end, std::string_view why, Effects& out, Cause cause);
 
     // authenticate.cc
     void handle(const mqtt::Auth& packet, Effects& out);
@@ -405,6 +409,7 @@ private:
     std::vector<Outstanding> outstanding_;  // sorted by n; those before outstanding_head_ are done
     std::size_t outstanding_head_ = 0;
     std::unique_ptr<Extras> extras_;
+    Tally tally_;
     std::uint32_t client_packet_bytes_max_ = 0;  // 0: no limit
     std::uint32_t results_due_ = 0;
     std::uint32_t asked_expiry_s_ = 0;

@@ -12,11 +12,13 @@
 #include "core/base/time.h"
 #include "core/message/command.h"
 #include "core/message/output.h"
+#include "gateway/clients/history/cause.h"
 #include "gateway/clients/mqtt/reason_code.h"
 
 namespace causeway::session {
 
 class AuthMethods;
+using history::Cause;
 
 // The limits and offers of a listener; shared by its sessions.
 struct Limits {
@@ -136,6 +138,10 @@ struct Effects {
     std::optional<std::uint64_t> withdraw;
     End end = End::kNone;
     std::string_view why;  // for the log, when `end` is set; static
+    // For the client's history, when `end` is set.
+    Cause cause = Cause::kUnknown;
+    mqtt::ReasonCode code = mqtt::ReasonCode::kSuccess;
+    std::string detail;
     bool deadline_changed = false;
     // For clients that consume queues.
     bool queues_changed = false;                // Session::queues()
@@ -154,12 +160,22 @@ struct Effects {
         withdraw.reset();
         end = End::kNone;
         why = {};
+        code = mqtt::ReasonCode::kSuccess;
+        detail.clear();
         deadline_changed = false;
         queues_changed = false;
         queue_room = false;
         queue_done.clear();
         queue_returned.clear();
     }
+};
+
+// Counted by each session for itself.
+struct Tally {
+    std::uint64_t messages_in = 0;
+    std::uint64_t messages_out = 0;
+    std::uint32_t denied_publishes = 0;
+    std::uint32_t dropped_qos0 = 0;
 };
 
 // Counted by each loop for its sessions. At the end of every connection

@@ -89,6 +89,13 @@ void Channel::on_end(io::TcpStream&, io::StreamEnd end, std::string_view why) {
         const Services& services = listener_.services;
         ++services.status.tls_failed;
         const auto* handshake = std::get_if<stage::Handshaking>(&stage_);
+        if (handshake != nullptr && handshake->named != nullptr) {
+            protocol_.note_end(
+                {.cause = handshake->guesses ? history::Cause::kPsk : history::Cause::kUnavailable,
+                 .name = handshake->named->psk_identity});
+        } else {
+            protocol_.note_end({.cause = history::Cause::kTls, .detail = why});
+        }
         if (handshake != nullptr && handshake->guesses) {
             services.authenticator.psk_failed(handshake->named->psk_identity, protocol_.host());
         } else if (standing() < Standing::kOpening && services.refusals != nullptr) {
@@ -125,6 +132,17 @@ std::optional<auth::Certificate> Channel::certificate() const {
                                         peer->common_name, peer->subject, peer->fingerprint,
                                         peer->uris, certs::certificate_end_s(tls->native())})
                                   : std::nullopt;
+}
+
+std::string Channel::certificate_name() const {
+    const io::TlsSession* tls = open() ? stream_->tls() : nullptr;
+    const x509_st* shown = tls == nullptr ? nullptr : certs::shown_certificate(tls->native());
+    if (shown == nullptr) {
+        return {};
+    }
+    const io::TlsPeer peer = io::describe_peer(shown);
+    const std::string device = auth::named_device({peer.common_name, {}, {}, peer.uris});
+    return device.empty() ? peer.common_name : device;
 }
 
 // Not 0. Of 64 bits: a key that is replaced must be told from the one before, nothing else.

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <variant>
 
@@ -61,6 +62,10 @@ public:
     [[nodiscard]] identity::Membership* membership() { return membership_.get(); }
     // Of its client, verified.
     [[nodiscard]] std::optional<auth::Certificate> certificate() const;
+    // The device or common name of its client's certificate, even of one that was not accepted.
+    [[nodiscard]] std::string certificate_name() const;
+    // Null: it is in another stage.
+    [[nodiscard]] stage::Online* online() { return std::get_if<stage::Online>(&stage_); }
 
 private:
     class Steps;  // stages.cc

@@ -3,6 +3,17 @@
 #include "core/io/address.h"
 
 namespace causeway::transport {
+namespace {
+
+std::string listener_name(const ListenerOptions& options, std::uint16_t port) {
+    const bool tls = options.tls != nullptr;
+    const std::string type = options.websocket ? (tls ? "wss" : "ws") : (tls ? "tls" : "tcp");
+    const bool v6 = options.host.find(':') != std::string::npos;
+    return type + "://" + (v6 ? "[" + options.host + "]" : options.host) + ":" +
+           std::to_string(port);
+}
+
+}  // namespace
 
 Result<std::uint16_t> Listeners::listen(const ListenerOptions& options) {
     io::ListenOptions listen;
@@ -18,7 +29,7 @@ Result<std::uint16_t> Listeners::listen(const ListenerOptions& options) {
     if (!socket) {
         return tl::unexpected(socket.error());
     }
-    listeners_.push_back(Listener{options, services_});
+    listeners_.push_back(Listener{options, services_, listener_name(options, (*socket)->port())});
     if (!accepting_) {
         (*socket)->pause();
     }

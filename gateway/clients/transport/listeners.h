@@ -33,6 +33,7 @@ struct Services {
 struct Listener {
     ListenerOptions options;
     const Services& services;
+    std::string name;  // "tls://0.0.0.0:8883"
 };
 
 class Listeners {

@@ -10,6 +10,8 @@
 #include <string>
 #include <string_view>
 
+#include "gateway/clients/history/history.h"
+
 namespace causeway::transport {
 
 // Why a client sends no more.
@@ -37,6 +39,9 @@ public:
     virtual bool enforce_output_limit() = 0;
     // As io::StreamOwner::on_writable().
     virtual void on_writable() = 0;
+    // Effect: notes in the history why the connection ends, unless that was done before. The
+    // protocol adds who and where the client is.
+    virtual void note_end(history::Note note) = 0;
     // Effect: closes the channel when all that the client sent before is taken.
     virtual void on_left(Leaving how) = 0;
     // Effect: closes the channel now: its certificate or key is not good any more.

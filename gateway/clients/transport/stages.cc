@@ -37,12 +37,15 @@ public:
         }
         if (header.status == io::ProxyHeader::Status::kError) {
             ++services_.status.proxy_failed;
+            protocol_.note_end({.cause = history::Cause::kProxyHeader});
             protocol_.on_left(Leaving::kFailed);
             return;
         }
         if (!header.host.empty()) {
             std::string host = io::normal_address(header.host).value_or(header.host);
             if (!services_.admission.admit_address(host)) {
+                protocol_.set_host(std::move(host));
+                protocol_.note_end({.cause = history::Cause::kAddressRate});
                 protocol_.on_left(Leaving::kFailed);
                 return;
             }
@@ -68,6 +71,7 @@ public:
         at.bytes.insert(at.bytes.end(), got.bytes.begin(), got.bytes.end());
         if (at.bytes.size() > kClientHelloMax) {
             ++services_.status.tls_failed;
+            protocol_.note_end({.cause = history::Cause::kTls, .detail = "its hello is too long"});
             protocol_.on_left(Leaving::kFailed);
         }
     }
@@ -77,6 +81,7 @@ public:
         enter(stage::Handshaking{});
         auto tls = io::TlsSession::server(options_.tls.get());
         if (!tls) {  // no memory
+            protocol_.note_end({.cause = history::Cause::kTls, .detail = "the hub has no memory"});
             protocol_.on_left(Leaving::kFailed);
             return;
         }
@@ -216,7 +221,7 @@ private:
                 channel_.stream().pause_reading();
                 break;
             case identity::Verdict::Kind::kDeny:
-                deny(verdict, connect.decision);
+                deny(verdict, attempt->claim, connect.decision);
                 break;
             case identity::Verdict::Kind::kGrant:
                 channel_.membership_ = std::move(verdict.membership);
@@ -226,7 +231,7 @@ private:
         }
     }
 
-    void deny(const identity::Verdict& verdict, Decision& decision) {
+    void deny(const identity::Verdict& verdict, const auth::Claim& claim, Decision& decision) {
         const io::TlsSession* tls = channel_.stream().tls();
         if (tls != nullptr && tls->resumed() && auth::is_failure(verdict.denial)) {
             // What the ticket holds may be a certificate that was replaced.
@@ -234,6 +239,12 @@ private:
         }
         decision.kind = Decision::Kind::kDenied;
         decision.denial = verdict.denial;
+        decision.why = verdict.why;
+        decision.client_id = claim.client_id;
+        // A user name that names no product may be a token.
+        if (services_.authenticator.memberships().is_device_client_id(claim.device_key)) {
+            decision.device = claim.device_key;
+        }
         decision.retry_after_s = verdict.retry_after_s;
         enter(stage::Ended{});
     }

@@ -62,7 +62,12 @@ struct Called {};
 struct Admitted {};
 // The core has the CONNECT, even if the client has gone meanwhile.
 struct Opening {};
-struct Online {};
+// The protocol fills it in.
+struct Online {
+    std::uint64_t since_ms = 0;  // since 1970
+    std::uint64_t bytes_in = 0;
+    std::uint64_t bytes_out = 0;
+};
 struct Ended {};
 
 }  // namespace stage
@@ -86,6 +91,10 @@ struct Decision {
     auth::Denial denial = auth::Denial::kNone;  // kDenied
     std::uint32_t retry_after_s = 0;            // of a refusal; 0: trying again would not help
     identity::Grant grant;                      // given once, perhaps with kWait
+    // Of kDenied, for the history. Each may be empty.
+    std::string_view why;   // static
+    std::string device;     // that it claims to be
+    std::string client_id;  // that its session would have had
 };
 
 namespace event {

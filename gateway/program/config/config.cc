@@ -93,6 +93,7 @@ std::string read_limits(const Json& json, Config& out) {
     section.number("connect_queue_max", admission.connect_queue_max, 0, 1'000'000);
     section.number("address_rate_max", admission.address_rate_max, 0, 1'000'000);
     section.number("client_rate_max", admission.client_rate_max, 0, 1'000'000);
+    section.number("history_events_max", shard.history_events_max, 0, 262'144);
     section.number("keep_alive_max_s", client.keep_alive_max_s, 0, 65'535);
     section.number("sessions_max", state.sessions_max, 1, 1'000'000'000);
     section.number("subscriptions_per_session_max", state.subscriptions_per_session_max, 1,

@@ -1,0 +1,283 @@
+#include "gateway/admin/sessions/own_clients.h"
+
+#include <algorithm>
+#include <charconv>
+#include <memory>
+#include <utility>
+
+#include "certs/context.h"
+#include "core/io/clock.h"
+#include "gateway/admin/api/json_body.h"
+#include "gateway/admin/sessions/connected_page.h"
+#include "gateway/admin/sessions/events.h"
+#include "gateway/clients/auth/crypto.h"
+#include "gateway/clients/net/gateway.h"
+
+namespace causeway::sessions {
+namespace {
+
+using api::Json;
+
+constexpr std::size_t kUsernameBytesMax = 256;
+
+// The details of any of the questions, and who answers.
+struct ClientQuestion {
+    std::vector<std::string> ids;
+    std::string node;
+    std::string product;
+    std::string prefix;
+    std::string after;
+    std::size_t limit = 0;
+    std::string own_node;
+    std::uint64_t started_ms = 0;
+};
+
+bool read_client_question(std::string_view details, ClientQuestion& out) {
+    const auto bytes = [](const std::string& text) { return auth::from_base64(text).value_or(""); };
+    try {
+        const Json json = api::parse_json(details);
+        for (const Json& id : json.value("ids", Json::array())) {
+            out.ids.push_back(bytes(id.get<std::string>()));
+        }
+        out.node = bytes(json.value("node", ""));
+        out.product = bytes(json.value("product", ""));
+        out.prefix = bytes(json.value("prefix", ""));
+        out.after = bytes(json.value("after", ""));
+        out.limit = std::min(json.value("limit", kRowsAskedMax), kRowsAskedMax);
+        return out.ids.size() <= kRowsAskedMax;
+    } catch (const Json::exception&) {
+        return false;
+    }
+}
+
+// A copy of what a connection knows. JSON is made of it on the admin loop, where it delays no
+// client.
+struct LiveFacts {
+    std::string client_id;
+    std::string listener;
+    std::string address;
+    std::string socket;  // empty: it is the load balancer's
+    std::string device;
+    std::string username;
+    std::string_view scheme = "anonymous";
+    std::uint64_t epoch = 0;
+    std::uint64_t certificate_end_s = 0;
+    transport::stage::Online online;
+    session::Tally tally;
+    std::uint16_t keep_alive_s = 0;
+    mqtt::Version version{};
+    bool tls = false;
+    bool websocket = false;
+};
+
+LiveFacts live_facts(net::Connection& connection) {
+    const session::Session& session = connection.session();
+    transport::Channel& channel = connection.channel();
+    const io::TlsSession* tls = channel.stream().tls();
+    const identity::Membership* membership = channel.membership();
+    LiveFacts facts;
+    facts.client_id = session.client_id();
+    facts.listener = channel.listener().name;
+    facts.address = session.host();
+    facts.socket = channel.listener().options.proxy_protocol ? "" : channel.stream().peer_address();
+    facts.device = net::device_of(connection);
+    facts.certificate_end_s = tls == nullptr ? 0 : certs::certificate_end_s(tls->native());
+    if (membership != nullptr) {
+        facts.scheme = auth::name(membership->proof.scheme);
+    } else if (facts.certificate_end_s != 0) {
+        facts.scheme = auth::name(auth::Scheme::kX509);
+    } else if (tls != nullptr && tls->peer()) {
+        facts.scheme = auth::name(auth::Scheme::kPsk);
+    }
+    // A login service may take the user name for the secret, and some clients put their token
+    // there.
+    if (facts.scheme != auth::name(auth::Scheme::kHttp) &&
+        facts.scheme != auth::name(auth::Scheme::kJwt)) {
+        facts.username = session.username().substr(0, kUsernameBytesMax);
+    }
+    facts.epoch = session.epoch();
+    facts.online = *channel.online();
+    facts.tally = session.tally();
+    facts.keep_alive_s = session.keep_alive_s();
+    facts.version = session.version();
+    facts.tls = tls != nullptr;
+    facts.websocket = channel.framed();
+    return facts;
+}
+
+Json live_json(const LiveFacts& facts, const std::string& node) {
+    Json json;
+    json["client_id"] = facts.client_id;
+    json["epoch"] = facts.epoch;
+    json["node"] = node;
+    json["listener"] = facts.listener;
+    json["address"] = facts.address;
+    if (const std::size_t colon = facts.socket.rfind(':'); colon != std::string::npos) {
+        unsigned port = 0;
+        std::from_chars(&facts.socket[colon + 1], facts.socket.data() + facts.socket.size(), port);
+        json["port"] = port;
+    }
+    json["protocol"] = facts.version == mqtt::Version::k5     ? "5.0"
+                       : facts.version == mqtt::Version::k311 ? "3.1.1"
+                                                              : "3.1";
+    json["tls"] = facts.tls;
+    json["websocket"] = facts.websocket;
+    json["connected_ms"] = facts.online.since_ms;
+    json["keep_alive_s"] = facts.keep_alive_s;
+    if (facts.certificate_end_s != 0) {
+        json["certificate_end_ms"] = facts.certificate_end_s * 1000;
+    }
+    Json& who = json["identity"];
+    who["scheme"] = facts.scheme;
+    if (const auto key = auth::parse_device_key(facts.device)) {
+        who["product"] = key->product;
+        who["device"] = key->name;
+    }
+    if (!facts.username.empty()) {
+        who["username"] = facts.username;
+    }
+    Json& counters = json["counters"];
+    counters["messages_in"] = facts.tally.messages_in;
+    counters["messages_out"] = facts.tally.messages_out;
+    counters["bytes_in"] = facts.online.bytes_in;
+    counters["bytes_out"] = facts.online.bytes_out;
+    counters["denied_publishes"] = facts.tally.denied_publishes;
+    counters["dropped_qos0"] = facts.tally.dropped_qos0;
+    return json;
+}
+
+// What one loop says to any of the questions.
+struct LoopSays {
+    std::vector<LiveFacts> connections;
+    bool more = false;
+    Events events;
+    std::uint64_t forgotten_ms = 0;
+};
+
+LoopSays loop_finds(net::Connections& all, const ClientQuestion& asked) {
+    LoopSays says;
+    for (const std::string& id : asked.ids) {
+        if (net::Connection* connection = all.roster().find(id)) {
+            says.connections.push_back(live_facts(*connection));
+        }
+    }
+    return says;
+}
+
+LoopSays loop_lists(net::Connections& all, const ClientQuestion& asked) {
+    LoopSays says;
+    if (!asked.node.empty() && asked.node != asked.own_node) {
+        return says;
+    }
+    std::size_t bytes = 0;
+    for (net::Connection* one :
+         all.roster().page(asked.product, asked.prefix, asked.after, asked.limit + 1)) {
+        bytes += one->session().client_id().size();
+        if (says.connections.size() == asked.limit || bytes > kIdBytesAskedMax) {
+            says.more = true;
+            break;
+        }
+        says.connections.push_back(live_facts(*one));
+    }
+    return says;
+}
+
+LoopSays loop_kicks(net::Connections& all, const ClientQuestion& asked) {
+    LoopSays says = loop_finds(all, asked);
+    for (const std::string& id : asked.ids) {
+        if (net::Connection* connection = all.roster().find(id)) {
+            all.dismiss(*connection, history::Cause::kKicked);
+        }
+    }
+    return says;
+}
+
+LoopSays loop_remembers(net::Connections& all, const ClientQuestion& asked) {
+    LoopSays says = loop_finds(all, asked);
+    if (!asked.ids.empty()) {
+        says.events = all.past().of(asked.ids.front());
+        says.forgotten_ms = all.past().forgotten_ms(asked.ids.front());
+    }
+    return says;
+}
+
+LoopSays loop_refused(net::Connections& all, const ClientQuestion& asked) {
+    LoopSays says;
+    says.events = all.past().refusals(asked.prefix, asked.limit);
+    return says;
+}
+
+std::string node_answer(std::vector<LoopSays> loops, const ClientQuestion& asked) {
+    std::vector<ConnectedPage<LiveFacts>> pages;
+    Events events;
+    std::uint64_t forgotten_ms = 0;
+    for (LoopSays& one : loops) {
+        pages.push_back({std::move(one.connections), one.more});
+        events.insert(events.end(), one.events.begin(), one.events.end());
+        forgotten_ms = std::max(forgotten_ms, one.forgotten_ms);
+    }
+    events = folded(std::move(events));
+    events.resize(std::min(events.size(), asked.limit));
+    const auto page = merge_connected(std::move(pages), asked.limit);
+    Json answer{{"connections", Json::array()},
+                {"more", page.more},
+                {"events", pack_events(events)},
+                {"forgotten_ms", forgotten_ms},
+                {"started_ms", asked.started_ms}};
+    for (const LiveFacts& facts : page.rows) {
+        answer["connections"].push_back(live_json(facts, asked.own_node));
+    }
+    return answer.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+using LoopAnswerer = LoopSays (*)(net::Connections&, const ClientQuestion&);
+
+void ask_loops(io::Loop& loop, net::Gateway& gateway, LoopAnswerer answerer, ClientQuestion asked,
+               api::Questions::Reply reply) {
+    struct Gathering {
+        ClientQuestion asked;  // all that the gateway loops touch
+        api::Questions::Reply reply;
+        std::size_t loops = 0;
+        std::vector<LoopSays> said;
+    };
+    const auto gathering = std::make_shared<Gathering>(
+        Gathering{std::move(asked), std::move(reply), gateway.shards().size(), {}});
+    for (const auto& shard : gateway.shards()) {
+        shard->loop().post([&loop, &shard, answerer, held = gathering]() mutable {
+            LoopSays says = answerer(shard->connections(), held->asked);
+            // Moved, so that the reply ends on its own thread.
+            loop.post([all = std::move(held), one = std::move(says)]() mutable {
+                all->said.push_back(std::move(one));
+                if (all->said.size() == all->loops) {
+                    all->reply(node_answer(std::move(all->said), all->asked));
+                }
+            });
+        });
+    }
+}
+
+}  // namespace
+
+void answer_about_clients(io::Loop& loop, api::Questions& questions, net::Gateway& gateway) {
+    ClientQuestion blank;
+    blank.own_node = questions.node_name();
+    blank.started_ms = io::SystemClock().wall_ms();
+    const auto add = [&](const char* word, LoopAnswerer answerer) {
+        questions.add(word, [&loop, &gateway, answerer, blank](std::string_view details,
+                                                               api::Questions::Reply reply) {
+            ClientQuestion asked = blank;
+            if (read_client_question(details, asked)) {
+                ask_loops(loop, gateway, answerer, std::move(asked), std::move(reply));
+            } else {
+                reply("{}");
+            }
+        });
+    };
+    add("client-find", loop_finds);
+    add("client-list", loop_lists);
+    add("client-kick", loop_kicks);
+    add("client-history", loop_remembers);
+    add("client-refusals", loop_refused);
+}
+
+}  // namespace causeway::sessions

@@ -1,0 +1,16 @@
+// This node's answers to the questions of presence.h, gathered from its gateway loops.
+// docs/formats/client-questions.md has their forms. Admin loop.
+#pragma once
+
+#include "gateway/admin/api/questions.h"
+
+namespace causeway::net {
+class Gateway;
+}
+
+namespace causeway::sessions {
+
+// Effect: adds the questions. `loop` must not run after the gateway has ended.
+void answer_about_clients(io::Loop& loop, api::Questions& questions, net::Gateway& gateway);
+
+}  // namespace causeway::sessions

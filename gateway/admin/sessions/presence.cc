@@ -1,0 +1,240 @@
+#include "gateway/admin/sessions/presence.h"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "core/io/clock.h"
+#include "gateway/admin/api/json_body.h"
+#include "gateway/admin/sessions/connected_page.h"
+#include "gateway/admin/sessions/own_clients.h"
+#include "gateway/clients/auth/crypto.h"
+#include "gateway/clients/net/gateway.h"
+
+namespace causeway::sessions {
+namespace {
+
+using api::Json;
+
+constexpr std::size_t kEventsShownMax = 50;
+
+struct HeardConnection {  // NOLINT(bugprone-exception-escape): a null of nlohmann throws nothing
+    std::string client_id;
+    std::uint64_t epoch = 0;
+    Evidence::Live live;
+    Json json;
+};
+
+// What all nodes say to a question.
+struct HeardOfClients {
+    ConnectedPage<HeardConnection> page;
+    Evidence evidence;  // its events, and what it has of nodes
+};
+
+// Throws nlohmann's exceptions.
+ConnectedPage<HeardConnection> hear_node(const api::NodeSays& says, Evidence& evidence) {
+    Json answer = api::parse_json(says.text.value_or("{}"));
+    ConnectedPage<HeardConnection> page;
+    answer.at("more").get_to(page.more);
+    for (Json& one : answer.at("connections")) {
+        HeardConnection& row = page.rows.emplace_back();
+        one.at("client_id").get_to(row.client_id);
+        one.at("epoch").get_to(row.epoch);
+        row.live.node = says.node;
+        one.at("address").get_to(row.live.address);
+        one.at("connected_ms").get_to(row.live.since_ms);
+        one.at("counters").at("denied_publishes").get_to(row.live.denied_publishes);
+        one.erase("epoch");
+        row.json = std::move(one);
+    }
+    unpack_events(answer.at("events"), says.node, evidence.events);
+    evidence.forgotten_ms =
+        std::max(evidence.forgotten_ms, answer.at("forgotten_ms").get<std::uint64_t>());
+    if (const auto started_ms = answer.at("started_ms").get<std::uint64_t>();
+        started_ms > evidence.started_ms) {
+        evidence.started_ms = started_ms;
+        evidence.youngest_node = says.node;
+    }
+    return page;
+}
+
+void ask_gateways(api::Questions& questions, std::string_view word, const Json& details,
+                  absl::AnyInvocable<void(HeardOfClients&)> take) {
+    const std::size_t limit = details.value("limit", kRowsAskedMax);
+    auto hear = [limit, take = std::move(take)](const std::vector<api::NodeSays>& all) mutable {
+        HeardOfClients heard;
+        std::vector<ConnectedPage<HeardConnection>> pages;
+        for (const api::NodeSays& says : all) {
+            try {
+                pages.push_back(hear_node(says, heard.evidence));
+            } catch (const Json::exception&) {
+                heard.evidence.missing_nodes.push_back(says.node);
+            }
+        }
+        heard.page = merge_connected(std::move(pages), limit);
+        take(heard);
+    };
+    questions.ask_all(word, details.dump(), std::move(hear));
+}
+
+Json about_id(const std::string& id) { return {{"ids", Json::array({auth::to_base64(id)})}}; }
+
+template <typename Names>
+Json with_missing_nodes(Json answer, const Names& nodes) {
+    if (!nodes.empty()) {
+        answer["missing_nodes"] = nodes;
+    }
+    return answer;
+}
+
+Json events_in_words(const Events& events, std::size_t limit) {
+    Json all = Json::array();
+    for (std::size_t i = 0; i < std::min(limit, events.size()); ++i) {
+        all.push_back(event_in_words(events[i]));
+    }
+    return all;
+}
+
+struct ConnectionSearch {
+    std::vector<std::string> ids;
+    Presence::Done done;
+    Json::array_t found;  // for the first ids
+    std::set<std::string> missing_nodes;
+};
+
+// Asks for as many of the remaining ids as fit one question.
+void search_connections(api::Questions& questions,
+                        const std::shared_ptr<ConnectionSearch>& search) {
+    Json ids = Json::array();
+    std::size_t end = search->found.size();
+    for (std::size_t bytes = 0; end < search->ids.size() && ids.size() < kRowsAskedMax; ++end) {
+        bytes += search->ids[end].size();
+        if (bytes > kIdBytesAskedMax && !ids.empty()) {
+            break;
+        }
+        ids.push_back(auth::to_base64(search->ids[end]));
+    }
+    auto take = [&questions, search, end](HeardOfClients& heard) {
+        const auto& rows = heard.page.rows;
+        while (search->found.size() < end) {
+            const std::string& id = search->ids[search->found.size()];
+            const auto at = std::partition_point(
+                rows.begin(), rows.end(), [&](const auto& row) { return row.client_id < id; });
+            search->found.push_back(at != rows.end() && at->client_id == id ? at->json : Json());
+        }
+        const auto& missing = heard.evidence.missing_nodes;
+        search->missing_nodes.insert(missing.begin(), missing.end());
+        if (end < search->ids.size()) {
+            search_connections(questions, search);
+        } else {
+            search->done(with_missing_nodes({{"connections", std::move(search->found)}},
+                                            search->missing_nodes));
+        }
+    };
+    ask_gateways(questions, "client-find", {{"ids", std::move(ids)}}, std::move(take));
+}
+
+// On the shard's loop, whose registry is the one that logins are judged by. `done` runs on `loop`.
+void explain_with_registry(net::Shard& shard, io::Loop& loop, Evidence evidence,
+                           Presence::Done done) {
+    evidence.catalogue = shard.memberships().known_catalogue();
+    const std::string key = evidence.live ? "" : device_in_question(evidence);
+    auto conclude = [&loop, known = std::move(evidence),
+                     done = std::move(done)](const auth::DeviceLookup& lookup) mutable {
+        known.device = lookup;
+        loop.post([all = std::move(known), answer = std::move(done)]() mutable {
+            all.now_ms = io::SystemClock().wall_ms();
+            const Explanation said = explain(all);
+            answer(with_missing_nodes({{"client_id", all.client_id},
+                                       {"connected", all.live.has_value()},
+                                       {"cause", said.cause},
+                                       {"why", said.sentence}},
+                                      all.missing_nodes));
+        });
+    };
+    if (key.empty()) {
+        conclude({});
+    } else {
+        shard.memberships().look_up(key, std::move(conclude));
+    }
+}
+
+}  // namespace
+
+Presence::Presence(io::Loop& loop, api::Questions& questions, net::Gateway& gateway)
+    : loop_(loop), questions_(questions), gateway_(gateway) {
+    answer_about_clients(loop, questions, gateway);
+}
+
+void Presence::connections(std::vector<std::string> ids, Done done) {
+    search_connections(questions_, std::make_shared<ConnectionSearch>(
+                                       ConnectionSearch{std::move(ids), std::move(done), {}, {}}));
+}
+
+void Presence::connected(const ConnectedQuery& query, Done done) {
+    const Json details{{"node", auth::to_base64(query.node)},
+                       {"product", auth::to_base64(query.product)},
+                       {"prefix", auth::to_base64(query.prefix)},
+                       {"after", auth::to_base64(query.after)},
+                       {"limit", query.limit}};
+    auto take = [only = query.node, done = std::move(done)](HeardOfClients& heard) mutable {
+        Json answer{{"connections", Json::array()}, {"more", heard.page.more}};
+        for (HeardConnection& row : heard.page.rows) {
+            answer["connections"].push_back(std::move(row.json));
+        }
+        std::erase_if(heard.evidence.missing_nodes,
+                      [&](const std::string& name) { return !only.empty() && name != only; });
+        done(with_missing_nodes(std::move(answer), heard.evidence.missing_nodes));
+    };
+    ask_gateways(questions_, "client-list", details, std::move(take));
+}
+
+void Presence::kick(const std::string& id, Done done) {
+    auto take = [done = std::move(done)](HeardOfClients& heard) mutable {
+        done(with_missing_nodes({{"kicked", !heard.page.rows.empty()}},
+                                heard.evidence.missing_nodes));
+    };
+    ask_gateways(questions_, "client-kick", about_id(id), std::move(take));
+}
+
+void Presence::history(const std::string& id, Done done) {
+    auto take = [id = id, done = std::move(done)](HeardOfClients& heard) mutable {
+        const Events story = story_of(std::move(heard.evidence.events));
+        done(with_missing_nodes(
+            {{"client_id", id}, {"events", events_in_words(story, kEventsShownMax)}},
+            heard.evidence.missing_nodes));
+    };
+    ask_gateways(questions_, "client-history", about_id(id), std::move(take));
+}
+
+void Presence::refusals(const RefusalsQuery& query, Done done) {
+    auto take = [limit = query.limit, done = std::move(done)](HeardOfClients& heard) mutable {
+        const Events newest = folded(std::move(heard.evidence.events));
+        done(with_missing_nodes({{"refusals", events_in_words(newest, limit)}},
+                                heard.evidence.missing_nodes));
+    };
+    ask_gateways(questions_, "client-refusals",
+                 {{"prefix", auth::to_base64(query.prefix)}, {"limit", query.limit}},
+                 std::move(take));
+}
+
+void Presence::why(const std::string& id, SessionFacts session, Done done) {
+    auto take = [this, id = id, session, done = std::move(done)](HeardOfClients& heard) mutable {
+        Evidence& evidence = heard.evidence;
+        evidence.client_id = id;
+        evidence.session = session;
+        evidence.events = story_of(std::move(evidence.events));
+        if (!heard.page.rows.empty()) {
+            evidence.live = heard.page.rows.front().live;
+        }
+        net::Shard& shard = *gateway_.shards().front();
+        shard.loop().post([&shard, &loop = loop_, known = std::move(evidence),
+                           answer = std::move(done)]() mutable {
+            explain_with_registry(shard, loop, std::move(known), std::move(answer));
+        });
+    };
+    ask_gateways(questions_, "client-history", about_id(id), std::move(take));
+}
+
+}  // namespace causeway::sessions

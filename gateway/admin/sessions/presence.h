@@ -1,0 +1,63 @@
+// What the gateways of all nodes know of clients: who is connected, who was, and who was refused.
+// docs/clients.md has the forms. Admin loop.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include <absl/functional/any_invocable.h>
+#include <nlohmann/json.hpp>
+
+#include "gateway/admin/api/questions.h"
+#include "gateway/admin/sessions/why.h"
+
+namespace causeway::net {
+class Gateway;
+}
+
+namespace causeway::sessions {
+
+// An empty text stands for any.
+struct ConnectedQuery {
+    std::string node;
+    std::string product;
+    std::string prefix;
+    std::string after;  // a client id
+    std::size_t limit = 100;
+};
+
+struct RefusalsQuery {
+    std::string prefix;  // of the client id, the name or the address
+    std::size_t limit = 100;
+};
+
+class Presence {
+public:
+    // Called once, later. The object has "missing_nodes" if some did not answer. It repeats the id
+    // that was asked for, which need not be UTF-8.
+    using Done = absl::AnyInvocable<void(nlohmann::json)>;
+
+    // Effect: this node answers the others. The loop must not run after any of the three has ended.
+    Presence(io::Loop& loop, api::Questions& questions, net::Gateway& gateway);
+
+    // {"connections"}: one or null for each id.
+    void connections(std::vector<std::string> ids, Done done);
+    // {"connections", "more"}, in the order of ids. Long ids make a page shorter.
+    void connected(const ConnectedQuery& query, Done done);
+    // Effect: closes its connection with 0x98. {"kicked"}: there was one.
+    void kick(const std::string& id, Done done);
+    // {"client_id", "events"}
+    void history(const std::string& id, Done done);
+    // {"refusals"}
+    void refusals(const RefusalsQuery& query, Done done);
+    // {"client_id", "connected", "cause", "why"}
+    void why(const std::string& id, SessionFacts session, Done done);
+
+private:
+    io::Loop& loop_;
+    api::Questions& questions_;
+    net::Gateway& gateway_;
+};
+
+}  // namespace causeway::sessions

@@ -1,0 +1,298 @@
+#include "gateway/admin/sessions/why.h"
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include "core/base/one_line.h"
+#include "gateway/clients/auth/authenticate.h"
+
+namespace causeway::sessions {
+namespace {
+
+// So many ends, of which the last is so recent, are a pattern.
+constexpr std::uint64_t kEndsOfPattern = 3;
+constexpr std::uint64_t kPatternMs = 120'000;
+constexpr std::size_t kNameInSentenceMax = 80;
+
+std::string time_between(std::uint64_t from_ms, std::uint64_t to_ms) {
+    const std::uint64_t s = to_ms > from_ms ? (to_ms - from_ms) / 1000 : 0;
+    if (s < 120) {
+        return std::to_string(s) + " s";
+    }
+    if (s < 7'200) {
+        return std::to_string(s / 60) + " min";
+    }
+    return s < 172'800 ? std::to_string(s / 3'600) + " h" : std::to_string(s / 86'400) + " days";
+}
+
+template <typename Texts>
+std::string joined_by_and(const Texts& texts) {
+    std::string all;
+    for (const std::string& text : texts) {
+        all.append(all.empty() ? "" : " and ").append(text);
+    }
+    return all;
+}
+
+// People paste the commands of a remedy into a shell, and strangers choose client ids.
+std::string word_for_shell(const std::string& value) {
+    const bool plain = std::all_of(value.begin(), value.end(), [](const char& c) {
+        return c == '/' || auth::is_name({&c, 1});
+    });
+    return plain && value.size() <= history::kIdBytesMax && !value.starts_with('-') ? value : "ID";
+}
+
+class Inquiry {
+public:
+    explicit Inquiry(const Evidence& evidence)
+        : known_(evidence),
+          device_(device_in_question(evidence)),
+          last_(evidence.events.empty() ? nullptr : &evidence.events.front()) {}
+
+    [[nodiscard]] Explanation result() const {
+        if (known_.live) {
+            return shared_id().value_or(connected(*known_.live));
+        }
+        if (auto barred = kept_out()) {
+            return *barred;
+        }
+        if (known_.session.connected && !known_.missing_nodes.empty()) {
+            return say("unknown",
+                       "is connected as far as its session knows, but to no node that answers",
+                       "check `causeway cluster status`");
+        }
+        if (last_ == nullptr || last_->kind == history::Kind::kConnected) {
+            return without_end();
+        }
+        return ended(*last_);
+    }
+
+private:
+    using Cause = history::Cause;
+    using Status = auth::DeviceLookup::Status;
+
+    [[nodiscard]] Explanation say(std::string_view cause, const std::string& state,
+                                  std::string_view remedy) const {
+        std::string text = first_words(known_.client_id, kNameInSentenceMax) + " " + state;
+        if (!remedy.empty()) {
+            text.append("; ").append(remedy);
+        }
+        if (!known_.live && !known_.missing_nodes.empty()) {
+            text += (known_.missing_nodes.size() == 1 ? " (node " : " (nodes ") +
+                    joined_by_and(known_.missing_nodes) + " did not answer and may know more)";
+        }
+        return {std::string(cause), one_line(text) + "."};
+    }
+
+    [[nodiscard]] std::string ago(std::uint64_t at_ms) const {
+        return time_between(at_ms, known_.now_ms) + " ago";
+    }
+
+    [[nodiscard]] bool is_recent_end(const history::Event& event) const {
+        return event.kind == history::Kind::kDisconnected &&
+               event.time_ms + kPatternMs >= known_.now_ms;
+    }
+
+    [[nodiscard]] std::optional<Explanation> shared_id() const {
+        std::uint64_t count = 0;
+        std::uint64_t first_ms = known_.now_ms;
+        std::set<std::string> addresses;
+        for (const history::Event& one : known_.events) {
+            if (is_recent_end(one) && one.cause == Cause::kTakenOver) {
+                count += one.count;
+                first_ms = std::min(first_ms, one.first_ms);
+                if (addresses.size() < 3) {
+                    addresses.insert(one.address);
+                }
+            }
+        }
+        if (count < kEndsOfPattern) {
+            return std::nullopt;
+        }
+        return say("shared_id",
+                   "is connected, but was taken over " + std::to_string(count) + " times within " +
+                       time_between(first_ms, known_.now_ms + 1000) + ", so clients at " +
+                       joined_by_and(addresses) + " probably share this id",
+                   "give each client an id of its own");
+    }
+
+    [[nodiscard]] Explanation connected(const Evidence::Live& live) const {
+        const std::string state = "has been connected to node " + live.node + " from " +
+                                  live.address + " for " +
+                                  time_between(live.since_ms, known_.now_ms);
+        std::array<std::uint64_t, history::kCauses> ends{};
+        for (const history::Event& one : known_.events) {
+            std::uint64_t& count = ends[static_cast<std::size_t>(one.cause)];
+            count += is_recent_end(one) && one.cause != Cause::kDisconnect ? one.count : 0;
+            if (count >= kEndsOfPattern) {
+                return say("unstable",
+                           state + ", but keeps losing its connection because " +
+                               history::reason(one.cause, one.detail),
+                           history::remedy(one.cause, one.detail));
+            }
+        }
+        if (live.denied_publishes != 0) {
+            return say("connected",
+                       state + ", but its permissions denied " +
+                           std::to_string(live.denied_publishes) + " of its publishes",
+                       "compare them with the topics that it uses");
+        }
+        return say("connected", state, {});
+    }
+
+    [[nodiscard]] Explanation banned(const auth::Ban& ban) const {
+        constexpr std::array<const char*, 4> kBanned = {"address", "device", "product",
+                                                        "client_id"};
+        const std::string kind = kBanned[static_cast<std::size_t>(ban.kind)];
+        const std::string what =
+            ban.kind == auth::Ban::Kind::kClientId ? "client id" : kind + " " + ban.value;
+        const std::string until =
+            ban.until_s == 0 ? ""
+                             : " for another " + time_between(known_.now_ms, ban.until_s * 1000);
+        return say(
+            "banned", "cannot connect because its " + what + " is banned" + until,
+            "`causeway ban remove " + kind + " " + word_for_shell(ban.value) + "` lets it in");
+    }
+
+    // What would refuse it now, whether it has tried or not.
+    [[nodiscard]] std::optional<Explanation> kept_out() const {
+        if (known_.catalogue == nullptr) {
+            return std::nullopt;
+        }
+        if (const auth::Ban* ban = auth::find_ban(
+                *known_.catalogue, last_ == nullptr ? "" : last_->address,
+                last_ == nullptr || !under_other_id(*last_) ? known_.client_id : last_->client_id,
+                device_, known_.now_ms / 1000)) {
+            return banned(*ban);
+        }
+        const auto product = known_.catalogue->product(device_.substr(0, device_.find('/')));
+        if (product == nullptr) {
+            return std::nullopt;
+        }
+        if (!product->enabled) {
+            return say("disabled", "cannot connect because its product is disabled",
+                       "run `causeway product enable " + product->name + "`");
+        }
+        if (known_.device.device != nullptr && !known_.device.device->enabled) {
+            return say("disabled", "cannot connect because the device is disabled",
+                       "run `causeway device enable " + device_ + "`");
+        }
+        if (known_.device.status == Status::kNone &&
+            (last_ == nullptr || last_->cause == Cause::kPsk)) {
+            return say("unknown_device", "is not connected, and no such device is registered",
+                       "check the name, or run `causeway device add " + device_ + "`");
+        }
+        return std::nullopt;
+    }
+
+    [[nodiscard]] bool under_other_id(const history::Event& event) const {
+        return !event.client_id.empty() && !event.client_id_cut &&
+               event.client_id != known_.client_id;
+    }
+
+    // Precondition: nothing keeps it out.
+    [[nodiscard]] bool is_mended(Cause cause) const {
+        return (cause == Cause::kBanned && known_.catalogue != nullptr) ||
+               ((cause == Cause::kDisabled || cause == Cause::kUnknownDevice) &&
+                known_.device.status == Status::kFound);
+    }
+
+    // The failure that has led to its being kept out for a while; null: none.
+    [[nodiscard]] const history::Event* root_of(const history::Event& end) const {
+        const auto found =
+            std::find_if(known_.events.begin(), known_.events.end(), [&](const auto& one) {
+                return one.cause != end.cause && one.time_ms + history::kFoldMs >= end.first_ms &&
+                       ((end.cause == Cause::kStruckOut && one.kind == history::Kind::kRefused) ||
+                        (end.cause == Cause::kFlapping &&
+                         one.kind == history::Kind::kDisconnected &&
+                         one.cause != Cause::kDisconnect));
+            });
+        return found == known_.events.end() ? nullptr : &*found;
+    }
+
+    [[nodiscard]] Explanation ended(const history::Event& end) const {
+        std::string state =
+            end.kind == history::Kind::kRefused ? "was refused " : "was disconnected ";
+        if (under_other_id(end)) {
+            state += "under the client id " + first_words(end.client_id, kNameInSentenceMax) + " ";
+        }
+        state += end.count == 1
+                     ? ago(end.time_ms)
+                     : std::to_string(end.count) + " times, last " + ago(end.time_ms) + ",";
+        state += " because " + history::reason(end.cause, end.detail);
+        std::string remedy(history::remedy(end.cause, end.detail));
+        if (is_mended(end.cause)) {
+            remedy = "that is no longer so, and it only has to connect again";
+        } else if (const history::Event* root = root_of(end)) {
+            state += ", and before that because " + history::reason(root->cause, root->detail);
+            remedy = history::remedy(root->cause, root->detail);
+        }
+        if (end.time_ms < std::max(known_.forgotten_ms, known_.started_ms)) {
+            remedy += " (later events may be forgotten)";
+        }
+        return say(history::name(end.cause), state, remedy);
+    }
+
+    [[nodiscard]] Explanation without_end() const {
+        const std::string_view remedy =
+            "check its power, its network and the address that it dials, and look for its own "
+            "address in `causeway client refused`";
+        const std::string since =
+            known_.forgotten_ms > known_.started_ms
+                ? "in the last " + time_between(known_.forgotten_ms, known_.now_ms) +
+                      ", which is all that limits.history_events_max keeps"
+                : "since node " + known_.youngest_node + " started " + ago(known_.started_ms);
+        if (last_ != nullptr) {
+            return say("away",
+                       "connected " + ago(last_->time_ms) +
+                           ", and the end of that connection is forgotten",
+                       remedy);
+        }
+        if (known_.session.exists) {
+            const std::uint64_t waiting = known_.session.inbox_messages;
+            return say("away",
+                       "has a session with " + std::to_string(waiting) +
+                           (waiting == 1 ? " message" : " messages") +
+                           " waiting, but has not been seen " + since,
+                       remedy);
+        }
+        if (!known_.session.known) {
+            return say(
+                "unknown",
+                "has not been seen " + since + ", and the set of its session does not answer",
+                "check `causeway cluster status`");
+        }
+        if (known_.device.status == Status::kFound) {
+            return say(
+                "never_seen",
+                "is a registered device, but has not been seen under this client id " + since,
+                remedy);
+        }
+        return say("never_seen", "has no session and has not been seen " + since,
+                   "check the id and the address that it dials, and look for its own address in "
+                   "`causeway client refused`");
+    }
+
+    const Evidence& known_;
+    std::string device_;
+    const history::Event* last_;
+};
+
+}  // namespace
+
+std::string device_in_question(const Evidence& evidence) {
+    const std::string_view id = evidence.client_id;
+    const std::string_view two_levels = id.substr(0, id.find('/', id.find('/') + 1));
+    const std::string named = evidence.events.empty() ? "" : evidence.events.front().name;
+    for (const std::string& key : {auth::device_key_of(two_levels), auth::device_key_of(named)}) {
+        if (evidence.catalogue != nullptr && auth::is_device_client_id(*evidence.catalogue, key)) {
+            return key;
+        }
+    }
+    return {};
+}
+
+Explanation explain(const Evidence& evidence) { return Inquiry(evidence).result(); }
+
+}  // namespace causeway::sessions

@@ -1,0 +1,52 @@
+// Why a client is connected or not, in one sentence with the remedy. Pure.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "gateway/admin/sessions/events.h"
+#include "gateway/clients/auth/registry.h"
+
+namespace causeway::sessions {
+
+struct SessionFacts {
+    bool known = false;  // its set has answered
+    bool exists = false;
+    bool connected = false;
+    std::uint64_t inbox_messages = 0;
+};
+
+struct Evidence {
+    struct Live {
+        std::string node;
+        std::string address;
+        std::uint64_t since_ms = 0;
+        std::uint64_t denied_publishes = 0;
+    };
+
+    std::string client_id;
+    std::uint64_t now_ms = 0;
+    std::optional<Live> live;
+    Events events;  // as story_of() gives them
+    SessionFacts session;
+    std::shared_ptr<const auth::Catalogue> catalogue;  // null: not known
+    auth::DeviceLookup device;                         // of device_in_question()
+    std::vector<std::string> missing_nodes;
+    std::uint64_t forgotten_ms = 0;  // events up to then may have been pushed out
+    std::string youngest_node;       // that started last
+    std::uint64_t started_ms = 0;    // and when
+};
+
+struct Explanation {
+    std::string cause;
+    std::string sentence;
+};
+
+// The key of the device of a known product that the client id or its last event names; else empty.
+[[nodiscard]] std::string device_in_question(const Evidence& evidence);
+[[nodiscard]] Explanation explain(const Evidence& evidence);
+
+}  // namespace causeway::sessions

@@ -1,0 +1,89 @@
+// Every reason for which a connection is refused or ends, and its words for an operator. The client
+// itself is told less. Pure; any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace causeway::auth {
+enum class Denial : std::uint8_t;
+}
+
+namespace causeway::history {
+
+// Only the names leave the process, so the numbers may change.
+enum class Cause : std::uint8_t {
+    kUnknown,
+    // Those of auth::Denial, in its order.
+    kNoCredentials,
+    kMethod,
+    kBadCredentials,
+    kExpired,
+    kUnknownDevice,
+    kDisabled,
+    kSchemeNotAllowed,
+    kClientId,
+    kNotBound,
+    kBanned,
+    kStruckOut,
+    kFlapping,
+    kProductFull,
+    kDeviceFull,
+    kBusy,
+    kUnavailable,
+    // Before a CONNECT.
+    kNodeFull,
+    kAddressRate,
+    kProxyHeader,
+    kTls,
+    kPsk,
+    kWebsocket,
+    kNotMqtt,
+    kNoConnect,
+    kGaveUp,
+    // At a CONNECT.
+    kVersion,
+    kEmptyId,
+    kClientRate,
+    kCrowd,
+    kWillDenied,
+    kSessionsFull,
+    // Mostly of a client that was connected.
+    kNoLeader,
+    kDisconnect,
+    kClosed,
+    kBroken,
+    kKeepAlive,
+    kPacketTimeout,
+    kTakenOver,
+    kProtocolError,
+    kPacketTooLarge,
+    kTakesTooLittle,
+    kReceiveMaximum,
+    kTopicLimit,
+    kPublishDenied,
+    kNotStored,
+    kNotReading,
+    kNotAcknowledging,
+    kDistrusted,
+    kCredentialsChanged,
+    kPermissionsChanged,
+    kKicked,
+    kStopping,
+};
+inline constexpr std::size_t kCauses = static_cast<std::size_t>(Cause::kStopping) + 1;
+
+[[nodiscard]] constexpr Cause cause_of(auth::Denial denial) { return static_cast<Cause>(denial); }
+
+// As the API has it: "keep_alive".
+[[nodiscard]] std::string_view name(Cause cause);
+// kUnknown: there is no such name.
+[[nodiscard]] Cause cause_named(std::string_view word);
+
+// Clauses without a full stop. `detail` is what was noted beside the cause, and may be hostile.
+[[nodiscard]] std::string reason(Cause cause, std::string_view detail);
+[[nodiscard]] std::string_view remedy(Cause cause, std::string_view detail);
+
+}  // namespace causeway::history

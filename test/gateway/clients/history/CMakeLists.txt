@@ -1,0 +1,1 @@
+causeway_test(gateway_history_test SOURCES history_test.cc why_test.cc DEPS gateway_history gateway_sessions)
