@@ -20,6 +20,24 @@ bool takes_space(CommandKind kind, ByteReader in) {
            kind == CommandKind::kRecordPut;
 }
 
+constexpr std::string_view kDiskLow = "the leader's disk is nearly full";
+
+std::vector<trace::Mark> marks_of(CommandKind kind, ByteReader in) {
+    std::vector<trace::Mark> marks;
+    if (kind == CommandKind::kQueue) {
+        replica::add_marks_of_sends(in.rest(), marks);
+    } else if (Publish publish;
+               kind == CommandKind::kPublish && decode(in, publish) && is_marked(publish.body)) {
+        marks.push_back(trace::read_mark(publish.body));
+    }
+    return marks;
+}
+
+// A traced message is also told of the rules that are disabled.
+bool is_for_rules(const Router& router, const Publish& publish) {
+    return router.interested(publish.topic) || is_marked(publish.body);
+}
+
 }  // namespace
 
 // --- streams -----------------------------------------------------------------------------------
@@ -142,6 +160,9 @@ void SetReplica::take_command(std::string_view command, StreamId stream) {
     const bool publish = header.kind == CommandKind::kPublish;
     if (view_.disk_low && takes_space(header.kind, in)) {
         ++counters_.refused_disk;
+        for (const trace::Mark& mark : marks_of(header.kind, in)) {
+            replica_.steps().refused(mark, kDiskLow);
+        }
         Refused refused{ResultCode::kQuotaExceeded};
         Publish fields;
         if (publish && decode(in, fields)) {
@@ -158,17 +179,23 @@ void SetReplica::take_command(std::string_view command, StreamId stream) {
     std::string& entry = replica_.open_entry(now());
     if (!publish) {
         append_frame(command, entry);
+        for (const trace::Mark& mark : marks_of(header.kind, in)) {
+            replica_.steps().add(mark);
+        }
         return;
     }
     ++counters_.publishes;
     Publish fields;
     outputs_.clear();
     std::uint64_t version = 0;
-    if (decode(in, fields) && view_.router.interested(fields.topic)) {
+    if (decode(in, fields) && is_for_rules(view_.router, fields)) {
         version = view_.router.route(fields, now(), outputs_);
     }
     frame_in_place(
         entry, [&](std::string& out) { append_routed_publish(command, outputs_, version, out); });
+    if (const auto mark = trace::mark_in(fields.body)) {
+        replica_.steps().add(*mark);
+    }
 }
 
 // Those that a client sent before `next`, or all: what they retain must not undo what comes behind.
@@ -199,13 +226,17 @@ void SetReplica::route_unlogged(std::string_view command) {
         return;
     }
     outputs_.clear();
-    if (view_.router.interested(publish.topic)) {
+    if (is_for_rules(view_.router, publish)) {
         publish.rule_version = view_.router.route(publish, now(), outputs_);
     }
     if (outputs_.empty() && !publish.retain) {
         return;
     }
+    const auto mark = trace::mark_in(publish.body);
     if (view_.disk_low) {
+        if (mark) {
+            replica_.steps().refused(*mark, kDiskLow);
+        }
         ++counters_.refused_disk;
         return;
     }
@@ -216,6 +247,9 @@ void SetReplica::route_unlogged(std::string_view command) {
     publish.peer_host = {};
     frame_in_place(replica_.open_entry(now()),
                    [&](std::string& out) { encode(CommandHeader{}, publish, out); });
+    if (mark) {
+        replica_.steps().add(*mark);
+    }
 }
 
 // --- the leader's own --------------------------------------------------------------------------

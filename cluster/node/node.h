@@ -25,6 +25,7 @@
 #include "core/message/outbox.h"
 #include "core/message/router.h"
 #include "core/message/submitter.h"
+#include "core/message/trace.h"
 #include "core/state/machine.h"
 #include "core/store/store.h"
 #include "core/wal/disk.h"
@@ -91,6 +92,7 @@ struct NodeOptions {
     std::uint64_t kept_entries = 20'000;
     // What the log's files are kept on; null: the real disk. For crash tests.
     wal::Disk* disk = nullptr;
+    trace::Recorder* recorder = nullptr;  // outlives the node; null: no steps are recorded
 };
 
 // A disk failed or lies: nothing can be trusted any more. Called on any thread; must end the

@@ -340,12 +340,15 @@ replica::ReplicaOptions Node::Runtime::replica_options(GroupId group) const {
 
 void Node::Runtime::add_set(GroupId set, const raft::Start& start, Held& held,
                             std::unique_ptr<state::Machine> machine) {
-    core_->add_set(replica_options(set), start, *held.reader, *machine);
+    replica::ReplicaOptions options = replica_options(set);
+    options.recorder = options_.recorder;
+    core_->add_set(options, start, *held.reader, *machine);
     replica::RingLimits ring;
     // Nobody attaches again where there is no other node to go to.
     ring.bytes_max = has_links() ? ring.bytes_max : 0;
-    apply_thread_.adopt(set,
-                        std::make_unique<replica::SetState>(set, std::move(machine), *this, ring));
+    auto applied = std::make_unique<replica::SetState>(set, std::move(machine), *this, ring);
+    applied->record_steps(options_.recorder, held.reader->last_index());
+    apply_thread_.adopt(set, std::move(applied));
 }
 
 void Node::Runtime::run() {

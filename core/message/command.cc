@@ -7,6 +7,7 @@
 #include "core/base/flat_reader.h"
 #include "core/base/flat_writer.h"
 #include "core/base/hash.h"
+#include "core/message/body.h"
 #include "core/message/command_fields.h"
 
 namespace causeway {
@@ -227,7 +228,7 @@ PublishMark mark_of(const Publish& publish) {
         return {};
     }
     return {packet_of(publish), flow_of(publish),
-            hash64(publish.body, hash64(publish.topic) + publish.qos), publish.resent};
+            hash64(unmarked(publish.body), hash64(publish.topic) + publish.qos), publish.resent};
 }
 
 std::uint64_t number_of(std::string_view command) {

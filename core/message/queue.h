@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "core/message/body.h"
 
 namespace causeway::mq {
 
@@ -124,7 +125,8 @@ struct Message {
 
     // What it counts against Settings::bytes_max.
     [[nodiscard]] std::uint64_t bytes() const {
-        return topic.size() + body.size() + key.size() + tags.size() + attributes.size() + 32;
+        return topic.size() + unmarked(body).size() + key.size() + tags.size() + attributes.size() +
+               32;
     }
 };
 

@@ -29,4 +29,15 @@ inline bool next_attribute(ByteReader& in, Attribute& out) {
     return !in.failed();
 }
 
+// Its value; empty: there is none.
+inline std::string_view attribute_of(std::string_view attributes, std::string_view name) {
+    Attribute one;
+    for (ByteReader in(attributes); !in.at_end() && next_attribute(in, one);) {
+        if (one.name == name) {
+            return one.value;
+        }
+    }
+    return {};
+}
+
 }  // namespace causeway::mq

@@ -23,7 +23,7 @@ struct Mark {
     friend bool operator==(const Mark&, const Mark&) = default;
 };
 
-// Precondition: is_marked(body).
+// Precondition: it begins with a mark.
 [[nodiscard]] Mark read_mark(std::string_view body);
 // This is all that a message pays if it is not traced.
 [[nodiscard]] inline std::optional<Mark> mark_in(std::string_view body) {
@@ -88,9 +88,9 @@ enum class Outcome : std::uint8_t { kOk, kSkipped, kFailed };
 
 // Texts of a step are cut to this.
 inline constexpr std::size_t kStepTextBytesMax = 256;
-// For so many subscribers of a message an entry, or a gateway loop, records steps. One step without
-// a subject stands for the rest.
-inline constexpr std::uint32_t kSubscribersTracedMax = 100;
+// So many steps of one message, kind and outcome are recorded by one replica or loop. One more,
+// kSkipped and without a subject, stands for the rest.
+inline constexpr std::uint32_t kStepsOfKindMax = 100;
 
 struct Step {
     Mark mark;
@@ -109,6 +109,7 @@ struct Step {
     std::uint32_t payload_bytes = 0;
     std::uint8_t qos = 0;   // of kDelivered too
     bool replayed = false;  // made again from the log after a restart: its time means nothing
+    bool follower = false;  // of apply, by a replica that did not lead then
 };
 
 // Of one copy of a message: whose it is.

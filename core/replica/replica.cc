@@ -65,9 +65,14 @@ void Replica::step(raft::Message message) {
     raft_.step(std::move(message));
 }
 
+void Replica::close_entry() {
+    steps_.close(entry_);
+    closed_.push_back(SharedBytes::take(std::exchange(entry_, {})));
+}
+
 std::string& Replica::open_entry(SetMs now) {
     if (entry_.size() >= options_.entry_bytes_max) {
-        closed_.push_back(SharedBytes::take(std::exchange(entry_, {})));
+        close_entry();
     }
     if (entry_.empty()) {
         begin_entry(now, entry_);
@@ -99,7 +104,7 @@ void Replica::propose_waiting() {
         return;
     }
     if (!entry_.empty()) {
-        closed_.push_back(SharedBytes::take(std::exchange(entry_, {})));
+        close_entry();
     }
     std::size_t proposed = 0;
     while (proposed < closed_.size()) {
@@ -109,6 +114,7 @@ void Replica::propose_waiting() {
             CW_CHECK(index.error() != raft::ProposeError::kTooLarge);
             break;  // the window is full: again when something was applied
         }
+        steps_.proposed(*index, closed_[proposed].view());
         ++proposed;
     }
     closed_.erase(closed_.begin(), closed_.begin() + static_cast<std::ptrdiff_t>(proposed));
@@ -138,6 +144,7 @@ void Replica::perform_ready() {
         }
         batch.entries.reserve(ready_.entries_to_append.size());
         for (raft::Entry& entry : ready_.entries_to_append) {
+            steps_.appending(ready_.append_seq, entry);
             batch.entries.push_back(wal::Entry{entry.index, entry.term,
                                                static_cast<std::uint8_t>(entry.kind),
                                                std::move(entry.payload)});
@@ -176,6 +183,7 @@ void Replica::on_installed() {
 
 void Replica::on_append_done(std::uint64_t seq) {
     durable_seq_ = std::max(durable_seq_, seq);
+    steps_.durable(seq);
     raft_.on_append_done(seq);
     release_messages();
 }
@@ -210,6 +218,7 @@ void Replica::update_role() {
         // What was not proposed is sent again by its streams to the next leader.
         serving_ = false;
         entry_.clear();
+        steps_.abandon();
         closed_.clear();
         stamp_base_ = 0;
         ports_.on_role(options_.group, false);

@@ -21,6 +21,7 @@
 #include "core/base/time.h"
 #include "core/raft/log_reader.h"
 #include "core/raft/raft.h"
+#include "core/replica/entry_steps.h"
 #include "core/wal/types.h"
 
 namespace causeway::replica {
@@ -62,6 +63,7 @@ struct ReplicaOptions {
     // Where the log ended that this node erased when the replica was moved away. What it
     // acknowledged then still binds it: it votes for no shorter log, not even for its own.
     LogEnd erased{};
+    trace::Recorder* recorder = nullptr;  // of a set; null: no steps are recorded
 };
 
 class Replica {
@@ -89,6 +91,7 @@ public:
     // is the first of an entry. Ask again for each command: a full entry is closed. Precondition:
     // serving().
     std::string& open_entry(SetMs now);
+    EntrySteps& steps() { return steps_; }
 
     // Effect: proposes what waits if the window allows, then performs what raft asks for. Call once
     // at the end of each loop turn in which anything happened.
@@ -175,6 +178,7 @@ private:
     };
     void append(std::uint64_t seq, wal::Batch batch);
     [[nodiscard]] bool lacks_erased() const;
+    void close_entry();
     void propose_waiting();
     void perform_ready();
     void release_messages();
@@ -187,6 +191,7 @@ private:
     raft::Ready ready_;
     std::string entry_;                // being filled
     std::vector<SharedBytes> closed_;  // full ones, oldest first
+    EntrySteps steps_{options_.recorder, options_.group};
     Index applied_;
     SetMs set_time_ = 0;
     MonoMs observed_at_ = 0;

@@ -1,5 +1,6 @@
 #include "core/replica/set_state.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace causeway::replica {
@@ -82,7 +83,26 @@ void SetState::apply(const raft::Entry& entry) {
     const bool command = entry.kind == raft::EntryKind::kCommand;
     machine_->apply(entry.index, command ? entry.payload : SharedBytes{}, outputs_);
     touched_ = true;
+    hand_out_steps(entry.index);
     publish(entry.index, entry.payload.view());
+}
+
+void SetState::hand_out_steps(Index index) {
+    std::vector<trace::Step>& steps = outputs_.steps.all();
+    if (steps.empty()) {
+        return;
+    }
+    // The outcome of a command is known last, but is the cause of the rest.
+    std::stable_partition(steps.begin(), steps.end(), [](const trace::Step& step) {
+        return step.kind == trace::StepKind::kApplied;
+    });
+    for (trace::Step& step : steps) {
+        step.set = group_.value();
+        step.index = index.value();
+        step.replayed = index != Index{} && index <= replayed_;
+        step.follower = !serving_;
+    }
+    outputs_.steps.give_to(recorder_);
 }
 
 // Hands out and keeps what one entry gave.
@@ -229,6 +249,7 @@ std::size_t SetState::publish_unlogged(std::string_view command, const Unlogged&
 }
 
 void SetState::hand_out_unlogged() {
+    hand_out_steps(Index{});
     for (StreamOutputs& stream : outputs_.streams) {
         const auto route = routes_.find(stream.stream);
         if (route != routes_.end() && !stream.empty()) {

@@ -169,6 +169,13 @@ public:
     SetState(GroupId group, std::unique_ptr<state::Machine> machine, SetSink& sink,
              const RingLimits& limits, std::size_t unlogged_slice = kUnloggedSlice);
 
+    // Effect: the steps of traced messages go there. The log ended at `replayed` when the node
+    // started.
+    void record_steps(trace::Recorder* recorder, Index replayed) {
+        recorder_ = recorder;
+        replayed_ = replayed;
+    }
+
     void take(Work& work);
     // Effect: the same, but stops before an entry when the sink says that entries wait. False: it
     // has, and `work` holds the rest.
@@ -217,6 +224,7 @@ private:
     void drop_unlogged();
     void end_first_unlogged();
     void hand_out_unlogged();
+    void hand_out_steps(Index index);
     void report();
     void publish(Index index, std::string_view entry);
     void keep(Index index, std::size_t bytes, const std::shared_ptr<const StreamOutputs>& outputs);
@@ -228,6 +236,8 @@ private:
     SetSink& sink_;
     RingLimits limits_;
     state::Outputs outputs_;
+    trace::Recorder* recorder_ = nullptr;
+    Index replayed_;
     Applied news_;
     std::deque<Unlogged> unlogged_;
     std::size_t unlogged_slice_;

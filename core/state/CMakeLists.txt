@@ -6,7 +6,8 @@ causeway_library(core_state
           work.cc refused_publishes.cc
           queue/blocks.cc queue/consuming.cc queue/definitions.cc queue/jobs.cc queue/lanes.cc
           queue/messages.cc queue/model.cc queue/parts.cc queue/reads.cc queue/recollections.cc
-          queue/sending.cc queue/service.cc queue/topics.cc queue/transactions.cc queue/trash.cc
+          queue/sending.cc queue/service.cc queue/topics.cc queue/transactions.cc queue/trash.cc steps.cc
+          queue/steps.cc
   HEADERS chunk_fields.h context.h drop_notices.h due.h events.h exchange.h fanout.h fences.h former_owners.h
           groups.h inbox.h inbox_store.h incoming.h interests.h item.h kv.h late_answers.h layout.h losses.h
           machine.h outgoing.h peers.h publish.h queues.h recipient.h records.h retained.h row_fields.h rows.h
@@ -15,6 +16,7 @@ causeway_library(core_state
           queue/blocks.h queue/consuming.h queue/definitions.h queue/jobs.h queue/lanes.h
           queue/messages.h queue/model.h queue/parts.h queue/reads.h queue/recollections.h
           queue/sending.h queue/service.h queue/topics.h queue/transactions.h queue/trash.h queue/fields.h
+          steps.h queue/steps.h
   DEPS core_base core_message absl::btree absl::flat_hash_map absl::inlined_vector absl::function_ref)
 # One compilation, so that calls between the parts on the way of a message can be inlined.
 set_target_properties(core_state PROPERTIES UNITY_BUILD_BATCH_SIZE 0)

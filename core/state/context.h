@@ -13,6 +13,7 @@
 #include "core/base/bytes.h"
 #include "core/message/command.h"
 #include "core/message/output.h"
+#include "core/message/trace_notes.h"
 #include "core/state/kv.h"
 #include "core/state/layout.h"
 #include "core/state/losses.h"
@@ -121,6 +122,7 @@ struct Outputs {
     InboxLosses inbox_losses;
     std::vector<LiveStream> opened;
     std::vector<StreamId> closed;  // declared dead
+    trace::Notes steps;
 
     StreamOutputs& stream(StreamId id) {
         for (StreamOutputs& stream : streams) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/state/steps.h"
+
 namespace causeway::state {
 namespace {
 
@@ -55,9 +57,11 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
     }
     if (item.expires_at != 0 && item.expires_at <= context_.now()) {
         ++counters.peer_expired;
+        steps::note(context_, item.body, steps::Kind::kExpired, {}, "on the way between two sets");
         return;
     }
     ++counters.peer_done;
+    steps::arrived(context_, item.body, from);
     Outgoing message;
     message.topic = item.topic;
     message.body = item.body;

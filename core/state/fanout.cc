@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/state/steps.h"
+
 namespace causeway::state {
 namespace {
 
@@ -106,6 +108,9 @@ std::size_t Fanout::deliver_here(const Outgoing& message) {
 Fanout::Elsewhere Fanout::deliver_unlogged(const Outgoing& message) {
     collect(message, ToGroups::kUnlogged);
     deliver_collected(message, true);
+    if (recipients_.empty() && sets_.empty() && chosen_.empty()) {
+        steps::unwanted(context_, message.body);
+    }
     Elsewhere elsewhere;
     elsewhere.sets = sets_;
     for (const Sharing::Chosen& chosen : chosen_) {

@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "core/state/steps.h"
+
 namespace causeway::state {
 namespace {
 
@@ -128,6 +130,8 @@ void Inboxes::deliver_retained_from_peer(std::uint64_t session_id, std::string_v
 
 void Inboxes::push_direct(Session& session, const Outgoing& message, const Recipient& to) {
     if (!session.attached || !streams_.alive(session.stream)) {
+        steps::dropped(context_, message.body, steps::subscriber(session.client_id),
+                       "not connected, and this message is not kept for it");
         return;
     }
     Delivery& delivery =
@@ -172,11 +176,15 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
     ++context_.counters().inbox_made;
     if (!make_room(session, bytes, item.from_event)) {
         events_.copy(EventKind::kMessageDropped, session, item, message_of(message), kInboxFull);
+        steps::dropped(context_, message.body, steps::subscriber(session.client_id),
+                       "its inbox is full");
         notices_.count(session, 1);
         items_.release_body(body_id);
         return;
     }
     const std::uint64_t n = store_.append(session, record, bytes);
+    steps::note(context_, message.body, steps::Kind::kStored, steps::subscriber(session.client_id),
+                to.group);
     if (inbox.cursor + 1 != n || !window_open(session)) {
         return;
     }
@@ -212,6 +220,7 @@ bool Inboxes::make_room(Session& session, std::uint64_t bytes, bool for_event) {
         std::uint64_t n;
         std::uint64_t body_id;
         std::uint64_t bytes;
+        bool traced;
     };
     const std::size_t evicted_max =
         context_.since(1) ? kEvictedMax : std::numeric_limits<std::size_t>::max();
@@ -227,7 +236,8 @@ bool Inboxes::make_room(Session& session, std::uint64_t bytes, bool for_event) {
     store_.scan(session, inbox.cursor, [&](std::uint64_t n, std::string_view record) {
         Item item;
         if (decode(record, item) && !item.received) {
-            oldest.push_back(Oldest{n, item.body_id, held_bytes(item, record)});
+            oldest.push_back(
+                Oldest{n, item.body_id, held_bytes(item, record), steps::is_traced(item)});
             freed += oldest.back().bytes;
         }
         return !fits() && oldest.size() < evicted_max;
@@ -240,6 +250,10 @@ bool Inboxes::make_room(Session& session, std::uint64_t bytes, bool for_event) {
         // Else one event could be the end of a whole inbox, message by message.
         if (!for_event) {
             events_.copy(EventKind::kMessageDropped, session, item.n, kInboxFull);
+        }
+        if (item.traced) {
+            steps::removed(context_, items_, session, item.n,
+                           "its inbox is full, and this was the oldest");
         }
         store_.erase(session, item.n, item.body_id, item.bytes);
         inbox.cursor = item.n;
@@ -367,6 +381,8 @@ void Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view r
     if (!found || expired) {
         if (found) {
             events_.copy(EventKind::kMessageDropped, session, item, message, kExpired);
+            steps::note(context_, message.body, steps::Kind::kExpired,
+                        steps::subscriber(session.client_id), "in its inbox");
         }
         store_.erase(session, n, item.body_id, held_bytes(item, record));
         ++context_.counters().inbox_expired;

@@ -94,6 +94,9 @@ void InboxStore::abandon(Session& session) {
         purge.id = session.id;
         purge.after = before_first(*session.inbox);
         ByteWriter(purge.text).varint(session.inbox->pushed);
+        if (context_.since(kLevelOfInsight)) {
+            purge.text += trace::cut_text(session.client_id);
+        }
         work_.add(std::move(purge));
     }
     if (session.inbox) {

@@ -37,7 +37,8 @@ std::uint64_t Items::put_body(const ItemMessage& message, std::uint32_t referenc
     if (references_.size() >= bodies_max_ && context_.since(1)) {
         return 0;
     }
-    const std::uint64_t id = context_.meta.next_body++;
+    const std::uint64_t id =
+        context_.meta.next_body++ | (is_marked(message.body) ? kTracedBody : 0);
     scratch_.clear();
     encode(message, scratch_);
     context_.kv.put(key_of(Table::kBody, id), scratch_);

@@ -55,7 +55,7 @@ struct Item {
     std::uint32_t receive_count = 0;
 
     [[nodiscard]] std::uint64_t bytes() const {
-        return message.topic.size() + message.body.size() + key.size() + tags.size() +
+        return message.topic.size() + unmarked(message.body).size() + key.size() + tags.size() +
                event.size() + 32;
     }
 };
@@ -67,6 +67,9 @@ bool decode(std::string_view in, Item& out);
 inline std::uint64_t held_bytes(const Item& item, std::string_view record) {
     return record.size() + item.body_bytes;
 }
+
+// In the id of a shared body that has a mark. No other is read to tell what became of it.
+inline constexpr std::uint64_t kTracedBody = std::uint64_t{1} << 62U;
 
 class Items {
 public:

@@ -7,6 +7,7 @@
 #include "core/message/command_parts.h"
 #include "core/state/item.h"
 #include "core/state/machine_parts.h"
+#include "core/state/steps.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
@@ -146,6 +147,10 @@ ResultCode Machine::Parts::publish_in_order(const CommandHeader& header, const P
     }
     if (!for_order) {
         publish_wills();
+    } else if (code == ResultCode::kOk) {
+        steps::repeated(context, publish.body);
+    } else {
+        steps::refused(context, publish.body, "it would be out of order with a refused publish");
     }
     return code;
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/state/rows.h"
+#include "core/state/steps.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
@@ -168,9 +169,11 @@ std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
     const std::uint64_t n = ++peer->tail;
     if (!control(item.kind) && !make_room(*peer, stored.bytes())) {
         ++counters.peer_evicted;
+        steps::evicted_on_the_way(context_, scratch_, set);
         return n;
     }
     items_.put(peer->queue, n, stored);
+    steps::forwarded(context_, item.body, set);
     ++peer->messages;
     peer->bytes += stored.bytes();
     peer->evictable += evictable(scratch_) ? 1 : 0;
@@ -208,6 +211,7 @@ bool Peers::make_room(Peer& peer, std::uint64_t bytes) {
         if (oldest == 0 || !decode(record, item)) {
             return false;  // what may be evicted was applied already and waits to be removed
         }
+        steps::evicted_on_the_way(context_, item.message.body, peer.set);
         remove(peer, oldest, item);
         ++context_.counters().peer_evicted;
     }

@@ -1,15 +1,22 @@
 #include "core/state/publish.h"
 
-#include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "core/state/steps.h"
 
 namespace causeway::state {
 namespace {
 
 QueueKind queue_kind(RouteKind kind) {
     return kind == RouteKind::kSink ? QueueKind::kOutbox : QueueKind::kOperator;
+}
+
+trace::Copy copy_for(const RouteOutput& output) {
+    return output.kind == RouteKind::kSink ? steps::sink(output.target)
+                                           : steps::queue(output.target);
 }
 
 // What a publish and its outputs take, summed up by where it goes.
@@ -50,16 +57,23 @@ public:
         ++need->messages;
         need->bytes += bytes;
     }
-    [[nodiscard]] bool fit(const Queues& queues, const Peers& peers) const {
-        return table_.has_room(retained) &&
-               std::all_of(items_.begin(), items_.end(),
-                           [&](const Need& need) {
-                               return queues.has_room(queue_kind(need.kind), need.target,
-                                                      need.messages, need.bytes);
-                           }) &&
-               std::all_of(peers_.begin(), peers_.end(), [&](const PeerNeed& need) {
-                   return peers.has_room(need.set, need.messages, need.bytes);
-               });
+    // What has no room, in words; nothing: all fits.
+    [[nodiscard]] std::optional<std::string> lack(const Queues& queues, const Peers& peers) const {
+        if (!table_.has_room(retained)) {
+            return "the table of retained messages";
+        }
+        for (const Need& need : items_) {
+            if (!queues.has_room(queue_kind(need.kind), need.target, need.messages, need.bytes)) {
+                return (need.kind == RouteKind::kSink ? "the outbox of the sink " : "the queue ") +
+                       std::string(need.target);
+            }
+        }
+        for (const PeerNeed& need : peers_) {
+            if (!peers.has_room(need.set, need.messages, need.bytes)) {
+                return "the way to set " + std::to_string(need.set.value());
+            }
+        }
+        return std::nullopt;
     }
     RetainedNeed retained;
 
@@ -117,7 +131,11 @@ ResultCode Publisher::check(const Publish& command, const Origin& origin) const 
     if (in.failed()) {
         return ResultCode::kInvalid;
     }
-    return needs.fit(queues_, peers_) ? ResultCode::kOk : ResultCode::kQuotaExceeded;
+    if (const auto full = needs.lack(queues_, peers_)) {
+        steps::refused(context_, command.body, *full + " is full");
+        return ResultCode::kQuotaExceeded;
+    }
+    return ResultCode::kOk;
 }
 
 void Publisher::forward(const Outgoing& message, bool retain_only) {
@@ -133,6 +151,7 @@ void Publisher::keep(const Outgoing& message) {
         retained_.put(message);
     } else {
         ++context_.counters().retained_evicted;
+        steps::dropped(context_, message.body, {}, "not retained: the table is full");
     }
 }
 
@@ -149,6 +168,7 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
             message.qos = output.qos;
             message.retain = output.retain;
             message.from_event = context_.from_event;
+            steps::note(context_, message.body, steps::Kind::kRepublished, {{}, message.topic});
             if (context_.layout.owns(message.topic)) {
                 peer_publish(message, false);
             } else {
@@ -165,6 +185,7 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
             auto& counters = context_.counters();
             ++(kind == QueueKind::kOutbox ? counters.sink_made : counters.queue_made);
             ++(kind == QueueKind::kOutbox ? counters.sink_evicted : counters.queue_evicted);
+            steps::dropped(context_, output.body, copy_for(output), "it is full");
             continue;
         }
         // Only queues know a delay: an outbox is read in order.
@@ -198,10 +219,12 @@ ResultCode Publisher::publish(const Publish& command, StreamId stream) {
         const bool at_home = context_.layout.owns(command.client_id);
         session = at_home ? table_.owner(command.epoch, stream) : nullptr;
         if (at_home ? session == nullptr : !fences_.admit(command.client_id, command.epoch)) {
+            steps::refused(context_, command.body, "its connection has lost the session");
             return ResultCode::kStale;
         }
     }
     if (command.qos == 2 && session != nullptr && Incoming::holds(*session, command.packet_id)) {
+        steps::repeated(context_, command.body);
         return ResultCode::kOk;  // sent again: it was accepted the first time
     }
     const SetMs expires_at =
@@ -216,6 +239,7 @@ ResultCode Publisher::publish(const Publish& command, StreamId stream) {
         incoming_.note(*session, command.packet_id);
     }
     ++context_.counters().publishes;
+    steps::note(context_, command.body, steps::Kind::kApplied);
     Outgoing message;
     message.topic = command.topic;
     message.body = command.body;
@@ -237,6 +261,7 @@ ResultCode Publisher::publish(const Publish& command, StreamId stream) {
     if (fanout_.deliver(message) != 0 || !command.outputs.empty()) {
         return ResultCode::kOk;
     }
+    steps::unwanted(context_, message.body);
     if (context_.wants(EventKind::kMessageDropped)) {
         Event event;
         event.kind = EventKind::kMessageDropped;
@@ -261,6 +286,7 @@ void Publisher::publish_unlogged(const Publish& command, bool from_peer) {
     message.retain = command.retain;
     message.expires_at =
         command.expiry_s == 0 ? 0 : context_.now() + std::uint64_t{command.expiry_s} * 1000;
+    steps::note(context_, command.body, steps::Kind::kApplied, {}, "at QoS 0, without the log");
     if (from_peer) {
         ByteReader filters(command.groups);
         if (filters.at_end()) {
@@ -279,6 +305,9 @@ void Publisher::publish_unlogged(const Publish& command, bool from_peer) {
     const auto name = [&](std::vector<GroupId> sets) {
         UnloggedPeers& named = context_.out->unlogged_peers.emplace_back();
         named.sets = std::move(sets);
+        for (const GroupId set : named.sets) {
+            steps::forwarded(context_, command.body, set);
+        }
         encode(CommandHeader{}, bare, named.frame);
     };
     Fanout::Elsewhere elsewhere = fanout_.deliver_unlogged(message);

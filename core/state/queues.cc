@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/state/rows.h"
+#include "core/state/steps.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
@@ -192,6 +193,8 @@ std::uint64_t Queues::send(Queue& queue, Item item, std::uint32_t delay_s) {
             break;
         case QueueKind::kOutbox:
             ++context_.counters().sink_made;
+            steps::note(context_, item.message.body, steps::Kind::kSinkQueued,
+                        steps::sink(queue.name));
             note_once(context_.out->ready_sinks, queue.name);
             break;
         case QueueKind::kSelf:
@@ -226,7 +229,7 @@ void Queues::emit(const Event& event) {
     causeway::encode(event, encoded);
     Item item;
     item.message.topic = event.topic;
-    item.message.body = event.body;
+    item.message.body = unmarked(event.body);
     item.message.client_id = event.client_id;
     item.event = encoded;
     if (self.messages >= kEventsMax || self.bytes + item.bytes() > kEventBytesMax) {
@@ -234,9 +237,9 @@ void Queues::emit(const Event& event) {
         return;
     }
     const std::uint64_t n = send(self, item, 0);
-    context_.out->self_items.push_back(
-        SelfItem{n, std::string(event.topic), std::string(event.body), std::string(event.client_id),
-                 event.qos, event.retain, std::move(encoded), context_.now()});
+    context_.out->self_items.push_back(SelfItem{
+        n, std::string(event.topic), std::string(item.message.body), std::string(event.client_id),
+        event.qos, event.retain, std::move(encoded), context_.now()});
 }
 
 void Queues::move_to_dead_letter(const Queue& from, std::string_view name, const Item& item,
@@ -266,6 +269,7 @@ void Queues::move_to_dead_letter(const Queue& from, std::string_view name, const
     if (!has_room(QueueKind::kOperator, name, 1, dead.bytes())) {
         ++context_.counters().queue_made;
         ++context_.counters().queue_evicted;
+        steps::dropped(context_, item.message.body, steps::queue(name), "it is full");
         return;
     }
     if (handed_over(context_, QueueKind::kOperator)) {
@@ -410,6 +414,8 @@ ResultCode Queues::outbox_done(const OutboxDone& command) {
     } else {
         ++queue->dead_lettered;
         ++context_.counters().sink_dead_lettered;
+        steps::given_up(context_, item.message.body, steps::sink(queue->name), command.dead_letter,
+                        command.reason);
         move_to_dead_letter(*queue, command.dead_letter, item, command.reason);
     }
     return ResultCode::kOk;

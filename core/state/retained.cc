@@ -7,13 +7,14 @@
 #include "core/message/body.h"
 #include "core/message/topic.h"
 #include "core/state/rows.h"
+#include "core/state/steps.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
 namespace {
 
 std::uint64_t size_of(std::string_view topic, std::string_view body) {
-    return topic.size() + body.size() + 32;
+    return topic.size() + unmarked(body).size() + 32;
 }
 
 bool subscribed(const Session& session, std::string_view filter) {
@@ -130,10 +131,14 @@ bool Retained::erase(std::string_view topic) {
 void Retained::put(const Outgoing& message) {
     erase(message.topic);                            // [MQTT-3.3.1-5]
     if (parse_body(message.body).payload.empty()) {  // [MQTT-3.3.1-6] [MQTT-3.3.1-7]
+        steps::note(context_, message.body, steps::Kind::kRetained, {{}, message.topic}, "cleared");
         return;
     }
+    steps::note(context_, message.body, steps::Kind::kRetained, {{}, message.topic});
     scratch_.clear();
-    encode(RetainedRow{message.body, message.client_id, message.expires_at, message.qos}, scratch_);
+    // Without its mark, or each new subscriber would add to its trace for ever.
+    encode(RetainedRow{unmarked(message.body), message.client_id, message.expires_at, message.qos},
+           scratch_);
     context_.kv.put(key_of(Table::kRetained, message.topic), scratch_);
     ++context_.meta.retained_messages;
     context_.meta.retained_bytes += size_of(message.topic, message.body);

@@ -7,12 +7,14 @@
 #include <vector>
 
 #include "core/message/topic.h"
+#include "core/state/steps.h"
 
 namespace causeway::state {
 namespace {
 
 // Members whose waiting messages a new connection asks for.
 constexpr std::size_t kWakeMax = 64;
+constexpr std::string_view kHandedOver = "handed to another member of the shared subscription";
 
 bool in_group(const Session& session) {
     return std::any_of(session.subscriptions.begin(), session.subscriptions.end(),
@@ -113,6 +115,8 @@ void Sharing::deliver_to_group(std::string_view filter, const Outgoing& message)
         // Its last member left while the message was on its way; the topic's set has heard so
         // before it gets this.
         send_to_group_of(context_.layout.owner(message.topic), filter, message);
+    } else {
+        steps::dropped(context_, message.body, steps::subscriber(filter), "no member is left");
     }
 }
 
@@ -227,6 +231,7 @@ std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool&
             !hand_over(item, message, session)) {
             continue;
         }
+        steps::spared(context_, message.body, steps::subscriber(session->client_id), kHandedOver);
         inboxes_.withdraw(*session, n, item.body_id, held_bytes(item, record));
         ++context_.counters().inbox_handed_over;
     }
@@ -234,13 +239,18 @@ std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool&
 }
 
 std::uint32_t Sharing::purge_slice(WorkItem& work, std::uint32_t budget, bool& more) {
+    ByteReader text(work.text);
+    text.varint();
+    const std::string_view client_id = text.rest();
     return store_.purge_slice(work, budget, more, [&](const Item& item, bool begun) {
         ItemMessage message;
         std::string body;
         // [MQTT-4.8.2-5]
         if (!item.group.empty() && !item.received && !(begun && item.qos == 2) &&
-            items_.message_of(item, body, message)) {
-            hand_over(item, message, nullptr);
+            items_.message_of(item, body, message) && hand_over(item, message, nullptr)) {
+            steps::spared(context_, message.body, steps::subscriber(client_id), kHandedOver);
+        } else {
+            steps::removed(context_, items_, client_id, item, "its session ended");
         }
     });
 }

@@ -18,7 +18,8 @@ struct WorkItem {
         kDetach = 1,  // id: a dead stream; after: the last session id looked at
         kPump,        // id: a session with more to push
         kReplay,  // id: a session; text: a filter; options; after_text: the last topic looked at
-        kPurge,   // id: the inbox of a session that ended; text: varint, the last number pushed
+        kPurge,   // id: the inbox of a session that ended; text: varint, the last number pushed,
+                  // and from level 4 on the client id
         kPeerReplay,  // set; id: a session of it; text: a filter; after_text: as for kReplay
         kTrim,        // set: items of the stream to it that were acknowledged
         kFit,         // after: the last session whose interests were fitted to a new layout

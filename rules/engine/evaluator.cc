@@ -11,6 +11,7 @@
 #include "core/message/topic.h"
 #include "rules/engine/machine.h"
 #include "rules/engine/rule.h"
+#include "rules/engine/witness.h"
 
 namespace causeway::rules {
 namespace {
@@ -140,7 +141,13 @@ void Evaluator::Impl::message(const MessageView& message) {
     matches.erase(std::unique(matches.begin(), matches.end()), matches.end());
     for (const std::uint32_t index : matches) {
         if (context->only_rule == EvalContext::kAllRules || context->only_rule == index) {
+            if (context->witness != nullptr) {
+                context->witness->before(counters[index], *out);
+            }
             rule(index, message);
+            if (context->witness != nullptr) {
+                context->witness->after(index, message, counters[index], *out);
+            }
         }
     }
     if (message.event == nullptr || message.event->kind != EventKind::kRuleFailed) {

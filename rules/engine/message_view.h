@@ -22,6 +22,7 @@ struct UserProperty {
 };
 
 struct Failure;
+class Witness;
 
 // What an event has besides the fields of its message. nullopt is *undefined* in SQL.
 struct EventView {
@@ -86,6 +87,8 @@ struct EvalContext {
 
     // Evaluates this rule alone (by index), as if it were the only one of the set.
     std::uint32_t only_rule = kAllRules;
+
+    Witness* witness = nullptr;  // is told of each rule that runs
 
     static constexpr std::uint32_t kAllRules = std::numeric_limits<std::uint32_t>::max();
     static bool everywhere(std::string_view) { return true; }

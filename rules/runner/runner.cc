@@ -7,6 +7,7 @@
 
 #include "core/base/hash.h"
 #include "core/io/timer.h"
+#include "core/message/trace_notes.h"
 #include "rules/sink/real_path.h"
 
 namespace causeway::rules {
@@ -15,6 +16,19 @@ namespace {
 // A name that no rule set has comes from an outbox of the replicated state; this bounds what a
 // mistake there costs here.
 constexpr std::size_t kSinksMax = 10'000;
+
+void note_attempt(const trace::Mark& mark, std::string_view sink, std::uint32_t attempt,
+                  const DeliveryOutcome& outcome, trace::Notes& steps) {
+    if (outcome.kind == OutcomeKind::kUntried) {
+        return;
+    }
+    const bool delivered = outcome.kind == OutcomeKind::kDelivered;
+    const std::string success =
+        outcome.status == 0 ? "written" : "http " + std::to_string(outcome.status);
+    steps.add(mark, trace::StepKind::kSinkAttempt, {trace::Branch::kSink, sink},
+              "attempt " + std::to_string(attempt) + ": " + (delivered ? success : outcome.reason),
+              delivered ? trace::Outcome::kOk : trace::Outcome::kFailed);
+}
 
 }  // namespace
 
@@ -57,6 +71,7 @@ struct Runner::Impl : std::enable_shared_from_this<Runner::Impl> {
     Outbox& outbox;
     MakeSink make_sink;
     RunnerOptions options;
+    trace::Notes steps;
     bool leading = true;
     Sinks sinks;  // Entries stay: callbacks find theirs by name.
     std::vector<Sinks::value_type*> marked;
@@ -120,12 +135,18 @@ void Runner::Impl::step(const std::string& name, One& one) {
 void Runner::Impl::start(const std::string& name, One& one, StartDelivery what) {
     std::string id =
         std::to_string(options.set.value()) + "/" + name + "/" + std::to_string(what.n);
+    const auto traced = trace::mark_in(what.request.view());
     one.sink->deliver({std::move(id), std::move(what.request)},
-                      [self = weak_from_this(), name, n = what.n](const DeliveryOutcome& outcome) {
+                      [self = weak_from_this(), name, n = what.n, attempt = what.attempt,
+                       traced](const DeliveryOutcome& outcome) {
                           if (const auto impl = self.lock()) {
                               const auto at = impl->sinks.find(name);
                               at->second.dispatcher.ended(n, outcome, impl->loop.now_ms());
                               impl->tell(name, at->second, outcome);
+                              if (traced) {
+                                  note_attempt(*traced, name, attempt, outcome, impl->steps);
+                                  impl->steps.give_to(impl->options.recorder);
+                              }
                               impl->mark(*at);
                           }
                       });

@@ -21,6 +21,7 @@
 #include "core/base/tagged.h"
 #include "core/io/loop.h"
 #include "core/message/outbox.h"
+#include "core/message/trace.h"
 #include "rules/engine/rule_set.h"
 #include "rules/runner/dispatcher.h"
 #include "rules/runner/reach.h"
@@ -48,6 +49,7 @@ struct RunnerOptions {
     std::uint64_t seed = 0;  // of the jitter
     DispatchLimits limits;
     SinkLog* log = nullptr;  // outlives the runner; null: nothing is logged
+    trace::Recorder* recorder = nullptr;  // the same for the attempts of traced messages
 };
 
 // One sink whose configuration cannot be used. If it names what it may not, it is not configured

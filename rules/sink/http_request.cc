@@ -6,6 +6,7 @@
 #include "core/base/encoding.h"
 #include "core/message/body.h"
 #include "core/message/topic.h"
+#include "core/message/trace_context.h"
 
 namespace causeway::rules {
 namespace {
@@ -45,7 +46,8 @@ std::string_view read_text(ByteReader& in) {
 
 }  // namespace
 
-void append_http_request(const HttpRequestView& request, std::string& out) {
+void append_http_request(const HttpRequestView& request, std::string& out,
+                         std::string_view carried) {
     std::string properties;
     if (!request.method.empty()) {
         append_property(kMethod, request.method, properties);
@@ -56,12 +58,12 @@ void append_http_request(const HttpRequestView& request, std::string& out) {
     for (const HttpHeaderView& header : request.headers) {
         append_property(header.name, header.value, properties);
     }
-    append_body(properties, request.body, out);
+    append_body(properties.append(carried), request.body, out);
 }
 
 std::optional<HttpRequestView> parse_http_request(std::string_view bytes) {
-    ByteReader whole(bytes);
-    ByteReader in(whole.string());
+    ByteReader whole(unmarked(bytes));
+    ByteReader in(trace::without_carried(whole.string()));
     if (whole.failed()) {
         return std::nullopt;
     }

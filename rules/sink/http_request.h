@@ -31,7 +31,9 @@ struct HttpRequestView {
 
 // Effect: appends the encoding. What MQTT does not allow in a property is made fit: bytes that are
 // not UTF-8 become '?', a part of more than 65,535 bytes is cut there.
-void append_http_request(const HttpRequestView& request, std::string& out);
+// `carried` is a trace context (core/message/trace_context.h).
+void append_http_request(const HttpRequestView& request, std::string& out,
+                         std::string_view carried = {});
 
 // The views are into `bytes`. nullopt: these bytes are no request.
 [[nodiscard]] std::optional<HttpRequestView> parse_http_request(std::string_view bytes);

@@ -7,6 +7,7 @@
 #include "core/curl/client.h"
 #include "core/io/clock.h"
 #include "core/io/timer.h"
+#include "core/message/trace_context.h"
 #include "rules/sink/http_request.h"
 #include "rules/sink/http_secrets.h"
 #include "rules/sink/http_target.h"
@@ -177,6 +178,8 @@ Result<> HttpSink::Impl::make_request(Transfer& transfer) const {
     std::string ids;
     for (const BatchItem& item : transfer.items) {
         ids.append(ids.empty() ? "" : ",").append(item.delivery.id);
+        // Here and not before, so that it splits no batch. The first that has one counts.
+        trace::add_onward_headers(item.delivery.request.view(), transfer.call.headers);
     }
     transfer.call.headers.emplace_back(kDeliveryHeader, std::move(ids));
     transfer.body = transfer.items[0].body;
@@ -217,6 +220,7 @@ DeliveryOutcome HttpSink::Impl::outcome_of(const Transfer& transfer, curl::Reply
                                   ? classify_status(reply.status, reply.retry_after, options.retry,
                                                     io::SystemClock().wall_ms() / 1000)
                                   : classify_transport(reply.fault, reply.error);
+    outcome.status = reply.status;
     if (outcome.kind != OutcomeKind::kDelivered) {
         reply.body = without_secrets(std::move(reply.body), secrets_in(transfer.call, options));
         outcome.detail =

@@ -35,6 +35,7 @@ struct DeliveryOutcome {
     // For the log, beside the reason, and as short: where it went, what was answered, what to do.
     // Without a secret; may be empty.
     std::string detail{};
+    std::uint32_t status = 0;  // of HTTP; 0: there was none
 };
 inline constexpr std::size_t kReasonBytesMax = 200;
 

@@ -6,6 +6,7 @@
 
 #include "core/base/seeded_bug.h"
 #include "core/message/queue_name.h"
+#include "core/state/queue/steps.h"
 
 namespace causeway::state {
 namespace {
@@ -166,6 +167,7 @@ void Consuming::make_dead_letter(const Place& place, std::string_view reason) {
         event.key = message.key;
         events_.emit(event);
     }
+    steps::given_up(context_, message.body, steps::queue(place.part.name), target, reason);
     if (!target.empty()) {
         sending_.put(target, Stored{message});
     }

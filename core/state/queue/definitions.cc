@@ -97,7 +97,7 @@ std::uint64_t Definitions::purge(Part& part) {
     mq::Counts& counts = part.counts;
     const std::uint64_t purged = counts.messages;
     if (purged + counts.kept != 0) {
-        trash_.add(std::exchange(part.storage, context_.meta.next_id++));
+        trash_.add(std::exchange(part.storage, context_.meta.next_id++), part.name);
     }
     counts.purged += purged;
     context_.counters().queue_evicted += purged;

@@ -6,6 +6,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/seeded_bug.h"
+#include "core/state/queue/steps.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
@@ -50,6 +51,7 @@ std::uint64_t QueueMessages::stage(Part& part, Stored stored) {
     }
     RowCodec<Stored>::write(stored, part.staged);
     ++part.tail;
+    steps::queued(context_, part, stored.message);
     ++part.counts.messages;
     ++part.counts.sent;
     ++context_.counters().queue_made;
@@ -169,6 +171,7 @@ void QueueMessages::lease(const Place& place, SetMs until, std::string_view cons
     mark.first_received_at = earlier(mark.first_received_at, mark.at);
     mark.consumer = consumer;
     ++mark.receive_count;
+    steps::leased(context_, place);
 }
 
 void QueueMessages::note_attempt(const Place& place, mq::Attempt::End end, std::string_view note) {
@@ -183,6 +186,7 @@ void QueueMessages::note_attempt(const Place& place, mq::Attempt::End end, std::
     }
     context_.kv.put(attempts_key(place), row);
     mark.has_attempts = true;
+    steps::released(context_, place, end, note);
 }
 
 void QueueMessages::give_back(const Place& place, SetMs at) {
@@ -201,6 +205,7 @@ void QueueMessages::give_back(const Place& place, SetMs at) {
 }
 
 void QueueMessages::end(const Place& place, End why) {
+    steps::ended(context_, place, why);
     if (place.mark().keyed) {
         Line line = line_of(place);
         leave(place, line);
@@ -249,6 +254,8 @@ void QueueMessages::rewind(const Place& place, std::string_view consumer) {
     counts.bytes += place.stored().bytes();
     ++counts.messages;
     ++counts.rewound;
+    steps::note(context_, place.stored().message.body, steps::Kind::kQueued,
+                steps::queue(place.part.name), "again, by a rewind");
     ++context_.counters().queue_made;
     set(place, Standing::kGone);
     if (!consumer.empty() && !CAUSEWAY_BUG(kRewindForEverybody)) {

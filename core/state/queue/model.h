@@ -54,7 +54,7 @@ struct Part : PartRow {
 // A message as its block has it. It never changes.
 struct Stored {
     mq::Message message;
-    std::uint64_t body_id = 0;  // the body is shared, and not in `message`
+    std::uint64_t body_id = 0;  // the body is shared, and `message` has at most its mark
     std::uint64_t body_bytes = 0;
 
     [[nodiscard]] std::uint64_t bytes() const { return message.bytes() + body_bytes; }

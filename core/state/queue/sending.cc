@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/message/body.h"
+#include "core/state/queue/steps.h"
 
 namespace causeway::state {
 namespace {
@@ -74,12 +75,14 @@ mq::Outcome Sending::put(std::string_view queue, Stored stored) {
     if (forwards(queue, message)) {
         message.uid = message.uid != 0 ? message.uid : messages_.uid_of(0, context_.meta.next_id++);
         tell(context_.layout.owner(queue), {queue, mq::Send{{message}}});
+        steps::forwarded(context_, message.body, context_.layout.owner(queue));
         return {{}, false, 0, message.uid};
     }
     Part& part = parts_.open(queue);
     const std::string_view id = deduplication_id_of(message);
     if (const auto first = ids_.find(part.id, id)) {
         ++part.counts.duplicates;
+        steps::spared(context_, message.body, steps::queue(queue), "its deduplication id is known");
         parts_.mark(part);
         return {{}, true, first->n, first->uid};
     }
@@ -117,6 +120,7 @@ void Sending::send(std::string_view queue, const mq::Send& command, mq::Answer& 
 
 void Sending::take_forwarded(std::string_view queue, const mq::Send& command) {
     for (const mq::Message& message : command.messages) {
+        steps::note(context_, message.body, steps::Kind::kApplied, {}, "at its queue's home");
         put(queue, Stored{message});
     }
     Part& part = parts_.open(queue);

@@ -9,6 +9,7 @@
 #include "core/state/queue/definitions.h"
 #include "core/state/queue/jobs.h"
 #include "core/state/queue/reads.h"
+#include "core/state/queue/steps.h"
 
 namespace causeway::state {
 namespace {
@@ -32,7 +33,7 @@ struct QueueService::Wiring {
     Recollections ids{context, Table::kDeduplication, mq::kDeduplicationMs};
     Recollections decisions{context, Table::kDecision, mq::kDecisionMs};
     Blocks blocks{context, items, parts, lanes};
-    Trash trash{context.kv, blocks};
+    Trash trash{context, blocks};
     QueueMessages messages{context, parts, lanes, blocks};
     Sending sending{context, parts, messages, ids, peers};
     Consuming consuming{context, lanes, blocks, messages, sending, older};
@@ -120,6 +121,7 @@ ResultCode QueueService::Wiring::perform(const mq::Command& command, std::string
         answer = std::visit([&](const auto& action) { return act(command.name, action); },
                             command.action);
     }
+    steps::sent(context, command, answer);
     mq::encode(answer, detail);
     return ResultCode::kOk;
 }

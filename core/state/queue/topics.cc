@@ -135,10 +135,11 @@ mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blam
     }
     message.uid = messages_.uid_of(0, context_.meta.next_id++);
     Stored shared{message};
-    if (here > 1 && message.body.size() >= kSharedBodyBytesMin) {
+    if (here > 1 && unmarked(message.body).size() >= kSharedBodyBytesMin) {
         shared.body_id = blocks_.share_body(message.body, here);
-        shared.body_bytes = message.body.size();
-        shared.message.body = {};
+        // Each copy keeps enough to be known as traced without a read.
+        shared.message.body = message.body.substr(0, is_marked(message.body) ? kMarkBytes + 1 : 0);
+        shared.body_bytes = message.body.size() - shared.message.body.size();
     }
     for (const std::string_view queue : queues) {
         const Stored copy = sending_.forwards(queue, message) ? Stored{message} : shared;

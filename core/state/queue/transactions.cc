@@ -4,6 +4,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/seeded_bug.h"
+#include "core/state/queue/steps.h"
 
 namespace causeway::state {
 namespace {
@@ -47,7 +48,7 @@ mq::Fault Transactions::prepare(std::string_view queue, const mq::Prepare& comma
     }
     TransactionRow row;
     for (const mq::Message& message : command.messages) {
-        row.content = hash64(message.body, hash64(message.key, row.content));
+        row.content = hash64(unmarked(message.body), hash64(message.key, row.content));
     }
     if (const Part* found = parts_.find(queue)) {
         if (const auto decided = decisions_.find(found->id, command.transaction);
@@ -116,6 +117,9 @@ mq::Fault Transactions::decide(Part& part, const mq::Decide& command, mq::Answer
 
 void Transactions::end(Part& part, std::uint64_t number, mq::Decision decision) {
     const mq::Transaction transaction = row_of(part, number).transaction;
+    if (decision == mq::Decision::kRolledBack) {
+        steps::rolled_back(context_, part, number);
+    }
     context_.kv.erase(key_of(Table::kTransaction, part.id, number));
     context_.kv.erase(key_of(Table::kTransactionId, part.id, transaction.id));
     context_.kv.erase_large(key_of(Table::kPrepared, part.id, number), transaction.bytes);

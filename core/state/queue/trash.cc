@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/state/queue/steps.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
@@ -25,7 +26,8 @@ void Trash::load() {
     });
 }
 
-void Trash::add(std::uint64_t owner) {
+void Trash::add(std::uint64_t owner, std::string_view queue) {
+    names_[owner] = queue;
     owners_.try_emplace(owner);
     kv_.put(key_of(Table::kTrash, owner), {});
 }
@@ -35,6 +37,7 @@ void Trash::erase_some(std::int64_t budget) {
         auto& [owner, from] = *owners_.begin();
         if (erase_rows(owner, from, budget)) {
             kv_.erase(key_of(Table::kTrash, owner));
+            names_.erase(owner);
             owners_.erase(owners_.begin());
             budget -= 4 * std::ssize(kOwnedTables);
         } else {
@@ -58,6 +61,7 @@ bool Trash::erase_rows(std::uint64_t owner, std::string& from, std::int64_t& bud
         });
         for (const auto& [key, row] : rows) {
             if (table == Table::kBlock) {
+                steps::purged(context_, names_[owner], key, row);
                 blocks_.erase_row(key, row);
             } else {
                 kv_.erase_large(key, row.size());

@@ -12,11 +12,11 @@ namespace causeway::state {
 
 class Trash {
 public:
-    Trash(Kv& kv, Blocks& blocks) : kv_(kv), blocks_(blocks) {}
+    Trash(Context& context, Blocks& blocks) : context_(context), kv_(context.kv), blocks_(blocks) {}
     void load();
 
     // `owner` is the storage or the id of a part.
-    void add(std::uint64_t owner);
+    void add(std::uint64_t owner, std::string_view queue = {});
     [[nodiscard]] bool empty() const { return owners_.empty(); }
     void erase_some(std::int64_t budget);
 
@@ -24,9 +24,11 @@ private:
     // False: rows are left, from `from` on.
     bool erase_rows(std::uint64_t owner, std::string& from, std::int64_t& budget);
 
+    Context& context_;
     Kv& kv_;
     Blocks& blocks_;
     std::map<std::uint64_t, std::string> owners_;
+    std::map<std::uint64_t, std::string> names_;  // of their queues, for traces; in memory only
 };
 
 }  // namespace causeway::state

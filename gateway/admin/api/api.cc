@@ -55,6 +55,7 @@ Api::Api(io::Loop& loop, const ApiOptions& options, const ApiParts& parts, MoreM
       lists_(std::make_unique<WholeLists>(loop, parts.node, evaluated_)),
       rules_(std::make_unique<RulesApi>(loop, parts.node, evaluated_, *lists_)),
       log_(parts.log),
+      marking_(std::make_unique<Marking>(loop, parts.recorder)),
       guard_(loop, options.access, parts.directory, parts.log),
       documents_(std::make_unique<DocumentsApi>(loop, parts.node, parts.directory, records_)),
       devices_(std::make_unique<DevicesApi>(parts.directory, records_)),
@@ -63,11 +64,11 @@ Api::Api(io::Loop& loop, const ApiOptions& options, const ApiParts& parts, MoreM
 void Api::attach() {
     submitter_ = node_.link(loop_, *this);
     records_.attach(submitter_.get());
-    messages_.attach(submitter_.get());
+    messages_.attach(submitter_.get(), marking_.get());
     queue_client_ =
         std::make_unique<queues::Client>(*submitter_, [this] { return loop_.now_ms(); });
     queues_ = std::make_unique<QueuesApi>(
-        QueuesApi{*queue_client_, *submitter_, guard_, evaluated_.active});
+        QueuesApi{*queue_client_, *submitter_, guard_, evaluated_.active, *marking_});
     hook_ = loop_.at_turn_end([this] { end_turn(); });
     node_.watch_queues(
         loop_, queue_client_->polls.waiters(),
@@ -79,8 +80,9 @@ void Api::attach() {
 }
 
 void Api::start_pushing(const ApiParts& parts) {
-    pusher_ = std::make_unique<push::Pusher>(
-        loop_, *queue_client_, push::JsonWriters{put_message, put_transaction}, parts.warn);
+    pusher_ = std::make_unique<push::Pusher>(loop_, *queue_client_,
+                                             push::JsonWriters{put_message, put_transaction},
+                                             parts.warn, parts.recorder);
     node_.watch_queues(
         loop_, pusher_->waiters(),
         [this, alive = std::weak_ptr<bool>(alive_)](const std::vector<std::string>& queues) {

@@ -74,6 +74,7 @@ struct ApiParts {
     std::function<std::vector<std::string>()> problems = nullptr;
     // Takes lines for the program's log.
     std::function<void(const std::string&)> warn = [](const std::string&) {};
+    trace::Recorder* recorder = nullptr;  // null: nothing is traced
 };
 
 class Api final : public SubmitterEvents {
@@ -123,6 +124,7 @@ private:
     std::unique_ptr<WholeLists> lists_;
     std::unique_ptr<RulesApi> rules_;
     audit::Log* log_;
+    std::unique_ptr<Marking> marking_;
     Guard guard_;
     RecordClient records_;
     std::unique_ptr<DocumentsApi> documents_;

@@ -10,6 +10,7 @@
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
 #include "gateway/admin/api/json_body.h"
+#include "gateway/admin/api/marking.h"
 
 namespace causeway::api {
 namespace {
@@ -48,12 +49,17 @@ void MessagesApi::publish(const io::HttpRequest& request, io::HttpResponder resp
                                 "or base64), retain a boolean"));
         return;
     }
-    if (!access::may_publish(who, name)) {
+    const bool permitted = access::may_publish(who, name);
+    const std::string message = marking_->body_of(request, name, *payload, permitted);
+    const std::optional<trace::Mark> mark = trace::mark_in(message);
+    if (!permitted) {
+        marking_->answered(mark, "HTTP 403", trace::Outcome::kFailed);
         responder.respond(error(403, "the token's topics do not allow this one"));
         return;
     }
     const GroupId set = submitter_->home(name);
     if (!submitter_->available(set)) {
+        marking_->answered(mark, "HTTP 503: the set has no leader", trace::Outcome::kFailed);
         io::HttpResponse busy = error(503, "the set has no leader: try again");
         busy.headers.emplace_back("Retry-After", "1");
         responder.respond(std::move(busy));
@@ -61,7 +67,6 @@ void MessagesApi::publish(const io::HttpRequest& request, io::HttpResponder resp
     }
     Publish command;
     command.topic = name;
-    const std::string message = make_body({}, *payload);
     command.body = message;
     command.qos = 1;
     command.retain = retain.get<bool>();
@@ -69,6 +74,9 @@ void MessagesApi::publish(const io::HttpRequest& request, io::HttpResponder resp
     encode(CommandHeader{}, command, bytes);
     const std::uint64_t ask = next_ask_++;
     pending_.emplace(ask, std::move(responder));
+    if (mark) {
+        traced_.emplace(ask, *mark);
+    }
     const bool first = std::none_of(held_.begin(), held_.end(),
                                     [set](const Held& held) { return held.set == set; });
     if (first && submitter_->has_room(set)) {
@@ -80,7 +88,10 @@ void MessagesApi::publish(const io::HttpRequest& request, io::HttpResponder resp
 }
 
 // Out of the table first: the answer lets the connection's next request in, which is added to it.
-void MessagesApi::conclude(std::uint64_t ask, io::HttpResponse response) {
+void MessagesApi::conclude(std::uint64_t ask, io::HttpResponse response, trace::Outcome outcome) {
+    if (const auto traced = traced_.extract(ask)) {
+        marking_->answered(traced.mapped(), "HTTP " + std::to_string(response.status), outcome);
+    }
     if (auto over = pending_.extract(ask)) {
         over.mapped().respond(std::move(response));
     }
@@ -112,12 +123,15 @@ void MessagesApi::on_room() {
 void MessagesApi::on_result(const CommandTag& tag, ResultCode code) {
     const bool taken = code == ResultCode::kOk || code == ResultCode::kNoSubscribers;
     conclude(tag.token,
-             taken ? ok(Json{{"subscribers", code == ResultCode::kOk}}) : refusal_of(code));
+             taken ? ok(Json{{"subscribers", code == ResultCode::kOk}}) : refusal_of(code),
+             taken ? trace::Outcome::kOk : trace::Outcome::kFailed);
 }
 
 void MessagesApi::on_result_lost(const CommandTag& tag, bool sent) {
-    conclude(tag.token, error(503, sent ? "the outcome is not known: the core was lost"
-                                        : "nothing was done: the set has no leader; try again"));
+    conclude(tag.token,
+             error(503, sent ? "the outcome is not known: the core was lost"
+                             : "nothing was done: the set has no leader; try again"),
+             sent ? trace::Outcome::kSkipped : trace::Outcome::kFailed);
 }
 
 }  // namespace causeway::api

@@ -9,14 +9,20 @@
 
 #include "core/io/http_server.h"
 #include "core/message/submitter.h"
+#include "core/message/trace.h"
 #include "gateway/admin/access/permit.h"
 
 namespace causeway::api {
 
+class Marking;
+
 class MessagesApi {
 public:
-    // Before any request; `submitter` must outlive it.
-    void attach(Submitter* submitter) { submitter_ = submitter; }
+    // Before any request; both must outlive it.
+    void attach(Submitter* submitter, Marking* marking) {
+        submitter_ = submitter;
+        marking_ = marking;
+    }
 
     // Effect: answers POST /v1/publish.
     void publish(const io::HttpRequest& request, io::HttpResponder responder,
@@ -37,12 +43,14 @@ private:
         std::uint64_t ask = 0;
     };
 
-    void conclude(std::uint64_t ask, io::HttpResponse response);
+    void conclude(std::uint64_t ask, io::HttpResponse response, trace::Outcome outcome);
     void give_up(std::uint64_t ask);
 
     Submitter* submitter_ = nullptr;
+    Marking* marking_ = nullptr;
     // Bounded by the server's connections.
     absl::flat_hash_map<std::uint64_t, io::HttpResponder> pending_;
+    absl::flat_hash_map<std::uint64_t, trace::Mark> traced_;  // of those
     std::deque<Held> held_;  // bounded as pending_, and by the bodies that the server takes
     std::uint64_t next_ask_ = 1;
 };

@@ -10,6 +10,7 @@
 #include <absl/strings/numbers.h>
 
 #include "core/message/body.h"
+#include "core/message/trace_context.h"
 #include "gateway/clients/auth/crypto.h"
 #include "gateway/clients/queues/message_parts.h"
 
@@ -208,6 +209,11 @@ void put_message(GroupId set, const mq::Held& held, std::string& out) {
         out.push_back(']');
     }
     put_attributes(message.attributes, out);
+    if (!message.body.starts_with('\0')) {  // it has a mark or properties
+        const trace::Context context = trace::onward_context(message.body);
+        put_unless_empty(R"(,"traceparent":)", context.parent, out);
+        put_unless_empty(R"(,"tracestate":)", context.state, out);
+    }
     if (!message.attempts.empty()) {
         put_attempts(message.attempts, out);
     }

@@ -145,8 +145,8 @@ mq::Query QueueRequest::query_of(mq::Query::Kind kind) const {
 }
 
 void QueueRequest::call(GroupId set, mq::Action action, queues::Calls::Done done) {
-    const std::uint64_t number =
-        client.calls.call(set, {queue, std::move(action)}, std::move(done));
+    const std::uint64_t number = api.marking.call(client.calls, set, {queue, std::move(action)},
+                                                  trace_context_of(http), std::move(done));
     if (responder.gone()) {
         client.calls.withdraw(number);
     }

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "gateway/admin/api/guard.h"
+#include "gateway/admin/api/marking.h"
 #include "gateway/clients/queues/client.h"
 #include "rules/engine/rule_set.h"
 
@@ -24,6 +25,7 @@ struct QueuesApi {
     const Submitter& submitter;
     Guard& guard;
     std::function<std::shared_ptr<const rules::RuleSet>()> active_rules;  // null: none
+    Marking& marking;
 };
 
 }  // namespace causeway::api

@@ -28,8 +28,9 @@ void send(const SqsCallPtr& call, const Definition& queue, bool fifo) {
         return;
     }
     queues::Calls& calls = call->api.client.calls;
-    const std::uint64_t id = calls.call(
-        {call->request.queue, std::move(command)}, [call, fifo](const mq::Answer& answer) {
+    const std::uint64_t id = call->api.marking.call(
+        calls, calls.home(call->request.queue), {call->request.queue, std::move(command)},
+        call->context, [call, fifo](const mq::Answer& answer) {
             if (!call->failed(answer.fault)) {
                 call->answer(sqs::entries_result(call->request, fifo, answer.outcomes));
             }

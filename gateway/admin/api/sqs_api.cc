@@ -143,6 +143,7 @@ void answer_sqs(const QueuesApi& api, io::HttpRequest http, io::HttpResponder re
         return;
     }
     call->who = std::move(*who);
+    call->context = trace_context_of(http);
     call->request = std::move(*request);
     call->site.origin =
         secure || view.header("X-Forwarded-Proto") == "https" ? "https://" : "http://";

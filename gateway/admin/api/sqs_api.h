@@ -42,6 +42,7 @@ struct SqsCall {
     sqs::Site site{};
     sqs::Request request{};
     std::string changed{};  // for the audit log
+    trace::Context context{};
 };
 using SqsCallPtr = std::shared_ptr<SqsCall>;
 

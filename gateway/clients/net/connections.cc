@@ -17,7 +17,9 @@ Connections::Connections(io::Loop& loop, const ShardOptions& options, ShardStatu
       queues_(queues),
       released_(std::move(released)),
       timers_(loop, kTimers, [this](std::uint64_t nonce) { on_timer(nonce); }),
-      random_(options.random) {}
+      random_(options.random) {
+    shared_.effects.marker = trace::Marker(options.recorder, options.random);
+}
 
 void Connections::add(io::StreamPtr stream, std::string host, const transport::Listener& listener) {
     random_ = random_ * 6364136223846793005U + 1442695040888963407U;
@@ -73,6 +75,7 @@ bool Connections::submit(Connection& connection) {
 void Connections::perform(Connection& connection) {
     session::Effects& effects = shared_.effects;
     connection.note_stage();
+    effects.steps.give_to(shared_.options.recorder);
     const bool full = !submit(connection);
     if (connection.open() && !effects.bytes.empty()) {
         connection.send(effects);
@@ -229,6 +232,14 @@ void Connections::hand_out(const Delivery& delivery, const std::vector<Message>&
                            SetMs set_now) {
     Connection* connection = slots_.find(delivery.nonce);
     if (connection == nullptr || !connection->reachable()) {
+        if (delivery.n == 0) {
+            const std::string_view name =
+                connection == nullptr ? std::string_view() : connection->session().client_id();
+            shared_.effects.steps.add(messages[delivery.message].body.view(),
+                                      trace::StepKind::kDropped, {trace::Branch::kSubscriber, name},
+                                      "the connection has ended", trace::Outcome::kFailed);
+            shared_.effects.steps.give_to(shared_.options.recorder);
+        }
         return;
     }
     session::Session& session = connection->session();

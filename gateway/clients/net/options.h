@@ -28,6 +28,7 @@ struct ShardOptions {
     AdmissionOptions admission;
     AuthOptions auth;
     std::uint64_t random = 1;
+    trace::Recorder* recorder = nullptr;  // outlives the gateway; null: nothing is traced
 };
 
 struct GatewayOptions {

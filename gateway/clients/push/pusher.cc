@@ -69,12 +69,16 @@ struct Pusher::Flight {
     mq::Receipt receipt{};
     std::string transaction{};
     std::string body{};
+    std::optional<trace::Mark> mark{};
+    std::uint32_t attempt = 0;
 };
 
-Pusher::Pusher(io::Loop& loop, queues::Client& client, JsonWriters json, FailureLog::Write log)
+Pusher::Pusher(io::Loop& loop, queues::Client& client, JsonWriters json, FailureLog::Write log,
+               trace::Recorder* recorder)
     : calls_(client.calls),
       json_(json),
       log_(std::move(log)),
+      recorder_(recorder),
       http_(loop, endpoint_options(), pools_.size() * kPoolRequestsMax) {
     for (const GroupId set : calls_.sets()) {
         lookouts_.try_emplace(set, calls_, set,
@@ -219,8 +223,11 @@ void Pusher::take(const ErrandPtr& errand, Pool& pool) {
 void Pusher::on_taken(const ErrandPtr& errand, Pool& pool, GroupId set, const mq::Answer& answer) {
     const Addressee to{errand->queue, errand->endpoint, json_, io::SystemClock().wall_ms() / 1000};
     for (const mq::Held& held : mq::messages_of(answer.messages)) {
-        start(std::make_shared<Flight>(Flight{errand, pool, set, {held.n, held.lease, {}, 0, {}}}),
-              delivery(to, set, held));
+        const auto flight =
+            std::make_shared<Flight>(Flight{errand, pool, set, {held.n, held.lease, {}, 0, {}}});
+        flight->mark = trace::mark_in(held.message.body);
+        flight->attempt = held.receive_count;
+        start(flight, delivery(to, set, held));
     }
     for (const mq::Transaction& transaction : answer.transactions) {
         start(std::make_shared<Flight>(Flight{errand, pool, set, {}, transaction.id}),
@@ -260,6 +267,14 @@ void Pusher::start(const FlightPtr& flight, Request request) {
 
 void Pusher::on_reply(const FlightPtr& flight, const curl::Reply& reply) {
     std::string failure = failure_of(reply);
+    if (flight->mark) {
+        const std::string said = failure.empty() ? "HTTP " + std::to_string(reply.status) : failure;
+        steps_.add(*flight->mark, trace::StepKind::kSinkAttempt,
+                   {trace::Branch::kQueue, flight->errand->queue},
+                   "attempt " + std::to_string(flight->attempt) + ": " + said,
+                   failure.empty() ? trace::Outcome::kOk : trace::Outcome::kFailed);
+        steps_.give_to(recorder_);
+    }
     if (!flight->errand->checks) {
         ++(failure.empty() ? status_.delivered : status_.failed);
         mq::Receipt receipt = flight->receipt;

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "core/curl/client.h"
+#include "core/message/trace_notes.h"
 #include "gateway/clients/push/failure_log.h"
 #include "gateway/clients/push/lookout.h"
 #include "gateway/clients/push/request.h"
@@ -25,7 +26,8 @@ namespace causeway::push {
 class Pusher {
 public:
     // It must live while `client` has events.
-    Pusher(io::Loop& loop, queues::Client& client, JsonWriters json, FailureLog::Write log);
+    Pusher(io::Loop& loop, queues::Client& client, JsonWriters json, FailureLog::Write log,
+           trace::Recorder* recorder = nullptr);
     Pusher(const Pusher&) = delete;
     Pusher& operator=(const Pusher&) = delete;
 
@@ -70,6 +72,8 @@ private:
     queues::Calls& calls_;
     JsonWriters json_;
     FailureLog log_;
+    trace::Recorder* recorder_;
+    trace::Notes steps_;
     Status status_;
     std::map<GroupId, Lookout> lookouts_;
     std::map<std::string, std::uint64_t> revisions_;  // of the queues that have errands

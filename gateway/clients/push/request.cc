@@ -9,6 +9,7 @@
 #include "core/curl/url.h"
 #include "core/io/http_message.h"
 #include "core/message/body.h"
+#include "core/message/trace_context.h"
 #include "gateway/clients/auth/crypto.h"
 #include "gateway/clients/queues/message_parts.h"
 
@@ -94,13 +95,16 @@ Request delivery(const Addressee& to, GroupId set, mq::Held held) {
         held.lease = 0;  // the receipt stays with the hub
         std::string body = envelope(to.queue, "message");
         to.json.message(set, held, body);
-        return addressed(to, id, "application/json", std::move(body) + "}");
+        Request request = addressed(to, id, "application/json", std::move(body) + "}");
+        trace::add_onward_headers(held.message.body, request.call.headers);
+        return request;
     }
     Request request = addressed(to, id, "application/octet-stream",
                                 std::string(parse_body(held.message.body).payload));
     request.call.headers.emplace_back("Causeway-Receive-Count", std::to_string(held.receive_count));
     request.call.headers.emplace_back("Causeway-Sent-At-Ms", std::to_string(held.sent_at));
     add_senders_headers(held.message, request.call);
+    trace::add_onward_headers(held.message.body, request.call.headers);
     return request;
 }
 

@@ -198,6 +198,7 @@ std::uint64_t RulesRouter::evaluate(rules::MessageView& message, std::string_vie
     message.response_topic = properties.forward.response_topic;
     message.correlation_data = properties.forward.correlation_data;
     rules::EvalContext context{now, random_};
+    steps_.begin(*using_, wire_body, message, context);
     {
         const std::lock_guard lock(mutex_);
         evaluator_.evaluate(*using_, message, context, counters_, evaluation_);
@@ -205,6 +206,7 @@ std::uint64_t RulesRouter::evaluate(rules::MessageView& message, std::string_vie
     for (const rules::Output& output : evaluation_.outputs) {
         append(output, outputs);
     }
+    steps_.end();
     return using_->version();
 }
 
@@ -215,12 +217,12 @@ void RulesRouter::append(const rules::Output& output, std::string& outputs) {
     route.delay_s = output.delay_s;
     route.qos = output.qos;
     route.retain = output.retain;
-    body_.clear();
+    body_ = steps_.mark();
     tags_.clear();
     switch (output.kind) {
         case rules::ActionKind::kQueue:
             route.kind = RouteKind::kQueue;
-            append_body({}, output.body, body_);
+            append_body(steps_.carried(), output.body, body_);
             for (const std::string& tag : output.tags) {
                 ByteWriter(tags_).string(tag);
             }
@@ -252,7 +254,7 @@ void RulesRouter::append(const rules::Output& output, std::string& outputs) {
             for (const rules::Property& header : output.properties) {
                 request.headers.push_back(rules::HttpHeaderView{header.name, header.value});
             }
-            rules::append_http_request(request, body_);
+            rules::append_http_request(request, body_, steps_.carried());
             break;
         }
     }

@@ -15,6 +15,7 @@
 
 #include "core/base/random.h"
 #include "core/message/router.h"
+#include "gateway/clients/router/rule_steps.h"
 #include "rules/engine/evaluator.h"
 #include "rules/engine/rule_set.h"
 
@@ -23,6 +24,8 @@ namespace causeway::router {
 class RulesRouter final : public Router {
 public:
     RulesRouter(std::string node_id, std::uint64_t seed);
+    // Before the first message. It outlives the last one.
+    void set_recorder(trace::Recorder* recorder) { steps_.set_recorder(recorder); }
 
     // Effect: the next message is evaluated by `rules`; null: by none. Counters start at zero.
     void activate(std::shared_ptr<const rules::RuleSet> rules);
@@ -50,6 +53,7 @@ private:
     std::string body_;
     std::string properties_;
     std::string tags_;
+    RuleSteps steps_;
     // Core loop: the set in use, a copy of active_ taken when changed_ says so.
     mutable std::shared_ptr<const rules::RuleSet> using_;
     mutable std::atomic<bool> changed_{false};

@@ -19,6 +19,7 @@ constexpr std::uint64_t kPacketIds = 65'535;
 constexpr std::size_t kAliasedTopicMin = 4;  // a shorter one takes as much as its alias
 constexpr std::size_t kDoneMax = 64;         // kept in front of the oldest outstanding number
 constexpr std::size_t kIdleMax = 16;         // places kept while nothing is outstanding
+constexpr std::string_view kMayNotReceive = "its permissions do not allow it to receive this";
 
 std::uint32_t seconds_left(SetMs expires_at, SetMs now) {
     return expires_at > now ? static_cast<std::uint32_t>((expires_at - now + 999) / 1000) : 1;
@@ -29,15 +30,22 @@ std::uint32_t seconds_left(SetMs expires_at, SetMs now) {
 void Session::on_delivery(const Delivery& delivery, const Message& message, const Arrival& arrival,
                           Effects& out) {
     if (phase_ != Phase::kOnline || delivery.epoch != epoch_) {
+        if (delivery.n == 0) {
+            trace_loss(message.body.view(), "the connection has ended", out);
+        }
         return;
     }
     // A subscription outlives the connection that made it, and the permission it was made under.
     if (access() != nullptr && !access()->may_receive(message.topic.view(), delivery.qos)) {
         ++counters_->deliveries_denied;
+        trace_loss(message.body.view(), kMayNotReceive, out);
         if (delivery.n != 0) {
             acknowledge(delivery.n, out);
         }
         return;
+    }
+    if (arrival.output_full && delivery.n == 0) {
+        trace_loss(message.body.view(), "the client does not read what it is sent", out);
     }
     if (delivery.qos == 0) {
         if (arrival.output_full) {
@@ -128,6 +136,7 @@ bool Session::write_publish(const Delivery& delivery, std::uint16_t packet_id,
         !mqtt::encode_publish_head(head, version_, out.bytes)) {
         ++counters_->deliveries_dropped_too_large;
         tally_.dropped_qos0 += delivery.qos == 0 ? 1 : 0;
+        trace_loss(message.body.view(), "it is larger than the client's Maximum Packet Size", out);
         return false;
     }
     if (head.topic_alias && !head.topic.empty()) {
@@ -135,6 +144,9 @@ bool Session::write_publish(const Delivery& delivery, std::uint16_t packet_id,
     }
     ++counters_->deliveries_sent[delivery.qos];
     ++tally_.messages_out;
+    if (is_marked(message.body.view())) {
+        trace_delivery(delivery, message, out);
+    }
     const std::string_view tail = version_ == Version::k5 ? body.both : body.payload;
     if (tail.size() <= kCopyMax) {
         out.bytes.append(tail);
@@ -238,6 +250,12 @@ void Session::send_held(Effects& out) {
             continue;
         }
         ++(denied ? counters_->deliveries_denied : counters_->deliveries_expired);
+        if (denied) {
+            trace_loss(next.message.body.view(), kMayNotReceive, out);
+        } else {
+            trace_loss(next.message.body.view(), "while the client's window was full", out,
+                       trace::StepKind::kExpired);
+        }
         if (next.delivery.n != 0) {
             acknowledge(next.delivery.n, out);
         }
@@ -245,7 +263,7 @@ void Session::send_held(Effects& out) {
 }
 
 std::size_t Session::Held::bytes() const {
-    return sizeof(Held) + message.body.size() + message.topic.size() +
+    return sizeof(Held) + unmarked(message.body.view()).size() + message.topic.size() +
            delivery.subscription_ids.size() * sizeof(std::uint32_t);
 }
 
@@ -268,6 +286,7 @@ void Session::handle(const mqtt::Puback& packet, Effects& out) {
         fail(ReasonCode::kProtocolError, "PUBACK for a QoS 2 message", out);
         return;
     }
+    trace_acknowledgement(item->n, "PUBACK", packet.reason_code, out);
     complete(*item, out);
 }
 
@@ -283,6 +302,7 @@ void Session::handle(const mqtt::Pubrec& packet, Effects& out) {
         fail(ReasonCode::kProtocolError, "PUBREC for a QoS 1 message", out);
         return;
     }
+    trace_acknowledgement(item->n, "PUBREC", packet.reason_code, out);
     if (mqtt::is_error(packet.reason_code)) {  // [MQTT-4.4.0-2] [MQTT-4.8.2-6]
         complete(*item, out);                  // the client has discarded it («MQTT 5.0 §4.3.3»)
         return;

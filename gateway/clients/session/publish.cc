@@ -81,23 +81,27 @@ void Session::handle(const mqtt::Publish& packet, Effects& out) {
             return;
         }
     }
+    const std::optional<trace::Mark> mark = mark_publish(packet, topic, out);
     if (packet.qos != 0 && v5 && receiving_ >= limits_->receive_maximum) {
         ++counters_->publishes_refused;
         ++counters_->limit_receive_maximum;
+        trace_refusal(mark, "the client has exceeded the hub's Receive Maximum", out);
         fail(ReasonCode::kReceiveMaximumExceeded, "MQTT-3.3.4-7", out, Cause::kReceiveMaximum);
         return;
     }
     if (topic.size() > limits_->topic_bytes_max ||
         topic_level_count(topic) > limits_->topic_levels_max) {
         ++counters_->limit_topic;
+        trace_refusal(mark, "the topic is too long or has too many levels", out);
         refuse_topic(packet, ReasonCode::kTopicNameInvalid, out);
         return;
     }
     if (!may_publish(topic, packet.qos, packet.retain)) {
+        trace_denial(mark, topic, packet.qos, out);
         deny_publish(packet, out);
         return;
     }
-    pass_on(packet, topic, out);
+    pass_on(packet, topic, mark, out);
 }
 
 void Session::deny_publish(const mqtt::Publish& packet, Effects& out) {
@@ -172,9 +176,14 @@ void Session::refuse_topic(const mqtt::Publish& packet, ReasonCode code, Effects
 }
 
 // To the core: as a command, or at QoS 0 without one.
-void Session::pass_on(const mqtt::Publish& packet, std::string_view topic, Effects& out) {
+void Session::pass_on(const mqtt::Publish& packet, std::string_view topic,
+                      const std::optional<trace::Mark>& mark, Effects& out) {
     const std::string_view properties = packet.properties.forward.wire.value_or(std::string_view{});
     out.body.clear();
+    if (mark) {
+        trace::append_mark(*mark, out.body);
+        out.steps.add(*mark, trace::StepKind::kPermission, {{}, client_id_});
+    }
     if (packet.properties.forward.wire) {
         append_body(properties, packet.payload, out.body);
     } else {
@@ -212,6 +221,9 @@ void Session::pass_on(const mqtt::Publish& packet, std::string_view topic, Effec
     }
     ++receiving_;
     ++unanswered_;
+    if (mark) {
+        extras().traced.push_back({*mark, 0, packet.packet_id});
+    }
     if (packet.qos == 2) {
         submit(make_token(Ticket::kPublish, packet.packet_id | kQos2Bit), publish, {}, out);
     } else {
@@ -226,6 +238,7 @@ void Session::published(std::uint64_t what, ResultCode code, Effects& out) {
     --unanswered_;
     const bool ok = code == ResultCode::kOk || code == ResultCode::kNoSubscribers;
     ++(ok ? counters_->publishes_ok : counters_->publishes_refused);
+    trace_answer(packet_id, qos2, ok, out);
     ReasonCode reason = ReasonCode::kSuccess;
     if (code == ResultCode::kNoSubscribers) {
         reason = ReasonCode::kNoMatchingSubscribers;

@@ -11,6 +11,7 @@
 #include "core/message/queue_attributes.h"
 #include "core/message/queue_name.h"
 #include "core/message/topic.h"
+#include "core/message/trace_context.h"
 #include "gateway/clients/auth/crypto.h"
 #include "gateway/clients/session/effects.h"
 
@@ -45,7 +46,7 @@ bool is_hidden_attribute(std::string_view name) {
 // one_line(), because a client may close on a control character («MQTT 5.0 §1.5.4»).
 std::string properties_of(const LeasedMessage& leased, std::string_view of_publish) {
     const QueueMessage& message = leased.message;
-    std::string all(of_publish);
+    std::string all(trace::without_carried(of_publish));
     ByteReader attributes(leased.attributes);
     for (mq::Attribute one; mq::next_attribute(attributes, one);) {
         if (is_hidden_attribute(one.name)) {
@@ -73,6 +74,24 @@ std::string properties_of(const LeasedMessage& leased, std::string_view of_publi
         add_user_property("tag", one_line(tags.string()), all);
     }
     return all;
+}
+
+// It gives way to the sender's own attribute, and never makes a packet too large for the client.
+// `room`: for the properties.
+void add_trace_context(const LeasedMessage& leased, std::size_t room, std::string& properties) {
+    const trace::Context context = trace::onward_context(leased.message.body);
+    if (context.parent.empty() ||
+        !mq::attribute_of(leased.attributes, trace::kParentName).empty()) {
+        return;
+    }
+    const std::size_t before = properties.size();
+    add_user_property(trace::kParentName, context.parent, properties);
+    if (!context.state.empty()) {
+        add_user_property(trace::kStateName, context.state, properties);
+    }
+    if (properties.size() > room) {
+        properties.resize(before);
+    }
 }
 
 }  // namespace
@@ -231,8 +250,14 @@ void Session::on_queue_message(const LeasedMessage& leased, MonoMs now, Effects&
         one.delivery.subscription_ids.push_back(queue->identifier);
     }
     const BodyView body = parse_body(leased.message.body);
-    const std::string properties =
-        version_ == mqtt::Version::k5 ? properties_of(leased, body.properties) : std::string();
+    std::string properties;
+    if (version_ == mqtt::Version::k5) {
+        constexpr std::size_t kHeadBytesMax = 32;  // without the queue's name
+        const std::size_t max = client_packet_bytes_max_ == 0 ? SIZE_MAX : client_packet_bytes_max_;
+        const std::size_t rest = kHeadBytesMax + leased.queue.size() + body.payload.size();
+        properties = properties_of(leased, body.properties);
+        add_trace_context(leased, max - std::min(max, rest), properties);
+    }
     one.message.topic = SharedBytes::copy(std::string(kQueuePrefix).append(leased.queue));
     one.message.body = SharedBytes::take(make_body(properties, body.payload));
     const HeldBack* held = extras_->held.get();

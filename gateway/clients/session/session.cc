@@ -52,7 +52,7 @@ bool Session::Extras::idle() const {
     return aliases.empty() && sent_aliases.empty() && held == nullptr && subscribes.empty() &&
            unsubscribes.empty() && consumer == nullptr && shared.empty() && receiving.empty() &&
            assigned_client_id.empty() && auth_method.empty() && exchange == nullptr &&
-           paid_messages_us == 0 && paid_bytes_us == 0;
+           paid_messages_us == 0 && paid_bytes_us == 0 && traced.empty();
 }
 
 void Session::drop_idle_extras() {
@@ -439,6 +439,7 @@ void Session::finish(End end, std::string_view why, Effects& out, Cause cause) {
     outstanding_.clear();
     outstanding_.shrink_to_fit();
     outstanding_head_ = 0;
+    trace_end(why, out);
     return_queue_messages(out);
     extras_.reset();
     out.end = end;

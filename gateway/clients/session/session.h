@@ -233,6 +233,12 @@ private:
         std::vector<QueueSubscription> denied;  // the session has them, but not the permission
         QueueFlight flight;
     };
+    // A traced message that waits for an answer, the core's or the client's.
+    struct Traced {
+        trace::Mark mark;
+        std::uint64_t n = 0;          // of a delivery,
+        std::uint16_t packet_id = 0;  // or of the client's own publish
+    };
     // What few connections need, or only for a moment: an idle one has none (drop_idle_extras).
     struct Extras {
         std::vector<std::string> aliases;       // the client's, by topic alias - 1
@@ -248,6 +254,7 @@ private:
         std::string auth_data;             // for CONNACK
         std::string pending_open;          // the command, until the client is authenticated
         std::unique_ptr<AuthExchange> exchange;
+        std::vector<Traced> traced;
         std::uint8_t auth_steps = 0;
         // When what was published is paid for at the limit's rate, in microseconds.
         std::uint64_t paid_messages_us = 0;
@@ -287,7 +294,8 @@ private:
     bool resolve_alias(const mqtt::Publish& packet, std::string_view& topic, Effects& out);
     void published(std::uint64_t what, ResultCode code, Effects& out);
     void released(std::uint16_t packet_id, ResultCode code, Effects& out);
-    void pass_on(const mqtt::Publish& packet, std::string_view topic, Effects& out);
+    void pass_on(const mqtt::Publish& packet, std::string_view topic,
+                 const std::optional<trace::Mark>& mark, Effects& out);
     void refuse_topic(const mqtt::Publish& packet, mqtt::ReasonCode code, Effects& out);
     // Null: the client has no such QoS 2 packet under way.
     Receiving* find_receiving(std::uint16_t packet_id);
@@ -370,6 +378,21 @@ private:
     void send_queue_message(Held& one, Effects& out);
     void queue_message_answered(const mqtt::Puback& packet, Effects& out);
     void return_queue_messages(Effects& out);
+
+    // steps.cc. Each but the first does nothing for a message that is not traced.
+    std::optional<trace::Mark> mark_publish(const mqtt::Publish& packet, std::string_view topic,
+                                            Effects& out);
+    void trace_refusal(const std::optional<trace::Mark>& mark, std::string_view why, Effects& out);
+    void trace_denial(const std::optional<trace::Mark>& mark, std::string_view topic,
+                      std::uint8_t qos, Effects& out);
+    void trace_answer(std::uint16_t packet_id, bool qos2, bool accepted, Effects& out);
+    void trace_delivery(const Delivery& delivery, const Message& message, Effects& out);
+    void trace_loss(std::string_view body, std::string_view why, Effects& out,
+                    trace::StepKind kind = trace::StepKind::kDropped);
+    void trace_acknowledgement(std::uint64_t n, std::string_view packet, mqtt::ReasonCode code,
+                               Effects& out);
+    void trace_end(std::string_view why, Effects& out);
+    std::optional<trace::Mark> take_traced(std::uint64_t n, std::uint16_t packet_id);
 
     // session.cc
     // One more command waits for its result.

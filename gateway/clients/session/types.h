@@ -12,6 +12,7 @@
 #include "core/base/time.h"
 #include "core/message/command.h"
 #include "core/message/output.h"
+#include "core/message/trace_marker.h"
 #include "gateway/clients/history/cause.h"
 #include "gateway/clients/mqtt/reason_code.h"
 
@@ -148,6 +149,9 @@ struct Effects {
     bool queue_room = false;                    // Session::queue_room() may have grown
     std::vector<QueueDelivery> queue_done;      // acknowledged
     std::vector<QueueDelivery> queue_returned;  // the client can answer them no more
+    // Both last as long as the loop. The driver takes the steps out.
+    trace::Marker marker{nullptr};
+    trace::Notes steps;
 
     void clear() {
         bytes.clear();

@@ -9,6 +9,7 @@
 #include "core/base/hash.h"
 #include "core/message/body.h"
 #include "core/message/queue_name.h"
+#include "core/message/trace_context.h"
 #include "gateway/clients/auth/crypto.h"
 #include "gateway/clients/sqs/definition.h"
 
@@ -162,6 +163,11 @@ Values asked_attributes(const std::vector<std::string>& wishes, const mq::Messag
     // Not with "All": an app that passes all attributes on must not get more than it may send.
     offer({"Causeway.Topic", "String", message.topic}, false);
     offer({"Causeway.Reason", "String", message.reason}, false);
+    if (mq::attribute_of(message.attributes, trace::kParentName).empty()) {
+        const trace::Context context = trace::onward_context(message.body);
+        offer({trace::kParentName, "String", context.parent}, false);
+        offer({trace::kStateName, "String", context.state}, false);
+    }
     return values;
 }
 

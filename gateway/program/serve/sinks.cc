@@ -23,12 +23,13 @@ void print_line(std::string_view line) {
 Sinks::Sinks(io::Loop& admin)
     : admin_(admin), log_(loop_, [](std::string_view line) { spdlog::warn("{}", line); }) {}
 
-void Sinks::attach(node::Node& node, std::uint64_t seed) {
+void Sinks::attach(node::Node& node, std::uint64_t seed, trace::Recorder* recorder) {
     for (const GroupId set : node.sets()) {
         rules::RunnerOptions options;
         options.set = set;
         options.seed = seed;
         options.log = &log_;
+        options.recorder = recorder;
         outboxes_.push_back(node.outbox(loop_, set));
         runners_.push_back(std::make_unique<rules::Runner>(
             loop_, *outboxes_.back(), rules::all_sinks(loop_, {}, print_line), options));

@@ -23,7 +23,7 @@ public:
     explicit Sinks(io::Loop& admin);
 
     // Effect: drains what each set of the node owes, from start() on. The node outlives close().
-    void attach(node::Node& node, std::uint64_t seed);
+    void attach(node::Node& node, std::uint64_t seed, trace::Recorder* recorder = nullptr);
     // Effect: sinks are those of `set` from now on; `reach` is what they may name.
     void use(std::shared_ptr<const rules::RuleSet> set, rules::SinkReach reach);
     // Effect: they are made anew if a file that they read has changed, or `always`.
