@@ -1,6 +1,8 @@
 // When a replica stands for election and when it had better not. A log in memory whose fsyncs the
 // test holds back, an apply that is as far as the test says, and nobody who answers.
 #include "core/replica/replica.h"
+#include "core/message/command.h"
+#include "test/core/message/traced.h"
 
 #include <gtest/gtest.h>
 
@@ -28,6 +30,7 @@ protected:
         ReplicaOptions options;
         options.group = GroupId(1);
         options.raft.id = NodeId(1);
+        options.recorder = &kept_;
         raft::Configuration voters;
         voters.voters = {NodeId(1), NodeId(2), NodeId(3)};
         raft::Start start;
@@ -81,6 +84,7 @@ protected:
         ASSERT_TRUE(replica_->raft().leads());
     }
 
+    trace::KeptSteps kept_;
     Log log_;
     std::unique_ptr<Replica> replica_;
     std::uint64_t appended_ = 0;
@@ -89,6 +93,27 @@ protected:
     int pre_votes_ = 0;
     int votes_ = 0;
 };
+
+TEST_F(ReplicaTest, AFollowerTellsOfATracedMessageOnlyAfterItsFsync) {
+    std::string entry;
+    begin_entry(1, entry);
+    append_frame("a command", entry);
+    EntrySteps leader(nullptr, GroupId(1));
+    leader.add({{}, 7});
+    leader.close(entry);
+    raft::AppendRequest request;
+    request.prev_index = Index(kEntries);
+    request.prev_term = Term(1);
+    request.entries = {
+        {Term(1), Index(kEntries + 1), raft::EntryKind::kCommand, SharedBytes::copy(entry)}};
+    replica_->step({.from = NodeId(2), .to = NodeId(1), .term = Term(1), .body = request});
+    replica_->drain();
+    EXPECT_TRUE(kept_.all.empty());
+    sync();
+    ASSERT_EQ(trace::lines_of(kept_.all), trace::Lines{"durable"});
+    EXPECT_EQ(kept_.all[0].mark.message, 7U);
+    EXPECT_EQ(kept_.all[0].index, kEntries + 1);
+}
 
 TEST_F(ReplicaTest, WhoHasMuchToApplyDoesNotStand) {
     replica_->drain();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/message/body.h"
+#include "test/core/message/traced.h"
 
 namespace causeway::state {
 
@@ -36,7 +37,8 @@ mq::Settings QueueDice::settings(std::string_view name) {
 mq::Message QueueDice::message() {
     mq::Message made;
     made.body = bodies_.emplace_back(
-        make_body("", std::to_string(bodies_.size()) + std::string(seldom(2, 150), '.')));
+        trace::marked_body(bodies_.size() % 3 == 0 ? bodies_.size() : 0,
+                           std::to_string(bodies_.size()) + std::string(seldom(2, 150), '.')));
     made.key = any({"", "a", "a", "b", "c"});
     made.tags = any({"", "\1x", "\1y", "\1x\1y"});
     if (random_.chance(1, 6)) {

@@ -5,6 +5,7 @@
 
 #include "core/message/body.h"
 #include "core/message/peer.h"
+#include "test/core/message/traced.h"
 
 namespace causeway::state {
 namespace {
@@ -23,6 +24,12 @@ void keep(std::vector<T>& all, T value) {
     if (all.size() > kKeptMax) {
         all.erase(all.begin());
     }
+}
+
+// Every third is traced.
+std::string some_body(const Random& random, std::string_view payload) {
+    const std::uint64_t id = Random(random).next();
+    return trace::marked_body(id % 3 == 0 ? id : 0, payload);
 }
 
 }  // namespace
@@ -110,7 +117,7 @@ void Workload::close(std::string& out) {
 std::string Workload::outputs() {
     std::string encoded;
     for (std::uint64_t i = random_.below(4); i != 0; --i) {
-        const std::string body = make_body("", random_.chance(1, 5) ? "" : "output");
+        const std::string body = some_body(random_, random_.chance(1, 5) ? "" : "output");
         RouteOutput output;
         output.kind = static_cast<RouteKind>(1 + random_.below(3));
         output.target = output.kind == RouteKind::kRepublish ? any(kTopics) : any(kQueues);
@@ -127,7 +134,7 @@ std::string Workload::outputs() {
 void Workload::publish(std::string& out) {
     const Connection connection = any_connection();
     const std::string body =
-        make_body("", random_.chance(1, 8) ? "" : std::string(1 + random_.below(40), 'p'));
+        some_body(random_, random_.chance(1, 8) ? "" : std::string(1 + random_.below(40), 'p'));
     const std::string routed = random_.chance(1, 4) ? outputs() : "";
     Publish command;
     command.epoch = random_.chance(1, 4) ? 0 : connection.epoch;
@@ -311,7 +318,7 @@ void Workload::peer_items(std::string& out) {
     std::uint64_t& given = peer_items_[from];
     const std::uint64_t first = given + (random_.chance(1, 10) ? 2 : 1);
     given -= random_.chance(1, 6) ? std::min<std::uint64_t>(given, 2) : 0;  // some of them again
-    const std::string body = make_body("", random_.chance(1, 6) ? "" : "of a peer");
+    const std::string body = some_body(random_, random_.chance(1, 6) ? "" : "of a peer");
     std::string items;
     for (std::uint64_t i = 1 + random_.below(4); i != 0; --i) {
         given += random_.chance(1, 10) ? 2 : 1;

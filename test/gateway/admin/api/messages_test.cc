@@ -73,7 +73,7 @@ struct IdleServer final : io::HttpHost {
 // By a queue, or else by a publish.
 class MessagesTest : public testing::TestWithParam<bool> {
 protected:
-    MessagesTest() { messages.attach(&set); }
+    MessagesTest() { messages.attach(&set, &marking); }
 
     void ask(const std::string& path, const std::string& body) {
         io::HttpRequest request;
@@ -130,11 +130,12 @@ protected:
     std::vector<int> answers;
     bool leaves_at_once = false;
     TestSet set;
+    Marking marking{loop, nullptr};
     MessagesApi messages;
     registry::Directory directory;
     Guard guard{loop, {}, directory, nullptr};
     queues::Client client{set, [] { return MonoMs{1}; }};
-    QueuesApi queues_api{client, set, guard, nullptr};
+    QueuesApi queues_api{client, set, guard, nullptr, marking};
     std::shared_ptr<io::HttpExchange> exchange;  // of the last request
 };
 

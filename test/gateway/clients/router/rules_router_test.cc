@@ -13,6 +13,7 @@
 #include "core/message/body.h"
 #include "gateway/clients/router/rule_metrics.h"
 #include "rules/sink/http_request.h"
+#include "test/core/message/traced.h"
 
 namespace causeway::router {
 namespace {
@@ -51,9 +52,9 @@ struct Routed {
     std::vector<Made> made;
 };
 
-Routed route(RulesRouter& router, std::string_view topic, std::string_view payload) {
-    std::string body;
-    append_body({}, payload, body);
+Routed route(RulesRouter& router, std::string_view topic, std::string_view payload,
+             std::uint64_t mark = 0) {
+    const std::string body = trace::marked_body(mark, payload);
     Publish publish;
     publish.client_id = "c1";
     publish.topic = topic;
@@ -93,6 +94,31 @@ TEST(RulesRouterTest, EveryKindOfActionBecomesARoute) {
         EXPECT_EQ(routed.made[2 + i].target, sinks[i]);
         EXPECT_EQ(routed.made[2 + i].payload, bodies[i]);
     }
+}
+
+TEST(RulesRouterTest, EachRuleTellsOfATracedMessageAndDoesWhatItWouldHaveDone) {
+    const auto set = compiled(R"([
+        {"id": "a", "sql": "SELECT uuid_v4() AS u FROM 't'", "actions": [{"republish": {"topic": "u"}}]},
+        {"id": "b", "sql": "SELECT * FROM 't' WHERE random() < 2 AND payload.w > 1", "actions": [{"queue": {"name": "q"}}]},
+        {"id": "c", "sql": "SELECT * FROM 't'", "enabled": false, "actions": [{"queue": {"name": "q"}}]},
+        {"id": "d", "sql": "SELECT uuid_v4() AS u FROM 'u'", "actions": [{"queue": {"name": "q"}}]},
+        {"id": "e", "sql": "SELECT traceid() AS t, 1 div payload.v AS v FROM 'v'", "actions": [{"queue": {"name": "q", "key": "${t}"}}]}])");
+    trace::KeptSteps kept;
+    RulesRouter plain("n1", 1);
+    RulesRouter traced("n1", 1);
+    traced.set_recorder(&kept);
+    plain.activate(set);
+    traced.activate(set);
+    EXPECT_EQ(route(traced, "t", "{}", 7).made.at(1).payload,
+              route(plain, "t", "{}").made.at(1).payload);
+    EXPECT_EQ(rule_metrics(traced.statistics()), rule_metrics(plain.statistics()));
+    EXPECT_EQ(kept.take(),
+              (trace::Lines{"-rule c: it is disabled", "rule a: republish u",
+                            "-rule b: payload.w > 1 is not true; payload.w is undefined",
+                            "rule d: queue q; as republished to u"}));
+    route(traced, "v", R"({"v": 0})", 8);
+    EXPECT_TRUE(kept.take().at(0).starts_with("!rule e: division by zero"));
+    EXPECT_EQ(route(traced, "v", R"({"v": 1})", 9).made.at(0).key, "ab" + std::string(30, '0'));
 }
 
 TEST(RulesRouterTest, EventsGoToTheRulesThatAskForThem) {

@@ -106,6 +106,7 @@ public:
     std::vector<std::uint64_t> take_acknowledged();
     [[nodiscard]] bool quiet() const { return sent.empty() && asked.empty(); }
     [[nodiscard]] bool balanced() const;
+    Effects& effects() { return effects_; }
 
     Limits limits;
     Counters counters;
