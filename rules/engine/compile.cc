@@ -136,7 +136,7 @@ void Compiler::items() {
         visible_ = i;
         items_.push_back(expression(item.expr));
         program_.slots.push_back(items_.back().node);
-        names_.push_back(query_.value ? std::vector<std::string>{} : item_name(item));
+        names_.push_back(query_.value || error_ ? std::vector<std::string>{} : item_name(item));
         if (!query_.value && !error_) {
             lay_out(names_.back(), static_cast<std::uint32_t>(i),
                     item.alias.empty() ? item.offset : item.alias_offset);
