@@ -1,15 +1,18 @@
-"""`causeway queue` and `causeway topic` against one real hub, in a pipe and at a terminal.
+"""`causeway queue` and `causeway topic` in a pipe and at a terminal, and against three nodes whose leader is killed.
 
 Usage: queue_cli_test.py PATH_OF_CAUSEWAY [-v]    (-v shows every command and what it prints)
 """
 import contextlib
+import itertools
 import json
 import os
 import shlex
 import subprocess
 import sys
 
-from hub import Hub, run_tests
+from hub import Hub, run_tests, wait_until
+from local_cluster import STEADY_LEADERS, LocalCluster
+from queue_failover import LEASE_S, PATIENCE_S, lose_the_leader
 
 PROGRAM = sys.argv[1]
 hub = None
@@ -144,6 +147,106 @@ def test_topics():
     assert run("topic list").splitlines()[1].split() == ["orders", "1", "2", "1", "2"]
     at_terminal("topic delete orders", b"yes\n")
     assert values("topic list") == [{"topics": []}]
+
+
+class ClusterCli:
+    """A client for queue_failover.py, and one that goes round the nodes as an operator would."""
+    queue = "story"
+
+    def __init__(self, cluster):
+        self.nodes = itertools.cycle(cluster.nodes)
+
+    def once(self, node, line, fine="\0"):
+        """Its lines of JSON; None: the request failed, with other words than `fine`."""
+        done = subprocess.run([PROGRAM, *shlex.split(line), "--json", "--api", node.api], text=True, timeout=200,
+                              stdin=subprocess.DEVNULL, capture_output=True)
+        assert done.returncode in (0, 1, 2), done
+        if done.returncode == 2 and fine not in done.stderr:
+            if node.pid:
+                print(f"        {line}: {done.stderr.strip()}")
+            return None
+        return [json.loads(one) for one in done.stdout.splitlines()]
+
+    def __call__(self, line, until=lambda lines: True, **more):
+        def attempt():
+            lines = self.once(next(self.nodes), line, **more)
+            return lines is not None and until(lines) and [lines]
+        return wait_until(line, attempt, PATIENCE_S, 0.1)[0]
+
+    def holds(self, what, *payloads):
+        self(f"queue browse {what}", lambda lines: sorted(one["payload"] for one in lines) == sorted(payloads))
+
+    def settle(self, verb, queue, options=""):
+        held = self(f"queue receive {queue} --keep --max 9 --wait 1 {options}", bool)
+        self(f"queue {verb} {queue} " + " ".join(one["receipt"] for one in held))
+        return [one["payload"] for one in held]
+
+    def send(self, node, bodies):
+        sent = [self.once(node, f"queue send story {body} --key {body} --deduplication-id {body}") for body in bodies]
+        return [lines[0]["uid"] for lines in sent] if all(sent) else None
+
+    def receive(self, node):
+        lines = self.once(node, "queue receive story --keep --max 9 --wait 1")
+        return lines and [(one["payload"], one["uid"], one["receipt"]) for one in lines]
+
+    def acknowledge(self, node, receipts):
+        lines = self.once(node, "queue ack story " + " ".join(receipts))
+        return lines and (receipts if lines[0]["acknowledged"] == len(receipts) else [])
+
+
+def begin_everything(cli):
+    """A first try whose answer was lost may have created it."""
+    cli(f"queue create story --ordered --visibility-timeout {LEASE_S}", fine="queue update")
+    cli(f"queue create work --visibility-timeout {LEASE_S} --retry 1h --max-receives 9 --dead-letter failed --rewind 1d"
+        " --retention 2d --max-message-bytes 1024 --owner token:aaaaaaaaaaaa --grant token:bbbbbbbbbbbb=send",
+        fine="queue update")
+    cli("queue create slow --delay 1h", fine="queue update")
+    for verb in ("ack", "reject", "retry"):
+        cli(f"queue send work {verb} --tag {verb} --deduplication-id {verb}")
+    for verb in ("retry", "reject", "ack"):
+        assert cli.settle(verb, "work", f"--tag {verb}") == [verb]
+    cli("queue send pay yes --transaction first")
+    cli("queue send pay no --transaction second")
+    cli("topic create news", fine="topic update")
+    cli("topic subscribe news europe --queue customs --binding-key 'eu.*'")
+    cli("topic subscribe news tagged --queue slow --tag new")
+    cli("topic publish news paris --routing-key eu.fr --tag new --deduplication-id paris")
+
+
+def finish_everything(cli):
+    work, = cli("queue update work --label seen=yes")
+    assert work.items() >= {"retry_s": [3600], "retention_s": 172800, "owner": "token:aaaaaaaaaaaa",
+                            "rights": {"token:bbbbbbbbbbbb": ["send"]}}.items(), work
+    assert cli("queue send work " + "x" * 1025, fine="HTTP 413") == []
+    waiting, = cli("queue peek work", bool)
+    assert (waiting["payload"], waiting["state"]) == ("retry", "delayed") and waiting["attempts"], waiting
+    cli.holds("failed", "reject")
+    cli("queue redrive failed --all")
+    cli("queue rewind work --to 1h")
+    cli.holds("work --from 1h", "ack", "reject", "retry")
+    assert cli.settle("release", "work", "--tag reject") == ["reject"]
+    cli("queue purge work --yes")
+    cli.holds("work")
+    cli("queue transactions pay", lambda lines: "first" in str(lines) and "second" in str(lines))
+    cli("queue commit pay first")
+    cli("queue rollback pay second")
+    cli.holds("pay", "yes")
+    for city, key in (("paris", "eu.fr --tag new"), ("rome", "eu.it"), ("lima", "am.pe --tag new")):
+        cli(f"topic publish news {city} --routing-key {key} --deduplication-id {city}")
+    cli.holds("customs", "paris", "rome")
+    cli.holds("slow", "paris", "lima")
+    assert cli("queue receive slow") == []
+    cli("queue delete slow --yes", fine="HTTP 404")
+    cli("queue describe slow", lambda lines: not lines, fine="HTTP 404")
+
+
+def test_everything_outlives_a_killed_leader():
+    """With one set, the kill hits every queue and topic."""
+    with LocalCluster.fresh(PROGRAM, sets=1, overrides=STEADY_LEADERS) as cluster:
+        cli = ClusterCli(cluster)
+        begin_everything(cli)
+        lose_the_leader(cluster, [cli])
+        finish_everything(cli)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 """AWS's own clients of SQS: installs the versions that docs/examples/sqs pins, and keeps them on loopback."""
 import concurrent.futures
 import importlib
+import json
 import os
 import pathlib
 import shutil
@@ -10,6 +11,7 @@ import sys
 import node_clients
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "docs/examples/sqs"
+RELAYS = pathlib.Path(__file__).resolve().parent / "sqs"
 REGION = "eu-west-1"
 SHORT_JAVA = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
 # Debian's AWS CLI describes SQS as it was before JSON. With that description boto3 speaks the Query form.
@@ -45,8 +47,71 @@ def install(folder):
                     pool.submit(node_clients.install, folder / "node", EXAMPLES)]:
             job.result()
     shutil.copy(EXAMPLES / "orders.mjs", folder / "node")
+    shutil.copy(RELAYS / "relay.mjs", folder / "node")
     shutil.copytree(QUERY_MODEL, folder / "query/sqs", dirs_exist_ok=True,
                     ignore=shutil.ignore_patterns("endpoint-rule-set*"))
+
+
+class OtherProcess:
+    """A client for queue_failover.py. call() gives the fields of each result, or None."""
+
+    def __init__(self, queue, keys):
+        self.queue = queue
+        self.environment = dict(os.environ, AWS_ACCESS_KEY_ID=keys[0], AWS_SECRET_ACCESS_KEY=keys[1],
+                                AWS_MAX_ATTEMPTS="1")
+
+    def url(self, node):
+        return f"{node.api}/sqs/000000000000/{self.queue}"
+
+    def send(self, node, bodies):
+        ids = dict(self.call(node, "send", bodies) or [])
+        return [ids[body] for body in bodies] if len(ids) == len(bodies) else None
+
+    def receive(self, node):
+        return self.call(node, "receive", [])
+
+    def acknowledge(self, node, receipts):
+        deleted = self.call(node, "delete", receipts)
+        return deleted and [receipts[int(index)] for index, in deleted]
+
+
+class AwsCli(OtherProcess):
+    def call(self, node, action, items):
+        fields = ("Id", "MessageBody", "MessageGroupId", "MessageDeduplicationId")
+        words = {"send": ["send-message-batch", "--query", "Successful[].[Id, MessageId]", "--entries",
+                          json.dumps([dict.fromkeys(fields, body) for body in items])],
+                 "receive": ["receive-message", "--query", "Messages[].[Body, MessageId, ReceiptHandle]",
+                             "--max-number-of-messages", "10", "--wait-time-seconds", "1"],
+                 "delete": ["delete-message-batch", "--query", "Successful[].[Id]", "--entries",
+                            json.dumps([{"Id": str(n), "ReceiptHandle": one} for n, one in enumerate(items)])]}[action]
+        done = subprocess.run(["/usr/bin/aws", "sqs", *words, "--endpoint-url", node.api + "/sqs", "--queue-url",
+                               self.url(node), "--output", "json"], env=self.environment, capture_output=True,
+                              text=True, timeout=200)
+        if done.returncode != 0:
+            print(f"        {self.queue}: {done.stderr.strip()}")
+            return None
+        return json.loads(done.stdout or "null") or []
+
+
+class SdkRelay(OtherProcess):
+    """One of RELAYS. It reads "ENDPOINT QUEUE_URL ACTION ITEM…", and writes "ok FIELD,FIELD…" or "failed WHY"."""
+
+    def __init__(self, queue, keys, command):
+        super().__init__(queue, keys)
+        self.process = subprocess.Popen(command, env=self.environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                        text=True)
+
+    def call(self, node, action, items):
+        print(node.api + "/sqs", self.url(node), action, *items, file=self.process.stdin, flush=True)
+        outcome, *results = self.process.stdout.readline().split()
+        if outcome != "ok":
+            print(f"        {self.queue}:", *results)
+            return None
+        return [one.split(",") for one in results]
+
+    def close(self):
+        self.process.kill()
+        self.process.wait()
 
 
 class Clients:
@@ -76,13 +141,15 @@ class Clients:
         assert client.meta.service_model.protocol == form
         return client
 
+    def java(self, source):
+        return ["java", *SHORT_JAVA, "-cp", f"{self.folder}/java/target/dependency/*", source]
+
     def run_example(self, name, endpoint, keys):
         command, more = {
             "orders.py": ([sys.executable, EXAMPLES / name], {"PYTHONPATH": str(self.folder / "python")}),
             "orders.sh": ([EXAMPLES / name], {"PATH": "/usr/bin:/bin"}),
             "orders.mjs": (["node", self.folder / "node" / name], {}),
-            "Orders.java": (["java", *SHORT_JAVA, "-cp", f"{self.folder}/java/target/dependency/*", EXAMPLES / name],
-                            {})}[name]
+            "Orders.java": (self.java(EXAMPLES / name), {})}[name]
         environment = dict(os.environ, AWS_ENDPOINT_URL_SQS=endpoint, AWS_ACCESS_KEY_ID=keys[0],
                            AWS_SECRET_ACCESS_KEY=keys[1], AWS_MAX_ATTEMPTS="10", **more)
         done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=300)

@@ -6,6 +6,7 @@ Usage: sqs_test.py PATH_OF_CAUSEWAY FOLDER [TEST…]
 """
 import base64
 import concurrent.futures
+import contextlib
 import datetime
 import hashlib
 import itertools
@@ -19,9 +20,11 @@ import unittest.mock
 import urllib.error
 import urllib.request
 
+from fleet import names_in_each_set
 from hub import Hub, open_url, run_tests, wait_until
 from local_cluster import STEADY_LEADERS, LocalCluster
-from sqs_clients import REGION, Clients
+from queue_failover import LEASE_S, lose_the_leader
+from sqs_clients import REGION, RELAYS, AwsCli, Clients, SdkRelay
 
 PROGRAM, CLIENTS = sys.argv[1], Clients(sys.argv[2])
 import botocore.auth  # noqa: E402
@@ -414,6 +417,17 @@ def test_cluster_moves_dead_letters_back():
     wait_until("what was moved", lambda: 0 < moved == source.counts()[0])
     wait_until("both", lambda: [task["Status"] for task in tasks()] == ["CANCELLED", "COMPLETED"])
     refused("ResourceNotFoundException", sqs.cancel_message_move_task, TaskHandle=handle)
+
+
+def test_cluster_loses_a_leader_under_the_cli_and_the_sdks():
+    keys = new_keys(CLUSTER.nodes, "app", "--queue", "by-*")
+    names = [names_in_each_set(f"by-{who}-{{}}.fifo", CLUSTER.sets)[0] for who in ("cli", "java", "javascript")]
+    for name in names:
+        create(CLIENTS.boto3(CLUSTER.node(1), keys, attempts=10), name, VisibilityTimeout=str(LEASE_S))
+    with (contextlib.closing(SdkRelay(names[1], keys, CLIENTS.java(RELAYS / "Relay.java"))) as java,
+          contextlib.closing(SdkRelay(names[2], keys, ["node", CLIENTS.folder / "node/relay.mjs"])) as javascript):
+        lose_the_leader(CLUSTER, [AwsCli(names[0], keys), java, javascript])
+    CLUSTER.heal(120)
 
 
 def test_cluster_loses_the_leader_of_a_fifo_queue():
