@@ -10,11 +10,13 @@ add_library(gateway_program STATIC
   cli/password.cc cli/product_commands.cc cli/queue_commands.cc cli/rotate.cc cli/rules_cluster_commands.cc
   cli/queue_call.cc cli/queue_definitions.cc cli/queue_jobs.cc cli/queue_messages.cc cli/queue_text.cc
   cli/rules_commands.cc cli/rules_offline.cc cli/serve_command.cc cli/standard_output.cc cli/terminal.cc
-  cli/token_commands.cc cli/upgrade_commands.cc cli/upgrade_plan.cc)
+  cli/token_commands.cc cli/completion_names.cc cli/shell_line.cc cli/sink_commands.cc cli/table.cc
+  cli/upgrade_commands.cc cli/upgrade_plan.cc)
 target_compile_definitions(gateway_program PUBLIC CAUSEWAY_VERSION="${PROJECT_VERSION}")
 target_link_libraries(gateway_program PUBLIC
   certs cluster_node gateway_access gateway_api gateway_audit gateway_auth gateway_backup gateway_bench gateway_callout gateway_net gateway_registry gateway_router rules_engine rules_runner
   core_curl PkgConfig::json spdlog::spdlog)
+target_link_libraries(gateway_program PUBLIC gateway_rulewatch)
 # CLI11 takes longer to compile than any of these files, so those that use it are compiled together.
 get_target_property(sources gateway_program SOURCES)
 foreach(source ${sources})

@@ -61,6 +61,7 @@ struct Failure {
     std::string resource;
     std::string error;
     bool in_error_action = false;
+    std::uint32_t at = 0;  // the byte of the SQL, or the index of the action
 };
 
 // The outcome of one evaluate(). Reuse one object to keep its memory.

@@ -64,7 +64,7 @@ struct Evaluator::Impl {
                                               Output& out);
     void emit(const Action& action, Output&& output, const MessageView& message);
     void fail(std::uint32_t index, const RenderError& error, std::string action,
-              std::string resource);
+              std::string resource, std::uint32_t at);
     void run_error_actions(std::uint32_t index, const MessageView& message);
     Value envelope(const Rule& rule, const MessageView& message);
     bool is_cut(const Action& action, const MessageView& message);
@@ -215,7 +215,7 @@ void Evaluator::Impl::rule(std::uint32_t index, const MessageView& message) {
         ++count.failed_by_reason[static_cast<std::size_t>(machine.reason())];
         const std::string at =
             " (at byte " + std::to_string(machine.error_offset()) + " of the SQL)";
-        fail(index, {machine.reason(), machine.error() + at}, "sql", {});
+        fail(index, {machine.reason(), machine.error() + at}, "sql", {}, machine.error_offset());
     } else if (values.empty()) {
         ++count.no_result;
     } else {
@@ -258,7 +258,7 @@ void Evaluator::Impl::run_actions(std::uint32_t index, const MessageView& messag
         }
         if (error) {
             ++count.failed;
-            fail(index, *error, std::string(name(action.kind)), action.target);
+            fail(index, *error, std::string(name(action.kind)), action.target, i);
             machine.forget_failure();
             continue;
         }
@@ -348,10 +348,10 @@ void Evaluator::Impl::emit(const Action& action, Output&& made, const MessageVie
 }
 
 void Evaluator::Impl::fail(std::uint32_t index, const RenderError& error, std::string action,
-                           std::string resource) {
+                           std::string resource, std::uint32_t at) {
     if (out->failures.size() - first_failure < kFailuresMax) {
         out->failures.push_back(Failure{index, error.reason, std::move(action), std::move(resource),
-                                        error.message, false});
+                                        error.message, false, at});
     }
 }
 
@@ -397,7 +397,7 @@ void Evaluator::Impl::run_error_actions(std::uint32_t index, const MessageView& 
         if (error) {
             ++count.failed;
             out->failures.push_back(Failure{index, error->reason, std::string(name(action.kind)),
-                                            action.target, error->message, true});
+                                            action.target, error->message, true, i});
             machine.forget_failure();
             continue;
         }

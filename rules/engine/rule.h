@@ -53,6 +53,8 @@ struct Rule {
     std::string description;
     std::uint64_t id_hash = 0;
     bool enabled = true;
+    std::string written_sql;  // the JSON string as it stands in the file, with its quotes
+    Diagnostic sql_where;
     sql::Query query;
     Program program;
     std::vector<Action> actions;

@@ -71,6 +71,8 @@ bool read_sql(const FileReader& file, const JsonNode& object, Rule& rule) {
         rule.other_meanings.push_back(
             file.at(place.in_file(other.offset), "SQL: " + std::move(other.message)));
     }
+    rule.written_sql = file.text().substr(node->offset, node->end - node->offset);
+    rule.sql_where = file.at(node->offset);
     rule.program = std::move(*program);
     rule.query = std::move(*query);
     return good;

@@ -351,6 +351,7 @@ RuleSet::~RuleSet() = default;
 std::uint64_t RuleSet::version() const { return impl_->version; }
 std::span<const RuleInfo> RuleSet::rules() const { return impl_->infos; }
 std::span<const SinkConfig> RuleSet::sinks() const { return impl_->sinks; }
+std::span<const Diagnostic> RuleSet::sink_places() const { return impl_->sink_where; }
 std::span<const QueueConfig> RuleSet::queues() const { return impl_->queues; }
 std::span<const Diagnostic> RuleSet::warnings() const { return impl_->warnings; }
 

@@ -177,6 +177,8 @@ public:
     // kDiagnosticsMax.
     [[nodiscard]] std::span<const Diagnostic> warnings() const;
     [[nodiscard]] const SinkConfig* find_sink(std::string_view id) const;
+    // Where each of sinks() is defined; the messages are empty.
+    [[nodiscard]] std::span<const Diagnostic> sink_places() const;
     [[nodiscard]] const QueueConfig* find_queue(std::string_view name) const;
 
     // True when an enabled rule has a source that matches. Precondition: valid_topic_name(topic).

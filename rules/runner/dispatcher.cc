@@ -26,8 +26,7 @@ void Dispatcher::configure(std::optional<SinkPolicy> policy, MonoMs now, bool el
     dead_letter_ = policy_->dead_letter;
     breaker_.probe_now(now);
     if (elsewhere) {
-        paused_until_ = 0;
-        promote(std::numeric_limits<MonoMs>::max());
+        retry_now(now);
     }
     if (!was_configured || relined) {
         for (auto& [n, item] : items_) {
@@ -47,10 +46,17 @@ void Dispatcher::lead(bool leading) {
         return;
     }
     leading_ = leading;
+    recent_.failing_since.reset();
     release_waiting();
     settled_.clear();
     read_from_front();
     more_ = leading;
+}
+
+void Dispatcher::retry_now(MonoMs now) {
+    breaker_.probe_now(now);
+    paused_until_ = 0;
+    promote(std::numeric_limits<MonoMs>::max());
 }
 
 void Dispatcher::ready() {
@@ -137,6 +143,7 @@ void Dispatcher::ended(std::uint64_t n, const DeliveryOutcome& outcome, MonoMs n
         give_back(at, now);
         return;
     }
+    remember(outcome, now);
     if (outcome.kind == OutcomeKind::kRetry) {
         retry(at, outcome, now);
         return;
@@ -145,6 +152,18 @@ void Dispatcher::ended(std::uint64_t n, const DeliveryOutcome& outcome, MonoMs n
     const bool delivered = outcome.kind == OutcomeKind::kDelivered;
     ++(delivered ? counters_.delivered : counters_.refused);
     end(at, delivered, outcome.reason, now, outcome.detail);
+}
+
+void Dispatcher::remember(const DeliveryOutcome& outcome, MonoMs now) {
+    if (outcome.kind == OutcomeKind::kDelivered) {
+        recent_.last_delivery_at = now;
+        recent_.failing_since.reset();
+        return;
+    }
+    ++recent_.failed;
+    recent_.last_error = outcome.reason + (outcome.detail.empty() ? "" : "; " + outcome.detail);
+    recent_.last_error_at = now;
+    recent_.failing_since = recent_.failing_since.value_or(now);
 }
 
 // It says nothing of the receiver, and is no attempt.

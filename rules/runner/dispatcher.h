@@ -105,6 +105,15 @@ struct DispatchCounters {
     std::uint64_t ends_repeated = 0;
 };
 
+// How the attempts went lately.
+struct RecentAttempts {
+    std::uint64_t failed = 0;
+    std::string last_error;
+    MonoMs last_error_at = 0;
+    MonoMs last_delivery_at = 0;
+    std::optional<MonoMs> failing_since;  // nothing was delivered after that failure
+};
+
 class Dispatcher {
 public:
     // Leads, and has no policy: nothing is read or tried before configure().
@@ -118,6 +127,8 @@ public:
     // Effect: false: nothing is begun or read and what waits is forgotten; it is the next leader's.
     // True: begins from the front of the outbox.
     void lead(bool leading);
+    // Effect: nothing waits for its back-off, a Retry-After or an open breaker any longer.
+    void retry_now(MonoMs now);
     // The outbox has something.
     void ready();
     // The answer to read `id`; an answer to a read given up since is ignored.
@@ -129,6 +140,7 @@ public:
     [[nodiscard]] DispatchActions poll(MonoMs now);
 
     [[nodiscard]] const DispatchCounters& counters() const { return counters_; }
+    [[nodiscard]] const RecentAttempts& recent() const { return recent_; }
     [[nodiscard]] BreakerState breaker() const { return breaker_.state(); }
     [[nodiscard]] bool configured() const { return policy_.has_value(); }
     [[nodiscard]] std::size_t in_flight() const { return in_flight_; }
@@ -163,6 +175,7 @@ private:
     // dispatcher.cc: outcomes, starting
     void start(MonoMs now, std::vector<StartDelivery>& out);
     [[nodiscard]] bool may_start(MonoMs now) const;
+    void remember(const DeliveryOutcome& outcome, MonoMs now);
     void give_back(Items::iterator at, MonoMs now);
     void retry(Items::iterator at, const DeliveryOutcome& outcome, MonoMs now);
     void end(Items::iterator at, bool delivered, std::string reason, MonoMs now,
@@ -221,6 +234,7 @@ private:
     std::optional<MonoMs> sweep_at_;
 
     DispatchCounters counters_;
+    RecentAttempts recent_;
 };
 
 }  // namespace causeway::rules

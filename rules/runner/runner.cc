@@ -303,13 +303,28 @@ void Runner::Impl::lead(bool leads) {
 
 void Runner::lead(bool leading) { impl_->lead(leading); }
 
+void Runner::retry_now(std::string_view sink) {
+    if (const auto at = impl_->sinks.find(sink); at != impl_->sinks.end()) {
+        at->second.dispatcher.retry_now(impl_->loop.now_ms());
+        impl_->mark(*at);
+    }
+}
+
+void Runner::oldest_age(std::string_view sink, absl::AnyInvocable<void(std::uint64_t)> take) {
+    impl_->outbox.read(
+        sink, 0, 1,
+        [take = std::move(take)](const std::vector<OwedDelivery>& owed, SetMs now) mutable {
+            take(owed.empty() ? 0 : now - std::min(now, owed.front().sent_at));
+        });
+}
+
 std::vector<SinkStatus> Runner::status() const {
     std::vector<SinkStatus> all;
     for (const auto& [name, one] : impl_->sinks) {
         const Dispatcher& dispatcher = one.dispatcher;
         all.push_back({name, dispatcher.configured(), dispatcher.breaker(), dispatcher.in_flight(),
                        dispatcher.held() - dispatcher.in_flight(), dispatcher.held_bytes(),
-                       dispatcher.counters()});
+                       dispatcher.counters(), dispatcher.recent(), impl_->leading});
     }
     return all;
 }

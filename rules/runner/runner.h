@@ -48,7 +48,7 @@ struct RunnerOptions {
     GroupId set;             // stands in the ids of deliveries: set/sink/n
     std::uint64_t seed = 0;  // of the jitter
     DispatchLimits limits;
-    SinkLog* log = nullptr;  // outlives the runner; null: nothing is logged
+    SinkLog* log = nullptr;               // outlives the runner; null: nothing is logged
     trace::Recorder* recorder = nullptr;  // the same for the attempts of traced messages
 };
 
@@ -67,6 +67,8 @@ struct SinkStatus {
     std::size_t waiting = 0;  // read from the outbox; the outbox knows how much is owed in all
     std::uint64_t held_bytes = 0;
     DispatchCounters counters;  // since the runner was made
+    RecentAttempts recent;
+    bool leading = false;
 };
 
 class Runner {
@@ -88,6 +90,12 @@ public:
     // Effect: false: this node does not lead the set any more; nothing more is begun. True: it
     // leads (again). It leads at first.
     void lead(bool leading);
+
+    // Effect: what waits for the sink is tried at once.
+    void retry_now(std::string_view sink);
+    // Effect: `take` is called later with the age of the oldest delivery that the sink is owed; 0:
+    // there is none, or another node leads.
+    void oldest_age(std::string_view sink, absl::AnyInvocable<void(std::uint64_t ms)> take);
 
     // Sorted by name: every sink that is configured, or that was ready once.
     [[nodiscard]] std::vector<SinkStatus> status() const;

@@ -54,6 +54,7 @@ struct EvaluatedRules {
     std::function<std::shared_ptr<const rules::RuleSet>()> active;  // null: none
     std::function<std::vector<rules::RuleStatistics>()> statistics;
     rules::SinkReach reach;  // what rules that come by the API may name on this node
+    std::function<std::vector<rules::SourceFile>()> own_files;  // of rules_dir, named below it
 };
 
 class ClusterApi;

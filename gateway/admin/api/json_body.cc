@@ -47,6 +47,10 @@ io::HttpResponse not_allowed(const io::HttpRequest& request, std::string_view al
     return response;
 }
 
+std::string compact_json(const Json& json) {
+    return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
 Json parse_json(std::string_view text) {
     constexpr int kDepthMax = 32;
     // Not by the parser's callback, with which an array of n objects takes n² steps.

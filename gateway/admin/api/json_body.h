@@ -30,6 +30,9 @@ io::HttpResponse not_allowed(const io::HttpRequest& request, std::string_view al
 // again recurses).
 Json parse_json(std::string_view text);
 
+// On one line; what is not UTF-8 is replaced.
+std::string compact_json(const Json& json);
+
 // An object with no other keys than `keys`; else the answer to give. An empty body is {}.
 tl::expected<Json, io::HttpResponse> parse_body(const io::HttpRequest& request,
                                                 std::initializer_list<std::string_view> keys);

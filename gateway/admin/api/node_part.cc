@@ -13,10 +13,6 @@
 namespace causeway::api {
 namespace {
 
-std::string text_of(const Json& json) {
-    return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
-
 std::string queues_of(const std::vector<node::SetQueues>& held, bool brief, bool led_only) {
     std::string out = R"({"sets":[)";
     for (const node::SetQueues& set : held) {
@@ -67,7 +63,7 @@ void append_counters(const rules::RuleStatistics& rule, std::string& out) {
         out.append(i == 0 ? "\"" : ",\"").append(rules::name(static_cast<rules::FailReason>(i)));
         absl::StrAppend(&out, "\":", count.failed_by_reason[i]);
     }
-    absl::StrAppend(&out, R"(},"id":)", text_of(rule.id), R"(,"matched":)", count.matched,
+    absl::StrAppend(&out, R"(},"id":)", compact_json(rule.id), R"(,"matched":)", count.matched,
                     R"(,"no_result":)", count.no_result, R"(,"outputs":)", count.outputs,
                     R"(,"passed":)", count.passed, R"(,"payload_not_json":)", count.not_json,
                     R"(,"suspended":)", count.suspended, "}");
@@ -111,7 +107,7 @@ void answer_part(io::Loop& loop, node::Node& node, const EvaluatedRules& rules,
         const bool one = what.size() < question.size();
         take(rules_of(rules, one ? question.substr(what.size() + 1) : ""));
     } else if (what == kRuleSetPart) {
-        take(text_of(Json{{"set", hash_text(rules.active().get())}}));
+        take(compact_json(Json{{"set", hash_text(rules.active().get())}}));
     } else {
         take("{}");
     }

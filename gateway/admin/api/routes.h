@@ -20,9 +20,16 @@ public:
 
     // Effect: `handler` gets `root` and the paths below it. Before the loop runs.
     void add(std::string root, Handler handler) { handlers_[std::move(root)] = std::move(handler); }
+    // The same without the paths below it.
+    void add_leaf(std::string path, Handler handler) {
+        leaves_[std::move(path)] = std::move(handler);
+    }
 
     // That of the longest root; null: none.
     [[nodiscard]] const Handler* find(std::string_view path) const {
+        if (const auto leaf = leaves_.find(path); leaf != leaves_.end()) {
+            return &leaf->second;
+        }
         for (auto at = handlers_.rbegin(); at != handlers_.rend(); ++at) {
             if (access::below(path, at->first)) {
                 return &at->second;
@@ -33,6 +40,7 @@ public:
 
 private:
     std::map<std::string, Handler> handlers_;
+    std::map<std::string, Handler, std::less<>> leaves_;
 };
 
 }  // namespace causeway::api

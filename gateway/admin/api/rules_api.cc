@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "gateway/admin/api/json_body.h"
+#include "gateway/admin/api/rule_notes.h"
 #include "gateway/admin/api/rules_trial.h"
 #include "rules/engine/rule_set.h"
 
@@ -30,6 +31,14 @@ std::optional<std::vector<control::RuleFile>> files_of(const Json& json) {
         files.push_back({file["name"].get<std::string>(), file["text"].get<std::string>()});
     }
     return files;
+}
+
+std::vector<rules::SourceFile> sources_of(const std::vector<control::RuleFile>& files) {
+    std::vector<rules::SourceFile> sources;
+    for (const control::RuleFile& file : files) {
+        sources.push_back(rules::SourceFile{file.name, file.text});
+    }
+    return sources;
 }
 
 // The set this node evaluates; null when it has none.
@@ -58,40 +67,52 @@ void RulesApi::handle(const io::HttpRequest& request, io::HttpResponder responde
     const bool get = request.method == "GET";
     const bool post = request.method == "POST";
     if (path.empty() && get) {
-        list(access::may_see_rule_files(who), std::move(responder));
+        list(who, std::move(responder));
     } else if (path.empty() && request.method == "PUT") {
         put(request, std::move(responder));
     } else if (path == "/activate" && post) {
         activate(request, std::move(responder));
     } else if (path == "/test" && post) {
         responder.respond(test_rules(request, evaluated_.active()));
+    } else if (path == "/explain" && post) {
+        responder.respond(explain_rules(request, evaluated_.active()));
+    } else if (path == "/check" && post) {
+        check(request, std::move(responder));
     } else if (path.ends_with(kMetrics) && get) {
         path.remove_suffix(kMetrics.size());
         lists_.rules(std::string(path.substr(path.empty() ? 0 : 1)), std::move(responder));
     } else {
         constexpr std::string_view kUse =
-            "use GET or PUT /v1/rules, POST /v1/rules/activate or /test, "
-            "GET /v1/rules/metrics or /v1/rules/{id}/metrics";
-        const std::string_view allow = path.empty()                             ? "GET, PUT"
-                                       : path == "/activate" || path == "/test" ? "POST"
-                                       : path.ends_with(kMetrics)               ? "GET"
-                                                                                : "";
+            "use GET or PUT /v1/rules, POST /v1/rules/activate, /check, /explain or /test, "
+            "GET /v1/rules/failures, /v1/rules/metrics or /v1/rules/{id}/metrics";
+        const bool posted =
+            path == "/activate" || path == "/test" || path == "/explain" || path == "/check";
+        const std::string_view allow = path.empty()               ? "GET, PUT"
+                                       : posted                   ? "POST"
+                                       : path.ends_with(kMetrics) ? "GET"
+                                                                  : "";
         responder.respond(allow.empty() ? error(404, kUse) : not_allowed(request, allow, kUse));
     }
 }
 
-void RulesApi::list(bool whole, io::HttpResponder responder) {
-    lists_.ask(std::string(kRuleSetPart), [this, whole, responder = std::move(responder)](
+void RulesApi::list(const access::Principal& who, io::HttpResponder responder) {
+    lists_.ask(std::string(kRuleSetPart), [this, who, responder = std::move(responder)](
                                               const std::vector<Part>& parts) mutable {
         std::map<NodeId, Json> sets;
         for (const Part& part : parts) {
             const Json answer = part.text ? parse_json(*part.text) : Json();
             sets[part.node] = answer.is_object() ? answer.value("set", Json()) : Json();
         }
-        node_.view(loop_, [this, whole, sets = std::move(sets), responder = std::move(responder)](
+        node_.view(loop_, [this, who, sets = std::move(sets), responder = std::move(responder)](
                               const node::ClusterView& view) mutable {
             sets[view.self] = sets[NodeId{}];
-            responder.respond(ok(json_of(view, sets, whole)));
+            const bool whole = access::may_see_rule_files(who);
+            Json answer = json_of(view, sets, whole);
+            if (whole && view.model.active_rules == 0 && !answer["evaluated"].is_null()) {
+                add_own_files(who.role == access::Role::kAdmin && who.areas.empty(),
+                              answer["evaluated"]);
+            }
+            responder.respond(ok(answer));
         });
     });
 }
@@ -124,27 +145,60 @@ Json RulesApi::json_of(const node::ClusterView& view, std::map<NodeId, Json>& se
                 {"evaluated", set_of(set.get(), whole)}};
 }
 
-std::optional<io::HttpResponse> RulesApi::refusal_of(
-    const std::vector<control::RuleFile>& files) const {
-    std::vector<rules::SourceFile> sources;
-    for (const control::RuleFile& file : files) {
-        sources.push_back(rules::SourceFile{file.name, file.text});
+// Whoever wrote them may have put a sink's secret there, which operators were never meant to read.
+void RulesApi::add_own_files(bool admin, Json& evaluated) const {
+    const auto set = evaluated_.active();
+    const auto is_http = [](const auto& sink) { return sink.type == rules::ActionKind::kHttp; };
+    if (!admin && std::any_of(set->sinks().begin(), set->sinks().end(), is_http)) {
+        evaluated["files_withheld"] =
+            "the files of rules_dir have HTTP sinks, so only an admin may read them";
+        return;
     }
-    const Compiled compiled = compile(sources);
-    if (!compiled.set) {
-        return compiled.refusal;
+    Json files = Json::array();
+    std::size_t bytes = 0;
+    for (const rules::SourceFile& file : evaluated_.own_files()) {
+        bytes += file.path.size() + file.text.size();
+        if (bytes > control::kRuleBytesMax || files.size() == control::kRuleFilesMax) {
+            evaluated["files_withheld"] =
+                "rules_dir holds more than a version can; edit the files there";
+            return;
+        }
+        files.push_back(Json{{"name", file.path}, {"text", file.text}});
     }
-    // Each node looks for itself when it makes the sinks; this one says it to who asks.
-    for (const rules::SinkConfig& sink : compiled.set->sinks()) {
-        if (const auto good = rules::within(evaluated_.reach, sink); !good) {
-            return error(422, "sink " + sink.id + ": " + good.error().message);
+    evaluated["files"] = std::move(files);
+}
+
+std::vector<rules::SourceFile> RulesApi::in_force(const node::ClusterView& view) const {
+    for (const control::RuleVersion& one : view.model.rules) {
+        if (one.version == view.model.active_rules) {
+            return sources_of(one.files);
         }
     }
-    return std::nullopt;
+    return evaluated_.own_files();
+}
+
+std::optional<io::HttpResponse> RulesApi::refusal_of(
+    const std::vector<control::RuleFile>& files) const {
+    const Compiled compiled = compile(sources_of(files));
+    // Each node looks for itself when it makes the sinks; this one says it to who asks.
+    return compiled.set ? beyond_reach(*compiled.set, evaluated_.reach) : compiled.refusal;
+}
+
+void RulesApi::check(const io::HttpRequest& request, io::HttpResponder responder) {
+    const auto body = parse_body(request, {"files"});
+    const auto files = body ? files_of(*body) : std::nullopt;
+    if (!files) {
+        responder.respond(body ? error(400, "files is an array of {name, text}") : body.error());
+        return;
+    }
+    node_.view(loop_, [this, sources = sources_of(*files),
+                       responder = std::move(responder)](const node::ClusterView& view) mutable {
+        responder.respond(check_rules(sources, in_force(view), evaluated_.reach));
+    });
 }
 
 void RulesApi::put(const io::HttpRequest& request, io::HttpResponder responder) {
-    const auto body = parse_body(request, {"files", "comment"});
+    const auto body = parse_body(request, {"files", "comment", "base"});
     if (!body) {
         responder.respond(body.error());
         return;
@@ -153,6 +207,11 @@ void RulesApi::put(const io::HttpRequest& request, io::HttpResponder responder) 
     const Json comment = body->value("comment", Json(""));
     if (!files || !comment.is_string()) {
         responder.respond(error(400, "files is an array of {name, text}, comment a string"));
+        return;
+    }
+    const auto base = number(*body, "base", 0, kVersionMax, kVersionMax);
+    if (!base) {
+        responder.respond(error(400, "base is the number of the version that was edited"));
         return;
     }
     std::size_t bytes = comment.get_ref<const std::string&>().size();
@@ -177,14 +236,20 @@ void RulesApi::put(const io::HttpRequest& request, io::HttpResponder responder) 
         static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(
                                        std::chrono::system_clock::now().time_since_epoch())
                                        .count());
-    node_.view(loop_, [this, command = std::move(command),
+    node_.view(loop_, [this, base = *base, command = std::move(command),
                        responder = std::move(responder)](const node::ClusterView& view) mutable {
+        if (base != kVersionMax && base != view.model.active_rules) {
+            responder.respond(
+                error(409, "version " + std::to_string(view.model.active_rules) +
+                               " has become active meanwhile; make your change to that one"));
+            return;
+        }
         const auto& known = view.model.rules;
         const std::uint64_t version = known.empty() ? 1 : known.back().version + 1;
         command.rules.version = version;
-        std::vector<std::pair<std::string, std::string>> notes = {
-            {"files", std::to_string(command.rules.files.size())},
-            {"comment", command.rules.comment}};
+        RuleNotes notes = rule_notes(in_force(view), sources_of(command.rules.files));
+        notes.emplace_back("files", std::to_string(command.rules.files.size()));
+        notes.emplace_back("comment", command.rules.comment);
         node_.propose(loop_, std::move(command),
                       [this, version, notes = std::move(notes),
                        responder = std::move(responder)](const node::Answer& answer) mutable {
@@ -218,7 +283,12 @@ void RulesApi::activate(const io::HttpRequest& request, io::HttpResponder respon
         if (refusal) {
             responder.respond(std::move(*refusal));
         } else {
-            activate_version(version, {}, std::move(responder));  // one that is unknown is told so
+            // One that is unknown is told so.
+            activate_version(version,
+                             rules == known.end()
+                                 ? RuleNotes()
+                                 : rule_notes(in_force(view), sources_of(rules->files)),
+                             std::move(responder));
         }
     });
 }

@@ -27,11 +27,15 @@ public:
                 const access::Principal& who);
 
 private:
-    // `files`: with what is in them.
-    void list(bool files, io::HttpResponder responder);
+    void list(const access::Principal& who, io::HttpResponder responder);
     // `sets`: the names of what the nodes evaluate; null: not known.
     [[nodiscard]] Json json_of(const node::ClusterView& view, std::map<NodeId, Json>& sets,
                                bool files) const;
+    // Effect: `evaluated` gets the files of rules_dir, or the reason why not.
+    void add_own_files(bool admin, Json& evaluated) const;
+    // The files of the active version, or else those of this node.
+    [[nodiscard]] std::vector<rules::SourceFile> in_force(const node::ClusterView& view) const;
+    void check(const io::HttpRequest& request, io::HttpResponder responder);
     void put(const io::HttpRequest& request, io::HttpResponder responder);
     void activate(const io::HttpRequest& request, io::HttpResponder responder);
     // Why this node would not take the files: a fault, or a sink that names what it may not.

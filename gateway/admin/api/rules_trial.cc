@@ -12,8 +12,11 @@
 #include "core/base/json_string.h"
 #include "gateway/admin/api/json_body.h"
 #include "rules/engine/capture.h"
+#include "rules/engine/check.h"
 #include "rules/engine/explain.h"
 #include "rules/engine/replay.h"
+#include "rules/engine/run_tests.h"
+#include "rules/engine/set_changes.h"
 
 namespace causeway::api {
 namespace {
@@ -71,17 +74,47 @@ std::optional<std::string> take_out(std::string& json, std::string_view member) 
     return std::nullopt;
 }
 
+Json diagnostic_json(const rules::Diagnostic& one) {
+    return {
+        {"file", one.file}, {"line", one.line}, {"column", one.column}, {"message", one.message}};
+}
+
+Json diagnostics_json(const std::vector<rules::Diagnostic>& list) {
+    Json all = Json::array();
+    for (const rules::Diagnostic& one : list) {
+        all.push_back(diagnostic_json(one));
+    }
+    return all;
+}
+
+io::HttpResponse refuse_rules(const std::string& text,
+                              const std::vector<rules::Diagnostic>& faults) {
+    return ok({{"error", text}, {"errors", diagnostics_json(faults)}}, 422);
+}
+
+std::vector<rules::Diagnostic> reach_faults(const rules::RuleSet& set,
+                                            const rules::SinkReach& reach) {
+    std::vector<rules::Diagnostic> faults;
+    for (std::size_t i = 0; i < set.sinks().size() && faults.size() < rules::kDiagnosticsMax; ++i) {
+        if (const auto good = rules::within(reach, set.sinks()[i]); !good) {
+            faults.emplace_back(set.sink_places()[i]).message =
+                "sink " + set.sinks()[i].id + ": " + good.error().message;
+        }
+    }
+    return faults;
+}
+
 constexpr std::string_view kSqlBefore =
     R"({"id":"sql","actions":[{"queue":{"name":"output"}}],"sql":)";
 
-// A place in the JSON text around the SQL -> "line:column" of the SQL itself.
-std::string place_in_sql(std::string_view sql, std::uint32_t column) {
+// A place in the JSON text around the SQL -> that in the SQL itself.
+rules::Diagnostic place_in_sql(std::string_view sql, const rules::Diagnostic& fault) {
     std::size_t at = kSqlBefore.size() + 2;  // behind the quote; columns count from 1
-    std::size_t line = 1;
-    std::size_t here = 1;
+    std::uint32_t line = 1;
+    std::uint32_t here = 1;
     for (const char c : sql) {
         const bool begins = (static_cast<unsigned char>(c) & 0xC0U) != 0x80U;
-        if (begins && at >= column) {
+        if (begins && at >= fault.column) {
             break;
         }
         const bool ascii = static_cast<unsigned char>(c) < 0x80U;
@@ -89,7 +122,7 @@ std::string place_in_sql(std::string_view sql, std::uint32_t column) {
         line += c == '\n' ? 1 : 0;
         here = c == '\n' ? 1 : here + (begins ? 1 : 0);
     }
-    return std::to_string(line) + ":" + std::to_string(here);
+    return {"sql", line, here, fault.message};
 }
 
 Compiled compile_sql(const std::string& sql) {
@@ -99,8 +132,8 @@ Compiled compile_sql(const std::string& sql) {
     if (set) {
         return {std::move(*set), {}};
     }
-    const rules::Diagnostic& first = set.error().front();
-    return {nullptr, error(422, "sql:" + place_in_sql(sql, first.column) + ": " + first.message)};
+    const rules::Diagnostic first = place_in_sql(sql, set.error().front());
+    return {nullptr, refuse_rules(rules::to_string(first), {first})};
 }
 
 Compiled chosen(const Json& body, const std::shared_ptr<const rules::RuleSet>& active) {
@@ -127,14 +160,54 @@ Compiled chosen(const Json& body, const std::shared_ptr<const rules::RuleSet>& a
     return compile(files);
 }
 
-Json verdicts(const rules::RuleSet& set, const rules::CapturedMessage& message) {
+struct Trial {
+    std::shared_ptr<const rules::RuleSet> set;
+    rules::CapturedMessage message;
+    bool all = false;  // also of the rules that the topic does not reach
+};
+
+tl::expected<Trial, io::HttpResponse> read_trial(
+    const io::HttpRequest& request, const std::shared_ptr<const rules::RuleSet>& active) {
+    if (depth_of(request.body) > kDepthMax) {  // before anything recurses
+        return tl::unexpected(error(400, "the message is nested deeper than 64"));
+    }
+    // As it stands: a number of a payload may be beyond what this JSON holds.
+    io::HttpRequest rest = request;
+    const auto given = take_out(rest.body, "message");
+    const auto body = parse_body(rest, {"message", "sql", "files", "all"});
+    if (!body) {
+        return tl::unexpected(body.error());
+    }
+    if (!given || (body->contains("sql") && body->contains("files"))) {
+        return tl::unexpected(
+            error(400, "message is required; give sql or files, or neither for the active set"));
+    }
+    const Json all = body->value("all", Json(false));
+    if (!all.is_boolean()) {
+        return tl::unexpected(error(400, "all is true or false"));
+    }
+    auto message = rules::read_captured("message", 1, *given);
+    if (!message) {
+        return tl::unexpected(error(400, rules::to_string(message.error())));
+    }
+    const Compiled compiled = chosen(*body, active);
+    if (!compiled.set) {
+        return tl::unexpected(compiled.refusal);
+    }
+    return Trial{compiled.set, std::move(*message),
+                 all.get<bool>() || compiled.set->rules().size() == 1};
+}
+
+std::vector<rules::Explanation> explained(const Trial& trial) {
     rules::ViewParts parts;
     Random random(1);
-    const rules::EvalContext context{.now_ms = message.now_ms, .random = random};
-    const bool matching_only = set.rules().size() > 1;
+    const rules::EvalContext context{.now_ms = trial.message.now_ms, .random = random};
+    return rules::explain(*trial.set, rules::view_of(trial.message, parts), context, !trial.all);
+}
+
+Json verdicts(const Trial& trial) {
     Json all = Json::array();
-    for (const rules::Explanation& one :
-         rules::explain(set, rules::view_of(message, parts), context, matching_only)) {
+    for (const rules::Explanation& one : explained(trial)) {
         all.push_back(Json{
             {"rule", one.rule}, {"verdict", rules::name(one.verdict)}, {"reason", one.reason}});
     }
@@ -152,39 +225,22 @@ Compiled compile(std::span<const rules::SourceFile> files) {
     for (const rules::Diagnostic& diagnostic : set.error()) {
         faults += (faults.empty() ? "" : "; ") + rules::to_string(diagnostic);
     }
-    return {nullptr, error(422, faults)};
+    return {nullptr, refuse_rules(faults, set.error())};
 }
 
 io::HttpResponse test_rules(const io::HttpRequest& request,
                             const std::shared_ptr<const rules::RuleSet>& active) {
-    if (depth_of(request.body) > kDepthMax) {  // before anything recurses
-        return error(400, "the message is nested deeper than 64");
+    const auto trial = read_trial(request, active);
+    if (!trial) {
+        return trial.error();
     }
-    // As it stands: a number of a payload may be beyond what this JSON holds.
-    io::HttpRequest rest = request;
-    const auto given = take_out(rest.body, "message");
-    const auto body = parse_body(rest, {"message", "sql", "files"});
-    if (!body) {
-        return body.error();
-    }
-    if (!given || (body->contains("sql") && body->contains("files"))) {
-        return error(400, "message is required; give sql or files, or neither for the active set");
-    }
-    const auto message = rules::read_captured("message", 1, *given);
-    if (!message) {
-        return error(400, rules::to_string(message.error()));
-    }
-    const Compiled compiled = chosen(*body, active);
-    if (!compiled.set) {
-        return compiled.refusal;
-    }
-    rules::Replay replay(compiled.set);
-    const rules::Evaluation& evaluation = replay.run(*message, 1);
+    rules::Replay replay(trial->set);
+    const rules::Evaluation& evaluation = replay.run(trial->message, 1);
     bool fired = false;
     for (const rules::RuleCounters& count : replay.counters()) {
         fired = fired || count.passed + count.failed != 0;
     }
-    const Json why = verdicts(*compiled.set, *message);
+    const Json why = verdicts(*trial);
     // The lines are JSON as it is sent; reading them here would round their numbers.
     std::string made[2];  // outputs, failures
     const std::vector<std::string> lines = replay.lines();
@@ -199,6 +255,45 @@ io::HttpResponse test_rules(const io::HttpRequest& request,
     response.body +=
         ",\"rules\":" + why.dump(-1, ' ', false, Json::error_handler_t::replace) + "}\n";
     return response;
+}
+
+io::HttpResponse explain_rules(const io::HttpRequest& request,
+                               const std::shared_ptr<const rules::RuleSet>& active) {
+    const auto trial = read_trial(request, active);
+    if (!trial) {
+        return trial.error();
+    }
+    io::HttpResponse response;
+    response.body = "{\"rules\":" + rules::to_json(explained(*trial)) + "}\n";
+    return response;
+}
+
+std::optional<io::HttpResponse> beyond_reach(const rules::RuleSet& set,
+                                             const rules::SinkReach& reach) {
+    const auto faults = reach_faults(set, reach);
+    return faults.empty() ? std::nullopt
+                          : std::optional(refuse_rules(faults.front().message, faults));
+}
+
+io::HttpResponse check_rules(std::span<const rules::SourceFile> files,
+                             std::span<const rules::SourceFile> in_force,
+                             const rules::SinkReach& reach) {
+    const auto set = rules::RuleSet::compile(files);
+    Json answer{{"errors", diagnostics_json(set ? reach_faults(**set, reach) : set.error())}};
+    if (!answer["errors"].empty()) {
+        return ok(answer);
+    }
+    answer["hints"] = Json::array();
+    for (const rules::Hint& hint : rules::check(**set).hints) {
+        answer["hints"].emplace_back(diagnostic_json(hint.diagnostic))["kind"] =
+            rules::name(hint.kind);
+    }
+    Json tests = parse_json(rules::to_json(rules::run_tests(**set)));
+    answer["tests"] = tests.is_object() ? std::move(tests) : Json();
+    const rules::SetChanges changes = rules::changes_between(in_force, files);
+    answer["changes"] = {
+        {"added", changes.added}, {"changed", changes.changed}, {"removed", changes.removed}};
+    return ok(answer);
 }
 
 }  // namespace causeway::api

@@ -1,11 +1,14 @@
-// POST /v1/rules/test: what rules make of one message, without doing it (docs/api.md, "Rules").
-// Inside this module.
+// POST /v1/rules/test, /explain and /check: what rules would do, without doing it (docs/api.md,
+// "Rules"). Inside this module.
 #pragma once
 
 #include <memory>
+#include <optional>
+#include <span>
 
 #include "core/io/http_message.h"
 #include "rules/engine/rule_set.h"
+#include "rules/runner/reach.h"
 
 namespace causeway::api {
 
@@ -22,5 +25,18 @@ Compiled compile(std::span<const rules::SourceFile> files);
 // cannot be read.
 io::HttpResponse test_rules(const io::HttpRequest& request,
                             const std::shared_ptr<const rules::RuleSet>& active);
+
+// Effect: the same, but answers 200 with each rule's verdict and the values of its expressions.
+io::HttpResponse explain_rules(const io::HttpRequest& request,
+                               const std::shared_ptr<const rules::RuleSet>& active);
+
+// The 422 for sinks that name what they may not; nothing: there are none.
+std::optional<io::HttpResponse> beyond_reach(const rules::RuleSet& set,
+                                             const rules::SinkReach& reach);
+
+// 200 with the errors of the files, or else their hints, their tests and what they would change.
+io::HttpResponse check_rules(std::span<const rules::SourceFile> files,
+                             std::span<const rules::SourceFile> in_force,
+                             const rules::SinkReach& reach);
 
 }  // namespace causeway::api

@@ -73,17 +73,16 @@ public:
     // Of what is there, if open() fails.
     [[nodiscard]] bool damaged() const { return damaged_; }
     void append(Event event, Done done);
-    void read(std::uint64_t from, std::size_t max, Take take);
+    // Effect: `job` is called with true on the log's thread, or with false now: too many wait.
+    using Asked = absl::AnyInvocable<void(bool may_read)>;
+    void ask(Asked job);
+    [[nodiscard]] Page page_of(std::uint64_t first, std::size_t max) const;
+    [[nodiscard]] const std::string& directory() const { return options_.directory; }
 
 private:
     struct Waiting {
         Event event;
         Done done;
-    };
-    struct Asked {
-        std::uint64_t from = 0;
-        std::size_t max = 0;
-        Take take;
     };
 
     // Effect: `head_` is the last record of the file. Returns the bytes of its whole lines.
@@ -93,7 +92,6 @@ private:
     void run();
     void write(std::vector<Waiting>& batch);
     void rotate();
-    [[nodiscard]] Page page_of(const Asked& asked) const;
 
     LogOptions options_;
     int fd_ = -1;
@@ -228,16 +226,16 @@ void Log::Writer::append(Event event, Done done) {
     done(0);
 }
 
-void Log::Writer::read(std::uint64_t from, std::size_t max, Take take) {
+void Log::Writer::ask(Asked job) {
     {
         const std::lock_guard lock(mutex_);
         if (asked_.size() < kReadsMax && !stopping_) {
-            asked_.push_back({from, std::min(max, kPageMax), std::move(take)});
+            asked_.push_back(std::move(job));
             wake_.notify_one();
             return;
         }
     }
-    take({});
+    job(false);
 }
 
 // A page may be far into a file, and changes wait for their record: at most one is read between two
@@ -261,7 +259,7 @@ void Log::Writer::run() {
             batch.clear();
         }
         if (asked) {
-            asked->take(page_of(*asked));
+            (*asked)(true);
         }
     }
 }
@@ -308,15 +306,14 @@ void Log::Writer::rotate() {
     }
 }
 
-Page Log::Writer::page_of(const Asked& asked) const {
+Page Log::Writer::page_of(std::uint64_t first, std::size_t max) const {
     Page page;
     page.head = head_;
     page.first = first_of_.empty() ? 0 : first_of_.begin()->second;
     const std::uint64_t from =
-        asked.from != 0 ? asked.from
-                        : (head_.seq > asked.max ? head_.seq - asked.max + 1 : std::uint64_t{1});
+        first != 0 ? first : (head_.seq > max ? head_.seq - max + 1 : std::uint64_t{1});
     std::size_t bytes = 0;
-    bool full = asked.max == 0;
+    bool full = max == 0;
     for (auto file = first_of_.begin(); file != first_of_.end() && !full; ++file) {
         const auto next = std::next(file);
         if (next != first_of_.end() && next->second <= from) {
@@ -328,7 +325,7 @@ Page Log::Writer::page_of(const Asked& asked) const {
                 page.lines.emplace_back(line);
                 bytes += line.size();
             }
-            full = page.lines.size() >= asked.max || bytes >= kPageBytesMax;
+            full = page.lines.size() >= max || bytes >= kPageBytesMax;
             return !full;
         });
     }
@@ -349,7 +346,19 @@ tl::expected<std::unique_ptr<Log>, OpenError> Log::open(const LogOptions& option
 void Log::append(Event event, Done done) { writer_->append(std::move(event), std::move(done)); }
 
 void Log::read(std::uint64_t from, std::size_t max, Take take) {
-    writer_->read(from, max, std::move(take));
+    writer_->ask(
+        [writer = writer_.get(), from, max, take = std::move(take)](bool may_read) mutable {
+            take(may_read ? writer->page_of(from, std::min(max, kPageMax)) : Page{});
+        });
+}
+
+void Log::search(Filter filter, Position before, std::size_t max,
+                 absl::AnyInvocable<void(Slice)> take) {
+    writer_->ask([writer = writer_.get(), filter = std::move(filter), before, max,
+                  take = std::move(take)](bool may_read) mutable {
+        take(may_read ? search_slice(writer->directory(), filter, before, max)
+                      : Slice{{}, before, true});
+    });
 }
 
 }  // namespace causeway::audit

@@ -14,6 +14,7 @@
 
 #include "core/base/result.h"
 #include "gateway/admin/audit/record.h"
+#include "gateway/admin/audit/search.h"
 
 namespace causeway::audit {
 
@@ -55,6 +56,9 @@ public:
     // the newest. On the log's thread. Any thread.
     using Take = absl::AnyInvocable<void(Page page)>;
     void read(std::uint64_t from, std::size_t max, Take take);
+    // Effect: `take` is called in the same way with what search_slice() finds.
+    void search(Filter filter, Position before, std::size_t max,
+                absl::AnyInvocable<void(Slice)> take);
 
 private:
     class Writer;

@@ -23,6 +23,18 @@ std::string hash_of(std::string_view rest) { return auth::to_hex(auth::sha256(re
 
 std::string first_hash() { return std::string(kHashDigits, '0'); }
 
+std::string list_of(const std::vector<std::string>& ids) {
+    constexpr std::size_t kEndBytes = 32;
+    std::string list;
+    for (std::size_t i = 0; i < ids.size(); ++i) {
+        if (list.size() + ids[i].size() + kEndBytes > kListBytesMax) {
+            return list.append(" (and ").append(std::to_string(ids.size() - i)).append(kListGoesOn);
+        }
+        list.append(i == 0 ? "" : " ").append(ids[i]);
+    }
+    return list;
+}
+
 std::string append_line(const Event& event, std::uint64_t at_ms, std::string_view node,
                         Head& head) {
     Json json;
@@ -40,7 +52,9 @@ std::string append_line(const Event& event, std::uint64_t at_ms, std::string_vie
         json["of"] = event.of;
     }
     for (std::size_t i = 0; i < std::min(event.details.size(), kDetailsMax); ++i) {
-        json["details"][cut(event.details[i].first)] = cut(event.details[i].second);
+        const auto& [name, value] = event.details[i];
+        const bool list = std::find(kRuleLists.begin(), kRuleLists.end(), name) != kRuleLists.end();
+        json["details"][cut(name)] = value.substr(0, list ? kListBytesMax : kTextBytesMax);
     }
     std::string text = json.dump(-1, ' ', true, Json::error_handler_t::replace);
     text.erase(0, 1);

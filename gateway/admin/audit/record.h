@@ -7,6 +7,7 @@
 // the chain. Pure; any thread.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -21,6 +22,13 @@ namespace causeway::audit {
 inline constexpr std::size_t kLineBytesMax = 32U << 10;
 inline constexpr std::size_t kTextBytesMax = 256;  // of each text of an event; longer ones are cut
 inline constexpr std::size_t kDetailsMax = 6;
+// The details that list ids of rules, which are ASCII. They may be longer than other texts.
+inline constexpr std::array kRuleLists = {"rules_added", "rules_changed", "rules_removed"};
+inline constexpr std::size_t kListBytesMax = 4'096;
+inline constexpr std::string_view kListGoesOn = " more)";
+
+// The ids with blanks between them. One that would be too long ends like "(and 7 more)".
+[[nodiscard]] std::string list_of(const std::vector<std::string>& ids);
 
 // What happened, or is about to.
 struct Event {

@@ -1,6 +1,7 @@
 #include "gateway/clients/router/rules_router.h"
 
 #include <array>
+#include <chrono>
 #include <utility>
 
 #include "core/message/body.h"
@@ -79,12 +80,34 @@ std::vector<rules::RuleStatistics> RulesRouter::statistics() const {
     return all;
 }
 
+std::vector<std::string> RulesRouter::suspended() const {
+    const std::lock_guard lock(mutex_);
+    std::vector<std::string> ids;
+    for (std::size_t i = 0; !changed_.load(std::memory_order_acquire) && i < counters_.size();
+         ++i) {
+        if (is_suspended(counters_[i])) {
+            ids.push_back(active_->rules()[i].id);
+        }
+    }
+    return ids;
+}
+
+// Without the lock, since only this thread writes the counters. The sets' times may be far apart.
+void RulesRouter::tell_failures(const rules::MessageView& message) {
+    const auto now = static_cast<MonoMs>(std::chrono::steady_clock::now().time_since_epoch() /
+                                         std::chrono::milliseconds(1));
+    for (FailedRule& one : sampler_.pick(evaluation_.failures, counters_, message, now)) {
+        tell_(std::move(one));
+    }
+}
+
 void RulesRouter::adopt() const {
     if (!changed_.load(std::memory_order_acquire)) {
         return;
     }
     const std::lock_guard lock(mutex_);
     using_ = active_;
+    sampler_.reset(using_);
     counters_ = using_ ? using_->make_counters() : std::vector<rules::RuleCounters>{};
     changed_.store(false, std::memory_order_release);
 }
@@ -207,6 +230,9 @@ std::uint64_t RulesRouter::evaluate(rules::MessageView& message, std::string_vie
         append(output, outputs);
     }
     steps_.end();
+    if (!evaluation_.failures.empty() && tell_) {
+        tell_failures(message);
+    }
     return using_->version();
 }
 

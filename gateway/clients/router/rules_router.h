@@ -6,15 +6,18 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/random.h"
 #include "core/message/router.h"
+#include "gateway/clients/router/failure_sampler.h"
 #include "gateway/clients/router/rule_steps.h"
 #include "rules/engine/evaluator.h"
 #include "rules/engine/rule_set.h"
@@ -33,6 +36,10 @@ public:
     // The set that evaluates the next message; null: none.
     [[nodiscard]] std::shared_ptr<const rules::RuleSet> active() const;
     [[nodiscard]] std::vector<rules::RuleStatistics> statistics() const;
+    // The ids of the rules that this node does not run any more.
+    [[nodiscard]] std::vector<std::string> suspended() const;
+    // Effect: `tell` gets some failures, on the core loop, and must not wait. Before the node runs.
+    void on_failure(std::function<void(FailedRule)> tell) { tell_ = std::move(tell); }
 
     std::uint64_t route(const Publish& publish, SetMs now, std::string& outputs) override;
     std::uint64_t route_event(const Event& event, SetMs now, std::string& outputs) override;
@@ -41,6 +48,7 @@ public:
 
 private:
     void adopt() const;
+    void tell_failures(const rules::MessageView& message);
     // Effect: fills in what the body and the surroundings say, and evaluates.
     std::uint64_t evaluate(rules::MessageView& message, std::string_view wire_body, SetMs now,
                            std::string& outputs);
@@ -50,6 +58,8 @@ private:
     Random random_;
     rules::Evaluator evaluator_;
     rules::Evaluation evaluation_;
+    mutable FailureSampler sampler_;
+    std::function<void(FailedRule)> tell_;
     std::string body_;
     std::string properties_;
     std::string tags_;

@@ -8,6 +8,7 @@
 #include "certs/issue.h"
 #include "core/io/text_file.h"
 #include "gateway/program/cli/commands.h"
+#include "gateway/program/cli/table.h"
 
 namespace causeway::root {
 namespace {
@@ -128,6 +129,7 @@ int list(const CertArguments& arguments) {
     const bool asked = arguments.expires_within >= 0;
     bool due = false;
     nlohmann::json rows = nlohmann::json::array();
+    std::vector<TableRow> table{{"ENDS", "STATE", "KIND", "SERIAL", "NAME"}};
     for (const certs::Listed& one : *listed) {
         const bool ends = asked && ends_within(one, arguments.expires_within, now);
         due = due || ends;
@@ -141,11 +143,11 @@ int list(const CertArguments& arguments) {
                             {"name", one.name},
                             {"state", word_of(one.standing)}});
         } else {
-            std::printf("%s  %-8s  %-8s  %-32s  %s\n", date_of(one.not_after).c_str(),
-                        word_of(one.standing), one.kind.c_str(), one.serial.c_str(),
-                        one.name.c_str());
+            table.push_back(
+                {date_of(one.not_after), word_of(one.standing), one.kind, one.serial, one.name});
         }
     }
+    print_list(table, {"%  %-8  %-8  %-32  %", false});
     if (arguments.json) {
         // A name is whatever someone put into a request.
         std::cout << rows.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) << "\n";

@@ -15,6 +15,7 @@
 #include "gateway/program/cli/api_url.h"
 #include "gateway/program/cli/commands.h"
 #include "gateway/program/cli/http_client.h"
+#include "gateway/program/cli/table.h"
 #include "gateway/program/cli/upgrade_plan.h"
 #include "gateway/program/config/config_paths.h"
 #include "gateway/program/serve/program.h"
@@ -67,8 +68,8 @@ std::string name_of(const Json& view, const Json& id) {
 // --- status ------------------------------------------------------------------------------------
 
 void print_nodes(const Json& view) {
-    std::printf("%-4s %-16s %-22s %-13s %-9s %-10s %8s %6s %6s\n", "ID", "NODE", "ADDRESS", "ROLES",
-                "STATE", "VERSION", "REPLICAS", "LEADS", "LEVEL");
+    std::vector<TableRow> rows{
+        {"ID", "NODE", "ADDRESS", "ROLES", "STATE", "VERSION", "REPLICAS", "LEADS", "LEVEL"}};
     for (const Json& node : view["nodes"]) {
         std::string roles;
         for (const Json& role : node["roles"]) {
@@ -79,14 +80,11 @@ void print_nodes(const Json& view) {
                             : node["draining"].get<bool>()  ? "draining"
                             : node.value("disk_low", false) ? "disk low"
                                                             : "alive";
-        std::printf("%-4llu %-16s %-22s %-13s %-9s %-10s %8llu %6llu %6s\n",
-                    node["id"].get<unsigned long long>(), node["name"].get<std::string>().c_str(),
-                    node["address"].get<std::string>().c_str(), roles.c_str(), state,
-                    node.value("version", std::string("-")).c_str(),
-                    node["replicas"].get<unsigned long long>(),
-                    node["leads"].get<unsigned long long>(),
-                    node.contains("level") ? node["level"].dump().c_str() : "-");
+        rows.push_back({node["id"].dump(), node["name"], node["address"], roles, state,
+                        node.value("version", "-"), node["replicas"].dump(), node["leads"].dump(),
+                        node.contains("level") ? node["level"].dump() : "-"});
     }
+    print_list(rows, {"%-4 %-16 %-22 %-13 %-9 %-10 %8 %6 %6"});
 }
 
 std::string replica_text(const Json& view, const Json& replica) {
@@ -102,19 +100,20 @@ std::string replica_text(const Json& view, const Json& replica) {
 }
 
 void print_sets(const Json& view) {
-    std::printf("\n%-8s %-16s %8s %12s  %s\n", "SET", "LEADER", "TERM", "ENTRIES",
-                "REPLICAS (entries behind)");
+    std::vector<TableRow> rows{{"SET", "LEADER", "TERM", "ENTRIES", "REPLICAS (entries behind)"}};
     for (const Json& set : view["sets"]) {
         const bool control = set["set"] == 0;
         std::string replicas;
         for (const Json& replica : set["replicas"]) {
             replicas += (replicas.empty() ? "" : ", ") + replica_text(view, replica);
         }
-        std::printf("%-8s %-16s %8llu %12llu  %s\n",
-                    control ? "control" : std::to_string(set["set"].get<std::uint64_t>()).c_str(),
-                    set["leader"] == 0 ? "-" : name_of(view, set["leader"]).c_str(),
-                    set.value("term", 0ULL), set.value("commit_index", 0ULL), replicas.c_str());
+        rows.push_back({control ? "control" : set["set"].dump(),
+                        set["leader"] == 0 ? "-" : name_of(view, set["leader"]),
+                        std::to_string(set.value("term", 0ULL)),
+                        std::to_string(set.value("commit_index", 0ULL)), replicas});
     }
+    std::cout << "\n";
+    print_list(rows, {"%-8 %-16 %8 %12  %"});
 }
 
 int status(const ClusterArguments& arguments) {

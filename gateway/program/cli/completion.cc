@@ -1,7 +1,8 @@
 // `causeway completion bash|zsh|fish`: a script that knows every subcommand and option, made from
-// the command line's own description, so that it cannot be behind it.
+// the command line's own description, so that it cannot be behind it. For names it asks the hub.
 #include <algorithm>
 #include <iostream>
+#include <iterator>
 #include <memory>
 #include <string>
 #include <vector>
@@ -9,6 +10,7 @@
 #include <CLI/CLI.hpp>
 
 #include "gateway/program/cli/commands.h"
+#include "gateway/program/cli/completion_names.h"
 
 namespace causeway::root {
 namespace {
@@ -64,6 +66,12 @@ std::string bash_script(const std::vector<Words>& all) {
         "# bash completion of causeway: eval \"$(causeway completion bash)\"\n"
         "_causeway() {\n"
         "    local path=\"\" word words=\"\"\n"
+        "    COMPREPLY=()\n"
+        "    while IFS= read -r word; do\n"
+        "        COMPREPLY+=(\"${2-}$word\")\n"
+        "    done < <(printf %s \"${COMP_LINE:0:COMP_POINT}\" |\n"
+        "             command \"${1:-causeway}\" completion bash --names 2>/dev/null)\n"
+        "    ((${#COMPREPLY[@]})) && return\n"
         "    for word in \"${COMP_WORDS[@]:1:COMP_CWORD-1}\"; do\n"
         "        case \"$path $word\" in\n";
     for (const Words& one : all) {
@@ -103,6 +111,10 @@ std::string zsh_script(const std::vector<Words>& all) {
            "        word=\"$at $word\"\n"
            "        [[ -n ${after[$word]} ]] && at=$word\n"
            "    done\n"
+           "    local -a names=(${(f)\"$(print -rn -- \"${words[1,CURRENT]}\" |\n"
+           "                            command ${words[1]} completion zsh --names "
+           "2>/dev/null)\"})\n"
+           "    compadd -a names && return\n"
            "    local -a offered=(${=after[$at]})\n"
            "    [[ $PREFIX == -* ]] || offered=(${offered:#-*})\n"
            "    compadd -a offered || _files\n"
@@ -129,7 +141,14 @@ std::string fish_script(const std::vector<Words>& all) {
         "        contains -- \"$at $word\" $known; and set at \"$at $word\"\n"
         "    end\n"
         "    test $at = $argv[1]\n"
-        "end\n";
+        "end\n"
+        "function __causeway_ask\n"
+        "    command -q causeway; or return\n"
+        "    set -g __causeway_names (printf %s (commandline -cp | string collect) |\n"
+        "                             command causeway completion fish --names 2>/dev/null)\n"
+        "    set -q __causeway_names[1]\n"
+        "end\n"
+        "complete -c causeway -n __causeway_ask -f -a '$__causeway_names'\n";
     for (const Words& one : all) {
         for (const std::string& word : one.words) {
             const bool option = word.starts_with("--");
@@ -148,8 +167,14 @@ void add_completion_command(CLI::App& app, int& exit_code) {
     command->add_option("SHELL", *shell, "bash, zsh or fish")
         ->required()
         ->check(CLI::IsMember({"bash", "zsh", "fish"}));
+    const CLI::Option* names = command->add_flag(
+        "--names", "For the script: the hub's names that complete the line on standard input");
     command->footer("Example: eval \"$(causeway completion bash)\"");
-    command->callback([&app, shell, &exit_code] {
+    command->callback([&app, shell, names, &exit_code] {
+        if (names->count() != 0) {
+            const std::string typed(std::istreambuf_iterator<char>(std::cin), {});
+            return print_hub_names(app, typed, *shell == "bash");
+        }
         std::vector<Words> all;
         collect(app, "", all);
         if (*shell == "fish") {

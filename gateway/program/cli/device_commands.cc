@@ -16,6 +16,7 @@
 #include "gateway/program/cli/password.h"
 #include "gateway/program/cli/rotate.h"
 #include "gateway/program/cli/standard_output.h"
+#include "gateway/program/cli/table.h"
 
 namespace causeway::root {
 namespace {
@@ -158,7 +159,7 @@ int hash_passwords(const std::string& path) {
     return hash_lines(in, std::cout) ? 0 : 2;
 }
 
-void print_line(const Json& device) {
+TableRow device_row(const Json& device) {
     std::string proofs;
     for (const char* kind : {"secrets", "passwords", "certificates"}) {
         if (device.contains(kind)) {
@@ -170,33 +171,27 @@ void print_line(const Json& device) {
     for (const auto& [name, value] : all.items()) {
         tags += (tags.empty() ? "" : ",") + name + "=" + value.get<std::string>();
     }
-    char line[512];
-    std::snprintf(
-        line, sizeof(line), "%-48s %-9s %-24s %s\n", device["key"].get<std::string>().c_str(),
-        device.value("enabled", true) ? "enabled" : "disabled", proofs.c_str(), tags.c_str());
-    std::cout << line;
+    return {device["key"], device.value("enabled", true) ? "enabled" : "disabled", proofs, tags};
 }
 
 int list(const DeviceArguments& arguments) {
     std::string after = arguments.after;
-    if (!arguments.json) {
-        std::cout << "DEVICE                                           STATE     HAS             "
-                     "         TAGS\n";
-    }
-    for (;;) {
+    for (bool first = true;; first = false) {
         const Json answer = ask_api(
             "GET", arguments.api + "/v1/devices?max=" + std::to_string(arguments.max) +
                        "&product=" + escape_url(arguments.product) + "&after=" + escape_url(after));
         if (answer.is_null()) {
             return 2;
         }
+        std::vector<TableRow> rows{{"DEVICE", "STATE", "HAS", "TAGS"}};
         for (const Json& device : answer["devices"]) {
             if (arguments.json) {
                 std::cout << device.dump() << "\n";
             } else {
-                print_line(device);
+                rows.push_back(device_row(device));
             }
         }
+        print_list(rows, {"%-48 %-9 %-24 %", first && !arguments.json});
         if (!answer.contains("next") || std::cout.fail()) {
             return 0;
         }

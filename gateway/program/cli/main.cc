@@ -32,6 +32,7 @@ int main(int argc, char** argv) {
     causeway::root::add_serve_command(app, exit_code);
     causeway::root::add_cert_commands(app, exit_code);
     causeway::root::add_rules_commands(app, exit_code);
+    causeway::root::add_sink_commands(app, exit_code);
     causeway::root::add_product_commands(app, exit_code);
     causeway::root::add_device_commands(app, exit_code);
     causeway::root::add_token_commands(app, exit_code);

@@ -11,6 +11,7 @@
 #include "gateway/program/cli/api_json.h"
 #include "gateway/program/cli/commands.h"
 #include "gateway/program/cli/rotate.h"
+#include "gateway/program/cli/table.h"
 
 namespace causeway::root {
 namespace {
@@ -85,7 +86,7 @@ int list(const ProductArguments& arguments) {
         std::cout << answer.dump(2) << "\n";
         return 0;
     }
-    std::cout << "PRODUCT                          ENABLED  REGISTERS  SCHEMES\n";
+    std::vector<TableRow> rows{{"PRODUCT", "ENABLED", "REGISTERS", "SCHEMES"}};
     for (const Json& product : answer["products"]) {
         std::string schemes;
         for (const Json& scheme : product.value("auth", Json::array())) {
@@ -93,14 +94,10 @@ int list(const ProductArguments& arguments) {
         }
         const bool registers =
             product.contains("registration") && product["registration"].value("enabled", false);
-        char line[200];
-        std::snprintf(line, sizeof(line), "%-32s %-8s %-10s %s\n",
-                      product["name"].get<std::string>().c_str(),
-                      product.value("enabled", true) ? "yes" : "no", registers ? "yes" : "no",
-                      product.contains("problem") ? product["problem"].get<std::string>().c_str()
-                                                  : schemes.c_str());
-        std::cout << line;
+        rows.push_back({product["name"], product.value("enabled", true) ? "yes" : "no",
+                        registers ? "yes" : "no", product.value("problem", schemes)});
     }
+    print_list(rows, {"%-32 %-8 %-10 %"});
     return 0;
 }
 

@@ -1,9 +1,10 @@
 // Making, showing, changing and deleting queues, topics and subscriptions.
-#include <iomanip>
 #include <iostream>
 #include <utility>
 
 #include "gateway/program/cli/queue_call.h"
+
+#include "gateway/program/cli/table.h"
 
 namespace causeway::root::queue_cli {
 namespace {
@@ -165,15 +166,12 @@ int list_queues(const Call& call) {
     if (answer.is_null() || call.json) {
         return print_answer(answer);
     }
-    std::cout << "QUEUE                           MESSAGES     LEASED       SENT      ACKED\n";
+    Rows rows{{"QUEUE", "MESSAGES", "LEASED", "SENT", "ACKED"}};
     for (const Json& queue : answer.at("queues")) {
-        std::cout << std::left << std::setw(30) << cell(queue, "name") << std::right << " "
-                  << std::setw(9) << cell(queue, "messages");
-        for (const char* count : {"leased", "sent", "acknowledged"}) {
-            std::cout << " " << std::setw(10) << cell(queue, count);
-        }
-        std::cout << "\n";
+        rows.push_back({cell(queue, "name"), cell(queue, "messages"), cell(queue, "leased"),
+                        cell(queue, "sent"), cell(queue, "acknowledged")});
     }
+    print_list(rows, {"%-30 %9 %10 %10 %10"});
     warn_of_missing_sets(answer);
     return 0;
 }

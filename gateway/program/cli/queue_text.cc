@@ -11,6 +11,7 @@
 
 #include "core/base/one_line.h"
 #include "gateway/admin/api/time_text.h"
+#include "gateway/program/cli/table.h"
 
 namespace causeway::root::queue_cli {
 namespace {
@@ -53,11 +54,6 @@ std::string title_of(std::string name) {
     }
     std::replace(name.begin(), name.end(), '_', ' ');
     return name;
-}
-
-std::size_t characters_in(const std::string& text) {
-    return static_cast<std::size_t>(std::count_if(
-        text.begin(), text.end(), [](unsigned char byte) { return (byte & 0xC0U) != 0x80; }));
 }
 
 }  // namespace
@@ -113,20 +109,7 @@ std::string harmless_lines(std::string_view text, std::string_view indent) {
 }
 
 void print_rows(const Rows& rows, std::string_view indent) {
-    std::vector<std::size_t> widths;
-    for (const auto& row : rows) {
-        widths.resize(std::max(widths.size(), row.size()));
-        for (std::size_t i = 0; i < row.size(); ++i) {
-            widths[i] = std::max(widths[i], characters_in(row[i]));
-        }
-    }
-    for (const auto& row : rows) {
-        std::cout << indent;
-        for (std::size_t i = 0; i + 1 < row.size(); ++i) {
-            std::cout << row[i] << std::string(widths[i] - characters_in(row[i]) + 2, ' ');
-        }
-        std::cout << row.back() << "\n";
-    }
+    std::cout << table_text(rows, terminal_columns(), indent);
 }
 
 void print_table(const Json& objects, const std::vector<std::string>& names) {

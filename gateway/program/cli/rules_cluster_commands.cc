@@ -1,9 +1,10 @@
-// `causeway rules apply|activate|rollback|versions|status`: the rules of a running hub or cluster,
-// by its HTTP API.
+// `causeway rules apply|activate|rollback|versions|pull|status`: the rules of a running hub or
+// cluster, by its HTTP API.
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
+#include <fstream>
 #include <iostream>
 #include <memory>
 #include <optional>
@@ -12,11 +13,15 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "core/base/one_line.h"
 #include "core/message/topic.h"
 #include "gateway/admin/api/time_text.h"
+#include "gateway/program/cli/api_json.h"
 #include "gateway/program/cli/api_url.h"
 #include "gateway/program/cli/commands.h"
 #include "gateway/program/cli/http_client.h"
+#include "gateway/program/cli/queue_text.h"
+#include "gateway/program/cli/table.h"
 #include "gateway/program/config/rules_directory.h"
 
 namespace causeway::root {
@@ -33,6 +38,8 @@ struct RulesClusterArguments {
     std::string dir;
     std::string comment;
     std::uint64_t version = 0;
+    std::string rule;
+    std::uint32_t failures = 5;
     bool json = false;
 };
 
@@ -173,16 +180,120 @@ int versions(const RulesClusterArguments& arguments) {
         std::cout << (*rules)["versions"].dump(2) << "\n";
         return 0;
     }
+    std::vector<TableRow> rows{{"", "VERSION", "TIME", "FILES", "COMMENT"}};
     for (const Json& version : (*rules)["versions"]) {
-        std::cout << (version["version"] == (*rules)["active"] ? "* " : "  ") << version["version"]
-                  << "  " << api::time_text(version["at_ms"].get<std::uint64_t>()) << "  "
-                  << version["files"].size() << " file(s)  "
-                  << version["comment"].get<std::string>() << "\n";
+        rows.push_back({version["version"] == (*rules)["active"] ? "*" : " ",
+                        version["version"].dump(),
+                        api::time_text(version["at_ms"].get<std::uint64_t>()),
+                        std::to_string(version["files"].size()), version["comment"]});
     }
+    print_list(rows, {"% %  %  % file(s)  %", false});
     if ((*rules)["versions"].empty()) {
         std::cout << "no versions: each node evaluates its own rules_dir\n";
     }
     return 0;
+}
+
+// Null: stderr says why there are none.
+Json files_of_version(const Json& rules, std::uint64_t wanted) {
+    const Json number = wanted == 0 ? rules["active"] : Json(wanted);
+    Json holder = number == 0 ? rules["evaluated"] : Json();
+    for (const Json& version : rules["versions"]) {
+        holder = version["version"] == number ? version : holder;
+    }
+    if (holder.is_null()) {
+        std::cerr << "there are no such rules; causeway rules versions lists what is kept\n";
+        return {};
+    }
+    const Json& files = holder["files"];
+    if (files.is_null() || (!files.empty() && !files[0].contains("text"))) {
+        std::cerr << holder.value("files_withheld",
+                                  "only who may change rules may read their files")
+                  << "\n";
+        return {};
+    }
+    return files;
+}
+
+int pull_rules(const RulesClusterArguments& arguments) {
+    namespace fs = std::filesystem;
+    if (fs::exists(arguments.dir) && !fs::is_empty(arguments.dir)) {
+        std::cerr << arguments.dir << " is not empty; name a new folder\n";
+        return 2;
+    }
+    int exit_code = 1;
+    const auto rules = get(arguments.api + "/v1/rules", exit_code);
+    const Json files = rules ? files_of_version(*rules, arguments.version) : Json();
+    if (files.is_null()) {
+        return exit_code;
+    }
+    if (fs::create_directories(arguments.dir)) {
+        fs::permissions(arguments.dir, fs::perms::owner_all);  // a sink may hold a secret
+    }
+    for (const Json& file : files) {
+        // The API takes any name. This one stays in the folder, and apply reads it again.
+        fs::path path = fs::path(arguments.dir) / "";
+        for (const fs::path& part : fs::path(one_line(file.value("name", ""))).relative_path()) {
+            path /= (part.native().starts_with('.') ? "_" : "") + part.native();
+        }
+        path += path.has_filename() ? "" : "rules";
+        while (path.extension() != ".json" || fs::exists(path)) {
+            path += ".json";
+        }
+        fs::create_directories(path.parent_path());
+        if (!(std::ofstream(path) << file.value("text", "") << std::flush)) {
+            std::cerr << path.native() << ": cannot be written\n";
+            return 2;
+        }
+        std::cout << path.native() << "\n";
+    }
+    return 0;
+}
+
+void print_rule_failure(const Json& failure) {
+    using queue_cli::cell;
+    std::cout << cell(failure, "at_ms") << " rule " << cell(failure, "rule") << " on "
+              << cell(failure, "node") << "\n";
+    queue_cli::Rows rows = queue_cli::rows_of(failure, {"error", "event", "topic", "client_id"});
+    const Json& sql = failure["sql"];
+    rows.push_back({"place", cell(failure, "file") + ":" + cell(failure, "line") + ":" +
+                                 cell(failure, "column") +
+                                 (sql.is_null() ? ", the " + cell(failure, "action") + " action"
+                                                : ", line " + cell(sql, "line") + " and column " +
+                                                      cell(sql, "column") + " of the SQL")});
+    queue_cli::print_rows(rows, "  ");
+    if (sql.is_null()) {
+        return;
+    }
+    const std::string excerpt = cell(sql, "excerpt");
+    std::size_t before = sql["caret"];
+    const auto caret = std::find_if(excerpt.begin(), excerpt.end(), [&before](unsigned char byte) {
+        return (byte & 0xC0U) != 0x80 && before-- == 0;
+    });
+    std::cout << "    " << excerpt << "\n    "
+              << std::string(display_width(std::string(excerpt.begin(), caret)), ' ') << "^\n";
+}
+
+// An older hub has no such list.
+Json last_rule_failures(const RulesClusterArguments& arguments) {
+    const auto answer =
+        request(arguments.api + "/v1/rules/failures?limit=" + std::to_string(arguments.failures) +
+                    "&rule=" + escape_url(arguments.rule),
+                std::nullopt);
+    const auto text = answer.status == 404 ? std::nullopt : good(answer);
+    return Json::parse(text.value_or(R"({"failures": [], "suspended": []})"));
+}
+
+void print_rule_failures(const Json& last) {
+    for (const Json& one : last["suspended"]) {
+        std::cout << "rule " << queue_cli::cell(one, "rule") << " is suspended on "
+                  << queue_cli::cell(one, "node")
+                  << ": make it cheaper, and apply the rules again\n";
+    }
+    std::cout << (last["failures"].empty() ? "" : "\nThe last failures, newest first:\n");
+    for (const Json& failure : last["failures"]) {
+        print_rule_failure(failure);
+    }
 }
 
 void print_counters(const Json& rule) {
@@ -220,11 +331,22 @@ int status(const RulesClusterArguments& arguments) {
     if (!metrics) {
         return exit_code;
     }
+    Json counted = Json::array();
+    for (const Json& rule : (*metrics)["rules"]) {
+        if (arguments.rule.empty() || rule["id"] == arguments.rule) {
+            counted.push_back(rule);
+        }
+    }
+    const Json last = last_rule_failures(arguments);
     if (arguments.json) {
         rules->erase("versions");
-        (*rules)["rules"] = (*metrics)["rules"];
+        if (Json& evaluated = (*rules)["evaluated"]; evaluated.is_object()) {
+            evaluated.erase("files");  // they may hold secrets
+        }
+        rules->update(last);
+        (*rules)["rules"] = counted;
         (*rules)["missing_nodes"] = metrics->value("missing_nodes", Json::array());
-        std::cout << rules->dump(2) << "\n";
+        std::cout << rules->dump(2, ' ', terminal_columns() != 0) << "\n";
         return 0;
     }
     const Json& set = (*rules)["evaluated"];
@@ -241,9 +363,10 @@ int status(const RulesClusterArguments& arguments) {
         std::cout << "this node: " << set["rules"].size() << " rules, " << set["sinks"]
                   << " sinks, set " << set["hash"].get<std::string>() << "\n";
     }
-    for (const Json& rule : (*metrics)["rules"]) {
+    for (const Json& rule : counted) {
         print_counters(rule);
     }
+    print_rule_failures(last);
     for (const Json& node : metrics->value("missing_nodes", Json::array())) {
         std::cerr << node.get<std::string>() << " does not answer: what it counted is missing\n";
     }
@@ -272,8 +395,15 @@ void add_rules_cluster_commands(CLI::App& rules, int& exit_code) {
     activating->add_option("VERSION", arguments->version, "Its number")->required();
     add("rollback", "Make the version before the active one active again", rollback);
     CLI::App* listing = add("versions", "List the kept versions", versions);
-    CLI::App* showing =
-        add("status", "What each node evaluates, and what its rules counted", status);
+    CLI::App* showing = add(
+        "status", "What each node evaluates, what rules counted, and their last failures", status);
+    showing->add_option("--rule", arguments->rule, "Only of this rule");
+    showing->add_option("--failures", arguments->failures, "How many failures [5]")
+        ->check(CLI::Range(1, 1'000));
+    CLI::App* pulling =
+        add("pull", "Write the files of the active rules into a new folder", pull_rules);
+    pulling->add_option("DIR", arguments->dir, "The folder")->required();
+    pulling->add_option("VERSION", arguments->version, "Those of this version instead");
     for (CLI::App* command : {listing, showing}) {
         command->add_flag("--json", arguments->json, "Print JSON");
     }

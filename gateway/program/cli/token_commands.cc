@@ -10,6 +10,7 @@
 #include "gateway/program/cli/api_json.h"
 #include "gateway/program/cli/commands.h"
 #include "gateway/program/cli/standard_output.h"
+#include "gateway/program/cli/table.h"
 
 namespace causeway::root {
 namespace {
@@ -81,7 +82,7 @@ int list_tokens(const TokenArguments& arguments) {
         std::cout << answer.dump(2) << "\n";
         return 0;
     }
-    std::cout << "ID            ROLE       EXPIRES                      DESCRIPTION (AREAS)\n";
+    std::vector<TableRow> rows{{"ID", "ROLE", "EXPIRES", "DESCRIPTION (AREAS)"}};
     for (const Json& token : answer["tokens"]) {
         const bool expires = token.contains("expires_s");
         const std::string until =
@@ -93,12 +94,26 @@ int list_tokens(const TokenArguments& arguments) {
             text += " (" + area.get<std::string>() + ")";
         }
         text += token.value("sqs", false) ? " [has keys for SQS]" : "";
-        char line[512];
-        std::snprintf(line, sizeof(line), "%-13s %-10s %-28s %s\n",
-                      token["id"].get<std::string>().c_str(),
-                      token["role"].get<std::string>().c_str(), until.c_str(), text.c_str());
-        std::cout << line;
+        rows.push_back({token["id"], token["role"], until, text});
     }
+    print_list(rows, {"%-13 %-10 %-28 %"});
+    return 0;
+}
+
+// A pipe gets JSON also without --json.
+int list_bans(const BanArguments& arguments) {
+    const Json answer = ask_api("GET", arguments.api + "/v1/bans");
+    if (answer.is_null() || arguments.json || terminal_columns() == 0) {
+        return print_answer(answer);
+    }
+    std::vector<TableRow> rows{{"KIND", "VALUE", "UNTIL", "REASON"}};
+    for (const Json& ban : answer["bans"]) {
+        const auto until_s = ban.value("until_s", std::uint64_t{0});
+        rows.push_back({ban.value("kind", ""), ban.value("value", ""),
+                        until_s == 0 ? "forever" : api::time_text(until_s * 1000),
+                        ban.value("reason", "")});
+    }
+    std::cout << table_text(rows, terminal_columns());
     return 0;
 }
 
@@ -126,9 +141,7 @@ void add_bans(CLI::App& app, int& exit_code) {
         "Exit code: 0 done, 2 the request failed.");
     CLI::App* listing = ban->add_subcommand("list", "Every ban");
     add_api(listing, arguments->api, arguments->json);
-    listing->callback([arguments, &exit_code] {
-        exit_code = print_answer(ask_api("GET", arguments->api + "/v1/bans"));
-    });
+    listing->callback([arguments, &exit_code] { exit_code = list_bans(*arguments); });
     for (const auto& [name, method, help] : {std::tuple("add", "POST", "Ban, or change a ban"),
                                              std::tuple("remove", "DELETE", "Let in again")}) {
         CLI::App* changing = ban->add_subcommand(name, help);

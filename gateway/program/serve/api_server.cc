@@ -7,6 +7,7 @@
 #include <spdlog/spdlog.h>
 
 #include "gateway/admin/access/token.h"
+#include "gateway/admin/api/rule_notes.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/program/serve/data_folder.h"
 
@@ -93,6 +94,14 @@ Result<> ApiServer::write_token(api::AccessOptions& access) const {
     }
     access.local_token_sha256 = access::hash_of(text);
     return {};
+}
+
+void ApiServer::record_own_rules(std::span<const rules::SourceFile> before,
+                                 std::span<const rules::SourceFile> after) {
+    if (auto notes = api::rule_notes(before, after); !notes.empty()) {
+        log_->append({"rules_dir", "", "READ " + config_.rules_dir, 200, 0, std::move(notes)},
+                     [](std::uint64_t) {});
+    }
 }
 
 void ApiServer::refresh_tls(bool always) {

@@ -24,6 +24,10 @@ public:
     [[nodiscard]] std::uint16_t port() const { return api_->port(); }
     // 0: there is no listener for devices that register.
     [[nodiscard]] std::uint16_t registration_port() const { return api_->registration_port(); }
+    [[nodiscard]] audit::Log* audit_log() const { return log_.get(); }
+    // Effect: the audit log tells what the files of rules_dir have changed, if anything.
+    void record_own_rules(std::span<const rules::SourceFile> before,
+                          std::span<const rules::SourceFile> after);
     [[nodiscard]] bool available() const { return api_->available(); }
     // Effect: certificates, CAs and revocation lists that changed, or all, are read again. An error
     // leaves those in force and is logged.

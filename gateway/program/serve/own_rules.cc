@@ -41,6 +41,9 @@ Result<OwnRules::Set> OwnRules::read() {
         return fail(fault_);
     }
     fault_.clear();
+    if (changed_) {
+        changed_(sources_, *sources);
+    }
     sources_ = *sources;
     version_ = (*set)->version();
     if (sources->empty()) {  // as meant, or the disk is away
@@ -73,6 +76,14 @@ std::string OwnRules::what_is_away() const {
         }
     }
     return {};
+}
+
+std::vector<rules::SourceFile> OwnRules::named_sources() const {
+    std::vector<rules::SourceFile> named = sources_;
+    for (rules::SourceFile& file : named) {
+        file.path = name_below(dir_, file.path);
+    }
+    return named;
 }
 
 Standing OwnRules::standing() const {

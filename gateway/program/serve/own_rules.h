@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -35,6 +36,13 @@ public:
     [[nodiscard]] Standing standing() const;
     // The files of the last set that was good.
     [[nodiscard]] const std::vector<rules::SourceFile>& sources() const { return sources_; }
+    // The same, named below the folder.
+    [[nodiscard]] std::vector<rules::SourceFile> named_sources() const;
+    // Effect: `changed` is called whenever a good set follows another.
+    using Files = std::span<const rules::SourceFile>;
+    void on_change(std::function<void(Files before, Files after)> changed) {
+        changed_ = std::move(changed);
+    }
 
 private:
     Result<std::vector<rules::SourceFile>> read_files();
@@ -54,6 +62,7 @@ private:
     bool emptied_ = false;            // there were files, and no rule file is left
     std::string fault_;
     std::vector<rules::SourceFile> sources_;
+    std::function<void(Files, Files)> changed_;
 };
 
 }  // namespace causeway::root

@@ -3,6 +3,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
+#include <functional>
 #include <iostream>
 #include <memory>
 #include <optional>
@@ -17,9 +18,11 @@
 #include "cluster/node/node.h"
 #include "core/io/clock.h"
 #include "core/io/signals.h"
+#include "gateway/admin/api/audit_search.h"
 #include "gateway/admin/api/node_part.h"
 #include "gateway/admin/api/questions.h"
 #include "gateway/admin/registry/directory.h"
+#include "gateway/admin/rulewatch/rule_watch.h"
 #include "gateway/clients/net/gateway.h"
 #include "gateway/clients/router/rule_metrics.h"
 #include "gateway/clients/router/rules_router.h"
@@ -102,7 +105,7 @@ private:
     }
     [[nodiscard]] api::EvaluatedRules evaluated() {
         return {[this] { return router_.active(); }, [this] { return router_.statistics(); },
-                reach(false)};
+                reach(false), [this] { return own_rules_.named_sources(); }};
     }
     void take_rules(const control::RuleVersion& version);
     void offer_to_backups(bool own_rules);
@@ -142,6 +145,8 @@ private:
     OwnRules own_rules_;
     io::Loop admin_;  // the main thread: API, signals, rule files
     Sinks sinks_{admin_};
+    rulewatch::RuleWatch rule_watch_{admin_, router_,
+                                     [](const auto& line) { spdlog::warn("{}", line); }};
     std::unique_ptr<node::Node> node_;
     ListenersTls tls_;
     LinkTls link_tls_;
@@ -223,6 +228,11 @@ Result<> Hub::open() {
             return opened;
         }
     }
+    rule_watch_.attach(
+        *node_, routes_, *questions_,
+        {std::bind_front(&Sinks::health, &sinks_), std::bind_front(&Sinks::retry_now, &sinks_)});
+    api::add_audit_search(admin_, routes_, *questions_, directory_,
+                          [this] { return api_ ? api_->audit_log() : nullptr; });
     kept_.forget_others();
     readiness_.note_ports(*gateway_, api_.get());
     return {};
@@ -244,6 +254,7 @@ Result<> Hub::open_api() {
         return fail(api.error().message);
     }
     api_ = std::move(*api);
+    own_rules_.on_change(std::bind_front(&ApiServer::record_own_rules, api_.get()));
     return {};
 }
 
@@ -341,8 +352,8 @@ void Hub::activate(const std::shared_ptr<const rules::RuleSet>& set, bool own_fi
 void Hub::offer_to_backups(bool own_rules) {
     node::BackupFiles files{{}, config_.node.data_dir + "/audit"};
     if (own_rules) {
-        for (const rules::SourceFile& file : own_rules_.sources()) {
-            files.rules.push_back({name_below(config_.rules_dir, file.path), file.text});
+        for (const rules::SourceFile& file : own_rules_.named_sources()) {
+            files.rules.push_back({file.path, file.text});
         }
     }
     node_->set_backup_files(files);

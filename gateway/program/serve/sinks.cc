@@ -67,7 +67,26 @@ void Sinks::make() {
             spdlog::error("{}", line);
             first = first.empty() ? line : first;
         }
+        problems_ = std::move(problems);
         admin_.post([this, fault = std::move(first)] { fault_ = fault; });
+    });
+}
+
+void Sinks::health(rules::TakeHealth take) {
+    auto back = [this, take = std::move(take)](std::vector<rules::SinkHealth> all) mutable {
+        admin_.post(
+            [take = std::move(take), all = std::move(all)]() mutable { take(std::move(all)); });
+    };
+    loop_.post([this, back = std::move(back)]() mutable {
+        rules::survey_sinks(runners_, problems_, loop_.now_ms(), std::move(back));
+    });
+}
+
+void Sinks::retry_now(std::string sink) {
+    loop_.post([this, sink = std::move(sink)] {
+        for (const auto& runner : runners_) {
+            runner->retry_now(sink);
+        }
     });
 }
 

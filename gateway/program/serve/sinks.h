@@ -14,6 +14,7 @@
 #include "core/io/loop.h"
 #include "gateway/program/serve/standing.h"
 #include "rules/runner/runner.h"
+#include "rules/runner/sink_health.h"
 
 namespace causeway::root {
 
@@ -32,6 +33,11 @@ public:
     // Effect: `done` runs on the sink loop, in its next turn.
     void ping(io::Task done) { loop_.post(std::move(done)); }
 
+    // Effect: `take` is called later, on the admin loop, with the sinks of the sets led here.
+    void health(rules::TakeHealth take);
+    // Effect: what waits for the sink is tried at once.
+    void retry_now(std::string sink);
+
     void start();
     // Effect: what is in flight is cut and still owed; the thread has ended.
     void stop();
@@ -48,6 +54,7 @@ private:
     rules::SinkLog log_;
     std::vector<std::unique_ptr<Outbox>> outboxes_;  // one a set, with its runner
     std::vector<std::unique_ptr<rules::Runner>> runners_;
+    std::vector<rules::SinkProblem> problems_;  // sink loop
     std::thread thread_;
     std::shared_ptr<const rules::RuleSet> set_;
     rules::SinkReach reach_;

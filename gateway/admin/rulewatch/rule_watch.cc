@@ -1,0 +1,191 @@
+#include "gateway/admin/rulewatch/rule_watch.h"
+
+#include <atomic>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "cluster/node/node.h"
+#include "gateway/admin/api/routes.h"
+#include "gateway/admin/rulewatch/failures.h"
+#include "gateway/admin/rulewatch/sink_list.h"
+#include "gateway/clients/router/rules_router.h"
+
+namespace causeway::rulewatch {
+namespace {
+
+using Reply = api::Questions::Reply;
+using AllSay = std::vector<api::NodeSays>;
+
+constexpr std::string_view kSinksPath = "/v1/sinks";
+constexpr std::string_view kFailuresPath = "/v1/rules/failures";
+constexpr std::uint32_t kPostedMax = 1'000;  // failures on their way to the admin loop
+
+io::HttpResponse unknown_sink(const std::string& id, const Json& missing_nodes) {
+    return api::error(404, (missing_nodes.empty() ? "the active rules have no sink "
+                                                  : "no node that answers has a sink ") +
+                               id + "; causeway sink list names them all");
+}
+
+io::HttpResponse one_sink(const std::string& id, Json whole) {
+    for (Json& sink : whole["sinks"]) {
+        if (sink["id"] == id) {
+            sink["missing_nodes"] = whole["missing_nodes"];
+            sink["missing_sets"] = whole["missing_sets"];
+            return api::ok(sink);
+        }
+    }
+    return unknown_sink(id, whole["missing_nodes"]);
+}
+
+io::HttpResponse retried(const std::string& id, const AllSay& said) {
+    Json nodes = Json::array();
+    Json missing = Json::array();
+    for (const api::NodeSays& node : said) {
+        if (node.text != "false") {
+            (node.text == "true" ? nodes : missing).push_back(node.node);
+        }
+    }
+    return nodes.empty() ? unknown_sink(id, missing)
+                         : api::ok({{"id", id}, {"nodes", nodes}, {"missing_nodes", missing}});
+}
+
+}  // namespace
+
+struct RuleWatch::Parts {
+    io::Loop& loop;
+    causeway::router::RulesRouter& router;
+    std::function<void(const std::string&)> warn;
+    causeway::node::Node* node = nullptr;
+    api::Questions* questions = nullptr;
+    OwnSinks sinks{};
+    Failures failures{};
+    std::atomic<std::uint32_t> posted{0};
+
+    void say_failures(std::string_view details, Reply reply) const;
+    void say_sinks(Reply reply);
+    void answer_failures(const io::HttpRequest& request, io::HttpResponder responder,
+                         bool strings) const;
+    void answer_sinks(const io::HttpRequest& request, io::HttpResponder responder);
+};
+
+void RuleWatch::Parts::say_failures(std::string_view details, Reply reply) const {
+    const Json asked = api::parse_json(details);
+    const std::string rule = asked.value("rule", "");
+    std::vector<std::string> suspended = router.suspended();
+    std::erase_if(suspended, [&](const std::string& id) { return !rule.empty() && id != rule; });
+    reply(api::compact_json(
+        {{"failures", failures.newest(rule, asked.value("limit", Failures::kKeptMax))},
+         {"suspended", suspended}}));
+}
+
+void RuleWatch::Parts::say_sinks(Reply reply) {
+    sinks.health([this, reply = std::move(reply)](std::vector<rules::SinkHealth> healths) mutable {
+        node->status(loop, [this, reply = std::move(reply), healths = std::move(healths)](
+                               const causeway::node::NodeStatus& status) mutable {
+            Json leads = Json::array();
+            for (const auto& set : status.sets) {
+                if (set.serving) {
+                    leads.push_back(set.set.value());
+                }
+            }
+            const auto active = router.active();
+            const auto configs = active ? active->sinks() : std::span<const rules::SinkConfig>();
+            const Json own =
+                own_sinks(configs, healths, status.state.outboxes, node->clock().wall_ms());
+            reply(api::compact_json({{"sinks", own}, {"leads", leads}}));
+        });
+    });
+}
+
+void RuleWatch::Parts::answer_failures(const io::HttpRequest& request, io::HttpResponder responder,
+                                       bool strings) const {
+    const std::uint64_t limit = api::number_of(request, "limit", 20).value_or(0);
+    if (request.method != "GET") {
+        return responder.respond(api::not_allowed(request, "GET"));
+    }
+    if (limit == 0 || limit > 1'000) {
+        return responder.respond(api::error(400, "limit is a number from 1 to 1000"));
+    }
+    const Json asked{{"rule", request.query_value("rule").value_or("")}, {"limit", limit}};
+    questions->ask_all(
+        "rule-failures", api::compact_json(asked),
+        [limit, strings, responder = std::move(responder)](const AllSay& said) mutable {
+            responder.respond(api::ok(whole_failures(said, limit, strings)));
+        });
+}
+
+void RuleWatch::Parts::answer_sinks(const io::HttpRequest& request, io::HttpResponder responder) {
+    const std::string rest =
+        request.path == kSinksPath ? "" : request.path.substr(kSinksPath.size() + 1);
+    const std::string id = rest.substr(0, rest.find('/'));
+    const bool retry = rest == id + "/retry";
+    const char* method = retry ? "POST" : "GET";
+    if (!retry && rest != id) {
+        responder.respond(api::error(404, "use GET /v1/sinks[/ID] or POST /v1/sinks/ID/retry"));
+    } else if (request.method != method) {
+        responder.respond(api::not_allowed(request, method));
+    } else if (retry) {
+        questions->ask_all("sink-retry", id,
+                           [id, responder = std::move(responder)](const AllSay& said) mutable {
+                               responder.respond(retried(id, said));
+                           });
+    } else {
+        questions->ask_all(
+            "sinks", "", [this, id, responder = std::move(responder)](const AllSay& said) mutable {
+                const Json whole = whole_sinks(said, node->sets());
+                responder.respond(id.empty() ? api::ok(whole) : one_sink(id, whole));
+            });
+    }
+}
+
+RuleWatch::RuleWatch(io::Loop& loop, router::RulesRouter& router,
+                     std::function<void(const std::string&)> warn)
+    : parts_(new Parts{loop, router, std::move(warn)}) {
+    router.on_failure([parts = parts_.get()](router::FailedRule failed) {
+        if (parts->posted >= kPostedMax) {
+            return;
+        }
+        ++parts->posted;
+        parts->loop.post([parts, failed = std::move(failed)] {
+            --parts->posted;
+            const std::string line =
+                parts->failures.note(failed, parts->loop.now_ms(), parts->node->clock().wall_ms());
+            if (!line.empty()) {
+                parts->warn(line);
+            }
+        });
+    });
+}
+
+RuleWatch::~RuleWatch() = default;
+
+void RuleWatch::attach(node::Node& node, api::Routes& routes, api::Questions& questions,
+                       OwnSinks sinks) {
+    Parts* parts = parts_.get();
+    parts->node = &node;
+    parts->questions = &questions;
+    parts->sinks = std::move(sinks);
+    questions.add("rule-failures", [parts](std::string_view details, Reply reply) {
+        parts->say_failures(details, std::move(reply));
+    });
+    questions.add("sinks",
+                  [parts](std::string_view, Reply reply) { parts->say_sinks(std::move(reply)); });
+    questions.add("sink-retry", [parts](std::string_view id, Reply reply) {
+        const auto active = parts->router.active();
+        parts->sinks.retry_now(std::string(id));
+        reply(active && active->find_sink(id) != nullptr ? "true" : "false");
+    });
+    // What is below it stays with the counters of a rule that is named "failures".
+    routes.add_leaf(std::string(kFailuresPath), [parts](const io::HttpRequest& request,
+                                                        io::HttpResponder responder,
+                                                        const access::Principal& who) {
+        parts->answer_failures(request, std::move(responder), access::may_see_rule_files(who));
+    });
+    routes.add(
+        std::string(kSinksPath),
+        [parts](const io::HttpRequest& request, io::HttpResponder responder,
+                const access::Principal&) { parts->answer_sinks(request, std::move(responder)); });
+}
+
+}  // namespace causeway::rulewatch

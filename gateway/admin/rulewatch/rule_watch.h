@@ -1,0 +1,48 @@
+// What operators see of rules and sinks at work: the failures of rules in the log and at
+// /v1/rules/failures, and /v1/sinks (docs/watching-rules.md). Admin loop, which must not run after
+// this object has ended.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "rules/runner/sink_health.h"
+
+namespace causeway::api {
+class Questions;
+class Routes;
+}  // namespace causeway::api
+namespace causeway::node {
+class Node;
+}
+namespace causeway::router {
+class RulesRouter;
+}
+
+namespace causeway::rulewatch {
+
+// The sinks of this node.
+struct OwnSinks {
+    std::function<void(rules::TakeHealth)> health;
+    std::function<void(const std::string& sink)> retry_now;
+};
+
+class RuleWatch {
+public:
+    // Before the node runs. `warn` takes lines for the program's log.
+    RuleWatch(io::Loop& loop, router::RulesRouter& router,
+              std::function<void(const std::string&)> warn);
+    ~RuleWatch();
+    RuleWatch(const RuleWatch&) = delete;
+    RuleWatch& operator=(const RuleWatch&) = delete;
+
+    // Before the loop runs.
+    void attach(node::Node& node, api::Routes& routes, api::Questions& questions, OwnSinks sinks);
+
+private:
+    struct Parts;
+    std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace causeway::rulewatch

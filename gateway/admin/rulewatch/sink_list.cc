@@ -1,0 +1,149 @@
+#include "gateway/admin/rulewatch/sink_list.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "core/curl/url.h"
+
+namespace causeway::rulewatch {
+namespace {
+
+constexpr std::array kSummed = {"backlog",   "backlog_bytes", "in_flight",
+                                "delivered", "failed",        "dead_lettered"};
+constexpr std::array kLongest = {"oldest_age_s", "failing_for_s"};
+constexpr std::array kTexts = {"kind", "target", "dead_letter", "problem"};
+// From good to bad.
+using Grades = std::array<const char*, 3>;
+constexpr Grades kStates = {"ok", "failing", "not_configured"};
+constexpr Grades kBreakers = {"closed", "half_open", "open"};
+
+std::string target_of(const rules::SinkConfig& config) {
+    if (config.type != rules::ActionKind::kHttp) {
+        return config.type == rules::ActionKind::kFile ? config.file.path : "standard output";
+    }
+    if (config.url.from == rules::SecretText::From::kText) {
+        return curl::shown_url(config.url.text);
+    }
+    const bool variable = config.url.from == rules::SecretText::From::kEnv;
+    return (variable ? "the URL in $" : "the URL in ") + config.url.text;
+}
+
+void put_health(const rules::SinkHealth& health, std::uint64_t wall_ms, Json& sink) {
+    if (health.configured) {
+        sink["state"] = health.failing ? "failing" : "ok";
+    } else if (!health.problem.empty()) {
+        sink["state"] = "not_configured";
+    }
+    if (health.breaker != rules::BreakerState::kClosed) {
+        sink["breaker"] = health.breaker == rules::BreakerState::kOpen ? "open" : "half_open";
+    }
+    sink["in_flight"] = health.in_flight;
+    sink["failed"] = health.failed;
+    sink["oldest_age_s"] = health.oldest_age_ms / 1000;
+    sink["failing_for_s"] = health.failing_for_ms / 1000;
+    sink["problem"] = health.problem;
+    if (!health.last_error.empty()) {
+        sink["last_error"] = {{"at_ms", wall_ms - health.last_error_ago_ms},
+                              {"error", health.last_error}};
+    }
+}
+
+void keep_worse(const char* key, const Grades& grades, const Json& part, Json& sink) {
+    const char* worst = grades.front();
+    for (const char* grade : grades) {
+        if (sink[key] == grade || part.value(key, "") == grade) {
+            worst = grade;
+        }
+    }
+    sink[key] = worst;
+}
+
+void add_part(const std::string& node, const Json& part, Json& sink) {
+    constexpr std::uint64_t kNone = 0;
+    for (const char* key : kSummed) {
+        sink[key] = sink.value(key, kNone) + part.value(key, kNone);
+    }
+    for (const char* key : kLongest) {
+        sink[key] = std::max(sink.value(key, kNone), part.value(key, kNone));
+    }
+    for (const char* key : kTexts) {
+        if (sink.value(key, "").empty()) {
+            sink[key] = part.value(key, "");
+        }
+    }
+    keep_worse("state", kStates, part, sink);
+    keep_worse("breaker", kBreakers, part, sink);
+    Json error = part.value("last_error", Json());
+    Json& last = sink["last_error"];
+    if (error.is_object() && (last.is_null() || last["at_ms"] < error["at_ms"])) {
+        last = std::move(error);
+        last["node"] = node;
+    }
+}
+
+}  // namespace
+
+Json own_sinks(std::span<const rules::SinkConfig> configs,
+               std::span<const rules::SinkHealth> healths, std::span<const QueueStatus> outboxes,
+               std::uint64_t wall_ms) {
+    Json sinks = Json::object();
+    for (const rules::SinkConfig& config : configs) {
+        sinks[config.id] = {{"kind", rules::name(config.type)},
+                            {"target", target_of(config)},
+                            {"dead_letter", config.dead_letter}};
+    }
+    for (const rules::SinkHealth& health : healths) {
+        put_health(health, wall_ms, sinks[health.sink]);
+    }
+    for (const QueueStatus& outbox : outboxes) {
+        Json& sink = sinks[outbox.name];
+        sink["backlog"] = outbox.messages;
+        sink["backlog_bytes"] = outbox.bytes;
+        sink["delivered"] = outbox.acknowledged;
+        sink["dead_lettered"] = outbox.dead_lettered;
+        if (outbox.messages != 0 && !sink.contains("kind")) {
+            sink["state"] = "not_configured";
+            sink["problem"] =
+                "the active rules have no such sink; what it is owed waits until they do";
+        }
+    }
+    return sinks;
+}
+
+Json whole_sinks(const std::vector<api::NodeSays>& said, std::span<const GroupId> sets) {
+    std::map<std::string, Json> sinks;
+    std::set<Json> led;
+    Json whole{{"sinks", Json::array()},
+               {"missing_nodes", Json::array()},
+               {"missing_sets", Json::array()}};
+    for (const api::NodeSays& node : said) {
+        Json part = api::parse_json(node.text.value_or("{}"));
+        if (!part.contains("sinks")) {
+            whole["missing_nodes"].push_back(node.node);
+            continue;
+        }
+        led.insert(part["leads"].begin(), part["leads"].end());
+        for (const auto& one : part["sinks"].items()) {
+            Json& sink = sinks[one.key()];
+            sink["id"] = one.key();
+            add_part(node.node, one.value(), sink);
+        }
+    }
+    for (auto& [id, sink] : sinks) {
+        if (!sink.value("kind", "").empty() || sink["backlog"] != 0) {
+            whole["sinks"].push_back(std::move(sink));
+        }
+    }
+    for (const GroupId set : sets) {
+        if (!led.contains(set.value())) {
+            whole["missing_sets"].push_back(set.value());
+        }
+    }
+    return whole;
+}
+
+}  // namespace causeway::rulewatch

@@ -1,0 +1,102 @@
+// `causeway sink list|show|retry`: the sinks of the whole cluster, by the HTTP API of any node.
+#include <iostream>
+#include <memory>
+#include <string>
+
+#include <CLI/CLI.hpp>
+
+#include "gateway/program/cli/commands.h"
+#include "gateway/program/cli/queue_call.h"
+
+namespace causeway::root {
+namespace {
+
+using Json = nlohmann::json;
+using queue_cli::cell;
+
+void print_sink_list(const Json& answer) {
+    queue_cli::Rows rows{
+        {"SINK", "STATE", "BACKLOG", "OLDEST", "DELIVERED", "FAILED", "DEAD", "TARGET"}};
+    queue_cli::Rows reasons;
+    for (const Json& sink : answer.at("sinks")) {
+        rows.push_back({cell(sink, "id"), cell(sink, "state"), cell(sink, "backlog"),
+                        sink.at("backlog") == 0 ? "-" : cell(sink, "oldest_age_s"),
+                        cell(sink, "delivered"), cell(sink, "failed"), cell(sink, "dead_lettered"),
+                        cell(sink, "target")});
+        if (!sink.value("problem", "").empty()) {
+            reasons.push_back({cell(sink, "id") + ":", cell(sink, "problem")});
+        } else if (sink.at("state") == "failing" && sink.at("last_error").is_object()) {
+            reasons.push_back({cell(sink, "id") + ":", cell(sink.at("last_error"), "error")});
+        }
+    }
+    queue_cli::print_rows(rows);
+    std::cout << (reasons.empty() ? "" : "\n");
+    queue_cli::print_rows(reasons);
+}
+
+void print_one_sink(const Json& answer) {
+    Json sink = answer;
+    if (sink.at("state") != "failing") {
+        sink.erase("failing_for_s");
+    }
+    queue_cli::Rows rows =
+        queue_cli::rows_of(sink, {"kind", "target", "state", "problem", "failing_for_s", "breaker",
+                                  "backlog", "backlog_bytes", "oldest_age_s", "in_flight",
+                                  "delivered", "failed", "dead_lettered", "dead_letter"});
+    if (const Json& last = sink.at("last_error"); last.is_object()) {
+        rows.push_back({"last error", cell(last, "at_ms") + " on " + cell(last, "node") + ": " +
+                                          cell(last, "error")});
+    }
+    std::cout << "Sink " << cell(sink, "id") << "\n";
+    queue_cli::print_rows(rows, "  ");
+}
+
+void print_sink_retry(const Json& answer) {
+    std::cout << "what waits for " << cell(answer, "id")
+              << " is tried again now; see causeway sink show " << cell(answer, "id") << "\n";
+}
+
+int ask_about_sinks(const queue_cli::Call& call, void (*print)(const Json&)) {
+    const Json answer =
+        call.verb == "retry" ? call.ask("POST", "/retry", Json::object()) : call.ask("GET", "");
+    if (answer.is_null()) {
+        return 2;
+    }
+    (call.json ? queue_cli::print_json : print)(answer);
+    for (const Json& node : answer.at("missing_nodes")) {
+        std::cerr << node.get<std::string>() << " does not answer, or has an older version\n";
+    }
+    queue_cli::warn_of_missing_sets(answer);
+    return 0;
+}
+
+}  // namespace
+
+void add_sink_commands(CLI::App& app, int& exit_code) {
+    CLI::App* sink =
+        app.add_subcommand("sink", "How the endpoints and files that rules deliver to do");
+    sink->require_subcommand(1)->footer(
+        "Examples:\n"
+        "  causeway sink list\n"
+        "  causeway sink retry billing\n"
+        "Exit code: 0 done, 2 the request failed.");
+    const auto add = [&](const char* verb, const char* help, void (*print)(const Json&)) {
+        auto call = std::make_shared<queue_cli::Call>();
+        call->kind = "sink";
+        call->verb = verb;
+        CLI::App* command = sink->add_subcommand(verb, help);
+        add_api(command, call->api, call->json);
+        if (call->verb != "list") {
+            command->add_option("SINK", call->name, "Its id in the rule files")
+                ->required()
+                ->check(
+                    [](const std::string& id) { return id.empty() ? "must not be empty" : ""; });
+        }
+        command->callback([call, print, &exit_code] { exit_code = ask_about_sinks(*call, print); });
+    };
+    add("list", "Every sink with its backlog, and why those fail that do", print_sink_list);
+    add("show", "One sink with its breaker and its last error", print_one_sink);
+    add("retry", "Try what waits now, without waiting for the back-off", print_sink_retry);
+}
+
+}  // namespace causeway::root

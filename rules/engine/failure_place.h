@@ -1,0 +1,28 @@
+// Where in its file and in its SQL a rule failed. Pure; for people, not for the way of a message.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "rules/engine/rule_set.h"
+
+namespace causeway::rules {
+
+struct SqlExcerpt {
+    std::uint32_t line = 1;    // of the SQL as it was written, from 1
+    std::uint32_t column = 1;  // from 1, in characters
+    std::string text;          // of that line, around the place
+    std::string masked;  // the same with a * for each character of a string, which may be a key
+    std::uint32_t caret = 0;  // characters of either before the place
+};
+
+struct FailurePlace {
+    Diagnostic in_file;             // its message is the error
+    std::optional<SqlExcerpt> sql;  // nothing: an action failed
+};
+
+// Precondition: an evaluation of `set` made the failure.
+[[nodiscard]] FailurePlace locate(const RuleSet& set, const Failure& failure);
+
+}  // namespace causeway::rules

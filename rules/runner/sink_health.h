@@ -1,0 +1,39 @@
+// How each sink does on this node, over the runners of all sets. Sink loop's thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <absl/functional/any_invocable.h>
+
+#include "rules/runner/runner.h"
+
+namespace causeway::rules {
+
+struct SinkHealth {
+    std::string sink;
+    bool configured = false;
+    // Deliveries wait behind a failed attempt, or the newest attempt failed within the last minute.
+    bool failing = false;
+    std::uint64_t failing_for_ms = 0;
+    std::uint64_t oldest_age_ms = 0;               // 0: nothing is owed
+    BreakerState breaker = BreakerState::kClosed;  // the worst of those that hold something back
+    std::uint64_t in_flight = 0;
+    std::uint64_t failed = 0;  // attempts, since this node started
+    std::string last_error;    // empty: there was none
+    std::uint64_t last_error_ago_ms = 0;
+    std::string problem;  // why it cannot be made as configured
+};
+
+// Of one sink, from what each set says; without the age and the problem. Pure.
+[[nodiscard]] SinkHealth health_of(std::span<const SinkStatus> sets, MonoMs now);
+
+// Effect: `take` is called, now or later, with the sinks sorted by name.
+using TakeHealth = absl::AnyInvocable<void(std::vector<SinkHealth>)>;
+void survey_sinks(std::span<const std::unique_ptr<Runner>> runners,
+                  std::span<const SinkProblem> problems, MonoMs now, TakeHealth take);
+
+}  // namespace causeway::rules
