@@ -23,6 +23,9 @@ add_test(NAME e2e_sqs
          COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sqs_test.py $<TARGET_FILE:causeway>
                  ${CMAKE_CURRENT_BINARY_DIR}/sqs)
 set_tests_properties(e2e_sqs PROPERTIES TIMEOUT 900 LABELS e2e SKIP_RETURN_CODE 77)
+add_test(NAME e2e_rule_watch
+         COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/rule_watch_test.py $<TARGET_FILE:causeway>)
+set_tests_properties(e2e_rule_watch PROPERTIES TIMEOUT 600 LABELS e2e)
 add_test(NAME e2e_spec
          COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/spec_test.py $<TARGET_FILE:causeway>)
 set_tests_properties(e2e_spec PROPERTIES TIMEOUT 600 LABELS e2e)

@@ -60,6 +60,36 @@ protected:
     LogOptions options;
 };
 
+TEST_F(AuditLog, ASearchFindsEachRecordOnceAcrossSlicesAndFiles) {
+    std::filesystem::create_directory(options.directory);
+    Event event{"me", "", "PUT /v1/rules",
+                200,  0,  {{"rules_removed", list_of(std::vector<std::string>(999, "other"))}}};
+    Head head;
+    std::vector<std::string> wanted;
+    for (const std::uint64_t file : {3, 4}) {
+        std::string lines;
+        for (int i = 0; i < (file == 4 ? 600 : 3); ++i) {
+            const std::string line = append_line(event, 1, "n1", head);
+            lines += line;
+            wanted.push_back(line.substr(0, line.size() - 1));
+        }
+        write(file, lines);
+    }
+    write(5, "{\"torn");
+    Filter filter;
+    filter.rule = "beyond-the-end-of-the-list";
+    std::vector<std::string> found;
+    for (Position at = kBehindNewest; at != 0;) {
+        const Slice slice = search_slice(options.directory, filter, at, 1'000);
+        ASSERT_LT(slice.rest, at);
+        for (const Hit& hit : slice.hits) {
+            found.push_back(hit.line);
+        }
+        at = slice.rest;
+    }
+    EXPECT_TRUE(std::vector<std::string>(found.rbegin(), found.rend()) == wanted);
+}
+
 TEST_F(AuditLog, WhatIsAppendedIsThereAndFollows) {
     const auto log = open();
     for (int i = 1; i <= 5; ++i) {

@@ -1,0 +1,55 @@
+// Tables at a terminal, and names in a shell's line.
+#include <sstream>
+
+#include <gtest/gtest.h>
+
+#include "gateway/program/cli/shell_line.h"
+#include "gateway/program/cli/table.h"
+
+namespace causeway::root {
+namespace {
+
+TEST(TableText, ColumnsLineUpByWhatIsSeen) {
+    EXPECT_EQ(table_text({{"温度", "1"}, {"e\u0301\x1b", "2"}}, 80), "温度  1\ne\u0301?    2\n");
+    EXPECT_EQ(fitted("温度温度", 6), "温度…");
+}
+
+TEST(TableText, SentencesGiveWayFirstAndThenRowsBecomeBlocks) {
+    const std::vector<TableRow> rows{
+        {"ID", "N", "WHY"},
+        {"a-name-that-people-will-copy", "7", "it has not said a word since noon"}};
+    EXPECT_EQ(table_text(rows, 55),
+              "ID                            N  WHY\n"
+              "a-name-that-people-will-copy  7  it has not said a word\n"
+              "                                 since noon\n");
+    EXPECT_EQ(
+        table_text(rows, 38),
+        "ID   a-name-that-people-will-copy\nN    7\nWHY  it has not said a word since noon\n");
+}
+
+TEST(TableText, NoLineIsWiderThanTheTerminalAndAPipeGetsAll) {
+    const std::string huge(5'000, 'x');
+    const std::vector<TableRow> rows{
+        {"A", "B", "C"}, {huge, "", " 温 度温度温度温度温度温度\xff"}, {}, {"x"}};
+    for (std::size_t columns = 8; columns < 90; columns += 3) {
+        std::istringstream text(table_text(rows, columns, "  "));
+        for (std::string line; std::getline(text, line);) {
+            EXPECT_LE(display_width(line), columns) << line;
+        }
+    }
+    EXPECT_NE(table_text(rows, 0).find(huge), std::string::npos);
+}
+
+TEST(ShellLine, ANameStaysOneWordWhateverQuoteIsOpen) {
+    const std::string name = "a $(b)";
+    EXPECT_EQ(rest_for_bash(read_shell_line("x a"), name), R"(\ \$\(b\))");
+    EXPECT_EQ(rest_for_bash(read_shell_line(R"(x a\ \)"), name), R"($\(b\))");
+    EXPECT_EQ(rest_for_bash(read_shell_line("x 'a "), name), "$(b)");
+    EXPECT_EQ(rest_for_bash(read_shell_line("x \"a"), name), std::nullopt);
+    EXPECT_EQ(read_shell_line("x  '' \"y z\" ").words, (std::vector<std::string>{"x", "", "y z"}));
+    EXPECT_FALSE(may_offer({}, "a\nb"));
+    EXPECT_FALSE(may_offer({}, "--yes"));
+}
+
+}  // namespace
+}  // namespace causeway::root
