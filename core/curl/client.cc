@@ -116,4 +116,24 @@ Reply BlockingClient::request(const Call& call, std::string_view body) {
     return reply;
 }
 
+Reply BlockingClient::follow(const Call& call, absl::AnyInvocable<bool(std::string_view)> take) {
+    constexpr int kWaitMs = 100;
+    const std::unique_ptr<CURLM, CURLMcode (*)(CURLM*)> multi(curl_multi_init(),
+                                                              curl_multi_cleanup);
+    Exchange exchange(make_handle(), impl_->options);  // its end takes it out of `multi`
+    if (!exchange.set_up(call, "") ||
+        curl_easy_setopt(exchange.easy(), CURLOPT_TIMEOUT_MS, 0L) != CURLE_OK ||
+        curl_multi_add_handle(multi.get(), exchange.easy()) != CURLM_OK) {
+        return exchange.finish(CURLE_FAILED_INIT);
+    }
+    int running = 0;
+    while (curl_multi_perform(multi.get(), &running) == CURLM_OK && take(exchange.take_body()) &&
+           running != 0) {
+        curl_multi_poll(multi.get(), nullptr, 0, kWaitMs, nullptr);
+    }
+    int left = 0;
+    const CURLMsg* ended = curl_multi_info_read(multi.get(), &left);
+    return exchange.finish(ended == nullptr ? CURLE_OK : ended->data.result);
+}
+
 }  // namespace causeway::curl

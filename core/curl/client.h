@@ -93,6 +93,9 @@ public:
     BlockingClient& operator=(const BlockingClient&) = delete;
 
     Reply request(const Call& call, std::string_view body);
+    // Effect: hands the body of a 200 to `take` as it comes, without a limit of time, until it ends
+    // or `take` says false. While nothing comes, `take` gets no bytes every 100 ms.
+    Reply follow(const Call& call, absl::AnyInvocable<bool(std::string_view)> take);
 
 private:
     struct Impl;

@@ -141,6 +141,16 @@ std::size_t Exchange::on_header(char* data, std::size_t, std::size_t bytes, void
     return bytes;
 }
 
+std::string Exchange::take_body() {
+    long status = 0;
+    curl_easy_getinfo(easy_.get(), CURLINFO_RESPONSE_CODE, &status);
+    if (status != 200) {
+        return {};
+    }
+    body_bytes_ = 0;
+    return std::exchange(reply_.body, {});
+}
+
 Reply Exchange::finish(CURLcode code) {
     long status = 0;
     curl_easy_getinfo(easy_.get(), CURLINFO_RESPONSE_CODE, &status);

@@ -31,6 +31,8 @@ public:
     // Effect: everything is set. False: libcurl refuses some of it.
     [[nodiscard]] bool set_up(const Call& call, std::string_view body);
     [[nodiscard]] CURL* easy() const { return easy_.get(); }
+    // Effect: takes out what has come of the body of a 200; it no longer counts for the limit.
+    [[nodiscard]] std::string take_body();
     // What came of it. Once, when libcurl has done with it.
     [[nodiscard]] Reply finish(CURLcode code);
     // Effect: the handle, reset, for another request. Its connections stay with it.

@@ -146,7 +146,41 @@ void HttpConnection::dispatch(HttpRequest request) {
     host_.handle(std::move(request), HttpResponder(exchange_), peer_);
 }
 
+void HttpConnection::begin_stream(HttpResponse head) {
+    streaming_ = true;
+    head.headers.emplace_back("Date", http_date(host_.now_s()));
+    stream_->write(http_response_head(head, false, true));
+    stream_->set_unacknowledged_limit(host_.options().idle_timeout_ms);
+    if (head_only_ || ending_) {
+        end_stream();
+    }
+}
+
+bool HttpConnection::write(std::string_view bytes) {
+    CW_CHECK(streaming_);
+    if (stream_->tls() != nullptr && peer_ended(*stream_->tls(), host_.now_s())) {
+        end_stream();
+        return false;
+    }
+    if (unsent_bytes() >= kStreamUnsentBytesMax) {
+        return false;
+    }
+    stream_->write(bytes);
+    return true;
+}
+
+void HttpConnection::end_stream() {
+    const std::shared_ptr<HttpExchange> exchange = std::exchange(exchange_, nullptr);
+    exchange->connection = nullptr;
+    exchange->on_gone = nullptr;
+    done();
+}
+
 void HttpConnection::answer(HttpResponse response) {
+    if (streaming_) {
+        end_stream();
+        return;
+    }
     exchange_.reset();
     release();
     const bool keep_alive = keep_alive_ && !response.close && !ending_;
@@ -160,7 +194,9 @@ void HttpConnection::answer(HttpResponse response) {
 
 void HttpConnection::end() {
     ending_ = true;
-    if (exchange_ == nullptr && stream_ != nullptr) {
+    if (streaming_ && exchange_ != nullptr) {
+        end_stream();
+    } else if (exchange_ == nullptr && stream_ != nullptr) {
         done();
     }
 }

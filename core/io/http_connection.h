@@ -20,6 +20,7 @@ struct HttpExchange {
     bool client_gone = false;
     Task on_gone;
     HttpResponder::Filter filter;
+    absl::AnyInvocable<void(HttpResponse)> local;  // In the place of a connection.
 };
 
 // What a connection needs of its server.
@@ -53,6 +54,10 @@ public:
     void end();
     // Effect: sends the answer to the request in progress, then goes on with the next.
     void answer(HttpResponse response);
+    // As those of HttpResponder. After begin_stream(), answer() only closes.
+    void begin_stream(HttpResponse head);
+    bool write(std::string_view bytes);
+    [[nodiscard]] std::size_t unsent_bytes() const { return stream_->queued_bytes(); }
 
     void on_open(TcpStream& stream) override;
     void on_bytes(TcpStream& stream, std::string_view bytes) override;
@@ -70,6 +75,7 @@ private:
     void refuse(HttpResponse response);
     void set_timer();
     void client_gone();
+    void end_stream();
     void done();
 
     HttpHost& host_;
@@ -87,6 +93,7 @@ private:
     bool processing_ = false;
     bool timing_request_ = false;  // timer_ counts from a request's first byte.
     bool retired_ = false;
+    bool streaming_ = false;
     bool ending_ = false;  // No request after the one in progress.
 };
 

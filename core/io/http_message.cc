@@ -83,7 +83,7 @@ std::optional<std::string> percent_decode(std::string_view text, bool plus_is_sp
     return decoded;
 }
 
-std::string http_response_head(const HttpResponse& response, bool keep_alive) {
+std::string http_response_head(const HttpResponse& response, bool keep_alive, bool endless) {
     namespace http = boost::beast::http;
     const auto reason = http::obsolete_reason(
         http::int_to_status(response.status > 0 ? static_cast<unsigned>(response.status) : 0U));
@@ -94,7 +94,9 @@ std::string http_response_head(const HttpResponse& response, bool keep_alive) {
     head.append(reason.data(), reason.size());
     head += "\r\n";
     if (response.status >= 200 && response.status != 204) {
-        head += "Content-Length: " + std::to_string(response.body.size()) + "\r\n";
+        if (!endless) {
+            head += "Content-Length: " + std::to_string(response.body.size()) + "\r\n";
+        }
         if (!response.content_type.empty() && !breaks_line(response.content_type)) {
             head.append("Content-Type: ").append(response.content_type).append("\r\n");
         }

@@ -49,7 +49,7 @@ bool equals_ignoring_case(std::string_view a, std::string_view b);
 std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space = false);
 
 // The status line and headers, up to and with the empty line. Content-Length is of response.body;
-// 1xx and 204 have none.
-std::string http_response_head(const HttpResponse& response, bool keep_alive);
+// 1xx and 204 have none, nor has an `endless` one, whose body lasts as long as the connection.
+std::string http_response_head(const HttpResponse& response, bool keep_alive, bool endless = false);
 
 }  // namespace causeway::io

@@ -27,6 +27,12 @@ HttpResponder::~HttpResponder() {
     }
 }
 
+HttpResponder HttpResponder::local(absl::AnyInvocable<void(HttpResponse)> take) {
+    auto exchange = std::make_shared<HttpExchange>();
+    exchange->local = std::move(take);
+    return HttpResponder(std::move(exchange));
+}
+
 void HttpResponder::respond(HttpResponse response) {
     if (exchange_ == nullptr) {
         return;
@@ -40,7 +46,23 @@ void HttpResponder::respond(HttpResponse response) {
     }
     if (HttpConnection* connection = std::exchange(exchange->connection, nullptr)) {
         connection->answer(std::move(response));
+    } else if (exchange->local) {
+        exchange->local(std::move(response));
     }
+}
+
+void HttpResponder::begin_stream(HttpResponse head) {
+    if (exchange_ != nullptr && exchange_->connection != nullptr) {
+        exchange_->connection->begin_stream(std::move(head));
+    }
+}
+
+bool HttpResponder::write(std::string_view bytes) {
+    return !gone() && exchange_->connection != nullptr && exchange_->connection->write(bytes);
+}
+
+std::size_t HttpResponder::unsent_bytes() const {
+    return gone() || exchange_->connection == nullptr ? 0 : exchange_->connection->unsent_bytes();
 }
 
 void HttpResponder::filter(Filter filter) {
@@ -50,11 +72,12 @@ void HttpResponder::filter(Filter filter) {
 }
 
 bool HttpResponder::gone() const {
-    return exchange_ == nullptr || exchange_->connection == nullptr || exchange_->client_gone;
+    return exchange_ == nullptr || (exchange_->connection == nullptr && !exchange_->local) ||
+           exchange_->client_gone;
 }
 
 void HttpResponder::on_gone(Task callback) {
-    if (exchange_ != nullptr) {
+    if (exchange_ != nullptr && !exchange_->local) {
         exchange_->on_gone = std::move(callback);
     }
 }

@@ -1,6 +1,6 @@
 // An HTTP/1.1 server on a loop: keep-alive, pipelined requests one at a time, limits and timeouts,
-// answers at once or later (long poll), with or without TLS. For the HTTP API, metrics and the
-// console; not for the hot path.
+// answers at once, later (long poll) or as a stream, with or without TLS. For the HTTP API, metrics
+// and the console; not for the hot path.
 #pragma once
 
 #include <cstddef>
@@ -22,6 +22,9 @@ namespace causeway::io {
 
 struct HttpExchange;
 
+// A stream takes nothing more while its client leaves so much unread.
+inline constexpr std::size_t kStreamUnsentBytesMax = std::size_t{1} << 20;
+
 // The one answer owed to a request. Move it to wherever the answer is made, on the same loop; it
 // may outlive the client and the server. Destroyed unused it answers 500.
 class HttpResponder {
@@ -30,6 +33,9 @@ public:
     HttpResponder(HttpResponder&&) noexcept;
     HttpResponder& operator=(HttpResponder&&) noexcept;
     ~HttpResponder();
+
+    // For a request that the program makes to its own handlers. Destroyed unused it calls nobody.
+    static HttpResponder local(absl::AnyInvocable<void(HttpResponse)> take);
 
     // Effect: answers, once; no effect the second time or when the client is gone.
     void respond(HttpResponse response);
@@ -43,6 +49,14 @@ public:
     // Effect: `callback` runs once if the client goes before the answer. It may respond or destroy
     // the responder.
     void on_gone(Task callback);
+
+    // Effect: sends the head of an answer whose body is all that is written until the responder
+    // ends, and the connection with it. It is gone() at once after a HEAD, and later when the
+    // client has taken nothing for the idle timeout, or its certificate has to be checked again.
+    void begin_stream(HttpResponse head);
+    // Effect: sends all of the bytes. False, and none: it is gone() or at kStreamUnsentBytesMax.
+    bool write(std::string_view bytes);
+    [[nodiscard]] std::size_t unsent_bytes() const;
 
 private:
     std::shared_ptr<HttpExchange> exchange_;

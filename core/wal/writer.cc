@@ -81,6 +81,8 @@ WriterStatus Writer::status() const {
     status.queued_bytes = pending_bytes_;
     status.queued_count = pending_count_;
     status.stalled = stalled_;
+    status.syncs = syncs_;
+    status.sync_us = static_cast<std::uint64_t>(sync_time_ / std::chrono::microseconds(1));
     if (pending_count_ > 0) {
         const auto since = committing_since_ ? *committing_since_ : queue_.front().since;
         const auto waited =
@@ -158,8 +160,12 @@ std::size_t Writer::stage_from(std::size_t begin) {
 
 tl::expected<void, LogError> Writer::commit_with_room() {
     while (true) {
+        const Clock::time_point began = Clock::now();
         auto result = log_->commit();
+        const Clock::duration took = Clock::now() - began;
         std::unique_lock lock(mutex_);
+        syncs_ += result ? 1 : 0;
+        sync_time_ += took;
         stalled_ = !result && result.error().fault == LogFault::kNoSpace;
         if (!stalled_ || (stopping_ && !task_ && Clock::now() < retry_at_)) {
             return result;

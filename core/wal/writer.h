@@ -69,6 +69,8 @@ struct WriterStatus {
     std::uint64_t queued_count = 0;
     std::uint64_t oldest_pending_ms = 0;  // How long the oldest of them has waited.
     bool stalled = false;                 // Waiting for space.
+    std::uint64_t syncs = 0;              // Since open: batches with appends, …
+    std::uint64_t sync_us = 0;            // … and how long they took to write and sync.
 };
 
 class Writer {
@@ -130,6 +132,8 @@ private:
     AppendSeq last_seq_;
     bool stopping_ = false;
     bool stalled_ = false;
+    std::uint64_t syncs_ = 0;
+    Clock::duration sync_time_{};
     std::optional<SegmentTask> task_;  // Being run by the helper, or run and not yet collected.
     std::optional<DiskResult<>> task_outcome_;
     Clock::time_point retry_at_;

@@ -98,6 +98,36 @@ TEST_F(HttpServerTest, PipelinedRequestsAreAnsweredInOrder) {
     }
 }
 
+TEST_F(HttpServerTest, AStreamIsBoundedAndHoldsUpNobodyElse) {
+    serve();
+    send("GET /later HTTP/1.1\r\nHost: x\r\n\r\nGET /never HTTP/1.1\r\nHost: x\r\n\r\n");
+    ASSERT_TRUE(run_until(loop_, [&] { return requests_ == 1; }));
+    HttpResponder& stream = *kept_.front();
+    stream.begin_stream({});
+    ASSERT_TRUE(wait("\r\n\r\n"));
+    EXPECT_EQ(count(client_.received, "Content-Length"), 0U);
+    std::size_t written = client_.received.size();
+    client_.stream->pause_reading();
+    const std::string part(65'536, 's');
+    while (stream.write(part)) {
+        written += part.size();
+        ASSERT_LT(stream.unsent_bytes(), kStreamUnsentBytesMax + part.size());
+        loop_.again();
+        loop_.turn();
+    }
+    Recorder other;
+    other.stream = connect(other);
+    other.stream->write("GET /other HTTP/1.1\r\nHost: x\r\n\r\n");
+    ASSERT_TRUE(run_until(loop_, [&] { return other.received.ends_with("GET /other "); }));
+    client_.stream->resume_reading();
+    ASSERT_TRUE(run_until(loop_, [&] { return client_.received.size() == written; }));
+    EXPECT_TRUE(stream.write("last"));
+    kept_.clear();
+    ASSERT_TRUE(closed());
+    EXPECT_TRUE(client_.received.ends_with("slast"));
+    EXPECT_EQ(requests_, 2);
+}
+
 TEST_F(HttpServerTest, TheNextRequestWaitsForALateAnswer) {
     serve();
     send("GET /later HTTP/1.1\r\nHost: x\r\n\r\nGET /after HTTP/1.1\r\nHost: x\r\n\r\n");
