@@ -7,6 +7,7 @@ add_library(gateway_program STATIC
   serve/service_manager.cc serve/sinks.cc serve/standing.cc serve/watchdog.cc
   cli/api_json.cc cli/api_url.cc cli/audit_commands.cc cli/backup_commands.cc cli/cert_commands.cc
   cli/cluster_commands.cc cli/completion.cc cli/device_commands.cc cli/device_import.cc cli/http_client.cc
+  cli/event_stream.cc cli/live_commands.cc cli/screen.cc cli/top_text.cc
   cli/password.cc cli/product_commands.cc cli/queue_commands.cc cli/rotate.cc cli/rules_cluster_commands.cc
   cli/queue_call.cc cli/queue_definitions.cc cli/queue_jobs.cc cli/queue_messages.cc cli/queue_text.cc
   cli/rules_commands.cc cli/rules_offline.cc cli/serve_command.cc cli/standard_output.cc cli/terminal.cc
@@ -15,6 +16,7 @@ add_library(gateway_program STATIC
 target_compile_definitions(gateway_program PUBLIC CAUSEWAY_VERSION="${PROJECT_VERSION}")
 target_link_libraries(gateway_program PUBLIC
   certs cluster_node gateway_access gateway_api gateway_audit gateway_auth gateway_backup gateway_bench gateway_callout gateway_net gateway_registry gateway_router rules_engine rules_runner
+  gateway_live
   core_curl PkgConfig::json spdlog::spdlog)
 target_link_libraries(gateway_program PUBLIC gateway_rulewatch)
 # CLI11 takes longer to compile than any of these files, so those that use it are compiled together.

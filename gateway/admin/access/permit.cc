@@ -67,7 +67,7 @@ Principal principal_of(const Token& token) {
 
 RequestNeed need_of(std::string_view method, std::string_view path) {
     const bool get = method == "GET" || method == "HEAD" || method == "OPTIONS";
-    if (path == "/healthz") {
+    if (path == "/healthz" || (get && (path == "/" || below(path, "/console")))) {
         return {Need::kNothing, {}, false};
     }
     if (below(path, kQueues)) {

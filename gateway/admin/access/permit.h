@@ -35,7 +35,7 @@ struct Principal {
 [[nodiscard]] Principal principal_of(const Token& token);
 
 enum class Need : std::uint8_t {
-    kNothing,  // health only
+    kNothing,  // health, and the console's page
     kRead,
     kQueue,    // messages of Request::queue
     kPublish,  // which topic is seen in the body: may_publish()

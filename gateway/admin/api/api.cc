@@ -115,25 +115,9 @@ Result<std::unique_ptr<Api>> Api::open(io::Loop& loop, const ApiOptions& options
     http.tls = options.tls;
     auto server = io::HttpServer::listen(
         loop, http,
-        [self = api.get(), secure = options.tls != nullptr](
-            io::HttpRequest request, io::HttpResponder responder, std::string_view peer) {
-            if (request.path.starts_with(QueuesApi::kRoot)) {
-                self->queues_->handle(std::move(request), std::move(responder), peer);
-                return;
-            }
-            if (is_topics_path(request.path)) {
-                answer_topics(*self->queues_, std::move(request), std::move(responder), peer);
-                return;
-            }
-            if (sqs::is_for_sqs(request.method, request.path)) {
-                answer_sqs(*self->queues_, std::move(request), std::move(responder), peer, secure);
-                return;
-            }
-            self->guard_.admit(std::move(request), std::move(responder), peer,
-                               [self](io::HttpRequest admitted, io::HttpResponder to,
-                                      const access::Principal& who) {
-                                   self->handle(std::move(admitted), std::move(to), who);
-                               });
+        [self = api.get()](io::HttpRequest request, io::HttpResponder responder,
+                           std::string_view peer) {
+            self->serve(std::move(request), std::move(responder), peer);
         });
     if (!server) {
         return tl::unexpected(server.error());
@@ -163,6 +147,30 @@ void Api::set_tls(std::shared_ptr<ssl_ctx_st> api, std::shared_ptr<ssl_ctx_st> r
     if (registration && registration_) {
         registration_->set_tls(std::move(registration));
     }
+}
+
+void Api::serve(io::HttpRequest request, io::HttpResponder responder, std::string_view peer) {
+    if (request.path.starts_with(QueuesApi::kRoot)) {
+        queues_->handle(std::move(request), std::move(responder), peer);
+        return;
+    }
+    if (is_topics_path(request.path)) {
+        answer_topics(*queues_, std::move(request), std::move(responder), peer);
+        return;
+    }
+    if (sqs::is_for_sqs(request.method, request.path)) {
+        answer_sqs(*queues_, std::move(request), std::move(responder), peer, guard_.tls());
+        return;
+    }
+    if (live_ != nullptr && (request.path == "/v1/session" || request.path == "/v1/stream")) {
+        live_->handle(std::move(request), std::move(responder), peer);
+        return;
+    }
+    guard_.admit(
+        std::move(request), std::move(responder), peer,
+        [this](io::HttpRequest admitted, io::HttpResponder to, const access::Principal& who) {
+            handle(std::move(admitted), std::move(to), who);
+        });
 }
 
 void Api::handle(io::HttpRequest request, io::HttpResponder responder,
@@ -236,7 +244,16 @@ void Api::on_room() {
     queue_client_->calls.on_room();
 }
 
-void Api::on_home_lost(GroupId) {
+void Api::on_outputs(const StreamOutputs& outputs) {
+    if (live_ != nullptr) {
+        live_->events().on_outputs(outputs);
+    }
+}
+
+void Api::on_home_lost(GroupId home) {
+    if (live_ != nullptr) {
+        live_->events().on_home_lost(home);
+    }
     messages_.on_room();
     queue_client_->calls.on_room();
 }
@@ -246,6 +263,8 @@ void Api::on_result(const CommandTag& tag, ResultCode code, std::string_view det
         records_.on_result(tag, code, detail);
     } else if (tag.slot == queues::Calls::kSlot) {
         queue_client_->calls.on_result(tag, code, detail);
+    } else if (tag.slot == LivePart::kSlot) {
+        live_->events().on_result(tag, code, detail);
     } else {
         messages_.on_result(tag, code);
     }
@@ -256,6 +275,8 @@ void Api::on_result_lost(const CommandTag& tag, bool sent) {
         records_.on_lost(tag, sent);
     } else if (tag.slot == queues::Calls::kSlot) {
         queue_client_->calls.on_result_lost(tag, sent);
+    } else if (tag.slot == LivePart::kSlot) {
+        live_->events().on_result_lost(tag, sent);
     } else {
         messages_.on_result_lost(tag, sent);
     }

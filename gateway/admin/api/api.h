@@ -64,6 +64,18 @@ class DocumentsApi;
 class DevicesApi;
 struct QueuesApi;
 
+// Answers /v1/session and /v1/stream, and asks the guard itself (gateway/admin/live). It gets the
+// deliveries to the API's Submitter, and the results of its own commands.
+class LivePart {
+public:
+    static constexpr std::uint32_t kSlot = ~7U;  // in the tags of its commands
+
+    virtual ~LivePart() = default;
+    virtual void handle(io::HttpRequest request, io::HttpResponder responder,
+                        std::string_view peer) = 0;
+    virtual SubmitterEvents& events() = 0;
+};
+
 // What the API works on. All must outlive it; `log` may be null: nothing is recorded.
 struct ApiParts {
     node::Node& node;
@@ -94,12 +106,21 @@ public:
     // Effect: new connections get these; those that are there end. Null: as it was.
     void set_tls(std::shared_ptr<ssl_ctx_st> api, std::shared_ptr<ssl_ctx_st> registration);
 
+    // Before the loop runs; it must be there for as long as the loop does.
+    void set_live(LivePart& live) { live_ = &live; }
+    // Effect: answers as if the request had come from `peer`.
+    void serve(io::HttpRequest request, io::HttpResponder responder, std::string_view peer);
+    // The same behind the guard, and without queues and their topics.
+    void handle(io::HttpRequest request, io::HttpResponder responder, const access::Principal& who);
+    [[nodiscard]] Guard& guard() { return guard_; }
+    [[nodiscard]] Submitter& submitter() { return *submitter_; }
+
     // SubmitterEvents.
     void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) override;
     void on_result_lost(const CommandTag& tag, bool sent) override;
-    void on_outputs(const StreamOutputs&) override {}
+    void on_outputs(const StreamOutputs& outputs) override;
     void on_room() override;
-    void on_home_lost(GroupId) override;
+    void on_home_lost(GroupId home) override;
 
 private:
     Api(io::Loop& loop, const ApiOptions& options, const ApiParts& parts, MoreMetrics more,
@@ -108,7 +129,6 @@ private:
     void attach();
     void end_turn();
     void start_pushing(const ApiParts& parts);
-    void handle(io::HttpRequest request, io::HttpResponder responder, const access::Principal& who);
     [[nodiscard]] bool serves(const node::NodeStatus& node, const net::ShardStatus& shards) const;
     void health(io::HttpResponder responder);
     void metrics(io::HttpResponder responder);
@@ -118,6 +138,7 @@ private:
     node::Node& node_;
     net::Gateway& gateway_;
     const Routes& routes_;
+    LivePart* live_ = nullptr;
     MoreMetrics more_;
     std::function<std::vector<std::string>()> problems_;
     std::unique_ptr<ClusterApi> cluster_;

@@ -53,6 +53,11 @@ audit::Event event_of(const io::HttpRequest& request, std::string who, std::stri
 
 }  // namespace
 
+bool is_from_other_page(const io::HttpRequest& request) {
+    const std::string_view site = request.header("Sec-Fetch-Site").value_or("none");
+    return is_cross_origin(request) || (site != "none" && site != "same-origin");
+}
+
 struct Guard::Change {
     io::HttpRequest request;
     io::HttpResponder responder;
@@ -131,7 +136,44 @@ tl::expected<access::Principal, Guard::Refusal> Guard::identify(const io::HttpRe
     if (request.client_name.starts_with(kOperator)) {
         return by_certificate(request);
     }
+    if (const auto sign_in = sign_in_of(request)) {
+        // SameSite lets pages of other ports and of neighbouring hosts send the cookie.
+        if (is_from_other_page(request) || (request.method != "GET" && !request.header("Origin"))) {
+            return tl::unexpected(
+                Refusal{403, "the cookie counts only with the console's own Origin", "", true});
+        }
+        return by_token(sign_in->token);
+    }
     return by_loopback(request, peer);
+}
+
+std::optional<access::Principal> Guard::who_is(const io::HttpRequest& request,
+                                               std::string_view peer) const {
+    auto who = identify(request, peer);
+    return who ? std::optional(std::move(*who)) : std::nullopt;
+}
+
+std::optional<access::SignIn> Guard::unseal(std::string_view sealed) const {
+    const auto& tokens = directory_.tokens().all();
+    const auto token = tokens.find(std::string(sealed.substr(0, access::kTokenIdBytes)));
+    auto sign_in = access::unseal(
+        sealed, token == tokens.end() ? options_.local_token_sha256 : token->second.sha256,
+        now_s());
+    return sign_in && by_token(sign_in->token) && !sign_outs_.has(*sign_in) ? sign_in
+                                                                            : std::nullopt;
+}
+
+std::optional<access::SignIn> Guard::sign_in_of(const io::HttpRequest& request) const {
+    const auto cookies = request.header("Cookie");
+    if (!cookies || request.header("Authorization") || request.client_name.starts_with(kOperator)) {
+        return std::nullopt;
+    }
+    // A proxy in front of a plain API may speak TLS.
+    auto sign_in = unseal(access::cookie_in(*cookies, true));
+    if (!sign_in && !options_.tls) {
+        sign_in = unseal(access::cookie_in(*cookies, false));
+    }
+    return sign_in && sign_in->issuer.empty() ? sign_in : std::nullopt;
 }
 
 std::optional<access::Principal> Guard::recognize(const io::HttpRequest& request,
@@ -255,6 +297,11 @@ void Guard::note_forbidden(const io::HttpRequest& request, const access::Princip
     note({403, std::move(why), who.id}, request, peer);
 }
 
+void Guard::turn_away(const io::HttpRequest& request, io::HttpResponder& responder,
+                      std::string_view peer, int status, std::string why) {
+    refuse({status, std::move(why), "", true}, request, responder, peer);
+}
+
 void Guard::note(const Refusal& refusal, const io::HttpRequest& request, std::string_view peer) {
     ++(refusal.status == 401 ? refused_.unknown
                              : (refusal.foreign ? refused_.foreign : refused_.forbidden));
@@ -262,12 +309,26 @@ void Guard::note(const Refusal& refusal, const io::HttpRequest& request, std::st
         audit::Event event = event_of(request, refusal.who, peer);
         event.status = refusal.status;
         event.details.emplace_back("refused", refusal.text);
-        if (auto first = refusals_.note(std::move(event), loop_.now_ms())) {
-            log_->append(std::move(*first), [](std::uint64_t) {});
-        }
-        if (!refusals_timer_.active()) {
-            refusals_timer_.start(Refusals::kEveryMs, Refusals::kEveryMs);
-        }
+        record_sparingly(std::move(event));
+    }
+}
+
+void Guard::note_session(const io::HttpRequest& request, const access::Principal& who,
+                         std::string_view peer, const access::SignIn& sign_in) {
+    if (log_ != nullptr) {
+        audit::Event event = event_of(request, who.id, peer);
+        event.status = 200;
+        event.details.emplace_back("session", sign_in.id);
+        record_sparingly(std::move(event));
+    }
+}
+
+void Guard::record_sparingly(audit::Event event) {
+    if (auto first = refusals_.note(std::move(event), loop_.now_ms())) {
+        log_->append(std::move(*first), [](std::uint64_t) {});
+    }
+    if (!refusals_timer_.active()) {
+        refusals_timer_.start(Refusals::kEveryMs, Refusals::kEveryMs);
     }
 }
 

@@ -1,5 +1,5 @@
 // At the door of the HTTP API: who asks, whether they may, and the audit log, in which a change is
-// announced before it is made and its result noted before it is answered. Inside this module; the
+// announced before it is made and its result noted before it is answered. The
 // API's loop.
 #pragma once
 
@@ -15,6 +15,7 @@
 #include "core/io/loop.h"
 #include "core/io/timer.h"
 #include "gateway/admin/access/permit.h"
+#include "gateway/admin/access/sign_in.h"
 #include "gateway/admin/api/refusals.h"
 #include "gateway/admin/audit/log.h"
 #include "gateway/admin/registry/directory.h"
@@ -29,6 +30,7 @@ struct AccessOptions {
     std::string local_token_sha256;  // of the token in the data directory; empty: none
     // By the name in the certificate («operator:NAME»); "*": any other.
     std::map<std::string, access::Role> operators;
+    bool tls = false;  // of the API: only the cookie counts that no plain page can have set
 };
 
 struct RefusedCounters {
@@ -36,6 +38,9 @@ struct RefusedCounters {
     std::uint64_t forbidden = 0;  // 403
     std::uint64_t foreign = 0;    // 403: a web page elsewhere, or another name of this machine
 };
+
+// Whether the browser says that a page of another origin has made the request.
+[[nodiscard]] bool is_from_other_page(const io::HttpRequest& request);
 
 class Guard {
 public:
@@ -67,6 +72,24 @@ public:
     void note_forbidden(const io::HttpRequest& request, const access::Principal& who,
                         std::string_view peer, std::string why);
 
+    // Effect: counts, records and answers a 401, or a 403 for a page of elsewhere.
+    void turn_away(const io::HttpRequest& request, io::HttpResponder& responder,
+                   std::string_view peer, int status, std::string why);
+
+    // Who asks, without a refusal being counted or answered.
+    [[nodiscard]] std::optional<access::Principal> who_is(const io::HttpRequest& request,
+                                                          std::string_view peer) const;
+    // Of a cookie or a ticket. Nothing: it is none, is over or signed out, or its token has ended.
+    [[nodiscard]] std::optional<access::SignIn> unseal(std::string_view sealed) const;
+    // That of the request's cookie, unless a token or a certificate goes before it.
+    [[nodiscard]] std::optional<access::SignIn> sign_in_of(const io::HttpRequest& request) const;
+    [[nodiscard]] access::SignOuts& sign_outs() { return sign_outs_; }
+    // Effect: records a sign-in or sign-out. Like refusals, they cannot fill the audit log, and do
+    // not wait for it: a full disk must not lock out who comes to look at it.
+    void note_session(const io::HttpRequest& request, const access::Principal& who,
+                      std::string_view peer, const access::SignIn& sign_in);
+    [[nodiscard]] bool tls() const { return options_.tls; }
+
     [[nodiscard]] const RefusedCounters& refused() const { return refused_; }
 
 private:
@@ -90,6 +113,7 @@ private:
     void refuse(const Refusal& refusal, const io::HttpRequest& request,
                 io::HttpResponder& responder, std::string_view peer);
     void note(const Refusal& refusal, const io::HttpRequest& request, std::string_view peer);
+    void record_sparingly(audit::Event event);
     void record_refusals(MonoMs now);
     void record(std::shared_ptr<Change> change);
     void note_result(audit::Event event, io::HttpResponse response, io::HttpResponder responder);
@@ -98,6 +122,7 @@ private:
     AccessOptions options_;
     const registry::Directory& directory_;
     audit::Log* log_;
+    access::SignOuts sign_outs_;
     RefusedCounters refused_;
     Refusals refusals_;
     io::Timer refusals_timer_;

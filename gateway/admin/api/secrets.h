@@ -1,4 +1,4 @@
-// Secrets that are made here, told once and not kept in this form. Inside this module.
+// Secrets that are made here, told once and not kept in this form.
 #pragma once
 
 #include <cstddef>

@@ -109,6 +109,19 @@ const char* advice_on(curl::Fault fault) {
     }
 }
 
+HttpAnswer answer_from(const std::string& to, curl::Reply reply) {
+    HttpAnswer answer;
+    // What was refused before all of it was sent is refused, however the rest went.
+    if (reply.fault != curl::Fault::kNone && reply.status < 300) {
+        answer.error = to + ": " + reply.error + advice_on(reply.fault);
+        return answer;
+    }
+    answer.status = static_cast<long>(reply.status);
+    answer.body = std::move(reply.body);
+    answer.location = std::move(reply.location);
+    return answer;
+}
+
 }  // namespace
 
 void add_access_options(CLI::App& app) {
@@ -168,15 +181,17 @@ HttpAnswer HttpClient::request(const std::string& method, const std::string& url
     const std::string to = with_scheme(url);
     curl::Reply reply =
         handle_->client.request({to, method, handle_->headers}, body.value_or(std::string()));
-    // What was refused before all of it was sent is refused, however the rest went.
-    if (reply.fault != curl::Fault::kNone && reply.status < 300) {
-        answer.error = to + ": " + reply.error + advice_on(reply.fault);
-        return answer;
+    return answer_from(to, std::move(reply));
+}
+
+HttpAnswer HttpClient::follow(const std::string& url,
+                              const std::function<bool(std::string_view)>& take) {
+    if (!handle_->fault.empty()) {
+        return {0, {}, {}, handle_->fault};
     }
-    answer.status = static_cast<long>(reply.status);
-    answer.body = std::move(reply.body);
-    answer.location = std::move(reply.location);
-    return answer;
+    const std::string to = with_scheme(url);
+    return answer_from(to.substr(0, to.find('?')),
+                       handle_->client.follow({to, "GET", handle_->headers}, take));
 }
 
 HttpAnswer send_request(const std::string& method, const std::string& url,

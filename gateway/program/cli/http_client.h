@@ -1,9 +1,11 @@
 // A client of the HTTP API for the subcommands. Waits; one thread a client.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "core/base/result.h"
 
@@ -35,6 +37,8 @@ public:
     // Effect: sends the request; with a body, as JSON. At most 60 s.
     HttpAnswer request(const std::string& method, const std::string& url,
                        const std::optional<std::string>& body = std::nullopt);
+    // Effect: GETs an answer that goes on, as curl::BlockingClient::follow() does.
+    HttpAnswer follow(const std::string& url, const std::function<bool(std::string_view)>& take);
 
 private:
     struct Handle;

@@ -30,6 +30,7 @@ int main(int argc, char** argv) {
     causeway::root::add_access_options(app);
     int exit_code = 0;
     causeway::root::add_serve_command(app, exit_code);
+    causeway::root::add_live_commands(app, exit_code);
     causeway::root::add_cert_commands(app, exit_code);
     causeway::root::add_rules_commands(app, exit_code);
     causeway::root::add_sink_commands(app, exit_code);

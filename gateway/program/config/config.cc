@@ -8,6 +8,7 @@
 
 #include "core/curl/url.h"
 #include "core/io/loopback.h"
+#include "gateway/admin/access/sign_in.h"
 #include "gateway/clients/auth/repeated_key.h"
 #include "gateway/program/config/config_section.h"
 
@@ -139,6 +140,11 @@ std::string read_api(const Json& json, Config& out) {
     section.flag("plaintext", plaintext);
     section.endpoint("bind", out.api);
     section.number("connections_max", out.api_connections_max, 1, 1'000'000);
+    section.text("public_url", out.api_public_url);
+    if (!out.api_public_url.empty() && !access::is_origin(out.api_public_url)) {
+        section.fault("public_url",
+                      "must be like https://hub1.example.com:8080, with no / at its end");
+    }
     section.text("certificate", access.certificate);
     section.text("private_key", access.private_key);
     section.text("client_ca", access.client_ca);

@@ -100,6 +100,7 @@ struct Config {
     bool api_enabled = true;
     Endpoint api{"127.0.0.1", 8080};
     std::size_t api_connections_max = 16'384;
+    std::string api_public_url;  // empty: made of the address that it is bound to
     ApiAccessConfig api_access;
     RegistrationConfig registration;
     std::string rules_dir;  // empty: no rules

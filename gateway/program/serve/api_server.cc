@@ -45,6 +45,7 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
         return tl::unexpected(audit::OpenError{written.error()});
     }
     options.tls = tls.api();
+    options.access.tls = options.tls != nullptr;
     if (config.registration.bind.port != 0 || config.registration.enabled) {
         api::RegisterOptions registration;
         registration.host = config.registration.bind.host;
@@ -102,6 +103,15 @@ void ApiServer::record_own_rules(std::span<const rules::SourceFile> before,
         log_->append({"rules_dir", "", "READ " + config_.rules_dir, 200, 0, std::move(notes)},
                      [](std::uint64_t) {});
     }
+}
+
+std::string ApiServer::public_url() const {
+    if (!config_.api_public_url.empty()) {
+        return config_.api_public_url;
+    }
+    const bool any = config_.api.host == "0.0.0.0" || config_.api.host == "::";
+    return (api_->guard().tls() ? "https://" : "http://") +
+           Endpoint{any ? config_.node.host : config_.api.host, port()}.text();
 }
 
 void ApiServer::refresh_tls(bool always) {

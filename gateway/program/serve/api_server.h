@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "core/io/timer.h"
 #include "gateway/admin/api/api.h"
@@ -22,6 +23,9 @@ public:
         api::MoreMetrics more, api::EvaluatedRules rules);
 
     [[nodiscard]] std::uint16_t port() const { return api_->port(); }
+    // Where browsers reach it.
+    [[nodiscard]] std::string public_url() const;
+    [[nodiscard]] api::Api& served() { return *api_; }
     // 0: there is no listener for devices that register.
     [[nodiscard]] std::uint16_t registration_port() const { return api_->registration_port(); }
     [[nodiscard]] audit::Log* audit_log() const { return log_.get(); }

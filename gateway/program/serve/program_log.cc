@@ -1,5 +1,6 @@
 #include "gateway/program/serve/program_log.h"
 
+#include <algorithm>
 #include <chrono>
 #include <future>
 #include <memory>
@@ -13,6 +14,7 @@
 #include <spdlog/spdlog.h>
 
 #include "core/base/one_line.h"
+#include "gateway/admin/live/log_ring.h"
 
 namespace causeway::root {
 namespace {
@@ -35,6 +37,15 @@ public:
 // Standard output. Lines are written and flushed by the log's own thread.
 class Output final : public spdlog::sinks::stdout_color_sink_mt {
 public:
+    void log(const spdlog::details::log_msg& message) override {
+        const auto since = message.time.time_since_epoch() / std::chrono::milliseconds(1);
+        const int level = std::clamp(message.level, spdlog::level::debug, spdlog::level::err);
+        recent_.add(static_cast<std::uint64_t>(since),
+                    static_cast<std::size_t>(level - spdlog::level::debug),
+                    {message.payload.data(), message.payload.size()});
+        spdlog::sinks::stdout_color_sink_mt::log(message);
+    }
+    [[nodiscard]] const live::LogRing& recent() const { return recent_; }
     std::future<void> next_flush() {
         const std::lock_guard lock(flush_mutex_);
         return flushed_.emplace().get_future();
@@ -49,6 +60,7 @@ public:
     }
 
 private:
+    live::LogRing recent_;
     std::mutex flush_mutex_;
     std::optional<std::promise<void>> flushed_;
 };
@@ -64,6 +76,10 @@ void start_log(const std::string& level) {
     auto formatter = std::make_unique<spdlog::pattern_formatter>();
     formatter->add_flag<OneLine>('*').set_pattern("%Y-%m-%dT%H:%M:%S.%e %^%l%$ %*");
     spdlog::set_formatter(std::move(formatter));
+}
+
+const live::LogRing& recent_log() {
+    return dynamic_cast<const Output&>(*spdlog::default_logger()->sinks().front()).recent();
 }
 
 void tell_lost_lines() {

@@ -6,6 +6,10 @@
 #include <cstddef>
 #include <string>
 
+namespace causeway::live {
+class LogRing;
+}
+
 namespace causeway::root {
 
 inline constexpr std::size_t kLogLinesMax = 4096;
@@ -14,6 +18,9 @@ inline constexpr std::size_t kLogLinesMax = 4096;
 // clients, files or other servers, it stays one line. kLogLinesMax may wait; further ones take the
 // place of the oldest. Before the first line and the first thread.
 void start_log(const std::string& level);
+
+// The newest lines that were written. After start_log().
+const live::LogRing& recent_log();
 
 // Effect: says in the log how many lines it lost since the last call, once there is room again.
 // Main thread.

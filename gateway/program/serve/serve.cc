@@ -21,6 +21,7 @@
 #include "gateway/admin/api/audit_search.h"
 #include "gateway/admin/api/node_part.h"
 #include "gateway/admin/api/questions.h"
+#include "gateway/admin/live/live.h"
 #include "gateway/admin/registry/directory.h"
 #include "gateway/admin/rulewatch/rule_watch.h"
 #include "gateway/clients/net/gateway.h"
@@ -156,6 +157,7 @@ private:
     ApiTls api_tls_;
     api::Routes routes_;
     std::optional<api::Questions> questions_;
+    std::unique_ptr<live::Live> live_;
     std::unique_ptr<ApiServer> api_;
     io::Timer rules_timer_;
     io::Timer files_timer_;
@@ -210,6 +212,7 @@ Result<> Hub::open() {
         activate(*loaded, true);
     }
     node_->watch_documents(admin_, [this](const node::Node::SharedDocuments& documents) {
+        live_->read(*documents);
         for (const std::string& problem : directory_.update(documents)) {
             spdlog::error("{}; it counts as absent", problem);
         }
@@ -223,6 +226,7 @@ Result<> Hub::open() {
                            api::answer_part(admin_, *node_, evaluated(), question,
                                             std::move(reply));
                        });
+    live_ = std::make_unique<live::Live>(admin_, *node_, *gateway_, *questions_, recent_log());
     if (config_.api_enabled) {
         if (auto opened = open_api(); !opened) {
             return opened;
@@ -255,6 +259,7 @@ Result<> Hub::open_api() {
     }
     api_ = std::move(*api);
     own_rules_.on_change(std::bind_front(&ApiServer::record_own_rules, api_.get()));
+    live_->serve(api_->served(), routes_, api_->public_url());
     return {};
 }
 

@@ -1,0 +1,29 @@
+// Reading what other nodes answer, which may be of any version. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "gateway/admin/api/json_body.h"
+#include "gateway/admin/api/questions.h"
+
+namespace causeway::live {
+
+using api::Json;
+
+// Null, 0 and "" where the member is missing or of another type.
+[[nodiscard]] const Json& member(const Json& object, const std::string& name);
+[[nodiscard]] std::uint64_t count_in(const Json& object, const std::string& name);
+[[nodiscard]] double real_in(const Json& object, const std::string& name);
+[[nodiscard]] std::string text_in(const Json& object, const std::string& name);
+[[nodiscard]] std::string dumped(const Json& json);
+
+struct Answers {
+    explicit Answers(const std::vector<api::NodeSays>& said);
+
+    Json by_node = Json::object();
+    std::vector<std::string> missing;  // silent, or too old for the question
+};
+
+}  // namespace causeway::live

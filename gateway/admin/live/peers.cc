@@ -1,0 +1,37 @@
+#include "gateway/admin/live/peers.h"
+
+#include "gateway/admin/access/sign_in.h"
+#include "gateway/admin/api/secrets.h"
+#include "gateway/admin/live/answers.h"
+#include "gateway/clients/auth/crypto.h"
+
+namespace causeway::live {
+
+Peers::Peers(api::Questions& questions)
+    : questions_(questions), run_(auth::to_hex(api::random_bytes(6))) {
+    questions.add("live-url", [this](std::string_view, api::Questions::Reply reply) {
+        reply(dumped({{"url", url_}, {"run", run_}}));
+    });
+}
+
+void Peers::find(absl::AnyInvocable<void(const Found&)> take) {
+    questions_.ask_all(
+        "live-url", "",
+        [this, take = std::move(take)](const std::vector<api::NodeSays>& said) mutable {
+            Found found;
+            for (const api::NodeSays& one : said) {
+                const Json answer = api::parse_json(one.text.value_or("{}"));
+                const std::string url = one.text ? text_in(answer, "url") : known_[one.node];
+                if (one.node != name() && access::is_origin(url)) {
+                    found.urls[one.node] = url;
+                }
+                if (answer.contains("run")) {
+                    found.runs.insert(text_in(answer, "run"));
+                }
+            }
+            known_ = found.urls;
+            take(found);
+        });
+}
+
+}  // namespace causeway::live

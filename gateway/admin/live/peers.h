@@ -1,0 +1,40 @@
+// Where browsers reach the other nodes, and which processes answer there. Admin loop.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "gateway/admin/api/questions.h"
+
+namespace causeway::live {
+
+class Peers {
+public:
+    explicit Peers(api::Questions& questions);
+    Peers(const Peers&) = delete;
+    Peers& operator=(const Peers&) = delete;
+
+    // Names this process: no other has or had the same.
+    [[nodiscard]] const std::string& run() const { return run_; }
+    [[nodiscard]] const std::string& name() const { return questions_.node_name(); }
+    // Empty: this node has no API.
+    [[nodiscard]] const std::string& url() const { return url_; }
+    void set_url(std::string url) { url_ = std::move(url); }
+
+    struct Found {
+        std::map<std::string, std::string> urls;  // of the others; of a silent one the last known
+        std::set<std::string> runs;               // of those that answer, this one too
+    };
+    // Effect: `take` is called later, within a second.
+    void find(absl::AnyInvocable<void(const Found&)> take);
+
+private:
+    api::Questions& questions_;
+    std::string run_;
+    std::string url_;
+    std::map<std::string, std::string> known_;
+};
+
+}  // namespace causeway::live

@@ -1,0 +1,151 @@
+#include "gateway/admin/live/session_api.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <absl/strings/ascii.h>
+
+#include "gateway/admin/api/secrets.h"
+#include "gateway/admin/live/answers.h"
+#include "gateway/clients/auth/crypto.h"
+
+namespace causeway::live {
+namespace {
+
+Json rights_of(const access::Principal& who) {
+    Json may{{"read", access::may(who, access::need_of("GET", "/v1/overview"))},
+             {"payloads", access::may_see_payloads(who)},
+             {"queues",
+              !who.queues.empty() || access::may(who, access::need_of("POST", "/v1/queues/any"))}};
+    for (const std::string area :
+         {"rules", "products", "devices", "bans", "publish", "cluster", "tokens"}) {
+        may[area] = access::may(who, access::need_of("POST", "/v1/" + area));
+    }
+    return may;
+}
+
+}  // namespace
+
+struct SessionApi::Call {
+    io::HttpRequest request;
+    io::HttpResponder responder;
+    std::string peer;
+};
+
+void SessionApi::handle(io::HttpRequest request, io::HttpResponder responder,
+                        std::string_view peer) {
+    Call call{std::move(request), std::move(responder), std::string(peer)};
+    if (call.request.method == "GET") {
+        show(call);
+    } else if (call.request.method == "POST") {
+        sign_in(std::move(call));
+    } else if (call.request.method == "DELETE") {
+        sign_out(std::move(call));
+    } else {
+        call.responder.respond(api::not_allowed(call.request, "GET, POST, DELETE"));
+    }
+}
+
+bool SessionApi::is_secure(const io::HttpRequest& request) const {
+    return guard_.tls() || request.header("Origin").value_or("").starts_with("https://");
+}
+
+io::HttpResponse SessionApi::describe(const access::Principal& who, std::string_view by,
+                                      const std::optional<access::SignIn>& sign_in) const {
+    Json areas = Json::array();
+    for (const access::Area area : who.areas) {
+        areas.push_back(access::name(area));
+    }
+    io::HttpResponse response =
+        api::ok({{"who", who.id},
+                 {"by", by},
+                 {"role", access::name(who.role)},
+                 {"areas", areas},
+                 {"queues", who.queues},
+                 {"topics", who.topics},
+                 {"may", rights_of(who)},
+                 {"expires_ms", sign_in ? Json(sign_in->ends_s * 1000) : Json()},
+                 {"node", peers_.name()}});
+    response.headers.emplace_back("Cache-Control", "no-store");
+    return response;
+}
+
+void SessionApi::show(Call& call) {
+    const auto who = guard_.recognize(call.request, call.responder, call.peer);
+    if (!who) {
+        return;
+    }
+    const auto cookie = guard_.sign_in_of(call.request);
+    std::string_view by = cookie ? "cookie" : "token";
+    if (who->id == "loopback") {
+        by = "loopback";
+    } else if (who->id.starts_with("cert:")) {
+        by = "certificate";
+    }
+    call.responder.respond(describe(*who, by, cookie));
+}
+
+void SessionApi::sign_in(Call call) {
+    constexpr std::size_t kBodyBytesMax = 1024;  // anybody may send it
+    const Json body = api::parse_json(call.request.body.substr(0, kBodyBytesMax));
+    std::string token = text_in(body, "token");
+    absl::StripAsciiWhitespace(&token);
+    if (token.empty() == text_in(body, "ticket").empty()) {
+        call.responder.respond(
+            api::error(400, R"(the body must be {"token": "cw_…"} or {"ticket": "…"})"));
+        return;
+    }
+    if (!token.empty()) {
+        grant(call, {token, auth::to_hex(api::random_bytes(access::kSignInIdDigits / 2)),
+                     api::now_s() + access::kSignInS});
+        return;
+    }
+    auto ticket = guard_.unseal(text_in(body, "ticket"));
+    if (!ticket || ticket->issuer.empty()) {
+        guard_.turn_away(call.request, call.responder, call.peer, 401,
+                         "the ticket is not good any more: sign in with a token");
+        return;
+    }
+    // A script can read a ticket. It must not be a way to the cookie for whoever runs one.
+    peers_.find([this, call = std::move(call),
+                 ticket = std::move(*ticket)](const Peers::Found& found) mutable {
+        if (found.runs.contains(ticket.issuer)) {
+            guard_.turn_away(call.request, call.responder, call.peer, 401,
+                             "the node that gave the ticket still runs: sign in with a token");
+        } else {
+            grant(call, {ticket.token, ticket.id, ticket.ends_s});
+        }
+    });
+}
+
+void SessionApi::grant(Call& call, const access::SignIn& sign_in) {
+    const bool secure = is_secure(call.request);
+    call.request.headers = {{"Authorization", "Bearer " + sign_in.token}};
+    const auto who = guard_.recognize(call.request, call.responder, call.peer);
+    if (!who) {
+        return;
+    }
+    guard_.note_session(call.request, *who, call.peer, sign_in);
+    io::HttpResponse response = describe(*who, "cookie", sign_in);
+    const std::uint64_t left_s = sign_in.ends_s - std::min(sign_in.ends_s, api::now_s());
+    response.headers.emplace_back("Set-Cookie",
+                                  access::set_cookie(access::seal(sign_in), left_s, secure));
+    call.responder.respond(std::move(response));
+}
+
+void SessionApi::sign_out(Call call) {
+    io::HttpResponse response = api::ok({{"signed_out", true}});
+    response.headers.emplace_back("Set-Cookie", access::set_cookie("", 0, is_secure(call.request)));
+    const auto cookie = guard_.sign_in_of(call.request);
+    if (!cookie) {
+        call.responder.respond(std::move(response));
+    } else if (const auto who = guard_.recognize(call.request, call.responder, call.peer)) {
+        guard_.note_session(call.request, *who, call.peer, *cookie);
+        relay_.sign_out(*cookie,
+                        [to = std::move(call.responder), response = std::move(response)]() mutable {
+                            to.respond(std::move(response));
+                        });
+    }
+}
+
+}  // namespace causeway::live

@@ -1,0 +1,37 @@
+// /v1/session: who a browser is, and signing in and out (docs/live.md). Admin loop.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "gateway/admin/api/guard.h"
+#include "gateway/admin/live/peers.h"
+#include "gateway/admin/live/sign_out_relay.h"
+
+namespace causeway::live {
+
+class SessionApi {
+public:
+    SessionApi(api::Guard& guard, Peers& peers, SignOutRelay& relay)
+        : guard_(guard), peers_(peers), relay_(relay) {}
+
+    void handle(io::HttpRequest request, io::HttpResponder responder, std::string_view peer);
+
+private:
+    struct Call;
+
+    void show(Call& call);
+    void sign_in(Call call);
+    void grant(Call& call, const access::SignIn& sign_in);
+    void sign_out(Call call);
+    [[nodiscard]] bool is_secure(const io::HttpRequest& request) const;
+    [[nodiscard]] io::HttpResponse describe(const access::Principal& who, std::string_view by,
+                                            const std::optional<access::SignIn>& sign_in) const;
+
+    api::Guard& guard_;
+    Peers& peers_;
+    SignOutRelay& relay_;
+};
+
+}  // namespace causeway::live

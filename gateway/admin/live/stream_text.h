@@ -1,0 +1,37 @@
+// What a stream asks for, whether it may, and the text of its events (docs/live.md). Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/result.h"
+#include "gateway/admin/access/permit.h"
+#include "gateway/admin/live/answers.h"
+
+namespace causeway::live {
+
+struct Wishes {
+    std::vector<std::string> watches;  // targets of GET
+    std::vector<std::string> filters;
+    bool retained = false;
+    std::uint64_t messages_per_s_max = 0;
+    std::string log;        // the target for the log, without limit and cursor; empty: none
+    std::string first_log;  // with them
+};
+
+// The error says which parameter is wrong.
+[[nodiscard]] Result<Wishes> wishes_of(const io::HttpRequest& request);
+// Why the messages or the log are not for `who`; empty: they are. Watches meet the guard.
+[[nodiscard]] std::string forbidden(const Wishes& wishes, const access::Principal& who);
+// Equal only for those who would get the same answer.
+[[nodiscard]] std::string sharing_key(const std::string& target, const access::Principal& who);
+// A GET with the credentials of `from`.
+[[nodiscard]] io::HttpRequest get_of(const std::string& target, io::HttpRequest from = {});
+
+[[nodiscard]] std::string event_text(std::string_view name, const Json& data);
+[[nodiscard]] std::string watch_event(const std::string& target, io::HttpResponse response);
+[[nodiscard]] std::string message_event(const Message& message, bool retain, std::uint64_t time_ms);
+
+}  // namespace causeway::live
