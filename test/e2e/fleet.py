@@ -224,6 +224,7 @@ class Publisher(Device):
         self.base, self.sent, self.acked, self.refused = number * 10**9, 0, {}, []
         self.in_flight = {}  # packet id -> [id, topic, "publish" | "release"], oldest first
         self.next_id, self.next_at = 0, 0
+        self.properties = lambda number, again: b""  # of a 5.0 PUBLISH, below 128 bytes
 
     def busy(self):
         return self.running or self.in_flight
@@ -256,7 +257,10 @@ class Publisher(Device):
 
     def _publish(self, packet_id, number, topic, again):
         self.history.write("sent", self.name, topic=topic, qos=self.qos, id=number, connection=self.connection)
-        body = text(topic) + struct.pack(">H", packet_id) + (b"\0" if self.version == 5 else b"")
+        body = text(topic) + struct.pack(">H", packet_id)
+        if self.version == 5:
+            properties = self.properties(number, again)
+            body += bytes([len(properties)]) + properties
         return packet(PUBLISH << 4 | self.qos << 1 | (8 if again else 0), body + str(number).encode())
 
     def take(self, kind, body):

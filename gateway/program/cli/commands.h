@@ -25,6 +25,7 @@ void add_live_commands(CLI::App& app, int& exit_code);
 void add_backup_commands(CLI::App& app, int& exit_code);
 // Queues and their topics.
 void add_queue_commands(CLI::App& app, int& exit_code);
+void add_trace_commands(CLI::App& app, int& exit_code);
 void add_cluster_commands(CLI::App& app, int& exit_code);
 // Under `causeway cluster`.
 void add_upgrade_commands(CLI::App& cluster, int& exit_code);

@@ -357,6 +357,21 @@ std::string read_auth(const Json& json, AuthConfig& out, net::ShardOptions& shar
     return section.done();
 }
 
+std::string read_trace(const Json& json, tracing::Options& out) {
+    Section section(json, "trace");
+    section.number("sample_one_in", out.sample_one_in, 0, 1'000'000'000);
+    section.flag("follow_traceparent", out.follow_traceparent);
+    section.number("messages_per_s_max", out.messages_per_s_max, 1, 1'000'000);
+    section.number("ring_bytes", out.ring_bytes, kMiB, 1024 * kMiB);
+    section.text("otlp_url", out.otlp_url);
+    if (!out.otlp_url.empty() && !curl::parse_url(out.otlp_url)) {
+        section.fault("otlp_url", "must be a whole URL, such as http://127.0.0.1:4318/v1/traces");
+    }
+    section.text("otlp_ca_file", out.otlp_ca_file);
+    section.number("otlp_timeout_ms", out.otlp_timeout_ms, 100, 60'000);
+    return section.done();
+}
+
 // With the listeners known: a scheme that lacks what it asks would refuse everybody.
 void check_schemes(Section& section, const Config& config) {
     for (std::size_t i = 0; i < config.listeners.size(); ++i) {
@@ -396,6 +411,7 @@ std::string read_config(const Json& json, Config& out) {
     inner("cluster",
           [&](const Json& value) { return read_cluster(value, out.node, out.link_tls); });
     section.adopt(find_self(out.node));
+    inner("trace", [&](const Json& value) { return read_trace(value, out.trace); });
     inner("wal", [&](const Json& value) { return read_wal(value, out.node.log, out.node.writer); });
     inner("store", [&](const Json& value) { return read_store(value, out.node); });
     inner("limits", [&](const Json& value) { return read_limits(value, out); });

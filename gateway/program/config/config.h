@@ -14,6 +14,7 @@
 #include "core/base/result.h"
 #include "gateway/admin/access/token.h"
 #include "gateway/admin/audit/log.h"
+#include "gateway/admin/tracing/options.h"
 #include "gateway/clients/auth/admit.h"
 #include "gateway/clients/callout/http_callout.h"
 #include "gateway/clients/net/options.h"
@@ -110,6 +111,7 @@ struct Config {
     std::string log_level = "info";
     std::uint32_t sys_interval_s = 10;  // between messages under $SYS; 0: none
     AuthConfig auth;
+    tracing::Options trace;
     std::string folder;                 // of its file, the full path; empty: there is none
     std::vector<std::string> warnings;  // for the log, once there is one
 };

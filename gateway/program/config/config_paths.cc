@@ -83,6 +83,7 @@ std::vector<ConfigPath> paths_of(Config& config) {
         {"rules_output_dir", PathKind::kFolder, &config.rules_output_dir},
         {"auth.jwks_file", PathKind::kFile, &config.auth.jwks_file},
         {"auth.http_ca_file", PathKind::kFile, &config.auth.http.ca_file},
+        {"trace.otlp_ca_file", PathKind::kFile, &config.trace.otlp_ca_file},
         {"api.certificate", PathKind::kFile, &config.api_access.certificate},
         {"api.private_key", PathKind::kFile, &config.api_access.private_key},
         {"api.client_ca", PathKind::kFile, &config.api_access.client_ca},

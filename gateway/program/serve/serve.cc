@@ -24,6 +24,8 @@
 #include "gateway/admin/live/live.h"
 #include "gateway/admin/registry/directory.h"
 #include "gateway/admin/rulewatch/rule_watch.h"
+#include "gateway/admin/tracing/ring.h"
+#include "gateway/admin/tracing/tracing.h"
 #include "gateway/clients/net/gateway.h"
 #include "gateway/clients/router/rule_metrics.h"
 #include "gateway/clients/router/rules_router.h"
@@ -141,6 +143,7 @@ private:
     int exit_status_ = kExitConfiguration;
     std::uint64_t seed_;
     io::SystemClock clock_;
+    tracing::Ring ring_{config_.trace, random_number()};
     router::RulesRouter router_;
     KeptFiles kept_;
     OwnRules own_rules_;
@@ -158,6 +161,7 @@ private:
     api::Routes routes_;
     std::optional<api::Questions> questions_;
     std::unique_ptr<live::Live> live_;
+    std::optional<tracing::Tracing> tracing_;
     std::unique_ptr<ApiServer> api_;
     io::Timer rules_timer_;
     io::Timer files_timer_;
@@ -227,6 +231,9 @@ Result<> Hub::open() {
                                             std::move(reply));
                        });
     live_ = std::make_unique<live::Live>(admin_, *node_, *gateway_, *questions_, recent_log());
+    tracing_.emplace(config_.trace,
+                     tracing::Parts{admin_, *node_, ring_, routes_, *questions_,
+                                    [](const std::string& line) { spdlog::warn("{}", line); }});
     if (config_.api_enabled) {
         if (auto opened = open_api(); !opened) {
             return opened;
@@ -251,7 +258,7 @@ Result<> Hub::open_api() {
     auto api = ApiServer::open(
         admin_, config_, api_tls_,
         {*node_, *gateway_, directory_, routes_, nullptr,
-         [this] { return problems_of(standings()); }},
+         [this] { return problems_of(standings()); }, nullptr, &ring_},
         [this] { return more_metrics(); }, evaluated());
     if (!api) {
         exit_status_ = api.error().damaged ? kExitDisk : kExitNotNow;
@@ -267,6 +274,8 @@ Result<> Hub::open_node(const std::string& restored_from) {
     node::NodeOptions options = config_.node;
     options.restored_from = restored_from;
     options.random = seed_;
+    options.recorder = &ring_;
+    router_.set_recorder(&ring_);
     options.version = program_version();
     options.level = program_level();
     std::error_code unknown;
@@ -287,7 +296,7 @@ Result<> Hub::open_node(const std::string& restored_from) {
         return fail(node.error().message);
     }
     node_ = std::move(*node);
-    sinks_.attach(*node_, seed_);
+    sinks_.attach(*node_, seed_, &ring_);
     return {};
 }
 
@@ -298,6 +307,7 @@ Result<> Hub::open_gateway() {
     }
     options.shard.core_wait_ms = core_wait_ms(config_);
     options.shard.random = seed_;
+    options.shard.recorder = &ring_;
     exit_status_ = kExitConfiguration;
     if (auto opened = auth_.open(config_.auth, directory_, options.shard.auth, &kept_); !opened) {
         return opened;
@@ -411,7 +421,8 @@ void Hub::publish_sys() {
 }
 
 std::string Hub::more_metrics() {
-    return router::rule_metrics(router_.statistics()) + standing_metrics(standings());
+    return router::rule_metrics(router_.statistics()) + standing_metrics(standings()) +
+           tracing_->metrics();
 }
 
 std::vector<Standing> Hub::standings() const {

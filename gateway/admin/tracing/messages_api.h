@@ -1,0 +1,25 @@
+// /v1/traces/messages: the stories of traced messages, and this node's part in those that other
+// nodes tell. Admin loop.
+#pragma once
+
+#include "gateway/admin/api/questions.h"
+#include "gateway/admin/tracing/gather.h"
+#include "gateway/admin/tracing/traces_api.h"
+
+namespace causeway::tracing {
+
+inline constexpr std::string_view kMessagesPath = "/v1/traces/messages";
+
+class MessagesApi {
+public:
+    MessagesApi(api::Questions& questions, const Ring& ring, const TracesApi& traces);
+
+    void handle(const io::HttpRequest& request, io::HttpResponder responder);
+
+private:
+    AskAll ask_all_;
+    const TracesApi& traces_;
+    std::size_t under_way_ = 0;
+};
+
+}  // namespace causeway::tracing

@@ -1,0 +1,57 @@
+// The traces that operators have started, which are documents of the control group, and when they
+// end. A node measures a trace's time from when it hears of it, so its wall clock does not matter.
+// Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/control/command.h"
+#include "core/base/time.h"
+#include "core/message/trace.h"
+
+namespace causeway::tracing {
+
+inline constexpr const char* kTraceDocuments = "trace";
+inline constexpr std::size_t kRunningMax = 16;
+inline constexpr std::size_t kEndedMax = 32;
+inline constexpr MonoMs kEndedKeptMs = 3'600'000;
+
+struct Trace {
+    trace::Selection::Wanted wanted;
+    std::uint64_t started_ms = 0;
+    std::uint64_t ends_ms = 0;
+    bool running = true;
+    std::string by{};
+};
+
+// Both the document and the API's answer.
+[[nodiscard]] std::string trace_json(const Trace& trace);
+[[nodiscard]] control::PutDocument put_trace(const Trace& trace, std::uint64_t expected);
+
+class Schedule {
+public:
+    // A document that cannot be read counts as absent.
+    void update(const control::Documents& documents, MonoMs now, std::uint64_t wall_ms);
+
+    // The newest first.
+    [[nodiscard]] std::vector<Trace> traces(MonoMs now) const;
+    // What ends and erases traces. Every node may propose it, since it names their revisions.
+    [[nodiscard]] std::vector<control::Command> due(MonoMs now) const;
+    // When one of the two has another result; nothing: never.
+    [[nodiscard]] std::optional<MonoMs> next_change(MonoMs now) const;
+
+private:
+    struct Known {
+        Trace trace;
+        MonoMs marks_until = 0;
+        MonoMs due_at = 0;
+    };
+    std::map<std::uint64_t, Known> by_revision_;
+    bool updated_ = false;
+};
+
+}  // namespace causeway::tracing

@@ -1,0 +1,25 @@
+// A story in words, and as the JSON of docs/trace.md. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "gateway/admin/tracing/story.h"
+
+namespace causeway::tracing {
+
+[[nodiscard]] std::string_view name_of(trace::StepKind kind);
+[[nodiscard]] std::string_view name_of(trace::Branch branch);
+[[nodiscard]] std::string_view name_of(trace::Outcome outcome);
+// It is the same on every replica.
+[[nodiscard]] std::string identity_of(const trace::Step& step);
+// "0.25 ms", "1.50 s". Precondition: it is not negative.
+[[nodiscard]] std::string delay_text(std::int64_t delay_us);
+
+// Each appends JSON on one line.
+void put_story(const Story& story, std::string& out);
+void put_gaps(const std::vector<Gap>& gaps, std::string& out);
+
+}  // namespace causeway::tracing

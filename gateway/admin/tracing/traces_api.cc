@@ -1,0 +1,203 @@
+#include "gateway/admin/tracing/traces_api.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/message/level.h"
+#include "core/message/topic.h"
+#include "gateway/admin/api/json_body.h"
+#include "gateway/admin/api/secrets.h"
+
+namespace causeway::tracing {
+namespace {
+
+constexpr std::size_t kNamedBytesMax = 4096;
+constexpr MonoMs kProposeAgainMs = 5000;
+constexpr MonoMs kLevelPauseMsMax = 5000;
+
+tl::expected<Trace, io::HttpResponse> trace_asked_for(const io::HttpRequest& request,
+                                                      std::uint64_t wall_ms) {
+    const auto body = api::parse_body(request, {"client", "topic", "one_in", "for_s"});
+    if (!body) {
+        return tl::unexpected(body.error());
+    }
+    const auto refuse = [](std::string_view why) { return tl::unexpected(api::error(400, why)); };
+    Trace trace;
+    for (const auto& [key, text] :
+         {std::pair("client", &trace.wanted.client_id), std::pair("topic", &trace.wanted.filter)}) {
+        const api::Json value = body->value(key, api::Json(""));
+        if (!value.is_string() || value.get_ref<const std::string&>().size() > kNamedBytesMax) {
+            return refuse(std::string(key).append(": must be a text of at most 4096 bytes"));
+        }
+        *text = value.get<std::string>();
+    }
+    const std::string& filter = trace.wanted.filter;
+    if (!filter.empty() && (!valid_topic_filter(filter) || is_shared_filter(filter))) {
+        return refuse(kTopicForm);
+    }
+    const auto one_in = api::number(*body, "one_in", 1, 1'000'000'000, 1);
+    const auto for_s = api::number(*body, "for_s", 1, 604'800, 600);
+    if (!one_in || !for_s) {
+        return refuse(one_in ? "for_s: must be from 1 to 604800 seconds, which is a week"
+                             : "one_in: must be a whole number from 1 to 1000000000");
+    }
+    if (filter.empty() && trace.wanted.client_id.empty() && !body->contains("one_in")) {
+        return refuse("say which messages to trace: name a client, a topic or one_in");
+    }
+    const std::string random = api::random_bytes(sizeof trace.wanted.id);
+    trace.wanted.id = std::max<std::uint64_t>(ByteReader(random).u64(), 1);
+    trace.wanted.one_in = static_cast<std::uint32_t>(*one_in);
+    trace.started_ms = wall_ms;
+    trace.ends_ms = wall_ms + *for_s * 1000;
+    return trace;
+}
+
+api::Json json_of(const Trace& trace) { return api::parse_json(trace_json(trace)); }
+
+}  // namespace
+
+TracesApi::TracesApi(io::Loop& loop, node::Node& node, Ring& ring, const Options& options)
+    : loop_(loop),
+      node_(node),
+      ring_(ring),
+      standing_{{}, options.sample_one_in, options.follow_traceparent, options.messages_per_s_max},
+      level_timer_(loop, [this] { await_level(); }),
+      timer_(loop, [this] { refresh(); }) {
+    node.watch_documents(loop, [this](const node::Node::SharedDocuments& documents) {
+        schedule_.update(*documents, loop_.now_ms(), node_.clock().wall_ms());
+        // Whoever started a trace has seen the level.
+        in_force_ = in_force_ || !schedule_.traces(0).empty();
+        refresh();
+    });
+    await_level();
+}
+
+void TracesApi::learn_level(io::Task then) {
+    if (in_force_) {
+        then();
+        return;
+    }
+    node_.view(loop_, [this, then = std::move(then)](const node::ClusterView& view) mutable {
+        in_force_ = in_force_ || view.model.level >= kLevelOfInsight;
+        refresh();
+        then();
+    });
+}
+
+void TracesApi::await_level() {
+    learn_level([this] {
+        if (!in_force_) {
+            level_pause_ms_ = std::min(level_pause_ms_ + 20, kLevelPauseMsMax);
+            level_timer_.start(level_pause_ms_);
+        }
+    });
+}
+
+void TracesApi::refresh() {
+    if (!in_force_) {
+        return;
+    }
+    const MonoMs now = loop_.now_ms();
+    trace::Selection selection = standing_;
+    for (Trace& trace : schedule_.traces(now)) {
+        if (trace.running) {
+            selection.wanted.push_back(std::move(trace.wanted));
+        }
+    }
+    ring_.select(std::move(selection));
+    std::optional<MonoMs> next = schedule_.next_change(now);
+    if (const auto due = schedule_.due(now); !due.empty()) {
+        if (now >= propose_at_) {
+            propose_at_ = now + kProposeAgainMs;
+            for (const control::Command& command : due) {
+                node_.propose(loop_, command, [](const node::Answer&) {});
+            }
+        }
+        next = std::min(next.value_or(propose_at_), propose_at_);
+    }
+    if (next) {
+        timer_.start(*next - now);
+    }
+}
+
+std::optional<Trace> TracesApi::find(std::uint64_t id) const {
+    for (const Trace& trace : schedule_.traces(loop_.now_ms())) {
+        if (trace.wanted.id == id) {
+            return trace;
+        }
+    }
+    return std::nullopt;
+}
+
+void TracesApi::handle(const io::HttpRequest& request, io::HttpResponder responder,
+                       const std::string& who) {
+    const bool all = request.path == kTracesPath;
+    const bool get = request.method == "GET";
+    const std::uint64_t wall_ms = node_.clock().wall_ms();
+    if (!get && request.method != (all ? "POST" : "DELETE")) {
+        responder.respond(api::not_allowed(request, all ? "GET, POST" : "GET, DELETE"));
+    } else if (all && get) {
+        responder.respond(list());
+    } else if (all) {
+        auto asked = trace_asked_for(request, wall_ms);
+        if (!asked) {
+            responder.respond(asked.error());
+            return;
+        }
+        asked->by = who;
+        learn_level([this, trace = *asked, responder = std::move(responder)]() mutable {
+            start(trace, std::move(responder));
+        });
+    } else if (auto found = find(parse_id(request.path.substr(kTracesPath.size() + 1)).value_or(0));
+               !found) {
+        responder.respond(api::error(404, "no such trace; `causeway trace list` shows them"));
+    } else if (get) {
+        responder.respond(api::ok(json_of(*found)));
+    } else {
+        found->running = false;
+        found->ends_ms = std::clamp(wall_ms, found->started_ms, found->ends_ms);
+        put(*found, std::move(responder));
+    }
+}
+
+io::HttpResponse TracesApi::list() const {
+    api::Json traces = api::Json::array();
+    for (const Trace& trace : schedule_.traces(loop_.now_ms())) {
+        traces.push_back(json_of(trace));
+    }
+    const trace::Selection selection = ring_.selection();
+    return api::ok({{"traces", traces},
+                    {"sample_one_in", selection.one_in},
+                    {"follow_traceparent", selection.follow_traceparent}});
+}
+
+void TracesApi::start(const Trace& trace, io::HttpResponder responder) {
+    if (!in_force_) {
+        responder.respond(
+            api::error(409, "tracing needs level 4; try again when the upgrade is finished"));
+    } else if (running() + starting_ >= kRunningMax) {
+        responder.respond(api::error(409, "16 traces are running; stop one first"));
+    } else {
+        ++starting_;
+        put(trace, std::move(responder));
+    }
+}
+
+void TracesApi::put(const Trace& trace, io::HttpResponder responder) {
+    node_.propose(
+        loop_, put_trace(trace, control::kAnyDocument),
+        [this, trace, responder = std::move(responder)](const node::Answer& done) mutable {
+            starting_ -= trace.running ? 1 : 0;
+            io::HttpResponse answer = api::ok(json_of(trace), trace.running ? 201 : 200);
+            if (done.outcome.code == control::Code::kTooMany) {
+                answer = api::error(507, "the cluster has no room; delete some tokens or bans");
+            } else if (!done.ok) {
+                answer = api::error(
+                    503, (done.known ? "" : "whether it was done is not known: ") + done.message);
+            }
+            answer.notes.emplace_back("trace", trace_json(trace));
+            responder.respond(std::move(answer));
+        });
+}
+
+}  // namespace causeway::tracing

@@ -1,0 +1,50 @@
+// /v1/traces: starts, stops and lists traces, and tells the ring which messages are wanted. Admin
+// loop.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "cluster/node/node.h"
+#include "core/io/http_server.h"
+#include "core/io/timer.h"
+#include "gateway/admin/tracing/ring.h"
+#include "gateway/admin/tracing/schedule.h"
+
+namespace causeway::tracing {
+
+inline constexpr std::string_view kTracesPath = "/v1/traces";
+inline constexpr const char* kTopicForm = "topic: must be a topic filter, such as plant/7/#";
+
+class TracesApi {
+public:
+    TracesApi(io::Loop& loop, node::Node& node, Ring& ring, const Options& options);
+
+    void handle(const io::HttpRequest& request, io::HttpResponder responder,
+                const std::string& who);
+    [[nodiscard]] std::optional<Trace> find(std::uint64_t id) const;
+    [[nodiscard]] std::size_t running() const { return ring_.selection().wanted.size(); }
+
+private:
+    // Effect: `then` runs when in_force_ is as the node knows it.
+    void learn_level(io::Task then);
+    void await_level();
+    void refresh();
+    void start(const Trace& trace, io::HttpResponder responder);
+    void put(const Trace& trace, io::HttpResponder responder);
+    [[nodiscard]] io::HttpResponse list() const;
+
+    io::Loop& loop_;
+    node::Node& node_;
+    Ring& ring_;
+    trace::Selection standing_;
+    Schedule schedule_;
+    bool in_force_ = false;  // kLevelOfInsight
+    std::size_t starting_ = 0;
+    MonoMs level_pause_ms_ = 0;
+    MonoMs propose_at_ = 0;
+    io::Timer level_timer_;
+    io::Timer timer_;
+};
+
+}  // namespace causeway::tracing

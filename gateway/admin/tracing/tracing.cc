@@ -1,0 +1,59 @@
+#include "gateway/admin/tracing/tracing.h"
+
+#include <utility>
+
+#include <absl/strings/str_cat.h>
+
+#include "gateway/admin/api/routes.h"
+#include "gateway/admin/tracing/exporter.h"
+#include "gateway/admin/tracing/messages_api.h"
+
+namespace causeway::tracing {
+
+Tracing::Tracing(const Options& options, const Parts& parts)
+    : ring_(parts.ring),
+      traces_(std::make_unique<TracesApi>(parts.loop, parts.node, parts.ring, options)),
+      messages_(std::make_unique<MessagesApi>(parts.questions, parts.ring, *traces_)) {
+    if (!options.otlp_url.empty()) {
+        exporter_ = std::make_unique<Exporter>(parts.loop, parts.ring, options,
+                                               parts.questions.node_name(), parts.warn);
+    }
+    parts.routes.add(std::string(kTracesPath),
+                     [this](const io::HttpRequest& request, io::HttpResponder responder,
+                            const access::Principal& who) {
+                         if (access::below(request.path, kMessagesPath)) {
+                             messages_->handle(request, std::move(responder));
+                         } else {
+                             traces_->handle(request, std::move(responder), who.id);
+                         }
+                     });
+}
+
+Tracing::~Tracing() = default;
+
+std::string Tracing::metrics() const {
+    std::string text;
+    const auto add = [&text](const std::string& name, std::uint64_t value, const char* help) {
+        absl::StrAppend(&text, "# HELP ", name, " ", help, "\n# TYPE ", name,
+                        name.ends_with("_total") ? " counter\n" : " gauge\n", name, " ", value,
+                        "\n");
+    };
+    const RingCounts ring = ring_.counts();
+    const ExportCounts spans = exporter_ ? exporter_->counts() : ExportCounts{};
+    add("causeway_traces_running", traces_->running(), "Traces that are running");
+    add("causeway_trace_messages_total", ring.messages, "Messages that this node began to trace");
+    add("causeway_trace_passed_over_total", ring.passed_over,
+        "Messages that were not traced because of trace.messages_per_s_max");
+    add("causeway_trace_ring_bytes", ring.bytes, "The memory of the steps that are kept");
+    add("causeway_trace_steps_total", ring.steps, "Steps that were recorded");
+    add("causeway_trace_steps_lost_total", ring.overwritten + ring.cut,
+        "Steps that made way for newer ones");
+    add("causeway_trace_spans_exported_total", spans.exported, "Spans that the collector took");
+    add("causeway_trace_spans_dropped_total", spans.rejected + ring.unexported,
+        "Spans that the collector rejected, or that made way while they waited for it");
+    add("causeway_trace_export_failures_total", spans.failures,
+        "Requests to the collector that failed");
+    return text;
+}
+
+}  // namespace causeway::tracing
