@@ -269,9 +269,14 @@ private:
                 "is a registered device, but has not been seen under this client id " + since,
                 remedy);
         }
+        const bool may_lack_product = known_.catalogue != nullptr &&
+                                      !known_.catalogue->products.empty() &&
+                                      auth::is_name(known_.client_id);
+        const std::string hint = may_lack_product ? " (that of a device is PRODUCT/NAME)" : "";
         return say("never_seen", "has no session and has not been seen " + since,
-                   "check the id and the address that it dials, and look for its own address in "
-                   "`causeway client refused`");
+                   "check the id" + hint +
+                       " and the address that it dials, and look for its own address in "
+                       "`causeway client refused`");
     }
 
     const Evidence& known_;
