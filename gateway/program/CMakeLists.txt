@@ -16,7 +16,7 @@ add_library(gateway_program STATIC
 target_compile_definitions(gateway_program PUBLIC CAUSEWAY_VERSION="${PROJECT_VERSION}")
 target_link_libraries(gateway_program PUBLIC
   certs cluster_node gateway_access gateway_api gateway_audit gateway_auth gateway_backup gateway_bench gateway_callout gateway_net gateway_registry gateway_router gateway_tracing rules_engine rules_runner
-  gateway_live
+  gateway_console gateway_live
   core_curl PkgConfig::json spdlog::spdlog)
 target_link_libraries(gateway_program PUBLIC gateway_rulewatch)
 # CLI11 takes longer to compile than any of these files, so those that use it are compiled together.

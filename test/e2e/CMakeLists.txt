@@ -19,6 +19,13 @@ add_test(NAME e2e_node_clients
          COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/node_clients_test.py $<TARGET_FILE:causeway>
                  ${CMAKE_CURRENT_BINARY_DIR}/node)
 set_tests_properties(e2e_node_clients PROPERTIES TIMEOUT 600 LABELS e2e SKIP_RETURN_CODE 77)
+add_test(NAME e2e_console
+         COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/console_test.py $<TARGET_FILE:causeway>
+                 ${CMAKE_CURRENT_BINARY_DIR}/browser)
+set_tests_properties(e2e_console PROPERTIES TIMEOUT 1500 LABELS e2e SKIP_RETURN_CODE 77)
+add_test(NAME console_bundle
+         COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/console_bundle_test.py ${CMAKE_CURRENT_BINARY_DIR}/web)
+set_tests_properties(console_bundle PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
 add_test(NAME e2e_sqs
          COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sqs_test.py $<TARGET_FILE:causeway>
                  ${CMAKE_CURRENT_BINARY_DIR}/sqs)

@@ -21,6 +21,7 @@
 #include "gateway/admin/api/audit_search.h"
 #include "gateway/admin/api/node_part.h"
 #include "gateway/admin/api/questions.h"
+#include "gateway/admin/console/console.h"
 #include "gateway/admin/live/live.h"
 #include "gateway/admin/registry/directory.h"
 #include "gateway/admin/rulewatch/rule_watch.h"
@@ -267,6 +268,7 @@ Result<> Hub::open_api() {
     api_ = std::move(*api);
     own_rules_.on_change(std::bind_front(&ApiServer::record_own_rules, api_.get()));
     live_->serve(api_->served(), routes_, api_->public_url());
+    console::add_routes(routes_, [this](auto take) { live_->origins(std::move(take)); });
     return {};
 }
 

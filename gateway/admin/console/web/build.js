@@ -1,0 +1,38 @@
+// node build.js FOLDER: writes the bundle there. The same sources and lock file give the same bytes.
+import { build } from "esbuild";
+import { readFileSync, writeFileSync } from "node:fs";
+
+const outdir = process.argv[2];
+const banner = "/* Built from gateway/admin/console/web. licenses.txt credits the libraries in it. */";
+
+const { metafile } = await build({
+  entryPoints: [
+    { in: "src/main.tsx", out: "app" },
+    { in: "src/style/app.css", out: "app" },
+    { in: "src/editor/editor.ts", out: "editor" },
+    { in: "src/index.html", out: "index" },
+    { in: "src/icon.svg", out: "icon" },
+  ],
+  loader: { ".html": "copy", ".svg": "copy" },
+  banner: { js: banner, css: banner },
+  target: ["chrome111", "firefox115", "safari16.4"],
+  format: "esm",
+  bundle: true,
+  minify: true,
+  legalComments: "none",
+  lineLimit: 400,
+  metafile: true,
+  outdir,
+});
+
+const packages = Object.keys(metafile.inputs).flatMap(
+  (file) => /(?<=node_modules\/)(?:@[^/]+\/)?[^/]+/.exec(file) ?? [],
+);
+const credits = [...new Set(packages)].sort().map((name) => {
+  const { version } = JSON.parse(readFileSync(`node_modules/${name}/package.json`, "utf8"));
+  return `== ${name} ${version}\n\n${readFileSync(`node_modules/${name}/LICENSE`, "utf8").trim()}\n`;
+});
+writeFileSync(
+  `${outdir}/licenses.txt`,
+  ["Causeway's console contains these libraries.\n", ...credits].join("\n").replaceAll("\r", ""),
+);

@@ -1,0 +1,68 @@
+import { useState } from "preact/hooks";
+import { peers } from "../hub/failover";
+import { useWatch } from "../hub/hooks";
+import { messageOf } from "../hub/request";
+import { type Session, may, signOut } from "../hub/session";
+import { useStore } from "../store";
+import { Badge, Text, tell } from "../ui";
+import { switchTheme, theme } from "../ui/theme";
+import type { AlarmList } from "../views/alarms";
+import { type Entry, offeredGroups } from "./views";
+
+export function Brand() {
+  return (
+    <span class="brand">
+      <img src="console/icon.svg" alt="" width={24} height={24} />
+      Causeway
+    </span>
+  );
+}
+
+export function Menu({ person, current }: { person: Session; current?: Entry }) {
+  const [open, setOpen] = useState(false);
+  const others = useStore(peers)
+    .nodes.map(({ name }) => name)
+    .join(", ");
+  const alarms = useWatch<AlarmList>(may("read") && "/v1/alarms").data?.alarms ?? [];
+  const raised = alarms[0] && <Badge tone={alarms[0].severity === "critical" ? "bad" : "warn"}>{alarms.length}</Badge>;
+  return (
+    <header class={open ? "menu open" : "menu"}>
+      <div class="head">
+        <Brand />
+        <button class="opener" aria-expanded={open} onClick={() => setOpen(!open)}>
+          Menu {raised}
+        </button>
+      </div>
+      <nav aria-label="Views">
+        {offeredGroups().map(({ title, entries }) => (
+          <div role="group" aria-label={title}>
+            <small aria-hidden>{title}</small>
+            {entries.map((entry) => (
+              <a href={`#/${entry.roots[0]}`} aria-current={entry === current && "page"} onClick={() => setOpen(false)}>
+                {entry.label} {entry.label === "Alarms" && raised}
+              </a>
+            ))}
+          </div>
+        ))}
+      </nav>
+      <div class="person">
+        <small>
+          <Text of={person.who} />
+          <br />
+          {person.role} on node <Text of={person.node} />
+          <br />
+          {others && <Text of={`can go on at ${others}`} max={60} />}
+        </small>
+        <div class="actions">
+          <button onClick={switchTheme}>{useStore(theme) === "dark" ? "Light" : "Dark"}</button>
+          {person.by === "cookie" && (
+            <button onClick={() => signOut().catch((problem) => tell(messageOf(problem)))}>Sign out</button>
+          )}
+        </div>
+        <small>
+          <a href="console/licenses.txt">Licenses</a>
+        </small>
+      </div>
+    </header>
+  );
+}

@@ -1,0 +1,62 @@
+// How views get their data.
+import { useLayoutEffect, useState } from "preact/hooks";
+import { useStore } from "../store";
+import { Refusal, generation, request } from "./request";
+import { want } from "./stream";
+
+/** With neither, it is still on its way. */
+export interface Answer<T> {
+  data?: T;
+  error?: Refusal;
+  /** It is too large for the stream, and was read once. */
+  still?: boolean;
+}
+
+/** What any answer may say about its own gaps. */
+export interface Page {
+  next?: string;
+  missing_nodes?: (string | number)[];
+  missing_sets?: number[];
+}
+
+/** The answer to a GET, kept up to date by the stream. A view may watch 15 paths. */
+export function useWatch<T>(path: string | false): Answer<T & Page> {
+  const [answer, setAnswer] = useState<Answer<T & Page> & { path?: string }>({});
+  useLayoutEffect(() => {
+    if (!path) return;
+    const watch = (event: { path: string; status: number; body: T & Page & { error?: string } }) => {
+      if (event.path !== path) return;
+      const error = event.status === 200 ? undefined : new Refusal(event.status, event.body);
+      // A set that is electing its leader is no reason to empty the page.
+      setAnswer((old) => ({
+        path,
+        error,
+        data: !error ? event.body : error.status >= 500 && old.path === path ? old.data : undefined,
+      }));
+    };
+    return want({ query: () => ({ watch: path }), on: { watch } });
+  }, [path]);
+  const tooLarge = answer.path === path && answer.error?.status === 413;
+  const read = useRead<T>(tooLarge && path);
+  if (tooLarge) return { ...read, still: true };
+  return answer.path === path ? answer : {};
+}
+
+/** The answer to a GET that is large, or should hold still while it is read. It is asked again after each change. */
+export function useRead<T>(path: string | false): Answer<T & Page> {
+  const [answer, setAnswer] = useState<Answer<T & Page> & { path?: string }>({});
+  useLayoutEffect(() => {
+    if (!path) return;
+    let wanted = true;
+    request<T & Page>("GET", path).then(
+      (data) => wanted && setAnswer({ path, data }),
+      (error: Refusal) =>
+        wanted &&
+        setAnswer((old) => ({ path, error, data: !error.status && old.path === path ? old.data : undefined })),
+    );
+    return () => {
+      wanted = false;
+    };
+  }, [path, useStore(generation)]);
+  return answer.path === path ? answer : {};
+}

@@ -1,0 +1,36 @@
+// Single requests to the API. Paths are taken relative to the page, so that a proxy may put a prefix before them.
+import { Store } from "../store";
+
+export class Refusal extends Error {
+  /** `status` is 0 if there was no answer. */
+  constructor(
+    readonly status: number,
+    readonly body: { error?: string },
+  ) {
+    super(body.error ?? `The node answered with status ${status}.`);
+  }
+}
+
+export const messageOf = (problem: unknown) => (problem instanceof Error ? problem.message : String(problem));
+
+export async function request<T>(method: string, path: string, body?: object): Promise<T> {
+  let response;
+  try {
+    const signal = AbortSignal.timeout(30_000);
+    response = await fetch(`.${path}`, { method, signal, body: JSON.stringify(body), cache: "no-store" });
+  } catch {
+    const outcome = method === "GET" ? "" : " What you asked for may have been done or not.";
+    throw new Refusal(0, { error: `The node did not answer.${outcome}` });
+  }
+  if (!response.ok) throw new Refusal(response.status, await response.json().catch(() => ({})));
+  return response.json();
+}
+
+/** Rises whenever what is shown has to be read again. */
+export const generation = new Store(0);
+
+export const refresh = () => generation.set(generation.value + 1);
+
+/** A request after which the views show its effect at once. */
+export const change = <T>(method: string, path: string, body?: object) =>
+  request<T>(method, path, body).finally(refresh);

@@ -1,0 +1,41 @@
+// Small pieces of text. Whatever a client or an app has chosen is shown through <Text>.
+import type { ComponentChildren } from "preact";
+import { number, time, visible } from "../text/format";
+
+export type Tone = "good" | "warn" | "bad" | "plain";
+
+export function Text({ of, max = 600 }: { of: string; max?: number }) {
+  const text = visible(of, max);
+  return (
+    <bdi dir="ltr" class={text.length > 24 ? "long" : "short"}>
+      {text}
+    </bdi>
+  );
+}
+
+/** An id, a topic or a name, perhaps as a link. */
+export function Name({ of, to }: { of: string; to?: string | false }) {
+  const name = (
+    <code>
+      <Text of={of} max={100} />
+    </code>
+  );
+  return to ? <a href={to}>{name}</a> : name;
+}
+
+/** How tables and lists of facts show a value. */
+export function shown(value: ComponentChildren): ComponentChildren {
+  if (typeof value === "number") return <span class={value ? "" : "muted"}>{number(value)}</span>;
+  return typeof value === "string" && value ? <Text of={value} /> : value;
+}
+
+export function Time({ ms }: { ms?: number }) {
+  return ms ? <time title={new Date(ms).toJSON()}>{time(ms)}</time> : null;
+}
+
+export function Badge({ tone = "plain", children }: { tone?: Tone; children: ComponentChildren }) {
+  return <span class={`badge ${tone}`}>{children}</span>;
+}
+
+/** A count that should be zero. */
+export const alarming = (value?: number, tone: Tone = "warn") => value && <Badge tone={tone}>{number(value)}</Badge>;

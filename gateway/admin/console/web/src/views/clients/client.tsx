@@ -1,0 +1,148 @@
+// One client id, whether it has a session or never got in.
+import { useWatch } from "../../hub/hooks";
+import { may } from "../../hub/session";
+import { decode } from "../../route";
+import { bytes, count, duration, words } from "../../text/format";
+import { Action, Card, Facts, Loaded, Name, Notice, Preview, Table, Time, View, alarming } from "../../ui";
+import { startTrace } from "../trace/start";
+import { ban, clearInbox, endSession, kick, unsubscribe } from "./actions";
+import { Events } from "./events";
+import type { ClientDetails, ClientEvent, Connection } from "./model";
+
+const NEVER_S = 0xffffffff;
+
+function ConnectionCard({ identity, counters, ...connection }: Connection) {
+  const device = identity.device && `${identity.product}/${identity.device}`;
+  return (
+    <Card title="Connection">
+      <Facts
+        of={{
+          Since: <Time ms={connection.connected_ms} />,
+          From: connection.address,
+          To: `node ${connection.node}, listener ${connection.listener}`,
+          Protocol: `MQTT ${connection.protocol}${connection.websocket ? " over WebSocket" : ""}, ${connection.tls ? "with" : "without"} TLS`,
+          "Keep-alive": connection.keep_alive_s ? duration(connection.keep_alive_s) : "none",
+          Login: identity.scheme,
+          "User name": identity.username,
+          Device: device && <Name of={device} to={`#/devices/${device}`} />,
+          "Certificate ends": !!connection.certificate_end_ms && <Time ms={connection.certificate_end_ms} />,
+          "It sent": `${count(counters.messages_in, "message")}, ${bytes(counters.bytes_in)}`,
+          "It got": `${count(counters.messages_out, "message")}, ${bytes(counters.bytes_out)}`,
+          "Denied publishes": alarming(counters.denied_publishes),
+          "Dropped at QoS 0": alarming(counters.dropped_qos0),
+        }}
+      />
+    </Card>
+  );
+}
+
+function SessionCard({ session_expiry_s, will, ...client }: ClientDetails) {
+  const life = session_expiry_s ? `${duration(session_expiry_s)} after its connection` : "with its connection";
+  return (
+    <Card title="Session">
+      <Facts
+        of={{
+          Home: `set ${client.set}`,
+          Ends: session_expiry_s === NEVER_S ? "never" : client.expires_ms ? <Time ms={client.expires_ms} /> : life,
+          Inbox: `${count(client.inbox_messages, "message")}, ${bytes(client.inbox_bytes)}`,
+          "In flight": client.in_flight,
+          Dropped: alarming(client.dropped),
+          Will: will ? (
+            <>
+              <Name of={will.topic ?? ""} /> <Preview of={will} />
+            </>
+          ) : (
+            "none"
+          ),
+        }}
+      />
+    </Card>
+  );
+}
+
+function Stored({ path, client }: { path: string; client: ClientDetails }) {
+  const waiting = client.inbox_messages;
+  return (
+    <>
+      <div class="columns">
+        {client.connection && <ConnectionCard {...client.connection} />}
+        <SessionCard {...client} />
+      </div>
+      <Card title="Subscriptions">
+        <Table
+          rows={client.subscriptions}
+          id={(one) => one.handle}
+          empty="It has not subscribed to anything."
+          columns={[
+            ["Filter", (one) => <Name of={one.filter} />, "wide"],
+            ["QoS", (one) => one.qos, "number"],
+            may("devices") && [
+              "Actions",
+              (one) => <Action label="Unsubscribe" look="danger" ask={() => unsubscribe(path, one)} />,
+              "buttons",
+            ],
+          ]}
+        />
+      </Card>
+      <Card
+        title={waiting > client.inbox.length ? `Inbox, the oldest ${client.inbox.length}` : "Inbox"}
+        actions={
+          may("devices") &&
+          waiting > 0 && <Action label="Clear inbox" look="danger" ask={() => clearInbox(path, waiting)} />
+        }
+      >
+        <Table
+          rows={client.inbox}
+          id={(one) => one.number}
+          empty="Nothing waits for this client."
+          columns={[
+            ["Topic", (one) => <Name of={one.topic ?? ""} />, "wide"],
+            may("payloads") && ["Payload", (one) => <Preview of={one} />, "wide"],
+            ["State", (one) => words(one.state)],
+            ["QoS", (one) => one.qos, "number"],
+            ["Size", (one) => one.topic && bytes(one.payload_bytes), "number"],
+          ]}
+        />
+      </Card>
+    </>
+  );
+}
+
+export function Client({ handle }: { handle: string }) {
+  const path = `/v1/clients/${handle}`;
+  const details = useWatch<ClientDetails>(path);
+  const why = useWatch<{ connected: boolean; cause: string; why: string }>(`${path}/why`).data;
+  const history = useWatch<{ events: ClientEvent[] }>(`${path}/history`);
+  const client = details.data;
+  const id = client?.client_id ?? decode(handle);
+  return (
+    <View
+      title={id}
+      parent={["Clients", "#/clients"]}
+      actions={
+        may("devices") && (
+          <>
+            <Action label="Trace" ask={() => startTrace(id)} />
+            {why?.connected && <Action label="Kick" look="danger" ask={() => kick(path)} />}
+            {may("bans") && <Action label="Ban" look="danger" ask={() => ban(path)} />}
+            {client && <Action label="End session" look="danger" ask={() => endSession(path, client.inbox_messages)} />}
+          </>
+        )
+      }
+    >
+      <Notice tone={why?.cause === "connected" ? "good" : "warn"}>{why?.why}</Notice>
+      {details.error?.status === 404 ? (
+        <p class="muted">The hub holds no session for this id.</p>
+      ) : (
+        <Loaded from={details}>{(found) => <Stored path={path} client={found} />}</Loaded>
+      )}
+      <Card title="History">
+        <Loaded from={history}>
+          {({ events }) => (
+            <Events events={events} empty="No node remembers a connection or an attempt with this id." />
+          )}
+        </Loaded>
+      </Card>
+    </View>
+  );
+}

@@ -1,0 +1,64 @@
+import { useWatch } from "../../hub/hooks";
+import { change } from "../../hub/request";
+import { number } from "../../text/format";
+import { type Question, Action, Badge, Card, Loaded, Table, Time, alarming } from "../../ui";
+import { type Queue, mayOn, pathOf } from "./model";
+
+const TONES = { running: "plain", target_full: "warn", done: "good", cancelled: "plain" } as const;
+
+interface Job {
+  id: string;
+  kind: "rewind" | "redrive";
+  state: keyof typeof TONES;
+  started_at_ms: number;
+  total: number;
+  seen: number;
+  done: number;
+  skipped: number;
+  to?: string;
+  consumer?: string;
+}
+
+const cancel = (path: string): Question => ({
+  title: "Stop this job?",
+  body: "What it has done stays done.",
+  run: () => change("DELETE", path).then(() => "The job is stopped."),
+});
+
+function titleOf({ kind, to, consumer }: Job): string {
+  if (kind === "rewind") return consumer ? `Rewind for ${consumer}` : "Rewind";
+  return to ? `Move to ${to}` : "Send back";
+}
+
+export function Jobs({ queue }: { queue: Queue }) {
+  const path = `${pathOf(queue.name)}/jobs`;
+  return (
+    <Card title="Jobs">
+      <Loaded from={useWatch<{ jobs: Job[] }>(path)}>
+        {({ jobs }) => (
+          <Table
+            rows={[...jobs].reverse()}
+            id={(job) => job.id}
+            empty="Rewinding and sending back run as jobs. The last ten are listed here."
+            columns={[
+              ["Job", titleOf, "wide"],
+              ["State", (job) => <Badge tone={TONES[job.state]}>{job.state.replace("_", " ")}</Badge>],
+              ["Started", (job) => <Time ms={job.started_at_ms} />],
+              ["Looked at", (job) => `${number(job.seen)} of ${number(job.total)}`, "number"],
+              ["Moved", (job) => job.done, "number"],
+              ["Skipped", (job) => alarming(job.skipped), "number"],
+              mayOn(queue, "manage") && [
+                "Actions",
+                (job) =>
+                  ["running", "target_full"].includes(job.state) && (
+                    <Action label="Stop" look="danger" ask={() => cancel(`${path}/${job.id}`)} />
+                  ),
+                "buttons",
+              ],
+            ]}
+          />
+        )}
+      </Loaded>
+    </Card>
+  );
+}

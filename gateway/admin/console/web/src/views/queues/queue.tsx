@@ -1,0 +1,74 @@
+import { useWatch } from "../../hub/hooks";
+import { bytes } from "../../text/format";
+import { Action, Facts, Loaded, Time, View } from "../../ui";
+import { purge, remove, rewind, send } from "./actions";
+import { Browse } from "./browse";
+import { Jobs } from "./jobs";
+import { type Queue, linkOf, mayOn, pathOf, queueLink } from "./model";
+import { Settings } from "./settings";
+import { Transactions } from "./transactions";
+
+function Actions({ queue }: { queue: Queue }) {
+  const manages = mayOn(queue, "manage");
+  return (
+    <>
+      {mayOn(queue, "send") && <Action label="Send" ask={() => send(pathOf(queue.name), queue.name)} />}
+      {manages && <Action label="Rewind" ask={() => rewind(queue)} />}
+      {manages && <Action label="Purge" look="danger" ask={() => purge(queue.name)} />}
+      {manages && !queue.declared.length && <Action label="Delete" look="danger" ask={() => remove(queue)} />}
+    </>
+  );
+}
+
+function Counts({ queue: { counts, oldest_sent_at_ms, dead_letter } }: { queue: Queue }) {
+  return (
+    <Facts
+      look="tiles"
+      of={{
+        Ready: counts.ready,
+        Leased: counts.leased,
+        Delayed: counts.delayed,
+        "Behind their key": counts.behind || null,
+        "Kept for a rewind": counts.kept || null,
+        Size: bytes(counts.bytes),
+        "Oldest is from": oldest_sent_at_ms ? <Time ms={oldest_sent_at_ms} /> : "–",
+        "Given up": counts.dead_lettered,
+        "Dead letters go to": queueLink(dead_letter),
+      }}
+    />
+  );
+}
+
+export function OneQueue({ name, tab }: { name: string; tab?: string }) {
+  const answer = useWatch<Queue>(pathOf(name));
+  const link = linkOf(name);
+  return (
+    <View
+      title={name}
+      parent={["Queues", "#/queues"]}
+      actions={answer.data && <Actions queue={answer.data} />}
+      tabs={[
+        ["Messages", link],
+        ["Settings", `${link}/settings`],
+        ["Jobs", `${link}/jobs`],
+        ["Transactions", `${link}/transactions`],
+      ]}
+    >
+      <Loaded from={answer}>
+        {(queue) => (
+          <>
+            {tab === "settings" ? <Settings queue={queue} /> : <Counts queue={queue} />}
+            {tab === "jobs" && <Jobs queue={queue} />}
+            {tab === "transactions" && <Transactions queue={queue} />}
+            {!tab &&
+              (mayOn(queue, "receive") ? (
+                <Browse queue={queue} />
+              ) : (
+                <p class="empty">Your role may not see the messages of this queue.</p>
+              ))}
+          </>
+        )}
+      </Loaded>
+    </View>
+  );
+}

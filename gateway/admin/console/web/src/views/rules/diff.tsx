@@ -1,0 +1,33 @@
+import { diff } from "../../text/diff";
+import { visibleLines } from "../../text/format";
+import { Name } from "../../ui";
+import type { RuleFile } from "./model";
+
+const TONES = { " ": "plain", "+": "good", "-": "bad" };
+
+export function Diff({ before, after }: { before: RuleFile[]; after: RuleFile[] }) {
+  const textOf = (files: RuleFile[], name: string) =>
+    files.find((file) => file.name === name)?.text.replaceAll("\r\n", "\n") ?? "";
+  const names = [...new Set([...before, ...after].map((file) => file.name))].filter(
+    (name) => textOf(before, name) !== textOf(after, name),
+  );
+  if (!names.length) return <p class="muted">The files are the same.</p>;
+  return (
+    <>
+      {names.map((name) => (
+        <>
+          <h3>
+            <Name of={name} />
+          </h3>
+          <pre class="diff" tabIndex={0}>
+            {diff(textOf(before, name), textOf(after, name)).map(({ mark, text }) => (
+              <span class={TONES[mark]}>
+                {mark} {visibleLines(text)}
+              </span>
+            ))}
+          </pre>
+        </>
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,41 @@
+import { useRead } from "../../hub/hooks";
+import { may } from "../../hub/session";
+import { useRoute } from "../../route";
+import { useStore } from "../../store";
+import { Badge, Loaded, View } from "../../ui";
+import { draft } from "./draft";
+import { Edit } from "./edit";
+import type { RuleSets } from "./model";
+import { TryQuery } from "./query";
+import { Status } from "./status";
+import { Versions } from "./versions";
+
+export function Rules() {
+  const [, tab] = useRoute().parts;
+  const answer = useRead<RuleSets>("/v1/rules");
+  const writes = may("rules");
+  function content(sets: RuleSets) {
+    if (writes && tab === "edit") return <Edit sets={sets} />;
+    if (writes && tab === "query") return <TryQuery />;
+    return tab === "versions" ? <Versions sets={sets} /> : <Status sets={sets} />;
+  }
+  return (
+    <View
+      title="Rules"
+      tabs={[
+        ["In force", "#/rules"],
+        writes && ["Edit", "#/rules/edit"],
+        writes && ["Try a query", "#/rules/query"],
+        ["Versions", "#/rules/versions"],
+      ]}
+      actions={
+        <>
+          {useStore(draft) && <Badge tone="warn">Your edits are not active yet</Badge>}
+          {answer.data && <Badge>{answer.data.active ? `Version ${answer.data.active}` : "From rules_dir"}</Badge>}
+        </>
+      }
+    >
+      <Loaded from={answer}>{content}</Loaded>
+    </View>
+  );
+}

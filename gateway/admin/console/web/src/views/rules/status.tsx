@@ -1,0 +1,120 @@
+// The rules in force, with what they have counted and where they have failed.
+import { useWatch } from "../../hub/hooks";
+import { may } from "../../hub/session";
+import { withQuery } from "../../route";
+import { Badge, Card, Loaded, Name, Table, Text, Time, alarming } from "../../ui";
+import { clientLink } from "../clients/model";
+import { type RuleSets, activeFiles } from "./model";
+
+type Counters = { id: string; actions: { failed: number }[] } & Record<
+  "matched" | "passed" | "no_result" | "failed" | "cut" | "outputs",
+  number
+>;
+
+interface Failure {
+  at_ms: number;
+  node: string;
+  rule: string;
+  topic: string;
+  event: string;
+  client_id: string;
+  error: string;
+  file: string;
+  line: number;
+  column: number;
+  sql: { excerpt?: string; caret: number } | null;
+}
+
+function editLink(sets: RuleSets, id: string): string {
+  const pattern = new RegExp(`"id"\\s*:\\s*"${id.replaceAll(".", "\\.")}"`);
+  const file = activeFiles(sets).find(({ text }) => pattern.test(text));
+  return withQuery("#/rules/edit", { file: file?.name, line: file?.text.split(pattern)[0]?.split("\n").length });
+}
+
+function Reason({ error, sql }: Failure) {
+  const letters = [...(sql?.excerpt ?? "")];
+  return (
+    <>
+      <Text of={error} />
+      {sql?.excerpt && (
+        <small>
+          <code>
+            {letters.slice(0, sql.caret).join("")}
+            <mark>{letters[sql.caret]}</mark>
+            {letters.slice(sql.caret + 1).join("")}
+          </code>
+        </small>
+      )}
+    </>
+  );
+}
+
+export function Status({ sets }: { sets: RuleSets }) {
+  const counted = useWatch<{ rules: Counters[] }>("/v1/rules/metrics");
+  const failed = useWatch<{ failures: Failure[]; suspended: { rule: string }[] }>("/v1/rules/failures");
+  const known = new Map(sets.evaluated?.rules.map((rule) => [rule.id, rule]));
+  const describe = ({ id }: Counters) => (
+    <>
+      <Name of={id} to={may("rules") && editLink(sets, id)} />{" "}
+      {known.get(id)?.enabled === false && <Badge>disabled</Badge>}
+      {failed.data?.suspended.some(({ rule }) => rule === id) && <Badge tone="bad">suspended</Badge>}
+      <small>
+        <Text of={known.get(id)?.description || known.get(id)?.sql?.replace(/\s+/g, " ") || ""} max={200} />
+      </small>
+    </>
+  );
+  return (
+    <>
+      <Card title="Counted since they were activated">
+        <Loaded from={counted}>
+          {({ rules }) => (
+            <Table
+              rows={rules}
+              id={(rule) => rule.id}
+              empty="There is no rule yet. A rule routes messages to queues, topics and sinks. Operators write one under Edit."
+              columns={[
+                ["Rule", describe, "wide"],
+                ["Matched", (rule) => rule.matched, "number"],
+                ["Fired", (rule) => rule.passed, "number"],
+                ["Did not fire", (rule) => rule.no_result, "number"],
+                ["Failed or cut", (rule) => alarming(rule.failed + rule.cut, "bad"), "number"],
+                ["Outputs", (rule) => rule.outputs, "number"],
+                [
+                  "Failed actions",
+                  (rule) =>
+                    alarming(
+                      rule.actions.reduce((sum, action) => sum + action.failed, 0),
+                      "bad",
+                    ),
+                  "number",
+                ],
+              ]}
+            />
+          )}
+        </Loaded>
+      </Card>
+      <Card title="Latest failures">
+        <Loaded from={failed}>
+          {({ failures }) => (
+            <Table
+              rows={failures}
+              empty="No rule has failed lately."
+              columns={[
+                [
+                  "Rule",
+                  ({ rule, file, line, column }) => (
+                    <Name of={rule} to={may("rules") && withQuery("#/rules/edit", { file, line, column })} />
+                  ),
+                ],
+                ["Time", (one) => <Time ms={one.at_ms} />],
+                ["Reason and place", Reason, "wide"],
+                ["Topic", (one) => <Name of={one.topic || one.event} />, "wide"],
+                ["Client", (one) => clientLink(one.client_id), "wide"],
+              ]}
+            />
+          )}
+        </Loaded>
+      </Card>
+    </>
+  );
+}

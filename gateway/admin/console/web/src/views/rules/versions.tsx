@@ -1,0 +1,64 @@
+import { change, request } from "../../hub/request";
+import { may } from "../../hub/session";
+import { withQuery } from "../../route";
+import { type Question, Action, Badge, Card, Table, Time } from "../../ui";
+import { Diff } from "./diff";
+import { type RuleSets, type Version, activeFiles } from "./model";
+
+async function activate({ version, files }: Version): Promise<Question> {
+  const now = await request<RuleSets>("GET", "/v1/rules");
+  return {
+    title: `Go from version ${now.active} to ${version}?`,
+    wide: true,
+    body: <Diff before={activeFiles(now)} after={files} />,
+    run: () => change("POST", "/v1/rules/activate", { version }).then(() => `Version ${version} is active.`),
+  };
+}
+
+export function Versions({ sets: { active, versions } }: { sets: RuleSets }) {
+  function buttons(one: Version) {
+    const before = versions[versions.indexOf(one) - 1];
+    const title = before ? `From version ${before.version} to ${one.version}` : `All of version ${one.version}`;
+    return (
+      <>
+        {one.version !== active && (
+          <Action label={one.version < active ? "Roll back" : "Activate"} ask={() => activate(one)} />
+        )}
+        <Action
+          label="Changes"
+          ask={() => ({ title, wide: true, body: <Diff before={before?.files ?? []} after={one.files} /> })}
+        />
+      </>
+    );
+  }
+  return (
+    <Card
+      title="Versions"
+      actions={
+        <a class="button" href={withQuery("#/audit", { text: "/v1/rules" })}>
+          Who changed what
+        </a>
+      }
+    >
+      <Table
+        rows={[...versions].reverse()}
+        id={(one) => one.version}
+        empty="Each activation makes a version, to which you can roll back. There is none yet."
+        columns={[
+          [
+            "Version",
+            (one) => (
+              <>
+                {one.version} {one.version === active && <Badge tone="good">active</Badge>}
+              </>
+            ),
+          ],
+          ["Made", (one) => <Time ms={one.at_ms} />],
+          ["Comment", (one) => one.comment, "wide"],
+          ["Files", (one) => one.files.length, "number"],
+          may("rules") && ["Actions", buttons, "buttons"],
+        ]}
+      />
+    </Card>
+  );
+}

@@ -1,0 +1,92 @@
+import { useWatch } from "../hub/hooks";
+import { change } from "../hub/request";
+import { may } from "../hub/session";
+import { encode } from "../route";
+import { bytes, count, duration, time, words } from "../text/format";
+import { Action, Badge, Card, Facts, Loaded, Notice, View } from "../ui";
+import { queueLink } from "./queues/model";
+
+interface Sink {
+  id: string;
+  kind: string;
+  target: string;
+  state: "ok" | "failing" | "not_configured";
+  breaker: string;
+  backlog: number;
+  backlog_bytes: number;
+  oldest_age_s: number;
+  in_flight: number;
+  delivered: number;
+  failed: number;
+  dead_lettered: number;
+  dead_letter: string;
+  failing_for_s: number;
+  problem: string;
+  last_error: { at_ms: number; node: string; error: string } | null;
+}
+
+function SinkCard({ sink }: { sink: Sink }) {
+  const last = sink.last_error;
+  const retry = () => ({
+    title: `Retry ${sink.id} now?`,
+    body: "What waits for its next attempt is tried at once, even if the receiver has asked for a pause.",
+    run: () => change("POST", `/v1/sinks/${encode(sink.id)}/retry`).then(() => "The sink tries again."),
+  });
+  return (
+    <Card
+      title={sink.id}
+      actions={
+        <>
+          <Badge tone={sink.state === "ok" ? "good" : "bad"}>{sink.state.replace("_", " ")}</Badge>
+          {may("rules") && sink.state === "failing" && <Action label="Retry now" ask={retry} />}
+        </>
+      }
+    >
+      <Notice tone="bad">{sink.problem}</Notice>
+      <div class="columns">
+        <Facts
+          of={{
+            Kind: sink.kind,
+            Target: sink.target,
+            Breaker: words(sink.breaker),
+            "Failing for": sink.failing_for_s > 0 && duration(sink.failing_for_s),
+            "Last error": last && `${last.error} (${time(last.at_ms)} on ${last.node})`,
+            "Dead letters go to": queueLink(sink.dead_letter),
+          }}
+        />
+        <Facts
+          of={{
+            Waiting:
+              sink.backlog &&
+              `${count(sink.backlog, "message")}, ${bytes(sink.backlog_bytes)}, the oldest for ${duration(sink.oldest_age_s)}`,
+            "In flight": sink.in_flight,
+            Delivered: sink.delivered,
+            "Failed attempts": sink.failed,
+            "Given up": sink.dead_lettered,
+          }}
+        />
+      </div>
+    </Card>
+  );
+}
+
+export function Sinks() {
+  return (
+    <View title="Sinks">
+      <Loaded from={useWatch<{ sinks: Sink[] }>("/v1/sinks")}>
+        {({ sinks }) =>
+          sinks.length ? (
+            sinks.map((sink) => <SinkCard key={sink.id} sink={sink} />)
+          ) : (
+            <Card>
+              <p class="empty">
+                A sink is an HTTP endpoint or a file to which rules deliver. Declare one in a file of the{" "}
+                <a href="#/rules">rules</a>.
+              </p>
+            </Card>
+          )
+        }
+      </Loaded>
+    </View>
+  );
+}

@@ -1,0 +1,46 @@
+"""The committed bundle of the console is what its sources make, is small, and credits what it contains.
+
+Usage: console_bundle_test.py FOLDER, where the packages of npm are installed.
+"""
+import gzip
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+import node_clients
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+WEB = ROOT / "gateway/admin/console/web"
+GZIP_BYTES_MAX = 80_000
+
+
+def files_in(folder):
+    return {file.name: file.read_bytes() for file in pathlib.Path(folder).iterdir()}
+
+
+def main():
+    folder = node_clients.install_or_skip(sys.argv[1], lambda to: node_clients.install(to, WEB), "the console's tools")
+    shutil.rmtree(folder / "src", ignore_errors=True)
+    shutil.copytree(WEB, folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("node_modules"))
+    with tempfile.TemporaryDirectory() as output:
+        subprocess.run(["node", "build.js", output], cwd=folder, check=True)
+        built = files_in(output)
+    committed = files_in(WEB.parent / "bundle")
+    stale = [name for name in built | committed if built.get(name) != committed.get(name)]
+    assert not stale, f"{stale} differ from what the sources make: run `npm ci && npm run build` in {WEB}"
+
+    size = sum(len(gzip.compress(data)) for name, data in built.items() if name != "editor.js")
+    print(f"{size} bytes with gzip, and {len(gzip.compress(built['editor.js']))} for the editor")
+    assert size <= GZIP_BYTES_MAX
+
+    credits = (ROOT / "scripts/packaging/copyright").read_text()
+    libraries = set(re.findall(r"^== ([^/ ]+)", built["licenses.txt"].decode(), re.MULTILINE))
+    assert "preact" in libraries and not [name for name in libraries if name not in credits], libraries
+    assert '"resolved"' not in (WEB / "package-lock.json").read_text(), "the lock file names a registry"
+
+
+if __name__ == "__main__":
+    main()
