@@ -78,7 +78,7 @@ private:
 std::unique_ptr<Submitter> Node::Runtime::make_link(io::Loop& loop, SubmitterEvents& events) {
     StreamsOptions options;
     options.loop = loops_made_.load(std::memory_order_relaxed);
-    CW_CHECK(options.loop < kLoopsMax, "a node has at most 256 loops");
+    CW_CHECK(options.loop < kLoopsMax, "a node has at most 256 gateway loops");
     options.boot = identity_.boot;
     options.sets = sets_;
     options.slots = slots_;

@@ -137,7 +137,7 @@ public:
     void on_refused(std::string_view line) override;
 
 private:
-    static constexpr std::size_t kLoopsMax = 256;
+    static constexpr std::size_t kLoopsMax = 256 + 8;  // of the gateway, and of the API
 
     // What the store and the log keep of one set.
     struct Held {

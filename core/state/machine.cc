@@ -276,6 +276,9 @@ ResultCode Machine::Parts::perform_session(const CommandHeader& header, ByteRead
         case CommandKind::kRelease:
             return with<Release>(
                 in, [&](const Release& c) { return sessions.incoming.release(c, stream); });
+        case CommandKind::kSteer:
+            return with<steer::Command>(
+                in, [&](const steer::Command& c) { return steering.perform(c, detail); });
         default:
             return ResultCode::kInvalid;
     }

@@ -16,6 +16,7 @@
 #include "core/state/refused_publishes.h"
 #include "core/state/retained.h"
 #include "core/state/session_parts.h"
+#include "core/state/steering.h"
 #include "core/state/streams.h"
 #include "core/state/work.h"
 
@@ -57,6 +58,7 @@ struct Machine::Parts {
     Records records;
     Publisher publisher;
     Exchange exchange;
+    Steering steering{context, items, streams, sessions, retained};
     Index applied;
 
     void apply_command(std::string_view command);

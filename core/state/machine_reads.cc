@@ -46,6 +46,9 @@ RecordsFound Machine::read_records(const RecordQuery& query) const {
     RecordsFound found;
     if (auto view = parts_->queue_service.read(query.key)) {
         found.records.push_back(Record{{}, 0, std::move(*view)});
+    } else if (auto asked = steer::query_of(query.key);
+               asked && parts_->context.since(kLevelOfInsight)) {
+        encode(parts_->steering.read(std::move(*asked)), found.records.emplace_back().value);
     } else {
         found = parts_->records.read(query);
     }

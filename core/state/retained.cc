@@ -183,25 +183,24 @@ std::uint32_t Retained::peer_replay_slice(WorkItem& item, std::uint32_t budget, 
     });
 }
 
+void Retained::scan(std::string_view filter, std::string_view after, Kv::Visitor visitor) const {
+    const std::string prefix = key_of(Table::kRetained, literal_prefix(filter));
+    const std::string from =
+        after.empty() ? prefix : std::max(prefix, key_of(Table::kRetained, after) + '\0');
+    const std::string to = has_wildcard(filter) ? after_prefix(prefix) : prefix + '\0';
+    if (from < to) {
+        context_.kv.scan(from, to, [&](std::string_view key, std::string_view value) {
+            return visitor(key.substr(1), value);
+        });
+    }
+}
+
 std::uint32_t Retained::visit_slice(WorkItem& item, std::uint32_t budget, bool& more,
                                     absl::FunctionRef<void(const Outgoing& message)> visit) {
-    const bool wild = has_wildcard(item.text);
-    const std::string prefix = key_of(Table::kRetained, literal_prefix(item.text));
-    std::string from = item.after_text.empty() ? prefix : key_of(Table::kRetained, item.after_text);
-    if (!item.after_text.empty()) {
-        from.push_back('\0');
-    }
-    std::string to = prefix;
-    if (wild) {
-        to = after_prefix(prefix);
-    } else {
-        to.push_back('\0');
-    }
     std::uint32_t looked_at = 0;
     more = false;
     std::vector<std::pair<std::string, std::string>> found;
-    context_.kv.scan(from, to, [&](std::string_view key, std::string_view value) {
-        const std::string_view topic = key.substr(1);
+    scan(item.text, item.after_text, [&](std::string_view topic, std::string_view value) {
         if (topic_matches(item.text, topic)) {
             found.emplace_back(topic, value);
             context_.count_replay(topic.size() + value.size());

@@ -36,6 +36,10 @@ public:
     [[nodiscard]] bool has_room(const RetainedNeed& need) const;
     // Effect: keeps the message, or forgets the topic when the payload is empty [MQTT-3.3.1-6].
     void put(const Outgoing& message);
+    // False: nothing was kept under the topic.
+    bool erase(std::string_view topic);
+    // Visits, in order, the topics behind `after` that may match the filter, with their rows.
+    void scan(std::string_view filter, std::string_view after, Kv::Visitor visitor) const;
     // Effect: the timer is due: forgets up to `budget` messages that are over.
     void expire(std::uint32_t budget);
     // Effect: delivers up to `budget` looked-at topics behind item.after_text to the session, as
@@ -50,7 +54,6 @@ private:
     // those that are over. Returns how many were looked at.
     std::uint32_t visit_slice(WorkItem& item, std::uint32_t budget, bool& more,
                               absl::FunctionRef<void(const Outgoing& message)> visit);
-    bool erase(std::string_view topic);
     // Effect: expire() is due then; 0: not at all.
     void arm(SetMs at);
     Context& context_;

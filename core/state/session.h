@@ -5,7 +5,7 @@
 // It is one record so that a part needs no map of its own, which would cost every session memory
 // and every message a lookup. Any part may read a field, but only one changes it, and that part's
 // header has the invariants:
-//   SessionTable   id, client_id, epoch, stream, nonce, attached, dirty
+//   SessionTable   id, client_id, epoch, stream, nonce, attached, dirty, in_backlog, in_dropped
 //   Sessions       expiry_s, expires_at, receive_maximum, present
 //   Wills          will, will_at
 //   Subscriptions  subscriptions
@@ -77,6 +77,8 @@ struct Session {
     std::string client_id;
     std::uint64_t epoch = 0;
     StreamId stream = 0;
+    bool in_backlog = false;  // these two: session_lists.h; in memory only
+    bool in_dropped = false;
     std::uint64_t nonce = 0;
     std::uint32_t expiry_s = 0;  // session expiry interval; kNeverExpires: never
     std::uint16_t receive_maximum = 65535;

@@ -66,6 +66,7 @@ struct SessionParts {
             if (session->inbox && !inboxes.load(*session)) {
                 return false;
             }
+            table.loaded(*session);
         }
         return store.load_work();
     }

@@ -34,6 +34,11 @@ bool SessionTable::load() {
     return ok;
 }
 
+void SessionTable::loaded(Session& session) {
+    lists_.all.insert(&session);
+    lists_.update(session);
+}
+
 void SessionTable::flush() {
     std::string value;
     for (const std::uint64_t id : dirty_) {
@@ -45,6 +50,7 @@ void SessionTable::flush() {
         encode(*session, value);
         context_.kv.put(key_of(Table::kSession, id), value);
         session->dirty = false;
+        lists_.update(*session);
     }
     dirty_.clear();
 }
@@ -64,6 +70,7 @@ Session& SessionTable::create(std::string_view client_id) {
     by_client_[session->client_id] = session.get();  // [MQTT-3.1.3-2]
     Session& made = *session;
     by_id_.emplace(made.id, std::move(session));
+    lists_.all.insert(&made);
     return made;
 }
 
@@ -89,6 +96,7 @@ void SessionTable::erase(Session& session) {
     context_.kv.erase(key_of(Table::kSession, session.id));
     client_id_bytes_ -= heap_bytes(session.client_id);
     by_client_.erase(session.client_id);
+    lists_.erase(session);
     by_id_.erase(session.id);
 }
 
@@ -112,7 +120,8 @@ std::size_t SessionTable::sessions_bytes() const {
 }
 
 std::size_t SessionTable::indexes_bytes() const {
-    return by_id_.size() * kTreeEntryBytes +
+    const std::size_t listed = lists_.all.size() + lists_.backlog.size() + lists_.dropped.size();
+    return by_id_.size() * kTreeEntryBytes + listed * kTreeEntryBytes / 2 +
            by_client_.capacity() * (sizeof(decltype(by_client_)::value_type) + 1) +
            by_epoch_.capacity() * (sizeof(decltype(by_epoch_)::value_type) + 1);
 }

@@ -19,6 +19,7 @@
 
 #include "core/state/context.h"
 #include "core/state/session.h"
+#include "core/state/session_lists.h"
 
 namespace causeway::state {
 
@@ -45,6 +46,9 @@ public:
     [[nodiscard]] Session* owner(std::uint64_t epoch, StreamId stream);
     using ById = absl::btree_map<std::uint64_t, std::unique_ptr<Session>>;
     [[nodiscard]] const ById& all() { return by_id_; }
+    [[nodiscard]] const SessionLists& lists() const { return lists_; }
+    // At the start, when its inbox has been read.
+    void loaded(Session& session);
 
     [[nodiscard]] std::size_t size() const { return by_id_.size(); }
     [[nodiscard]] std::size_t attached() const { return by_epoch_.size(); }
@@ -55,6 +59,7 @@ public:
 private:
     Context& context_;
     ById by_id_;
+    SessionLists lists_;
     absl::flat_hash_map<std::string_view, Session*> by_client_;  // views of Session::client_id
     absl::flat_hash_map<std::uint64_t, Session*> by_epoch_;      // attached sessions
     std::vector<std::uint64_t> dirty_;

@@ -138,6 +138,19 @@ void Sessions::end(Session& session) {
     table_.erase(session);
 }
 
+void Sessions::end_now(Session& session) {
+    if (!session.attached) {
+        end(session);
+        return;
+    }
+    if (streams_.alive(session.stream)) {
+        context_.out->stream(session.stream)
+            .takeovers.push_back(Takeover{session.nonce, session.epoch});
+    }
+    session.expiry_s = 0;
+    detach(session, CloseReason::kLost, context_.now(), "lost");
+}
+
 // INV-session-end.
 ResultCode Sessions::close(const Close& command, StreamId stream) {
     Session* session = table_.owner(command.epoch, stream);

@@ -64,6 +64,8 @@ public:
     ResultCode open(const Open& command, StreamId stream, std::string& answer);
     // kStale: it is not from the owner. From the former owner it still counts as the last word.
     ResultCode close(const Close& command, StreamId stream);
+    // Effect: the session ends, and its will fires. A connection is told that it has lost it.
+    void end_now(Session& session);
 
     // A slice of detaching the sessions of a dead stream; returns the units done and sets `more`.
     std::uint32_t detach_slice(WorkItem& item, std::uint32_t budget, bool& more);

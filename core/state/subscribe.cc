@@ -205,14 +205,18 @@ ResultCode Subscriptions::unsubscribe(const Unsubscribe& command, StreamId strea
         return ResultCode::kStale;
     }
     for (const std::string_view filter : command.filters) {
-        const bool existed = subscription_of(*session, filter) != nullptr;
-        answer.push_back(existed ? '\0' : kNoSubscriptionExisted);
-        if (existed) {
-            unsubscribe_one(*session, subscription_at(*session, filter));
-            events_.subscription(EventKind::kSessionUnsubscribed, *session, filter, 0);
-        }
+        answer.push_back(remove(*session, filter) ? '\0' : kNoSubscriptionExisted);
     }
     return ResultCode::kOk;
+}
+
+bool Subscriptions::remove(Session& session, std::string_view filter) {
+    if (subscription_of(session, filter) == nullptr) {
+        return false;
+    }
+    unsubscribe_one(session, subscription_at(session, filter));
+    events_.subscription(EventKind::kSessionUnsubscribed, session, filter, 0);
+    return true;
 }
 
 void Subscriptions::unsubscribe_all(Session& session) {

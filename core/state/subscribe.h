@@ -65,6 +65,8 @@ public:
     ResultCode subscribe(const Subscribe& command, const CommandHeader& header,
                          std::string& answer);
     ResultCode unsubscribe(const Unsubscribe& command, StreamId stream, std::string& answer);
+    // The same for one filter, whoever asks. False: the session has no such subscription.
+    bool remove(Session& session, std::string_view filter);
     // Effect: from kLevelOfQueues on, appends its SessionQueues to `answer`.
     void tell_queues(Session& session, std::string& answer) const;
     // For a session that ends. It makes no events.

@@ -6,6 +6,7 @@ add_library(gateway_program STATIC
   serve/program_log.cc serve/readiness.cc serve/serve.cc serve/serve_check.cc serve/served_tls.cc
   serve/service_manager.cc serve/sinks.cc serve/standing.cc serve/watchdog.cc
   cli/api_json.cc cli/api_url.cc cli/audit_commands.cc cli/backup_commands.cc cli/cert_commands.cc
+  cli/client_call.cc cli/client_commands.cc
   cli/cluster_commands.cc cli/completion.cc cli/device_commands.cc cli/device_import.cc cli/http_client.cc
   cli/event_stream.cc cli/live_commands.cc cli/screen.cc cli/top_text.cc
   cli/password.cc cli/product_commands.cc cli/queue_commands.cc cli/rotate.cc cli/rules_cluster_commands.cc
@@ -16,7 +17,7 @@ add_library(gateway_program STATIC
 target_compile_definitions(gateway_program PUBLIC CAUSEWAY_VERSION="${PROJECT_VERSION}")
 target_link_libraries(gateway_program PUBLIC
   certs cluster_node gateway_access gateway_api gateway_audit gateway_auth gateway_backup gateway_bench gateway_callout gateway_net gateway_registry gateway_router gateway_tracing rules_engine rules_runner
-  gateway_console gateway_live
+  gateway_console gateway_live gateway_sessions
   core_curl PkgConfig::json spdlog::spdlog)
 target_link_libraries(gateway_program PUBLIC gateway_rulewatch)
 # CLI11 takes longer to compile than any of these files, so those that use it are compiled together.

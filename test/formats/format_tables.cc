@@ -8,6 +8,7 @@
 #include "cluster/wire/frame_fields.h"
 #include "core/message/command_fields.h"
 #include "core/message/content_fields.h"
+#include "core/message/steer_fields.h"
 #include "core/raft/stored_fields.h"
 #include "core/state/chunk_fields.h"
 #include "core/state/queue/fields.h"
@@ -110,6 +111,9 @@ std::vector<Table> tables() {
         {"commands.md", "details",
          records({row<OpenAnswer>("open answer"), row<SessionQueues>("session queues"),
                   row<QueueMessage>("queue message")})},
+        {"commands.md", "steering",
+         records({row<steer::Command>("command"), row<steer::Answer>("answer"),
+                  row<steer::Query>("query"), row<steer::View>("view")})},
         {"commands.md", "peer items",
          records({row<NumberedPeerItem>("numbered item"), row<PeerItem>("item")})},
         {"state.md", "rows", state_rows()},

@@ -8,6 +8,7 @@
 #include "cluster/wire/codec.h"
 #include "core/message/command_parts.h"
 #include "core/message/session_queues.h"
+#include "core/message/steer.h"
 #include "core/replica/replica.h"
 #include "core/replica/snapshot_install.h"
 #include "core/state/interests.h"
@@ -505,11 +506,28 @@ void add_queues(Samples& all) {
     queue_row(all, "queue/row_topic_counts", state::TopicCounts{1, 2, 3, 300});
 }
 
+void add_steering(Samples& all) {
+    const steer::MessageView message{"t", "c", "pay", 300, kTime, 2, 1, true, false, true};
+    steer::SessionView session{"c", 1, true, 2, kTime, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, message};
+    session.subscriptions = {{"f", 300, 2, true, false}};
+    session.inbox = {message};
+    command(all, "steer/command",
+            steer::Command{steer::Command::Action::kClearInbox, 300, 2, 3, {"f"}});
+    plain(all, "steer/answer", steer::Answer{1, 2, 300});
+    add(
+        all, "steer/query",
+        steer::Query{steer::Query::Kind::kRetainedOne, "t", "after", 300, true, false, {"c"}},
+        [](const steer::Query& query, std::string& out) { out += steer::record_key_of(query); },
+        unwrapped(steer::query_of));
+    plain(all, "steer/view", steer::View{"last", {session}, {message}});
+}
+
 }  // namespace
 
 std::vector<Sample> samples() {
     Samples all;
     add_commands(all);
+    add_steering(all);
     add_contents(all);
     add_sessions_and_items(all);
     add_rows(all);

@@ -19,21 +19,6 @@ constexpr std::uint64_t kPauseMs = 100;
 
 static_assert(control::kAnyDocument == kAnyRevision, "expected_of() is for both");
 
-io::HttpResponse refusal_of(const node::Answer& answer) {
-    switch (answer.outcome.code) {
-        case control::Code::kStale:
-            return error(409, "somebody else was faster: read it again; its revision is " +
-                                  std::to_string(answer.outcome.version));
-        case control::Code::kTooMany:
-            return error(507, "the cluster has as many products, tokens and bans as it can");
-        case control::Code::kInvalid:
-            return error(413, "too large: a document is at most 64 KiB");
-        default:
-            return error(503, answer.known ? answer.message
-                                           : "whether it was done is not known: " + answer.message);
-    }
-}
-
 Json product_json(const control::Document& document) {
     auto product = auth::parse_product(document.text);
     if (!product) {
@@ -62,6 +47,21 @@ void keep_secrets(const Json& before, Json& product) {
 }
 
 }  // namespace
+
+io::HttpResponse refusal_of(const node::Answer& answer) {
+    switch (answer.outcome.code) {
+        case control::Code::kStale:
+            return error(409, "somebody else was faster: read it again; its revision is " +
+                                  std::to_string(answer.outcome.version));
+        case control::Code::kTooMany:
+            return error(507, "the cluster has as many products, tokens and bans as it can");
+        case control::Code::kInvalid:
+            return error(413, "too large: a document is at most 64 KiB");
+        default:
+            return error(503, answer.known ? answer.message
+                                           : "whether it was done is not known: " + answer.message);
+    }
+}
 
 struct DocumentsApi::Replacement {
     std::string name;

@@ -1,5 +1,5 @@
 // Products, bans and tokens by HTTP: documents of the control group, checked here before they are
-// proposed (docs/api.md). Inside this module; the API's loop.
+// proposed (docs/api.md). The API's loop.
 #pragma once
 
 #include <memory>
@@ -15,6 +15,9 @@
 #include "gateway/clients/auth/product.h"
 
 namespace causeway::api {
+
+// The answer when the control group has not stored a document.
+io::HttpResponse refusal_of(const node::Answer& answer);
 
 class DocumentsApi {
 public:

@@ -25,6 +25,8 @@ void add_live_commands(CLI::App& app, int& exit_code);
 void add_backup_commands(CLI::App& app, int& exit_code);
 // Queues and their topics.
 void add_queue_commands(CLI::App& app, int& exit_code);
+// After those, because it adds to `causeway topic`.
+void add_client_commands(CLI::App& app, int& exit_code);
 void add_trace_commands(CLI::App& app, int& exit_code);
 void add_cluster_commands(CLI::App& app, int& exit_code);
 // Under `causeway cluster`.

@@ -39,6 +39,7 @@ int main(int argc, char** argv) {
     causeway::root::add_token_commands(app, exit_code);
     causeway::root::add_audit_commands(app, exit_code);
     causeway::root::add_queue_commands(app, exit_code);
+    causeway::root::add_client_commands(app, exit_code);
     causeway::root::add_trace_commands(app, exit_code);
     causeway::root::add_cluster_commands(app, exit_code);
     causeway::root::add_backup_commands(app, exit_code);

@@ -337,7 +337,8 @@ void add_topic_verbs(const Family& topic) {
         "  causeway topic create orders\n"
         "  causeway topic subscribe orders europe --queue customs --binding-key 'eu.#'\n"
         "  causeway topic publish orders 'order 7' --routing-key eu.fr.paris\n"
-        "These are not the topics of MQTT.\n"
+        "  causeway topic who plant/dev7/down\n"
+        "Only `who` and `retained` are about the topics of MQTT.\n"
         "Exit code: 0 done, 1 you said no, 2 the request failed.");
     topic.add("list", "Every topic with its numbers", list_topics);
     add_definition_verbs(topic);
@@ -369,7 +370,7 @@ void add_queue_commands(CLI::App& app, int& exit_code) {
     queue_cli::add_queue_verbs(
         {app.add_subcommand("queue", "Send to, receive from and look after queues"), &exit_code});
     queue_cli::add_topic_verbs(
-        {app.add_subcommand("topic", "Copy messages to many queues and endpoints"), &exit_code});
+        {app.add_subcommand("topic", "Copy messages to queues; look at MQTT topics"), &exit_code});
 }
 
 }  // namespace causeway::root

@@ -25,6 +25,7 @@
 #include "gateway/admin/live/live.h"
 #include "gateway/admin/registry/directory.h"
 #include "gateway/admin/rulewatch/rule_watch.h"
+#include "gateway/admin/sessions/clients_api.h"
 #include "gateway/admin/tracing/ring.h"
 #include "gateway/admin/tracing/tracing.h"
 #include "gateway/clients/net/gateway.h"
@@ -161,6 +162,7 @@ private:
     ApiTls api_tls_;
     api::Routes routes_;
     std::optional<api::Questions> questions_;
+    std::optional<sessions::ClientsApi> clients_;
     std::unique_ptr<live::Live> live_;
     std::optional<tracing::Tracing> tracing_;
     std::unique_ptr<ApiServer> api_;
@@ -231,6 +233,8 @@ Result<> Hub::open() {
                            api::answer_part(admin_, *node_, evaluated(), question,
                                             std::move(reply));
                        });
+    clients_.emplace(sessions::ClientsApi::Parts{admin_, *node_, *gateway_, routes_, *questions_,
+                                                 evaluated().active});
     live_ = std::make_unique<live::Live>(admin_, *node_, *gateway_, *questions_, recent_log());
     tracing_.emplace(config_.trace,
                      tracing::Parts{admin_, *node_, ring_, routes_, *questions_,
@@ -489,6 +493,7 @@ void Hub::stop() {
     node_->stop();
     gateway_->stop();
     api_.reset();
+    clients_.reset();
     gateway_.reset();
     sinks_.close();
     node_.reset();

@@ -5,6 +5,7 @@
 
 #include "core/message/body.h"
 #include "core/message/peer.h"
+#include "core/message/steer.h"
 #include "test/core/message/traced.h"
 
 namespace causeway::state {
@@ -285,6 +286,20 @@ void Workload::record(std::string& out) {
     }
 }
 
+void Workload::steering(std::string& out) {
+    const steer::Query query{steer::Query::Kind::kSession, std::string(any(kClients))};
+    const auto held = machine_->read_records({steer::record_key_of(query), false, {}, 1}).records;
+    steer::View view;
+    const bool found = !held.empty() && decode(held.front().value, view) && !view.sessions.empty();
+    steer::Command command;
+    command.action = static_cast<steer::Command::Action>(random_.below(4));
+    command.session = found ? view.sessions.front().id : random_.below(30);
+    command.after = random_.below(3);
+    command.upto = random_.below(600);
+    command.names = {std::string(any(kFilters)), std::string(any(kTopics))};
+    encode(header(any_stream()), command, out);
+}
+
 void Workload::refused(std::string& out) {
     const StreamId stream = any_stream();
     encode(header(stream), Refused{ResultCode::kQuotaExceeded}, out);
@@ -370,7 +385,7 @@ std::string Workload::command() {
         {8, &Workload::receive},      {8, &Workload::queue_ack},    {4, &Workload::outbox_done},
         {4, &Workload::self_publish}, {6, &Workload::record},       {1, &Workload::refused},
         {1, &Workload::limits},       {1, &Workload::layout},       {8, &Workload::peer_items},
-        {8, &Workload::peer_acked},
+        {8, &Workload::peer_acked},   {4, &Workload::steering},
     };
     unsigned total = 0;
     for (const auto& [weight, make] : kKinds) {

@@ -1,0 +1,43 @@
+#include "core/message/steer.h"
+
+#include "core/base/flat_reader.h"
+#include "core/base/flat_writer.h"
+#include "core/message/command_parts.h"
+#include "core/message/steer_fields.h"
+
+namespace causeway::steer {
+namespace {
+
+constexpr std::string_view kQueryPrefix{"\0S", 2};
+constexpr flat::Refuse kRefuses = flat::Refuse::kOverflow;
+
+}  // namespace
+
+std::string record_key_of(const Query& query) {
+    std::string key(kQueryPrefix);
+    flat::write(query, key);
+    return key;
+}
+
+std::optional<Query> query_of(std::string_view record_key) {
+    Query query;
+    if (!record_key.starts_with(kQueryPrefix) ||
+        !flat::read<kRefuses>(record_key.substr(kQueryPrefix.size()), query)) {
+        return std::nullopt;
+    }
+    return query;
+}
+
+void encode(const View& view, std::string& out) { flat::write(view, out); }
+bool decode(std::string_view in, View& out) { return flat::read<kRefuses>(in, out); }
+
+void encode(const CommandHeader& header, const Command& command, std::string& out) {
+    encode_header({CommandKind::kSteer, header.stream, header.seq, header.behind}, out);
+    flat::write(command, out);
+}
+bool decode(ByteReader& in, Command& out) { return flat::read<kRefuses>(in, out); }
+
+void encode(const Answer& answer, std::string& out) { flat::write(answer, out); }
+bool decode(std::string_view in, Answer& out) { return flat::read<kRefuses>(in, out); }
+
+}  // namespace causeway::steer

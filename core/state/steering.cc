@@ -1,0 +1,95 @@
+#include "core/state/steering.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "core/state/steps.h"
+
+namespace causeway::state {
+namespace {
+
+// What one command looks at of an inbox.
+constexpr std::uint32_t kClearSlice = 1'024;
+constexpr std::uint64_t kClearSliceBytes = 4U << 20;
+
+}  // namespace
+
+ResultCode Steering::perform(const steer::Command& command, std::string& detail) {
+    if (!context_.since(kLevelOfInsight)) {
+        return ResultCode::kInvalid;
+    }
+    steer::Answer answer;
+    ResultCode code = ResultCode::kOk;
+    if (command.action == steer::Command::Action::kForgetRetained) {
+        for (const std::string& topic : command.names) {
+            answer.removed += retained_.erase(topic) ? 1 : 0;
+        }
+    } else {
+        Session* session = sessions_.table.find(command.session);
+        code = session == nullptr ? ResultCode::kNotFound : change(*session, command, answer);
+    }
+    encode(answer, detail);
+    return code;
+}
+
+ResultCode Steering::change(Session& session, const steer::Command& command,
+                            steer::Answer& answer) {
+    switch (command.action) {
+        case steer::Command::Action::kEndSession:
+            answer.removed = session.inbox ? session.inbox->messages : 0;
+            sessions_.life.end_now(session);
+            return ResultCode::kOk;
+        case steer::Command::Action::kClearInbox:
+            answer = session.inbox ? clear_inbox(session, command) : steer::Answer{};
+            return ResultCode::kOk;
+        case steer::Command::Action::kUnsubscribe:
+            for (const std::string& filter : command.names) {
+                answer.removed += sessions_.subscriptions.remove(session, filter) ? 1 : 0;
+            }
+            return answer.removed == 0 ? ResultCode::kNotFound : ResultCode::kOk;
+        default:
+            return ResultCode::kInvalid;
+    }
+}
+
+steer::Answer Steering::clear_inbox(Session& session, const steer::Command& command) {
+    struct Found {
+        std::uint64_t n;
+        std::uint64_t body_id;
+        std::uint64_t bytes;
+        bool traced;
+    };
+    const Inbox& inbox = *session.inbox;
+    const std::uint64_t first =
+        session.attached ? inbox.cursor : sessions_.store.before_first(inbox);
+    const std::uint64_t after = std::max(first, std::min(command.after, inbox.tail));
+    std::vector<Found> found;
+    steer::Answer answer;
+    std::uint32_t looked_at = 0;
+    std::uint64_t bytes = 0;
+    sessions_.store.scan(session, after, [&](std::uint64_t n, std::string_view record) {
+        if (n > command.upto) {
+            return false;
+        }
+        Item item;
+        if (decode(record, item) && !(item.qos == 2 && n <= inbox.pushed)) {
+            found.push_back({n, item.body_id, held_bytes(item, record), steps::is_traced(item)});
+        }
+        bytes += held_bytes(item, record);
+        answer.after = ++looked_at == kClearSlice || bytes >= kClearSliceBytes ? n : 0;
+        return answer.after == 0;
+    });
+    for (const Found& item : found) {
+        sessions_.events.copy(EventKind::kMessageDropped, session, item.n, "cleared");
+        if (item.traced) {
+            steps::removed(context_, items_, session, item.n, "an operator cleared its inbox");
+        }
+        sessions_.inboxes.withdraw(session, item.n, item.body_id, item.bytes);
+    }
+    context_.counters().inbox_evicted += found.size();
+    answer.removed = found.size();
+    answer.left = inbox.messages;
+    return answer;
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,238 @@
+// The reads of steering.h.
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "core/message/body.h"
+#include "core/message/records.h"
+#include "core/message/topic.h"
+#include "core/state/rows.h"
+#include "core/state/steering.h"
+
+namespace causeway::state {
+namespace {
+
+// Apply waits while a read looks at rows.
+constexpr std::size_t kLookedAtMax = 1'024;
+constexpr std::size_t kLookedAtBytesMax = 1U << 20;
+
+class PageBudget {
+public:
+    explicit PageBudget(std::uint32_t rows_max) : rows_max_(rows_max) {}
+    void look(std::size_t bytes) {
+        ++looked_at_;
+        looked_at_bytes_ += bytes;
+    }
+    void show(std::size_t bytes) {
+        ++rows_;
+        bytes_ += bytes;
+    }
+    [[nodiscard]] bool spent() const {
+        return rows_ >= rows_max_ || bytes_ >= kRecordScanBytes || looked_at_ >= kLookedAtMax ||
+               looked_at_bytes_ >= kLookedAtBytesMax;
+    }
+
+private:
+    std::size_t rows_max_;
+    std::size_t rows_ = 0;
+    std::size_t bytes_ = 0;
+    std::size_t looked_at_ = 0;
+    std::size_t looked_at_bytes_ = 0;
+};
+
+steer::MessageView shown_message(const ItemMessage& message, std::uint8_t qos, bool retain,
+                                 std::size_t payload_max = steer::kPreviewBytes) {
+    const std::string_view payload = parse_body(message.body).payload;
+    return {.topic = std::string(message.topic),
+            .publisher = std::string(message.client_id),
+            .payload = std::string(payload.substr(0, payload_max)),
+            .payload_bytes = payload.size(),
+            .expires_at = message.expires_at,
+            .qos = qos,
+            .retain = retain};
+}
+
+// Those that match `topic`, or all if it is empty. Returns the bytes of their filters.
+std::size_t show_subscriptions(const Session& session, std::string_view topic,
+                               steer::SessionView& view) {
+    std::size_t bytes = 0;
+    for (const Subscription& held : session.subscriptions) {
+        const auto shared = parse_shared_filter(held.filter);
+        if (topic.empty() || topic_matches(shared ? shared->filter : held.filter, topic)) {
+            view.subscriptions.push_back(
+                {held.filter, held.identifier, held.qos, held.no_local, held.retain_as_published});
+            bytes += held.filter.size();
+        }
+        if (bytes >= kRecordScanBytes) {
+            break;
+        }
+    }
+    return bytes;
+}
+
+}  // namespace
+
+steer::View Steering::read(steer::Query query) const {
+    using Kind = steer::Query::Kind;
+    query.max = std::clamp<std::uint32_t>(query.max, 1, steer::kPageMax);
+    steer::View view;
+    switch (query.kind) {
+        case Kind::kSessions:
+            return list_sessions(query);
+        case Kind::kSubscribers:
+            return valid_topic_name(query.text) ? list_subscribers(query) : view;
+        case Kind::kRetained:
+        case Kind::kRetainedOne:
+            return query.text.empty() || valid_topic_filter(query.text) ? list_retained(query)
+                                                                        : view;
+        case Kind::kNamed:
+            for (const std::string& name : query.names) {
+                if (const Session* session = sessions_.table.of_client(name)) {
+                    view.sessions.push_back(summary(*session));
+                }
+            }
+            break;
+        case Kind::kSession:
+            if (const Session* session = sessions_.table.of_client(query.text)) {
+                view.sessions.push_back(whole(*session, query.max));
+            }
+            break;
+    }
+    return view;
+}
+
+steer::SessionView Steering::summary(const Session& session) const {
+    steer::SessionView view{.client_id = session.client_id,
+                            .id = session.id,
+                            .connected = session.attached && streams_.alive(session.stream),
+                            .expiry_s = session.expiry_s,
+                            .expires_at = session.expires_at,
+                            .receive_maximum = session.receive_maximum,
+                            .subscription_count = session.subscriptions.size(),
+                            .incoming = session.incoming.size()};
+    if (const Inbox* inbox = session.inbox.get()) {
+        view.inbox_messages = inbox->messages;
+        view.inbox_bytes = inbox->bytes;
+        view.inbox_tail = inbox->tail;
+        view.in_flight = inbox->in_flight.size();
+        view.dropped = inbox->dropped;
+    }
+    return view;
+}
+
+steer::SessionView Steering::whole(const Session& session, std::uint32_t messages) const {
+    steer::SessionView view = summary(session);
+    show_subscriptions(session, {}, view);
+    if (const Will* will = session.will.get()) {
+        view.will = shown_message({will->topic, {}, will->body, 0}, will->qos, will->retain);
+        view.will_delay_s = will->delay_s;
+        view.will_at = session.will_at;
+    }
+    if (view.inbox_messages == 0) {
+        return view;
+    }
+    PageBudget budget(messages);
+    const auto show = [&](std::uint64_t n, std::string_view record) {
+        Item item;
+        ItemMessage message;
+        std::string body;
+        if (decode(record, item) && !item.received) {
+            items_.message_of(item, body, message);
+        }
+        auto& shown = view.inbox.emplace_back(shown_message(message, item.qos, item.retain));
+        shown.n = n;
+        shown.in_flight = n <= session.inbox->cursor || item.received;
+        shown.received = item.received;
+        budget.look(message.bytes());
+        budget.show(message.topic.size() + message.client_id.size());
+        return !budget.spent();
+    };
+    sessions_.store.scan(session, sessions_.store.before_first(*session.inbox), show);
+    return view;
+}
+
+steer::View Steering::list_sessions(const steer::Query& query) const {
+    const SessionLists& lists = sessions_.table.lists();
+    const SessionList& list = query.dropped   ? lists.dropped
+                              : query.backlog ? lists.backlog
+                                              : lists.all;
+    steer::View view;
+    PageBudget budget(query.max);
+    auto at =
+        query.after < query.text ? list.lower_bound(query.text) : list.upper_bound(query.after);
+    for (; at != list.end() && (*at)->client_id.starts_with(query.text); ++at) {
+        if (budget.spent()) {
+            view.stopped_at = (*std::prev(at))->client_id;
+            break;
+        }
+        budget.look(query.text.size());
+        if (!query.backlog || (*at)->in_backlog) {
+            view.sessions.push_back(summary(**at));
+            budget.show((*at)->client_id.size());
+        }
+    }
+    return view;
+}
+
+// The trie has no order, so each match is looked at, as it is for a publish to the topic.
+steer::View Steering::list_subscribers(const steer::Query& query) const {
+    SessionList first;  // one more than a page
+    const auto offer = [&](const Session* session) {
+        if (session == nullptr || session->client_id <= query.after) {
+            return;
+        }
+        if (first.size() <= query.max) {
+            first.insert(session);
+        } else if (ByClientId{}(session, *first.rbegin()) && first.insert(session).second) {
+            first.erase(std::prev(first.end()));
+        }
+    };
+    sessions_.index.match(query.text, [&](const Target& target) {
+        offer(target.session);
+        if (target.shared) {
+            for (const Member& member : sessions_.groups.at(target.identifier).members) {
+                offer(member.session);
+            }
+        }
+    });
+    steer::View view;
+    PageBudget budget(query.max);
+    for (const Session* session : first) {
+        if (budget.spent()) {
+            view.stopped_at = view.sessions.back().client_id;
+            break;
+        }
+        steer::SessionView& shown = view.sessions.emplace_back(summary(*session));
+        budget.show(session->client_id.size() + show_subscriptions(*session, query.text, shown));
+    }
+    return view;
+}
+
+steer::View Steering::list_retained(const steer::Query& query) const {
+    const std::size_t payload_max = query.kind == steer::Query::Kind::kRetainedOne
+                                        ? std::string_view::npos
+                                        : steer::kPreviewBytes;
+    steer::View view;
+    PageBudget budget(query.max);
+    std::string last;
+    const auto show = [&](std::string_view topic, std::string_view record) {
+        if (budget.spent()) {
+            view.stopped_at = last;
+            return false;
+        }
+        last = topic;
+        budget.look(topic.size() + record.size());
+        RetainedRow row;
+        if ((query.text.empty() || topic_matches(query.text, topic)) && decode(record, row) &&
+            (row.expires_at == 0 || row.expires_at > context_.now())) {
+            view.retained.push_back(shown_message({topic, row.client_id, row.body, row.expires_at},
+                                                  row.qos, true, payload_max));
+            budget.show(topic.size() + row.client_id.size());
+        }
+        return true;
+    };
+    retained_.scan(query.text.empty() ? "#" : query.text, query.after, show);
+    return view;
+}
+
+}  // namespace causeway::state

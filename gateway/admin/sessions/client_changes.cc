@@ -1,0 +1,135 @@
+// What operators do to one client.
+#include <limits>
+#include <utility>
+
+#include "cluster/node/node.h"
+#include "core/message/queue_name.h"
+#include "gateway/admin/api/documents_api.h"
+#include "gateway/admin/registry/ban.h"
+#include "gateway/admin/sessions/request.h"
+
+namespace causeway::sessions {
+namespace {
+
+using api::Json;
+using Action = steer::Command::Action;
+
+void perform_at_home(const SharedRequest& request, const steer::Command& command,
+                     const SetsLink::Done& then) {
+    SetsLink& sets = request->desk.sets;
+    sets.perform(sets.home(request->name), command, [request, then](const Steered& steered) {
+        if (request->take(steered)) {
+            then(steered);
+        }
+    });
+}
+
+void clear_slices(const SharedRequest& request, const steer::Command& command,
+                  std::uint64_t cleared) {
+    perform_at_home(request, command, [request, command, cleared](const Steered& steered) {
+        const steer::Answer answer = steered.answer.value_or(steer::Answer{0, 0, command.after});
+        if (steered.code == ResultCode::kOk && (!steered.answer || answer.after != 0)) {
+            steer::Command next = command;
+            next.after = answer.after;
+            return clear_slices(request, next, cleared + answer.removed);
+        }
+        request->body = Json{{"cleared", cleared + answer.removed}, {"left", answer.left}};
+        request->answer();
+    });
+}
+
+}  // namespace
+
+void kick_client(const SharedRequest& request) {
+    request->desk.presence.kick(request->name, [request](const Json& said) {
+        request->body.update(said);
+        request->answer();
+    });
+}
+
+void ban_client(const SharedRequest& request) {
+    auto given = api::parse_body(request->http, {"for_s", "reason"});
+    if (!given) {
+        return request->responder.respond(std::move(given.error()));
+    }
+    const auto for_s =
+        api::number(*given, "for_s", 1, std::numeric_limits<std::uint32_t>::max(), 0);
+    const Json reason = given->value("reason", Json(""));
+    if (!for_s || !reason.is_string() ||
+        reason.get<std::string>().size() > registry::kBanReasonBytesMax) {
+        return request->refuse(
+            400,
+            "for_s must be a number of seconds from 1, and reason a text of at most 256 bytes");
+    }
+    const ClientsApi::Parts& parts = request->desk.parts;
+    const std::uint64_t until_s = *for_s == 0 ? 0 : parts.node.clock().wall_ms() / 1000 + *for_s;
+    const registry::BanDocument document{{auth::Ban::Kind::kClientId, request->name, until_s},
+                                         reason.get<std::string>()};
+    const std::string text = registry::to_json(document);
+    if (!registry::parse_ban(text)) {
+        return request->refuse(400,
+                               "a ban takes a client id of at most 256 bytes: ban its address or "
+                               "its device with `causeway ban add`");
+    }
+    request->body = api::parse_json(text);
+    const control::PutDocument put{std::string(registry::kBanDocuments),
+                                   registry::name_of(document.ban), control::kAnyDocument, text};
+    parts.node.propose(parts.loop, put, [request](const node::Answer& done) {
+        if (done.ok) {
+            request->answer();
+        } else {
+            request->responder.respond(api::refusal_of(done));
+        }
+    });
+}
+
+// The set would close the connection too, but could only say that it was taken over.
+void end_session(const SharedRequest& request) {
+    find_session(request, false, [request](const steer::SessionView& session) {
+        const auto end = [request, id = session.id, held = session.inbox_messages](const Json&) {
+            perform_at_home(
+                request, {Action::kEndSession, id}, [request, held](const Steered& done) {
+                    // kNotFound: it has ended with its connection.
+                    const bool counted = done.code == ResultCode::kOk && done.answer;
+                    request->body =
+                        Json{{"ended", true}, {"messages", counted ? done.answer->removed : held}};
+                    request->answer();
+                });
+        };
+        if (session.connected) {
+            request->desk.presence.kick(request->name, end);
+        } else {
+            end({});
+        }
+    });
+}
+
+void clear_inbox(const SharedRequest& request) {
+    find_session(request, false, [request](const steer::SessionView& session) {
+        clear_slices(request, {Action::kClearInbox, session.id, 0, session.inbox_tail}, 0);
+    });
+}
+
+void unsubscribe(const SharedRequest& request) {
+    if (request->filter.empty()) {
+        return request->refuse(400, "filter: name the subscription, with # as %23 and + as %2B");
+    }
+    const auto finish = [request](const Steered& steered) {
+        request->body["unsubscribed"] = true;
+        if (steered.code == ResultCode::kNotFound) {
+            request->refuse(404,
+                            "the session has no subscription with exactly this filter; `causeway "
+                            "client show` lists them");
+        } else if (is_queue_filter(request->filter)) {
+            kick_client(request);  // its gateway would go on fetching for it
+        } else {
+            request->answer();
+        }
+    };
+    find_session(request, false, [request, finish](const steer::SessionView& session) {
+        perform_at_home(request, {Action::kUnsubscribe, session.id, 0, 0, {request->filter}},
+                        finish);
+    });
+}
+
+}  // namespace causeway::sessions

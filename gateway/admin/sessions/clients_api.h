@@ -1,0 +1,49 @@
+// Clients, subscribers and retained messages in the HTTP API (docs/clients.md). Every node has one,
+// because it also answers what the others ask of its connections. Admin loop.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+namespace causeway::api {
+class Questions;
+class Routes;
+}  // namespace causeway::api
+namespace causeway::io {
+class Loop;
+}
+namespace causeway::net {
+class Gateway;
+}
+namespace causeway::node {
+class Node;
+}
+namespace causeway::rules {
+class RuleSet;
+}
+
+namespace causeway::sessions {
+
+struct Desk;
+
+class ClientsApi {
+public:
+    // All must outlive it.
+    struct Parts {
+        io::Loop& loop;
+        node::Node& node;
+        net::Gateway& gateway;
+        api::Routes& routes;
+        api::Questions& questions;
+        std::function<std::shared_ptr<const rules::RuleSet>()> active_rules;  // null: none
+    };
+    // Before the loop runs.
+    explicit ClientsApi(const Parts& parts);
+    // After the loop and the node have stopped.
+    ~ClientsApi();
+
+private:
+    std::unique_ptr<Desk> desk_;
+};
+
+}  // namespace causeway::sessions

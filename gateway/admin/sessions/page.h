@@ -1,0 +1,36 @@
+// One page of a list that all sets hold a part of. Each set is first asked for little more than its
+// share. What lies behind the place where any of them stopped is left for a further round. Pure.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/message/steer.h"
+
+namespace causeway::sessions {
+
+class Page {
+public:
+    explicit Page(steer::Query query) : query_(std::move(query)) {}
+
+    // What to ask each of so many sets. Nothing: the page is full, the list has ended, or enough
+    // work was done for one request.
+    [[nodiscard]] std::optional<steer::Query> next_round(std::size_t sets) const;
+    void add(std::vector<steer::View> parts);
+    [[nodiscard]] steer::View take() { return std::move(view_); }
+
+private:
+    template <typename Row>
+    void merge(std::vector<steer::View>& parts, std::vector<Row> steer::View::*list);
+    [[nodiscard]] bool full() const;
+
+    steer::Query query_;
+    steer::View view_;
+    std::size_t rounds_ = 0;
+    std::size_t rows_ = 0;
+    std::size_t bytes_ = 0;
+};
+
+}  // namespace causeway::sessions

@@ -1,0 +1,87 @@
+#include "gateway/admin/sessions/request.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "gateway/clients/auth/crypto.h"
+
+namespace causeway::sessions {
+
+void Request::answer() {
+    io::HttpResponse response = api::ok(body);
+    if (http.method != "GET") {
+        if (!name.empty()) {
+            response.notes.emplace_back("name", name);  // a handle says nothing in the audit log
+        }
+        response.notes.emplace_back("answer", response.body.substr(0, response.body.size() - 1));
+    }
+    responder.respond(std::move(response));
+}
+
+bool Request::take_some(const Reading& reading) {
+    if (reading.below_level) {
+        refuse(409,
+               "this needs level 4, which is not in force yet: run version 1.2 on every node, then "
+               "`causeway cluster upgrade finish`");
+        return false;
+    }
+    for (const GroupId set : reading.missing) {
+        api::Json& missing = body["missing_sets"];
+        missing.push_back(set.value());
+        std::sort(missing.begin(), missing.end());
+    }
+    return true;
+}
+
+bool Request::take_all(const Reading& reading) {
+    if (!reading.missing.empty()) {
+        refuse(503, "set " + std::to_string(reading.missing.front().value()) +
+                        " does not answer: try again, or see `causeway cluster status`");
+        return false;
+    }
+    return take_some(reading);
+}
+
+bool Request::take(const Steered& steered) {
+    if (steered.code == ResultCode::kOk || steered.code == ResultCode::kNotFound) {
+        return true;
+    }
+    refuse(503, !steered.code && steered.sent
+                    ? "whether it was done is not known, because the set lost its leader: try again"
+                    : "it was not completed, because the set takes no commands now: try again");
+    return false;
+}
+
+void Request::set_next(std::string_view stopped_at) {
+    if (!stopped_at.empty()) {
+        body["next"] = auth::to_base64url(desk.handles.show(stopped_at));
+    }
+}
+
+void Request::note_missing_nodes(const api::Json& said) {
+    if (said.contains("missing_nodes")) {
+        body["missing_nodes"] = said.at("missing_nodes");
+    }
+}
+
+void find_session(const SharedRequest& request, bool whole,
+                  const std::function<void(const steer::SessionView&)>& take) {
+    constexpr std::uint32_t kInboxShown = 20;
+    using Kind = steer::Query::Kind;
+    const steer::Query query =
+        whole ? steer::Query{.kind = Kind::kSession, .text = request->name, .max = kInboxShown}
+              : steer::Query{.kind = Kind::kNamed, .names = {request->name}};
+    SetsLink& sets = request->desk.sets;
+    sets.read({{sets.home(request->name), query}}, [request, take](const Reading& reading) {
+        if (!request->take_all(reading)) {
+            return;
+        }
+        if (reading.views.front().sessions.empty()) {
+            request->refuse(404, "the client has no session; `causeway client why` tells more");
+        } else {
+            take(reading.views.front().sessions.front());
+        }
+    });
+}
+
+}  // namespace causeway::sessions

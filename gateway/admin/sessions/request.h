@@ -1,0 +1,84 @@
+// One request to ClientsApi on its way, and the functions that answer each kind. Inside this
+// module; admin loop.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/io/http_server.h"
+#include "gateway/admin/sessions/clients_api.h"
+#include "gateway/admin/sessions/presence.h"
+#include "gateway/admin/sessions/sets_link.h"
+#include "gateway/admin/sessions/view_json.h"
+
+namespace causeway::sessions {
+
+// What all requests work with.
+struct Desk {
+    explicit Desk(const ClientsApi::Parts& given);
+
+    ClientsApi::Parts parts;
+    SetsLink sets;
+    Presence presence;
+    Handles handles;
+};
+
+struct Request {
+    Desk& desk;
+    io::HttpRequest http;
+    io::HttpResponder responder;
+    ViewJson show;
+    std::string name{};                    // the client id or topic in the path
+    std::string filter{};                  // in the path or the query
+    steer::Query page{};                   // has `after` and `limit`
+    api::Json body = api::Json::object();  // of the answer, so far
+
+    [[nodiscard]] std::string query(std::string_view key) const {
+        return http.query_value(key).value_or("");
+    }
+    void answer();
+    void refuse(int status, std::string_view why) { responder.respond(api::error(status, why)); }
+
+    // These three return false when they have refused the request.
+    // Effect: notes the sets that are missing.
+    bool take_some(const Reading& reading);
+    bool take_all(const Reading& reading);
+    // kOk and kNotFound pass.
+    bool take(const Steered& steered);
+
+    // Effect: the answer has a cursor, unless `stopped_at` is empty.
+    void set_next(std::string_view stopped_at);
+    // Of an answer of Presence.
+    void note_missing_nodes(const api::Json& said);
+};
+using SharedRequest = std::shared_ptr<Request>;
+
+// Effect: calls `take` with the session of `name`, or refuses the request.
+void find_session(const SharedRequest& request, bool whole,
+                  const std::function<void(const steer::SessionView&)>& take);
+
+// client_reads.cc
+void list_clients(const SharedRequest& request);
+void show_client(const SharedRequest& request);
+void show_history(const SharedRequest& request);
+void show_why(const SharedRequest& request);
+void list_refusals(const SharedRequest& request);
+
+// client_changes.cc
+void kick_client(const SharedRequest& request);
+void ban_client(const SharedRequest& request);
+void end_session(const SharedRequest& request);
+void clear_inbox(const SharedRequest& request);
+void unsubscribe(const SharedRequest& request);
+
+// topic_requests.cc
+void list_subscribers(const SharedRequest& request);
+void list_retained(const SharedRequest& request);
+void show_retained(const SharedRequest& request);
+void clear_retained(const SharedRequest& request);
+void clear_retained_page(const SharedRequest& request);
+
+}  // namespace causeway::sessions

@@ -1,0 +1,143 @@
+// Who gets a topic, and what is retained.
+#include <algorithm>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "core/message/topic.h"
+#include "gateway/admin/sessions/request.h"
+#include "rules/engine/rule_set.h"
+
+namespace causeway::sessions {
+namespace {
+
+using api::Json;
+
+constexpr std::string_view kNoTopicFilter =
+    "filter: must be a topic filter, with # as %23 and + as %2B in a URL";
+
+Json rules_that_read(const rules::RuleSet* set, std::string_view topic) {
+    Json names = Json::array();
+    if (set == nullptr || !set->interested(topic)) {
+        return names;
+    }
+    const auto matches = [topic](const std::string& from) { return topic_matches(from, topic); };
+    for (const rules::RuleInfo& rule : set->rules()) {
+        if (rule.enabled && std::any_of(rule.sources.begin(), rule.sources.end(), matches)) {
+            names.push_back(rule.id);
+        }
+    }
+    return names;
+}
+
+void read_retained_page(const SharedRequest& request, const SetsLink::Read& take) {
+    if (!request->filter.empty() && !valid_topic_filter(request->filter)) {
+        return request->refuse(400, kNoTopicFilter);
+    }
+    request->page.kind = steer::Query::Kind::kRetained;
+    request->page.text = request->filter;
+    request->desk.sets.read_page(request->page, [request, take](Reading& reading) {
+        request->set_next(reading.views.front().stopped_at);
+        take(reading);
+    });
+}
+
+void find_retained(const SharedRequest& request, steer::Query::Kind kind,
+                   const std::function<void(const steer::MessageView&)>& take) {
+    if (!valid_topic_name(request->name)) {
+        return request->refuse(400, "a topic has no + or #; give a filter as ?filter=");
+    }
+    SetsLink& sets = request->desk.sets;
+    const steer::Query query{kind, request->name};
+    sets.read({{sets.home(request->name), query}}, [request, take](const Reading& reading) {
+        if (!request->take_all(reading)) {
+            return;
+        }
+        if (reading.views.front().retained.empty()) {
+            request->refuse(404, "no message is retained under this topic");
+        } else {
+            take(reading.views.front().retained.front());
+        }
+    });
+}
+
+void forget_retained(const SharedRequest& request, const std::vector<steer::MessageView>& found) {
+    std::map<GroupId, steer::Command> commands;
+    for (const steer::MessageView& message : found) {
+        steer::Command& command = commands[request->desk.sets.home(message.topic)];
+        command.action = steer::Command::Action::kForgetRetained;
+        command.names.push_back(message.topic);
+    }
+    request->body["cleared"] = found.size();
+    if (commands.empty()) {
+        return request->answer();
+    }
+    const auto left = std::make_shared<std::size_t>(commands.size());
+    for (const auto& [set, command] : commands) {
+        request->desk.sets.perform(set, command, [request, left](const Steered& steered) {
+            if (request->take(steered) && --*left == 0) {
+                request->answer();
+            }
+        });
+    }
+}
+
+}  // namespace
+
+void list_subscribers(const SharedRequest& request) {
+    request->page.kind = steer::Query::Kind::kSubscribers;
+    request->page.text = request->query("topic");
+    if (!valid_topic_name(request->page.text)) {
+        return request->refuse(400, "topic: must be a topic as it is published, without + or #");
+    }
+    request->desk.sets.read_page(request->page, [request](const Reading& reading) {
+        if (request->take_some(reading)) {
+            request->body["subscribers"] = request->show.subscribers(reading.views.front());
+            request->body["rules"] =
+                rules_that_read(request->desk.parts.active_rules().get(), request->page.text);
+            request->set_next(reading.views.front().stopped_at);
+            request->answer();
+        }
+    });
+}
+
+void list_retained(const SharedRequest& request) {
+    read_retained_page(request, [request](const Reading& reading) {
+        Json& all = request->body["retained"] = Json::array();
+        for (const steer::MessageView& message : reading.views.front().retained) {
+            all.push_back(request->show.message(message));
+            all.back()["handle"] = request->desk.handles.show(message.topic);
+        }
+        if (request->take_some(reading)) {
+            request->answer();
+        }
+    });
+}
+
+void show_retained(const SharedRequest& request) {
+    const auto finish = [request](const steer::MessageView& message) {
+        request->body = request->show.message(message);
+        request->body["topic"] = message.topic;
+        request->body.erase("topic_cut");
+        request->answer();
+    };
+    find_retained(request, steer::Query::Kind::kRetainedOne, finish);
+}
+
+void clear_retained(const SharedRequest& request) {
+    find_retained(request, steer::Query::Kind::kRetained,
+                  [request](const steer::MessageView& one) { forget_retained(request, {one}); });
+}
+
+void clear_retained_page(const SharedRequest& request) {
+    if (request->filter.empty()) {
+        return request->refuse(400, kNoTopicFilter);
+    }
+    read_retained_page(request, [request](const Reading& reading) {
+        if (request->take_all(reading)) {
+            forget_retained(request, reading.views.front().retained);
+        }
+    });
+}
+
+}  // namespace causeway::sessions

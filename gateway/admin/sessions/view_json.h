@@ -1,0 +1,25 @@
+// The views of core/message/steer.h as the API shows them (docs/clients.md). Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "core/message/steer.h"
+#include "gateway/admin/api/json_body.h"
+#include "gateway/admin/sessions/handles.h"
+
+namespace causeway::sessions {
+
+struct ViewJson {
+    Handles& handles;
+    bool payloads = false;  // whoever asks may see them
+
+    // An object with the text under `key`, cut if it is long, and with its handle.
+    [[nodiscard]] api::Json named(const std::string& key, std::string_view text) const;
+    [[nodiscard]] api::Json row(const steer::SessionView& session) const;
+    [[nodiscard]] api::Json whole(const steer::SessionView& session) const;
+    [[nodiscard]] api::Json subscribers(const steer::View& view) const;
+    [[nodiscard]] api::Json message(const steer::MessageView& view) const;
+};
+
+}  // namespace causeway::sessions

@@ -1,0 +1,1 @@
+causeway_test(gateway_sessions_test SOURCES page_test.cc DEPS gateway_sessions)
