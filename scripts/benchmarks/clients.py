@@ -20,6 +20,7 @@ from pathlib import Path
 
 from benchmarks import arguments, machine
 from rig import report
+from rig.cluster import Cluster, own_hosts
 from rig.hub import Hub
 from rig.load import MANY_SOURCES, UNTIL_STOPPED_S, Load, run_load
 from rig.process import cpu_s_at_rest, require, resident_bytes, wait_until
@@ -29,7 +30,7 @@ WAVE = 10_000
 DEVICES = 200
 INBOX_MAX = 2
 PUBLISHERS: Json = {"connections": 64, "qos": 1, "payload": 64, "topic": "bench/%i/up"}
-FILTERS = ["", "prefix=dev/1", "backlog=true", "dropped=true", "connected=true", "node=bench", "product=meter"]
+FILTERS = ["", "prefix=dev/1", "backlog=true", "dropped=true", "connected=true", "node=n1", "product=meter"]
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -43,6 +44,16 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--refreshes", type=arguments.count, default=2, help="of the view in a second")
     arguments.add_work_dir(parser)
     arguments.add_output(parser)
+
+
+def hub_with_sets(options: argparse.Namespace, folder: Path) -> Hub:
+    """Only a cluster has several sets, so this is a cluster of one."""
+    node = Cluster.make(folder / "cluster", 1, options.sets, options.program, hosts=own_hosts()).nodes[0]
+    cluster = json.loads((node.folder / "config.json").read_text())["cluster"]
+    hub = Hub(options.program, folder / "hub", config={"cluster": cluster, "limits": {"inbox_messages_max": INBOX_MAX}})
+    hub.config["node"]["id"] = "n1"
+    hub.config["listeners"].append({"type": "tcp", "bind": "127.0.0.1:0", "auth": ["hmac"]})
+    return hub
 
 
 def subscribers(hub: Hub, first: int, count: int, topic: str) -> Load:
@@ -121,10 +132,7 @@ def run(options: argparse.Namespace, folder: Path) -> None:
     if options.sessions < 100:
         raise arguments.WrongUsage("--sessions must be at least 100")
     online = min(options.online, options.sessions // 2)
-    hub = Hub(options.program, folder / "hub",
-              config={"cluster": {"sets": options.sets}, "limits": {"inbox_messages_max": INBOX_MAX}})
-    hub.config["node"]["id"] = "bench"
-    hub.config["listeners"].append({"type": "tcp", "bind": "127.0.0.1:0", "auth": ["hmac"]})
+    hub = hub_with_sets(options, folder)
     with hub, contextlib.ExitStack() as stack:
         wait_until("the list of clients", lambda: hub.get("/v1/clients")[0] == 200, 60)
         leave_sessions(hub, options.sessions, online)
