@@ -335,6 +335,16 @@ void SetReplica::declare_dead(StreamId stream) {
     propose(scratch_);
 }
 
+void SetReplica::announce(const Announce& command) {
+    if (!serving_ || level() < kLevelOfInsight || command.number <= announced_) {
+        return;
+    }
+    announced_ = command.number;
+    scratch_.clear();
+    encode(CommandHeader{}, command, scratch_);
+    propose(scratch_);
+}
+
 // Whoever is away may come back with an older program.
 bool SetReplica::all_know(std::uint32_t level) const {
     const raft::Configuration& members = replica_.raft().configuration();

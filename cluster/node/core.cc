@@ -298,6 +298,15 @@ bool Core::hears(NodeId peer) const {
                                      view_.clock.mono_ms() - found->second.heard_at <= kHearsMs);
 }
 
+std::optional<std::int64_t> Core::clock_ahead_ms(NodeId peer) const {
+    const auto found = peers_.find(peer);
+    if (found == peers_.end() || found->second.wall_ms == 0 || !hears(peer)) {
+        return std::nullopt;
+    }
+    const MonoMs since_ms = view_.clock.mono_ms() - found->second.pinged_at;
+    return static_cast<std::int64_t>(found->second.wall_ms + since_ms - view_.clock.wall_ms());
+}
+
 Sender Core::sender(NodeId node) const {
     if (node == options_.self) {
         return Sender{node, options_.uuid, options_.boot};

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -77,6 +78,8 @@ public:
     [[nodiscard]] std::uint64_t uuid_of(NodeId peer) const;
     // The peer spoke a moment ago.
     [[nodiscard]] bool hears(NodeId peer) const;
+    // Of the peer's wall clock, against ours; nullopt: it has not told it lately.
+    [[nodiscard]] std::optional<std::int64_t> clock_ahead_ms(NodeId peer) const;
     [[nodiscard]] const CoreOptions& options() const { return options_; }
 
     // --- events --------------------------------------------------------------------------------

@@ -29,6 +29,7 @@ public:
                                     const wal::WriterStatus& log, MonoMs now);
 
     [[nodiscard]] bool low() const { return low_; }
+    [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }
 
 private:
     std::uint64_t reserve_bytes_;

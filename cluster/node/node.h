@@ -36,8 +36,10 @@ struct ssl_ctx_st;
 
 namespace causeway::node {
 
+struct Announcement;
 struct BackupFiles;
 struct CutRequest;
+struct Vitals;
 
 // One node of the cluster, as every node's configuration names it.
 struct Member {
@@ -234,6 +236,16 @@ public:
     // thread.
     void ask_nodes(io::Loop& loop, std::string question,
                    absl::AnyInvocable<void(std::vector<NodeAnswer>)> take);
+
+    // --- alarms (vitals.h), any thread; answers on `loop` --------------------------------------
+    // Unlike status(), it waits for no disk and its cost does not grow with the data.
+    void vitals(io::Loop& loop, absl::AnyInvocable<void(const Vitals&)> take);
+    // Effect: `take` gets the survey when it has been through the sets led here, and those sets.
+    using Surveyed =
+        absl::AnyInvocable<void(const state::QueueSurvey&, const std::vector<GroupId>&)>;
+    void survey_queues(io::Loop& loop, const state::QueueSurvey& survey, Surveyed take);
+    // Effect: SetReplica::announce() of each, which are in ascending order, in its topic's set.
+    void announce(std::shared_ptr<const std::vector<Announcement>> all);
 
     // --- backups (backup_cut.h), any thread ----------------------------------------------------
     // Effect: `take` is called on `loop` with what BackupTaker::take() answers.

@@ -78,6 +78,12 @@ public:
     [[nodiscard]] Clock& clock() const { return clock_; }
     [[nodiscard]] const std::vector<GroupId>& sets() const { return sets_; }
 
+    // runtime_vitals.cc, core loop.
+    struct Surveying;
+    [[nodiscard]] Vitals vitals() const;
+    void survey_on(const std::shared_ptr<Surveying>& all);
+    void announce(const std::vector<Announcement>& all);
+
     // Ports, core loop.
     void append(GroupId group, std::uint64_t seq, wal::Batch batch) override;
     void apply(GroupId group, replica::Work work) override;

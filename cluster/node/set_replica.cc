@@ -120,6 +120,7 @@ void SetReplica::on_role(GroupId group, bool serving) {
     step_at_ = 0;
     work_since_ = 0;
     proposed_limits_.reset();
+    announced_ = 0;
     view_.ports.apply(group, replica::Serve{serving, ++reign_});
     view_.ports.role_changed(group, serving);
     if (serving) {

@@ -114,6 +114,8 @@ public:
     // Effect: proposes a command of the node's own; dropped when this node does not lead.
     void propose(std::string_view command);
     void propose_queues();
+    // Effect: proposes it if this node leads, and has not proposed it since it does.
+    void announce(const Announce& command);
     void declare_dead(StreamId stream);
     void beat();
     void check_time();
@@ -218,6 +220,7 @@ private:
     std::uint64_t reign_ = 0;                     // counts how often the role changed
     std::optional<StateLimits> proposed_limits_;  // by this leader
     std::uint32_t proposed_level_ = 0;            // in this term; it may not be applied yet
+    std::uint64_t announced_ = 0;                 // by this leader
     SetCounters counters_;
     std::string scratch_;
     std::string outputs_;

@@ -165,6 +165,11 @@ void encode(const CommandHeader& header, const RecordDelete& command, std::strin
 }
 bool decode(ByteReader& in, RecordDelete& out) { return read_command(in, out); }
 
+void encode(const CommandHeader& header, const Announce& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, Announce& out) { return read_command(in, out); }
+
 void encode_gateway_down(StreamId dead, std::string& out) {
     write_command({}, GatewayDown{dead}, out);
 }

@@ -55,6 +55,7 @@ enum class CommandKind : std::uint8_t {
     kRecordDelete,
     kQueue,  // queues and their topics from level 3 on (queue_command.h)
     kSteer,  // an operator changes a session or retained messages, from level 4 on (steer.h)
+    kAnnounce,  // an alarm was raised or cleared; from level 4 on
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.
@@ -277,6 +278,15 @@ struct RecordDelete {
     std::uint64_t expected = kAnyRevision;
 };
 
+// A message of the hub's own, and the event of an alarm. kStale: this number or a higher one was
+// announced, so a new leader may simply propose all that it knows of.
+struct Announce {
+    std::uint64_t number = 0;
+    bool cleared = false;
+    std::string_view topic;
+    std::string_view body;
+};
+
 struct SelfPublish {
     std::uint64_t n = 0;  // the item of the set's stream to itself
     std::string_view outputs;
@@ -332,6 +342,7 @@ void encode(const CommandHeader& header, const QueueAck& command, std::string& o
 void encode(const CommandHeader& header, const OutboxDone& command, std::string& out);
 void encode(const CommandHeader& header, const RecordPut& command, std::string& out);
 void encode(const CommandHeader& header, const RecordDelete& command, std::string& out);
+void encode(const CommandHeader& header, const Announce& command, std::string& out);
 void encode(const CommandHeader& header, const SelfPublish& command, std::string& out);
 void encode(const CommandHeader& header, const StateLimits& command, std::string& out);
 void encode(const CommandHeader& header, const Refused& command, std::string& out);
@@ -356,6 +367,7 @@ bool decode(ByteReader& in, QueueAck& out);
 bool decode(ByteReader& in, OutboxDone& out);
 bool decode(ByteReader& in, RecordPut& out);
 bool decode(ByteReader& in, RecordDelete& out);
+bool decode(ByteReader& in, Announce& out);
 bool decode(ByteReader& in, SelfPublish& out);
 bool decode(ByteReader& in, Refused& out);
 bool decode(ByteReader& in, StateLimits& out);

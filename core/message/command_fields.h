@@ -252,6 +252,13 @@ void fields(auto& a, flat::Is<RecordDelete> auto& v) {
     a.fixed("expected revision", v.expected);
 }
 
+void fields(auto& a, flat::Is<Announce> auto& v) {
+    a.varint("number", v.number);
+    a.packed(flat::bits<0x01>("cleared", v.cleared));
+    a.string("topic", v.topic);
+    a.string("body", v.body);
+}
+
 // --- between sets -------------------------------------------------------------------------------
 
 // Group 0 is the control group.
@@ -324,6 +331,7 @@ inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<PeerAcked>(CommandKind::kPeerAcked, "peer acked"),
     flat::Kind<RecordPut>(CommandKind::kRecordPut, "record put"),
     flat::Kind<RecordDelete>(CommandKind::kRecordDelete, "record delete"),
+    flat::Kind<Announce>(CommandKind::kAnnounce, "announce"),
 };
 
 }  // namespace causeway

@@ -28,13 +28,15 @@ enum class EventKind : std::uint8_t {
     kMessageDropped,
     kQueueDeadLetter,
     kRuleFailed,
+    kAlarmRaised,
+    kAlarmCleared,
 };
 
-inline constexpr std::array<std::string_view, 10> kEventNames = {
+inline constexpr std::array<std::string_view, 12> kEventNames = {
     "$events/client/connected",   "$events/client/disconnected",  "$events/client/connack",
     "$events/session/subscribed", "$events/session/unsubscribed", "$events/message/delivered",
     "$events/message/acked",      "$events/message/dropped",      "$events/queue/dead_letter",
-    "$events/rule/failed"};
+    "$events/rule/failed",        "$events/alarm/raised",         "$events/alarm/cleared"};
 
 [[nodiscard]] constexpr std::string_view name(EventKind kind) {
     return kEventNames[static_cast<std::size_t>(kind)];
@@ -49,7 +51,10 @@ using EventMask = std::uint32_t;
 [[nodiscard]] constexpr bool is_event_source(std::string_view filter) {
     return filter.starts_with("$events/");
 }
-// The kinds whose name matches the filter; 0: none.
+inline constexpr EventMask kAlarmEvents =
+    mask_of(EventKind::kAlarmRaised) | mask_of(EventKind::kAlarmCleared);
+// The kinds whose name matches the filter; 0: none. No wildcard stands for the level "alarm",
+// because rules that were written without alarms in mind must not get them.
 [[nodiscard]] EventMask events_matching(std::string_view filter);
 
 // One event. Views; what an event of its kind does not have is empty or zero.

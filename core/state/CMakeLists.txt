@@ -6,7 +6,7 @@ causeway_library(core_state
           work.cc refused_publishes.cc
           steering.cc steering_reads.cc
           queue/blocks.cc queue/consuming.cc queue/definitions.cc queue/jobs.cc queue/lanes.cc
-          queue/messages.cc queue/model.cc queue/parts.cc queue/reads.cc queue/recollections.cc
+          queue/messages.cc queue/model.cc queue/parts.cc queue/reads.cc queue/recollections.cc queue/survey.cc
           queue/sending.cc queue/service.cc queue/topics.cc queue/transactions.cc queue/trash.cc steps.cc
           queue/steps.cc
   HEADERS chunk_fields.h context.h drop_notices.h due.h events.h exchange.h fanout.h fences.h former_owners.h
@@ -16,7 +16,7 @@ causeway_library(core_state
           subscription_index.h tables.h wills.h work.h refused_publishes.h
           session_lists.h steering.h
           queue/blocks.h queue/consuming.h queue/definitions.h queue/jobs.h queue/lanes.h
-          queue/messages.h queue/model.h queue/parts.h queue/reads.h queue/recollections.h
+          queue/messages.h queue/model.h queue/parts.h queue/reads.h queue/recollections.h queue/survey.h queue_survey.h
           queue/sending.h queue/service.h queue/topics.h queue/transactions.h queue/trash.h queue/fields.h
           steps.h queue/steps.h
   DEPS core_base core_message absl::btree absl::flat_hash_map absl::inlined_vector absl::function_ref)

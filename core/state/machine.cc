@@ -178,6 +178,10 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
             result.code = with<SelfPublish>(
                 in, [&](const SelfPublish& command) { return publisher.self_publish(command); });
             break;
+        case CommandKind::kAnnounce:
+            result.code = with<Announce>(
+                in, [&](const Announce& command) { return publisher.announce(command); });
+            break;
         case CommandKind::kStep: {
             LeaderStep asked;
             step(decode(in, asked) && asked.quiet);

@@ -24,6 +24,8 @@
 
 namespace causeway::state {
 
+struct QueueSurvey;
+
 // The streams between this set and another one. made = acknowledged + pending + evicted.
 struct PeerStatus {
     GroupId set;
@@ -126,6 +128,8 @@ public:
     // At most kRecordScanMax records and about kRecordScanBytes.
     [[nodiscard]] RecordsFound read_records(const RecordQuery& query) const;
     [[nodiscard]] Statistics statistics() const;
+    // Effect: takes the survey one slice further.
+    void survey_queues(QueueSurvey& survey) const;
 
 private:
     struct Parts;

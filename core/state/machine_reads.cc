@@ -73,6 +73,8 @@ Memory& Memory::operator+=(const Memory& other) {
     return *this;
 }
 
+void Machine::survey_queues(QueueSurvey& survey) const { parts_->queue_service.survey(survey); }
+
 Statistics Machine::statistics() const {
     const Parts& p = *parts_;
     Statistics all;

@@ -5,7 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "core/state/rows.h"
 #include "core/state/steps.h"
+#include "core/state/tables.h"
 
 namespace causeway::state {
 namespace {
@@ -383,6 +385,30 @@ void Publisher::publish_late_will(const SharedBytes& record, std::string_view ou
         fanout_.deliver(message);
     }
     context_.entry = entry;
+}
+
+ResultCode Publisher::announce(const Announce& command) {
+    if (!context_.since(kLevelOfInsight)) {
+        return ResultCode::kInvalid;
+    }
+    const std::string key = key_of(Table::kAnnounced);
+    std::string row;
+    if (AnnouncedRow last;
+        context_.kv.get(key, row) && decode(row, last) && command.number <= last.number) {
+        return ResultCode::kStale;
+    }
+    row.clear();
+    encode(AnnouncedRow{command.number}, row);
+    context_.kv.put(key, row);
+    Event event;
+    event.kind = command.cleared ? EventKind::kAlarmCleared : EventKind::kAlarmRaised;
+    Outgoing message;
+    message.topic = event.topic = command.topic;
+    message.body = event.body = command.body;
+    message.qos = event.qos = 1;
+    peer_publish(message, false);
+    queues_.emit(event);
+    return ResultCode::kOk;
 }
 
 ResultCode Publisher::self_publish(const SelfPublish& command) {

@@ -51,6 +51,8 @@ public:
     // The rules have seen an item of the set's stream to itself: what they made of it, never
     // refused either.
     ResultCode self_publish(const SelfPublish& command);
+    // Neither a full queue nor a full disk refuses it: the alarm may be about just that.
+    ResultCode announce(const Announce& command);
     // A publish that another set took for a topic of this one. Never refused.
     void peer_publish(const Outgoing& message, bool retain_only);
     // QoS 0, which changes no state: to connections, and named for the other sets that have such,

@@ -224,6 +224,8 @@ void fields(auto& a, flat::Is<RetainedTimerRow> auto& v) {
     a.varint("time of the next look", v.at);
 }
 
+void fields(auto& a, flat::Is<AnnouncedRow> auto& v) { a.varint("number", v.number); }
+
 void fields(auto& a, flat::Is<Queue> auto& v) {
     a.varint("id", v.id);
     a.varint("tail", v.tail);

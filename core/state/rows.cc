@@ -88,6 +88,9 @@ bool decode(std::string_view in, RetainedRow& out) { return flat::read<kRowsRefu
 void encode(const RetainedTimerRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, RetainedTimerRow& out) { return flat::read<kRowsRefuse>(in, out); }
 
+void encode(const AnnouncedRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, AnnouncedRow& out) { return flat::read<kRowsRefuse>(in, out); }
+
 void encode(const GroupRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, GroupRow& out) { return flat::read<kRowsRefuse>(in, out); }
 

@@ -57,6 +57,10 @@ struct RetainedTimerRow {
     SetMs at = 0;
 };
 
+struct AnnouncedRow {
+    std::uint64_t number = 0;
+};
+
 // Each appends one value.
 void encode(const Stream& row, std::string& out);
 void encode(const Queue& row, std::string& out);
@@ -71,6 +75,7 @@ void encode(const RecordTotalsRow& row, std::string& out);
 void encode(const RecordRow& row, std::string& out);
 void encode(const RetainedRow& row, std::string& out);
 void encode(const RetainedTimerRow& row, std::string& out);
+void encode(const AnnouncedRow& row, std::string& out);
 void encode(const GroupRow& row, std::string& out);
 void encode(const FenceLeaderRow& row, std::string& out);
 void encode(const WorkItem& row, bool parked, std::string& out);
@@ -89,6 +94,7 @@ bool decode(std::string_view in, RecordTotalsRow& out);
 bool decode(std::string_view in, RecordRow& out);
 bool decode(std::string_view in, RetainedRow& out);
 bool decode(std::string_view in, RetainedTimerRow& out);
+bool decode(std::string_view in, AnnouncedRow& out);
 bool decode(std::string_view in, GroupRow& out);
 bool decode(std::string_view in, FenceLeaderRow& out);
 bool decode(std::string_view in, WorkItem& out, bool& parked);

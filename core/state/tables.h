@@ -33,6 +33,7 @@ enum class Table : char {
     kRecord = 'D',       // key of a record
     kRefused = 'x',      // place in a circle: a publish that was refused
     kRecordTotals = 'R',
+    kAnnounced = 'A',
     // Queues from level 3 on (core/state/queue).
     kPart = 'q',           // name
     kDefinition = 'n',     // name

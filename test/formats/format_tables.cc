@@ -80,6 +80,7 @@ std::string state_rows() {
         row<state::FormerOwnerRow>("former owner"),
         row<state::RecordRow>("record"),
         row<state::RecordTotalsRow>("record totals"),
+        row<state::AnnouncedRow>("announced"),
     });
 }
 

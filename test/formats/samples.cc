@@ -135,6 +135,7 @@ void add_commands(Samples& all) {
     command(all, "command/peer_acked", PeerAcked{GroupId(2), 300});
     command(all, "command/record_put", RecordPut{"key", 300, "value"});
     command(all, "command/record_delete", RecordDelete{"key", kAnyRevision});
+    command(all, "command/announce", Announce{kTime, true, "$SYS/alarms/disk/n", "body"});
     add(
         all, "command/entry_head", EntryHead{kTime},
         [](EntryHead v, std::string& out) { begin_entry(v.time, out); },
@@ -258,6 +259,7 @@ void add_rows(Samples& all) {
     plain(all, "row/record_totals", state::RecordTotalsRow{300, 2, 70'000});
     plain(all, "row/retained", state::RetainedRow{kBody, "c", kTime, 1});
     plain(all, "row/retained_timer", state::RetainedTimerRow{kTime});
+    plain(all, "row/announced", state::AnnouncedRow{kTime});
     for (const bool parked : {false, true}) {
         const state::WorkItem work{0,
                                    state::WorkItem::Kind::kPeerReplay,

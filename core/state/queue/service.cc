@@ -10,6 +10,7 @@
 #include "core/state/queue/jobs.h"
 #include "core/state/queue/reads.h"
 #include "core/state/queue/steps.h"
+#include "core/state/queue/survey.h"
 
 namespace causeway::state {
 namespace {
@@ -337,6 +338,11 @@ std::vector<QueueStatus> QueueService::status() const {
                        counts.sent, counts.acknowledged, counts.expired, counts.dead_lettered});
     }
     return all;
+}
+
+void QueueService::survey(QueueSurvey& survey) const {
+    survey_slice(wiring_->parts, wiring_->lanes, wiring_->blocks, wiring_->context.meta.limits,
+                 survey);
 }
 
 bool QueueService::has_room(std::string_view name, std::uint64_t messages,

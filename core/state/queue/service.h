@@ -14,6 +14,8 @@
 
 namespace causeway::state {
 
+struct QueueSurvey;
+
 class QueueService final : OperatorQueues {
 public:
     QueueService(Context& context, Items& items, Queues& older, Peers& peers);
@@ -40,6 +42,7 @@ public:
     [[nodiscard]] std::optional<std::string> read(std::string_view record_key) const;
     // Sorted by name.
     [[nodiscard]] std::vector<QueueStatus> status() const;
+    void survey(QueueSurvey& survey) const;
 
 private:
     [[nodiscard]] bool has_room(std::string_view name, std::uint64_t messages,

@@ -208,6 +208,8 @@ void add_core(const node::NodeStatus& node, Families& out) {
     out.counter("causeway_core_refused_disk_total", "Commands refused for lack of space",
                 node.refused_disk);
     out.counter("causeway_wal_syncs_total", "Batches made durable", node.log.log.batches);
+    out.counter("causeway_wal_sync_us_total", "Time taken to write and sync them",
+                node.log.sync_us);
     out.counter("causeway_wal_written_bytes_total", "Bytes written to the log",
                 node.log.log.bytes_written);
     out.gauge("causeway_wal_used_bytes", "Log segments that hold something needed",

@@ -176,6 +176,8 @@ rules::EventView view_of(const Event& event) {
         case EventKind::kMessageDelivered:
         case EventKind::kMessageAcked:
         case EventKind::kMessageDropped:
+        case EventKind::kAlarmRaised:
+        case EventKind::kAlarmCleared:
             view.has_message = true;
             break;
         default:

@@ -422,6 +422,7 @@ TEST(Command, CutShortAnywhereIsRefused) {
     expect_refused_when_cut(OutboxDone{"s", 9, false, "why", "dead"});
     expect_refused_when_cut(RecordPut{"p/d", 7, "value"});
     expect_refused_when_cut(RecordDelete{"p/d", 7});
+    expect_refused_when_cut(Announce{7, true, "$SYS/alarms/clocks", "body"});
     StateLimits small;
     small.peer_messages_max = small.peer_bytes_max = small.fences_max = 1;
     small.waiting_subscribes_max = 1;

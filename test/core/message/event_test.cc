@@ -54,7 +54,9 @@ TEST(Event, ComesBackAndMayGrow) {
 
 TEST(Event, SourcesNameThemByFilters) {
     constexpr EventMask kAll = (EventMask{1} << kEventNames.size()) - 1;
-    EXPECT_EQ(events_matching("$events/#"), kAll);
+    EXPECT_EQ(events_matching("$events/#"), kAll & ~kAlarmEvents);
+    EXPECT_EQ(events_matching("$events/+/+"), kAll & ~kAlarmEvents);
+    EXPECT_EQ(events_matching("$events/alarm/#"), kAlarmEvents);
     EXPECT_EQ(events_matching("$events/+/failed"), mask_of(EventKind::kRuleFailed));
     EXPECT_EQ(events_matching("$events/client/connected"), mask_of(EventKind::kClientConnected));
     EXPECT_EQ(events_matching("$events/message/+"), mask_of(EventKind::kMessageDelivered) |

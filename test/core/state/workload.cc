@@ -268,7 +268,12 @@ void Workload::self_publish(std::string& out) {
     const std::string routed = random_.chance(1, 2) ? outputs() : "";
     const std::uint64_t n =
         self_items_.empty() ? 1 : self_items_[random_.below(self_items_.size())];
-    encode(header(0), SelfPublish{n, routed, 1}, out);
+    const CommandHeader head = header(0);
+    if (head.seq % 8 == 0) {
+        encode(head, Announce{head.seq, head.seq % 16 == 0, "a/b", make_body({}, "alarm")}, out);
+    } else {
+        encode(head, SelfPublish{n, routed, 1}, out);
+    }
 }
 
 void Workload::record(std::string& out) {

@@ -34,7 +34,7 @@ TEST(EventsTest, ReachTheRulesThatNameThem) {
                 "," + rule("topics", "SELECT topic FROM '#'") + "," +
                 rule("off", "SELECT topic FROM '$events/rule/failed'", R"(, "enabled": false)") +
                 "]");
-    EXPECT_EQ(bench.set().events(), (EventMask{1} << kEventNames.size()) - 1);
+    EXPECT_EQ(bench.set().events(), ((EventMask{1} << kEventNames.size()) - 1) & ~kAlarmEvents);
     EventView event;
     event.kind = EventKind::kClientConnected;
     const std::string body = R"({"event":"$events/client/connected"})";

@@ -1,0 +1,12 @@
+// One slice of a QueueSurvey. It changes no state. Apply thread only, between entries.
+#pragma once
+
+#include "core/state/queue/blocks.h"
+#include "core/state/queue_survey.h"
+
+namespace causeway::state {
+
+void survey_slice(QueueParts& parts, Lanes& lanes, Blocks& blocks, const StateLimits& limits,
+                  QueueSurvey& survey);
+
+}  // namespace causeway::state
