@@ -4,6 +4,21 @@
 #include "gateway/admin/registry/loop_registry.h"
 
 namespace causeway::registry {
+namespace {
+
+// No two documents ever have the same revision.
+std::vector<std::uint64_t> revisions_read(const control::Documents& documents) {
+    std::vector<std::uint64_t> revisions;
+    for (const auto& [key, document] : documents) {
+        if (key.first == kProductDocuments || key.first == kBanDocuments ||
+            key.first == access::kTokenDocuments) {
+            revisions.push_back(document.revision);
+        }
+    }
+    return revisions;
+}
+
+}  // namespace
 
 Directory::Read Directory::read_product(const control::Document& document, std::string& why) const {
     const auto known = products_.find(document.name);
@@ -20,6 +35,10 @@ Directory::Read Directory::read_product(const control::Document& document, std::
 
 std::vector<std::string> Directory::update(
     const std::shared_ptr<const control::Documents>& documents) {
+    if (documents_ && revisions_read(*documents_) == revisions_read(*documents)) {
+        documents_ = documents;
+        return {};
+    }
     std::vector<std::string> problems;
     auto catalogue = std::make_shared<auth::Catalogue>();
     access::Tokens tokens;

@@ -26,8 +26,8 @@ class LoopRegistry;
 
 class Directory {
 public:
-    // Effect: takes the documents over; every registry is told. Returns a line for each document
-    // that this version cannot read: it counts as absent.
+    // Effect: takes the documents over; every registry is told if a product, ban or token has
+    // changed. Returns a line for each that this version cannot read: it counts as absent.
     std::vector<std::string> update(const std::shared_ptr<const control::Documents>& documents);
 
     // A gateway loop's registry. Call on that loop's thread or before it runs, while update() does

@@ -244,6 +244,17 @@ TEST(DirectoryTest, TellsEveryRegistryOfTheCatalogue) {
     const auto pump = registry->catalogue()->product("pump");
     directory.update(first);
     EXPECT_EQ(directory.catalogue()->product("pump"), pump) << "read once";
+    const auto catalogue = directory.catalogue();
+    auto more = std::make_shared<control::Documents>(*first);
+    (*more)[{"alarms", "book"}].revision = 99;
+    directory.update(more);
+    EXPECT_EQ(directory.catalogue(), catalogue) << "no connection is checked again";
+    EXPECT_EQ(directory.documents(), more);
+    more = std::make_shared<control::Documents>(*more);
+    more->erase({"ban", "x"});
+    directory.update(more);
+    EXPECT_TRUE(directory.catalogue()->bans.empty());
+    EXPECT_EQ(directory.catalogue()->product("pump"), pump);
     registry.reset();
     directory.update(std::make_shared<const control::Documents>());
     EXPECT_TRUE(directory.catalogue()->products.empty());
