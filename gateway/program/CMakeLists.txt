@@ -1,6 +1,7 @@
 # All of the program but cli/main.cc and serve/program.cc, so that tests link what is compiled already.
 add_library(gateway_program STATIC
   config/config.cc config/config_listeners.cc config/config_paths.cc config/rules_directory.cc
+  serve/alarm_setup.cc cli/alarm_commands.cc
   serve/api_server.cc serve/api_tls.cc serve/auth_setup.cc serve/config_watch.cc serve/data_folder.cc
   serve/kept_files.cc serve/link_tls.cc serve/listeners_tls.cc serve/missing_rights.cc serve/own_rules.cc
   serve/program_log.cc serve/readiness.cc serve/serve.cc serve/serve_check.cc serve/served_tls.cc
@@ -17,7 +18,7 @@ add_library(gateway_program STATIC
 target_compile_definitions(gateway_program PUBLIC CAUSEWAY_VERSION="${PROJECT_VERSION}")
 target_link_libraries(gateway_program PUBLIC
   certs cluster_node gateway_access gateway_api gateway_audit gateway_auth gateway_backup gateway_bench gateway_callout gateway_net gateway_registry gateway_router gateway_tracing rules_engine rules_runner
-  gateway_console gateway_live gateway_sessions
+  gateway_alarms gateway_console gateway_live gateway_sessions
   core_curl PkgConfig::json spdlog::spdlog)
 target_link_libraries(gateway_program PUBLIC gateway_rulewatch)
 # CLI11 takes longer to compile than any of these files, so those that use it are compiled together.

@@ -244,6 +244,14 @@ void RulesApi::put(const io::HttpRequest& request, io::HttpResponder responder) 
                                " has become active meanwhile; make your change to that one"));
             return;
         }
+        // An older program would refuse such rules, and then lead no set.
+        if (view.model.level < kLevelOfInsight &&
+            (compile(sources_of(command.rules.files)).set->events() & kAlarmEvents) != 0) {
+            responder.respond(error(409,
+                                    "rules can read $events/alarm once the upgrade to version 1.2 "
+                                    "is finished: `causeway cluster upgrade finish`"));
+            return;
+        }
         const auto& known = view.model.rules;
         const std::uint64_t version = known.empty() ? 1 : known.back().version + 1;
         command.rules.version = version;

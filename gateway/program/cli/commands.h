@@ -22,6 +22,7 @@ void add_token_commands(CLI::App& app, int& exit_code);
 void add_audit_commands(CLI::App& app, int& exit_code);
 // top, log, subscribe and publish.
 void add_live_commands(CLI::App& app, int& exit_code);
+void add_alarm_commands(CLI::App& app, int& exit_code);
 void add_backup_commands(CLI::App& app, int& exit_code);
 // Queues and their topics.
 void add_queue_commands(CLI::App& app, int& exit_code);

@@ -42,6 +42,7 @@ int main(int argc, char** argv) {
     causeway::root::add_client_commands(app, exit_code);
     causeway::root::add_trace_commands(app, exit_code);
     causeway::root::add_cluster_commands(app, exit_code);
+    causeway::root::add_alarm_commands(app, exit_code);
     causeway::root::add_backup_commands(app, exit_code);
     causeway::bench::add_bench_commands(app, exit_code, causeway::root::fetch);
     causeway::root::add_completion_command(app, exit_code);

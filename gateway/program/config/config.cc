@@ -386,6 +386,23 @@ void check_schemes(Section& section, const Config& config) {
     }
 }
 
+std::string read_alarms(const Json& json, alarms::Options& out) {
+    Section section(json, "alarms");
+    section.number("interval_ms", out.interval_ms, 100, 600'000);
+    section.seconds("raise_after_s", out.raise_after_ms, 0, 86'400);
+    section.seconds("clear_after_s", out.clear_after_ms, 0, 86'400);
+    section.number("disk_free_bytes", out.disk_free_bytes, 0, 1ULL << 60);
+    section.number("fsync_ms", out.fsync_ms, 0, 600'000);
+    section.number("certificate_days", out.certificate_days, 0, 3'650);
+    section.number("refusals_per_minute", out.refusals_per_minute, 0, 1'000'000'000);
+    section.number("clocks_apart_ms", out.clocks_apart_ms, 0, 86'400'000);
+    section.number("lag_entries", out.lag_entries, 0, 1'000'000'000);
+    section.seconds("backlog_age_s", out.backlog_age_ms, 0, 31'536'000);
+    section.number("queue_full_percent", out.queue_full_percent, 0, 100);
+    section.number("dead_letters", out.dead_letters, 0, 1'000'000'000);
+    return section.done();
+}
+
 std::string read_sys(const Json& json, Config& out) {
     Section section(json, "sys");
     section.number("interval_s", out.sys_interval_s, 0, 86'400);
@@ -414,6 +431,7 @@ std::string read_config(const Json& json, Config& out) {
     inner("trace", [&](const Json& value) { return read_trace(value, out.trace); });
     inner("wal", [&](const Json& value) { return read_wal(value, out.node.log, out.node.writer); });
     inner("store", [&](const Json& value) { return read_store(value, out.node); });
+    inner("alarms", [&](const Json& value) { return read_alarms(value, out.alarms); });
     inner("limits", [&](const Json& value) { return read_limits(value, out); });
     // A batch of the log is at most half a segment; the largest entry is a collected one, a packet
     // and what rules make of it.

@@ -13,6 +13,7 @@
 #include "cluster/node/node.h"
 #include "core/base/result.h"
 #include "gateway/admin/access/token.h"
+#include "gateway/admin/alarms/options.h"
 #include "gateway/admin/audit/log.h"
 #include "gateway/admin/tracing/options.h"
 #include "gateway/clients/auth/admit.h"
@@ -112,6 +113,7 @@ struct Config {
     std::uint32_t sys_interval_s = 10;  // between messages under $SYS; 0: none
     AuthConfig auth;
     tracing::Options trace;
+    alarms::Options alarms;
     std::string folder;                 // of its file, the full path; empty: there is none
     std::vector<std::string> warnings;  // for the log, once there is one
 };

@@ -32,6 +32,7 @@
 #include "gateway/clients/router/rule_metrics.h"
 #include "gateway/clients/router/rules_router.h"
 #include "gateway/program/config/rules_directory.h"
+#include "gateway/program/serve/alarm_setup.h"
 #include "gateway/program/serve/api_server.h"
 #include "gateway/program/serve/api_tls.h"
 #include "gateway/program/serve/auth_setup.h"
@@ -165,6 +166,7 @@ private:
     std::optional<sessions::ClientsApi> clients_;
     std::unique_ptr<live::Live> live_;
     std::optional<tracing::Tracing> tracing_;
+    std::unique_ptr<alarms::Alarms> alarms_;
     std::unique_ptr<ApiServer> api_;
     io::Timer rules_timer_;
     io::Timer files_timer_;
@@ -239,6 +241,8 @@ Result<> Hub::open() {
     tracing_.emplace(config_.trace,
                      tracing::Parts{admin_, *node_, ring_, routes_, *questions_,
                                     [](const std::string& line) { spdlog::warn("{}", line); }});
+    alarms_ = open_alarms({admin_, *node_, *gateway_, routes_, *questions_}, config_.alarms,
+                          router_, sinks_, [this] { return standings(); });
     if (config_.api_enabled) {
         if (auto opened = open_api(); !opened) {
             return opened;
@@ -428,7 +432,7 @@ void Hub::publish_sys() {
 
 std::string Hub::more_metrics() {
     return router::rule_metrics(router_.statistics()) + standing_metrics(standings()) +
-           tracing_->metrics();
+           tracing_->metrics() + alarms_->metrics();
 }
 
 std::vector<Standing> Hub::standings() const {

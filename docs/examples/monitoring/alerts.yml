@@ -1,0 +1,78 @@
+# The first rule passes the hub's own alarms on. The others are for what a hub cannot say of itself,
+# and for losses that leave nothing behind to raise an alarm.
+groups:
+  - name: causeway
+    rules:
+      - alert: CausewayAlarm
+        expr: max by (cluster, kind, severity) (causeway_alarms) > 0
+        annotations:
+          summary: "{{ $labels.cluster }} has raised the alarm {{ $labels.kind }}."
+          description: "`causeway alarm list` says the cause, the effect and the remedy."
+
+      - alert: CausewayNodeDown
+        expr: up{job="causeway"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer Prometheus."
+          description: "Look at `systemctl status causeway` there, and at the token that Prometheus uses."
+
+      - alert: CausewayNodeNotServing
+        expr: causeway_core_serving == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not reach a leader of every set."
+          description: "Some of its clients are refused. Run `causeway cluster status` on that node."
+
+      - alert: CausewayAlarmsNotReplicated
+        expr: causeway_alarms_replicated == 0
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: "The alarms of {{ $labels.instance }} reach no rule and no subscriber."
+          description: "`causeway alarm list` on that node says why. An upgrade may not be finished."
+
+      - alert: CausewayLeadersChangeOften
+        expr: max by (cluster) (delta(causeway_core_term[15m])) > 10
+        labels: {severity: warning}
+        annotations:
+          summary: "A set of {{ $labels.cluster }} had more than 10 elections in 15 minutes."
+          description: "Each delays publishes. Look for a node with a slow disk, a busy processor or a bad link."
+
+      - alert: CausewayPublishesRefused
+        expr: sum by (cluster) (rate(causeway_publishes_total{outcome="refused"}[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }} keeps refusing publishes."
+          description: "See 'A publish is refused' in docs/troubleshooting.md."
+
+      # The counters of a set move with its leader, so only their sum over all nodes is steady.
+      - alert: CausewayInboxesOverflow
+        expr: >
+          sum by (cluster) (causeway_inbox_copies_total{outcome="evicted"})
+          > max_over_time(sum by (cluster) (causeway_inbox_copies_total{outcome="evicted"})[1h:1m] offset 10m)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }} has dropped messages from full inboxes."
+          description: "A subscriber is away or too slow. See 'Messages are missing' in docs/troubleshooting.md."
+
+      - alert: CausewayDeliveriesGivenUp
+        expr: >
+          sum by (cluster) (causeway_sink_deliveries_total{outcome=~"evicted|dead_lettered"})
+          > max_over_time(sum by (cluster) (causeway_sink_deliveries_total{outcome=~"evicted|dead_lettered"})[1h:1m] offset 10m)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }} has given up deliveries to a sink."
+          description: "They are lost unless the sink has a queue for dead letters. The log says why."
+
+      - alert: CausewayPushesFail
+        expr: sum by (cluster) (rate(causeway_push_deliveries_total{outcome="failed"}[10m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Requests of {{ $labels.cluster }} to the endpoint of a queue keep failing."
+          description: "The log names the queue and the error."

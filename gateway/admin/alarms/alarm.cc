@@ -1,0 +1,105 @@
+#include "gateway/admin/alarms/alarm.h"
+
+#include <array>
+
+#include <absl/strings/str_replace.h>
+
+#include "core/base/one_line.h"
+
+namespace causeway::alarms {
+namespace {
+
+struct Meaning {
+    std::string_view name;
+    std::string_view effect;
+    std::string_view remedy;  // NAME stands for the subject
+};
+
+// In the order of Kind.
+constexpr std::array<Meaning, kKinds> kMeanings{{
+    {"disk", "Without room, the sets that this node leads refuse publishes and sends to queues.",
+     "Enlarge the file system of the data directory, or have backlogs consumed. Never delete "
+     "files in the data directory."},
+    {"fsync_slow", "Acknowledgements wait for the disk, so publishers slow down or time out.",
+     "Find out what else uses the disk, or whether it is throttled or failing (`iostat -x 1`)."},
+    {"certificate", "Once it has ended, clients or other nodes refuse to connect.",
+     "Renew it, with `causeway cert renew` if the CA is the hub's. No restart is needed."},
+    {"file_refused", "What these files say is not in force.",
+     "Mend the file that the node's log names. `causeway serve --check` tries it."},
+    {"refusals", "Devices may be locked out, or somebody is trying credentials.",
+     "`causeway client refused` shows who was refused and why. Mend the cause, or ban the "
+     "source."},
+    {"rule_suspended",
+     "Messages are acknowledged without this rule being run, so its outputs are missing.",
+     "See its failures in `causeway rules status`, make it cheaper, and apply the rules again."},
+    {"node_away", "Its clients must use other nodes, and its replicas fall behind.",
+     "Start the node or mend the network; `causeway cluster status` says where it is looked for. "
+     "If it is gone for good, remove it from the cluster."},
+    {"clocks",
+     "Nodes disagree on when tokens and certificates end. Unless most clocks agree to within "
+     "10 s, expiry and delays may come late.",
+     "Have NTP set the clock of every node (`timedatectl`)."},
+    {"set_leaderless",
+     "Such a set answers no publish and lets none of its clients in. Without the control group, "
+     "rules, products and tokens cannot be changed.",
+     "Bring a majority of the voters back. `causeway cluster status` shows which are missing."},
+    {"set_weak", "Messages have fewer copies, and the loss of another node may stop these sets.",
+     "Bring the missing nodes back, and stop no other until then. `causeway cluster status` "
+     "shows the voters."},
+    {"lag", "This node cannot take over, and if another fails, publishes wait for it.",
+     "After a restart, let it catch up. Otherwise look at its disk, processor and network."},
+    {"queue_old", "Messages are handled late, and expire if the queue has a retention time.",
+     "Start or add consumers. `causeway queue describe NAME` shows the backlog."},
+    {"queue_full", "A full queue refuses sends, and the publishes that rules route to it.",
+     "Start or add consumers, or raise the queue's limits. `causeway queue describe NAME` shows "
+     "them."},
+    {"dead_letters", "These messages were given up, and nobody has handled them.",
+     "`causeway queue browse NAME` shows why. Mend that, and send them back with "
+     "`causeway queue redrive NAME --all`."},
+    {"sink_failing",
+     "Deliveries wait or are given up. A full outbox refuses the publishes that rules route to it.",
+     "Mend the endpoint or the sink's settings. `causeway sink show NAME` shows its backlog."},
+}};
+
+const Meaning& meaning_of(Kind kind) { return kMeanings.at(static_cast<std::size_t>(kind)); }
+
+}  // namespace
+
+std::string Finding::id() const {
+    std::string id(name_of(kind));
+    for (const std::string* part : {&node, &subject}) {
+        if (!part->empty()) {
+            id += '/';
+            id += absl::StrReplaceAll(one_line(*part),
+                                      {{"%", "%25"}, {"/", "%2F"}, {"+", "%2B"}, {"#", "%23"}});
+        }
+    }
+    return id;
+}
+
+std::string_view name_of(Kind kind) { return meaning_of(kind).name; }
+
+std::string_view name_of(Severity severity) {
+    return severity == Severity::kCritical ? "critical" : "warning";
+}
+
+std::optional<Kind> kind_named(std::string_view name) {
+    for (std::size_t i = 0; i < kKinds; ++i) {
+        if (kMeanings[i].name == name) {
+            return static_cast<Kind>(i);
+        }
+    }
+    return std::nullopt;
+}
+
+std::string_view effect_of(Kind kind) { return meaning_of(kind).effect; }
+
+std::string remedy_of(const Finding& finding) {
+    if (finding.subject == kMore) {
+        return "Deal with the listed alarms of this kind. The others then take their places.";
+    }
+    return absl::StrReplaceAll(std::string(meaning_of(finding.kind).remedy),
+                               {{"NAME", finding.subject}});
+}
+
+}  // namespace causeway::alarms

@@ -1,0 +1,87 @@
+// Alarms as values, and what each kind means to a person (docs/alarms.md). Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace causeway::alarms {
+
+// Stored and sent by name.
+enum class Kind : std::uint8_t {
+    kDisk,
+    kFsyncSlow,
+    kCertificate,
+    kFileRefused,
+    kRefusals,
+    kRuleSuspended,
+    kNodeAway,
+    kClocks,
+    kSetLeaderless,
+    kSetWeak,
+    kLag,
+    kQueueOld,
+    kQueueFull,
+    kDeadLetters,
+    kSinkFailing,
+};
+inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kSinkFailing) + 1;
+
+enum class Severity : std::uint8_t { kNone, kWarning, kCritical };
+
+// With these bounds the book fits into one document of the control group.
+inline constexpr std::size_t kOfOneKindMax = 10;
+inline constexpr std::size_t kClearedMax = 50;
+inline constexpr std::size_t kCauseBytesMax = 200;
+inline constexpr std::size_t kSubjectBytesMax = 128;
+// The subject of the alarm that stands for those of its kind beyond kOfOneKindMax.
+inline constexpr std::string_view kMore = "*";
+
+// Something that is wrong at this moment.
+struct Finding {
+    Kind kind{};
+    std::string node;     // that it is about; empty: the cluster
+    std::string subject;  // a queue, sink, rule or part; may be empty
+    // kNone: it is between the two thresholds, so it raises no alarm and lets none clear.
+    Severity severity = Severity::kNone;
+    std::string cause;
+
+    // "KIND/NODE/SUBJECT" without the empty parts. It can stand in a topic.
+    [[nodiscard]] std::string id() const;
+    bool operator==(const Finding&) const = default;
+};
+
+struct Alarm : Finding {
+    std::uint64_t raised_ms = 0;
+    std::uint64_t raised_number = 0;  // of the change that gave it its severity
+    std::uint64_t cleared_ms = 0;
+    std::uint64_t cleared_number = 0;
+
+    bool operator==(const Alarm&) const = default;
+};
+
+struct Book {
+    std::uint64_t number = 0;             // of the last change
+    std::map<std::string, Alarm> raised;  // by id
+    std::vector<Alarm> cleared;           // newest first
+
+    bool operator==(const Book&) const = default;
+};
+
+// What one node sees.
+struct Sight {
+    std::vector<Finding> findings;
+    std::vector<std::uint64_t> sets;  // that it leads and has looked into
+};
+
+[[nodiscard]] std::string_view name_of(Kind kind);
+[[nodiscard]] std::string_view name_of(Severity severity);
+[[nodiscard]] std::optional<Kind> kind_named(std::string_view name);
+[[nodiscard]] std::string_view effect_of(Kind kind);
+[[nodiscard]] std::string remedy_of(const Finding& finding);
+
+}  // namespace causeway::alarms

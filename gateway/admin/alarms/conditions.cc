@@ -1,0 +1,247 @@
+#include "gateway/admin/alarms/conditions.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+
+#include "core/base/one_line.h"
+
+namespace causeway::alarms {
+namespace {
+
+using absl::StrCat;
+using Grade = std::optional<Severity>;  // nullopt: all is well
+
+constexpr std::int64_t kDayS = 86'400;
+constexpr std::uint64_t kAsGoodAsFullPercent = 98;
+constexpr std::uint64_t kStalledTimes = 20;  // of Options::fsync_ms
+
+// A figure must fall below three quarters of its threshold to be well again.
+Grade grade(std::uint64_t figure, std::uint64_t threshold, bool critical = false) {
+    if (threshold == 0 || figure < threshold - threshold / 4) {
+        return std::nullopt;
+    }
+    if (figure < threshold) {
+        return Severity::kNone;
+    }
+    return critical ? Severity::kCritical : Severity::kWarning;
+}
+
+std::string span_text(std::uint64_t ms) {
+    for (const auto& [unit_ms, unit] :
+         {std::pair(86'400'000U, " days"), std::pair(3'600'000U, " hours"),
+          std::pair(60'000U, " minutes"), std::pair(1'000U, " s")}) {
+        if (ms / unit_ms >= 2) {
+            return StrCat((ms + unit_ms / 2) / unit_ms, unit);
+        }
+    }
+    return StrCat(ms, " ms");
+}
+
+// "the control group and sets 1, 2". Precondition: ascending, and not empty.
+std::string groups_text(std::vector<std::uint64_t> groups) {
+    std::string text;
+    if (groups.front() == control::kControlGroup.value()) {
+        groups.erase(groups.begin());
+        text = groups.empty() ? "the control group" : "the control group and ";
+    }
+    return groups.empty()
+               ? text
+               : StrCat(text, groups.size() == 1 ? "set " : "sets ", absl::StrJoin(groups, ", "));
+}
+
+// JSON escapes nothing of it, so its bound is also that in the book.
+std::string plain(std::string_view text, std::size_t bytes_max) {
+    std::string line = first_words(text, bytes_max);
+    std::replace(line.begin(), line.end(), '"', '\'');
+    std::replace(line.begin(), line.end(), '\\', '/');
+    return line;
+}
+
+struct Examination {
+    const Facts& facts;
+    const Options& options;
+    std::vector<Finding> found;
+
+    void add(Grade how, Kind kind, const std::string& node, std::string_view subject,
+             const std::string& cause) {
+        if (how) {
+            found.push_back(
+                {kind, node, plain(subject, kSubjectBytesMax), *how, plain(cause, kCauseBytesMax)});
+        }
+    }
+
+    void disk() {
+        const node::Vitals& vitals = facts.vitals;
+        const std::uint64_t room =
+            vitals.disk_free_bytes - std::min(vitals.disk_free_bytes, vitals.disk_reserve_bytes);
+        const std::string free = StrCat(vitals.disk_free_bytes >> 20U, " MiB are free, and ",
+                                        vitals.disk_reserve_bytes >> 20U, " MiB are the reserve.");
+        if (vitals.disk_low) {
+            add(Severity::kCritical, Kind::kDisk, facts.node, {},
+                StrCat("The disk of ", facts.node, " takes no more messages: ", free));
+        } else if (room < options.disk_free_bytes + options.disk_free_bytes / 4) {
+            add(room < options.disk_free_bytes ? Severity::kWarning : Severity::kNone, Kind::kDisk,
+                facts.node, {}, StrCat("The disk of ", facts.node, " is nearly full: ", free));
+        }
+        const std::uint64_t sync_ms = std::max(facts.mean_sync_ms, vitals.log.oldest_pending_ms);
+        add(grade(sync_ms, options.fsync_ms, sync_ms >= options.fsync_ms * kStalledTimes),
+            Kind::kFsyncSlow, facts.node, {},
+            StrCat("A write to the disk of ", facts.node, " takes ", span_text(sync_ms), "."));
+    }
+
+    void files(const FilesState& state) {
+        const std::string where = StrCat(state.part, " on ", facts.node);
+        if (!state.trouble.empty()) {
+            add(Severity::kWarning, Kind::kFileRefused, facts.node, state.part,
+                StrCat("Something is wrong with the files for ", where, ": ", state.trouble, "."));
+        }
+        const std::int64_t left_s = state.ends_s - facts.wall_s;
+        if (left_s <= 0) {
+            add(Severity::kCritical, Kind::kCertificate, facts.node, state.part,
+                StrCat("The certificate for ", where, " has ended."));
+        } else if (left_s < static_cast<std::int64_t>(options.certificate_days) * kDayS) {
+            add(left_s < kDayS ? Severity::kCritical : Severity::kWarning, Kind::kCertificate,
+                facts.node, state.part,
+                StrCat("The certificate for ", where, " ends within ",
+                       left_s < kDayS ? "a day." : StrCat(left_s / kDayS + 1, " days.")));
+        }
+    }
+
+    void traffic() {
+        add(grade(facts.refusals_per_minute, options.refusals_per_minute), Kind::kRefusals,
+            facts.node, {},
+            StrCat(facts.node, " turns away ", facts.refusals_per_minute,
+                   " connections a minute."));
+        for (const std::string& rule : facts.suspended_rules) {
+            add(Severity::kCritical, Kind::kRuleSuspended, facts.node, rule,
+                StrCat(facts.node, " has suspended the rule ", rule,
+                       ", which kept exceeding its budget."));
+        }
+        for (const SinkState& sink : facts.sinks) {
+            if (sink.trouble.empty()) {
+                add(grade(sink.oldest_age_ms, options.backlog_age_ms), Kind::kSinkFailing, {},
+                    sink.sink,
+                    StrCat("A delivery to ", sink.sink, " has waited for ",
+                           span_text(sink.oldest_age_ms), "."));
+            } else {
+                add(Severity::kWarning, Kind::kSinkFailing, {}, sink.sink,
+                    StrCat("Deliveries to ", sink.sink, " fail: ", sink.trouble));
+            }
+        }
+    }
+
+    void queue(const std::string& name, const state::QueueFigures& figures) {
+        add(grade(figures.dead_letters, options.dead_letters), Kind::kDeadLetters, {}, name,
+            StrCat("The queue ", name, " holds at least ", figures.dead_letters,
+                   figures.dead_letters == 1 ? " dead letter." : " dead letters."));
+        if (figures.dead_letters == 0) {  // those are meant to wait
+            add(grade(figures.age_ms, options.backlog_age_ms), Kind::kQueueOld, {}, name,
+                StrCat("A message has waited in the queue ", name, " for ",
+                       span_text(figures.age_ms), "."));
+        }
+        add(grade(figures.full_percent, options.queue_full_percent,
+                  figures.full_percent >= kAsGoodAsFullPercent),
+            Kind::kQueueFull, {}, name,
+            StrCat("The queue ", name, " is at ", figures.full_percent, " % of its limit."));
+    }
+
+    void members() {
+        std::pair<std::int64_t, std::string> earliest(0, facts.node);
+        std::pair<std::int64_t, std::string> latest = earliest;
+        for (const auto& [id, member] : facts.vitals.members) {
+            if (!member.heard) {
+                add(Severity::kWarning, Kind::kNodeAway, member.name, {},
+                    StrCat(facts.node, " hears nothing from ", member.name, "."));
+            } else if (member.clock_ahead_ms) {
+                const std::pair clock(*member.clock_ahead_ms, member.name);
+                earliest = std::min(earliest, clock);
+                latest = std::max(latest, clock);
+            }
+        }
+        const auto apart_ms =
+            static_cast<std::uint64_t>(latest.first) - static_cast<std::uint64_t>(earliest.first);
+        add(grade(apart_ms, options.clocks_apart_ms), Kind::kClocks, {}, {},
+            StrCat("The clock of ", latest.second, " is ", span_text(apart_ms),
+                   " ahead of that of ", earliest.second, "."));
+    }
+
+    [[nodiscard]] bool hears(NodeId id) const {
+        const auto member = facts.vitals.members.find(id);
+        return member != facts.vitals.members.end() && member->second.heard;
+    }
+
+    // One finding for all sets: a single lost node weakens every one of them.
+    void groups() {
+        std::vector<std::uint64_t> leaderless;
+        std::vector<std::uint64_t> weak;
+        for (const auto& [id, group] : facts.vitals.groups) {
+            const auto heard = std::count_if(group.voters.begin(), group.voters.end(),
+                                             [this](NodeId voter) { return hears(voter); });
+            if (!group.leader) {
+                leaderless.push_back(id.value());
+            }
+            // The voters of a new cluster are not recorded at once.
+            if (!group.voters.empty() && heard < facts.vitals.voters_wanted) {
+                weak.push_back(id.value());
+            }
+        }
+        if (!leaderless.empty()) {
+            add(Severity::kCritical, Kind::kSetLeaderless, {}, {},
+                StrCat(facts.node, " reaches no leader of ", groups_text(leaderless), "."));
+        }
+        if (!weak.empty()) {
+            add(Severity::kWarning, Kind::kSetWeak, {}, {},
+                StrCat("Fewer than ", facts.vitals.voters_wanted, " voters are there for ",
+                       groups_text(weak), "."));
+        }
+    }
+
+    // A leader knows how far the voters' logs are, and each replica what it has applied.
+    void lag() {
+        std::map<NodeId, std::pair<std::uint64_t, GroupId>> worst;
+        for (const node::GroupReport& replica : facts.vitals.replicas) {
+            const auto note = [&](NodeId id, Index has, Index should) {
+                const std::uint64_t behind = should.value() - std::min(has, should).value();
+                worst[id] = std::max(worst[id], std::pair(behind, replica.group));
+            };
+            note(facts.vitals.self, replica.applied, replica.commit);
+            for (const node::MemberReport& member : replica.members) {
+                if (std::count(replica.voters.begin(), replica.voters.end(), member.id) != 0) {
+                    note(member.id, member.match, replica.commit);
+                }
+            }
+        }
+        for (const auto& [id, behind] : worst) {
+            if (hears(id)) {
+                const std::string& name = facts.vitals.members.at(id).name;
+                add(grade(behind.first, options.lag_entries), Kind::kLag, name, {},
+                    StrCat(name, " is ", behind.first, " entries behind in set ",
+                           behind.second.value(), "."));
+            }
+        }
+    }
+};
+
+}  // namespace
+
+std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
+    Examination examine{facts, options, {}};
+    examine.disk();
+    for (const FilesState& state : facts.files) {
+        examine.files(state);
+    }
+    examine.traffic();
+    for (const auto& [name, figures] : facts.queues) {
+        examine.queue(name, figures);
+    }
+    examine.members();
+    examine.groups();
+    examine.lag();
+    return std::move(examine.found);
+}
+
+}  // namespace causeway::alarms

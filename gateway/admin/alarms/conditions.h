@@ -1,0 +1,32 @@
+// What counts as wrong: figures of one node go in, and findings come out. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cluster/node/vitals.h"
+#include "core/state/queue_survey.h"
+#include "gateway/admin/alarms/alarm.h"
+#include "gateway/admin/alarms/options.h"
+#include "gateway/admin/alarms/sources.h"
+
+namespace causeway::alarms {
+
+struct Facts {
+    std::string node;
+    std::int64_t wall_s = 0;
+    node::Vitals vitals;
+    // These two are of the time since the look before.
+    std::uint64_t mean_sync_ms = 0;
+    std::uint64_t refusals_per_minute = 0;
+    std::vector<FilesState> files;
+    std::vector<std::string> suspended_rules;
+    std::vector<SinkState> sinks;
+    std::map<std::string, state::QueueFigures> queues;
+};
+
+[[nodiscard]] std::vector<Finding> findings_of(const Facts& facts, const Options& options);
+
+}  // namespace causeway::alarms

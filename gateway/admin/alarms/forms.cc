@@ -1,0 +1,198 @@
+#include "gateway/admin/alarms/forms.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include <absl/strings/str_cat.h>
+
+#include "core/message/body.h"
+#include "gateway/admin/api/json_body.h"
+
+namespace causeway::alarms {
+namespace {
+
+using api::Json;
+
+std::string dumped(const Json& json) {
+    return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+Json row_of(const Alarm& alarm) {
+    return Json::array({name_of(alarm.kind), alarm.node, alarm.subject,
+                        static_cast<int>(alarm.severity), alarm.cause, alarm.raised_ms,
+                        alarm.raised_number, alarm.cleared_ms, alarm.cleared_number});
+}
+
+std::optional<Alarm> alarm_of(const Json& row) {
+    try {
+        const auto text = [&row](std::size_t i) { return row.at(i).get<std::string>(); };
+        const auto count = [&row](std::size_t i) { return row.at(i).get<std::uint64_t>(); };
+        const std::optional<Kind> kind = kind_named(text(0));
+        if (!kind || count(3) > static_cast<std::uint64_t>(Severity::kCritical)) {
+            return std::nullopt;
+        }
+        Alarm alarm;
+        alarm.kind = *kind;
+        alarm.node = text(1);
+        alarm.subject = text(2);
+        alarm.severity = static_cast<Severity>(count(3));
+        alarm.cause = text(4);
+        alarm.raised_ms = count(5);
+        alarm.raised_number = count(6);
+        alarm.cleared_ms = count(7);
+        alarm.cleared_number = count(8);
+        return alarm;
+    } catch (const Json::exception&) {
+        return std::nullopt;
+    }
+}
+
+std::vector<Alarm> alarms_in(const Json& object, const char* key) {
+    std::vector<Alarm> alarms;
+    for (const Json& row : object.value(key, Json())) {
+        if (std::optional<Alarm> alarm = alarm_of(row)) {
+            alarms.push_back(std::move(*alarm));
+        }
+    }
+    return alarms;
+}
+
+Json shown(const Alarm& alarm, bool cleared) {
+    Json json{{"id", alarm.id()},
+              {"kind", name_of(alarm.kind)},
+              {"node", alarm.node.empty() ? Json() : Json(alarm.node)},
+              {"subject", alarm.subject},
+              {"state", cleared ? "cleared" : "raised"},
+              {"severity", name_of(alarm.severity)},
+              {"cause", alarm.cause},
+              {"effect", effect_of(alarm.kind)},
+              {"remedy", remedy_of(alarm)},
+              {"raised_ms", alarm.raised_ms}};
+    if (cleared) {
+        json["cleared_ms"] = alarm.cleared_ms;
+    }
+    return json;
+}
+
+}  // namespace
+
+std::string text_of(const Book& book) {
+    Json json{{"number", book.number}, {"raised", Json::array()}, {"cleared", Json::array()}};
+    for (const auto& [id, alarm] : book.raised) {
+        json["raised"].push_back(row_of(alarm));
+    }
+    std::size_t bytes = dumped(json).size();
+    for (const Alarm& alarm : book.cleared) {
+        Json row = row_of(alarm);
+        bytes += dumped(row).size() + 1;
+        if (bytes <= control::kDocumentBytesMax) {
+            json["cleared"].push_back(std::move(row));
+        }
+    }
+    return dumped(json);
+}
+
+std::string text_of(const Sight& sight) {
+    Json json{{"sets", sight.sets}, {"findings", Json::array()}};
+    for (const Finding& finding : sight.findings) {
+        json["findings"].push_back(row_of(Alarm{finding}));
+    }
+    return dumped(json);
+}
+
+Book book_of(std::string_view text) {
+    const Json json = api::parse_json(text);
+    Book book;
+    if (!json.is_object()) {
+        return book;
+    }
+    book.number = api::number(json, "number", 0, UINT64_MAX, 0).value_or(0);
+    for (const Alarm& alarm : alarms_in(json, "raised")) {
+        if (alarm.severity != Severity::kNone) {
+            book.raised.emplace(alarm.id(), alarm);
+        }
+    }
+    book.cleared = alarms_in(json, "cleared");
+    return book;
+}
+
+std::optional<Sight> sight_of(std::string_view text) {
+    const Json json = api::parse_json(text);
+    if (!json.is_object() || !json.contains("findings")) {
+        return std::nullopt;
+    }
+    Sight sight;
+    for (const Finding& finding : alarms_in(json, "findings")) {
+        sight.findings.push_back(finding);
+    }
+    for (const Json& set : json.value("sets", Json())) {
+        if (set.is_number_unsigned()) {
+            sight.sets.push_back(set.get<std::uint64_t>());
+        }
+    }
+    return sight;
+}
+
+std::string listing_of(const Book& book, const std::string& note) {
+    std::vector<const Alarm*> raised;
+    raised.reserve(book.raised.size());
+    for (const auto& [id, alarm] : book.raised) {
+        raised.push_back(&alarm);
+    }
+    std::stable_sort(raised.begin(), raised.end(), [](const Alarm* a, const Alarm* b) {
+        return std::tie(b->severity, a->raised_ms) < std::tie(a->severity, b->raised_ms);
+    });
+    Json json{{"alarms", Json::array()}, {"cleared", Json::array()}, {"replicated", note.empty()}};
+    for (const Alarm* alarm : raised) {
+        json["alarms"].push_back(shown(*alarm, false));
+    }
+    for (const Alarm& alarm : book.cleared) {
+        json["cleared"].push_back(shown(alarm, true));
+    }
+    if (!note.empty()) {
+        json["note"] = note;
+    }
+    return dumped(json);
+}
+
+std::string metrics_of(const Book& book, bool replicated) {
+    std::string text = absl::StrCat(
+        "# HELP causeway_alarms_replicated 0: this node lists what it sees itself\n"
+        "# TYPE causeway_alarms_replicated gauge\ncauseway_alarms_replicated ",
+        replicated ? 1 : 0,
+        "\n# HELP causeway_alarms Alarms that are raised in the cluster\n"
+        "# TYPE causeway_alarms gauge\n");
+    std::map<std::pair<Kind, Severity>, std::size_t> counts;
+    for (const auto& [id, alarm] : book.raised) {
+        ++counts[{alarm.kind, alarm.severity}];
+    }
+    for (std::size_t i = 0; i < kKinds; ++i) {
+        for (const Severity severity : {Severity::kWarning, Severity::kCritical}) {
+            const auto kind = static_cast<Kind>(i);
+            absl::StrAppend(&text, "causeway_alarms{kind=\"", std::string(name_of(kind)),
+                            "\",severity=\"", std::string(name_of(severity)), "\"} ",
+                            counts[{kind, severity}], "\n");
+        }
+    }
+    return text;
+}
+
+std::vector<node::Announcement> announcements_of(const Book& book) {
+    std::vector<node::Announcement> all;
+    const auto add = [&all](const Alarm& alarm, bool cleared) {
+        all.push_back({cleared ? alarm.cleared_number : alarm.raised_number, cleared,
+                       "$SYS/alarms/" + alarm.id(), make_body({}, dumped(shown(alarm, cleared)))});
+    };
+    for (const auto& [id, alarm] : book.raised) {
+        add(alarm, false);
+    }
+    for (const Alarm& alarm : book.cleared) {
+        add(alarm, false);
+        add(alarm, true);
+    }
+    std::sort(all.begin(), all.end(),
+              [](const auto& a, const auto& b) { return a.number < b.number; });
+    return all;
+}
+
+}  // namespace causeway::alarms

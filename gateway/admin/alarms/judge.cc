@@ -1,0 +1,124 @@
+#include "gateway/admin/alarms/judge.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace causeway::alarms {
+namespace {
+
+bool is_out_of_sight(const Finding& alarm, const Round& round) {
+    const bool of_leaders = alarm.kind == Kind::kLag || alarm.kind == Kind::kQueueOld ||
+                            alarm.kind == Kind::kQueueFull || alarm.kind == Kind::kDeadLetters ||
+                            alarm.kind == Kind::kSinkFailing;
+    return round.silent.contains(alarm.node) || (of_leaders && !round.all_sets);
+}
+
+// The other causes hold figures that differ with every look, and stay as they were.
+bool cause_is_kept_fresh(Kind kind) {
+    return kind == Kind::kSetLeaderless || kind == Kind::kSetWeak || kind == Kind::kCertificate ||
+           kind == Kind::kFileRefused;
+}
+
+bool has_room(const Book& book, const Finding& finding) {
+    const auto listed = std::count_if(book.raised.begin(), book.raised.end(), [&](const auto& one) {
+        return one.second.kind == finding.kind && one.second.subject != kMore;
+    });
+    return finding.subject == kMore || static_cast<std::size_t>(listed) < kOfOneKindMax;
+}
+
+std::map<std::string, Finding> worst_by_id(const Book& book, const Round& round) {
+    std::map<std::string, Finding> seen;
+    const auto keep = [&seen](const Finding& finding) {
+        Finding& kept = seen.try_emplace(finding.id(), finding).first->second;
+        if (finding.severity > kept.severity) {
+            kept = finding;
+        }
+    };
+    for (const Finding& finding : round.findings) {
+        keep(finding);
+        if (!book.raised.contains(finding.id()) && !has_room(book, finding)) {
+            keep({finding.kind, "", std::string(kMore), finding.severity,
+                  "There are more alarms of this kind than can be listed."});
+        }
+    }
+    return seen;
+}
+
+// By the clock, so that a restored book does not use the numbers again that followed its backup.
+std::uint64_t next_number(Book& book, const Round& round) {
+    book.number = std::max(book.number + 1, round.wall_ms);
+    return book.number;
+}
+
+}  // namespace
+
+bool Judge::has_lasted(const std::string& id, Change change, const Finding& from, MonoMs now) {
+    const auto known = before_.find(id);
+    const bool goes_on =
+        known != before_.end() && known->second.change == change && known->second.from == from;
+    const MonoMs since = goes_on ? known->second.since : now;
+    pending_[id] = {change, from, since};
+    return now - since >=
+           (change == Change::kWorse ? options_.raise_after_ms : options_.clear_after_ms);
+}
+
+void Judge::revise(Book& book, const std::map<std::string, Finding>& seen, const Round& round) {
+    std::size_t cleared = 0;
+    for (auto& [id, alarm] : book.raised) {
+        const auto found = seen.find(id);
+        const Severity severity = found == seen.end()
+                                      ? Severity::kNone
+                                      : std::max(found->second.severity, Severity::kWarning);
+        if (severity == alarm.severity) {
+            if (cause_is_kept_fresh(alarm.kind) && found->second.cause != alarm.cause &&
+                has_lasted(id, Change::kOtherCause, alarm, round.now)) {
+                alarm.cause = found->second.cause;
+            }
+            continue;
+        }
+        const bool worse = severity > alarm.severity;
+        if ((!worse && is_out_of_sight(alarm, round)) ||
+            !has_lasted(id, worse ? Change::kWorse : Change::kBetter, alarm, round.now)) {
+            continue;
+        }
+        if (severity != Severity::kNone) {
+            alarm.severity = severity;
+            alarm.cause = found->second.cause;
+            alarm.raised_number = next_number(book, round);
+        } else if (++cleared <= kClearedAtOnceMax) {
+            alarm.cleared_ms = std::max(round.wall_ms, alarm.raised_ms);
+            alarm.cleared_number = next_number(book, round);
+            book.cleared.insert(book.cleared.begin(), alarm);
+        }
+    }
+    std::erase_if(book.raised, [](const auto& one) { return one.second.cleared_number != 0; });
+    book.cleared.resize(std::min(book.cleared.size(), kClearedMax));
+}
+
+Book Judge::next(Book book, const Round& round) {
+    before_ = std::exchange(pending_, {});
+    const std::map<std::string, Finding> seen = worst_by_id(book, round);
+    revise(book, seen, round);
+    for (const Severity severity : {Severity::kCritical, Severity::kWarning}) {
+        for (const auto& [id, finding] : seen) {
+            if (finding.severity == severity && !book.raised.contains(id) &&
+                has_lasted(id, Change::kWorse, {}, round.now) && has_room(book, finding)) {
+                book.raised[id] = Alarm{finding, round.wall_ms, next_number(book, round)};
+            }
+        }
+    }
+    return book;
+}
+
+Book together(const Book& stored, const Book& own) {
+    Book book = own;
+    for (const auto& [id, alarm] : stored.raised) {
+        book.raised.try_emplace(id, alarm).first->second.raised_ms = alarm.raised_ms;
+    }
+    if (stored.number != 0) {
+        book.cleared = stored.cleared;
+    }
+    return book;
+}
+
+}  // namespace causeway::alarms

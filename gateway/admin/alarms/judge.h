@@ -1,0 +1,58 @@
+// From findings to alarms: a change enters the book only when it has lasted. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/base/time.h"
+#include "gateway/admin/alarms/alarm.h"
+#include "gateway/admin/alarms/options.h"
+
+namespace causeway::alarms {
+
+// What is seen at one moment. An alarm stays as it is while nobody can say that it is over.
+struct Round {
+    std::vector<Finding> findings;  // of several with one id, the first of the worst counts
+    std::set<std::string> silent;   // members that have not said what they see
+    bool all_sets = true;           // the leader of every set has
+    MonoMs now = 0;
+    std::uint64_t wall_ms = 0;
+};
+
+class Judge {
+public:
+    // More wait for the next round, so that none leaves Book::cleared before it is announced.
+    static constexpr std::size_t kClearedAtOnceMax = 16;
+
+    explicit Judge(const Options& options) : options_(options) {}
+
+    // The book as it should be now. A change that the caller does not keep is made again.
+    [[nodiscard]] Book next(Book book, const Round& round);
+    // A round in which another node keeps the book. Should this one take over, what it has seen for
+    // long need not last as long again, but what it could not see is not taken to be over.
+    void stand_by(const Round& round) { static_cast<void>(next({}, round)); }
+
+private:
+    enum class Change : std::uint8_t { kWorse, kBetter, kOtherCause };
+    struct Pending {
+        Change change{};
+        Finding from;
+        MonoMs since = 0;
+    };
+
+    // Whether this change was called for in every round for long enough.
+    bool has_lasted(const std::string& id, Change change, const Finding& from, MonoMs now);
+    void revise(Book& book, const std::map<std::string, Finding>& seen, const Round& round);
+
+    Options options_;
+    std::map<std::string, Pending> pending_;  // by id
+    std::map<std::string, Pending> before_;   // the same of the round before
+};
+
+// What a node shows while nobody keeps the book.
+[[nodiscard]] Book together(const Book& stored, const Book& own);
+
+}  // namespace causeway::alarms

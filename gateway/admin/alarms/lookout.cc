@@ -1,0 +1,91 @@
+#include "gateway/admin/alarms/lookout.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/node/node.h"
+#include "gateway/admin/api/questions.h"
+#include "gateway/clients/net/gateway.h"
+
+namespace causeway::alarms {
+namespace {
+
+// With very many queues, surveys become rarer instead of dearer.
+constexpr std::uint64_t kQueuesPerMs = 10;
+
+}  // namespace
+
+Lookout::Lookout(const Parts& parts, const Options& options, Sources sources, Seen seen)
+    : parts_(parts),
+      options_(options),
+      sources_(std::move(sources)),
+      seen_(std::move(seen)),
+      refusals_at_(parts.loop.now_ms()) {
+    facts_.node = parts.questions.node_name();
+}
+
+void Lookout::look(const std::vector<std::string>& watched) {
+    if (!std::exchange(asked_.gateway, true)) {
+        ask_gateway();
+    }
+    if (parts_.loop.now_ms() >= next_survey_at_ && !std::exchange(asked_.queues, true)) {
+        ask_queues(watched);
+    }
+    if (!std::exchange(asked_.sinks, true)) {
+        sources_.sinks([this](std::vector<SinkState> sinks) {
+            asked_.sinks = false;
+            facts_.sinks = std::move(sinks);
+        });
+    }
+    if (!std::exchange(asked_.core, true)) {
+        parts_.node.vitals(parts_.loop, [this](const node::Vitals& vitals) { take(vitals); });
+    }
+}
+
+void Lookout::ask_gateway() {
+    parts_.gateway.status(parts_.loop, [this](const net::ShardStatus& status) {
+        asked_.gateway = false;
+        const std::uint64_t all = status.sessions.connects_refused + status.refused_full +
+                                  status.refused_address + status.tls_failed + status.proxy_failed +
+                                  status.websocket_refused;
+        const MonoMs now = parts_.loop.now_ms();
+        facts_.refusals_per_minute =
+            (all - refusals_) * 60'000 / std::max(now - refusals_at_, options_.interval_ms);
+        refusals_ = all;
+        refusals_at_ = now;
+    });
+}
+
+void Lookout::ask_queues(const std::vector<std::string>& watched) {
+    state::QueueSurvey wanted;
+    wanted.from = {options_.backlog_age_ms, options_.queue_full_percent, 1};
+    wanted.sink_dead_letters = sources_.sink_dead_letters();
+    for (const std::string& queue : watched) {
+        wanted.found.try_emplace(queue);
+    }
+    parts_.node.survey_queues(
+        parts_.loop, wanted,
+        [this](const state::QueueSurvey& survey, const std::vector<GroupId>& sets) {
+            asked_.queues = false;
+            next_survey_at_ = parts_.loop.now_ms() + survey.looked_at / kQueuesPerMs;
+            facts_.queues = survey.found;
+            surveyed_.clear();
+            for (const GroupId set : sets) {
+                surveyed_.push_back(set.value());
+            }
+        });
+}
+
+void Lookout::take(const node::Vitals& vitals) {
+    asked_.core = false;
+    const wal::WriterStatus& before = facts_.vitals.log;
+    const std::uint64_t syncs = vitals.log.syncs - before.syncs;
+    facts_.mean_sync_ms = syncs == 0 ? 0 : (vitals.log.sync_us - before.sync_us) / syncs / 1000;
+    facts_.vitals = vitals;
+    facts_.wall_s = static_cast<std::int64_t>(parts_.node.clock().wall_ms() / 1000);
+    facts_.files = sources_.files();
+    facts_.suspended_rules = sources_.suspended_rules();
+    seen_(vitals, Sight{findings_of(facts_, options_), surveyed_});
+}
+
+}  // namespace causeway::alarms

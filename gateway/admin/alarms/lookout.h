@@ -1,0 +1,47 @@
+// Gathers the facts of this node from its threads. A thread that stands still holds up only its own
+// facts, and is not asked again until it has answered. Admin loop.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "gateway/admin/alarms/alarms.h"
+#include "gateway/admin/alarms/conditions.h"
+
+namespace causeway::alarms {
+
+class Lookout {
+public:
+    using Seen = std::function<void(const node::Vitals&, Sight)>;
+
+    Lookout(const Parts& parts, const Options& options, Sources sources, Seen seen);
+
+    // Effect: `seen` is called when the core loop has answered, with the newest of all else.
+    // `watched` are the queues that have alarms.
+    void look(const std::vector<std::string>& watched);
+
+private:
+    void ask_gateway();
+    void ask_queues(const std::vector<std::string>& watched);
+    void take(const node::Vitals& vitals);
+
+    Parts parts_;
+    Options options_;
+    Sources sources_;
+    Seen seen_;
+    Facts facts_;
+    std::vector<std::uint64_t> surveyed_;  // sets
+    MonoMs next_survey_at_ = 0;
+    std::uint64_t refusals_ = 0;
+    MonoMs refusals_at_;
+    struct {
+        bool core = false;
+        bool gateway = false;
+        bool sinks = false;
+        bool queues = false;
+    } asked_;
+};
+
+}  // namespace causeway::alarms

@@ -1,0 +1,89 @@
+// `causeway alarm`: what needs a person.
+#include <iostream>
+#include <memory>
+#include <sstream>
+
+#include <CLI/CLI.hpp>
+
+#include "gateway/program/cli/api_json.h"
+#include "gateway/program/cli/commands.h"
+#include "gateway/program/cli/queue_text.h"
+#include "gateway/program/cli/table.h"
+
+namespace causeway::root {
+namespace {
+
+struct AlarmArguments {
+    std::string api = kDefaultApi;
+    bool cleared = false;
+    bool json = false;
+};
+
+// A table would cut the sentences short, so they are broken into lines.
+void print_alarm_sentence(const std::string& label, const std::string& sentence) {
+    const std::size_t columns = terminal_columns();
+    std::string line = label;
+    std::istringstream words(sentence);
+    for (std::string word; words >> word; line.append(" ").append(word)) {
+        if (columns != 0 && line.size() > label.size() &&
+            display_width(line) + display_width(word) >= columns) {
+            std::cout << line << "\n";
+            line.assign(label.size(), ' ');
+        }
+    }
+    std::cout << line << "\n";
+}
+
+void print_raised_alarms(const nlohmann::json& raised) {
+    using queue_cli::cell;
+    const char* between = "";
+    for (const nlohmann::json& alarm : raised) {
+        std::cout << between << cell(alarm, "severity") << "  " << cell(alarm, "id") << "  since "
+                  << cell(alarm, "raised_ms") << "\n";
+        print_alarm_sentence("  cause  ", cell(alarm, "cause"));
+        print_alarm_sentence("  effect ", cell(alarm, "effect"));
+        print_alarm_sentence("  remedy ", cell(alarm, "remedy"));
+        between = "\n";
+    }
+}
+
+int list_alarms(const AlarmArguments& arguments) {
+    const nlohmann::json answer = ask_api("GET", arguments.api + "/v1/alarms");
+    if (answer.is_null()) {
+        return 2;
+    }
+    const nlohmann::json& listed = answer.at(arguments.cleared ? "cleared" : "alarms");
+    if (arguments.json) {
+        queue_cli::print_json(answer);
+    } else if (listed.empty()) {
+        std::cout << (arguments.cleared ? "No alarm has cleared.\n" : "No alarm is raised.\n");
+    } else if (arguments.cleared) {
+        queue_cli::print_table(listed, {"id", "raised_ms", "cleared_ms", "cause"});
+    } else {
+        print_raised_alarms(listed);
+    }
+    if (!arguments.json && answer.contains("note")) {
+        std::cerr << queue_cli::cell(answer, "note") << "\n";
+    }
+    return arguments.cleared || listed.empty() ? 0 : 1;
+}
+
+}  // namespace
+
+void add_alarm_commands(CLI::App& app, int& exit_code) {
+    auto arguments = std::make_shared<AlarmArguments>();
+    CLI::App* alarm = app.add_subcommand("alarm", "What needs a person, and what to do about it");
+    alarm->require_subcommand(1);
+    alarm->footer(
+        "Examples:\n"
+        "  causeway alarm list\n"
+        "  causeway alarm list --cleared\n"
+        "Exit code: 0 done, 1 raised alarms were listed, 2 the hub cannot be asked.");
+    CLI::App* listing =
+        alarm->add_subcommand("list", "The alarms of the cluster, with cause, effect and remedy");
+    add_api(listing, arguments->api, arguments->json);
+    listing->add_flag("--cleared", arguments->cleared, "The last that are over, newest first");
+    listing->callback([arguments, &exit_code] { exit_code = list_alarms(*arguments); });
+}
+
+}  // namespace causeway::root

@@ -1,0 +1,61 @@
+#include "gateway/program/serve/alarm_setup.h"
+
+#include <string>
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+namespace causeway::root {
+namespace {
+
+std::vector<alarms::SinkState> sink_states(const std::vector<rules::SinkHealth>& sinks) {
+    std::vector<alarms::SinkState> states;
+    for (const rules::SinkHealth& sink : sinks) {
+        std::string trouble;
+        if (!sink.configured && sink.oldest_age_ms != 0) {
+            trouble = "the rules have no such sink, or it cannot be made";
+        } else if (sink.failing) {
+            trouble = sink.last_error.empty() ? "the log says why" : sink.last_error;
+        }
+        states.push_back({sink.sink, std::move(trouble), sink.oldest_age_ms});
+    }
+    return states;
+}
+
+}  // namespace
+
+std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,
+                                            const alarms::Options& options,
+                                            const router::RulesRouter& router, Sinks& sinks,
+                                            std::function<std::vector<Standing>()> standings) {
+    alarms::Sources sources;
+    sources.files = [standings = std::move(standings)] {
+        std::vector<alarms::FilesState> states;
+        for (const Standing& one : standings()) {
+            // The fault has paths, which are not for everybody who may see alarms.
+            states.push_back({one.part, one.fault.empty() ? "" : one.effect, one.ends_s});
+        }
+        return states;
+    };
+    sources.suspended_rules = [&router] { return router.suspended(); };
+    sources.sink_dead_letters = [&router] {
+        std::vector<std::string> queues;
+        if (const auto set = router.active()) {
+            for (const rules::SinkConfig& sink : set->sinks()) {
+                queues.push_back(sink.dead_letter);
+            }
+        }
+        return queues;
+    };
+    sources.sinks = [&sinks](alarms::Sources::TakeSinks take) {
+        sinks.health([take = std::move(take)](const std::vector<rules::SinkHealth>& health) {
+            take(sink_states(health));
+        });
+    };
+    return std::make_unique<alarms::Alarms>(
+        parts, options, std::move(sources), [](bool raised, const std::string& line) {
+            spdlog::log(raised ? spdlog::level::warn : spdlog::level::info, "{}", line);
+        });
+}
+
+}  // namespace causeway::root

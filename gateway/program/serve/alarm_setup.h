@@ -1,0 +1,20 @@
+// Connects the alarms to the parts that only the root knows, and to the log. Admin loop's thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "gateway/admin/alarms/alarms.h"
+#include "gateway/clients/router/rules_router.h"
+#include "gateway/program/serve/sinks.h"
+#include "gateway/program/serve/standing.h"
+
+namespace causeway::root {
+
+std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,
+                                            const alarms::Options& options,
+                                            const router::RulesRouter& router, Sinks& sinks,
+                                            std::function<std::vector<Standing>()> standings);
+
+}  // namespace causeway::root

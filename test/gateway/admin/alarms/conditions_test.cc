@@ -1,0 +1,152 @@
+// Every condition, on both sides of its thresholds.
+#include "gateway/admin/alarms/conditions.h"
+
+#include <gtest/gtest.h>
+
+#include "core/message/topic.h"
+
+namespace causeway::alarms {
+namespace {
+
+// Node n1 of a healthy cluster of three with two sets.
+class Conditions : public testing::Test {
+protected:
+    Conditions() {
+        facts.node = "n1";
+        facts.wall_s = 1'000'000;
+        vitals.self = NodeId(1);
+        vitals.voters_wanted = 3;
+        vitals.disk_free_bytes = 100ULL << 30;
+        vitals.disk_reserve_bytes = 1ULL << 30;
+        for (std::uint32_t i = 1; i <= 3; ++i) {
+            vitals.members[NodeId(i)] = {"n" + std::to_string(i), true, 0};
+            vitals.groups[GroupId(i - 1)] = {NodeId(1), {NodeId(1), NodeId(2), NodeId(3)}};
+        }
+    }
+
+    // Each id, with "?" between the thresholds and "!" if it is critical.
+    std::string found() const {
+        std::string text;
+        for (const Finding& one : findings_of(facts, options)) {
+            text.append(text.empty() ? "" : " ").append(one.id());
+            text += one.severity == Severity::kNone       ? "?"
+                    : one.severity == Severity::kCritical ? "!"
+                                                          : "";
+        }
+        return text;
+    }
+    std::string with(std::uint64_t& figure, std::uint64_t value) const {
+        figure = value;
+        return found();
+    }
+    std::string cause(std::size_t i = 0) const { return findings_of(facts, options).at(i).cause; }
+
+    Options options;
+    Facts facts;
+    node::Vitals& vitals = facts.vitals;
+};
+
+TEST_F(Conditions, Disk) {
+    EXPECT_EQ(with(vitals.disk_free_bytes, 3584ULL << 20), "");
+    EXPECT_EQ(with(vitals.disk_free_bytes, 3072ULL << 20), "disk/n1?");
+    EXPECT_EQ(with(vitals.disk_free_bytes, 3071ULL << 20), "disk/n1");
+    EXPECT_EQ(with(options.disk_free_bytes, 0), "");
+    vitals.disk_low = true;
+    EXPECT_EQ(found(), "disk/n1!");
+}
+
+TEST_F(Conditions, SlowAndStalledFsync) {
+    EXPECT_EQ(with(facts.mean_sync_ms, 187), "");
+    EXPECT_EQ(with(facts.mean_sync_ms, 249), "fsync_slow/n1?");
+    EXPECT_EQ(with(facts.mean_sync_ms, 250), "fsync_slow/n1");
+    facts.mean_sync_ms = 0;
+    EXPECT_EQ(with(vitals.log.oldest_pending_ms, 5'000), "fsync_slow/n1!");
+    EXPECT_EQ(cause(), "A write to the disk of n1 takes 5 s.");
+    EXPECT_EQ(with(options.fsync_ms, 0), "");
+}
+
+TEST_F(Conditions, CertificatesAndFiles) {
+    facts.files = {{"api", ""}};
+    EXPECT_EQ(found(), "");
+    const auto ending_in = [this](std::int64_t hours) {
+        facts.files[0].ends_s = facts.wall_s + hours * 3600;
+        return found();
+    };
+    EXPECT_EQ(ending_in(336), "");
+    EXPECT_EQ(ending_in(335), "certificate/n1/api");
+    EXPECT_EQ(cause(), "The certificate for api on n1 ends within 14 days.");
+    EXPECT_EQ(ending_in(23), "certificate/n1/api!");
+    EXPECT_EQ(with(options.certificate_days, 0), "");
+    EXPECT_EQ(ending_in(-1), "certificate/n1/api!");
+    facts.files = {{"rules", "they are refused"}};
+    EXPECT_EQ(found(), "file_refused/n1/rules");
+}
+
+TEST_F(Conditions, RefusalsAndSuspendedRules) {
+    EXPECT_EQ(with(facts.refusals_per_minute, 600), "refusals/n1");
+    EXPECT_EQ(with(facts.refusals_per_minute, 450), "refusals/n1?");
+    EXPECT_EQ(with(facts.refusals_per_minute, 449), "");
+    facts.suspended_rules = {"greedy"};
+    EXPECT_EQ(found(), "rule_suspended/n1/greedy!");
+}
+
+TEST_F(Conditions, SinksThatFailOrAreBehind) {
+    facts.sinks = {{"good", "", 1'000}, {"bad", "status 503", 0}, {"slow", "", 7'200'000}};
+    EXPECT_EQ(found(), "sink_failing/bad sink_failing/slow");
+    EXPECT_EQ(cause(0), "Deliveries to bad fail: status 503");
+    EXPECT_EQ(cause(1), "A delivery to slow has waited for 2 hours.");
+}
+
+TEST_F(Conditions, WhatOthersWroteIsMadeHarmless) {
+    facts.sinks = {{"a/#+", "\x1b[2J\xff\"\n" + std::string(70'000, '\\'), 0}};
+    EXPECT_TRUE(valid_topic_name(found()));
+    EXPECT_LE(cause().size(), kCauseBytesMax);
+    EXPECT_EQ(cause().find_first_of("\x1b\xff\"\n\\"), std::string::npos);
+}
+
+TEST_F(Conditions, Queues) {
+    state::QueueFigures& queue = facts.queues["q"];
+    EXPECT_EQ(with(queue.full_percent, 98), "queue_full/q!");
+    EXPECT_EQ(with(queue.full_percent, 80), "queue_full/q");
+    EXPECT_EQ(with(queue.full_percent, 60), "queue_full/q?");
+    EXPECT_EQ(with(queue.full_percent, 59), "");
+    EXPECT_EQ(with(queue.age_ms, 3'599'999), "queue_old/q?");
+    EXPECT_EQ(with(queue.age_ms, 3'600'000), "queue_old/q");
+    EXPECT_EQ(with(queue.dead_letters, 1), "dead_letters/q");
+    EXPECT_EQ(with(options.dead_letters, 10), "");
+}
+
+TEST_F(Conditions, ClocksCountFromTheEarliestToTheLatest) {
+    vitals.members[NodeId(2)].clock_ahead_ms = -3'000;
+    EXPECT_EQ(found(), "");
+    vitals.members[NodeId(3)].clock_ahead_ms = 3'000;
+    EXPECT_EQ(found(), "clocks");
+    EXPECT_EQ(cause(), "The clock of n3 is 6 s ahead of that of n2.");
+}
+
+TEST_F(Conditions, NodesAndSets) {
+    vitals.groups[GroupId(2)].voters.pop_back();
+    EXPECT_EQ(found(), "set_weak");
+    EXPECT_EQ(cause(), "Fewer than 3 voters are there for set 2.");
+    vitals.members[NodeId(3)].heard = false;
+    vitals.groups[GroupId(0)].leader = {};
+    EXPECT_EQ(found(), "node_away/n3 set_leaderless! set_weak");
+    EXPECT_EQ(cause(1), "n1 reaches no leader of the control group.");
+    EXPECT_EQ(cause(2), "Fewer than 3 voters are there for the control group and sets 1, 2.");
+}
+
+TEST_F(Conditions, LagIsOfVotersThatAreHeard) {
+    node::GroupReport& set = vitals.replicas.emplace_back();
+    set.group = GroupId(2);
+    set.commit = set.applied = Index(10'000);
+    set.voters = {NodeId(1), NodeId(2)};
+    set.members = {{NodeId(1), Index(10'001)}, {NodeId(2), Index(5'000)}, {NodeId(3), Index(0)}};
+    EXPECT_EQ(found(), "lag/n2");
+    EXPECT_EQ(cause(), "n2 is 5000 entries behind in set 2.");
+    vitals.members[NodeId(2)].heard = false;
+    set.applied = Index(6'000);
+    EXPECT_EQ(found(), "node_away/n2 set_weak lag/n1?");
+}
+
+}  // namespace
+}  // namespace causeway::alarms

@@ -1,0 +1,141 @@
+// Hysteresis, the bounds of the book, and its text.
+#include "gateway/admin/alarms/judge.h"
+
+#include <gtest/gtest.h>
+
+#include "gateway/admin/alarms/forms.h"
+
+namespace causeway::alarms {
+namespace {
+
+Finding disk(Severity severity = Severity::kWarning, std::string cause = "full") {
+    return {Kind::kDisk, "n2", "", severity, std::move(cause)};
+}
+
+class Judging : public testing::Test {
+protected:
+    // Effect: a round now, and then each second. Returns how many alarms are raised.
+    std::size_t see(std::vector<Finding> findings, int seconds) {
+        round.findings = std::move(findings);
+        for (int i = 0; i <= seconds; ++i) {
+            round.wall_ms = round.now += 1'000;
+            book = judge.next(book, round);
+        }
+        return book.raised.size();
+    }
+
+    Judge judge{Options{}};
+    Round round;
+    Book book;
+};
+
+TEST_F(Judging, AChangeMustLastWithoutABreak) {
+    EXPECT_EQ(see({disk()}, 29), 0U);
+    EXPECT_EQ(see({disk(Severity::kNone)}, 100), 0U);
+    EXPECT_EQ(see({disk()}, 29), 0U);
+    EXPECT_EQ(see({disk()}, 0), 1U);
+    const Book raised = book;
+    see({}, 59);
+    see({disk(Severity::kNone, "other figures")}, 100);
+    see({}, 59);
+    EXPECT_EQ(book, raised) << "nothing was to be written";
+    EXPECT_EQ(see({}, 0), 0U);
+    EXPECT_EQ(book.cleared.at(0).cleared_ms, round.wall_ms);
+    const auto told = announcements_of(book);
+    ASSERT_EQ(told.size(), 2U);
+    EXPECT_EQ(told[0].body, announcements_of(raised).at(0).body);
+    EXPECT_TRUE(told[1].cleared && told[1].number > told[0].number);
+    EXPECT_EQ(told[1].topic, "$SYS/alarms/disk/n2");
+}
+
+TEST_F(Judging, AnotherSeverityIsAnnounced) {
+    see({disk()}, 30);
+    const Alarm first = book.raised.at("disk/n2");
+    see({disk(), disk(Severity::kCritical)}, 29);
+    EXPECT_EQ(book.raised.at("disk/n2"), first);
+    see({disk(Severity::kCritical)}, 0);
+    EXPECT_EQ(book.raised.at("disk/n2").severity, Severity::kCritical);
+    EXPECT_GT(announcements_of(book).at(0).number, first.raised_number);
+    see({disk()}, 60);
+    EXPECT_EQ(book.raised.at("disk/n2").severity, Severity::kWarning);
+    EXPECT_EQ(book.raised.at("disk/n2").raised_ms, first.raised_ms);
+}
+
+TEST_F(Judging, AListOfSetsIsKeptTrueWithoutAnAnnouncement) {
+    see({{Kind::kSetWeak, "", "", Severity::kWarning, "set 1"}}, 30);
+    const std::uint64_t number = book.number;
+    see({{Kind::kSetWeak, "", "", Severity::kWarning, "set 2"}}, 60);
+    EXPECT_EQ(book.raised.at("set_weak").cause, "set 2");
+    EXPECT_EQ(book.number, number);
+}
+
+TEST_F(Judging, WhatNobodyCanSeeStays) {
+    see({disk(), {Kind::kQueueOld, "", "q", Severity::kWarning, "old"}}, 30);
+    round.silent = {"n2"};
+    round.all_sets = false;
+    EXPECT_EQ(see({}, 200), 2U);
+    round.all_sets = true;
+    EXPECT_EQ(see({}, 200), 1U);
+    round.silent.clear();  // it is back, or no member any more
+    EXPECT_EQ(see({}, 60), 0U);
+}
+
+TEST_F(Judging, ANewLeaderRaisesAtOnceAndClearsNothingEarly) {
+    see({disk()}, 30);
+    round.findings = {{Kind::kNodeAway, "n3", "", Severity::kWarning, "away"}};
+    judge.stand_by(round);
+    round.now += 600'000;
+    judge.stand_by(round);
+    EXPECT_EQ(judge.next(book, round).raised.size(), 2U);
+    EXPECT_EQ(judge.next(book, round).raised.size(), 2U) << "again, since it was not written";
+}
+
+TEST_F(Judging, TheLargestBookFitsItsDocument) {
+    round.now = 4'000'000'000'000;
+    const auto flood = [this](char letter) {
+        round.findings.clear();
+        for (std::size_t i = 0; i < 12 * kKinds; ++i) {
+            // A name of a node and a long subject come together only for rules.
+            const auto kind = static_cast<Kind>(i % kKinds);
+            round.findings.push_back({kind, std::string(kind == Kind::kRuleSuspended ? 64 : 0, 'n'),
+                                      std::string(kSubjectBytesMax - 3, letter) + std::to_string(i),
+                                      Severity::kWarning, std::string(kCauseBytesMax, 'c')});
+        }
+        for (int i = 0; i < 14; ++i) {
+            round.wall_ms = round.now += 60'000;
+            book = judge.next(book, round);
+        }
+    };
+    flood('a');
+    flood('b');
+    EXPECT_EQ(book.raised.size(), kKinds * (kOfOneKindMax + 1));
+    EXPECT_TRUE(book.raised.contains("queue_old/*"));
+    EXPECT_EQ(book.cleared.size(), kClearedMax);
+    EXPECT_LE(text_of(book).size(), control::kDocumentBytesMax);
+    EXPECT_EQ(book_of(text_of(book)).raised, book.raised);
+}
+
+TEST(Forms, TheBookHasTheTextOfLevel4) {
+    const std::string text = R"({"cleared":[["lag","n1","",1,"behind",1,2,3,4]],"number":6,)"
+                             R"("raised":[["queue_full","","q",2,"full",5,6,0,0]]})";
+    const Book book = book_of(text);
+    EXPECT_EQ(book.raised.at("queue_full/q").severity, Severity::kCritical);
+    EXPECT_EQ(book.cleared.at(0),
+              (Alarm{{Kind::kLag, "n1", "", Severity::kWarning, "behind"}, 1, 2, 3, 4}));
+    EXPECT_EQ(text_of(book), text);
+}
+
+TEST(Forms, WhatCannotBeReadIsLeftOut) {
+    for (const char* text : {"", "[]", "{}", R"({"number":"x","raised":7,"cleared":[[],{},[1]]})",
+                             R"({"raised":[["later","","",1,"",0,0,0,0]]})",
+                             R"({"raised":[["lag","","",0,"",0,0,0,0]]})"}) {
+        EXPECT_EQ(book_of(text), Book{}) << text;
+        EXPECT_FALSE(sight_of(text)) << text;
+    }
+    const Sight sight{{disk(Severity::kNone)}, {1, 3}};
+    EXPECT_EQ(sight_of(text_of(sight)).value().findings, sight.findings);
+    EXPECT_EQ(sight_of(text_of(sight)).value().sets, sight.sets);
+}
+
+}  // namespace
+}  // namespace causeway::alarms
