@@ -104,7 +104,7 @@ class TraceAudit:
         while "next" in page:
             try:
                 status, page = node.get(f"{path}{ids_of(numbers)}&after={page['next']}") if node.health() else (0, {})
-            except (http.client.HTTPException, ValueError):  # it was killed in the middle of its answer
+            except (http.client.HTTPException, OSError, ValueError):  # it was killed in the middle of its answer
                 return
             if status != 200:
                 assert status not in (400, 404), page

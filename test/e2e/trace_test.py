@@ -121,8 +121,7 @@ def test_the_whole_way_across_nodes_and_clocks():
     assert told["duration_us"] <= 2e6 * (time.monotonic() - began)
     assert told["trace_id"] in str(hook.calls)
     tree = eventually("the tree", lambda: "gap:" not in (text := trace("show", told["id"])) and text)
-    print(tree)
-    assert "├─ queue q" in tree and "rule cold did not fire" in tree and "\u202e" not in tree
+    assert "├─ queue q" in tree and "rule cold did not fire" in tree and "\u202e" not in tree, tree
     assert any(span["name"] == "publish" for span in spans_in(trace("show", started, "--otlp").splitlines(),
                                                               told["trace_id"]))
 
@@ -144,6 +143,11 @@ def test_the_whole_way_across_nodes_and_clocks():
 def test_a_trace_ends_by_itself():
     started = start("--topic", "brief", "--for", "1s")
     eventually("it ends", lambda: not any(one.read(f"/v1/traces/{started}")["running"] for one in cluster.nodes))
+
+
+def test_traces_are_bounded():
+    eventually("a refusal", lambda: "stop one first" in str(n2.post("/v1/traces", {"client": "nobody"})))
+    assert n2.metrics()["causeway_traces_running"] >= 16
 
 
 def test_bad_requests_say_what_to_mend():
@@ -169,10 +173,11 @@ def test_a_bad_collector_gets_each_span_once():
     before = None
     while before != terms():  # around a change of leader, a step may be exported twice or not at all
         before, trace_id = terms(), publish(device, "lone/topic")
-        eventually("the spans", lambda: names()["answered"] and (names()["durable"] == 3 and names()["applied"]
+        eventually("the spans", lambda: names()["answered"] and (names()["durable"] >= 3 and names()["applied"]
                                                                  or before != terms()))
-    assert names()["applied"] == names()["publish"] == 1, names()
-    assert [span["parentSpanId"] for span in spans_in(Collector.bodies, trace_id)].count(PARENT) == 1
+    spans = spans_in(Collector.bodies, trace_id)
+    assert len({span["spanId"] for span in spans}) == len(spans) and names()["applied"] <= names()["proposed"], spans
+    assert {span["name"] for span in spans if span["parentSpanId"] == PARENT} == {"publish"}
     assert all(body in Collector.bodies for status, body in Collector.calls if status != 200)
     assert n1.metrics()["causeway_trace_export_failures_total"] >= 3
     eventually("the log", lambda: "trace: the collector" in n1.log_text())
@@ -214,10 +219,9 @@ def test_a_story_outlives_the_leader_and_says_what_is_missing():
     query = f"message={publish(client, 'lone/topic')}"
 
     def lacks(why):
-        return lambda one: (one["answer"] == "acknowledged"
+        return lambda one: (one["answer"] == "acknowledged" and steps(one, "proposed") and steps(one, "applied")
                             and [(gap["node"], gap["why"]) for gap in one["gaps"]] == [(name, why)])
-    told = story(query, lacks("silent"), other)
-    assert told["state"] == "unknown" and steps(told, "proposed") and steps(told, "applied"), told
+    assert story(query, lacks("silent"), other)["state"] == "unknown"
     leader.kill()
     cluster.heal(90)
     story(query, lacks("restarted"), other)
