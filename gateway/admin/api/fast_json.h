@@ -1,5 +1,4 @@
-// JSON where speed counts: read by simdjson into views, and written as text. Inside this module;
-// any thread.
+// JSON where speed counts: read by simdjson into views, and written as text. Any thread.
 #pragma once
 
 #include <cstddef>

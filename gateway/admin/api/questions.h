@@ -29,7 +29,7 @@ struct NodeSays {
 
 class Questions {
 public:
-    // Takes JSON of at most 8 MiB, once, now or later.
+    // Takes an answer of at most 8 MiB, once, now or later.
     using Reply = absl::AnyInvocable<void(std::string)>;
     using Answerer = std::function<void(std::string_view details, Reply reply)>;
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/node/vitals.h"
 #include "core/message/level.h"
 #include "core/message/topic.h"
 #include "gateway/admin/api/json_body.h"
@@ -13,7 +14,7 @@ namespace {
 
 constexpr std::size_t kNamedBytesMax = 4096;
 constexpr MonoMs kProposeAgainMs = 5000;
-constexpr MonoMs kLevelPauseMsMax = 5000;
+constexpr MonoMs kLevelPauseMsMax = 1000;
 
 tl::expected<Trace, io::HttpResponse> trace_asked_for(const io::HttpRequest& request,
                                                       std::uint64_t wall_ms) {
@@ -77,8 +78,8 @@ void TracesApi::learn_level(io::Task then) {
         then();
         return;
     }
-    node_.view(loop_, [this, then = std::move(then)](const node::ClusterView& view) mutable {
-        in_force_ = in_force_ || view.model.level >= kLevelOfInsight;
+    node_.vitals(loop_, [this, then = std::move(then)](const node::Vitals& vitals) mutable {
+        in_force_ = in_force_ || vitals.level >= kLevelOfInsight;
         refresh();
         then();
     });
