@@ -61,6 +61,10 @@ private:
         return {};
     }
 
+    void novel(std::uint32_t offset, std::string what) {
+        program_.novelties.push_back({offset, std::move(what)});
+    }
+
     void items();
     Compiled element(std::uint32_t offset, std::span<const sql::Segment> path);
     std::vector<std::string> item_name(const sql::Item& item);

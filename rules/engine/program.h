@@ -71,6 +71,12 @@ struct OutputNode {
 
 inline constexpr std::uint32_t kNoNode = 0xFFFF'FFFF;
 
+// Something in a query that version 1.1 refuses.
+struct Novelty {
+    std::uint32_t offset = 0;  // in the query
+    std::string what;
+};
+
 struct Program {
     // Moved, never copied: constants are views of `texts`.
     Program() = default;
@@ -94,6 +100,8 @@ struct Program {
     bool where_constant = false;
     // The node of each expression of the query (kNoNode: a pattern): for explain.
     std::vector<std::uint32_t> node_of;
+    std::uint8_t sql_version = 1;
+    std::vector<Novelty> novelties;
 };
 
 static_assert(!std::is_copy_constructible_v<Program> &&
