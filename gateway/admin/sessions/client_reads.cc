@@ -24,6 +24,7 @@ bool is_asked_for(const ConnectedQuery& where, const Json& connection) {
     return connection.is_object() &&
            (where.node.empty() || connection.value("node", "") == where.node) &&
            (where.product.empty() ||
+            connection.value("client_id", "").starts_with(where.product + "/") ||
             connection.value("identity", Json::object()).value("product", "") == where.product);
 }
 
