@@ -146,6 +146,22 @@ def test_what_an_editor_needs():
     assert node.send("PUT", "/v1/rules", {"files": draft, "base": 7})[0] == 409
 
 
+def test_a_draft_is_tried_on_live_messages():
+    (folder / "draft.json").write_text(json.dumps(RATIO | {"sql": "SELECT qos FROM 'live/#' WHERE payload.n > 7"}))
+    device = Client("live").connect(cluster.node(1))
+    with subprocess.Popen([PROGRAM, "rules", "try", folder / "draft.json", "--count", "1", "--json", "--api",
+                           cluster.node(2).api], stdout=subprocess.PIPE) as trying:
+        try:
+            until("a live message", lambda: device.publish("live/a", '{"n": 9}') or trying.poll() is not None)
+        finally:
+            trying.kill()
+        assert json.load(trying.stdout)["rules"][0]["outputs"][0]["name"] == "ratios"
+    device.publish("live/a", '{"n": 3}', retain=True)
+    device.disconnect()
+    shows(f"rules try {folder}/draft.json --retained --count 1", "WHERE is not true", "payload.n > 7")
+    assert "ratios" not in str(whole("/v1/queues")), "no action was run"
+
+
 def test_who_deleted_that_rule():
     write_rules(SINK, RATIO, POST)
     found = whole("/v1/audit/search?rule=failures", lambda answer: len(answer["records"]) == 3)["records"]

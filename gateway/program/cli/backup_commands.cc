@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <iostream>
 #include <memory>
+#include <sstream>
 #include <thread>
 
 #include <CLI/CLI.hpp>
@@ -21,6 +22,7 @@
 #include "gateway/program/cli/api_url.h"
 #include "gateway/program/cli/commands.h"
 #include "gateway/program/cli/password.h"
+#include "gateway/program/cli/table.h"
 #include "gateway/program/config/config_paths.h"
 #include "gateway/program/config/rules_directory.h"
 #include "gateway/program/serve/program.h"
@@ -228,7 +230,13 @@ int list_backups(const BackupArguments& arguments) {
             [&one](const auto&) { return backup::check_level(one.head, program_level()); });
         one.fault = usable ? "" : usable.error().message;
         sound = sound && usable;
-        print_backup(std::cout, one, arguments.json);
+        std::stringstream text;
+        print_backup(text, one, arguments.json);
+        for (std::string line; std::getline(text, line);) {
+            const std::string indent = line.starts_with("  ") ? "  " : "";
+            std::cout << table_text({{line.substr(indent.size())}},
+                                    arguments.json ? 0 : terminal_columns(), indent);
+        }
     }
     return sound ? 0 : 1;
 }

@@ -312,6 +312,26 @@ void print_counters(const Json& rule) {
     }
 }
 
+void print_all_counters(const Json& counted) {
+    if (terminal_columns() == 0 || counted.empty()) {
+        std::for_each(counted.begin(), counted.end(), print_counters);
+        return;
+    }
+    Json rows = Json::array();
+    for (const Json& rule : counted) {
+        rows.emplace_back(rule)["rule"] = rule["id"];
+        for (const auto& [list, mark] :
+             {std::pair("actions", "  -> "), std::pair("error_actions", "  on error -> ")}) {
+            for (const Json& action : rule[list]) {
+                rows.emplace_back(action)["rule"] = mark + action.value("kind", "");
+            }
+        }
+    }
+    std::cout << "\n";
+    queue_cli::print_table(
+        rows, {"rule", "matched", "passed", "no_result", "sent", "failed", "cut", "suspended"});
+}
+
 // What one of "nodes" evaluates.
 std::string evaluated_text(const Json& node) {
     const Json set = node.value("set", Json());
@@ -363,9 +383,7 @@ int status(const RulesClusterArguments& arguments) {
         std::cout << "this node: " << set["rules"].size() << " rules, " << set["sinks"]
                   << " sinks, set " << set["hash"].get<std::string>() << "\n";
     }
-    for (const Json& rule : counted) {
-        print_counters(rule);
-    }
+    print_all_counters(counted);
     print_rule_failures(last);
     for (const Json& node : metrics->value("missing_nodes", Json::array())) {
         std::cerr << node.get<std::string>() << " does not answer: what it counted is missing\n";
