@@ -11,7 +11,7 @@ add_library(gateway_program STATIC
   cli/cluster_commands.cc cli/completion.cc cli/device_commands.cc cli/device_import.cc cli/http_client.cc
   cli/event_stream.cc cli/live_commands.cc cli/screen.cc cli/top_text.cc
   cli/password.cc cli/product_commands.cc cli/queue_commands.cc cli/rotate.cc cli/rules_cluster_commands.cc
-  cli/queue_call.cc cli/queue_definitions.cc cli/queue_jobs.cc cli/queue_messages.cc cli/queue_text.cc
+  cli/queue_call.cc cli/queue_definitions.cc cli/queue_jobs.cc cli/queue_messages.cc cli/display.cc
   cli/rules_commands.cc cli/rules_offline.cc cli/serve_command.cc cli/standard_output.cc cli/terminal.cc
   cli/token_commands.cc cli/completion_names.cc cli/rules_try_command.cc cli/shell_line.cc cli/sink_commands.cc cli/table.cc
   cli/trace_commands.cc cli/trace_tree.cc cli/upgrade_commands.cc cli/upgrade_plan.cc)

@@ -7,7 +7,7 @@
 
 #include "gateway/program/cli/api_json.h"
 #include "gateway/program/cli/commands.h"
-#include "gateway/program/cli/queue_text.h"
+#include "gateway/program/cli/display.h"
 #include "gateway/program/cli/table.h"
 
 namespace causeway::root {
@@ -35,7 +35,7 @@ void print_alarm_sentence(const std::string& label, const std::string& sentence)
 }
 
 void print_raised_alarms(const nlohmann::json& raised) {
-    using queue_cli::cell;
+    using display::cell;
     const char* between = "";
     for (const nlohmann::json& alarm : raised) {
         std::cout << between << cell(alarm, "severity") << "  " << cell(alarm, "id") << "  since "
@@ -54,16 +54,16 @@ int list_alarms(const AlarmArguments& arguments) {
     }
     const nlohmann::json& listed = answer.at(arguments.cleared ? "cleared" : "alarms");
     if (arguments.json) {
-        queue_cli::print_json(answer);
+        display::print_json(answer);
     } else if (listed.empty()) {
         std::cout << (arguments.cleared ? "No alarm has cleared.\n" : "No alarm is raised.\n");
     } else if (arguments.cleared) {
-        queue_cli::print_table(listed, {"id", "raised_ms", "cleared_ms", "cause"});
+        display::print_table(listed, {"id", "raised_ms", "cleared_ms", "cause"});
     } else {
         print_raised_alarms(listed);
     }
     if (!arguments.json && answer.contains("note")) {
-        std::cerr << queue_cli::cell(answer, "note") << "\n";
+        std::cerr << display::cell(answer, "note") << "\n";
     }
     return arguments.cleared || listed.empty() ? 0 : 1;
 }

@@ -14,7 +14,7 @@
 #include "gateway/program/cli/api_json.h"
 #include "gateway/program/cli/api_url.h"
 #include "gateway/program/cli/commands.h"
-#include "gateway/program/cli/queue_text.h"
+#include "gateway/program/cli/display.h"
 #include "gateway/program/cli/table.h"
 
 namespace causeway::root {
@@ -68,14 +68,14 @@ void print_audit_records(const Json& records) {
     for (const Json& record : records) {
         const std::string named = record.value("who_name", "");
         const std::string from = record.value("from", "");
-        std::string who = queue_cli::cell(record, "who");
+        std::string who = display::cell(record, "who");
         who.append(named.empty() ? "" : " (" + named + ")")
             .append(from.empty() ? "" : " from " + from);
         rows.push_back(
-            {queue_cli::cell(record, "at_ms"), queue_cli::cell(record, "node"), one_line(who),
+            {display::cell(record, "at_ms"), display::cell(record, "node"), one_line(who),
              one_line(record.value("action", "").append("  ").append(audit_result(record)))});
     }
-    queue_cli::print_rows(rows);
+    display::print_rows(rows);
 }
 
 int search_audit(const AuditArguments& arguments) {
@@ -101,7 +101,7 @@ int search_audit(const AuditArguments& arguments) {
     if (records.empty()) {
         std::cerr << "no record matches\n";
     } else if (arguments.json) {
-        std::for_each(records.begin(), records.end(), queue_cli::print_json);
+        std::for_each(records.begin(), records.end(), display::print_json);
     } else {
         print_audit_records(records);
     }
@@ -118,7 +118,7 @@ int search_audit(const AuditArguments& arguments) {
 std::string to_audit_time(std::string& text) {
     std::tm fields{};
     std::time_t at = 0;
-    if (const auto ago = queue_cli::seconds_of(text)) {
+    if (const auto ago = display::seconds_of(text)) {
         at = std::time(nullptr) - *ago;
     } else if (::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%SZ", &fields) ==
                text.c_str() + text.size()) {

@@ -14,9 +14,9 @@
 namespace causeway::root::client_cli {
 namespace {
 
-using queue_cli::cell;
-using queue_cli::counted;
-using queue_cli::Json;
+using display::cell;
+using display::counted;
+using display::Json;
 using Names = std::vector<std::string>;
 
 // Of a name that still fits into a request when every byte is escaped.
@@ -119,7 +119,7 @@ void print_list(Json& rows, const Names& columns, const char* if_empty) {
     if (rows.empty()) {
         std::cout << if_empty << "\n";
     } else {
-        queue_cli::print_table(rows, columns);
+        display::print_table(rows, columns);
     }
 }
 
@@ -136,7 +136,7 @@ void print_client(Json& client) {
     if (client["session_expiry_s"] == kNeverExpires) {
         client["session_expiry_s"] = "never";
     }
-    queue_cli::Rows rows;
+    display::Rows rows;
     for (const Names& some :
          {Names{"client_id", "connected", "since_ms", "node", "listener", "address", "protocol"},
           Names{"tls", "websocket", "scheme", "product", "device", "username"},
@@ -144,10 +144,10 @@ void print_client(Json& client) {
           Names{"bytes_out", "denied_publishes", "dropped_qos0", "set", "session_expiry_s"},
           Names{"expires_ms", "inbox_messages", "inbox_bytes", "in_flight", "receive_maximum"},
           Names{"dropped", "subscription_count"}}) {
-        const queue_cli::Rows more = queue_cli::rows_of(client, some);
+        const display::Rows more = display::rows_of(client, some);
         rows.insert(rows.end(), more.begin(), more.end());
     }
-    queue_cli::print_rows(rows);
+    display::print_rows(rows);
     if (!client["subscriptions"].empty()) {
         std::cout << "\nSubscriptions:\n";
         print_list(client["subscriptions"], {"filter", "qos", "no_local", "identifier"}, "");
@@ -198,7 +198,7 @@ int print_payload(const Call& call) {
         payload = auth::from_base64(payload).value_or("");
     }
     const bool terminal = ::isatty(STDOUT_FILENO) == 1;
-    std::cout << (terminal ? queue_cli::harmless_lines(payload, "") + "\n" : payload);
+    std::cout << (terminal ? display::harmless_lines(payload, "") + "\n" : payload);
     return 0;
 }
 
@@ -266,7 +266,7 @@ int kick(const Call& call) {
 int ban(const Call& call) {
     Json body{{"reason", call.reason}};
     if (!call.duration.empty()) {
-        body["for_s"] = queue_cli::seconds_of(call.duration).value_or(0);
+        body["for_s"] = display::seconds_of(call.duration).value_or(0);
         if (body["for_s"] == 0) {
             std::cerr << "--for: must be a duration such as 90s, 1h30m or 7d\n";
             return 2;

@@ -11,8 +11,8 @@
 #include "gateway/clients/auth/crypto.h"
 #include "gateway/program/cli/api_json.h"
 #include "gateway/program/cli/commands.h"
+#include "gateway/program/cli/display.h"
 #include "gateway/program/cli/event_stream.h"
-#include "gateway/program/cli/queue_text.h"
 #include "gateway/program/cli/screen.h"
 #include "gateway/program/cli/top_text.h"
 
@@ -47,7 +47,7 @@ int print_top(const LiveArguments& arguments) {
         return 2;
     }
     if (arguments.json) {
-        queue_cli::print_json(overview);
+        display::print_json(overview);
     } else {
         for (const std::string& line :
              top_lines(overview, 80, std::numeric_limits<std::size_t>::max(), Terminal(1))) {
@@ -94,22 +94,22 @@ void print_log_page(const Json& page, bool json, Json& missing) {
         std::cerr << page.at("lost") << " lines were overwritten before they were read\n";
     }
     if (page.at("missing_nodes") != missing && !page.at("missing_nodes").empty()) {
-        std::cerr << "The lines of " << queue_cli::cell(page, "missing_nodes")
+        std::cerr << "The lines of " << display::cell(page, "missing_nodes")
                   << " are missing: no answer, or a version before 1.2\n";
     }
     missing = page.at("missing_nodes");
     for (const Json& line : page.at("lines")) {
         if (json) {
-            queue_cli::print_json(line);
+            display::print_json(line);
             continue;
         }
-        std::string level = queue_cli::cell(line, "level");
+        std::string level = display::cell(line, "level");
         level.resize(sizeof "warning", ' ');
         if (!level.starts_with("info") && !level.starts_with("debug")) {
             level = Terminal(1).paint(level,
                                       level.starts_with("error") ? Colour::kRed : Colour::kYellow);
         }
-        std::cout << queue_cli::cell(line, "time_ms") << " " << queue_cli::cell(line, "node") << " "
+        std::cout << display::cell(line, "time_ms") << " " << display::cell(line, "node") << " "
                   << level << one_line(line.value("text", "")) << "\n";
     }
 }
@@ -142,7 +142,7 @@ int run_log(const LiveArguments& arguments) {
 
 void print_live_message(const Json& message, bool json) {
     if (json) {
-        queue_cli::print_json(message);
+        display::print_json(message);
         return;
     }
     std::cout << one_line(message.value("topic", "")) << "  "
@@ -170,9 +170,8 @@ int run_subscribe(const LiveArguments& arguments) {
         } else if (name == "dropped") {
             const Json& count = data.at("messages");
             std::cerr << "Missed "
-                      << (count.is_null()
-                              ? "what comes now"
-                              : queue_cli::counted(count.get<std::uint64_t>(), "message"))
+                      << (count.is_null() ? "what comes now"
+                                          : display::counted(count.get<std::uint64_t>(), "message"))
                       << ": " << one_line(data.value("reason", "")) << "\n";
         } else if (name == "lost") {
             std::cerr << "The node does not answer, so messages are missed. Trying again.\n";

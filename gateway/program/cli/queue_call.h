@@ -6,9 +6,21 @@
 #include <string>
 
 #include "gateway/program/cli/api_json.h"
-#include "gateway/program/cli/queue_text.h"
+#include "gateway/program/cli/display.h"
 
 namespace causeway::root::queue_cli {
+
+using display::cell;
+using display::counted;
+using display::duration_text;
+using display::harmless_lines;
+using display::Json;
+using display::print_json;
+using display::print_rows;
+using display::print_table;
+using display::Rows;
+using display::rows_of;
+using display::seconds_of;
 
 struct Call {
     std::string api = kDefaultApi;

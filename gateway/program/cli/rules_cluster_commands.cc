@@ -19,8 +19,8 @@
 #include "gateway/program/cli/api_json.h"
 #include "gateway/program/cli/api_url.h"
 #include "gateway/program/cli/commands.h"
+#include "gateway/program/cli/display.h"
 #include "gateway/program/cli/http_client.h"
-#include "gateway/program/cli/queue_text.h"
 #include "gateway/program/cli/table.h"
 #include "gateway/program/config/rules_directory.h"
 
@@ -251,17 +251,17 @@ int pull_rules(const RulesClusterArguments& arguments) {
 }
 
 void print_rule_failure(const Json& failure) {
-    using queue_cli::cell;
+    using display::cell;
     std::cout << cell(failure, "at_ms") << " rule " << cell(failure, "rule") << " on "
               << cell(failure, "node") << "\n";
-    queue_cli::Rows rows = queue_cli::rows_of(failure, {"error", "event", "topic", "client_id"});
+    display::Rows rows = display::rows_of(failure, {"error", "event", "topic", "client_id"});
     const Json& sql = failure["sql"];
     rows.push_back({"place", cell(failure, "file") + ":" + cell(failure, "line") + ":" +
                                  cell(failure, "column") +
                                  (sql.is_null() ? ", the " + cell(failure, "action") + " action"
                                                 : ", line " + cell(sql, "line") + " and column " +
                                                       cell(sql, "column") + " of the SQL")});
-    queue_cli::print_rows(rows, "  ");
+    display::print_rows(rows, "  ");
     if (sql.is_null()) {
         return;
     }
@@ -286,9 +286,8 @@ Json last_rule_failures(const RulesClusterArguments& arguments) {
 
 void print_rule_failures(const Json& last) {
     for (const Json& one : last["suspended"]) {
-        std::cout << "rule " << queue_cli::cell(one, "rule") << " is suspended on "
-                  << queue_cli::cell(one, "node")
-                  << ": make it cheaper, and apply the rules again\n";
+        std::cout << "rule " << display::cell(one, "rule") << " is suspended on "
+                  << display::cell(one, "node") << ": make it cheaper, and apply the rules again\n";
     }
     std::cout << (last["failures"].empty() ? "" : "\nThe last failures, newest first:\n");
     for (const Json& failure : last["failures"]) {
@@ -328,7 +327,7 @@ void print_all_counters(const Json& counted) {
         }
     }
     std::cout << "\n";
-    queue_cli::print_table(
+    display::print_table(
         rows, {"rule", "matched", "passed", "no_result", "sent", "failed", "cut", "suspended"});
 }
 

@@ -12,8 +12,8 @@
 #include "gateway/clients/auth/crypto.h"
 #include "gateway/program/cli/api_json.h"
 #include "gateway/program/cli/commands.h"
+#include "gateway/program/cli/display.h"
 #include "gateway/program/cli/event_stream.h"
-#include "gateway/program/cli/queue_text.h"
 #include "gateway/program/cli/rules_offline.h"
 #include "gateway/program/cli/table.h"
 #include "rules/engine/capture.h"
@@ -68,7 +68,7 @@ void explain_live_message(const rules::RuleSet& set, const Json& live, bool json
     const std::string text =
         verdicts.empty() ? "no rule has a source that matches\n" : rules::to_text(verdicts);
     std::cout << one_line(message.topic) << "  " << first_words(payload, kShownBytes) << "\n  "
-              << queue_cli::harmless_lines(text.substr(0, text.size() - 1), "  ") << "\n";
+              << display::harmless_lines(text.substr(0, text.size() - 1), "  ") << "\n";
 }
 
 int try_rules_live(const RulesTryArguments& arguments) {
@@ -99,7 +99,7 @@ int try_rules_live(const RulesTryArguments& arguments) {
         } else if (event == "dropped" || event == "lost") {
             std::cerr << "Some messages are missed.\n";
         } else if (event == "message" && data.at("truncated") == true) {
-            std::cerr << "A message on " << queue_cli::cell(data, "topic")
+            std::cerr << "A message on " << display::cell(data, "topic")
                       << " is too large to be tried.\n";
         } else if (event == "message") {
             explain_live_message(*set, data, arguments.json);

@@ -12,12 +12,12 @@ namespace causeway::root {
 namespace {
 
 using Json = nlohmann::json;
-using queue_cli::cell;
+using display::cell;
 
 void print_sink_list(const Json& answer) {
-    queue_cli::Rows rows{
+    display::Rows rows{
         {"SINK", "STATE", "BACKLOG", "OLDEST", "DELIVERED", "FAILED", "DEAD", "TARGET"}};
-    queue_cli::Rows reasons;
+    display::Rows reasons;
     for (const Json& sink : answer.at("sinks")) {
         rows.push_back({cell(sink, "id"), cell(sink, "state"), cell(sink, "backlog"),
                         sink.at("backlog") == 0 ? "-" : cell(sink, "oldest_age_s"),
@@ -29,9 +29,9 @@ void print_sink_list(const Json& answer) {
             reasons.push_back({cell(sink, "id") + ":", cell(sink.at("last_error"), "error")});
         }
     }
-    queue_cli::print_rows(rows);
+    display::print_rows(rows);
     std::cout << (reasons.empty() ? "" : "\n");
-    queue_cli::print_rows(reasons);
+    display::print_rows(reasons);
 }
 
 void print_one_sink(const Json& answer) {
@@ -39,16 +39,16 @@ void print_one_sink(const Json& answer) {
     if (sink.at("state") != "failing") {
         sink.erase("failing_for_s");
     }
-    queue_cli::Rows rows =
-        queue_cli::rows_of(sink, {"kind", "target", "state", "problem", "failing_for_s", "breaker",
-                                  "backlog", "backlog_bytes", "oldest_age_s", "in_flight",
-                                  "delivered", "failed", "dead_lettered", "dead_letter"});
+    display::Rows rows =
+        display::rows_of(sink, {"kind", "target", "state", "problem", "failing_for_s", "breaker",
+                                "backlog", "backlog_bytes", "oldest_age_s", "in_flight",
+                                "delivered", "failed", "dead_lettered", "dead_letter"});
     if (const Json& last = sink.at("last_error"); last.is_object()) {
         rows.push_back({"last error", cell(last, "at_ms") + " on " + cell(last, "node") + ": " +
                                           cell(last, "error")});
     }
     std::cout << "Sink " << cell(sink, "id") << "\n";
-    queue_cli::print_rows(rows, "  ");
+    display::print_rows(rows, "  ");
 }
 
 void print_sink_retry(const Json& answer) {
@@ -62,7 +62,7 @@ int ask_about_sinks(const queue_cli::Call& call, void (*print)(const Json&)) {
     if (answer.is_null()) {
         return 2;
     }
-    (call.json ? queue_cli::print_json : print)(answer);
+    (call.json ? display::print_json : print)(answer);
     for (const Json& node : answer.at("missing_nodes")) {
         std::cerr << node.get<std::string>() << " does not answer, or has an older version\n";
     }

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "core/base/one_line.h"
-#include "gateway/program/cli/queue_text.h"
+#include "gateway/program/cli/display.h"
 #include "gateway/program/cli/table.h"
 
 namespace causeway::root {
@@ -22,12 +22,12 @@ public:
     explicit TopPage(std::size_t columns) : columns_(columns) {}
 
     void health(const Json& overview, std::size_t reasons_max, const Terminal& terminal) {
-        const std::string status = queue_cli::cell(overview.at("health"), "status");
+        const std::string status = display::cell(overview.at("health"), "status");
         const Colour bad = status == "down" ? Colour::kRed : Colour::kYellow;
         lines_.push_back("Health     " +
                          terminal.paint(status, status == "ok" ? Colour::kGreen : bad) + ", says " +
-                         queue_cli::cell(overview, "node") + " at " +
-                         queue_cli::cell(overview, "time_ms"));
+                         display::cell(overview, "node") + " at " +
+                         display::cell(overview, "time_ms"));
         const Json& reasons = overview.at("health").at("reasons");
         for (std::size_t i = 0; i < std::min(reasons.size(), reasons_max); ++i) {
             sentence(reasons[i].get<std::string>());
@@ -36,7 +36,7 @@ public:
             sentence(std::to_string(reasons.size() - reasons_max) + " more, which --once shows");
         }
         if (!overview.at("missing_nodes").empty()) {
-            sentence("the figures lack " + queue_cli::cell(overview, "missing_nodes"));
+            sentence("the figures lack " + display::cell(overview, "missing_nodes"));
         }
     }
 
@@ -56,25 +56,25 @@ public:
     }
 
     void nodes(const Json& overview) {
-        queue_cli::Rows rows{
+        display::Rows rows{
             {"NODE", "STATE", "CLIENTS", "IN/S", "OUT/S", "FSYNC MS", "LEADS", "UP", "VERSION"}};
         for (const Json& node : overview.at("nodes")) {
             const char* state = node.value("draining", false) ? "draining" : "up";
             state = node.value("disk_low", false) ? "disk low" : state;
-            names_[node.at("id")] = queue_cli::cell(node, "name");
-            rows.push_back({queue_cli::cell(node, "name"),
+            names_[node.at("id")] = display::cell(node, "name");
+            rows.push_back({display::cell(node, "name"),
                             node.value("alive", false) ? state : "away",
                             figure(node, "/connections"), figure(node, "/rates/received"),
                             figure(node, "/rates/delivered"), figure(node, "/fsync/mean_ms"),
-                            figure(node, "/leads"), queue_cli::cell(node, "uptime_s"),
-                            queue_cli::cell(node, "version")});
+                            figure(node, "/leads"), display::cell(node, "uptime_s"),
+                            display::cell(node, "version")});
         }
         table(rows);
     }
 
     // After nodes().
     void sets(const Json& overview) {
-        queue_cli::Rows rows{{"SET", "LEADER", "REPLICAS", "LAG", "TERM", "COMMITTED"}};
+        display::Rows rows{{"SET", "LEADER", "REPLICAS", "LAG", "TERM", "COMMITTED"}};
         for (const Json& set : overview.at("sets")) {
             std::uint64_t lag = 0;
             int alive = 0;
@@ -129,7 +129,7 @@ private:
     }
 
     // A screen has few lines, so a row is not wrapped.
-    void table(queue_cli::Rows rows) {
+    void table(display::Rows rows) {
         while (rows.front().size() > 2 && table_text(rows, 0).find('\n') >= columns_) {
             for (auto& row : rows) {
                 row.pop_back();

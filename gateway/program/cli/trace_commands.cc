@@ -12,7 +12,7 @@
 
 #include "gateway/program/cli/api_json.h"
 #include "gateway/program/cli/commands.h"
-#include "gateway/program/cli/queue_text.h"
+#include "gateway/program/cli/display.h"
 #include "gateway/program/cli/standard_output.h"
 #include "gateway/program/cli/trace_tree.h"
 
@@ -89,7 +89,7 @@ private:
         const std::set<std::string> said = std::exchange(gaps_, {});
         for (const Json& gap : answer.at("gaps")) {
             if (!said.contains(*gaps_.insert(gap.value("node", "") + gap.value("why", "")).first)) {
-                std::cerr << "Messages may be missing: " << queue_cli::cell(gap, "text") << ".\n";
+                std::cerr << "Messages may be missing: " << display::cell(gap, "text") << ".\n";
             }
         }
         return answer;
@@ -122,9 +122,9 @@ private:
                 if (!spans) {
                     return false;
                 }
-                queue_cli::print_json(Json::parse(*spans));
+                display::print_json(Json::parse(*spans));
             } else if (arguments_.json) {
-                queue_cli::print_json(*story);
+                display::print_json(*story);
             } else {
                 std::cout << trace_tree(*story, Terminal(STDOUT_FILENO)) << "\n";
             }
@@ -154,7 +154,7 @@ private:
 int show_trace(const TraceArguments& arguments) { return TraceShow(arguments).run(); }
 
 int start_trace(const TraceArguments& arguments) {
-    const auto seconds = queue_cli::seconds_of(arguments.duration);
+    const auto seconds = display::seconds_of(arguments.duration);
     if (!seconds ||
         (arguments.client.empty() && arguments.topic.empty() && arguments.one_in == 0)) {
         std::cerr << (seconds ? "Say which messages to trace, with --client, --topic or --one-in.\n"
@@ -173,7 +173,7 @@ int start_trace(const TraceArguments& arguments) {
     showing.id = trace.value("id", "");
     showing.client = showing.topic = "";
     (arguments.follow ? std::cerr : std::cout)
-        << "Trace " << showing.id << " runs for " << queue_cli::duration_text(*seconds)
+        << "Trace " << showing.id << " runs for " << display::duration_text(*seconds)
         << ". `causeway trace show " << showing.id << "` prints its messages.\n";
     return arguments.follow ? show_trace(showing) : 0;
 }
@@ -195,8 +195,8 @@ int list_traces(const TraceArguments& arguments) {
     if (answer.at("traces").empty()) {
         std::cout << "There is no trace. `causeway trace start` begins one.\n";
     } else {
-        queue_cli::print_table(answer.at("traces"),
-                               {"id", "running", "client", "topic", "one_in", "ends_ms", "by"});
+        display::print_table(answer.at("traces"),
+                             {"id", "running", "client", "topic", "one_in", "ends_ms", "by"});
     }
     if (answer.at("sample_one_in") != 0) {
         std::cout << "This node also traces 1 in " << answer.at("sample_one_in")

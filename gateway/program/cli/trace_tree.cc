@@ -5,12 +5,12 @@
 
 #include "gateway/admin/api/time_text.h"
 #include "gateway/admin/tracing/story_text.h"
-#include "gateway/program/cli/queue_text.h"
+#include "gateway/program/cli/display.h"
 
 namespace causeway::root {
 namespace {
 
-using queue_cli::cell;
+using display::cell;
 
 std::string trace_times(const std::string& after, const std::string& delay) {
     const auto column = [](const std::string& text) {
@@ -75,7 +75,7 @@ std::string trace_tree(const nlohmann::json& story, const Terminal& terminal) {
     if (story.contains("topic")) {
         out << (story.value("client", "").empty() ? "" : " from " + cell(story, "client")) << " to "
             << cell(story, "topic") << ", QoS " << cell(story, "qos") << ", "
-            << queue_cli::counted(story.at("payload_bytes"), "byte");
+            << display::counted(story.at("payload_bytes"), "byte");
     }
     const Colour unfinished = story.at("state") == "failed" ? Colour::kRed : Colour::kYellow;
     out << "\n"
@@ -87,7 +87,7 @@ std::string trace_tree(const nlohmann::json& story, const Terminal& terminal) {
         out << terminal.paint("gap: " + cell(gap, "text"), Colour::kYellow) << "\n";
     }
     for (const nlohmann::json& note : story.at("notes")) {
-        out << "note: " << queue_cli::harmless_lines(note.get<std::string>(), "") << "\n";
+        out << "note: " << display::harmless_lines(note.get<std::string>(), "") << "\n";
     }
     return out.str();
 }

@@ -1,4 +1,4 @@
-// How `causeway queue` and `causeway topic` read and show things. Whatever others have written is
+// How the subcommands read and show things. Whatever others have written is
 // shown so that it cannot steer a terminal.
 #pragma once
 
@@ -10,7 +10,7 @@
 
 #include <nlohmann/json.hpp>
 
-namespace causeway::root::queue_cli {
+namespace causeway::root::display {
 
 using Json = nlohmann::json;
 using Rows = std::vector<std::vector<std::string>>;
@@ -35,4 +35,4 @@ void print_table(const Json& objects, const std::vector<std::string>& names);
 // On one line.
 void print_json(const Json& value);
 
-}  // namespace causeway::root::queue_cli
+}  // namespace causeway::root::display

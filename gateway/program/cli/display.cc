@@ -1,4 +1,4 @@
-#include "gateway/program/cli/queue_text.h"
+#include "gateway/program/cli/display.h"
 
 #include <unistd.h>
 
@@ -13,7 +13,7 @@
 #include "gateway/admin/api/time_text.h"
 #include "gateway/program/cli/table.h"
 
-namespace causeway::root::queue_cli {
+namespace causeway::root::display {
 namespace {
 
 constexpr std::string_view kUnitLetters = "dhms";
@@ -140,4 +140,4 @@ void print_json(const Json& value) {
     std::cout << value.dump(-1, ' ', ::isatty(STDOUT_FILENO) == 1) << "\n";
 }
 
-}  // namespace causeway::root::queue_cli
+}  // namespace causeway::root::display
