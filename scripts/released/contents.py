@@ -1,7 +1,7 @@
 """All that a hub is given to store. A part's `fill` returns what its checks are later given as expected."""
 from typing import Callable
 
-from released import access, exchanges, load, queue_service, queues, registry, retained, rules, sessions
+from released import access, exchanges, insight, load, queue_service, queues, registry, retained, rules, sessions
 from released.deployment import Deployment
 from released.mqtt import DAY_S
 from released.report import Json, Report
@@ -11,11 +11,11 @@ Check = Callable[[Deployment, Json, Report], None]
 # Rules and devices are first because others use them; the audit log is last because others write to it.
 FILLS = {"rules": rules.fill, "registry": registry.fill, "sessions": sessions.fill, "shared": sessions.fill_shared,
          "exchanges": exchanges.fill, "retained": retained.fill, "queues": queues.fill,
-         "queue_service": queue_service.fill, "access": access.fill}
+         "queue_service": queue_service.fill, "insight": insight.fill, "access": access.fill}
 CHECKS: dict[str, Check] = {
     "rules": rules.check, "registry": registry.check, "sessions": sessions.check, "shared": sessions.check_shared,
     "exchanges": exchanges.check, "retained": retained.check, "queues": queues.check, "access": access.check,
-    "load": load.check, "queue_service": queue_service.check}
+    "load": load.check, "queue_service": queue_service.check, "insight": insight.check}
 LATER_CHECKS: dict[str, Check] = {"retained": retained.check_later, "queues": queues.check_later}
 
 
