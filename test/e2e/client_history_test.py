@@ -4,8 +4,8 @@ Usage: client_history_test.py PROGRAM [TEST...]
 """
 import base64
 import contextlib
+import hashlib
 import json
-import os
 import socket
 import ssl
 import struct
@@ -14,14 +14,16 @@ import sys
 import time
 from urllib.parse import quote
 
-from auth_clients import Wire, connect_packet, signed
+from auth_clients import Wire, connect_packet, prop_text, signed
 from hub import Certificates, wait_until
 from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
 from raw_client import packet, text
 
 PROGRAM = sys.argv[1]
 OPEN, DEVICES, TLS, PROXY, WEBSOCKET = 1883, 1884, 8883, 1885, 1886
-SECRET, WRONG = (base64.b64encode(os.urandom(24)).decode() for _ in range(2))
+SECRET, WRONG = "TheSecretOfAllDevicesInThisTest0", "LooksLikeAProduct/AndIsAToken000"
+HASH = "$scrypt$ln=14,r=8,p=1$" + "$".join(base64.b64encode(part).decode().rstrip("=") for part in (
+    bytes(16), hashlib.scrypt(SECRET.encode(), salt=bytes(16), n=2 ** 14, r=8, p=1, dklen=32)))
 OWN_TOPICS = [{"effect": "allow", "action": "both", "topics": ["${product}/${device}/#"]}]
 LIMIT_S = 120
 
@@ -69,7 +71,7 @@ def dial(first_bytes, port=OPEN, node=2):
 
 def come_in(connect, port=OPEN, node=2):
     wire = dial(connect, port, node)
-    assert wire.connack() == 0
+    assert (code := wire.connack()) == 0, code
     return wire
 
 
@@ -134,7 +136,9 @@ def test_refusals_of_clients_that_never_got_in():
             ("p/a", "expired", DEVICES, connect_packet("p/a", *signed("p/a", SECRET, expiry=1000))),
             ("p/a", "client_id", DEVICES, login("p/a", client="misnamed")),
             ("p/none", "unknown_device", DEVICES, login("p/none")),
-            ("tokenist", "no_credentials", DEVICES, connect_packet("tokenist", WRONG, WRONG)),
+            ("p/b", "method", DEVICES, connect_packet("p/b", properties=prop_text(0x15, "GUESS"))),
+            ("tokenist", "unknown_device", DEVICES, connect_packet("tokenist", WRONG, WRONG)),
+            ("bare", "no_credentials", DEVICES, connect_packet("bare")),
             ("heir", "will_denied", OPEN, will)):
         noted(key, "refused", cause, lambda: until_closed(dial(connect, port)))
     why("p/a", "client_id", "under the client id misnamed")
@@ -235,6 +239,19 @@ def test_the_facts_of_a_connection():
     eventually("a certificate", certified)
 
 
+def test_a_client_that_does_not_read():
+    def scene():
+        with come_in(connect_packet("slow")) as slow, come_in(connect_packet("fast")) as fast:
+            slow.send(packet(0x82, b"\0\1\0" + text("flood") + b"\1"))
+            assert slow.receive()
+            while not connection_of("slow")["counters"]["dropped_qos0"]:
+                fast.send(packet(0x30, text("flood") + bytes(500_000)))
+            for _ in range(4):
+                fast.send(packet(0x32, text("flood") + b"\0\1" + bytes(500_000)))
+                assert fast.receive()
+    noted("slow", "disconnected", "not_reading", scene)
+
+
 def listed(query):
     page, found = ask(f"/v1/clients?limit=2&{query}"), []
     while True:
@@ -248,12 +265,12 @@ def test_pages_by_product_and_node():
     fleet = (("a-own", "q/1", 2), ("p/x", "p/x", 3), ("q/2", "q/2", 3), ("q/3", "q/3", 2), ("q/3/more", "q/3", 3),
              ("y-own", "p/y", 2), ("z-own", "q/4", 3))
     for client, key, _ in fleet:
-        put_device(key, **({"client_id": client} if client.endswith("-own") else {}))
+        put_device(key, passwords=[HASH], **({"client_id": client} if client.endswith("-own") else {}))
 
     def scene():
         with contextlib.ExitStack() as wires:
             for client, key, node in fleet:
-                wires.enter_context(come_in(login(key, client=client), DEVICES, node))
+                wires.enter_context(come_in(connect_packet(client, key, SECRET), DEVICES, node))
             for query, wanted in (("product=q", "a-own q/2 q/3 q/3/more z-own"), ("product=p", "p/x y-own"),
                                   ("product=q&prefix=q/3", "q/3 q/3/more"), ("product=q&prefix=z", "z-own"),
                                   ("node=n3", "p/x q/2 q/3/more z-own"), ("node=n2&product=q", "a-own q/3")):
@@ -285,7 +302,7 @@ def add_listeners(node):
     config = json.loads(path.read_text())
     plain = config["listeners"][0]
     config["listeners"] += [{**listener, "bind": f"{node.host}:{port}"} for port, listener in (
-        (DEVICES, {**plain, "anonymous": False, "auth": ["hmac"]}),
+        (DEVICES, {**plain, "anonymous": False, "auth": ["hmac", "password"]}),
         (PROXY, {**plain, "proxy_protocol": True}),
         (WEBSOCKET, {**plain, "type": "ws"}),
         (TLS, {"type": "tls", "certificate": ours.server[0], "private_key": ours.server[1], "client_ca": ours.ca,
@@ -295,12 +312,13 @@ def add_listeners(node):
 
 if __name__ == "__main__":
     cluster = LocalCluster.fresh(PROGRAM, sets=2, overrides={
-        **STEADY_LEADERS, "limits": {"loops": 2, "history_events_max": 384},
+        **STEADY_LEADERS, "limits": {"loops": 2, "history_events_max": 384, "output_bytes_max": 65536},
         "auth": {"identity_failures_max": 0, "address_failures_max": 0}})
     ours = Certificates(PROGRAM, cluster.folder / "ours")
     for member in cluster.nodes:
         add_listeners(member)
     with cluster:
         for word in "pq":
-            change("PUT", f"/v1/products/{word}", {"name": word, "auth": ["hmac"], "permissions": OWN_TOPICS})
+            change("PUT", f"/v1/products/{word}",
+                   {"name": word, "auth": ["hmac", "password"], "permissions": OWN_TOPICS})
         run_tests(cluster, chosen_tests(sys.modules[__name__]))
