@@ -538,6 +538,7 @@ std::vector<Sample> samples() {
     add_frames(all);
     add_control(all);
     add_queues(all);
+    add_trace_samples(all);
     return all;
 }
 

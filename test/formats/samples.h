@@ -20,5 +20,7 @@ struct Sample {
 };
 
 std::vector<Sample> samples();
+// Those of them that are in trace_samples.cc.
+void add_trace_samples(std::vector<Sample>& all);
 
 }  // namespace causeway::formats
