@@ -7,8 +7,8 @@ void RuleSteps::set_recorder(trace::Recorder* recorder) {
     selecting_ = trace::Marker(recorder);
 }
 
-void RuleSteps::begin(const rules::RuleSet& set, std::string_view body, rules::MessageView& message,
-                      rules::EvalContext& evaluation) {
+void RuleSteps::begin(const rules::RuleSet& set, std::string_view body,
+                      const rules::MessageView& message, rules::EvalContext& evaluation) {
     mark_.clear();
     carried_.clear();
     if (message.event != nullptr) {
@@ -16,8 +16,6 @@ void RuleSteps::begin(const rules::RuleSet& set, std::string_view body, rules::M
     }
     if (const auto mark = trace::mark_in(body)) {
         trace::append_mark(*mark, mark_);
-        trace_id_ = trace::traceparent_of(*mark).substr(3, 2 * mark->trace.size());
-        message.trace_id = trace_id_;
         evaluation.witness = witness_ ? &*witness_ : &witness_.emplace(trace::kStepsOfKindMax);
         witness_->begin(set, message.topic, evaluation.now_ms);
     }

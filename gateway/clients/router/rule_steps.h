@@ -16,8 +16,8 @@ class RuleSteps {
 public:
     void set_recorder(trace::Recorder* recorder);
 
-    // Effect: a traced message gets its trace id and a witness. `body` is that of the message.
-    void begin(const rules::RuleSet& set, std::string_view body, rules::MessageView& message,
+    // Effect: a traced message gets a witness. `body` is that of the message.
+    void begin(const rules::RuleSet& set, std::string_view body, const rules::MessageView& message,
                rules::EvalContext& evaluation);
     // Effect: records what the witness saw.
     void end();
@@ -36,7 +36,6 @@ private:
     std::optional<rules::Witness> witness_;
     std::string mark_;
     std::string carried_;
-    std::string trace_id_;
 };
 
 }  // namespace causeway::router

@@ -118,7 +118,11 @@ TEST(RulesRouterTest, EachRuleTellsOfATracedMessageAndDoesWhatItWouldHaveDone) {
                             "rule d: queue q; as republished to u"}));
     route(traced, "v", R"({"v": 0})", 8);
     EXPECT_TRUE(kept.take().at(0).starts_with("!rule e: division by zero"));
-    EXPECT_EQ(route(traced, "v", R"({"v": 1})", 9).made.at(0).key, "ab" + std::string(30, '0'));
+    route(plain, "v", R"({"v": 0})");
+    for (const std::uint64_t mark : {9U, 10U}) {  // two messages of one trace
+        EXPECT_EQ(route(traced, "v", R"({"v": 1})", mark).made.at(0).key,
+                  route(plain, "v", R"({"v": 1})").made.at(0).key);
+    }
 }
 
 TEST(RulesRouterTest, EventsGoToTheRulesThatAskForThem) {
