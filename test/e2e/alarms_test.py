@@ -2,6 +2,7 @@
 
 Usage: alarms_test.py PROGRAM [TEST...]
 """
+import contextlib
 import json
 import re
 import shutil
@@ -13,7 +14,7 @@ import urllib.parse
 from pathlib import Path
 
 from client import Client
-from hub import Api, Hook, wait_until
+from hub import Api, Hook, Hub, wait_until
 from local_cluster import ROOT, STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
 from ports import reserved_port
 from released.deployment import ASAN_WITH_FAKETIME
@@ -120,7 +121,7 @@ def test_a_sink_and_its_dead_letters():
 
 def test_refusals_a_suspended_rule_and_a_broken_file():
     def knock():
-        with socket.create_connection(cluster.node(2).address, LIMIT_S) as device:
+        with contextlib.suppress(OSError), socket.create_connection(cluster.node(2).address, LIMIT_S) as device:
             device.sendall(b"\x10\x0c\x00\x04MQTT\x04\x00\x00\x3c\x00\x00")  # a session that lasts, without an id
             device.recv(4)
     expect(["refusals/n2"], meanwhile=knock)
@@ -163,6 +164,15 @@ def test_nodes_fail_and_nothing_is_told_twice():
     wait_until("the events", is_told, LIMIT_S)
     assert sum(one["id"] == disk for one in told.values()) == 2, told
     assert consume("never") == []
+
+
+def test_a_full_disk_is_told_although_it_takes_no_publish():
+    with Hub(PROGRAM, rules(), {"alarms": ALARMS, "store": {"disk_reserve_bytes": 1 << 40}}) as hub:
+        if shutil.disk_usage(hub.data).free < 1 << 40:
+            wait_until("the pager", lambda: any("disk/node1" in body for _, body, _ in pager.calls), LIMIT_S)
+            assert hub.post("/v1/publish", {"topic": "job", "payload": "1"})[0] == 507
+        else:
+            print("skipped: more is free than the largest reserve")
 
 
 def check_queries(prometheus):

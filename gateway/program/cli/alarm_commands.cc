@@ -19,7 +19,7 @@ struct AlarmArguments {
     bool json = false;
 };
 
-// A table would cut the sentences short, so they are broken into lines.
+// A table would squeeze the sentences, so they are broken into lines.
 void print_alarm_sentence(const std::string& label, const std::string& sentence) {
     const std::size_t columns = terminal_columns();
     std::string line = label;
@@ -47,6 +47,15 @@ void print_raised_alarms(const nlohmann::json& raised) {
     }
 }
 
+void print_cleared_alarms(const nlohmann::json& cleared) {
+    using display::cell;
+    for (const nlohmann::json& alarm : cleared) {
+        std::cout << cell(alarm, "raised_ms") << " to " << cell(alarm, "cleared_ms") << "  "
+                  << cell(alarm, "id") << "\n";
+        print_alarm_sentence(" ", cell(alarm, "cause"));
+    }
+}
+
 int list_alarms(const AlarmArguments& arguments) {
     const nlohmann::json answer = ask_api("GET", arguments.api + "/v1/alarms");
     if (answer.is_null()) {
@@ -58,7 +67,7 @@ int list_alarms(const AlarmArguments& arguments) {
     } else if (listed.empty()) {
         std::cout << (arguments.cleared ? "No alarm has cleared.\n" : "No alarm is raised.\n");
     } else if (arguments.cleared) {
-        display::print_table(listed, {"id", "raised_ms", "cleared_ms", "cause"});
+        print_cleared_alarms(listed);
     } else {
         print_raised_alarms(listed);
     }
