@@ -418,9 +418,10 @@ def test_rules_do_not_bring_out_what_the_hub_may_read():
     good(node(1), "POST", "/v1/rules/activate", {"version": version}, token=operator)
     records = good(node(1), "GET", "/v1/audit?max=100")["records"]
     notes = [record["details"] for record in records if record["action"].endswith("/v1/rules") and record.get("status") == 200]
-    assert notes[-1] == {"files": "1", "comment": "by a test", "version": str(version + 1)}, notes
+    assert notes[-1] == {"files": "1", "comment": "by a test", "version": str(version + 1),
+                         "rules_changed": "sink:out"}, notes
     done = [record for record in records if record["action"] == "POST /v1/rules/activate" and record.get("status") == 200]
-    assert done[-1]["details"] == {"version": str(version)}, done
+    assert done[-1]["details"] == {"version": str(version), "rules_changed": "sink:out"}, done
     good(node(1), "PUT", "/v1/rules", {"files": []})
 
 
