@@ -150,7 +150,13 @@ def test_a_watch_sends_what_changed_to_those_who_may():
 
 
 def test_messages_come_under_ones_own_rights():
-    app = sign_in(ONE, token=new_token("app", topics=["plant/+/up"]))
+    app = sign_in(ONE, token=new_token("app", subscribe=["plant/+/up"]))
+    writer = sign_in(ONE, token=new_token("app", topics=["plant/+/up"]))
+    assert status(ONE, path="/v1/stream?subscribe=plant/7/up", Cookie=writer) == 403
+    with begin(ONE, "GET", "/v1/session", Cookie=app) as answer:
+        me = json.load(answer)
+    assert (me["subscribe"], [right for right, has in me["may"].items() if has]) == (["plant/+/up"], ["subscribe"]), me
+    assert "subscribe: a topic filter" in run("token", "create", "app", "--subscribe", "a/#/b").stderr
     reader = sign_in(ONE, token=new_token("read-only"))
     for cookie, query in ((app, "subscribe=plant/%23"), (app, "log=info"), (reader, "subscribe=plant/7/up")):
         assert status(ONE, path="/v1/stream?" + query, Cookie=cookie) == 403, query

@@ -62,7 +62,8 @@ bool below(std::string_view path, std::string_view root) {
 }
 
 Principal principal_of(const Token& token) {
-    return {"token:" + token.id, token.role, token.queues, token.topics, token.areas};
+    return {"token:" + token.id, token.role,  token.queues,
+            token.topics,        token.areas, token.subscribe};
 }
 
 RequestNeed need_of(std::string_view method, std::string_view path) {

@@ -4,6 +4,7 @@
 //   read: status, lists, metrics       yes        –          yes       yes
 //   queue messages                     –          its queues yes       yes
 //   publish                            –          its topics yes       yes
+//   subscribe                          –          its list   yes       yes
 //   rules, products, devices, bans     –          –          yes       yes
 //   clients, traces, retained, sinks   –          –          yes       yes
 //   cluster, tokens                    –          –          –         yes
@@ -31,6 +32,7 @@ struct Principal {
     std::vector<std::string> queues;
     std::vector<std::string> topics;
     std::vector<Area> areas{};  // none: whatever the role may
+    std::vector<std::string> subscribe{};
 };
 [[nodiscard]] Principal principal_of(const Token& token);
 

@@ -152,8 +152,12 @@ std::string check_scopes(const Token& token) {
     if (token.role != Role::kApp && !(token.queues.empty() && token.topics.empty())) {
         return "queues and topics are for the role app";
     }
-    if (token.role == Role::kApp && token.queues.empty() && token.topics.empty()) {
-        return "an app needs queues or topics: without it may do nothing";
+    if (token.role != Role::kApp && !token.subscribe.empty()) {
+        return "subscribe is for the role app";
+    }
+    if (token.role == Role::kApp && token.queues.empty() && token.topics.empty() &&
+        token.subscribe.empty()) {
+        return "an app needs queues, topics or subscribe: without it may do nothing";
     }
     for (const std::string& queue : token.queues) {
         if (!is_queue_pattern(queue)) {
@@ -163,6 +167,11 @@ std::string check_scopes(const Token& token) {
     for (const std::string& topic : token.topics) {
         if (!valid_topic_filter(topic)) {
             return "topics: a topic filter, as of a subscription";
+        }
+    }
+    for (const std::string& filter : token.subscribe) {
+        if (!valid_topic_filter(filter)) {
+            return "subscribe: a topic filter, such as plant/+/up";
         }
     }
     return "";
@@ -184,7 +193,8 @@ Result<Token> parse_token(std::string_view text) {
         read_number(json, "created_s", token.created_s) &&
         read_number(json, "expires_s", token.expires_s) &&
         read_names(json, "queues", token.queues) && read_names(json, "topics", token.topics) &&
-        read_areas(json, token.areas) && read_text(json, "sqs_secret", kShort, token.sqs_secret);
+        read_names(json, "subscribe", token.subscribe) && read_areas(json, token.areas) &&
+        read_text(json, "sqs_secret", kShort, token.sqs_secret);
     const auto parsed = parse_role(role);
     if (!sound || !parsed) {
         return fail("not a token's document");
@@ -209,6 +219,9 @@ std::string to_json(const Token& token, bool hash) {
     }
     if (!token.topics.empty()) {
         json["topics"] = token.topics;
+    }
+    if (!token.subscribe.empty()) {
+        json["subscribe"] = token.subscribe;
     }
     for (const Area area : token.areas) {
         json["areas"].push_back(name(area));

@@ -21,7 +21,7 @@ inline constexpr std::string_view kTokenDocuments = "token";
 inline constexpr std::size_t kTokensMax = 2'048;
 inline constexpr std::size_t kTokenIdBytes = 12;  // hexadecimal digits
 inline constexpr std::size_t kTokenSecretBytes = 32;
-inline constexpr std::size_t kTokenNamesMax = 64;  // queues, topics
+inline constexpr std::size_t kTokenNamesMax = 64;  // queues, topics, subscribe
 inline constexpr std::size_t kTokenDescriptionBytesMax = 256;
 
 // What each may is in permit.h.
@@ -53,6 +53,7 @@ struct Token {
     // The secret access key for SQS's signatures, which no hash can check; empty: it has none. It
     // is random, so neither the text nor the hash follows from it, nor it from them.
     std::string sqs_secret{};
+    std::vector<std::string> subscribe{};  // of an app: filters of the topics it may read
 
     friend bool operator==(const Token&, const Token&) = default;
 };

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "cluster/node/vitals.h"
+#include "core/message/level.h"
 #include "gateway/admin/api/changes.h"
 #include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/secrets.h"
@@ -383,8 +385,8 @@ void DocumentsApi::tokens(const io::HttpRequest& request, io::HttpResponder resp
 
 void DocumentsApi::make_token(const io::HttpRequest& request, io::HttpResponder responder) {
     constexpr std::uint64_t kExpiryMaxS = 10ULL * 366 * 86'400;
-    const auto body = parse_body(
-        request, {"role", "description", "expires_in_s", "queues", "topics", "areas", "sqs"});
+    const auto body = parse_body(request, {"role", "description", "expires_in_s", "queues",
+                                           "topics", "subscribe", "areas", "sqs"});
     if (!body) {
         responder.respond(body.error());
         return;
@@ -433,9 +435,28 @@ void DocumentsApi::make_token(const io::HttpRequest& request, io::HttpResponder 
     }
     io::HttpResponse answer = ok(shown, 201);
     answer.notes.emplace_back("token", access::to_json(*token, false));
-    propose(control::PutDocument{std::string(access::kTokenDocuments), id, 0,
-                                 access::to_json(*token, true)},
-            std::move(responder), std::move(answer));
+    store_token(*token, std::move(responder), std::move(answer));
+}
+
+void DocumentsApi::store_token(const access::Token& token, io::HttpResponder responder,
+                               io::HttpResponse answer) {
+    control::PutDocument put{std::string(access::kTokenDocuments), token.id, 0,
+                             access::to_json(token, true)};
+    if (token.subscribe.empty()) {
+        propose(std::move(put), std::move(responder), std::move(answer));
+        return;
+    }
+    // An older program rejects an app that may only subscribe, and lists others without that right.
+    node_.vitals(loop_, [this, put = std::move(put), responder = std::move(responder),
+                         answer = std::move(answer)](const node::Vitals& vitals) mutable {
+        if (vitals.level >= kLevelOfInsight) {
+            propose(std::move(put), std::move(responder), std::move(answer));
+        } else {
+            responder.respond(error(409,
+                                    "subscribe needs level 4: run version 1.2 on every node, then "
+                                    "`causeway cluster upgrade finish`"));
+        }
+    });
 }
 
 }  // namespace causeway::api

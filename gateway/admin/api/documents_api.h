@@ -50,6 +50,8 @@ private:
     void look_for_devices(const std::string& prefix, std::size_t at, io::HttpResponder responder,
                           control::DeleteDocument command);
     void make_token(const io::HttpRequest& request, io::HttpResponder responder);
+    void store_token(const access::Token& token, io::HttpResponder responder,
+                     io::HttpResponse answer);
     // `answer` is given if the control group does it.
     void propose(control::Command command, io::HttpResponder responder, io::HttpResponse answer);
     [[nodiscard]] const control::Document* find(std::string_view kind,

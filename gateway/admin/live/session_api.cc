@@ -15,6 +15,7 @@ namespace {
 Json rights_of(const access::Principal& who) {
     Json may{{"read", access::may(who, access::need_of("GET", "/v1/overview"))},
              {"payloads", access::may_see_payloads(who)},
+             {"subscribe", !who.subscribe.empty() || access::may_see_payloads(who)},
              {"queues",
               !who.queues.empty() || access::may(who, access::need_of("POST", "/v1/queues/any"))}};
     for (const std::string area :
@@ -63,6 +64,7 @@ io::HttpResponse SessionApi::describe(const access::Principal& who, std::string_
                  {"areas", areas},
                  {"queues", who.queues},
                  {"topics", who.topics},
+                 {"subscribe", who.subscribe},
                  {"may", rights_of(who)},
                  {"expires_ms", sign_in ? Json(sign_in->ends_s * 1000) : Json()},
                  {"node", peers_.name()}});

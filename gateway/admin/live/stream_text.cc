@@ -98,9 +98,9 @@ std::string forbidden(const Wishes& wishes, const access::Principal& who) {
             return auth::filter_covers(own, filter);
         };
         if (!access::may_see_payloads(who) &&
-            std::none_of(who.topics.begin(), who.topics.end(), covers)) {
-            return "subscribing needs an operator with the area publish, or an app whose topics "
-                   "cover the whole filter";
+            std::none_of(who.subscribe.begin(), who.subscribe.end(), covers)) {
+            return "subscribing needs an operator with the area publish, or an app whose token "
+                   "has a filter in `subscribe` that covers this one";
         }
     }
     return "";

@@ -24,6 +24,7 @@ struct TokenArguments {
     std::string id;
     std::vector<std::string> queues;
     std::vector<std::string> topics;
+    std::vector<std::string> subscribe;
     std::vector<std::string> areas;
     std::uint64_t expires_in_s = 0;
     bool sqs = false;
@@ -52,6 +53,9 @@ int create(const TokenArguments& arguments) {
     }
     if (!arguments.topics.empty()) {
         body["topics"] = arguments.topics;
+    }
+    if (!arguments.subscribe.empty()) {
+        body["subscribe"] = arguments.subscribe;
     }
     if (!arguments.areas.empty()) {
         body["areas"] = arguments.areas;
@@ -183,6 +187,8 @@ void add_token_commands(CLI::App& app, int& exit_code) {
                          "Of an app: a queue's name, or the beginning of one and *");
     creating->add_option("--topic", arguments->topics,
                          "Of an app: a topic filter it may publish to");
+    creating->add_option("--subscribe", arguments->subscribe,
+                         "Of an app: a topic filter it may subscribe to");
     creating
         ->add_option("--area", arguments->areas,
                      "Of an operator or admin: what it may change [all its role may]")

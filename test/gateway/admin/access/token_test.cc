@@ -20,6 +20,7 @@ Token make(Role role = Role::kOperator) {
     if (role == Role::kApp) {
         token.queues = {"alarms", "plant-*"};
         token.topics = {"plant/+/cmd"};
+        token.subscribe = {"plant/+/up"};
     }
     return token;
 }
@@ -70,6 +71,7 @@ TEST(Token, DocumentsThatAreNoneAreRefused) {
           std::pair(std::string("\"operator\""),
                     std::string("\"read-only\",\"areas\":[\"rules\"]")),
           std::pair(std::string("\"operator\""), std::string("\"app\"")),
+          std::pair(std::string("\"operator\""), std::string(R"("read-only","subscribe":["a"])")),
           std::pair(std::string("\"operator\""), std::string("\"app\",\"queues\":[\"a/b\"]")),
           std::pair(std::string("\"operator\""), std::string("\"app\",\"topics\":[\"a/#/b\"]")),
           std::pair(std::string("\"operator\""), std::string("\"app\",\"queues\":[7]"))}) {
