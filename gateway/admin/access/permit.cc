@@ -26,7 +26,10 @@ RequestNeed queue_need(std::string_view method, std::string_view path) {
 }
 
 // Of what operators decide: which area a change is in.
-std::optional<Area> operated(std::string_view path) {
+std::optional<Area> operated(std::string_view method, std::string_view path) {
+    if (method == "POST" && below(path, "/v1/clients") && path.ends_with("/ban")) {
+        return Area::kBans;
+    }
     for (const auto& [root, area] :
          {std::pair("/v1/rules", Area::kRules), std::pair("/v1/products", Area::kProducts),
           std::pair("/v1/devices", Area::kDevices), std::pair("/v1/bans", Area::kBans),
@@ -86,7 +89,7 @@ RequestNeed need_of(std::string_view method, std::string_view path) {
     if (get) {
         return {is_for_readers(path) ? Need::kRead : Need::kAdmin, {}, false};
     }
-    if (const auto area = operated(path)) {
+    if (const auto area = operated(method, path)) {
         return {Need::kOperate, {}, true, area};
     }
     const bool cluster = below(path, "/v1/cluster");

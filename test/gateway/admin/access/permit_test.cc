@@ -122,5 +122,11 @@ TEST(Permit, AnAppPublishesToItsTopics) {
     EXPECT_FALSE(may(none, need_of("POST", "/v1/queues/alarms/receive")));
 }
 
+TEST(Permit, BanningAClientIsInTheAreaOfBans) {
+    EXPECT_EQ(need_of("POST", "/v1/clients/a/ban").area, Area::kBans);
+    EXPECT_EQ(need_of("POST", "/v1/clients/ban/kick").area, Area::kDevices);
+    EXPECT_EQ(need_of("DELETE", "/v1/clients/a/subscriptions/ban").area, Area::kDevices);
+}
+
 }  // namespace
 }  // namespace causeway::access
