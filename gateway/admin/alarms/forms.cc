@@ -11,11 +11,8 @@
 namespace causeway::alarms {
 namespace {
 
+using api::compact_json;
 using api::Json;
-
-std::string dumped(const Json& json) {
-    return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
 
 Json row_of(const Alarm& alarm) {
     return Json::array({name_of(alarm.kind), alarm.node, alarm.subject,
@@ -81,15 +78,15 @@ std::string text_of(const Book& book) {
     for (const auto& [id, alarm] : book.raised) {
         json["raised"].push_back(row_of(alarm));
     }
-    std::size_t bytes = dumped(json).size();
+    std::size_t bytes = compact_json(json).size();
     for (const Alarm& alarm : book.cleared) {
         Json row = row_of(alarm);
-        bytes += dumped(row).size() + 1;
+        bytes += compact_json(row).size() + 1;
         if (bytes <= control::kDocumentBytesMax) {
             json["cleared"].push_back(std::move(row));
         }
     }
-    return dumped(json);
+    return compact_json(json);
 }
 
 std::string text_of(const Sight& sight) {
@@ -97,7 +94,7 @@ std::string text_of(const Sight& sight) {
     for (const Finding& finding : sight.findings) {
         json["findings"].push_back(row_of(Alarm{finding}));
     }
-    return dumped(json);
+    return compact_json(json);
 }
 
 Book book_of(std::string_view text) {
@@ -152,7 +149,7 @@ std::string listing_of(const Book& book, const std::string& note) {
     if (!note.empty()) {
         json["note"] = note;
     }
-    return dumped(json);
+    return compact_json(json);
 }
 
 std::string metrics_of(const Book& book, bool replicated) {
@@ -181,7 +178,8 @@ std::vector<node::Announcement> announcements_of(const Book& book) {
     std::vector<node::Announcement> all;
     const auto add = [&all](const Alarm& alarm, bool cleared) {
         all.push_back({cleared ? alarm.cleared_number : alarm.raised_number, cleared,
-                       "$SYS/alarms/" + alarm.id(), make_body({}, dumped(shown(alarm, cleared)))});
+                       "$SYS/alarms/" + alarm.id(),
+                       make_body({}, compact_json(shown(alarm, cleared)))});
     };
     for (const auto& [id, alarm] : book.raised) {
         add(alarm, false);

@@ -25,10 +25,6 @@ std::string text_in(const Json& object, const std::string& name) {
     return value.is_string() ? value.get<std::string>() : "";
 }
 
-std::string dumped(const Json& json) {
-    return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
-
 Answers::Answers(const std::vector<api::NodeSays>& said) {
     for (const api::NodeSays& one : said) {
         Json json = api::parse_json(one.text.value_or(""));

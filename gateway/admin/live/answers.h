@@ -10,6 +10,7 @@
 
 namespace causeway::live {
 
+using api::compact_json;
 using api::Json;
 
 // Null, 0 and "" where the member is missing or of another type.
@@ -17,7 +18,6 @@ using api::Json;
 [[nodiscard]] std::uint64_t count_in(const Json& object, const std::string& name);
 [[nodiscard]] double real_in(const Json& object, const std::string& name);
 [[nodiscard]] std::string text_in(const Json& object, const std::string& name);
-[[nodiscard]] std::string dumped(const Json& json);
 
 struct Answers {
     explicit Answers(const std::vector<api::NodeSays>& said);

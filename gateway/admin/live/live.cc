@@ -78,7 +78,7 @@ void Live::Served::show(const io::HttpRequest& request, io::HttpResponder respon
         responder.respond(api::error(404, "use /v1/overview, /v1/overview/samples or /v1/log"));
     } else if (const auto question = log_question(request)) {
         own_.questions.ask_all(
-            "live-log", dumped(*question),
+            "live-log", compact_json(*question),
             [asked = *question, to = std::move(responder)](const Said& said) mutable {
                 to.respond(log_page(asked, Answers(said)));
             });
@@ -127,13 +127,13 @@ Live::Live(io::Loop& loop, node::Node& node, net::Gateway& gateway, api::Questio
             if (!own_->peers.url().empty()) {
                 figures["url"] = own_->peers.url();
             }
-            reply(dumped(figures));
+            reply(compact_json(figures));
         });
     });
     questions.add("live-samples",
                   [this](std::string_view, Reply reply) { reply(own_->meter.samples()); });
     questions.add("live-log", [this, &log](std::string_view question, Reply reply) {
-        reply(dumped(
+        reply(compact_json(
             log_part(api::parse_json(question), log, own_->peers.name(), own_->peers.run())));
     });
 }

@@ -93,7 +93,7 @@ io::HttpResponse log_page(const Json& question, Answers answers) {
                          {"text", text_in(*line, "text")}});
     }
     return api::ok({{"lines", lines},
-                    {"next", auth::to_base64url(dumped(next))},
+                    {"next", auth::to_base64url(compact_json(next))},
                     {"lost", lost},
                     {"missing_nodes", answers.missing}});
 }

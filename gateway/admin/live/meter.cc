@@ -62,7 +62,7 @@ void Meter::on_reading(const Json& reading) {
             samples_.pop_front();
         }
         samples_.push_back(
-            dumped(sample_of(figures_of(reading, sampled_), node_.clock().wall_ms())));
+            compact_json(sample_of(figures_of(reading, sampled_), node_.clock().wall_ms())));
         sampled_ = reading;
         plan_sample();
     }

@@ -10,7 +10,7 @@ namespace causeway::live {
 Peers::Peers(api::Questions& questions)
     : questions_(questions), run_(auth::to_hex(api::random_bytes(6))) {
     questions.add("live-url", [this](std::string_view, api::Questions::Reply reply) {
-        reply(dumped({{"url", url_}, {"run", run_}}));
+        reply(compact_json({{"url", url_}, {"run", run_}}));
     });
 }
 

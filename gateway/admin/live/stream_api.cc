@@ -207,7 +207,7 @@ void StreamApi::on_answer(const Askers& askers, std::uint64_t question, const st
 }
 
 void StreamApi::send_log(Stream& stream, Watch& watch, const Json& page) {
-    const std::size_t hash = std::hash<std::string>()(dumped(member(page, "missing_nodes")));
+    const std::size_t hash = std::hash<std::string>()(compact_json(member(page, "missing_nodes")));
     const bool news =
         !member(page, "lines").empty() || count_in(page, "lost") != 0 || hash != watch.sent_hash;
     if (!news || stream.send(event_text("log", page))) {

@@ -126,7 +126,7 @@ io::HttpRequest get_of(const std::string& target, io::HttpRequest from) {
 }
 
 std::string event_text(std::string_view name, const Json& data) {
-    return absl::StrCat("event: ", std::string(name), "\ndata: ", dumped(data), "\n\n");
+    return absl::StrCat("event: ", std::string(name), "\ndata: ", compact_json(data), "\n\n");
 }
 
 std::string watch_event(const std::string& target, io::HttpResponse response) {
@@ -137,7 +137,7 @@ std::string watch_event(const std::string& target, io::HttpResponse response) {
             api::error(413, "an answer above 1 MiB cannot be watched: ask for less, or GET it");
     }
     std::erase_if(response.body, [](char c) { return c == '\n' || c == '\r'; });
-    return absl::StrCat("event: watch\ndata: {\"path\":", dumped(target),
+    return absl::StrCat("event: watch\ndata: {\"path\":", compact_json(target),
                         ",\"status\":", response.status, ",\"body\":", response.body, "}\n\n");
 }
 

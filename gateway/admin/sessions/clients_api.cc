@@ -167,7 +167,7 @@ ClientsApi::ClientsApi(const Parts& parts) : desk_(std::make_unique<Desk>(parts)
     parts.questions.add(kHandleQuestion,
                         [&desk](std::string_view asked, api::Questions::Reply reply) {
                             const api::Json text = desk.handles.text_of(asked).value_or("");
-                            reply(text.dump(-1, ' ', false, api::Json::error_handler_t::replace));
+                            reply(api::compact_json(text));
                         });
 }
 

@@ -227,7 +227,7 @@ std::string node_answer(std::vector<LoopSays> loops, const ClientQuestion& asked
     for (const LiveFacts& facts : page.rows) {
         answer["connections"].push_back(live_json(facts, asked.own_node));
     }
-    return answer.dump(-1, ' ', false, Json::error_handler_t::replace);
+    return api::compact_json(answer);
 }
 
 using LoopAnswerer = LoopSays (*)(net::Connections&, const ClientQuestion&);

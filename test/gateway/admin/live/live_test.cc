@@ -88,7 +88,7 @@ protected:
         said.reserve(rings_.size());
         for (const auto& [node, ring] : rings_) {
             said.push_back(
-                {node, node == silent_ ? "" : dumped(log_part(question, ring, node, run_))});
+                {node, node == silent_ ? "" : compact_json(log_part(question, ring, node, run_))});
         }
         page_ = Json::parse(log_page(question, Answers(said)).body);
         std::string texts;
