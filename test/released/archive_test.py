@@ -71,6 +71,9 @@ def test_at_the_level_of_the_data():
         level = hub.ask("GET", "cluster")["level"]
         assert level in ((0, 1) if STORED_LEVEL is None else (STORED_LEVEL,)), f"level {level} without an upgrade"
         find_everything(hub, expected)
+        if level < 4:
+            status, answer = hub.nodes[0].post("/v1/tokens", {"role": "app", "subscribe": ["a"]})
+            assert status == 409 and "level 4" in answer["error"], answer
 
 
 def test_after_the_upgrade():
