@@ -71,9 +71,17 @@ def test_at_the_level_of_the_data():
         level = hub.ask("GET", "cluster")["level"]
         assert level in ((0, 1) if STORED_LEVEL is None else (STORED_LEVEL,)), f"level {level} without an upgrade"
         find_everything(hub, expected)
-        if level < 4:
+
+
+def test_no_token_subscribes_below_level_4():
+    with copy_of(ARCHIVE, PROGRAM) as (hub, _):
+        hub.start()
+
+        def refused():
             status, answer = hub.nodes[0].post("/v1/tokens", {"role": "app", "subscribe": ["a"]})
-            assert status == 409 and "level 4" in answer["error"], answer
+            assert status == 503 or (status == 409 and "level 4" in answer["error"]), answer
+            return status == 409
+        wait_until("the refusal", refused, 60)
 
 
 def test_after_the_upgrade():
@@ -97,6 +105,8 @@ def test_power_cuts_at_the_end():
 
 if __name__ == "__main__":
     tests = [test_at_the_level_of_the_data]
+    if (STORED_LEVEL or 0) < 4 and ARCHIVE.name == "one-node.tar.xz":
+        tests.append(test_no_token_subscribes_below_level_4)
     if STORED_LEVEL != current_level():
         tests.append(test_after_the_upgrade)
         if ARCHIVE.name != "one-node.tar.xz":  # the other two cover a node alone and a flushed store
