@@ -53,8 +53,14 @@ class Report:
 
     def expect_soon(self, kind: str, read: Callable[[], Any], wanted: list[Any]) -> None:
         """As expect_each(), for what a node may learn from its log just after it has begun to serve."""
-        self.wait(lambda: covers(read(), wanted))
-        self.expect_each(kind, read(), wanted)
+        got: list[Any] = []
+
+        def is_there() -> bool:
+            got[:] = read()  # a further reading could lack the part of a slow node
+            return covers(got, wanted)
+
+        self.wait(is_there)
+        self.expect_each(kind, got, wanted)
 
     def __str__(self) -> str:
         lines = [f"{kind}: {faults[0]} (first of {len(faults)})" for kind, faults in self.faults.items()]
