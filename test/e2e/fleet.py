@@ -256,11 +256,12 @@ class Publisher(Device):
         return self.topics[(number - self.base) % len(self.topics)]
 
     def _publish(self, packet_id, number, topic, again):
-        self.history.write("sent", self.name, topic=topic, qos=self.qos, id=number, connection=self.connection)
         body = text(topic) + struct.pack(">H", packet_id)
         if self.version == 5:
             properties = self.properties(number, again)
             body += bytes([len(properties)]) + properties
+        # After the properties, since whoever chooses them may read the history from another thread.
+        self.history.write("sent", self.name, topic=topic, qos=self.qos, id=number, connection=self.connection)
         return packet(PUBLISH << 4 | self.qos << 1 | (8 if again else 0), body + str(number).encode())
 
     def take(self, kind, body):
