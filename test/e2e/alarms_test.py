@@ -63,7 +63,7 @@ def expect(raised=(), cleared=(), replicated=True, meanwhile=lambda: None):
             if answer.get("replicated") != replicated or set(raised) - set(alarms) or set(cleared) & set(alarms):
                 return None
         return [alarms]
-    return wait_until(f"raised: {raised}, cleared: {cleared}", all_agree, LIMIT_S)[0]
+    return wait_until(f"raised: {raised}, cleared: {cleared}", all_agree, LIMIT_S, 0.05)[0]
 
 
 def publish(topic):
@@ -163,7 +163,11 @@ def test_nodes_fail_and_nothing_is_told_twice():
         return {one["state"] for one in told.values() if one["id"] == disk} == {"raised", "cleared"}
     wait_until("the events", is_told, LIMIT_S)
     assert sum(one["id"] == disk for one in told.values()) == 2, told
-    assert consume("never") == []
+
+    def never():
+        status, queue = last.get("/v1/queues/never")
+        return status == 200 and not queue["missing_sets"] and queue
+    assert wait_until("the other queue", never, LIMIT_S)["counts"]["messages"] == 0
 
 
 def test_a_full_disk_is_told_although_it_takes_no_publish():
@@ -205,7 +209,7 @@ def test_prometheus_takes_the_examples():
     targets = json.dumps([node.api.removeprefix("http://") for node in cluster.nodes])
     config.write_text(config.read_text().replace('["127.0.0.1:8080"]', targets).replace("15s", "2s"))
     prometheus = Api()
-    address = f"{cluster.node(1).host}:{reserved_port()}"
+    address = f"127.0.0.1:{reserved_port()}"
     prometheus.api = "http://" + address
     with subprocess.Popen(["prometheus", f"--config.file={config}", f"--storage.tsdb.path={folder}/data",
                            f"--web.listen-address={address}", "--log.level=error"]) as process:

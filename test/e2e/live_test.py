@@ -126,8 +126,8 @@ def test_a_cookie_has_the_rights_of_its_token_on_every_node():
     ban = (ONE, "POST", "/v1/bans", {"kind": "client_id", "value": "first"})
     assert status(*ban, Cookie=cookie) == status(*ban, Cookie=cookie, Origin=TWO.api) == 403
     until("a ban", lambda: status(*ban, Cookie=cookie, Origin=ONE.api) == 200)
-    done = {one["action"] for one in ONE.read("/v1/audit")["records"] if one.get("who") == me["who"]}
-    assert done == {"POST /v1/session", "POST /v1/bans"}, done
+    until("the audit log", lambda: {"POST /v1/session", "POST /v1/bans"} == {
+        one["action"] for one in ONE.read("/v1/audit")["records"] if one.get("who") == me["who"]})
     with Stream(TWO, cookie) as stream:
         until("revoked", lambda: ONE.send("DELETE", "/v1/tokens/" + token[3:15], {})[0] in (200, 404))
         assert stream.next("end")["status"] == 401 and stream.answer.read() == b""

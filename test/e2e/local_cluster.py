@@ -43,6 +43,10 @@ class LocalCluster(Cluster):
         if self.own_folder and kind is None:
             shutil.rmtree(self.own_folder, ignore_errors=True)
 
+    def terms(self):
+        """Of the sets, as each node knows them. All nodes must run. They differ after an election."""
+        return [one["term"] for node in self.nodes for one in wait_until("its health", node.health, 90)["sets"]]
+
     def drain_queue(self, queue, seconds=60):
         """Everything in the queue, through whichever node answers."""
         return wait_until(f"{queue} is drained", lambda: [self.nodes[0].drain_queue(queue)], seconds)[0]

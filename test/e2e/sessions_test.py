@@ -33,11 +33,17 @@ def undisturbed(test):
     """The test gets a name for its clients and topics, and a new one if it has to begin again."""
     def attempts():
         for attempt in range(5):
+            terms = cluster.terms()
             try:
                 return test(f"{test.__name__[5:9]}{attempt}")
             except Disturbed as why:
                 print("again:", why)
-                cluster.heal()
+            except (AssertionError, OSError) as why:
+                # An election can close a connection, or make the hub deliver a message again.
+                if not all(node.pid for node in cluster.nodes) or cluster.terms() == terms:
+                    raise
+                print("again, after an election:", repr(why))
+            cluster.heal()
         raise AssertionError("it was disturbed every time")
     attempts.__name__ = test.__name__
     return attempts
@@ -169,9 +175,9 @@ def test_kick_ban_and_why(p):
     assert wire.present
     run("client", "ban", p, "--for", "1h", "--reason", "floods")
     wire.expect(DISCONNECT)
-    assert Wire(cluster.node(2), p).expect(CONNACK)[1] != 0
+    until("a refusal", lambda: Wire(cluster.node(2), p).expect(CONNACK)[1] != 0)
     until("the reason", lambda: read(f"clients/{p}/why")["cause"] == "banned")
-    assert "banned" in run("client", "why", p) and "refused" in run("client", "history", p)
+    until("the words", lambda: "banned" in run("client", "why", p) and "refused" in run("client", "history", p))
     assert p in run("client", "refused", "--prefix", p)
     run("ban", "remove", "client_id", p)
     assert f"/v1/clients/{p}/kick" in json.dumps(read("audit"))

@@ -8,7 +8,7 @@ import urllib.request
 
 from client import Client, properties
 from fleet import set_of
-from hub import Hook, wait_until
+from hub import Hook, open_url, wait_until
 from local_cluster import LocalCluster, chosen_tests, run_tests
 
 SETS = 2
@@ -24,7 +24,7 @@ def context(flags="01"):
 
 def post(path, body, headers):
     request = urllib.request.Request(hub.api + path, json.dumps(body).encode(), hub.headers() | headers)
-    with urllib.request.urlopen(request, timeout=90) as answer:
+    with open_url(request, timeout=90) as answer:
         return json.load(answer)
 
 
@@ -38,7 +38,8 @@ def publish(topic, given, qos=1):
 
 
 def receive(queue):
-    return eventually("a message", lambda: post(f"/v1/queues/{queue}/receive", {}, {})["messages"])[0]
+    for_good = {"visibility_timeout_s": 3600}
+    return eventually("a message", lambda: post(f"/v1/queues/{queue}/receive", for_good, {})["messages"])[0]
 
 
 def story(given, *wanted):

@@ -135,7 +135,8 @@ def test_the_whole_way_across_nodes_and_clocks():
             follower.kill()
     eventually("it stops", lambda: trace("stop", started, status=(0, 2)))
     eventually("all know it", lambda: not n3.read(f"/v1/traces/{started}")["running"])
-    assert started in trace("list") and started in json.dumps(n1.read("/v1/audit"))
+    assert started in trace("list")
+    eventually("the audit log", lambda: started in json.dumps(n1.read("/v1/audit")))
     for one in app, away:
         one.disconnect()
 
@@ -164,17 +165,14 @@ def test_bad_requests_say_what_to_mend():
 
 
 def test_a_bad_collector_gets_each_span_once():
-    def terms():
-        return [one["term"] for node in cluster.nodes for one in eventually("health", node.health)["sets"]]
-
     def names():
         return collections.Counter(span["name"] for span in spans_in(Collector.bodies, trace_id))
     Collector.script += [(429, {}), (503, {}), (None, {})]
     before = None
-    while before != terms():  # around a change of leader, a step may be exported twice or not at all
-        before, trace_id = terms(), publish(device, "lone/topic")
+    while before != cluster.terms():  # around a change of leader, a step may be exported twice or not at all
+        before, trace_id = cluster.terms(), publish(device, "lone/topic")
         eventually("the spans", lambda: names()["answered"] and (names()["durable"] >= 3 and names()["applied"]
-                                                                 or before != terms()))
+                                                                 or before != cluster.terms()))
     spans = spans_in(Collector.bodies, trace_id)
     assert len({span["spanId"] for span in spans}) == len(spans) and names()["applied"] <= names()["proposed"], spans
     assert {span["name"] for span in spans if span["parentSpanId"] == PARENT} == {"publish"}
@@ -194,7 +192,8 @@ def test_a_bad_collector_gets_each_span_once():
 
 def test_the_comparison_of_the_nemesis_can_fail():
     told = story(f"message={publish(device, 'plant/9/up', json.dumps({'t': 90}))}",
-                 lambda one: one["answer"] == "acknowledged" and steps(one, "queued") and not one["gaps"])
+                 lambda one: one["answer"] == "acknowledged" and not one["gaps"]
+                 and all(steps(one, name) for name in ("durable", "applied", "queued")))
 
     def differences(*history, **changes):
         message = Message()
