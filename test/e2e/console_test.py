@@ -1,18 +1,19 @@
 """A real browser walks every view of the console against a cluster of three that asks everybody for a token."""
 import argparse
 import contextlib
-import functools
 import gzip
 import http.client
 import json
 import socket
+import time
+import traceback
 import types
 
 import chromium
 import node_clients
 from client import Client
 from hub import wait_until
-from local_cluster import ROOT, STEADY_LEADERS, LocalCluster, run_tests
+from local_cluster import ROOT, STEADY_LEADERS, LocalCluster
 
 DEVICE_PORT = 1884
 MARKUP = "<img src=x onerror=document.title=1>"
@@ -61,6 +62,9 @@ class Walk:
         assert answer.status < 300, answer.body
         return json.loads(answer.body)
 
+    def terms(self):
+        return [one["term"] for one in self.until("its health", self.node.health)["sets"]]
+
     def rules_run(self):
         def everywhere():
             rules = self.api("GET", "/v1/rules")
@@ -68,7 +72,8 @@ class Walk:
         self.until("all nodes run the rules", everywhere)
 
     def holds(self, queue, count):
-        self.until(f"{count} in {queue}", lambda: self.api("GET", f"/v1/queues/{queue}")["counts"]["messages"] == count)
+        self.until(f"{count} in {queue}",
+                   lambda: self.node.get(f"/v1/queues/{queue}")[1].get("counts", {}).get("messages") == count)
 
     def settle(self, queue, how, **more):
         taken = self.until("a message", lambda: self.api("POST", f"/v1/queues/{queue}/receive")["messages"])
@@ -81,7 +86,7 @@ class Walk:
 
     def client(self, name, node=2, **more):
         client = Client(name, **more).connect(self.cluster.node(node))
-        self.stack.callback(client.drop)
+        self.stack.callback(client.mqtt.disconnect)
         return client
 
     def token(self, role, **more):
@@ -119,6 +124,21 @@ def test_an_old_browser_is_told(walk, page):
     page.see("console needs JavaScript, and at least")
 
 
+def test_planted_faults_are_found(walk, page):
+    walk.role = None
+    page.fresh()
+    page.do("open", walk.node.api)
+    page.see("An admin makes a token")
+    page.do("evaluate", """document.querySelector('p').style.cssText = 'color: #999; width: 500px';
+                           document.querySelector('label').remove();
+                           document.body.setAttribute('style', 'top: 0');
+                           setTimeout(() => { document.body.innerHTML = 'markup' })""")
+    page.do("inspect")
+    faults = "\n".join(page.do("faults"))
+    for kind in "color-contrast:", "label:", "too wide at 360", "Content Security Policy", "TypeError":
+        assert kind in faults, (kind, faults)
+
+
 def test_signing_in_and_out(walk, page):
     walk.role = None
     token = walk.token("operator")
@@ -130,7 +150,9 @@ def test_signing_in_and_out(walk, page):
     page.see("Nobody is banned")
     assert page.do("evaluate", "[document.cookie, localStorage.length, sessionStorage.length]") == ["", 0, 0]
     page.click("Dark")
+    page.do("evaluate", "document.body.id = 'before'")
     page.click("Sign out")
+    page.do("wait", "body:not(#before) .login", "visible")  # it is loaded anew
     page.submit("Sign in", {"Token": token["token"]})
     page.see("Nobody is banned", "Light")
     walk.api("DELETE", f"/v1/tokens/{token['id']}")
@@ -149,7 +171,7 @@ def test_a_refused_device_and_why(walk, page):
     page.see("never shown again")
     page.answer("Close")
     page.inspect("device", "site: Lyon", "1 secret")
-    walk.api("PUT", "/v1/devices/thermo/dev6")
+    walk.api("PUT", "/v1/devices/thermo/dev6", {"enabled": True})
     walk.open("devices?product=thermo&from=dev7")
     page.inspect("devices", "thermo/dev7")
     page.miss("dev6")
@@ -337,6 +359,15 @@ def test_dead_letters_go_back(walk, page):
     walk.until("it is gone", lambda: walk.node.get("/v1/queues/jobs")[0] == 404)
 
 
+def test_a_long_list_has_pages(walk, page):
+    walk.api("POST", "/v1/queues/long/messages", {"messages": [{"payload": f"item {n}"} for n in range(27)]})
+    walk.open("queues/long")
+    page.click("Next page")
+    walk.until("the rest", lambda: page.texts("td button") == ["item 25", "item 26"])
+    page.click("First page")
+    page.see("item 0")
+
+
 def test_a_topic_of_apps(walk, page):
     walk.open("app-topics")
     page.act("New topic", "Create", {"Name": "orders"})
@@ -389,6 +420,8 @@ def test_what_is_watched(walk, page):
     page.act("Retry now")
     walk.open("log?text=billing")
     page.see("billing")
+    walk.open("log?node=nowhere")
+    page.do("wait", ".card [role=alert]", "visible")
     walk.open("log")
     page.inspect("log", "n3")
     walk.open("alarms")
@@ -433,13 +466,34 @@ def test_it_goes_on_at_another_node(walk, page):
     page.inspect("overview-failover", "silent")
 
 
-def checked(test, walk):
-    @functools.wraps(test)
-    def run():
-        test(walk, walk.page)
+def make_cluster(program):
+    cluster = LocalCluster.fresh(program, sets=2, overrides=STEADY_LEADERS)
+    for node in cluster.nodes:
+        config = json.loads((node.folder / "config.json").read_text())
+        config["api"]["auth"] = "required"
+        config["alarms"] = {"raise_after_s": 0}
+        config["listeners"].append({"type": "tcp", "bind": f"{node.host}:{DEVICE_PORT}", "plaintext": True,
+                                    "auth": ["password"]})
+        (node.folder / "config.json").write_text(json.dumps(config))
+    return cluster
+
+
+def run(tests, walk, may_repeat):
+    """Takes the tests that pass out of the list. An election that the machine's load causes leaves the outcome of a
+    click unknown, so a test that fails during one stays in the list if it may be repeated."""
+    while tests:
+        begin, terms = time.monotonic(), walk.terms()
+        try:
+            tests[0](walk, walk.page)
+        except Exception:
+            if not (may_repeat and walk.node.pid and walk.terms() != terms):
+                raise
+            traceback.print_exc()
+            print(f"again   {tests[0].__name__}: a set had an election meanwhile", flush=True)
+            return
         faults = walk.page.do("faults")
         assert not faults, "\n".join(faults)
-    return run
+        print(f"ok      {tests.pop(0).__name__} ({time.monotonic() - begin:.1f} s)", flush=True)
 
 
 def main():
@@ -451,18 +505,15 @@ def main():
     parser.add_argument("--limit", type=int, default=120, metavar="SECONDS", help="how long a step may take")
     options = parser.parse_args()
     folder = node_clients.install_or_skip(options.folder, chromium.install, "the browser")
-    cluster = LocalCluster.fresh(options.program, sets=2, overrides=STEADY_LEADERS)
-    for node in cluster.nodes:
-        config = json.loads((node.folder / "config.json").read_text())
-        config["api"]["auth"] = "required"
-        config["listeners"].append({"type": "tcp", "bind": f"{node.host}:{DEVICE_PORT}", "plaintext": True,
-                                    "auth": ["password"]})
-        (node.folder / "config.json").write_text(json.dumps(config))
     tests = [test for name, test in globals().items()
              if name.startswith("test_") and any(part in name for part in options.tests or [""])]
-    with contextlib.ExitStack() as stack, cluster, chromium.Browser(folder, options.limit, options.screenshots) as page:
-        walk = Walk(cluster, page, stack)
-        run_tests(cluster, [checked(test, walk) for test in tests])
+    assert tests, "no test has such a name"
+    for may_repeat in True, True, False:
+        with chromium.Browser(folder, options.limit, options.screenshots) as page:
+            with make_cluster(options.program) as cluster, contextlib.ExitStack() as stack:
+                run(tests, Walk(cluster, page, stack), may_repeat)
+        if not tests:
+            break
 
 
 if __name__ == "__main__":

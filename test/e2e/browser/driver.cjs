@@ -71,7 +71,7 @@ const commands = {
     const within = await scope(row);
     const named = (role) => within.getByRole(role, { name, exact: true });
     await named("button").or(named("link")).or(named("checkbox")).first().click();
-    await painted();
+    await painted().catch(() => page.waitForLoadState()); // the click may have left the page
   },
   fill: async (label, text) => (await scope()).getByLabel(label, { exact: true }).fill(text),
   focus: (label) => page.getByLabel(label, { exact: true }).focus(),
@@ -94,7 +94,9 @@ const commands = {
       await page.emulateMedia({ colorScheme });
       await commands.wait(`html[data-theme=${colorScheme}]`, "attached");
       await painted();
-      if (rules) found.push(...(await violations(rules)), ...(await overflows()));
+      const check = async () => [...(await violations(rules)), ...(await overflows())];
+      // The page may change while it is measured, so only what is found again counts.
+      if (rules && (await check()).length) found.push(...(await check()));
       if (stem)
         await page.screenshot({
           path: `${stem}-${size}-${colorScheme}.png`,

@@ -28,6 +28,7 @@ const look = EditorView.theme({
   ".cm-scroller": { fontFamily: "var(--mono)", lineHeight: "1.55" },
   ".cm-content": { minHeight: "14rem", caretColor: "var(--text) !important" },
   ".cm-gutters": { background: "var(--sunken)", color: "var(--muted)", border: "0" },
+  ".cm-gutter": { minHeight: "14rem" },
   ".key": { color: "var(--accent)" },
   ".string": { color: "var(--good)" },
   ".literal": { color: "var(--warn)" },

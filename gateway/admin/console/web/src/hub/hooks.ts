@@ -19,6 +19,11 @@ export interface Page {
   missing_sets?: number[];
 }
 
+const PAUSE_MAX_MS = 60_000;
+
+/** Such as a set that is electing its leader, which is no reason to empty the page. */
+const passes = (error?: Refusal) => error && (error.status === 0 || error.status >= 500);
+
 /** The answer to a GET, kept up to date by the stream. A view may watch 15 paths. */
 export function useWatch<T>(path: string | false): Answer<T & Page> {
   const [answer, setAnswer] = useState<Answer<T & Page> & { path?: string }>({});
@@ -27,11 +32,10 @@ export function useWatch<T>(path: string | false): Answer<T & Page> {
     const watch = (event: { path: string; status: number; body: T & Page & { error?: string } }) => {
       if (event.path !== path) return;
       const error = event.status === 200 ? undefined : new Refusal(event.status, event.body);
-      // A set that is electing its leader is no reason to empty the page.
       setAnswer((old) => ({
         path,
         error,
-        data: !error ? event.body : error.status >= 500 && old.path === path ? old.data : undefined,
+        data: !error ? event.body : passes(error) && old.path === path ? old.data : undefined,
       }));
     };
     return want({ query: () => ({ watch: path }), on: { watch } });
@@ -42,18 +46,26 @@ export function useWatch<T>(path: string | false): Answer<T & Page> {
   return answer.path === path ? answer : {};
 }
 
-/** The answer to a GET that is large, or should hold still while it is read. It is asked again after each change. */
+/**
+ * The answer to a GET that is large, or should hold still while it is read. It is asked again after each change, and
+ * a few times while it is incomplete.
+ */
 export function useRead<T>(path: string | false): Answer<T & Page> {
   const [answer, setAnswer] = useState<Answer<T & Page> & { path?: string }>({});
   useLayoutEffect(() => {
     if (!path) return;
     let wanted = true;
-    request<T & Page>("GET", path).then(
-      (data) => wanted && setAnswer({ path, data }),
-      (error: Refusal) =>
-        wanted &&
-        setAnswer((old) => ({ path, error, data: !error.status && old.path === path ? old.data : undefined })),
-    );
+    const read = async (pauseMs: number) => {
+      const { data, error }: Answer<T & Page> = await request<T & Page>("GET", path).then(
+        (body) => ({ data: body }),
+        (refusal: Refusal) => ({ error: refusal }),
+      );
+      if (!wanted) return;
+      setAnswer((old) => ({ path, error, data: passes(error) && old.path === path ? old.data : data }));
+      const incomplete = passes(error) || data?.missing_nodes?.length || data?.missing_sets?.length;
+      if (incomplete && pauseMs < PAUSE_MAX_MS) setTimeout(() => wanted && read(2 * pauseMs), pauseMs);
+    };
+    void read(1000);
     return () => {
       wanted = false;
     };

@@ -43,7 +43,8 @@ function optionsFor(box: HTMLElement, labels: string[]): uPlot.Options {
       { label: "At", value: legend(time) },
       ...labels.map((label, at) => ({
         label,
-        width: 2,
+        width: 1.5,
+        points: { show: true, size: 2 },
         stroke: colour(["accent", "second", "bad", "warn"][at]),
         dash: [[], [8, 3], [2, 3], [8, 3, 2, 3]][at],
         value: legend(number),

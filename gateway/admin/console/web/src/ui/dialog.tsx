@@ -97,6 +97,7 @@ function Dialog({ question }: { question: Question }) {
 export function Overlays() {
   const question = useStore(asked);
   const text = useStore(told);
+  useLayoutEffect(() => () => asked.set(null), []); // the next to sign in must not find it open
   return (
     <>
       {question && <Dialog key={question.title} question={question} />}

@@ -124,6 +124,9 @@ export function Form({ fields = [], submit, danger, inline, run, children }: Pro
 /** A form whose values are the parameters of the view's link. A box or a choice applies at once. */
 export function Filters({ fields, submit = "Search" }: { fields: Field[]; submit?: string }) {
   const { query } = useRoute();
+  // On a phone, many fields would push the list off the screen.
+  const [unfolded, unfold] = useState(fields.length < 4);
+  const folded = !unfolded && !fields.slice(1).some(({ name }) => query[name]);
   function onChange(event: Event) {
     const control = event.target as HTMLInputElement;
     if (control.type !== "text") control.form?.requestSubmit();
@@ -134,8 +137,14 @@ export function Filters({ fields, submit = "Search" }: { fields: Field[]; submit
     else go(link);
   }
   return (
-    <div role="search" onChange={onChange}>
-      <Form inline submit={submit} run={run} fields={fields.map((field) => ({ ...field, value: query[field.name] }))} />
+    <div role="search" class={folded ? "folded" : ""} onChange={onChange}>
+      <Form inline submit={submit} run={run} fields={fields.map((field) => ({ ...field, value: query[field.name] }))}>
+        {folded && (
+          <button type="button" class="unfold" onClick={() => unfold(true)}>
+            More
+          </button>
+        )}
+      </Form>
     </div>
   );
 }

@@ -13,6 +13,17 @@ export function Text({ of, max = 600 }: { of: string; max?: number }) {
   );
 }
 
+/** A remedy, which has commands between backticks. Not for a client's text, which could pose as one. */
+export function Sentence({ of }: { of: string }) {
+  return (
+    <>
+      {visible(of, 1000)
+        .split(/`(causeway [^`]*)`/)
+        .map((part, at) => (at % 2 ? <code class="command">{part}</code> : <span class="long">{part}</span>))}
+    </>
+  );
+}
+
 /** An id, a topic or a name, perhaps as a link. */
 export function Name({ of, to }: { of: string; to?: string | false }) {
   const name = (

@@ -1,7 +1,7 @@
 import { useWatch } from "../hub/hooks";
 import { encode, withQuery } from "../route";
 import { words } from "../text/format";
-import { Badge, Card, Facts, Loaded, Notice, Table, Time, View } from "../ui";
+import { Badge, Card, Facts, Loaded, Notice, Sentence, Table, Time, View } from "../ui";
 
 interface Alarm {
   id: string;
@@ -54,7 +54,7 @@ function Raised({ alarm }: { alarm: Alarm }) {
           Node: alarm.node,
           Cause: alarm.cause,
           Effect: alarm.effect,
-          Remedy: alarm.remedy,
+          Remedy: <Sentence of={alarm.remedy} />,
         }}
       />
     </Card>

@@ -1,8 +1,8 @@
 import { useLayoutEffect, useState } from "preact/hooks";
-import type { Answer, Page } from "../hub/hooks";
+import { type Answer, type Page, useRead } from "../hub/hooks";
 import { Refusal } from "../hub/request";
 import { want } from "../hub/stream";
-import { useRoute } from "../route";
+import { useRoute, withQuery } from "../route";
 import { count } from "../text/format";
 import { type Tone, Badge, Card, Filters, Loaded, Notice, Table, Text, Time, View } from "../ui";
 
@@ -30,7 +30,9 @@ function useLog(level: string, node?: string): Answer<Lines> {
       on: { log },
     });
   }, [level, node]);
-  return answer;
+  // The stream is silent about a node that does not exist.
+  const { error } = useRead(!!node && withQuery("/v1/log", { node, limit: 1 }));
+  return { error, ...answer };
 }
 
 export function Log() {

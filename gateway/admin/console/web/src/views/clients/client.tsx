@@ -3,7 +3,7 @@ import { useWatch } from "../../hub/hooks";
 import { may } from "../../hub/session";
 import { decode } from "../../route";
 import { bytes, count, duration, words } from "../../text/format";
-import { Action, Card, Facts, Loaded, Name, Notice, Preview, Table, Time, View, alarming } from "../../ui";
+import { Action, Card, Facts, Loaded, Name, Preview, Table, Text, Time, View, alarming } from "../../ui";
 import { startTrace } from "../trace/start";
 import { ban, clearInbox, endSession, kick, unsubscribe } from "./actions";
 import { Events } from "./events";
@@ -130,7 +130,12 @@ export function Client({ handle }: { handle: string }) {
         )
       }
     >
-      <Notice tone={why?.cause === "connected" ? "good" : "warn"}>{why?.why}</Notice>
+      {/* No <Notice>: the sentence counts seconds, and a screen reader would read it out each time. */}
+      {why && (
+        <p class={`notice ${why.cause === "connected" ? "good" : "warn"}`}>
+          <Text of={why.why} />
+        </p>
+      )}
       {details.error?.status === 404 ? (
         <p class="muted">The hub holds no session for this id.</p>
       ) : (

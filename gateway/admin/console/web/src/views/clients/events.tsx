@@ -1,5 +1,5 @@
 import { number, time } from "../../text/format";
-import { Badge, Table, Text, Time } from "../../ui";
+import { Badge, Sentence, Table, Text, Time } from "../../ui";
 import { type ClientEvent, clientLink } from "./model";
 
 const TONES = { connected: "good", disconnected: "plain", refused: "bad" } as const;
@@ -38,7 +38,7 @@ export function Events({ events, ofMany = false, empty }: { events: ClientEvent[
               <Text of={event.reason} />
               {event.remedy && (
                 <small>
-                  Remedy: <Text of={event.remedy} />
+                  Remedy: <Sentence of={event.remedy} />
                 </small>
               )}
             </>

@@ -2,6 +2,11 @@ import { withQuery } from "../../route";
 import { duration, number } from "../../text/format";
 import { Badge, Card, Name, Table } from "../../ui";
 
+export interface Fsync {
+  mean_ms: number | null;
+  waiting_ms: number;
+}
+
 interface Node {
   id: number;
   name: string;
@@ -15,7 +20,7 @@ interface Node {
   uptime_s?: number;
   connections?: number;
   rates?: { received: number };
-  fsync?: { mean_ms: number | null } | null;
+  fsync?: Fsync;
 }
 
 interface Replica {
@@ -28,6 +33,12 @@ interface Replica {
 export interface Cluster {
   nodes: Node[];
   sets: { set: number; leader: number; term: number; commit_index: number; replicas: Replica[] }[];
+}
+
+/** A disk that hangs completes no fsync, and must not look idle. */
+export function latencyOf({ mean_ms, waiting_ms }: Fsync) {
+  if (waiting_ms >= 1000) return <Badge tone="bad">waits {duration(waiting_ms / 1000)}</Badge>;
+  return mean_ms === null ? "idle" : duration(mean_ms / 1000);
 }
 
 function stateOf(node: Node) {
@@ -58,8 +69,8 @@ export function Nodes({ nodes }: Cluster) {
           ["Up for", (node) => node.uptime_s && duration(node.uptime_s), "number"],
           ["Leads", (node) => `${node.leads} of ${node.replicas}`, "number"],
           ["Connections", (node) => node.connections, "number"],
-          ["In a second", (node) => node.rates?.received, "number"],
-          ["Fsync latency", (node) => node.fsync?.mean_ms && duration(node.fsync.mean_ms / 1000), "number"],
+          ["Received/s", (node) => node.rates?.received, "number"],
+          ["Fsync latency", (node) => node.fsync && latencyOf(node.fsync), "number"],
         ]}
       />
     </Card>

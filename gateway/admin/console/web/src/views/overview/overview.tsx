@@ -1,15 +1,15 @@
 import { useWatch } from "../../hub/hooks";
-import { duration, words } from "../../text/format";
+import { words } from "../../text/format";
 import { Badge, Card, Facts, Loaded, Notice, Text, View } from "../../ui";
 import { Chart } from "../../ui/chart";
-import { type Cluster, Nodes, Sets } from "./cluster";
+import { type Cluster, type Fsync, Nodes, Sets, latencyOf } from "./cluster";
 
 interface Summary extends Cluster {
   cluster: string;
   health: { status: "ok" | "degraded" | "down"; reasons: string[] };
   alarms: number;
   rates: { received: number; delivered: number };
-  fsync: { mean_ms: number | null } | null;
+  fsync: Fsync;
   totals: Record<string, number>;
   balance: Record<string, Record<string, number>>;
 }
@@ -19,6 +19,7 @@ type Samples = Record<
   number[]
 >;
 
+const REASONS_MAX = 10;
 const HEALTH = { ok: ["good", "Healthy"], degraded: ["warn", "Degraded"], down: ["bad", "Down"] } as const;
 
 // In each, the first is the sum of the others.
@@ -36,11 +37,12 @@ function Health({ health, alarms }: Summary) {
       <b>{word}.</b> {!health.reasons.length && "Every node answers, and every set has a leader."}
       {alarms > 0 && <a href="#/alarms">See the alarms and their remedies.</a>}
       <ul>
-        {health.reasons.map((reason) => (
+        {health.reasons.slice(0, REASONS_MAX).map((reason) => (
           <li>
             <Text of={reason} />
           </li>
         ))}
+        {health.reasons.length > REASONS_MAX && <li>There are {health.reasons.length - REASONS_MAX} more.</li>}
       </ul>
     </Notice>
   );
@@ -112,9 +114,9 @@ export function Overview() {
             <Facts
               look="tiles"
               of={{
-                "In a second": all.rates.received,
-                "Out a second": all.rates.delivered,
-                "Fsync latency": all.fsync?.mean_ms ? duration(all.fsync.mean_ms / 1000) : "idle",
+                "Received/s": all.rates.received,
+                "Delivered/s": all.rates.delivered,
+                "Fsync latency": latencyOf(all.fsync),
                 Connections: all.totals.connections,
                 Sessions: all.totals.sessions,
                 "In inboxes": all.totals.inbox_messages,

@@ -1,5 +1,5 @@
 // The editor as a component, and the checking of its text.
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Editor, Options, Place, mount } from "../../editor/editor";
 import type { Answer } from "../../hub/hooks";
 import type { Refusal } from "../../hub/request";
@@ -27,7 +27,7 @@ export function Code(props: Options & { faults: Place[]; cursor?: Place }) {
     return () => made?.destroy();
   }, []);
   useEffect(() => editor?.underline(props.faults), [editor, JSON.stringify(props.faults)]);
-  useEffect(() => props.cursor && editor?.jump(props.cursor), [editor, props.cursor]);
+  useLayoutEffect(() => props.cursor && editor?.jump(props.cursor), [editor, props.cursor]);
   return failed ? (
     <Notice tone="bad">The editor could not be fetched. Load the page again.</Notice>
   ) : (

@@ -1,10 +1,11 @@
 // Edited rule files, until they are activated. They may hold secrets, so they are kept only in the page's memory.
 import { unsaved } from "../../hub/failover";
-import { change, request } from "../../hub/request";
+import { request } from "../../hub/request";
 import { go } from "../../route";
 import { Store } from "../../store";
 import { count } from "../../text/format";
 import { type Question, Facts, Notice } from "../../ui";
+import { activateBy } from "./activation";
 import { Diff } from "./diff";
 import { type Check, type RuleFile, type RuleSets, activeFiles } from "./model";
 
@@ -46,10 +47,10 @@ export async function review({ base, files }: Draft): Promise<Question> {
     ),
     fields: [{ name: "comment", label: "Comment", example: "why, for those who come after you" }],
     async run({ comment }) {
-      const { active } = await change<{ active: number }>("PUT", "/v1/rules", { files, comment, base: now.active });
+      const outcome = await activateBy("PUT", "/v1/rules", { files, comment, base: now.active });
       draft.set(null);
       go("#/rules");
-      return `Version ${active} is active.`;
+      return outcome;
     },
   };
 }

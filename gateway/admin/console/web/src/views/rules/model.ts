@@ -17,6 +17,8 @@ export interface RuleSets {
   /** 0: each node runs its own rules_dir. */
   active: number;
   versions: Version[];
+  /** `set` is null if the node did not answer. */
+  nodes: { active: number; set: string | null }[];
   evaluated: {
     rules: { id: string; description: string; enabled: boolean; sql?: string }[];
     files?: RuleFile[];

@@ -1,7 +1,8 @@
-import { change, request } from "../../hub/request";
+import { request } from "../../hub/request";
 import { may } from "../../hub/session";
 import { withQuery } from "../../route";
 import { type Question, Action, Badge, Card, Table, Time } from "../../ui";
+import { activateBy } from "./activation";
 import { Diff } from "./diff";
 import { type RuleSets, type Version, activeFiles } from "./model";
 
@@ -11,7 +12,7 @@ async function activate({ version, files }: Version): Promise<Question> {
     title: `Go from version ${now.active} to ${version}?`,
     wide: true,
     body: <Diff before={activeFiles(now)} after={files} />,
-    run: () => change("POST", "/v1/rules/activate", { version }).then(() => `Version ${version} is active.`),
+    run: () => activateBy("POST", "/v1/rules/activate", { version }),
   };
 }
 

@@ -17,6 +17,8 @@ interface Step {
   nodes: { node: string }[];
   after_us: number;
   delay_us: number;
+  /** It was recorded when its entry was applied again, so its time is not known. */
+  replayed?: boolean;
 }
 
 export interface Story {
@@ -78,15 +80,15 @@ function Steps({ steps, duration_us }: Story) {
           <ol class="timeline">
             {branch.map((step) => (
               <li class={OUTCOME_TONES[step.outcome]}>
-                <small>{duration(step.after_us / 1e6)}</small>
+                <small>{step.replayed ? "unknown" : duration(step.after_us / 1e6)}</small>
                 <p>
                   {step.outcome === "failed" && <Badge tone="bad">failed</Badge>} <Text of={step.text} />{" "}
-                  <small>{step.nodes.map(({ node }) => node).join(", ")}</small>
+                  <small>on {step.nodes.map(({ node }) => node).join(", ")}</small>
                 </p>
                 <div class="track">
                   <div style={{ marginLeft: share(step.after_us - step.delay_us), width: share(step.delay_us) }} />
                 </div>
-                <small>+{duration(step.delay_us / 1e6)}</small>
+                <small>{!step.replayed && `+${duration(step.delay_us / 1e6)}`}</small>
               </li>
             ))}
           </ol>

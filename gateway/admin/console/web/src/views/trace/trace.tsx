@@ -66,7 +66,7 @@ function Traces() {
 function Stories() {
   const { trace, client, topic, message, after } = useRoute().query;
   const query = { trace, client, topic, message, after };
-  const list = useWatch<{ messages: Story[] }>(withQuery("/v1/traces/messages", query));
+  const list = useWatch<{ messages: Story[]; gaps?: Story["gaps"] }>(withQuery("/v1/traces/messages", query));
   return (
     <Card
       title={trace ? "Messages of this trace" : "Traced messages"}
@@ -105,6 +105,9 @@ function Stories() {
           />
         )}
       </Loaded>
+      {list.data?.gaps?.map((gap) => (
+        <Notice>{gap.text}</Notice>
+      ))}
       <Pager next={list.data?.next} />
     </Card>
   );
