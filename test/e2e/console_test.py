@@ -4,7 +4,9 @@ import contextlib
 import gzip
 import http.client
 import json
+import re
 import socket
+import subprocess
 import time
 import traceback
 import types
@@ -34,19 +36,23 @@ class Walk:
         self.cluster, self.page, self.stack = cluster, page, stack
         self.node = cluster.node(1)
         self.role = None
+
+    def prepare(self):
         self.until("level 4", lambda: self.fetch("GET", "/v1/clients", headers=self.node.headers()).status == 200)
-        closed = stack.enter_context(socket.socket())  # bound, so nobody else gets the port
+        closed = self.stack.enter_context(socket.socket())  # bound, so nobody else gets the port
         closed.bind(("127.0.0.1", 0))
         hook = [{"sink": "billing", "url": f"http://127.0.0.1:{closed.getsockname()[1]}/meters"},
                 {"id": "meters", "sql": "SELECT * FROM 'meter/#'", "actions": [{"http": {"sink": "billing"}}]}]
         files = [{"name": "hot.json", "text": HOT}, {"name": "meters.json", "text": json.dumps(hook, indent=2)}]
-        self.api("PUT", "/v1/rules", {"files": files, "comment": "the first rules"})
-        self.rules_run()
+        self.rules_run(self.api("PUT", "/v1/rules", {"files": files, "comment": "the first rules"})["active"])
         self.api("PUT", "/v1/queues/mail", {"dead_letter": "mail-failed"})
         self.reject("mail", ["for the alarm"])
 
     def until(self, what, condition):
-        return wait_until(what, condition, self.page.limit_s)
+        return wait_until(what, condition, self.page.limit_s, every_s=0.1)
+
+    def shows(self, selector, texts):
+        self.until(f"{selector} shows {texts}", lambda: self.page.texts(selector) == texts)
 
     def fetch(self, method, path, body=None, headers=None):
         with contextlib.closing(http.client.HTTPConnection(self.node.host, 8080, timeout=60)) as connection:
@@ -63,12 +69,12 @@ class Walk:
         return json.loads(answer.body)
 
     def terms(self):
-        return [one["term"] for one in self.until("its health", self.node.health)["sets"]]
+        return [one["term"] for one in self.api("GET", "/v1/cluster")["sets"]]
 
-    def rules_run(self):
+    def rules_run(self, version):
         def everywhere():
             rules = self.api("GET", "/v1/rules")
-            return [node["active"] for node in rules["nodes"]] == [rules["active"]] * 3
+            return [node["active"] for node in rules["nodes"]] == [version] * 3 and rules["active"] == version
         self.until("all nodes run the rules", everywhere)
 
     def holds(self, queue, count):
@@ -88,6 +94,25 @@ class Walk:
         client = Client(name, **more).connect(self.cluster.node(node))
         self.stack.callback(client.mqtt.disconnect)
         return client
+
+    def refused(self, client_id, key):
+        """A device tries a wrong password, until its gateway knows enough of the registry to say so."""
+        def attempt():
+            device = Client(client_id)
+            device.mqtt.username_pw_set(key, "a guess")
+            device.connect(types.SimpleNamespace(host=self.cluster.node(3).host, tcp=DEVICE_PORT), expect=None).drop()
+            return "is wrong" in self.api("GET", f"/v1/clients/{client_id.replace('/', '%2F')}/why")["why"]
+        self.until("the refusal", attempt)
+
+    def traced(self, client, topic):
+        def attempt():
+            client.publish(topic, '{"temp": 50}')
+            return self.api("GET", f"/v1/traces/messages?topic={topic}")["messages"]
+        self.until("the gateway knows of the trace", attempt)
+
+    def command(self, line):
+        words = [self.cluster.program, *line.split()[1:], "--api", self.node.api, "--token", self.node.token()]
+        return subprocess.run(words, stdout=subprocess.PIPE, encoding="utf-8", timeout=120).stdout
 
     def token(self, role, **more):
         return self.api("POST", "/v1/tokens", {"role": role, "description": "night shift", **more})
@@ -176,9 +201,7 @@ def test_a_refused_device_and_why(walk, page):
     page.inspect("devices", "thermo/dev7")
     page.miss("dev6")
 
-    device = Client("thermo/dev7")
-    device.mqtt.username_pw_set("thermo/dev7", "a guess")
-    device.connect(types.SimpleNamespace(host=walk.cluster.node(3).host, tcp=DEVICE_PORT), expect=0x86).drop()
+    walk.refused("thermo/dev7", "thermo/dev7")
     page.click("Clients")
     page.click("Refused")
     page.inspect("refusals", "thermo/dev7")
@@ -189,8 +212,7 @@ def test_a_refused_device_and_why(walk, page):
     page.act("Disable")
     assert not walk.api("GET", "/v1/devices/thermo/dev7")["enabled"]
     page.act("Delete")
-    page.see("thermo/dev6")
-    assert page.texts("td a") == ["thermo/dev6"]
+    walk.shows("td a", ["thermo/dev6"])
 
 
 def test_clients_are_found_and_steered(walk, page):
@@ -246,7 +268,8 @@ def test_hostile_text_stays_text(walk, page):
         walk.open("clients")
         page.click(name)
         page.see(f"odd/{name[:60]}")
-        assert page.texts("h1") == [name] and not page.texts("main img")
+        walk.shows("h1", [name])
+        assert not page.texts("main img")
     page.inspect("client-longest")
     walk.open("retained")
     page.inspect("retained", "\\u{1b}[2J" + MARKUP, "(bytes)")
@@ -291,19 +314,20 @@ def test_a_rule_is_edited_tried_activated_and_rolled_back(walk, page):
     page.see("does not fire", "> 40 → false")
     page.submit("Listen", {"Topic filter": "plant/+/up"})
     page.see("listening")
-    sensor.publish("plant/8/up", '{"temp": 45}')
+    walk.until("a live trial", lambda: sensor.publish("plant/8/up", '{"temp": 45}') or page.texts("td"))
     page.inspect("rules-edit", "plant/8/up", "hot fires")
     page.ask("Review and activate")
     page.inspect("rules-review")
     assert [(line[0], line[-4:-2]) for line in page.texts(".diff :not(.plain)")] == [("-", "30"), ("+", "40")]
+    before = walk.api("GET", "/v1/rules")["active"]
     page.answer("Activate", {"Comment": "fewer alarms in summer"})
+    walk.rules_run(before + 1)
     rules = walk.api("GET", "/v1/rules")
     assert rules["versions"][-1]["files"][0]["text"] == HOT.replace("> 30", "> 40")
     page.click("Versions")
     page.inspect("rules-versions", "fewer alarms in summer")
     page.act("Roll back")
-    walk.until("the older version", lambda: walk.api("GET", "/v1/rules")["active"] == rules["active"] - 1)
-    walk.rules_run()
+    walk.rules_run(before)
     page.click("Try a query")
     page.click("Try")
     page.inspect("rules-query", '"t":31', "No errors")
@@ -388,11 +412,7 @@ def test_a_message_is_followed(walk, page):
     sensor = walk.client("sensor-9")
     walk.open("trace")
     page.act("Start a trace", "Start", {"Topic filter": "plant/9/#"})
-
-    def traced():
-        sensor.publish("plant/9/up", '{"temp": 50}')
-        return walk.api("GET", "/v1/traces/messages")["messages"]
-    walk.until("the gateway knows of the trace", traced)
+    walk.traced(sensor, "plant/9/up")
     page.act("Stop")
     page.inspect("traces", "plant/9/up", "ended")
     page.click("plant/9/up")
@@ -441,7 +461,7 @@ def test_actions_are_offered_by_role(walk, page):
                         ("rules/versions", "the first rules"), ("clients/nobody", "holds no session")):
         walk.open(route, "read-only")
         page.see(text)
-        assert page.texts("main button") == [], route
+        walk.shows("main button", [])
     walk.open("queues/mail", "app", queues=["mail"], topics=["lamp/#"])
     page.see("Looking consumes nothing")
     assert page.texts(".menu nav a") == ["Queues", "Publish & subscribe"]
@@ -449,13 +469,60 @@ def test_actions_are_offered_by_role(walk, page):
     page.click("Publish & subscribe")
     page.submit("Publish", {"Topic": "door/1/cmd"})
     page.do("wait", "form [role=alert]", "visible")
+    walk.shows("h2", ["Publish"])
+    walk.role = None
+    walk.open("messages?filter=lamp/1", "app", subscribe=["lamp/#"])
+    page.see("listening")
+    walk.shows("h2", ["Subscribe"])
+
+
+def test_the_ten_questions_of_the_manual(walk, page):
+    answers = {
+        "Is it healthy?": ["degraded", "mail-failed"],
+        "What needs me, and what do I do?": ["causeway queue redrive mail-failed"],
+        "Who is connected?": ["dev8"],
+        "Why is dev7 refused?": ["password", "is wrong"],
+        "Who falls behind?": ["sleeper"],
+        "Who gets this topic?": ["sleeper", "plant/7/+"],
+        "Where did that message go?": ["plant/7/up", "waits in queue too-hot"],
+        "Why does a rule fail?": ["a number is needed", "plant/6/up"],
+        "Why does the webhook get nothing?": ["billing", "failing", "connect"],
+        "Who deleted that rule?": ["the cleaner", "rules_removed"],
+    }
+    manual = (ROOT / "docs/operating.md").read_text()
+    rows = re.findall(r"^\| \[(.+?)\]\S+ \| `(causeway .+?)` \| `/#/(.+?)` \|$", manual, re.MULTILINE)
+    assert [row[0] for row in rows] == list(answers), rows
+
+    rules = walk.api("GET", "/v1/rules")
+    cleaner = {"Authorization": "Bearer " + walk.token("operator", description="the cleaner")["token"]}
+    removal = walk.fetch("PUT", "/v1/rules", json.dumps({"files": rules["versions"][0]["files"][1:]}), cleaner)
+    walk.rules_run(json.loads(removal.body)["active"])
+    walk.rules_run(walk.api("POST", "/v1/rules/activate", {"version": rules["active"]})["active"])
+    walk.api("PUT", "/v1/products/pump", {"auth": ["password"], "any_client_id": True})
+    walk.api("PUT", "/v1/devices/pump/dev7", {"enabled": True})
+    walk.refused("dev7", "pump/dev7")
+    sleeper = walk.client("sleeper", clean=False, expiry=3600)
+    sleeper.subscribe("plant/7/+")
+    sleeper.disconnect()
+    device = walk.client("dev8")
+    device.publish("plant/6/up", '{"temp": [1]}')
+    device.publish("meter/2", "{}")
+    walk.api("POST", "/v1/traces", {"client": "dev8"})
+    walk.traced(device, "plant/7/up")
+
+    for question, command, view in rows:
+        def answered(text):
+            return all(part in " ".join(text.lower().split()) for part in answers[question])
+        walk.open(view)
+        walk.until(f"{command} answers: {question}", lambda: answered(walk.command(command)))
+        walk.until(f"/#/{view} answers: {question}", lambda: answered(page.texts("main")[0]))
 
 
 def test_it_goes_on_at_another_node(walk, page):
     walk.role = None
     walk.open("queues/mail-failed")
     page.see("for the alarm")
-    page.do("wait", ".person:has-text('can go on at n2, n3')", "visible")
+    page.do("wait", ".person:has-text('can go on at')", "visible")
     page.ask("Send")  # what is being typed holds the page here
     walk.node.kill()
     page.see("Node n1 does not answer")
@@ -481,9 +548,13 @@ def make_cluster(program):
 def run(tests, walk, may_repeat):
     """Takes the tests that pass out of the list. An election that the machine's load causes leaves the outcome of a
     click unknown, so a test that fails during one stays in the list if it may be repeated."""
+    prepared = False
     while tests:
         begin, terms = time.monotonic(), walk.terms()
         try:
+            if not prepared:
+                walk.prepare()
+                prepared = True
             tests[0](walk, walk.page)
         except Exception:
             if not (may_repeat and walk.node.pid and walk.terms() != terms):

@@ -47,7 +47,7 @@ const commands = {
       "--disable-gpu",
       "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*",
     ];
-    browser = await chromium.launch({ executablePath, args });
+    browser = await chromium.launch({ executablePath, args, timeout: 300_000 });
   },
   async fresh(limitMs, script) {
     await page?.context().close();

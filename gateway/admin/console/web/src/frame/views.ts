@@ -40,7 +40,12 @@ const GROUPS: Record<string, Entry[]> = {
     { label: "Rules", roots: ["rules"], Component: Rules },
     { label: "Sinks", roots: ["sinks"], Component: Sinks },
     { label: "Trace", roots: ["trace"], Component: Trace },
-    { label: "Publish & subscribe", roots: ["messages"], Component: Messages, offered: () => may("publish") },
+    {
+      label: "Publish & subscribe",
+      roots: ["messages"],
+      Component: Messages,
+      offered: () => may("publish") || may("subscribe"),
+    },
   ],
 };
 

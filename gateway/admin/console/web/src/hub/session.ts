@@ -2,7 +2,8 @@
 import { Store } from "../store";
 import { Refusal, messageOf, request } from "./request";
 
-export type Right = "read" | "rules" | "products" | "devices" | "bans" | "queues" | "publish" | "payloads" | "tokens";
+export type Right =
+  "read" | "rules" | "products" | "devices" | "bans" | "queues" | "publish" | "subscribe" | "payloads" | "tokens";
 
 export interface Session {
   who: string;

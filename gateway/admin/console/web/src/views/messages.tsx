@@ -1,6 +1,7 @@
 // Publishing and subscribing, with the rights of whoever is signed in.
 import { useState } from "preact/hooks";
 import { request } from "../hub/request";
+import { may } from "../hub/session";
 import { type LiveMessage, useSubscription } from "../hub/subscription";
 import { go, here, useRoute } from "../route";
 import { bytes } from "../text/format";
@@ -83,19 +84,21 @@ function Subscribe() {
 export function Messages() {
   return (
     <View title="Publish & subscribe">
-      <div class="aside">
-        <Card title="Publish">
-          <Form
-            submit="Publish"
-            run={publish}
-            fields={[
-              { name: "topic", label: "Topic", example: "plant/7/cmd", required: true },
-              ...PAYLOAD_FIELDS,
-              { name: "retain", label: "Retain", type: "checkbox" },
-            ]}
-          />
-        </Card>
-        <Subscribe />
+      <div class={may("publish") && may("subscribe") ? "aside" : "stack"}>
+        {may("publish") && (
+          <Card title="Publish">
+            <Form
+              submit="Publish"
+              run={publish}
+              fields={[
+                { name: "topic", label: "Topic", example: "plant/7/cmd", required: true },
+                ...PAYLOAD_FIELDS,
+                { name: "retain", label: "Retain", type: "checkbox" },
+              ]}
+            />
+          </Card>
+        )}
+        {may("subscribe") && <Subscribe />}
       </div>
     </View>
   );
