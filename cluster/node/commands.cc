@@ -20,7 +20,7 @@ bool takes_space(CommandKind kind, ByteReader in) {
            kind == CommandKind::kRecordPut;
 }
 
-constexpr std::string_view kDiskLow = "the leader's disk is nearly full";
+constexpr std::string_view kDiskNearlyFull = "the leader's disk is nearly full";
 
 std::vector<trace::Mark> marks_of(CommandKind kind, ByteReader in) {
     std::vector<trace::Mark> marks;
@@ -161,7 +161,7 @@ void SetReplica::take_command(std::string_view command, StreamId stream) {
     if (view_.disk_low && takes_space(header.kind, in)) {
         ++counters_.refused_disk;
         for (const trace::Mark& mark : marks_of(header.kind, in)) {
-            replica_.steps().refused(mark, kDiskLow);
+            replica_.steps().refused(mark, kDiskNearlyFull);
         }
         Refused refused{ResultCode::kQuotaExceeded};
         Publish fields;
@@ -235,7 +235,7 @@ void SetReplica::route_unlogged(std::string_view command) {
     const auto mark = trace::mark_in(publish.body);
     if (view_.disk_low) {
         if (mark) {
-            replica_.steps().refused(*mark, kDiskLow);
+            replica_.steps().refused(*mark, kDiskNearlyFull);
         }
         ++counters_.refused_disk;
         return;
