@@ -245,6 +245,7 @@ void SetReplica::route_unlogged(std::string_view command) {
     publish.epoch = 0;
     publish.username = {};
     publish.peer_host = {};
+    publish.device = {};
     frame_in_place(replica_.open_entry(now()),
                    [&](std::string& out) { encode(CommandHeader{}, publish, out); });
     if (mark) {

@@ -53,8 +53,8 @@ enum class CommandKind : std::uint8_t {
     kPeerAcked,   // another set has applied items of this set's stream to it (peer.h)
     kRecordPut,
     kRecordDelete,
-    kQueue,  // queues and their topics from level 3 on (queue_command.h)
-    kSteer,  // an operator changes a session or retained messages, from level 4 on (steer.h)
+    kQueue,     // queues and their topics from level 3 on (queue_command.h)
+    kSteer,     // an operator changes a session or retained messages, from level 4 on (steer.h)
     kAnnounce,  // an alarm was raised or cleared; from level 4 on
 };
 
@@ -108,6 +108,7 @@ struct Open {
     std::uint16_t receive_maximum = 65535;
     bool clean_start = false;
     std::optional<WillView> will;
+    std::string_view peer_host{};  // for events; ignored below kLevelOfInsight
 };
 
 // The answer to kOpen, in CommandResult::detail.
@@ -145,6 +146,8 @@ struct Publish {
     std::string_view peer_host;
 
     bool resent = false;  // tagged: a 5.0 client has set DUP
+
+    std::string_view device{};  // device_facts.h; for the router only, like `username`
 };
 
 // Who publishes on which connection, as a hash that every node computes alike; 0: no device.

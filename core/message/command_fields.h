@@ -108,6 +108,7 @@ void fields(auto& a, flat::Is<Open> auto& v) {
     bool has_will = v.will.has_value();
     a.boolean("has will", has_will);
     a.optional("has will", has_will, v.will);
+    a.trailing("it is known", !v.peer_host.empty(), [&] { a.string("peer host", v.peer_host); });
 }
 
 void fields(auto& a, flat::Is<Close> auto& v) {
@@ -188,9 +189,12 @@ void fields(auto& a, flat::Is<Publish> auto& v) {
     const auto context = [&](auto& in) {
         in.string("username", v.username);
         in.string("peer host", v.peer_host);
+        in.trailing("it is of a device", !v.device.empty(),
+                    [&] { in.string("its product, name and tags (a string each)", v.device); });
     };
+    const bool has_context = !v.username.empty() || !v.peer_host.empty() || !v.device.empty();
     routed_tags(a, v, flat::tag(4, !v.groups.empty(), groups), flat::tag(5, v.resent, resent),
-                flat::tag(kTagRouterContext, !v.username.empty() || !v.peer_host.empty(), context));
+                flat::tag(kTagRouterContext, has_context, context));
 }
 
 void fields(auto& a, flat::Is<SelfPublish> auto& v) {

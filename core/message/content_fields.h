@@ -76,6 +76,8 @@ void fields(auto& a, flat::Is<Event> auto& v) {
     a.string("queue", v.queue);
     a.string("dead letter queue", v.dead_letter);
     a.string("key", v.key);
+    a.trailing("it is known, from level 4", !v.peer_host.empty(),
+               [&] { a.string("peer host", v.peer_host); });
 }
 
 struct NumberedPeerItem {

@@ -64,7 +64,7 @@ struct Event {
     std::string_view client_id;  // whose connection, session or delivery; of a dead letter and a
                                  // failed rule: the publisher
     std::uint64_t session_epoch = 0;
-    std::string_view username;  // connected, connack
+    std::string_view username;  // of that client's connection
     std::string_view reason;    // disconnected, connack, dropped, dead letter
     bool session_present = false;
     bool clean_start = false;
@@ -80,6 +80,7 @@ struct Event {
     bool is_sink = false;  // `queue` names a sink
     std::string_view dead_letter;
     std::string_view key;
+    std::string_view peer_host{};  // like `username`
 };
 
 // All of it but `at`, `client_id`, `topic` and `body`, which the item that holds it has itself.

@@ -6,6 +6,8 @@
 //   costs one test of a mask.
 // - A message that a rule made of an event makes no event itself, so events cannot feed each other.
 // - Making an event changes no session.
+// - A session has a login row only if the rules asked for an event that shows it when the session
+//   was last opened. So connections cost nothing more while no rule reads their events.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +22,13 @@ namespace causeway::state {
 
 class Events {
 public:
-    Events(const Context& context, const Items& items, Queues& queues)
+    Events(Context& context, const Items& items, Queues& queues)
         : context_(context), items_(items), queues_(queues) {}
+
+    // Effect: keeps the user name and address for later events, or forgets the former ones.
+    // Precondition: the session is marked as changed.
+    void keep_login(Session& session, const Open& command);
+    void forget_login(Session& session);
 
     void opened(const Session& session, const Open& command);
     void refused(const Open& command);
@@ -35,7 +42,11 @@ public:
     void copy(EventKind kind, const Session& session, std::uint64_t n, std::string_view why);
 
 private:
-    const Context& context_;
+    // With the session's login.
+    void emit(Event event, const Session& session);
+    [[nodiscard]] std::string_view host_of(const Open& command) const;
+
+    Context& context_;
     const Items& items_;
     Queues& queues_;
 };

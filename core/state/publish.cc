@@ -304,6 +304,7 @@ void Publisher::publish_unlogged(const Publish& command, bool from_peer) {
     bare.rule_version = 0;
     bare.username = {};
     bare.peer_host = {};
+    bare.device = {};
     const auto name = [&](std::vector<GroupId> sets) {
         UnloggedPeers& named = context_.out->unlogged_peers.emplace_back();
         named.sets = std::move(sets);

@@ -126,7 +126,8 @@ void fields(auto& a, flat::Is<Session> auto& v) {
     a.packed(flat::bits<0x01>("attached", v.attached),
              flat::bits<0x02>("present was answered", v.present),
              flat::bits<0x04>("has will", has_will), flat::bits<0x08>("has inbox", has_inbox),
-             flat::bits<0x10>("was sent QoS 1 or 2 past an inbox", v.direct));
+             flat::bits<0x10>("was sent QoS 1 or 2 past an inbox", v.direct),
+             flat::bits<0x20>("has a login row, from level 4", v.has_login));
     a.string("client id", v.client_id);
     a.varint("epoch", v.epoch);
     a.varint("stream", v.stream);
@@ -154,6 +155,11 @@ void fields(auto& a, flat::Is<Subscription> auto& v) {
     a.varint("identifier (0: none)", v.identifier);
     a.trailing("not 0", v.waiting != 0,
                [&] { a.varint("newest SUBSCRIBE for it that waits", v.waiting); });
+}
+
+void fields(auto& a, flat::Is<LoginRow> auto& v) {
+    a.string("username", v.username);
+    a.string("peer host", v.peer_host);
 }
 
 void fields(auto& a, flat::Is<FormerOwnerRow> auto& v) {

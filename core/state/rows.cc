@@ -76,6 +76,9 @@ bool decode(std::string_view in, FenceRow& out) { return flat::read<kRowsRefuse>
 void encode(const FormerOwnerRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, FormerOwnerRow& out) { return flat::read<kRowsRefuse>(in, out); }
 
+void encode(const LoginRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, LoginRow& out) { return flat::read<kRowsRefuse>(in, out); }
+
 void encode(const RecordTotalsRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, RecordTotalsRow& out) { return flat::read<kRowsRefuse>(in, out); }
 

@@ -22,6 +22,10 @@ struct FenceRow {
 struct FenceLeaderRow {
     SetMs led_since = 0;
 };
+struct LoginRow {
+    std::string_view username;
+    std::string_view peer_host;
+};
 struct FormerOwnerRow {
     std::uint64_t epoch = 0;
     StreamId stream = 0;
@@ -71,6 +75,7 @@ void encode(const ItemMessage& row, std::string& out);
 void encode(const RefusedRow& row, std::string& out);
 void encode(const FenceRow& row, std::string& out);
 void encode(const FormerOwnerRow& row, std::string& out);
+void encode(const LoginRow& row, std::string& out);
 void encode(const RecordTotalsRow& row, std::string& out);
 void encode(const RecordRow& row, std::string& out);
 void encode(const RetainedRow& row, std::string& out);
@@ -90,6 +95,7 @@ bool decode(std::string_view in, ItemMessage& out);
 bool decode(std::string_view in, RefusedRow& out);
 bool decode(std::string_view in, FenceRow& out);
 bool decode(std::string_view in, FormerOwnerRow& out);
+bool decode(std::string_view in, LoginRow& out);
 bool decode(std::string_view in, RecordTotalsRow& out);
 bool decode(std::string_view in, RecordRow& out);
 bool decode(std::string_view in, RetainedRow& out);

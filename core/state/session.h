@@ -79,6 +79,7 @@ struct Session {
     StreamId stream = 0;
     bool in_backlog = false;  // these two: session_lists.h; in memory only
     bool in_dropped = false;
+    bool has_login = false;  // it has a row in Table::kLogin
     std::uint64_t nonce = 0;
     std::uint32_t expiry_s = 0;  // session expiry interval; kNeverExpires: never
     std::uint16_t receive_maximum = 65535;

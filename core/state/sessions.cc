@@ -81,6 +81,7 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
 
 void Sessions::attach(Session& session, const Open& command, StreamId stream) {
     table_.attach(session, stream, command.nonce);
+    events_.keep_login(session, command);
     disarm(session);  // [MQTT-4.1.0-1]
     const std::uint32_t expiry_max = context_.meta.limits.session_expiry_max_s;
     session.expiry_s = std::min(command.session_expiry_interval_s, expiry_max);
@@ -135,6 +136,7 @@ void Sessions::end(Session& session) {
     subscriptions_.unsubscribe_all(session);
     store_.abandon(session);
     former_owners_.forget(session.id);
+    events_.forget_login(session);
     table_.erase(session);
 }
 

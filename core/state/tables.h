@@ -34,6 +34,7 @@ enum class Table : char {
     kRefused = 'x',      // place in a circle: a publish that was refused
     kRecordTotals = 'R',
     kAnnounced = 'A',
+    kLogin = 'O',  // session id: the user name and address of its last connection
     // Queues from level 3 on (core/state/queue).
     kPart = 'q',           // name
     kDefinition = 'n',     // name

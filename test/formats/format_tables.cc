@@ -78,6 +78,7 @@ std::string state_rows() {
         row<state::WaitingSubscribe>("waiting"),
         row<state::GroupRow>("group"),
         row<state::FormerOwnerRow>("former owner"),
+        row<state::LoginRow>("login"),
         row<state::RecordRow>("record"),
         row<state::RecordTotalsRow>("record totals"),
         row<state::AnnouncedRow>("announced"),

@@ -96,11 +96,14 @@ void add_commands(Samples& all) {
     command(all, "command/open", Open{"plant/dev7", "user", kNonce, 3600, 20, true, {}});
     command(all, "command/open_will",
             Open{"c", "u", 1, 2, 3, false, WillView{"t", "b", 4, 5, 2, true}});
+    command(all, "command/open_host", Open{"c", "u", 1, 2, 3, false, {}, "127.0.0.1"});
     command(all, "command/close", Close{300, CloseReason::kLost, {}});
     command(all, "command/close_expiry", Close{300, CloseReason::kNormal, kNeverExpires});
     command(all, "command/publish",
             Publish{300, "plant/dev7", "plant/dev7/up", kBody, 0, 0, 1, false, false, "", 0, "",
                     "user", "127.0.0.1"});
+    command(all, "command/publish_device",
+            Publish{1, "c", "t", "b", 0, 0, 1, false, false, "", 0, "", "", "", false, "facts"});
     command(all, "command/publish_tags",
             Publish{1, "c", "t", "b", 60, 513, 2, true, false, "outputs", 300, "groups", "u", ""});
     command(all, "command/publish_outputs_only",
@@ -156,6 +159,9 @@ void add_contents(Samples& all) {
     plain(all, "content/event",
           Event{EventKind::kRuleFailed, 0, "", 300, "u", "why", true, false, 60, "", "", "from", 2,
                 true, "q", false, "dead", "key"});
+    plain(all, "content/event_host",
+          Event{EventKind::kClientDisconnected, 0, "", 1, "u", "lost", false, false, 0, "", "", "",
+                0, false, "", false, "", "", "127.0.0.1"});
     plain(all, "content/event_flags",
           Event{EventKind::kClientConnack, 0, "", 1, "", "", true, false, 0, "", "", "", 1, false,
                 "", true, "", ""});
@@ -176,9 +182,9 @@ void add_contents(Samples& all) {
 
 void add_sessions_and_items(Samples& all) {
     const auto session = [](bool attached, bool present) {
-        return state::Session{0,    "plant/dev7", 300,      2,       false,     false, kNonce,
-                              3600, 20,           attached, present, !attached, false, kTime,
-                              5,    {},           {},       {},      {}};
+        return state::Session{
+            0,        "plant/dev7", 300,       2,     false, false, false, kNonce, 3600, 20,
+            attached, present,      !attached, false, kTime, 5,     {},    {},     {},   {}};
     };
     plain(all, "row/session", session(false, false));
     state::Session full = session(true, false);
@@ -189,6 +195,10 @@ void add_sessions_and_items(Samples& all) {
     full.will = std::make_unique<state::Will>(state::Will{"t", "b", 10, 11, 2, true});
     full.incoming = {1, 513};
     plain(all, "row/session_all", std::move(full));
+    state::Session logged_in = session(true, false);
+    logged_in.has_login = true;
+    plain(all, "row/session_login", std::move(logged_in));
+    plain(all, "row/login", state::LoginRow{"user", "127.0.0.1"});
     plain(all, "row/subscription", state::Subscription{"", 300, 1, true, false, 0});
     plain(all, "row/subscription_waiting", state::Subscription{"", 0, 2, false, true, 300});
 

@@ -4,10 +4,18 @@
 
 #include "core/base/hash.h"
 #include "core/base/seeded_bug.h"
+#include "core/message/level.h"
+#include "core/message/trace_context.h"
 #include "core/state/queue/steps.h"
 
 namespace causeway::state {
 namespace {
+
+// A request that is repeated has a span of its own, and is the same message all the same.
+std::string without_trace(std::string_view body) {
+    const BodyView parts = parse_body(body);
+    return make_body(trace::without_carried(parts.properties), parts.payload);
+}
 
 bool is_commit(const Recollection& decided) {
     return decided.n == static_cast<std::uint64_t>(mq::Decision::kCommitted);
@@ -48,7 +56,9 @@ mq::Fault Transactions::prepare(std::string_view queue, const mq::Prepare& comma
     }
     TransactionRow row;
     for (const mq::Message& message : command.messages) {
-        row.content = hash64(unmarked(message.body), hash64(message.key, row.content));
+        const std::uint64_t seed = hash64(message.key, row.content);
+        row.content = context_.since(kLevelOfInsight) ? hash64(without_trace(message.body), seed)
+                                                      : hash64(message.body, seed);
     }
     if (const Part* found = parts_.find(queue)) {
         if (const auto decided = decisions_.find(found->id, command.transaction);

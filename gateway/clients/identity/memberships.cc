@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "core/message/device_facts.h"
+
 namespace causeway::identity {
 
 using auth::Denial;
@@ -51,6 +53,7 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
     const bool further =
         !product->any_client_id && !auth::is_own_client_id(proof.client_id, device);
     verdict.grant.ends_with_connection = further;
+    verdict.grant.device = encode_device_facts(device.product, device.name, device.tags);
     Entrant entrant{device.key(), proof.client_id, product->limits.connections_max, further};
     if (attempt.scram != nullptr) {
         if (attempt.scram->secrets.size() == 1) {

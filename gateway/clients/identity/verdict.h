@@ -97,6 +97,7 @@ struct Grant {
     auth::DeviceLimits limits;
     MonoMs expires_at = 0;              // the connection ends then; 0: it need not
     bool ends_with_connection = false;  // it may leave no session behind
+    std::string device{};               // core/message/device_facts.h; empty: it is none
 };
 
 struct Verdict {

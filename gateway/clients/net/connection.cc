@@ -29,6 +29,7 @@ session::Admission admission_of(identity::Grant grant, identity::Authenticator& 
     admission.publish_rate_max = grant.limits.publish_rate_max;
     admission.publish_bytes_rate_max = grant.limits.publish_bytes_rate_max;
     admission.expires_at = grant.expires_at;
+    admission.device = std::move(grant.device);
     admission.ends_with_connection = grant.ends_with_connection;
     return admission;
 }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/message/device_facts.h"
 
 namespace causeway::net {
 
@@ -70,6 +71,8 @@ void SessionChecks::apply_rights(Connection& connection,
                                  std::shared_ptr<const auth::Device> device) {
     identity::Membership* membership = connection.channel().membership();
     CW_CHECK(membership != nullptr, "only a device has rights to check again");
+    std::string facts =
+        device ? encode_device_facts(device->product, device->name, device->tags) : std::string();
     auto rights = memberships_.recheck(*membership, device_of(connection), std::move(device));
     if (rights.policy == nullptr) {
         connections_.dismiss(connection, rights.denial == auth::Denial::kBadCredentials
@@ -79,6 +82,9 @@ void SessionChecks::apply_rights(Connection& connection,
     }
     connections_.step(connection, [&](auto& session, auto& out) {
         session.set_rates(rights.limits.publish_rate_max, rights.limits.publish_bytes_rate_max);
+        if (!facts.empty()) {
+            session.set_device(std::move(facts));
+        }
         session.set_expiry(rights.expires_at, out);
         session.on_policy(std::move(rights.policy), out);
     });

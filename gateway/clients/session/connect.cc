@@ -137,6 +137,7 @@ void Session::handle(const mqtt::Connect& packet, bool core_available, Effects& 
     Open open;
     open.client_id = client_id_;
     open.username = packet.user_name.value_or(std::string_view{});
+    open.peer_host = peer_.host;
     open.nonce = nonce_;
     open.session_expiry_interval_s =
         admission_ && admission_->ends_with_connection ? 0 : asked_expiry_s_;

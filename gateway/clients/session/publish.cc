@@ -201,6 +201,9 @@ void Session::pass_on(const mqtt::Publish& packet, std::string_view topic,
     publish.retain = packet.retain;
     publish.username = username_;
     publish.peer_host = peer_.host;
+    if (admission_) {
+        publish.device = admission_->device;
+    }
     if (packet.qos == 0) {
         ++counters_->unlogged_passed;
         out.has_unlogged = true;

@@ -51,6 +51,7 @@ struct Admission {
     MonoMs expires_at = 0;  // the connection ends then; 0: it need not
     // The session ends with its connection, whatever the client asks for.
     bool ends_with_connection = false;
+    std::string device{};  // core/message/device_facts.h; empty: it is no registered device
 };
 
 class Session {
@@ -66,6 +67,12 @@ public:
     // Effect: the CONNECT that follows is this client's.
     void admit(Admission admission) {
         admission_ = std::make_unique<Admission>(std::move(admission));
+    }
+    // Effect: rules see this of the device in its next publishes.
+    void set_device(std::string device) {
+        if (admission_) {
+            admission_->device = std::move(device);
+        }
     }
     // Under which client id a CONNECT with this one opens its session.
     [[nodiscard]] std::string_view client_id_for(std::string_view connect_client_id) const {

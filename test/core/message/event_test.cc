@@ -26,7 +26,10 @@ TEST(Event, ComesBackAndMayGrow) {
     event.key = "k";
     std::string bytes;
     encode(event, bytes);
-    for (const std::string& whole : {bytes, bytes + "of a later version"}) {
+    event.peer_host = "h";
+    std::string longer;
+    encode(event, longer);
+    for (const std::string& whole : {bytes, longer, longer + "of a later version"}) {
         Event out;
         ASSERT_TRUE(decode(whole, out));
         EXPECT_EQ(out.kind, event.kind);
@@ -40,6 +43,7 @@ TEST(Event, ComesBackAndMayGrow) {
         EXPECT_EQ(out.queue, "q");
         EXPECT_EQ(out.dead_letter, "d");
         EXPECT_EQ(out.key, "k");
+        EXPECT_EQ(out.peer_host, whole == bytes ? "" : "h");
     }
     Event out;
     for (std::size_t size = 0; size < bytes.size(); ++size) {

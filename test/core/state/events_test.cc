@@ -6,6 +6,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "core/message/level.h"
+#include "core/state/tables.h"
 #include "test/core/state/rig.h"
 
 namespace causeway::state {
@@ -20,6 +22,26 @@ protected:
         StateLimits limits = rig.machine().limits();
         limits.events = events;
         rig.limits(limits);
+    }
+    void use_level(std::uint32_t level) {
+        StateLimits limits = rig.machine().limits();
+        limits.level = level;
+        rig.limits(limits);
+    }
+    static Open login(std::string_view username, std::string_view host, std::uint64_t nonce) {
+        Open command;
+        command.client_id = "c";
+        command.username = username;
+        command.peer_host = host;
+        command.nonce = nonce;
+        command.session_expiry_interval_s = 3600;
+        return command;
+    }
+    std::size_t login_rows() {
+        std::size_t rows = 0;
+        const std::string prefix = key_of(Table::kLogin);
+        rig.kv().scan(prefix, after_prefix(prefix), [&](auto, auto) { return ++rows != 0; });
+        return rows;
     }
     void ask_for_all() { ask((EventMask{1} << kEventNames.size()) - 1); }
 
@@ -43,6 +65,7 @@ protected:
             add("epoch", event.session_epoch == 0 ? "" : std::to_string(event.session_epoch));
             add("why", event.reason);
             add("user", event.username);
+            add("host", event.peer_host);
             add("present", event.session_present ? "yes" : "");
             add("topic", item.topic);
             add("payload", item.body.empty() ? "" : payload_of(item.body));
@@ -94,12 +117,49 @@ TEST_P(EventsTest, NoneIsMadeUnasked) {
     EXPECT_THAT(made(), IsEmpty());
 }
 
+TEST_P(EventsTest, SayWhoTheClientIsAndWhereItComesFrom) {
+    use_level(kLevelOfInsight);
+    ask_for_all();
+    const StreamId stream = rig.hello(1);
+    rig.open(stream, login("ann", "10.0.0.1", 1));
+    EXPECT_EQ(made().at(0), "client/connected c epoch=1 user=ann host=10.0.0.1");
+    rig.subscribe(stream, 1, "a", 1);
+    EXPECT_THAT(made(),
+                ElementsAre("session/subscribed c epoch=1 user=ann host=10.0.0.1 topic=a qos=1"));
+    rig.open(stream, login("bob", "10.0.0.2", 2));
+    EXPECT_EQ(made().at(0), "client/disconnected c epoch=1 why=taken_over user=ann host=10.0.0.1");
+    rig.publish("a", "x");
+    EXPECT_THAT(made(), ElementsAre("message/delivered c epoch=2 user=bob host=10.0.0.2 topic=a "
+                                    "payload=x qos=1"));
+    rig.close(stream, 2);
+    EXPECT_THAT(made(),
+                ElementsAre("client/disconnected c epoch=2 why=lost user=bob host=10.0.0.2"));
+    EXPECT_EQ(login_rows(), 1U);
+    rig.pass_s(3601);
+    EXPECT_EQ(login_rows(), 0U) << "it ends with its session";
+}
+
+TEST_P(EventsTest, ALoginIsNotKeptUnaskedAndIsNeverStale) {
+    use_level(kLevelOfInsight);
+    ask(mask_of(EventKind::kClientDisconnected));
+    const StreamId stream = rig.hello(1);
+    rig.open(stream, login("ann", "10.0.0.1", 1));
+    ask(0);
+    rig.open(stream, login("bob", "10.0.0.2", 2));
+    EXPECT_EQ(login_rows(), 0U);
+    ask(mask_of(EventKind::kClientDisconnected));
+    rig.close(stream, 2);
+    EXPECT_THAT(made(), ElementsAre("client/disconnected c epoch=2 why=lost"));
+}
+
 TEST_P(EventsTest, PresenceCarriesEpochs) {
+    use_level(kLevelOfInsight - 1);
     ask_for_all();
     const StreamId stream = rig.hello(1);
     Open command;
     command.client_id = "c";
     command.username = "u";
+    command.peer_host = "10.0.0.1";
     command.nonce = 1;
     command.session_expiry_interval_s = 3600;
     rig.open(stream, command);

@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "core/message/level.h"
+#include "core/message/trace_context.h"
 #include "test/core/state/queue_app.h"
 
 namespace causeway::state {
@@ -402,6 +404,28 @@ TEST_P(QueueTransaction, IsCommittedOnceAlsoByAnotherLeader) {
               mq::Decision::kCommitted);
     rig.pass_ms(mq::kDecisionMs);
     EXPECT_EQ(commit("t"), kNoTransaction);
+}
+
+TEST_P(QueueTransaction, ARepeatedPrepareMayHaveAnotherSpan) {
+    StateLimits limits = rig.machine().limits();
+    limits.level = kLevelOfInsight;
+    rig.limits(limits);
+    const auto prepare_in = [&](std::string_view span, std::string_view payload) {
+        std::string properties;
+        if (!span.empty()) {
+            const std::string parent =
+                "00-" + std::string(32, 'a') + "-" + std::string(span) + "-00";
+            trace::append_carried({parent, ""}, properties);
+        }
+        const std::string body = make_body(properties, payload);
+        mq::Message message;
+        message.body = body;
+        return q.act(mq::Prepare{"t", {message}});
+    };
+    EXPECT_EQ(prepare_in("1111111111111111", "a"), kNone);
+    EXPECT_EQ(prepare_in("2222222222222222", "a"), kNone);
+    EXPECT_EQ(prepare_in("", "a"), kNone);
+    EXPECT_EQ(prepare_in("1111111111111111", "b"), kConflict);
 }
 
 TEST_P(QueueTransaction, ARollbackStandsEvenIfItOvertookThePrepare) {

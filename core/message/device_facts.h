@@ -1,0 +1,42 @@
+// What rules may know of the registered device that publishes. The gateway encodes it once for a
+// connection and sends it with each publish. The leader cuts it off, so it is never stored. Pure.
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/base/encoding.h"
+
+namespace causeway {
+
+struct DeviceFacts {
+    std::string_view product;
+    std::string_view name;
+    std::string_view tags;  // a string for each name, and one for its value
+};
+
+[[nodiscard]] inline std::string encode_device_facts(
+    std::string_view product, std::string_view name,
+    std::span<const std::pair<std::string, std::string>> tags) {
+    std::string out;
+    ByteWriter writer(out);
+    writer.string(product);
+    writer.string(name);
+    for (const auto& [tag, value] : tags) {
+        writer.string(tag);
+        writer.string(value);
+    }
+    return out;
+}
+
+// The views point into `encoded`. The name is empty if that is no device.
+[[nodiscard]] inline DeviceFacts decode_device_facts(std::string_view encoded) {
+    ByteReader in(encoded);
+    const std::string_view product = in.string();
+    const std::string_view name = in.string();
+    return in.failed() ? DeviceFacts{} : DeviceFacts{product, name, in.rest()};
+}
+
+}  // namespace causeway
