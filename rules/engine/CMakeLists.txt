@@ -1,13 +1,30 @@
 causeway_library(rules_engine
-  SOURCES value.cc wide_numbers.cc document.cc machine.cc operators.cc compile.cc
+  SOURCES value.cc wide_numbers.cc document.cc machine.cc machine_fields.cc operators.cc
           functions.cc functions_message.cc functions_math.cc functions_type.cc
           functions_array.cc functions_bits.cc functions_codec.cc functions_compress.cc
           functions_date.cc functions_format.cc functions_map.cc functions_pattern.cc
-          functions_text.cc functions_time.cc
-          json_text.cc template.cc file_reader.cc action_reader.cc rule_reader.cc sink_reader.cc
-          loops.cc other_dialect.cc rule_set.cc evaluator.cc check.cc run_tests.cc
-          capture.cc explain.cc replay.cc failure_place.cc set_changes.cc witness.cc
+          functions_text.cc functions_time.cc evaluator.cc template.cc witness.cc
+          compile.cc compile_names.cc signatures.cc suspicions.cc definitions.cc
+          json_text.cc file_reader.cc action_reader.cc rule_reader.cc sink_reader.cc
+          loops.cc other_dialect.cc rule_set.cc check.cc run_tests.cc
+          capture.cc explain.cc replay.cc failure_place.cc set_changes.cc
+          codecs/codec.cc codecs/avro.cc codecs/cbor.cc codecs/csv.cc codecs/msgpack.cc
+          codecs/protobuf.cc codecs/sparkplug.cc codecs/struct.cc
   HEADERS capture.h check.h evaluation.h evaluator.h explain.h message_view.h replay.h rule_set.h
-          run_tests.h failure_place.h set_changes.h witness.h
+          run_tests.h failure_place.h set_changes.h witness.h signatures.h other_dialect.h
   DEPS core_base core_message rules_sql absl::function_ref
-  PRIVATE_DEPS absl::flat_hash_map simdjson::simdjson PkgConfig::re2 OpenSSL::Crypto ZLIB::ZLIB)
+  PRIVATE_DEPS absl::flat_hash_map simdjson::simdjson PkgConfig::re2 OpenSSL::Crypto ZLIB::ZLIB
+               PkgConfig::cbor PkgConfig::json protobuf::libprotobuf)
+# The libraries behind the codecs take long to compile, so their files are a batch of their own.
+# functions_date.cc and functions_time.cc have names in common, and must not meet in one.
+get_target_property(sources rules_engine SOURCES)
+foreach(source ${sources})
+  if(source MATCHES "^codecs/")
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP codecs)
+  elseif(source MATCHES "^(functions|machine|operators|value|wide|document|evaluator)" AND NOT source MATCHES date)
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP evaluating)
+  elseif(source MATCHES "cc$")
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP reading)
+  endif()
+endforeach()
+set_target_properties(rules_engine PROPERTIES UNITY_BUILD_MODE GROUP)

@@ -1,11 +1,15 @@
 #include "rules/engine/capture.h"
 
 #include <algorithm>
+#include <chrono>
+#include <cstdio>
 #include <limits>
 #include <utility>
 
+#include "core/base/encoding.h"
 #include "core/message/topic.h"
 #include "rules/engine/rule_reader.h"
+#include "rules/engine/signatures.h"
 
 namespace causeway::rules {
 namespace {
@@ -85,6 +89,122 @@ bool read_event(const FileReader& file, const JsonNode& node, CapturedMessage& m
     return true;
 }
 
+// Gives a written event the fields that the hub gives one of its kind, and no others.
+void fit_to_its_kind(CapturedMessage& message) {
+    CapturedEvent& event = *message.event;
+    const auto has = [&](Field field) { return event_has(event.kind, field); };
+    const auto only_if = [&](Field field, auto&... members) {
+        ((members = has(field) ? members : std::remove_reference_t<decltype(members)>{}), ...);
+    };
+    if (const auto reasons = reasons_of(event.kind); !event.reason && !reasons.empty()) {
+        event.reason = reasons[0];
+    }
+    event.session_present = event.session_present.value_or(false);
+    event.clean_start = event.clean_start.value_or(false);
+    event.session_expiry_s = event.session_expiry_s.value_or(0);
+    if (event.kind != EventKind::kRuleFailed) {
+        event.has_message = has(Field::kPayload);
+    }
+    only_if(Field::kReason, event.reason);
+    only_if(Field::kFromClientid, event.from_clientid);
+    only_if(Field::kSessionPresent, event.session_present, event.clean_start);
+    only_if(Field::kSessionExpiry, event.session_expiry_s);
+    only_if(Field::kQueue, event.queue, event.sink, event.dead_letter, event.key);
+    only_if(Field::kRule, event.rule);
+    only_if(Field::kUsername, message.username, message.peerhost);
+    only_if(Field::kTopic, message.topic);
+    only_if(Field::kUserProperties, message.user_properties);
+    only_if(Field::kDevice, message.device);
+}
+
+void read_publisher(const FileReader& file, const JsonNode& node, CapturedMessage& message) {
+    for (const std::string_view key : {"peerhost", "product", "device", "device_tags"}) {
+        if (const JsonNode* found = node.find(key)) {
+            file.novel(found->offset, "'" + std::string(key) + "' in a test");
+        }
+    }
+    if (node.find("peerhost") != nullptr) {
+        message.peerhost = file.string(node, "peerhost", "");
+    }
+    message.device.product = file.string(node, "product", "");
+    const JsonNode* tags = node.find("device_tags");
+    message.device.name = file.string(node, "device", tags == nullptr ? "" : "test-device");
+    if (tags != nullptr && file.want(*tags, JsonNode::Kind::kObject, "'device_tags'")) {
+        ByteWriter out(message.device.tags);
+        for (const JsonMember& tag : tags->members) {
+            out.string(tag.key);
+            out.string(file.string(*tags, tag.key, ""));
+        }
+    }
+}
+
+// Seconds, or from mosquitto 2 on "2024-05-06T22:12:00.000000+0100", by some with a Z before the +.
+std::optional<std::int64_t> mosquitto_time_ms(const JsonNode& time) {
+    if (time.is(JsonNode::Kind::kInteger)) {
+        return std::clamp<std::int64_t>(time.integer, 0, kTimeMaxMs / 1000) * 1000;
+    }
+    int year = 0;
+    unsigned month = 0;
+    unsigned day = 0;
+    int clock[4] = {};
+    if (std::sscanf(time.text.c_str(), "%4d-%2u-%2uT%2d:%2d:%2d.%3d", &year, &month, &day,
+                    &clock[0], &clock[1], &clock[2], &clock[3]) != 7) {
+        return std::nullopt;
+    }
+    int zone = 0;
+    std::sscanf(time.text.c_str() + time.text.size() - 5, "%5d", &zone);
+    const std::chrono::year_month_day date{std::chrono::year(year), std::chrono::month(month),
+                                           std::chrono::day(day)};
+    if (!date.ok()) {
+        return std::nullopt;
+    }
+    const std::int64_t days = std::chrono::sys_days(date).time_since_epoch().count();
+    const std::int64_t minutes = (days * 24 + clock[0] - zone / 100) * 60 + clock[1] - zone % 100;
+    return std::clamp<std::int64_t>((minutes * 60 + clock[2]) * 1000 + clock[3], 0, kTimeMaxMs);
+}
+
+void read_mosquitto_properties(const JsonNode& properties, CapturedMessage& message) {
+    if (const JsonNode* type = properties.find("content-type")) {
+        message.content_type = type->text;
+    }
+    if (const JsonNode* topic = properties.find("response-topic")) {
+        message.response_topic = topic->text;
+    }
+    const JsonNode* user = properties.find("user-properties");
+    if (user == nullptr) {
+        return;
+    }
+    for (const JsonNode& some : user->items.empty() ? std::span(user, 1) : std::span(user->items)) {
+        for (const JsonMember& one : some.members) {
+            message.user_properties.push_back({one.key, one.value.text});
+        }
+    }
+}
+
+// With %j the payload is a string of its bytes, and with %J it is the JSON that they hold.
+void read_mosquitto(const FileReader& file, const JsonNode& node, CapturedMessage& message) {
+    message.topic = file.string(node, "topic", "");
+    message.clientid = "test-client";
+    message.qos = static_cast<std::uint8_t>(file.integer(node, "qos", {0, 2, 0}));
+    const JsonNode* retain = node.find("retain");
+    message.retain = retain != nullptr && (retain->boolean || retain->integer != 0);
+    const auto time = mosquitto_time_ms(*node.find("tst"));
+    message.timestamp_ms = message.now_ms = static_cast<std::uint64_t>(time.value_or(0));
+    if (!time || !valid_topic_name(message.topic)) {
+        file.report(node.offset, "a line of mosquitto_sub needs a 'topic' and a time in 'tst'");
+    }
+    const std::int64_t size = file.integer(node, "payloadlen", {0, 1 << 28, -1});
+    if (const JsonNode* payload = node.find("payload"); payload != nullptr && size != 0) {
+        const bool raw =
+            payload->is(JsonNode::Kind::kString) && std::cmp_equal(payload->text.size(), size);
+        message.payload = raw ? std::string_view(payload->text)
+                              : file.text().substr(payload->offset, payload->end - payload->offset);
+    }
+    if (const JsonNode* properties = node.find("properties")) {
+        read_mosquitto_properties(*properties, message);
+    }
+}
+
 }  // namespace
 
 bool read_message(const FileReader& file, const JsonNode& node, CapturedMessage& message) {
@@ -121,7 +241,28 @@ bool read_message(const FileReader& file, const JsonNode& node, CapturedMessage&
                 {member.key, file.string(*properties, member.key, "")});
         }
     }
+    read_publisher(file, node, message);
+    if (message.event) {
+        fit_to_its_kind(message);
+    }
     return true;
+}
+
+void KnownDevices::add(const CapturedDevice& device, const std::string& client_id) {
+    by_id_[device.product + "/" + device.name] = device;
+    if (!client_id.empty()) {
+        by_id_.emplace(client_id, device);
+    }
+}
+
+void KnownDevices::complete(CapturedMessage& message) const {
+    const CapturedDevice& given = message.device;
+    const auto found =
+        by_id_.find(given.name.empty() ? message.clientid : given.product + "/" + given.name);
+    if (found != by_id_.end() && given.tags.empty() &&
+        (!message.event || event_has(message.event->kind, Field::kDevice))) {
+        message.device = found->second;
+    }
 }
 
 MessageView view_of(const CapturedMessage& message, ViewParts& parts) {
@@ -156,6 +297,16 @@ MessageView view_of(const CapturedMessage& message, ViewParts& parts) {
     if (message.username) {
         view.username = *message.username;
     }
+    view.peerhost = message.peerhost;
+    view.content_type = message.content_type;
+    view.response_topic = message.response_topic;
+    if (!message.device.product.empty()) {
+        view.product = message.device.product;
+    }
+    if (!message.device.name.empty()) {
+        view.device = message.device.name;
+    }
+    view.device_tags = message.device.tags;
     view.topic = message.topic;
     view.payload = message.payload;
     view.qos = message.qos;
@@ -174,9 +325,11 @@ tl::expected<CapturedMessage, Diagnostic> read_captured(const std::string& path,
     Diagnostics diagnostics;
     const FileReader file(source, diagnostics);
     CapturedMessage message;
-    const auto node = parse_json_text(source.text);
+    const auto node = parse_json_text(file.text());
     if (!node) {
         file.report(node.error().offset, node.error().message);
+    } else if (node->find("tst") != nullptr) {
+        read_mosquitto(file, *node, message);
     } else if (file.want(*node, JsonNode::Kind::kObject, "a message")) {
         file.check_keys(*node, kMessageKeys);
         static_cast<void>(read_message(file, *node, message));  // Reported.

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -34,6 +35,12 @@ struct CapturedEvent {
     std::vector<Failure> failures;
 };
 
+struct CapturedDevice {
+    std::string product;
+    std::string name;
+    std::string tags;  // as in core/message/device_facts.h
+};
+
 struct CapturedMessage {
     std::string topic;
     std::string payload;
@@ -46,6 +53,22 @@ struct CapturedMessage {
     std::vector<Property> user_properties;
     std::uint64_t session_epoch = 0;
     std::optional<CapturedEvent> event;
+    std::optional<std::string> peerhost;
+    std::optional<std::string> content_type;
+    std::optional<std::string> response_topic;
+    CapturedDevice device;  // what is not known is empty
+};
+
+// Stands in for the registry where there is no hub.
+class KnownDevices {
+public:
+    // `client_id`: one that it may use beside PRODUCT/NAME, or empty.
+    void add(const CapturedDevice& device, const std::string& client_id);
+    // Effect: adds what the message lacks of its device, found by product and name or by client id.
+    void complete(CapturedMessage& message) const;
+
+private:
+    std::map<std::string, CapturedDevice> by_id_;
 };
 
 // What a view of a captured message points to.
@@ -57,8 +80,8 @@ struct ViewParts {
 // What a rule sees of it; `parts` is filled, and both must live as long as the view.
 [[nodiscard]] MessageView view_of(const CapturedMessage& message, ViewParts& parts);
 
-// Effect: reads one message, a JSON object. `line` stands in the error. Errors: not such an object;
-// the first thing that is wrong.
+// Effect: reads one message, a JSON object as in a test or as `mosquitto_sub -F %J` or `%j` prints
+// it. `line` stands in the error. Errors: not such an object; the first thing that is wrong.
 [[nodiscard]] tl::expected<CapturedMessage, Diagnostic> read_captured(const std::string& path,
                                                                       std::uint32_t line,
                                                                       std::string text);

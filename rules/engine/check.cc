@@ -20,12 +20,12 @@ public:
         report_.version = set.version();
     }
 
-    CheckReport run() {
+    CheckReport run(std::size_t pairs_max) {
         for (const Rule& rule : set_.rules) {
             check_rule(rule);
         }
         check_sinks();
-        check_loops();
+        check_loops(pairs_max);
         return std::move(report_);
     }
 
@@ -48,6 +48,9 @@ private:
         }
         for (const Diagnostic& other : rule.other_meanings) {
             hint(HintKind::kDialect, other, other.message);
+        }
+        for (const Diagnostic& suspicion : rule.suspicions) {
+            hint(HintKind::kSuspicious, suspicion, suspicion.message);
         }
         const auto& sources = rule.query.sources;
         for (std::size_t i = 0; i < sources.size(); ++i) {
@@ -97,8 +100,8 @@ private:
         }
     }
 
-    void check_loops() {
-        const auto steps = all_steps(set_, kLoopEdgesMax);
+    void check_loops(std::size_t pairs_max) {
+        const auto steps = all_steps(set_, kLoopEdgesMax, pairs_max);
         std::set<std::pair<std::uint32_t, std::uint32_t>> seen;
         for (const LoopStep& step : steps) {
             if (seen.emplace(step.from, step.to).second) {
@@ -132,12 +135,13 @@ void list_actions(std::string_view label, const std::vector<ActionInfo>& actions
 }  // namespace
 
 std::string_view name(HintKind kind) {
-    constexpr std::array<std::string_view, 7> kNames = {
-        "disabled", "unreachable", "shadowed", "no actions", "unused sink", "loop", "dialect"};
+    constexpr std::array<std::string_view, 8> kNames = {"disabled",   "unreachable", "shadowed",
+                                                        "no actions", "unused sink", "loop",
+                                                        "dialect",    "suspicious"};
     return kNames[static_cast<std::size_t>(kind)];
 }
 
-CheckReport check(const RuleSet& set) { return Checker(set).run(); }
+CheckReport check(const RuleSet& set, std::size_t pairs_max) { return Checker(set).run(pairs_max); }
 
 std::string to_text(const CheckReport& report) {
     std::array<char, 20> version{};

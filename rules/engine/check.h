@@ -18,6 +18,7 @@ enum class HintKind : std::uint8_t {
     kUnusedSink,   // no action names it
     kLoop,         // a republish may come back; cut at run time
     kDialect,      // a call that says something else in AWS IoT
+    kSuspicious,   // good SQL that can hardly be meant
 };
 [[nodiscard]] std::string_view name(HintKind kind);
 
@@ -44,7 +45,9 @@ struct CheckReport {
 // At most so many edges are looked for.
 inline constexpr std::size_t kLoopEdgesMax = 100'000;
 
-[[nodiscard]] CheckReport check(const RuleSet& set);
+// Loops that are not certain are looked for in `pairs_max` pairs of a republish and a source, for
+// a caller that may not wait long.
+[[nodiscard]] CheckReport check(const RuleSet& set, std::size_t pairs_max = SIZE_MAX);
 
 // The report as lines for a person.
 [[nodiscard]] std::string to_text(const CheckReport& report);

@@ -1,112 +1,76 @@
-// From the syntax tree to a Program: names and functions resolved, patterns compiled, the output
-// laid out. A name means, in this order: an alias given further left in SELECT or DO (in WHERE
-// and INCASE: any alias), the element of FOREACH, a field of the message.
+// From the syntax tree to a Program: the nodes of expressions, and the layout of the output.
 #include <algorithm>
 #include <utility>
 
-#include <re2/re2.h>
-
-#include "core/message/event.h"
+#include "core/base/check.h"
+#include "rules/engine/compiler.h"
 #include "rules/engine/functions.h"
-#include "rules/engine/program.h"
-#include "rules/sql/printer.h"
 
 namespace causeway::rules {
-namespace {
 
 using sql::ExprId;
 using sql::ExprKind;
 
-constexpr std::int64_t kPatternMemoryBytes = std::int64_t{1024} * 1024;
+namespace {
 
-struct Compiled {
-    std::uint32_t node = 0;
-    std::uint32_t depth = 1;  // of evaluation, aliases followed
-};
+// Precondition: a kind whose node has nothing but its operands.
+Op operator_of(ExprKind kind) {
+    constexpr std::pair<ExprKind, Op> kOperators[] = {{ExprKind::kList, Op::kList},
+                                                      {ExprKind::kNegate, Op::kNegate},
+                                                      {ExprKind::kNot, Op::kNot},
+                                                      {ExprKind::kAnd, Op::kAnd},
+                                                      {ExprKind::kOr, Op::kOr},
+                                                      {ExprKind::kBinary, Op::kBinary},
+                                                      {ExprKind::kIn, Op::kIn},
+                                                      {ExprKind::kBetween, Op::kBetween},
+                                                      {ExprKind::kLike, Op::kLike},
+                                                      {ExprKind::kIsNull, Op::kIsNull},
+                                                      {ExprKind::kIsUndefined, Op::kIsUndefined}};
+    const auto* found = std::find_if(std::begin(kOperators), std::end(kOperators),
+                                     [kind](const auto& row) { return row.first == kind; });
+    CW_CHECK(found != std::end(kOperators));
+    return found->second;
+}
 
-class Compiler {
-public:
-    explicit Compiler(const sql::Query& query) : query_(query) {}
+}  // namespace
 
-    tl::expected<Program, CompileError> run() {
-        program_.node_of.assign(query_.nodes.size(), kNoNode);
-        if (query_.loop) {
-            program_.loop = expression(query_.loop->over).node;
-            in_loop_ = true;
-        }
-        items();
-        visible_ = query_.items.size();
-        if (!error_ && query_.loop && query_.loop->in_case) {
-            program_.in_case = expression(*query_.loop->in_case).node;
-        }
-        if (!error_ && query_.where) {
-            // WHERE is asked once, before the loop.
-            visible_ = query_.loop ? 0 : visible_;
-            in_loop_ = false;
-            constant_ = true;
-            program_.where = expression(*query_.where).node;
-            program_.where_constant = constant_;
-        }
-        if (error_) {
-            return tl::unexpected<CompileError>(std::move(*error_));
-        }
-        return std::move(program_);
+tl::expected<Program, CompileError> Compiler::run() {
+    program_.node_of.assign(query_.nodes.size(), kNoNode);
+    if (query_.loop) {
+        program_.loop = expression(query_.loop->over).node;
+        in_loop_ = true;
     }
-
-private:
-    Compiled fail(std::uint32_t offset, std::string message) {
-        if (!error_) {
-            error_ = CompileError{std::move(message), offset};
-        }
-        return {};
+    items();
+    visible_ = query_.items.size();
+    if (query_.loop && query_.loop->in_case) {
+        program_.in_case = expression(*query_.loop->in_case).node;
     }
-
-    void novel(std::uint32_t offset, std::string what) {
-        program_.novelties.push_back({offset, std::move(what)});
+    if (query_.where) {
+        // WHERE is asked once, before the loop.
+        visible_ = query_.loop ? 0 : visible_;
+        in_loop_ = false;
+        constant_ = true;
+        program_.where = expression(*query_.where).node;
+        program_.where_constant = constant_;
     }
-
-    void items();
-    Compiled element(std::uint32_t offset, std::span<const sql::Segment> path);
-    std::vector<std::string> item_name(const sql::Item& item);
-    void lay_out(const std::vector<std::string>& name, std::uint32_t slot, std::uint32_t offset);
-    std::uint32_t output_child(std::uint32_t parent, const std::string& name);
-
-    Compiled expression(ExprId id) {
-        const Compiled compiled = expression(query_.nodes[id]);
-        program_.node_of[id] = compiled.node;
-        return compiled;
+    if (error_) {
+        return tl::unexpected<CompileError>(std::move(*error_));
     }
-    Compiled expression(const sql::Expr& expr);
-    Compiled path(const sql::Expr& expr);
-    [[nodiscard]] bool reads_events() const {
-        return std::any_of(
-            query_.sources.begin(), query_.sources.end(),
-            [](const sql::Source& source) { return is_event_source(source.filter); });
-    }
-    std::optional<Compiled> alias(const sql::Expr& expr);
-    Compiled call(const sql::Expr& expr);
-    std::uint32_t pattern(ExprId id);
-    Compiled constant(Value value, std::uint32_t offset);
-    // The text for as long as the program lives.
-    std::string_view keep(const std::string& text) {
-        program_.texts.push_back(std::make_unique<const std::string>(text));
-        return *program_.texts.back();
-    }
-    Compiled text_constant(const std::string& text, std::uint32_t offset);
-    Compiled compound(const sql::Expr& expr, Node node);
-    Compiled object(const sql::Expr& expr, Node node);
-    Compiled add(Node node, const std::vector<std::uint32_t>& operands, std::uint32_t depth);
-    void set_path(Node& node, std::span<const sql::Segment> segments);
+    return std::move(program_);
+}
 
-    const sql::Query& query_;
-    Program program_;
-    std::optional<CompileError> error_;
-    std::vector<std::vector<std::string>> names_;  // of the items, as output
-    std::vector<Compiled> items_;
-    std::size_t visible_ = 0;  // items whose aliases can be used now
-    bool in_loop_ = false;     // the element of FOREACH can be used now
-    bool constant_ = true;
-};
+// A mistake that is repeated is told where it stands first.
+Compiled Compiler::fail(std::uint32_t offset, std::string message) {
+    constexpr std::size_t kFurtherMax = 32;
+    const auto same = [&](const CompileError& told) { return told.message == message; };
+    if (!error_) {
+        error_ = CompileError{std::move(message), offset};
+    } else if (error_->further.size() < kFurtherMax && !same(*error_) &&
+               std::none_of(error_->further.begin(), error_->further.end(), same)) {
+        error_->further.push_back({std::move(message), offset});
+    }
+    return {};
+}
 
 // The element of FOREACH.
 Compiled Compiler::element(std::uint32_t offset, std::span<const sql::Segment> path) {
@@ -131,11 +95,16 @@ void Compiler::items() {
             if (of_events(static_cast<Field>(i)) && !events) {
                 break;
             }
+            const auto field = static_cast<Field>(i);
+            if (program_.sql_version == 1 &&
+                (field == Field::kProduct || field == Field::kDevice)) {
+                continue;
+            }
             const std::uint32_t child = output_child(0, std::string(kFieldNames[i]));
-            program_.output[child].field = static_cast<Field>(i);
+            program_.output[child].field = field;
         }
     }
-    for (std::size_t i = 0; i < query_.items.size() && !error_; ++i) {
+    for (std::size_t i = 0; i < query_.items.size(); ++i) {
         const sql::Item& item = query_.items[i];
         visible_ = i;
         items_.push_back(expression(item.expr));
@@ -183,12 +152,19 @@ std::uint32_t Compiler::output_child(std::uint32_t parent, const std::string& na
 void Compiler::lay_out(const std::vector<std::string>& name, std::uint32_t slot,
                        std::uint32_t offset) {
     std::uint32_t at = 0;
+    bool merges = program_.sql_version >= 2;
     for (const std::string& part : name) {
-        if (program_.output[at].slot) {
-            fail(offset, "the output has a value where this name needs an object");
-            return;
+        if (const auto above = program_.output[at].slot) {
+            const sql::Expr& value = query_.nodes[query_.items[*above].expr];
+            if (value.kind <= ExprKind::kList) {
+                fail(offset, "the output has a value where this name needs an object");
+                return;
+            }
+            novel(offset, "an alias inside another item");
+            merges = true;
         }
         at = output_child(at, part);
+        program_.output[at].merges = merges;
     }
     OutputNode& leaf = program_.output[at];
     if (leaf.slot || !leaf.children.empty()) {
@@ -252,46 +228,21 @@ Compiled Compiler::expression(const sql::Expr& expr) {
             return call(expr);
         case ExprKind::kObject:
             return object(expr, node);
+        case ExprKind::kEach:
+            return each(expr, node);
         case ExprKind::kAccess:
+            if (program_.sql_version >= 2 && is_payload(expr.args[0])) {
+                return field(Field::kPayload, expr.offset, expr.segments);
+            }
             set_path(node, expr.segments);
             node.op = Op::kAccess;
-            break;
-        case ExprKind::kList:
-            node.op = Op::kList;
-            break;
-        case ExprKind::kNegate:
-            node.op = Op::kNegate;
-            break;
-        case ExprKind::kNot:
-            node.op = Op::kNot;
-            break;
-        case ExprKind::kAnd:
-            node.op = Op::kAnd;
-            break;
-        case ExprKind::kOr:
-            node.op = Op::kOr;
-            break;
-        case ExprKind::kBinary:
-            node.op = Op::kBinary;
-            break;
-        case ExprKind::kIn:
-            node.op = Op::kIn;
-            break;
-        case ExprKind::kBetween:
-            node.op = Op::kBetween;
-            break;
-        case ExprKind::kLike:
-            node.op = Op::kLike;
-            break;
-        case ExprKind::kIsNull:
-            node.op = Op::kIsNull;
-            break;
-        case ExprKind::kIsUndefined:
-            node.op = Op::kIsUndefined;
             break;
         case ExprKind::kCase:
             node.op = expr.has_operand ? Op::kCaseOf : Op::kCase;
             node.extra = static_cast<std::uint32_t>(expr.args.size()) - (expr.has_else ? 1 : 0);
+            break;
+        default:
+            node.op = operator_of(expr.kind);
             break;
     }
     return compound(expr, node);
@@ -300,11 +251,34 @@ Compiled Compiler::expression(const sql::Expr& expr) {
 Compiled Compiler::compound(const sql::Expr& expr, Node node) {
     std::vector<std::uint32_t> operands;
     std::uint32_t depth = 0;
+    const bool as_text = compares_payload_with_text(expr);
     for (const ExprId arg : expr.args) {
-        const Compiled operand = expression(arg);
+        const Compiled operand =
+            as_text && is_payload(arg) ? payload_text(arg, PayloadAs::kBytes) : expression(arg);
         operands.push_back(operand.node);
         depth = std::max(depth, operand.depth);
     }
+    return add(node, operands, depth + 1);
+}
+
+Compiled Compiler::each(const sql::Expr& expr, Node node) {
+    novel(expr.offset, "FOREACH in parentheses");
+    if (elements_.size() == kEachDepthMax) {
+        return fail(expr.offset, "more than 8 FOREACH are inside each other");
+    }
+    node.op = Op::kEach;
+    node.extra = static_cast<std::uint32_t>(elements_.size());
+    std::vector<std::uint32_t> operands;
+    std::uint32_t depth = 0;
+    for (std::size_t i = 0; i < expr.args.size(); ++i) {
+        if (i == 1) {
+            elements_.push_back(expr.text);
+        }
+        const Compiled operand = expression(expr.args[i]);
+        operands.push_back(operand.node);
+        depth = std::max(depth, operand.depth);
+    }
+    elements_.pop_back();
     return add(node, operands, depth + 1);
 }
 
@@ -322,126 +296,9 @@ Compiled Compiler::object(const sql::Expr& expr, Node node) {
     return add(node, operands, depth + 1);
 }
 
-// The latest visible item whose name is a prefix of the path.
-std::optional<Compiled> Compiler::alias(const sql::Expr& expr) {
-    bool inside_alias = false;
-    for (std::size_t i = visible_; i-- > 0;) {
-        const auto& name = query_.items[i].alias;
-        if (name.empty() || name[0] != expr.text) {
-            continue;
-        }
-        const std::size_t more = name.size() - 1;
-        bool prefix = more <= expr.segments.size();
-        for (std::size_t k = 0; prefix && k < more; ++k) {
-            prefix = expr.segments[k].kind == sql::Segment::Kind::kName &&
-                     expr.segments[k].name == name[k + 1];
-        }
-        if (prefix) {
-            Node node;
-            node.op = Op::kSlot;
-            node.offset = expr.offset;
-            node.first = static_cast<std::uint32_t>(i);
-            set_path(node, std::span(expr.segments).subspan(more));
-            return add(node, {}, items_[i].depth + 1);
-        }
-        inside_alias = true;
-    }
-    if (inside_alias && !find_field(expr.text)) {
-        return fail(expr.offset, "'" + expr.text + "' is only the beginning of an alias");
-    }
-    return std::nullopt;
-}
-
-Compiled Compiler::path(const sql::Expr& expr) {
-    constant_ = false;
-    if (const auto slot = alias(expr)) {
-        return *slot;
-    }
-    if (in_loop_ && expr.text == query_.loop->name) {
-        return element(expr.offset, expr.segments);
-    }
-    const auto field = find_field(expr.text);
-    if (!field && query_.loop && expr.text == query_.loop->name) {
-        return fail(expr.offset, "'" + expr.text + "' is known in DO and INCASE only");
-    }
-    if (!field) {
-        return fail(expr.offset, "unknown field '" + expr.text +
-                                     "' (a field of the payload is written payload." + expr.text +
-                                     ")");
-    }
-    if (of_events(*field) && !reads_events()) {
-        return fail(expr.offset, "'" + expr.text +
-                                     "' is a field of events, and no source is one (a field of "
-                                     "the payload is written payload." +
-                                     expr.text + ")");
-    }
-    if (!has_parts(*field) && !expr.segments.empty()) {
-        return fail(expr.offset, "'" + expr.text + "' has no parts");
-    }
-    Node node;
-    node.op = Op::kField;
-    node.offset = expr.offset;
-    node.field = *field;
-    set_path(node, expr.segments);
-    return add(node, {}, 1);
-}
-
-Compiled Compiler::call(const sql::Expr& expr) {
-    const auto found = find_function(expr.text);
-    if (!found) {
-        return fail(expr.offset, "unknown function '" + expr.text + "'");
-    }
-    const FunctionSpec& spec = function_table()[*found];
-    if (expr.args.size() < spec.args_min || expr.args.size() > spec.args_max) {
-        std::string wanted = std::to_string(spec.args_min);
-        if (spec.args_max != spec.args_min) {
-            wanted += " to " + std::to_string(spec.args_max);
-        }
-        return fail(expr.offset, expr.text + "() takes " + wanted +
-                                     (wanted == "1" ? " argument, not " : " arguments, not ") +
-                                     std::to_string(expr.args.size()));
-    }
-    constant_ =
-        constant_ && !expr.args.empty();  // Without arguments they read the message or chance.
-    Node node;
-    node.op = Op::kCall;
-    node.offset = expr.offset;
-    node.extra = *found;
-    std::vector<std::uint32_t> operands;
-    std::uint32_t depth = 0;
-    for (std::size_t i = 0; i < expr.args.size(); ++i) {
-        const bool is_pattern = i == spec.pattern_arg;
-        const Compiled operand = is_pattern
-                                     ? constant(Value::integer(pattern(expr.args[i])), expr.offset)
-                                     : expression(expr.args[i]);
-        operands.push_back(operand.node);
-        depth = std::max(depth, operand.depth);
-    }
-    constant_ = constant_ && spec.name != "topic" && !spec.name.starts_with("now");
-    return add(node, operands, depth + 1);
-}
-
-std::uint32_t Compiler::pattern(ExprId id) {
-    const sql::Expr& expr = query_.nodes[id];
-    if (expr.kind != ExprKind::kString) {
-        fail(expr.offset, "the pattern must be a literal string");
-        return 0;
-    }
-    re2::RE2::Options options(re2::RE2::Quiet);
-    options.set_max_mem(kPatternMemoryBytes);
-    auto compiled = std::make_shared<const re2::RE2>(expr.text, options);
-    if (!compiled->ok()) {
-        fail(expr.offset, "bad pattern: " + compiled->error());
-        return 0;
-    }
-    program_.patterns.push_back(std::move(compiled));
-    return static_cast<std::uint32_t>(program_.patterns.size() - 1);
-}
-
-}  // namespace
-
-tl::expected<Program, CompileError> compile_query(const sql::Query& query) {
-    return Compiler(query).run();
+tl::expected<Program, CompileError> compile_query(const sql::Query& query, std::uint8_t sql_version,
+                                                  std::shared_ptr<const Definitions> definitions) {
+    return Compiler(query, sql_version, std::move(definitions)).run();
 }
 
 }  // namespace causeway::rules

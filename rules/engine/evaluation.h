@@ -83,14 +83,15 @@ struct ActionCounters {
 
 // matched = passed + no_result + failed + cut + suspended; failed = the sum of failed_by_reason.
 struct RuleCounters {
-    std::uint64_t matched = 0;    // a message on one of its sources
-    std::uint64_t passed = 0;     // WHERE was true and something was made
-    std::uint64_t no_result = 0;  // WHERE was not true, or FOREACH made nothing
-    std::uint64_t failed = 0;     // the SQL failed
-    std::uint64_t cut = 0;        // it had made this message before: a loop
-    std::uint64_t suspended = 0;  // not run, because it kept going over its budget
-    std::uint64_t outputs = 0;    // = passed, and more with FOREACH: each runs the actions
-    std::uint64_t not_json = 0;   // of matched: it looked into a payload that is not JSON
+    std::uint64_t matched = 0;         // a message on one of its sources
+    std::uint64_t passed = 0;          // WHERE was true and something was made
+    std::uint64_t no_result = 0;       // WHERE was not true, or FOREACH made nothing
+    std::uint64_t failed = 0;          // the SQL failed
+    std::uint64_t cut = 0;             // it had made this message before: a loop
+    std::uint64_t suspended = 0;       // not run, because it kept going over its budget
+    std::uint64_t outputs = 0;         // = passed, and more with FOREACH: each runs the actions
+    std::uint64_t not_json = 0;        // of matched: it looked into a payload that is not JSON
+    std::uint64_t number_as_text = 0;  // of matched: it compared a number with one in a text
     std::array<std::uint64_t, kFailReasons> failed_by_reason{};
     std::vector<ActionCounters> actions;
     std::vector<ActionCounters> error_actions;
@@ -98,6 +99,10 @@ struct RuleCounters {
     // rule is suspended for as long as these counters are used.
     std::uint32_t over_budget_in_row = 0;
 };
+
+inline constexpr std::string_view kNumberAsText =
+    "a number was compared with one that was sent as text, which is never equal, less or greater: "
+    "read it with float(x)";
 
 // What a rule's counters say, with the names that make them readable.
 struct RuleStatistics {

@@ -205,6 +205,7 @@ void Evaluator::Impl::rule(std::uint32_t index, const MessageView& message) {
         machine.outputs(limits.outputs, values);
     }
     count.not_json += machine.saw_no_json() ? 1 : 0;
+    count.number_as_text += machine.saw_number_as_text() ? 1 : 0;
     if (!machine.over_own_budget()) {
         count.over_budget_in_row = 0;
     } else if (count.over_budget_in_row < limits.suspend_after) {
@@ -299,7 +300,8 @@ std::optional<RenderError> Evaluator::Impl::make(const Action& action,
         const std::string& value = made.properties.back().value;
         if (action.kind == ActionKind::kRepublish &&
             (value.size() > 65'535 || !valid_utf8(value))) {
-            return RenderError{FailReason::kTemplate, "'" + text.source + "' made no MQTT string"};
+            return RenderError{FailReason::kTemplate,
+                               "the user property '" + property + "' is no MQTT string"};
         }
     }
     return render(action.body, render_context, made.body);

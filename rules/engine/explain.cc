@@ -209,6 +209,9 @@ std::vector<Explanation> explain(const RuleSet& set, const MessageView& message,
                               : counters[i].no_result > 0 ? Verdict::kNoResult
                                                           : Verdict::kFailed;
         explanation.reason = verdict_reason(rule, explanation, evaluation);
+        if (counters[i].number_as_text > 0) {
+            explanation.reason.append("; ").append(kNumberAsText);
+        }
         for (const Output& output : evaluation.outputs) {
             explanation.outputs.push_back(to_json(set, output));
         }

@@ -55,6 +55,17 @@ SqlExcerpt excerpt_around(std::string_view query, std::size_t at) {
 
 }  // namespace
 
+std::string masked_sql(std::string_view query) {
+    const std::vector<bool> hidden = bytes_in_strings(query);
+    std::string out;
+    for (std::size_t i = 0; i < query.size(); ++i) {
+        if (!hidden[i] || begins_character(query[i])) {
+            out.push_back(hidden[i] ? '*' : query[i]);
+        }
+    }
+    return out;
+}
+
 FailurePlace locate(const RuleSet& set, const Failure& failure) {
     const Rule& rule = set.impl().rules[failure.rule];
     FailurePlace place;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "rules/engine/rule_set.h"
 
@@ -24,5 +25,8 @@ struct FailurePlace {
 
 // Precondition: an evaluation of `set` made the failure.
 [[nodiscard]] FailurePlace locate(const RuleSet& set, const Failure& failure);
+
+// With a star for each character of its strings, which may be keys.
+[[nodiscard]] std::string masked_sql(std::string_view query);
 
 }  // namespace causeway::rules

@@ -92,7 +92,8 @@ inline constexpr std::array<std::string_view, 32> kFieldNames = {
 
 // Whether a path may go on behind the field.
 [[nodiscard]] inline bool has_parts(Field field) {
-    return field == Field::kPayload || field == Field::kUserProperties || field == Field::kFailures;
+    return field == Field::kPayload || field == Field::kUserProperties ||
+           field == Field::kFailures || field == Field::kDevice || field == Field::kProduct;
 }
 
 // Whether messages do not have it.

@@ -18,7 +18,7 @@ void Diagnostics::add(Diagnostic diagnostic) {
 }
 
 FileReader::FileReader(const SourceFile& file, Diagnostics& diagnostics)
-    : file_(file), diagnostics_(diagnostics), lines_{0} {
+    : file_(file), diagnostics_(diagnostics), plain_(plain_json(file.text)), lines_{0} {
     std::uint32_t characters = 0;
     for (std::uint32_t i = 0; i < file.text.size(); ++i) {
         if (i % kMarkBytes == 0) {
@@ -30,6 +30,10 @@ FileReader::FileReader(const SourceFile& file, Diagnostics& diagnostics)
         }
     }
     marks_.push_back(characters);
+    if (const auto blanked = std::mismatch(plain_.begin(), plain_.end(), file.text.begin()).first;
+        blanked != plain_.end()) {
+        novel(static_cast<std::uint32_t>(blanked - plain_.begin()), "a comment or a last comma");
+    }
 }
 
 // Not from the start of the line: a file of many rules may be one line.
@@ -52,6 +56,12 @@ Diagnostic FileReader::at(std::uint32_t offset, std::string message) const {
 
 void FileReader::report(std::uint32_t offset, std::string message) const {
     diagnostics_.add(at(offset, std::move(message)));
+}
+
+void FileReader::novel(std::uint32_t offset, std::string what) const {
+    if (!diagnostics_.novelty) {
+        diagnostics_.novelty = at(offset, std::move(what));
+    }
 }
 
 void FileReader::check_keys(const JsonNode& object,

@@ -8,19 +8,9 @@
 #include <absl/container/flat_hash_map.h>
 
 #include "core/message/topic.h"
+#include "rules/engine/signatures.h"
 
 namespace causeway::rules {
-namespace {
-
-std::string lower(std::string_view name) {
-    std::string out(name);
-    std::transform(out.begin(), out.end(), out.begin(), [](char c) {
-        return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    });
-    return out;
-}
-
-}  // namespace
 
 const std::vector<FunctionSpec>& function_table() {
     static const std::vector<FunctionSpec> all = [] {
@@ -29,7 +19,7 @@ const std::vector<FunctionSpec>& function_table() {
              {message_functions(), math_functions(), bit_functions(), type_functions(),
               text_functions(), format_functions(), pattern_functions(), array_functions(),
               map_functions(), codec_functions(), compress_functions(), time_functions(),
-              date_functions()}) {
+              date_functions(), definition_functions()}) {
             table.insert(table.end(), part.begin(), part.end());
         }
         return table;
@@ -45,7 +35,7 @@ std::optional<std::uint32_t> find_function(std::string_view name) {
         }
         return index;
     }();
-    const auto found = by_name.find(lower(name));
+    const auto found = by_name.find(lower_case(name));
     return found == by_name.end() ? std::nullopt : std::optional(found->second);
 }
 

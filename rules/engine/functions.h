@@ -51,6 +51,7 @@ struct FunctionSpec {
 [[nodiscard]] std::span<const FunctionSpec> compress_functions();
 [[nodiscard]] std::span<const FunctionSpec> time_functions();
 [[nodiscard]] std::span<const FunctionSpec> date_functions();
+[[nodiscard]] std::span<const FunctionSpec> definition_functions();
 
 // All of them; the index of a function is stable within the process. Built on first use,
 // thread-safe.
@@ -63,6 +64,8 @@ struct FunctionSpec {
 // An integer; otherwise the machine fails.
 [[nodiscard]] std::optional<std::int64_t> want_integer(Machine& machine, const Value& value);
 [[nodiscard]] std::optional<double> want_number(Machine& machine, const Value& value);
+// The integer or decimal that a text of at most 64 bytes holds, or undefined.
+[[nodiscard]] Value number_of(std::string_view text);
 // A string, or what str() makes of a number or boolean; otherwise the machine fails.
 [[nodiscard]] std::string_view want_printable(Machine& machine, const Value& value);
 // The bytes of a text, or what str() would make of another value.

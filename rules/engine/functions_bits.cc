@@ -106,6 +106,28 @@ Value cut_bits(Machine& machine, std::string_view bytes, const Cut& cut) {
     return integer_of(value);
 }
 
+// With the type 'bits': the bits themselves, as whole bytes.
+Value cut_bytes(Machine& machine, std::string_view bytes, const Cut& cut) {
+    const auto bits = static_cast<std::int64_t>(bytes.size()) * 8;
+    if (cut.start < 1 || cut.length < 8 || cut.length % 8 != 0) {
+        return machine.fail(FailReason::kType,
+                            "subbits() takes 'bits' in whole bytes from bit 1 on");
+    }
+    if (cut.start - 1 > bits || cut.length > bits - (cut.start - 1) ||
+        !machine.charge(static_cast<std::uint64_t>(cut.length) / 64)) {
+        return {};
+    }
+    std::string& out = machine.scratch();
+    std::uint64_t byte = 0;
+    for (std::int64_t i = 0; i < cut.length; ++i) {
+        byte = byte << 1 | bit_at(bytes, cut.start - 1 + i);
+        if (i % 8 == 7) {
+            out.push_back(static_cast<char>(byte & 0xFFU));
+        }
+    }
+    return machine.new_bytes(out);
+}
+
 // subbits(bytes, length), subbits(bytes, start, length [, type [, sign [, order]]]): the bits as a
 // number; undefined beyond the end.
 Value sub_bits(Machine& machine, Args args) {
@@ -120,6 +142,9 @@ Value sub_bits(Machine& machine, Args args) {
     }
     cut.start = args.size() > 2 ? *first : 1;
     cut.length = *second;
+    if (args.size() > 3 && args[3].text_like() && args[3].text() == "bits") {
+        return cut_bytes(machine, args[0].text(), cut);
+    }
     if ((args.size() > 3 && !one_of(machine, args[3], "float", "integer", cut.decimal)) ||
         (args.size() > 4 && !one_of(machine, args[4], "signed", "unsigned", cut.is_signed)) ||
         (args.size() > 5 && !one_of(machine, args[5], "little", "big", cut.little))) {

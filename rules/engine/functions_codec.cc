@@ -6,6 +6,8 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
+#include "rules/engine/codecs/codec.h"
+#include "rules/engine/definitions.h"
 #include "rules/engine/functions.h"
 
 namespace causeway::rules {
@@ -84,13 +86,32 @@ Value base64_decode(Machine& machine, Args args) {
                                     : machine.fail(FailReason::kType, "the text is not base64");
 }
 
-// encode(x, 'base64') and decode(x, 'base64'), as in AWS.
-template <Function kRun>
+// encode(x, format [, type]) and decode(bytes, format [, type]).
+template <bool kEncodes>
 Value named_codec(Machine& machine, Args args) {
-    if (!args[1].text_like() || args[1].text() != "base64") {
-        return machine.fail(FailReason::kType, "the encoding must be 'base64'");
+    const std::string_view format = want_text(machine, args[1]);
+    const std::string_view type = args.size() > 2 ? want_text(machine, args[2]) : "";
+    if (format == "base64") {
+        return (kEncodes ? base64_encode : base64_decode)(machine, args.first(1));
     }
-    return kRun(machine, args.first(1));
+    const Codec* codec = find_codec(machine.definitions(), format);
+    if (codec == nullptr) {
+        return machine.fail(FailReason::kType, "the format is neither built in nor a schema");
+    }
+    if (kEncodes) {
+        return codec->encode(machine, args[0], type);
+    }
+    return args[0].text_like() ? codec->decode(machine, args[0].text(), type)
+                               : machine.fail_type("a text", args[0]);
+}
+
+Value is_json(Machine& machine, Args args) {
+    bool ok = false;
+    if (args[0].text_like() && machine.charge_bytes(args[0].text().size()) &&
+        !machine.document().decode(args[0].text(), machine.arena(), ok)) {
+        return out_of_memory(machine);
+    }
+    return Value::boolean(ok);
 }
 
 Value json_encode(Machine& machine, Args args) {
@@ -238,8 +259,9 @@ constexpr FunctionSpec kCodecFunctions[] = {
     {"hexstr2bin", from_hex, 1, 1},
     {"base64_encode", base64_encode, 1, 1},
     {"base64_decode", base64_decode, 1, 1},
-    {"encode", named_codec<base64_encode>, 2, 2},
-    {"decode", named_codec<base64_decode>, 2, 2},
+    {"encode", named_codec<true>, 2, 3},
+    {"decode", named_codec<false>, 2, 3},
+    {"is_json", is_json, 1, 1, Absent::kSeen},
     {"json_encode", json_encode, 1, 1, Absent::kSeen},
     {"json_decode", json_decode, 1, 1},
 };

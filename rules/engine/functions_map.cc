@@ -43,11 +43,26 @@ std::string_view next_key(std::string_view& rest, bool& last) {
     return key;
 }
 
+// mget(['a', 'b'], object [, default])
+Value get_by_keys(Machine& machine, Args args) {
+    if (!want_object(machine, args[1]) || !machine.charge(args[0].items().size())) {
+        return {};
+    }
+    Value at = args[1];
+    for (const Value& key : args[0].items()) {
+        at = at.member(want_text(machine, key));
+    }
+    return at.undefined() && args.size() == 3 ? args[2] : at;
+}
+
 // map_get('a.b', object [, default]), mget('a.b' as one key, …)
 template <bool kPath>
 Value get(Machine& machine, Args args) {
     if (args[0].absent() || args[1].absent()) {
         return args.size() == 3 ? args[2] : Value{};
+    }
+    if (args[0].is(Type::kArray)) {
+        return get_by_keys(machine, args);
     }
     std::string_view rest = want_text(machine, args[0]);
     if (machine.failed() || !want_object(machine, args[1]) || !machine.charge_bytes(rest.size())) {

@@ -63,6 +63,8 @@ Value flag(Machine& machine, Args args) {
                                : machine.fail_type("a string", args[0]);
 }
 
+Value raw_payload(Machine& machine, Args) { return machine.raw_payload(); }
+
 Value payload_size(Machine& machine, Args) {
     return Value::integer(static_cast<std::int64_t>(machine.message().payload.size()));
 }
@@ -90,6 +92,7 @@ constexpr FunctionSpec kMessageFunctions[] = {
     {"username", field<Field::kUsername>, 0, 0},
     {"qos", field<Field::kQos>, 0, 0},
     {"payload", field<Field::kPayload>, 0, 0},
+    {"raw_payload", raw_payload, 0, 0},
     {"timestamp", field<Field::kTimestamp>, 0, 0},
     {"msgid", field<Field::kId>, 0, 0},
     {"peerhost", field<Field::kPeerhost>, 0, 0},

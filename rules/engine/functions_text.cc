@@ -121,46 +121,82 @@ Value byte_size(Machine& machine, Args args) {
                                : machine.fail_type("a text", args[0]);
 }
 
-// Every part, also empty ones; an empty separator is a failure.
+// Which of the places where a part stands count.
+enum class Matches : std::uint8_t { kAll, kFirst, kLast };
+
+// The next such place from byte `from` on, if `count` were found before.
+std::size_t next_match(std::string_view text, std::string_view part, Matches matches,
+                       std::size_t from, std::size_t count) {
+    if (matches != Matches::kAll && count > 0) {
+        return std::string_view::npos;
+    }
+    return matches == Matches::kLast ? text.rfind(part) : text.find(part, from);
+}
+
+Matches matches_of(std::string_view mode) {
+    return mode.starts_with("leading")    ? Matches::kFirst
+           : mode.starts_with("trailing") ? Matches::kLast
+                                          : Matches::kAll;
+}
+
+// split(text [, separator [, mode]]); an empty separator is a failure.
 Value split(Machine& machine, Args args) {
+    constexpr std::string_view kModes[] = {"notrim",         "trim",     "leading",
+                                           "leading_notrim", "trailing", "trailing_notrim"};
     const std::string_view text = want_text(machine, args[0]);
-    const std::string_view separator =
-        args.size() == 2 ? want_text(machine, args[1]) : std::string_view(" ");
+    const std::string_view separator = args.size() > 1 ? want_text(machine, args[1]) : " ";
+    const std::string_view mode = args.size() > 2 ? want_text(machine, args[2]) : kModes[0];
     if (machine.failed()) {
         return {};
     }
     if (separator.empty()) {
         return machine.fail(FailReason::kType, "the separator is empty");
     }
-    std::size_t count = 1;
-    for (std::size_t at = text.find(separator); at != std::string_view::npos;
-         at = text.find(separator, at + separator.size())) {
-        ++count;
+    if (std::find(std::begin(kModes), std::end(kModes), mode) == std::end(kModes)) {
+        return machine.fail(FailReason::kType,
+                            "split() knows 'notrim', 'trim', 'leading', 'trailing', "
+                            "'leading_notrim' and 'trailing_notrim'");
     }
-    Value* parts = machine.arena().make<Value>(count);
-    if (parts == nullptr || !machine.charge(count)) {
+    const Matches matches = matches_of(mode);
+    std::size_t most = 1;
+    for (std::size_t at = next_match(text, separator, matches, 0, 0); at != std::string_view::npos;
+         at = next_match(text, separator, matches, at + separator.size(), 1)) {
+        ++most;
+    }
+    Value* parts = machine.arena().make<Value>(most);
+    if (parts == nullptr || !machine.charge(most)) {
         return out_of_memory(machine);
     }
+    const bool keeps_empty = mode.ends_with("notrim");
     std::size_t from = 0;
-    for (std::size_t i = 0; i < count; ++i) {
-        const std::size_t to = std::min(text.find(separator, from), text.size());
-        parts[i] = Value::string(text.substr(from, to - from));
+    std::size_t count = 0;
+    for (std::size_t i = 0; i < most; ++i) {
+        const std::size_t to = std::min(next_match(text, separator, matches, from, i), text.size());
+        if (keeps_empty || to > from) {
+            parts[count++] = Value::string(text.substr(from, to - from));
+        }
         from = to + separator.size();
     }
     return Value::array({parts, count});
 }
 
+// replace(text, what, with [, 'all' | 'leading' | 'trailing'])
 Value replace(Machine& machine, Args args) {
     const std::string_view text = want_text(machine, args[0]);
     const std::string_view what = want_text(machine, args[1]);
     const std::string_view with = want_text(machine, args[2]);
+    const std::string_view mode = args.size() > 3 ? want_text(machine, args[3]) : "all";
+    if (mode != "all" && mode != "leading" && mode != "trailing") {
+        return machine.fail(FailReason::kType, "replace() knows 'all', 'leading' and 'trailing'");
+    }
     if (machine.failed() || what.empty()) {
         return machine.failed() ? Value{} : args[0];
     }
+    const Matches matches = matches_of(mode);
     std::string& out = machine.scratch();
     std::size_t from = 0;
-    for (std::size_t at = text.find(what); at != std::string_view::npos;
-         at = text.find(what, from)) {
+    for (std::size_t at = next_match(text, what, matches, 0, 0); at != std::string_view::npos;
+         at = next_match(text, what, matches, from, 1)) {
         out.append(text.substr(from, at - from)).append(with);
         from = at + what.size();
         if (out.size() > kTextMax) {
@@ -270,8 +306,8 @@ constexpr FunctionSpec kTextFunctions[] = {
     {"length", length, 1, 1},
     {"numbytes", byte_size, 1, 1},
     {"bytesize", byte_size, 1, 1},
-    {"split", split, 1, 2},
-    {"replace", replace, 3, 3},
+    {"split", split, 1, 3},
+    {"replace", replace, 3, 4},
     {"startswith", has_end<true>, 2, 2},
     {"endswith", has_end<false>, 2, 2},
     {"indexof", index_of, 2, 2},

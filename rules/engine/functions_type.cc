@@ -99,6 +99,14 @@ Value to_decimal(Machine& machine, Args args) {
                   : machine.fail(FailReason::kType, "the text is not a number");
 }
 
+// number(x): a number as it is, the one in a text, and undefined for all else.
+Value to_number(Machine&, Args args) {
+    if (args[0].text_like()) {
+        return number_of(args[0].text());
+    }
+    return args[0].number() ? args[0] : Value{};
+}
+
 Value to_boolean(Machine& machine, Args args) {
     const Value& value = args[0];
     if (value.is(Type::kBoolean)) {
@@ -262,6 +270,7 @@ constexpr FunctionSpec kTypeFunctions[] = {
     {"eq", equals, 2, 2},
     {"int", to_integer, 1, 1},
     {"float", to_decimal, 1, 1},
+    {"number", to_number, 1, 1},
     {"bool", to_boolean, 1, 1},
     {"is_null", test<is_absent>, 1, 1, Absent::kSeen},
     {"is_not_null", test<is_present>, 1, 1, Absent::kSeen},
@@ -292,6 +301,17 @@ constexpr FunctionSpec kTypeFunctions[] = {
 };
 
 }  // namespace
+
+Value number_of(std::string_view text) {
+    if (text.size() > 64) {
+        return {};
+    }
+    if (const auto integer = number_in<std::int64_t>(text)) {
+        return Value::integer(*integer);
+    }
+    const auto decimal = decimal_in(text);
+    return decimal ? Value::decimal(*decimal) : Value{};
+}
 
 std::span<const FunctionSpec> type_functions() { return kTypeFunctions; }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/json_string.h"
 #include "core/base/text.h"
 #include "core/message/topic.h"
 #include "rules/engine/wide_numbers.h"
@@ -290,6 +291,34 @@ std::string_view name(JsonNode::Kind kind) {
 
 tl::expected<JsonNode, JsonError> parse_json_text(std::string_view text) {
     return Reader(text).run();
+}
+
+std::string plain_json(std::string_view text) {
+    constexpr auto kNone = std::string::npos;
+    std::string out(text);
+    std::size_t comma = kNone;  // that nothing has followed yet
+    char last = ',';
+    for (std::size_t at = 0; at < out.size();) {
+        const std::string_view rest = text.substr(at);
+        const std::size_t close = rest.starts_with("/*") ? rest.find("*/", 2) : kNone;
+        if (close != kNone || rest.starts_with("//")) {
+            const std::size_t size =
+                close != kNone ? close + 2 : std::min(rest.find('\n'), rest.size());
+            out.replace(at, size, size, ' ');
+            at += size;
+            continue;
+        }
+        const char c = out[at];
+        if (comma != kNone && (c == ']' || c == '}')) {
+            out[comma] = ' ';
+        }
+        if (std::string_view(" \t\r\n").find(c) == kNone) {
+            comma = c == ',' && last != '[' && last != '{' ? at : kNone;
+            last = c;
+        }
+        at = c == '"' ? behind_string(text, at) : at + 1;
+    }
+    return out;
 }
 
 std::uint32_t offset_in_file(std::string_view file, const JsonNode& node, std::size_t at) {

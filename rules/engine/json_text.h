@@ -61,6 +61,10 @@ struct JsonError {
 // many keys, deeper than kJsonDepthMax, behind the value something else than blanks, 4 GiB or more.
 [[nodiscard]] tl::expected<JsonNode, JsonError> parse_json_text(std::string_view text);
 
+// The text with blanks in the place of its comments, of both kinds that C++ has, and of each comma
+// that only a closing bracket follows. Everything else keeps its offset.
+[[nodiscard]] std::string plain_json(std::string_view text);
+
 // Where in `file` byte `at` of the decoded string `node` stands. `at` may be the string's size.
 // Precondition: `node` is a kString of parse_json_text(file).
 [[nodiscard]] std::uint32_t offset_in_file(std::string_view file, const JsonNode& node,

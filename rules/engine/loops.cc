@@ -124,8 +124,10 @@ std::vector<LoopStep> certain_steps(const RuleSetImpl& set) {
     return steps;
 }
 
-std::vector<LoopStep> all_steps(const RuleSetImpl& set, std::size_t steps_max) {
+std::vector<LoopStep> all_steps(const RuleSetImpl& set, std::size_t steps_max,
+                                std::size_t pairs_max) {
     std::vector<LoopStep> steps;
+    std::size_t pairs = 0;
     for (std::uint32_t from = 0; from < set.rules.size(); ++from) {
         const Rule& rule = set.rules[from];
         for (std::uint32_t action = 0; rule.enabled && action < rule.actions.size(); ++action) {
@@ -133,8 +135,10 @@ std::vector<LoopStep> all_steps(const RuleSetImpl& set, std::size_t steps_max) {
                 continue;
             }
             const std::string pattern = topic_pattern(rule.actions[action].topic);
-            for (std::uint32_t to = 0; to < set.rules.size() && steps.size() < steps_max; ++to) {
+            for (std::uint32_t to = 0;
+                 to < set.rules.size() && steps.size() < steps_max && pairs < pairs_max; ++to) {
                 const auto& sources = set.rules[to].query.sources;
+                pairs += sources.size();
                 const bool meets =
                     set.rules[to].enabled &&
                     std::any_of(sources.begin(), sources.end(), [&](const sql::Source& source) {

@@ -34,8 +34,10 @@ struct LoopStep {
 // Certain steps only, in rule order. Disabled rules take no part.
 [[nodiscard]] std::vector<LoopStep> certain_steps(const RuleSetImpl& set);
 
-// Possible and certain steps, in rule order; at most `steps_max`.
-[[nodiscard]] std::vector<LoopStep> all_steps(const RuleSetImpl& set, std::size_t steps_max);
+// Possible and certain steps, in rule order; at most `steps_max`, among the first
+// `pairs_max` pairs of a republish and a source.
+[[nodiscard]] std::vector<LoopStep> all_steps(const RuleSetImpl& set, std::size_t steps_max,
+                                              std::size_t pairs_max);
 
 // One cycle of the steps as a list of steps, for every cycle's first rule; empty: there is none.
 [[nodiscard]] std::vector<LoopStep> find_cycle(std::size_t rules,

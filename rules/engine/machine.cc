@@ -27,6 +27,8 @@ void Machine::begin_rule(const Program& program) {
     rule_steps_left_ = limits_.steps_per_rule;
     failed_ = false;
     saw_no_json_ = false;
+    saw_number_as_text_ = false;
+    decoded_.reset();
     shared_budget_spent_ = false;
 }
 
@@ -98,194 +100,6 @@ const re2::RE2& Machine::pattern(const Value& index) const {
     return *program_->patterns[static_cast<std::size_t>(index.as_integer())];
 }
 
-// --- fields
-
-Value Machine::field(Field field, std::span<const sql::Segment> path) {
-    if (field == Field::kPayload) {
-        return payload(path);
-    }
-    if (field == Field::kUserProperties) {
-        return user_properties(path);
-    }
-    if (of_events(field)) {
-        return message_->event == nullptr ? Value{} : event_field(field, path);
-    }
-    return path.empty() ? scalar_field(field) : Value{};
-}
-
-Value Machine::payload(std::span<const sql::Segment> path) {
-    if (!charge(1 + message_->payload.size() / 8192)) {
-        return {};
-    }
-    if (message_->event != nullptr && !message_->event->has_message) {
-        return {};
-    }
-    if (!document_.is_json()) {
-        saw_no_json_ = saw_no_json_ || !path.empty();
-        return path.empty() ? Value::bytes(message_->payload) : Value{};
-    }
-    bool too_deep = false;
-    const auto value = document_.at(path, arena_, too_deep);
-    if (value) {
-        return *value;
-    }
-    if (too_deep) {
-        return path.empty() ? Value::bytes(message_->payload)
-                            : fail(FailReason::kType, "the value is nested too deeply");
-    }
-    return fail(FailReason::kBudget, "the evaluation took too much memory");
-}
-
-Value Machine::user_properties(std::span<const sql::Segment> path) {
-    const auto given = message_->user_properties;
-    if (!charge(given.size())) {
-        return {};
-    }
-    if (path.size() == 1 && path[0].kind == sql::Segment::Kind::kName) {
-        for (std::size_t i = given.size(); i-- > 0;) {
-            if (given[i].name == path[0].name) {
-                return Value::string(given[i].value);
-            }
-        }
-        return {};
-    }
-    // A name may be given more than once; the last one counts.
-    Member* members = arena_.make<Member>(given.size());
-    if (members == nullptr || !charge(given.size() * given.size() / 16)) {
-        return fail(FailReason::kBudget, "the evaluation took too much memory");
-    }
-    std::size_t count = 0;
-    for (const UserProperty& property : given) {
-        Member* const end = members + count;
-        Member* const at = std::find_if(
-            members, end, [&](const Member& member) { return member.key == property.name; });
-        *at = Member{property.name, Value::string(property.value)};
-        count += at == end ? 1 : 0;
-    }
-    return walk(Value::object({members, count}), path);
-}
-
-namespace {
-
-Value optional_string(const std::optional<std::string_view>& text) {
-    return text ? Value::string(*text) : Value{};
-}
-
-Value unsigned_integer(std::uint64_t value) {
-    return Value::integer(static_cast<std::int64_t>(value & 0x7FFF'FFFF'FFFF'FFFFU));
-}
-
-Value optional_boolean(const std::optional<bool>& value) {
-    return value ? Value::boolean(*value) : Value{};
-}
-
-}  // namespace
-
-Value Machine::event_field(Field field, std::span<const sql::Segment> path) {
-    const EventView& event = *message_->event;
-    switch (field) {
-        case Field::kEvent:
-            return Value::string(causeway::name(event.kind));
-        case Field::kReason:
-            return optional_string(event.reason);
-        case Field::kFromClientid:
-            return optional_string(event.from_clientid);
-        case Field::kSessionPresent:
-            return optional_boolean(event.session_present);
-        case Field::kCleanStart:
-            return optional_boolean(event.clean_start);
-        case Field::kSessionExpiry:
-            return event.session_expiry_s ? Value::integer(*event.session_expiry_s) : Value{};
-        case Field::kQueue:
-            return optional_string(event.queue);
-        case Field::kSink:
-            return optional_string(event.sink);
-        case Field::kDeadLetter:
-            return optional_string(event.dead_letter);
-        case Field::kKey:
-            return optional_string(event.key);
-        case Field::kRule:
-            return optional_string(event.rule);
-        case Field::kFailures:
-            return event.failures ? walk(failures(*event.failures), path) : Value{};
-        default:
-            return {};
-    }
-}
-
-Value Machine::failures(std::span<const Failure> all) {
-    Value* items = arena_.make<Value>(all.size());
-    for (std::size_t i = 0; items != nullptr && i < all.size(); ++i) {
-        Member* members = arena_.make<Member>(3);
-        if (members == nullptr) {
-            return fail(FailReason::kBudget, "the evaluation took too much memory");
-        }
-        members[0] = {"action", new_string(all[i].action)};
-        members[1] = {"resource", new_string(all[i].resource)};
-        members[2] = {"error", new_string(all[i].error)};
-        items[i] = Value::object({members, 3});
-    }
-    return items == nullptr ? fail(FailReason::kBudget, "the evaluation took too much memory")
-                            : Value::array({items, all.size()});
-}
-
-// What the message of an event has; of an event without one it is undefined.
-bool Machine::lacks(Field field) const {
-    if (message_->event == nullptr || message_->event->has_message) {
-        return false;
-    }
-    return field == Field::kDup || field == Field::kRetain ||
-           (message_->topic.empty() && (field == Field::kTopic || field == Field::kQos));
-}
-
-Value Machine::scalar_field(Field field) {
-    const MessageView& m = *message_;
-    if (lacks(field)) {
-        return {};
-    }
-    switch (field) {
-        case Field::kId:
-            return Value::string(m.id);
-        case Field::kClientid:
-            return Value::string(m.clientid);
-        case Field::kUsername:
-            return optional_string(m.username);
-        case Field::kProduct:
-            return optional_string(m.product);
-        case Field::kDevice:
-            return optional_string(m.device);
-        case Field::kTopic:
-            return Value::string(m.topic);
-        case Field::kQos:
-            return Value::integer(m.qos);
-        case Field::kRetain:
-            return Value::boolean(m.retain);
-        case Field::kDup:
-            return Value::boolean(m.dup);
-        case Field::kTimestamp:
-            return unsigned_integer(m.timestamp_ms);
-        case Field::kReceivedAt:
-            return unsigned_integer(m.received_at_ms);
-        case Field::kPeerhost:
-            return optional_string(m.peerhost);
-        case Field::kNode:
-            return Value::string(m.node);
-        case Field::kContentType:
-            return optional_string(m.content_type);
-        case Field::kResponseTopic:
-            return optional_string(m.response_topic);
-        case Field::kCorrelationData:
-            return m.correlation_data ? Value::bytes(*m.correlation_data) : Value{};
-        case Field::kMessageExpiry:
-            return m.message_expiry_s ? Value::integer(*m.message_expiry_s) : Value{};
-        case Field::kSessionEpoch:
-            return unsigned_integer(m.session_epoch);
-        default:
-            break;
-    }
-    return {};
-}
-
 // --- output
 
 Value Machine::slot(std::uint32_t index) {
@@ -303,7 +117,7 @@ Value Machine::output() {
     if (failed_) {
         return {};
     }
-    return program_->value ? slot(0) : output_node(0);
+    return program_->value ? slot(0) : output_node(0, {});
 }
 
 void Machine::outputs(std::size_t outputs_max, std::vector<Value>& out) {
@@ -353,19 +167,13 @@ void Machine::loop(std::size_t outputs_max, std::vector<Value>& out) {
     }
 }
 
-Value Machine::output_node(std::uint32_t index) {
+Value Machine::output_node(std::uint32_t index, const Value& above) {
     const OutputNode& shape = program_->output[index];
-    Value base;
-    if (shape.slot) {
-        return slot(*shape.slot);
+    if (!shape.slot && !shape.field) {
+        return overlay(shape, shape.merges ? above.member(shape.name) : Value{});
     }
-    if (shape.field) {
-        base = field(*shape.field, {});
-        if (shape.children.empty()) {
-            return base;
-        }
-    }
-    return overlay(shape, base);
+    const Value base = shape.slot ? slot(*shape.slot) : field(*shape.field, {});
+    return shape.children.empty() ? base : overlay(shape, base);
 }
 
 // Lays the children over `base`. With none of them defined and no base, the node is left out.
@@ -379,7 +187,7 @@ Value Machine::overlay(const OutputNode& shape, const Value& base) {
     std::copy(below.begin(), below.end(), members);
     std::size_t count = below.size();
     for (const std::uint32_t child : shape.children) {
-        const Value value = output_node(child);
+        const Value value = output_node(child, base);
         if (value.undefined()) {
             continue;
         }
@@ -450,6 +258,12 @@ Value Machine::dispatch(const Node& node) {
             return list(node);
         case Op::kObject:
             return object(node);
+        case Op::kPayloadText:
+            return payload_text(static_cast<PayloadAs>(node.extra));
+        case Op::kEach:
+            return each(node);
+        case Op::kElement:
+            return walk(elements_[node.extra], path(node));
     }
     return {};
 }
@@ -472,6 +286,30 @@ Value Machine::call(const Node& node) {
         return has_undefined ? Value{} : Value::null();
     }
     return spec.run(*this, std::span<const Value>(args.data(), node.count));
+}
+
+Value Machine::each(const Node& node) {
+    const auto args = operands(node);
+    const Value over = evaluate(args[0]);
+    if (!over.is(Type::kArray)) {
+        return over.absent() ? over : fail_type("an array", over);
+    }
+    Value* items = arena_.make<Value>(over.items().size());
+    if (items == nullptr) {
+        return out_of_memory(*this);
+    }
+    // An alias that is first needed inside may have a FOREACH of the same depth.
+    const Value outer = elements_[node.extra];
+    std::size_t count = 0;
+    for (std::size_t i = 0; i < over.items().size() && !failed_; ++i) {
+        elements_[node.extra] = over.items()[i];
+        if (args.size() < 3 || holds(args[2], "INCASE")) {
+            items[count] = evaluate(args[1]);
+            count += items[count].undefined() ? 0 : 1;
+        }
+    }
+    elements_[node.extra] = outer;
+    return Value::array({items, count});
 }
 
 Value Machine::list(const Node& node) {

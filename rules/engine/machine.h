@@ -8,8 +8,10 @@
 //   any other wrong type is a failure of the rule.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -22,6 +24,8 @@
 #include "rules/engine/value.h"
 
 namespace causeway::rules {
+
+class Codec;
 
 struct MachineLimits {
     std::uint64_t steps_per_rule = 0;
@@ -70,7 +74,13 @@ public:
     // A path went into a payload that is not JSON.
     [[nodiscard]] bool saw_no_json() const { return saw_no_json_; }
 
+    // A number was compared with a text that holds one, which is never equal, less or greater.
+    [[nodiscard]] bool saw_number_as_text() const { return saw_number_as_text_; }
+
     // --- for functions
+    // A string if it is UTF-8, else bytes.
+    Value raw_payload();
+    [[nodiscard]] const Definitions* definitions() const { return program_->definitions.get(); }
     [[nodiscard]] const MessageView& message() const { return *message_; }
     [[nodiscard]] const EvalContext& context() const { return *context_; }
     [[nodiscard]] const re2::RE2& pattern(const Value& index) const;
@@ -130,6 +140,8 @@ private:
     Value like(const Node& node);
     Value case_searched(const Node& node);
     Value case_of(const Node& node);
+    void note_types(const Value& a, const Value& b);
+    Value each(const Node& node);
     Value list(const Node& node);
     Value object(const Node& node);
     Value scalar_field(Field field);
@@ -137,14 +149,19 @@ private:
     [[nodiscard]] bool lacks(Field field) const;
     Value user_properties(std::span<const sql::Segment> path);
     Value payload(std::span<const sql::Segment> path);
-    Value output_node(std::uint32_t index);
+    Value payload_text(PayloadAs as);
+    [[nodiscard]] const Codec* decoder() const;
+    Value registry(Field field, std::span<const sql::Segment> path);
+    Value output_node(std::uint32_t index, const Value& above);
     Value overlay(const OutputNode& shape, const Value& base);
 
     MachineLimits limits_;
     Arena arena_;
     Document document_;
     std::vector<Slot> slots_;
-    Value item_;  // of FOREACH
+    Value item_;                                 // of FOREACH
+    std::array<Value, kEachDepthMax> elements_;  // of those in parentheses
+    std::optional<Value> decoded_;  // the payload, by its product's decoder, for this rule
     std::string scratch_;
     const Program* program_ = nullptr;
     const MessageView* message_ = nullptr;
@@ -154,6 +171,7 @@ private:
     std::uint32_t current_offset_ = 0;
     bool failed_ = false;
     bool saw_no_json_ = false;
+    bool saw_number_as_text_ = false;
     bool shared_budget_spent_ = false;
     FailReason reason_ = FailReason::kType;
     std::string error_;

@@ -49,7 +49,8 @@ struct MessageView {
     std::optional<std::string_view> username;
     std::optional<std::string_view> product;
     std::optional<std::string_view> device;
-    std::string_view topic;  // a valid topic name, unless it is an event
+    std::string_view device_tags;  // as in core/message/device_facts.h
+    std::string_view topic;        // a valid topic name, unless it is an event
     std::string_view payload;
     std::uint8_t qos = 0;
     bool retain = false;

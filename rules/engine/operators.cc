@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "core/message/topic.h"
+#include "rules/engine/functions.h"
 #include "rules/engine/machine.h"
 
 namespace causeway::rules {
@@ -176,6 +177,14 @@ Value Machine::decimals(Operation operation, double a, double b) {
                                  : fail(FailReason::kArithmetic, "the decimal is out of range");
 }
 
+void Machine::note_types(const Value& a, const Value& b) {
+    if (a.number() != b.number()) {
+        const Value& other = a.number() ? b : a;
+        saw_number_as_text_ =
+            saw_number_as_text_ || (other.text_like() && !number_of(other.text()).undefined());
+    }
+}
+
 Value Machine::compare(Operation operation, const Value& a, const Value& b) {
     if (a.undefined() || b.undefined()) {
         return Value::boolean(false);
@@ -183,6 +192,7 @@ Value Machine::compare(Operation operation, const Value& a, const Value& b) {
     if (!charge(comparison_cost(a))) {
         return {};
     }
+    note_types(a, b);
     switch (operation) {
         case Operation::kEqual:
             return Value::boolean(equal(a, b));
@@ -234,6 +244,7 @@ Value Machine::between(const Node& node) {
     if (value.undefined() || low.undefined() || high.undefined()) {
         return Value::boolean(false);
     }
+    note_types(value, low);
     return Value::boolean((std::is_gteq(order(value, low)) && std::is_lteq(order(value, high))) !=
                           node.negated);
 }

@@ -2,17 +2,12 @@
 
 #include <algorithm>
 #include <string_view>
+#include <utility>
+
+#include "rules/engine/signatures.h"
 
 namespace causeway::rules {
 namespace {
-
-std::string lower(std::string_view name) {
-    std::string out(name);
-    std::transform(out.begin(), out.end(), out.begin(), [](char c) {
-        return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    });
-    return out;
-}
 
 // The first "$1", a group there and text here, without its dollar; empty: there is none.
 std::string_view group_in(std::string_view replacement) {
@@ -29,7 +24,7 @@ std::string_view group_in(std::string_view replacement) {
 
 // Empty: it means the same.
 std::string meaning_of(const sql::Query& query, const sql::Expr& call) {
-    const std::string name = lower(call.text);
+    const std::string name = lower_case(call.text);
     if ((name == "lpad" || name == "rpad") && call.args.size() == 2) {
         return name + "(s, n) gives n characters; in AWS IoT it adds n spaces. " + name +
                "(s, n, ' ') is the first, concat() with repeat(' ', n) the second";
@@ -50,6 +45,42 @@ std::string meaning_of(const sql::Query& query, const sql::Expr& call) {
 }
 
 }  // namespace
+
+std::string_view instead_of(std::string_view function) {
+    constexpr std::string_view kOfDevice =
+        "keep such values in the device's tags and read device.tags.NAME, or in a table and read "
+        "lookup('TABLE', KEY)";
+    constexpr std::string_view kOutside =
+        "a rule calls no service, so let an http action send the message there";
+    constexpr std::string_view kSchema =
+        "declare the schema in a rule file, and call decode(payload, 'NAME') or encode(x, 'NAME')";
+    constexpr std::string_view kNoMemory =
+        "rules keep nothing between messages, and fixed values belong in a table for lookup()";
+    constexpr std::pair<std::string_view, std::string_view> kAll[] = {
+        {"get_thing_shadow", kOfDevice},
+        {"get_dynamodb", kOfDevice},
+        {"get_registry_data", kOfDevice},
+        {"attribute", kOfDevice},
+        {"getenv", "keep the value in a table and read lookup('TABLE', KEY)"},
+        {"get_secret", "let the sink read the secret, with {\"file\": …} or {\"env\": …}"},
+        {"aws_lambda", kOutside},
+        {"machinelearning_predict", kOutside},
+        {"schema_decode", kSchema},
+        {"schema_encode", kSchema},
+        {"kv_store_get", kNoMemory},
+        {"kv_store_put", kNoMemory},
+        {"proc_dict_get", kNoMemory},
+        {"proc_dict_put", kNoMemory},
+        {"principal", "read device, username or clientid"},
+        {"accountid", "a hub has no accounts, so write the text itself"},
+        {"jq", "`causeway rules convert --from emqx` rewrites most jq programs"}};
+    for (const auto& [name, remedy] : kAll) {
+        if (name == function) {
+            return remedy;
+        }
+    }
+    return {};
+}
 
 std::vector<OtherMeaning> other_meanings(const sql::Query& query) {
     std::vector<OtherMeaning> all;

@@ -17,4 +17,8 @@ struct OtherMeaning {
 
 [[nodiscard]] std::vector<OtherMeaning> other_meanings(const sql::Query& query);
 
+// What to do in place of a function that only other products have; empty: it is none of those.
+// Precondition: lower case.
+[[nodiscard]] std::string_view instead_of(std::string_view function);
+
 }  // namespace causeway::rules

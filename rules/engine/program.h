@@ -43,7 +43,18 @@ enum class Op : std::uint8_t {
     kCase,         // (when, then)*; extra: index of else among the operands, or count
     kCaseOf,       // operand, (when, then)*; extra as above
     kList,
-    kObject,  // (index of the key in constants, operand)*
+    kObject,       // (index of the key in constants, operand)*
+    kPayloadText,  // the payload where text is wanted; extra: PayloadAs
+    kEach,         // array, value [, condition]; extra: how many others are around it
+    kElement,      // of the kEach with that `extra`; path
+};
+
+enum class PayloadAs : std::uint8_t {
+    kBytes,
+    kBytesUnlessArray,
+    // Version 1 keeps what it made of a JSON string, of null, and perhaps of an array.
+    kBytesUnlessString,
+    kBytesUnlessStringOrArray,
 };
 
 struct Node {
@@ -60,13 +71,13 @@ struct Node {
 };
 
 // The shape of the output: a tree in a vector, root first. A leaf takes the value of a slot or a
-// field; an inner node with a field (from `*`) starts from that object and lays its children over
-// it.
+// field; an inner node with one starts from that object and lays its children over it.
 struct OutputNode {
     std::string name;
     std::optional<std::uint32_t> slot;
     std::optional<Field> field;
     std::vector<std::uint32_t> children;
+    bool merges = false;  // without either, it starts from the parent's member of its name
 };
 
 inline constexpr std::uint32_t kNoNode = 0xFFFF'FFFF;
@@ -76,6 +87,11 @@ struct Novelty {
     std::uint32_t offset = 0;  // in the query
     std::string what;
 };
+
+class Definitions;
+
+inline constexpr std::uint8_t kSqlVersionMax = 2;
+inline constexpr std::size_t kEachDepthMax = 8;
 
 struct Program {
     // Moved, never copied: constants are views of `texts`.
@@ -102,6 +118,7 @@ struct Program {
     std::vector<std::uint32_t> node_of;
     std::uint8_t sql_version = 1;
     std::vector<Novelty> novelties;
+    std::shared_ptr<const Definitions> definitions;  // may be null
 };
 
 static_assert(!std::is_copy_constructible_v<Program> &&
@@ -109,7 +126,8 @@ static_assert(!std::is_copy_constructible_v<Program> &&
 
 struct CompileError {
     std::string message;
-    std::uint32_t offset = 0;  // in the query
+    std::uint32_t offset = 0;             // in the query
+    std::vector<CompileError> further{};  // of the first one: all others
 };
 
 inline constexpr std::uint32_t kEvalDepthMax = 256;
@@ -117,6 +135,8 @@ inline constexpr std::uint32_t kEvalDepthMax = 256;
 // Effect: resolves names and functions, compiles patterns, lays out the output. Errors: an unknown
 // name or function, a wrong number of arguments, a bad pattern, two items of one name, an item
 // without a name, evaluation deeper than kEvalDepthMax.
-[[nodiscard]] tl::expected<Program, CompileError> compile_query(const sql::Query& query);
+[[nodiscard]] tl::expected<Program, CompileError> compile_query(
+    const sql::Query& query, std::uint8_t sql_version = 1,
+    std::shared_ptr<const Definitions> definitions = nullptr);
 
 }  // namespace causeway::rules

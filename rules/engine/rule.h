@@ -64,6 +64,7 @@ struct Rule {
     std::vector<Diagnostic> source_where;
     Diagnostic condition_where;  // of WHERE's expression
     std::vector<Diagnostic> other_meanings;
+    std::vector<Diagnostic> suspicions;
 };
 
 struct RuleSetImpl {
@@ -73,6 +74,7 @@ struct RuleSetImpl {
     std::vector<Diagnostic> sink_where;
     std::vector<QueueConfig> queues;
     std::vector<Diagnostic> warnings;
+    std::optional<Diagnostic> novelty;
     absl::flat_hash_map<std::string, std::uint32_t> sink_index;
     absl::flat_hash_map<std::string, std::uint32_t> queue_index;
     TopicTrie<std::uint32_t> trie;                                        // of enabled rules

@@ -5,6 +5,7 @@
 #include "core/base/hash.h"
 #include "core/message/topic.h"
 #include "rules/engine/other_dialect.h"
+#include "rules/engine/suspicions.h"
 #include "rules/sql/parser.h"
 #include "rules/sql/printer.h"
 
@@ -33,7 +34,44 @@ std::string all_events() {
     return all;
 }
 
-bool read_sql(const FileReader& file, const JsonNode& object, Rule& rule) {
+bool names_foreign_events(std::string_view filter) {
+    return filter.starts_with("$event/") || filter.starts_with("$aws/events/") ||
+           filter == "client.connected" || filter == "client.disconnected" ||
+           filter == "message.publish";
+}
+
+// False: something was reported.
+bool read_sources(const SqlPlace& place, const sql::Query& query, Rule& rule) {
+    bool good = true;
+    for (const sql::Source& source : query.sources) {
+        rule.source_where.push_back(place.file.at(place.in_file(source.offset)));
+        if (!valid_topic_filter(source.filter) || is_shared_filter(source.filter)) {
+            place.report(source.offset, "SQL: this is not a topic filter");
+            good = false;
+        } else if (is_event_source(source.filter) && events_matching(source.filter) == 0) {
+            place.report(source.offset, "SQL: there is no such event; there are " + all_events());
+            good = false;
+        } else if (source.filter.starts_with("$events/alarm/")) {
+            place.file.novel(place.in_file(source.offset), "$events/alarm");
+        } else if (names_foreign_events(source.filter)) {
+            rule.suspicions.push_back(place.file.at(
+                place.in_file(source.offset),
+                "SQL: this is a topic, and the hub publishes no events there; it has " +
+                    all_events()));
+        }
+    }
+    return good;
+}
+
+void add_warnings(const SqlPlace& place, const std::vector<OtherMeaning>& found,
+                  std::vector<Diagnostic>& out) {
+    for (const OtherMeaning& one : found) {
+        out.push_back(place.file.at(place.in_file(one.offset), "SQL: " + one.message));
+    }
+}
+
+bool read_sql(const FileReader& file, const JsonNode& object,
+              const std::shared_ptr<const Definitions>& definitions, Rule& rule) {
     const JsonNode* node = object.find("sql");
     if (node == nullptr) {
         file.report(object.offset, "the key 'sql' is missing");
@@ -48,29 +86,27 @@ bool read_sql(const FileReader& file, const JsonNode& object, Rule& rule) {
         place.report(query.error().offset, "SQL: " + query.error().message);
         return false;
     }
-    bool good = true;
-    for (const sql::Source& source : query->sources) {
-        rule.source_where.push_back(file.at(place.in_file(source.offset)));
-        if (!valid_topic_filter(source.filter) || is_shared_filter(source.filter)) {
-            place.report(source.offset, "SQL: this is not a topic filter");
-            good = false;
-        } else if (is_event_source(source.filter) && events_matching(source.filter) == 0) {
-            place.report(source.offset, "SQL: there is no such event; there are " + all_events());
-            good = false;
-        }
+    const bool good = read_sources(place, *query, rule);
+    if (const JsonNode* version = object.find("sql_version")) {
+        file.novel(version->offset, "sql_version");
     }
-    auto program = compile_query(*query);
+    const auto version = file.integer(object, "sql_version", {1, kSqlVersionMax, 1});
+    auto program = compile_query(*query, static_cast<std::uint8_t>(version), definitions);
     if (!program) {
         place.report(program.error().offset, "SQL: " + program.error().message);
+        for (const CompileError& further : program.error().further) {
+            place.report(further.offset, "SQL: " + further.message);
+        }
         return false;
+    }
+    if (!program->novelties.empty()) {
+        file.novel(place.in_file(program->novelties[0].offset), program->novelties[0].what);
     }
     if (query->where) {
         rule.condition_where = file.at(place.in_file(query->nodes[*query->where].offset));
     }
-    for (OtherMeaning& other : other_meanings(*query)) {
-        rule.other_meanings.push_back(
-            file.at(place.in_file(other.offset), "SQL: " + std::move(other.message)));
-    }
+    add_warnings(place, other_meanings(*query), rule.other_meanings);
+    add_warnings(place, suspicions(*query, *program), rule.suspicions);
     rule.written_sql = file.text().substr(node->offset, node->end - node->offset);
     rule.sql_where = file.at(node->offset);
     rule.program = std::move(*program);
@@ -123,25 +159,25 @@ void read_tests(const FileReader& file, const JsonNode& object, Rule& rule) {
 
 }  // namespace
 
-std::optional<Rule> read_rule(const FileReader& file, const JsonNode& object) {
-    file.check_keys(object,
-                    {"id", "description", "enabled", "sql", "actions", "error_actions", "tests"});
+std::optional<Rule> read_rule(const FileReader& file, const JsonNode& object,
+                              const std::shared_ptr<const Definitions>& definitions) {
+    file.check_keys(object, {"id", "description", "enabled", "sql", "sql_version", "actions",
+                             "error_actions", "tests"});
     Rule rule;
     rule.id = file.identifier(object, "id");
     rule.id_hash = hash64(rule.id);
     rule.description = file.string(object, "description", "");
     rule.enabled = file.boolean(object, "enabled", true);
     rule.where = file.at(object.offset);
-    if (!read_sql(file, object, rule)) {
-        return std::nullopt;
-    }
+    const bool sql = read_sql(file, object, definitions, rule);
     // Templates are checked against the output, which takes a query that compiles.
-    const bool actions = read_actions(file, object, "actions", &rule.program, rule.actions);
+    const bool actions =
+        read_actions(file, object, "actions", sql ? &rule.program : nullptr, rule.actions);
     const bool error_actions =
         read_actions(file, object, "error_actions", nullptr, rule.error_actions);
     read_tests(file, object, rule);
-    return actions && error_actions && !rule.id.empty() ? std::optional(std::move(rule))
-                                                        : std::nullopt;
+    return sql && actions && error_actions && !rule.id.empty() ? std::optional(std::move(rule))
+                                                               : std::nullopt;
 }
 
 namespace {

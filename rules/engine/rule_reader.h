@@ -21,12 +21,13 @@ namespace causeway::rules {
 inline bool begins_character(char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }
 
 // Of a written message.
-inline constexpr std::array<std::string_view, 22> kMessageKeys = {
+inline constexpr std::array<std::string_view, 26> kMessageKeys = {
     "topic",          "payload",   "clientid",      "username",        "qos",
     "retain",         "timestamp", "now",           "user_properties", "session_epoch",
     "event",          "reason",    "from_clientid", "session_present", "clean_start",
     "session_expiry", "queue",     "sink",          "dead_letter",     "key",
-    "rule",           "failures"};
+    "rule",           "failures",  "peerhost",      "product",         "device",
+    "device_tags"};
 
 // What is wrong, so far; at most kDiagnosticsMax are kept.
 class Diagnostics {
@@ -34,6 +35,9 @@ public:
     void add(Diagnostic diagnostic);
     std::vector<Diagnostic> take() { return std::move(list_); }
     [[nodiscard]] bool empty() const { return list_.empty(); }
+
+    // The first thing met that version 1.1 refuses.
+    std::optional<Diagnostic> novelty;
 
 private:
     std::vector<Diagnostic> list_;
@@ -47,7 +51,9 @@ public:
 
     [[nodiscard]] Diagnostic at(std::uint32_t offset, std::string message = {}) const;
     void report(std::uint32_t offset, std::string message) const;
-    [[nodiscard]] std::string_view text() const { return file_.text; }
+    void novel(std::uint32_t offset, std::string what) const;
+    // As JSON: see plain_json().
+    [[nodiscard]] std::string_view text() const { return plain_; }
 
     // Reports every key that is not allowed.
     void check_keys(const JsonNode& object, std::initializer_list<std::string_view> allowed) const {
@@ -75,11 +81,13 @@ private:
 
     const SourceFile& file_;
     Diagnostics& diagnostics_;
+    std::string plain_;
     std::vector<std::uint32_t> lines_;  // where each begins
     std::vector<std::uint32_t> marks_;  // characters before each KiB, and before the end
 };
 
-[[nodiscard]] std::optional<Rule> read_rule(const FileReader& file, const JsonNode& object);
+[[nodiscard]] std::optional<Rule> read_rule(const FileReader& file, const JsonNode& object,
+                                            const std::shared_ptr<const Definitions>& definitions);
 [[nodiscard]] std::optional<Action> read_action(const FileReader& file, const JsonNode& node,
                                                 const Program* program);
 // The keys of a message, in a test or a capture. False: something was reported.

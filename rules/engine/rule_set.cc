@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
 #include <numeric>
 #include <tuple>
 #include <utility>
@@ -10,6 +11,7 @@
 #include <absl/strings/string_view.h>
 
 #include "core/base/hash.h"
+#include "rules/engine/definitions.h"
 #include "rules/engine/loops.h"
 #include "rules/engine/rule.h"
 #include "rules/engine/rule_reader.h"
@@ -66,6 +68,9 @@ public:
         for (const SourceFile& file : files) {
             read_file(file);
         }
+        for (const std::string_view kind : {"table", "schema", "product", ""}) {
+            read_objects(kind);
+        }
         check_sinks();
         if (diagnostics_.empty()) {
             index();
@@ -75,6 +80,7 @@ public:
             return tl::unexpected<std::vector<Diagnostic>>(sorted(files));
         }
         set_->version = version_of(files);
+        set_->novelty = diagnostics_.novelty;
         return std::move(set_);
     }
 
@@ -93,19 +99,36 @@ private:
     }
 
     void read_file(const SourceFile& source) {
-        const FileReader file(source, diagnostics_);
+        const FileReader& file = files_.emplace_back(source, diagnostics_);
         if (source.text.size() > kFileBytesMax) {
             return file.report(0, "the file is larger than 16 MiB");
         }
-        const auto root = parse_json_text(source.text);
+        auto root = parse_json_text(file.text());
         if (!root) {
             return file.report(root.error().offset, root.error().message);
         }
         if (!root->is(JsonNode::Kind::kArray)) {
-            return read_object(file, *root);
+            objects_.emplace_back(&file, std::move(*root));
+            return;
         }
-        for (const JsonNode& item : root->items) {
-            read_object(file, item);
+        for (JsonNode& item : root->items) {
+            objects_.emplace_back(&file, std::move(item));
+        }
+    }
+
+    // The definitions of this kind, or all that is none. A rule may use those of any file.
+    void read_objects(std::string_view kind) {
+        for (const auto& [file, object] : objects_) {
+            if (Definitions::kind_of(object) != kind) {
+                continue;
+            }
+            if (kind.empty()) {
+                read_object(*file, object);
+                continue;
+            }
+            definitions_ = definitions_ ? definitions_ : std::make_shared<Definitions>();
+            definitions_->read(*file, object);
+            is_new(*file, object, kind, object.find(kind)->text);
         }
     }
 
@@ -127,7 +150,7 @@ private:
                 set_->queues.push_back(std::move(queue));
             }
         } else if (object.find("id") != nullptr || object.find("sql") != nullptr) {
-            auto rule = read_rule(file, object);
+            auto rule = read_rule(file, object, definitions_);
             if (!is_new(file, object, "id", rule ? rule->id : file_id(object)) || !rule) {
                 return;
             }
@@ -137,8 +160,10 @@ private:
             }
             set_->rules.push_back(std::move(*rule));
         } else {
-            file.report(object.offset,
-                        "this is no rule ('id', 'sql'), sink ('sink') or queue ('queue')");
+            file.report(
+                object.offset,
+                "this is no rule ('id', 'sql'), and has none of the keys 'sink', 'queue', 'table', "
+                "'schema' and 'product'");
         }
     }
 
@@ -205,11 +230,8 @@ private:
         for (std::uint32_t i = 0; i < set_->rules.size(); ++i) {
             Rule& rule = set_->rules[i];
             set_->infos.push_back(info_of(rule));
-            for (const Diagnostic& other : rule.other_meanings) {
-                if (set_->warnings.size() < kDiagnosticsMax) {
-                    set_->warnings.push_back(other);
-                }
-            }
+            warn(rule.other_meanings);
+            warn(rule.suspicions);
             for (const sql::Source& source : rule.query.sources) {
                 if (rule.enabled) {
                     add_source(source.filter, i);
@@ -220,6 +242,14 @@ private:
             }
             for (Action& action : rule.error_actions) {
                 set_method(action);
+            }
+        }
+    }
+
+    void warn(const std::vector<Diagnostic>& warnings) {
+        for (const Diagnostic& warning : warnings) {
+            if (set_->warnings.size() < kDiagnosticsMax) {
+                set_->warnings.push_back(warning);
             }
         }
     }
@@ -264,6 +294,9 @@ private:
 
     std::unique_ptr<RuleSetImpl> set_ = std::make_unique<RuleSetImpl>();
     Diagnostics diagnostics_;
+    std::deque<FileReader> files_;
+    std::vector<std::pair<const FileReader*, JsonNode>> objects_;
+    std::shared_ptr<Definitions> definitions_;  // null: the files have none
     absl::flat_hash_map<std::string, Diagnostic> seen_;
 };
 
@@ -354,6 +387,8 @@ std::span<const SinkConfig> RuleSet::sinks() const { return impl_->sinks; }
 std::span<const Diagnostic> RuleSet::sink_places() const { return impl_->sink_where; }
 std::span<const QueueConfig> RuleSet::queues() const { return impl_->queues; }
 std::span<const Diagnostic> RuleSet::warnings() const { return impl_->warnings; }
+
+const std::optional<Diagnostic>& RuleSet::novelty() const { return impl_->novelty; }
 
 const SinkConfig* RuleSet::find_sink(std::string_view id) const {
     const auto found = impl_->sink_index.find(absl::string_view(id.data(), id.size()));

@@ -156,8 +156,8 @@ struct RuleSetImpl;
 class RuleSet {
 public:
     // Effect: reads, checks and compiles all files as one set. A file is one object or an array of
-    // objects: rules, sinks, queues. Errors: everything found wrong, in the order of the files, at
-    // most kDiagnosticsMax; then nothing is made.
+    // objects: rules, sinks, queues, tables, schemas, products. Errors: everything found wrong, in
+    // the order of the files, at most kDiagnosticsMax; then nothing is made.
     [[nodiscard]] static tl::expected<std::shared_ptr<const RuleSet>, std::vector<Diagnostic>>
     compile(std::span<const SourceFile> files);
 
@@ -173,9 +173,11 @@ public:
     [[nodiscard]] std::span<const SinkConfig> sinks() const;
     // The declared ones; an action may name others, which have QueueConfig's defaults.
     [[nodiscard]] std::span<const QueueConfig> queues() const;
-    // What is taken and may not be what was meant, by file, line and column; at most
+    // What is taken and may not be what was meant, rule by rule; at most
     // kDiagnosticsMax.
     [[nodiscard]] std::span<const Diagnostic> warnings() const;
+    // Something that a node of version 1.1 would refuse, with its name as the message.
+    [[nodiscard]] const std::optional<Diagnostic>& novelty() const;
     [[nodiscard]] const SinkConfig* find_sink(std::string_view id) const;
     // Where each of sinks() is defined; the messages are empty.
     [[nodiscard]] std::span<const Diagnostic> sink_places() const;

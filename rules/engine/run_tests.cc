@@ -199,7 +199,8 @@ std::string summary(const Output& output) {
 
 class Runner {
 public:
-    explicit Runner(const RuleSet& set) : set_(set), counters_(set.make_counters()) {}
+    Runner(const RuleSet& set, const KnownDevices& devices)
+        : set_(set), devices_(devices), counters_(set.make_counters()) {}
 
     TestReport run() {
         TestReport report;
@@ -220,7 +221,9 @@ public:
 private:
     void evaluate(std::uint32_t index, const TestCase& test) {
         ViewParts parts;
-        const MessageView message = view_of(test.message, parts);
+        CapturedMessage given = test.message;
+        devices_.complete(given);
+        const MessageView message = view_of(given, parts);
         Random random(kSeed);
         const EvalContext context{.now_ms = test.message.now_ms,
                                   .random = random,
@@ -234,6 +237,7 @@ private:
         if (!rule.enabled) {
             return test.expect.items.empty() ? "" : "the rule is disabled\n";
         }
+        const std::uint64_t as_text = counters_[index].number_as_text;
         evaluate(index, test);
         std::string out;
         const auto& expected = test.expect.items;
@@ -252,10 +256,14 @@ private:
             out +=
                 out.empty() ? "" : "note: " + failure.action + " failed: " + failure.error + "\n";
         }
+        if (!out.empty() && counters_[index].number_as_text > as_text) {
+            out.append("note: ").append(kNumberAsText).append("\n");
+        }
         return out;
     }
 
     const RuleSet& set_;
+    const KnownDevices& devices_;
     std::vector<RuleCounters> counters_;
     Evaluator evaluator_;
     Evaluation evaluation_;
@@ -288,7 +296,9 @@ std::string xml(std::string_view text) {
 
 }  // namespace
 
-TestReport run_tests(const RuleSet& set) { return Runner(set).run(); }
+TestReport run_tests(const RuleSet& set, const KnownDevices& devices) {
+    return Runner(set, devices).run();
+}
 
 std::string to_text(const TestReport& report) {
     std::string out;

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "rules/engine/capture.h"
 #include "rules/engine/rule_set.h"
 
 namespace causeway::rules {
@@ -26,7 +27,7 @@ struct TestReport {
     std::size_t rules_without_tests = 0;
 };
 
-[[nodiscard]] TestReport run_tests(const RuleSet& set);
+[[nodiscard]] TestReport run_tests(const RuleSet& set, const KnownDevices& devices = {});
 
 // Failures with their differences, then one line of sums.
 [[nodiscard]] std::string to_text(const TestReport& report);

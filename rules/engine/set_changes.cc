@@ -8,11 +8,13 @@
 namespace causeway::rules {
 namespace {
 
-using Definitions = std::map<std::string, JsonNode>;
+using ObjectsById = std::map<std::string, JsonNode>;
 
-void add_definition(JsonNode& object, Definitions& all) {
+void add_definition(JsonNode& object, ObjectsById& all) {
     for (const auto& [key, prefix] :
-         {std::pair("sink", "sink:"), std::pair("queue", "queue:"), std::pair("id", "")}) {
+         {std::pair("sink", "sink:"), std::pair("queue", "queue:"), std::pair("id", ""),
+          std::pair("table", "table:"), std::pair("schema", "schema:"),
+          std::pair("product", "product:")}) {
         if (const JsonNode* id = object.find(key)) {
             std::swap(all[prefix + id->text], object);
             return;
@@ -20,10 +22,10 @@ void add_definition(JsonNode& object, Definitions& all) {
     }
 }
 
-Definitions definitions_in(std::span<const SourceFile> files) {
-    Definitions all;
+ObjectsById definitions_in(std::span<const SourceFile> files) {
+    ObjectsById all;
     for (const SourceFile& file : files) {
-        if (auto root = parse_json_text(file.text)) {
+        if (auto root = parse_json_text(plain_json(file.text))) {
             for (JsonNode& item : root->items) {
                 add_definition(item, all);
             }
@@ -37,7 +39,7 @@ Definitions definitions_in(std::span<const SourceFile> files) {
 
 SetChanges changes_between(std::span<const SourceFile> before, std::span<const SourceFile> after) {
     SetChanges changes;
-    Definitions old = definitions_in(before);
+    ObjectsById old = definitions_in(before);
     for (const auto& [id, object] : definitions_in(after)) {
         const auto was = old.extract(id);
         if (was.empty()) {

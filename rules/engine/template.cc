@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/message/topic.h"
+#include "rules/engine/signatures.h"
 
 namespace causeway::rules {
 namespace {
@@ -117,6 +118,9 @@ std::optional<TemplateError> set_source(TemplatePiece& piece, std::string_view i
     if (path.size() > 1 && !has_parts(*field)) {
         return error("'" + path[0].name + "' has no parts");
     }
+    if (path.size() > 1 && !is_path_of(*field, std::span(path).subspan(1))) {
+        return error(std::string(kRegistryPaths));
+    }
     piece.from = From::kMessage;
     piece.field = *field;
     piece.segments.assign(path.begin() + 1, path.end());
@@ -160,6 +164,7 @@ std::optional<TemplateError> append_pieces(std::string_view text, As as, const P
             return TemplateError{"'${' without '}' (the text itself is written $${)", piece.offset};
         }
         std::string_view inside = text.substr(at + 2, close - at - 2);
+        piece.written = text.substr(at, close + 1 - at);
         if (inside.ends_with(":levels")) {
             piece.levels = true;
             inside.remove_suffix(7);
@@ -379,7 +384,8 @@ std::optional<RenderError> render(const Template& text, const RenderContext& con
             return RenderError{context.machine.reason(), context.machine.error()};
         }
         if (value.undefined() && context.missing_is_error) {
-            return RenderError{FailReason::kMissing, "a value of '" + text.source + "' is missing"};
+            return RenderError{FailReason::kMissing,
+                               "the value of " + piece.written + " is missing"};
         }
         const std::size_t before = out.size();
         if (!append_value(piece, value, bytes_max, out)) {
@@ -388,8 +394,9 @@ std::optional<RenderError> render(const Template& text, const RenderContext& con
         const std::string_view whole = out;
         const std::string_view added = whole.substr(before);
         if (const auto wrong = fault(text.place, piece, added, before == start); !wrong.empty()) {
-            return RenderError{FailReason::kTemplate, "a value may not stand in '" + text.source +
-                                                          "': " + std::string(wrong)};
+            return RenderError{
+                FailReason::kTemplate,
+                "the value of " + piece.written + " may not stand there: " + std::string(wrong)};
         }
         if (text.place == Place::kPath) {
             const std::string raw(added);

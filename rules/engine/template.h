@@ -40,6 +40,7 @@ struct TemplatePiece {
     As as = As::kText;
     bool levels = false;  // ${path:levels}
     std::string literal;
+    std::string written;  // of a value: "${…}". Failures show only this, as literals may hold keys.
     Field field = Field::kId;            // kMessage
     std::vector<sql::Segment> segments;  // kOutput: the whole path; kMessage: behind the field
     std::uint32_t offset = 0;            // in the template text, of "${"

@@ -6,6 +6,7 @@
 
 #include "core/message/topic.h"
 #include "rules/engine/evaluator.h"
+#include "rules/engine/failure_place.h"
 #include "rules/engine/machine.h"
 #include "rules/engine/rule.h"
 #include "rules/sql/printer.h"
@@ -93,6 +94,9 @@ void Witness::after(std::uint32_t rule, const MessageView& message, const RuleCo
     if (counters.not_json != counters_.not_json) {
         account.reason += "; the payload is not JSON";
     }
+    if (counters.number_as_text != counters_.number_as_text) {
+        account.reason.append("; ").append(kNumberAsText);
+    }
     if (message.hops != 0) {
         account.reason.append("; as republished to ").append(message.topic);
     }
@@ -124,7 +128,7 @@ std::string Witness::why_not(std::uint32_t index, const MessageView& message) {
     if (untrue == conditions.end()) {
         return query.loop ? no_element : vague;
     }
-    std::string why = sql::print(query, *untrue) + " is not true";
+    std::string why = masked_sql(sql::print(query, *untrue)) + " is not true";
     for (const sql::ExprId operand : query.nodes[*untrue].args) {
         if (query.nodes[operand].kind == sql::ExprKind::kPath) {
             const Type type = value_again(*machine_, rule, operand).type();

@@ -35,6 +35,7 @@ enum class ExprKind : std::uint8_t {
     kIsNull,       // args[0]; negated
     kIsUndefined,  // args[0]; negated
     kCase,         // args: [operand] (when, then)+ [else]
+    kEach,         // (FOREACH args[0] AS text DO args[1] [INCASE args[2]]): an array
 };
 
 enum class Operation : std::uint8_t {
@@ -72,6 +73,7 @@ struct Expr {
     bool boolean = false;
     bool has_operand = false;  // kCase
     bool has_else = false;     // kCase
+    bool quoted = false;       // kPath: the name stood in double quotes
     std::int64_t integer = 0;
     double decimal = 0;
     std::string text;
@@ -100,6 +102,12 @@ struct Loop {
     std::string name = "item";
     std::optional<ExprId> in_case;
     std::uint32_t offset = 0;
+    std::vector<Item> before;  // only in another dialect: FOREACH a AS x, x.b AS name
+};
+
+struct Comment {
+    std::string text;  // behind the "--"
+    std::uint32_t offset = 0;
 };
 
 struct Query {
@@ -110,6 +118,7 @@ struct Query {
     std::vector<Source> sources;
     std::optional<ExprId> where;
     std::vector<Expr> nodes;
+    std::vector<Comment> comments;  // only in another dialect
 };
 
 // True when both say the same; offsets and the order of nodes do not count. Decimals by their bits.

@@ -190,6 +190,9 @@ ExprId Parser::postfix() {
 
 ExprId Parser::primary() {
     const std::uint32_t offset = current_.offset;
+    if (grammar_ == Grammar::kAws && current_.kind == TokenKind::kQuotedName) {
+        current_.kind = TokenKind::kString;
+    }
     switch (current_.kind) {
         case TokenKind::kInteger:
         case TokenKind::kDecimal:
@@ -207,9 +210,10 @@ ExprId Parser::primary() {
             break;
     }
     if (take_symbol("(")) {
-        const ExprId inner = expression();
-        want_symbol(")");
-        return inner;
+        return parenthesized();
+    }
+    if (foreign() && at_symbol("*")) {
+        return named();
     }
     if (at_symbol("[")) {
         return list();
@@ -219,6 +223,65 @@ ExprId Parser::primary() {
     }
     unexpected("an expression");
     return add(node(ExprKind::kNull, offset));
+}
+
+// Behind the "(".
+ExprId Parser::parenthesized() {
+    ExprId inner = 0;
+    if (!foreign() && at_word("FOREACH")) {
+        inner = each();
+    } else if (foreign() && at_word("SELECT")) {
+        inner = nested_select();
+    } else {
+        inner = expression();
+    }
+    want_symbol(")");
+    return inner;
+}
+
+ExprId Parser::each() {
+    Expr expr = node(ExprKind::kEach, current_.offset);
+    advance();
+    expr.args.push_back(expression());
+    expr.text = "item";
+    if (take_word("AS")) {
+        if (!at_name()) {
+            unexpected("a name");
+        }
+        expr.text = current_.text;
+        advance();
+    }
+    Expr element = node(ExprKind::kPath, expr.offset);
+    element.text = expr.text;
+    expr.args.push_back(take_word("DO") ? expression() : add(std::move(element)));
+    if (take_word("INCASE")) {
+        expr.args.push_back(expression());
+    }
+    return add(std::move(expr));
+}
+
+ExprId Parser::nested_select() {
+    Expr expr = node(ExprKind::kEach, current_.offset);
+    advance();
+    const bool value = take_value();
+    Expr object = node(ExprKind::kObject, expr.offset);
+    do {
+        const Item one = item();
+        const Expr& made = query_.nodes[one.expr];
+        const std::string& own = made.segments.empty() ? made.text : made.segments.back().name;
+        object.keys.push_back(one.alias.empty() ? own : one.alias.back());
+        object.args.push_back(one.expr);
+    } while (!value && take_symbol(","));
+    const bool whole = value || object.keys == std::vector<std::string>{"*"};
+    const ExprId result = whole ? object.args[0] : add(std::move(object));
+    want_word("FROM");
+    const Item from = item();
+    expr.text = from.alias.empty() ? "" : from.alias.back();
+    expr.args = {from.expr, result};
+    if (take_word("WHERE")) {
+        expr.args.push_back(expression());
+    }
+    return add(std::move(expr));
 }
 
 ExprId Parser::named() {
@@ -236,12 +299,13 @@ ExprId Parser::named() {
         }
     }
     expr.text = current_.text;
+    expr.quoted = quoted;
     const Token name = std::exchange(current_, Token{});
     advance();
-    if (!quoted && at_symbol("(") && (!is_reserved(name.text) || is_keyword(name.text, "MOD"))) {
+    if (!quoted && at_symbol("(") && (!reserved(name.text) || is_keyword(name.text, "MOD"))) {
         return call(name.text, name.offset);
     }
-    if (!quoted && is_reserved(name.text)) {
+    if (!quoted && reserved(name.text)) {
         // Only a word that does not plainly go on with the query can be meant as a field.
         const bool goes_on = is_keyword(name.text, "FROM") || is_keyword(name.text, "WHERE") ||
                              is_keyword(name.text, "THEN") || is_keyword(name.text, "END");

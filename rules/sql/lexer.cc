@@ -35,10 +35,15 @@ bool is_bare_name(std::string_view name) {
 
 void Lexer::skip_blanks() {
     while (at_ < query_.size()) {
-        if (const char c = query_[at_]; c == ' ' || c == '\t' || c == '\n' || c == '\r') {
+        if (const char c = query_[at_];
+            c == ' ' || c == '\t' || c == '\n' || c == '\r' || (foreign_ && c == ';')) {
             ++at_;
         } else if (query_.substr(at_).starts_with("--")) {
             const std::size_t end = query_.find('\n', at_);
+            if (foreign_) {
+                comments_.push_back({std::string(query_.substr(at_, end - at_).substr(2)),
+                                     static_cast<std::uint32_t>(at_)});
+            }
             at_ = end == std::string_view::npos ? query_.size() : end + 1;
         } else {
             return;
@@ -111,6 +116,21 @@ Token Lexer::symbol() {
     return Token{TokenKind::kError, "this character has no meaning here", offset};
 }
 
+bool Lexer::begins_name(char c) const {
+    return is_letter(c) || (foreign_ && static_cast<unsigned char>(c) >= 0x80);
+}
+
+Token Lexer::next_filter() {
+    skip_blanks();
+    if (at_ >= query_.size() || query_[at_] == '\'' || query_[at_] == '"') {
+        return next();
+    }
+    const std::size_t start = at_;
+    at_ = std::min(query_.find_first_of(" \t\r\n,;", at_), query_.size());
+    return Token{TokenKind::kString, std::string(query_.substr(start, at_ - start)),
+                 static_cast<std::uint32_t>(start)};
+}
+
 Token Lexer::next() {
     skip_blanks();
     if (at_ >= query_.size()) {
@@ -120,12 +140,13 @@ Token Lexer::next() {
     if (c == '\'' || c == '"') {
         return quoted(c);
     }
-    if (is_digit(c)) {
+    const bool member = foreign_ && at_ >= 2 && query_[at_ - 1] == '.' && query_[at_ - 2] != '.';
+    if (is_digit(c) && !member) {
         return number();
     }
-    if (is_letter(c)) {
+    if (begins_name(c) || is_digit(c)) {
         const std::size_t start = at_;
-        while (at_ < query_.size() && (is_letter(query_[at_]) || is_digit(query_[at_]))) {
+        while (at_ < query_.size() && (begins_name(query_[at_]) || is_digit(query_[at_]))) {
             ++at_;
         }
         return Token{TokenKind::kName, std::string(query_.substr(start, at_ - start)),

@@ -6,6 +6,9 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
+
+#include "rules/sql/ast.h"
 
 namespace causeway::rules::sql {
 
@@ -28,20 +31,30 @@ struct Token {
 
 class Lexer {
 public:
-    explicit Lexer(std::string_view query) : query_(query) {}
+    // `foreign`: for the query of another product. Its names may have any letters, a name behind a
+    // dot may begin with a digit, a semicolon is passed over, and comments are kept.
+    explicit Lexer(std::string_view query, bool foreign = false)
+        : query_(query), foreign_(foreign) {}
 
     // Effect: the next token; kEnd at the end and ever after. After kError the state is
     // unspecified.
     Token next();
+    // The same where a topic filter is due: one without quotes comes as a kString, too.
+    Token next_filter();
+
+    [[nodiscard]] const std::vector<Comment>& comments() const { return comments_; }
 
 private:
     void skip_blanks();
     Token quoted(char quote);
     Token number();
     Token symbol();
+    [[nodiscard]] bool begins_name(char c) const;
 
     std::string_view query_;
     std::size_t at_ = 0;
+    bool foreign_;
+    std::vector<Comment> comments_;
 };
 
 // True when `name` is `keyword` (given in capitals), whatever its case. ASCII only.

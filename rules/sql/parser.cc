@@ -18,7 +18,9 @@ void Parser::query() {
     } else {
         unexpected("SELECT or FOREACH");
     }
-    want_word("FROM");
+    if (!at_word("FROM")) {
+        unexpected("FROM");
+    }
     sources();
     if (take_word("WHERE")) {
         query_.where = expression();
@@ -32,7 +34,16 @@ void Parser::loop() {
     Loop loop;
     loop.offset = current_.offset;
     advance();
-    loop.over = expression();
+    if (foreign()) {
+        do {
+            loop.before.push_back(item());
+        } while (loop.before.size() < kItemsMax && take_symbol(","));
+        loop.over = loop.before.back().expr;
+        loop.name = loop.before.back().alias.empty() ? loop.name : loop.before.back().alias.back();
+        loop.before.pop_back();
+    } else {
+        loop.over = expression();
+    }
     if (take_word("AS")) {
         if (current_.kind != TokenKind::kName && current_.kind != TokenKind::kQuotedName) {
             return unexpected("a name");
@@ -49,8 +60,29 @@ void Parser::loop() {
     query_.loop = std::move(loop);
 }
 
+bool Parser::reserved(std::string_view word) const {
+    constexpr std::string_view kOnlyOurs[] = {"BETWEEN", "IS", "LIKE", "MOD", "UNDEFINED", "VALUE"};
+    return is_reserved(word) &&
+           !(foreign() &&
+             std::any_of(std::begin(kOnlyOurs), std::end(kOnlyOurs),
+                         [&](std::string_view ours) { return is_keyword(word, ours); }));
+}
+
+// Elsewhere "value" is also a name, as in SELECT value FROM or SELECT value AS v.
+bool Parser::take_value() {
+    if (foreign() && at_word("VALUE")) {
+        const Token next = Lexer(lexer_).next();
+        const bool is_name = is_keyword(next.text, "FROM") || is_keyword(next.text, "AS") ||
+                             next.text == "," || next.text == ".";
+        if (grammar_ == Grammar::kEmqx || is_name) {
+            return false;
+        }
+    }
+    return take_word("VALUE");
+}
+
 void Parser::items() {
-    if (take_word("VALUE")) {
+    if (take_value()) {
         query_.value = true;
         query_.items.push_back(Item{expression(), {}, 0, 0});
         query_.items.back().offset = query_.nodes[query_.items.back().expr].offset;
@@ -58,14 +90,23 @@ void Parser::items() {
     }
     do {
         const std::uint32_t offset = current_.offset;
-        if (at_symbol("*")) {
+        if (foreign()) {
+            Item one = item();
+            const Expr& expr = query_.nodes[one.expr];
+            const bool star = expr.kind == ExprKind::kPath && expr.text == "*" &&
+                              expr.segments.empty() && one.alias.empty();
+            query_.star = query_.star || star;
+            if (!star) {
+                query_.items.push_back(std::move(one));
+            }
+        } else if (at_symbol("*")) {
             if (query_.star) {
                 return fail(offset, "'*' is given twice");
             }
             query_.star = true;
             advance();
         } else {
-            item();
+            query_.items.push_back(item());
         }
         if (query_.items.size() > kItemsMax) {
             return fail(offset, "more than " + std::to_string(kItemsMax) + " items");
@@ -73,28 +114,31 @@ void Parser::items() {
     } while (take_symbol(","));
 }
 
-void Parser::item() {
+Item Parser::item() {
     Item item;
     item.offset = current_.offset;
     item.expr = expression();
-    if (take_word("AS")) {
+    if (take_word("AS") || (foreign() && at_name() && !reserved(current_.text))) {
         item.alias_offset = current_.offset;
         do {
-            if (current_.kind != TokenKind::kName && current_.kind != TokenKind::kQuotedName) {
-                return unexpected("a name");
+            if (!at_name() && !(foreign() && current_.kind == TokenKind::kString)) {
+                unexpected("a name");
+                break;
             }
             item.alias.push_back(current_.text);
             advance();
         } while (take_symbol("."));
         if (item.alias.size() > kExprDepthMax) {
-            return fail(item.alias_offset, "the alias is nested too deeply");
+            fail(item.alias_offset, "the alias is nested too deeply");
         }
     }
-    query_.items.push_back(std::move(item));
+    return item;
 }
 
+// From the FROM on.
 void Parser::sources() {
     do {
+        advance_to_filter();
         if (current_.kind != TokenKind::kString && current_.kind != TokenKind::kQuotedName) {
             return unexpected("a topic filter in quotes");
         }
@@ -103,7 +147,7 @@ void Parser::sources() {
             return fail(current_.offset, "more than " + std::to_string(kSourcesMax) + " sources");
         }
         advance();
-    } while (take_symbol(","));
+    } while (at_symbol(","));
 }
 
 LineColumn line_column(std::string_view text, std::size_t offset) {
@@ -119,6 +163,8 @@ LineColumn line_column(std::string_view text, std::size_t offset) {
     return at;
 }
 
-tl::expected<Query, SyntaxError> parse(std::string_view query) { return Parser(query).run(); }
+tl::expected<Query, SyntaxError> parse(std::string_view query, Grammar grammar) {
+    return Parser(query, grammar).run();
+}
 
 }  // namespace causeway::rules::sql

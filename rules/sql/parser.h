@@ -32,9 +32,19 @@ struct LineColumn {
 };
 [[nodiscard]] LineColumn line_column(std::string_view text, std::size_t offset);
 
+// The grammars of other products are read only to be converted. Beside ours they have filters
+// without quotes, aliases without AS, fewer reserved words, and `*` as a path named "*". Their
+// (SELECT … FROM array) is a kEach without a name, in which names are members of the element.
+enum class Grammar : std::uint8_t {
+    kNative,
+    kEmqx,
+    kAws,  // "…" is text
+};
+
 // Effect: the tree of `query`. Errors: the first place where the text is not a query or is beyond a
 // limit above. The sources are not checked to be topic filters; names and functions are not
 // resolved.
-[[nodiscard]] tl::expected<Query, SyntaxError> parse(std::string_view query);
+[[nodiscard]] tl::expected<Query, SyntaxError> parse(std::string_view query,
+                                                     Grammar grammar = Grammar::kNative);
 
 }  // namespace causeway::rules::sql

@@ -20,7 +20,10 @@ namespace causeway::rules::sql {
 
 class Parser {
 public:
-    explicit Parser(std::string_view query) : text_(query), lexer_(query) { advance(); }
+    Parser(std::string_view query, Grammar grammar)
+        : text_(query), grammar_(grammar), lexer_(query, foreign()) {
+        advance();
+    }
 
     tl::expected<Query, SyntaxError> run() {
         query();
@@ -30,13 +33,21 @@ public:
             error_->column = at.column;
             return tl::unexpected<SyntaxError>(std::move(*error_));
         }
+        query_.comments = lexer_.comments();
         return std::move(query_);
     }
 
 private:
     // --- tokens. After an error every token is kEnd, so all loops stop.
-    void advance() {
-        current_ = error_ ? Token{} : lexer_.next();
+    void advance() { take(error_ ? Token{} : lexer_.next()); }
+    void advance_to_filter() {
+        if (foreign() && !error_) {
+            return take(lexer_.next_filter());
+        }
+        advance();
+    }
+    void take(Token token) {
+        current_ = std::move(token);
         if (current_.kind == TokenKind::kError) {
             const Token bad = std::exchange(current_, Token{});
             fail(bad.offset, bad.text);
@@ -89,6 +100,12 @@ private:
         }
     }
 
+    [[nodiscard]] bool foreign() const { return grammar_ != Grammar::kNative; }
+    [[nodiscard]] bool at_name() const {
+        return current_.kind == TokenKind::kName || current_.kind == TokenKind::kQuotedName;
+    }
+    [[nodiscard]] bool reserved(std::string_view word) const;
+
     // --- nodes
     Expr node(ExprKind kind, std::uint32_t offset) {
         Expr expr;
@@ -113,7 +130,8 @@ private:
     void query();
     void loop();
     void items();
-    void item();
+    bool take_value();
+    Item item();
     void sources();
 
     // --- expressions, lowest precedence first
@@ -129,6 +147,9 @@ private:
     ExprId unary();
     ExprId postfix();
     ExprId primary();
+    ExprId parenthesized();
+    ExprId each();
+    ExprId nested_select();
     ExprId named();
     ExprId call(std::string name, std::uint32_t offset);
     ExprId number(bool negative);
@@ -157,6 +178,7 @@ private:
     };
 
     std::string_view text_;
+    Grammar grammar_;
     Lexer lexer_;
     Token current_;
     Query query_;

@@ -77,6 +77,29 @@ public:
         out += parentheses ? ")" : "";
     }
 
+    static void segments(std::span<const Segment> path, std::string& out) {
+        for (const Segment& segment : path) {
+            switch (segment.kind) {
+                case Segment::Kind::kName:
+                    if (is_bare_name(segment.name)) {
+                        out.append(".").append(segment.name);
+                    } else {
+                        out += "[";
+                        quote(segment.name, '\'', out);
+                        out += "]";
+                    }
+                    break;
+                case Segment::Kind::kIndex:
+                    out += "[" + std::to_string(segment.first) + "]";
+                    break;
+                case Segment::Kind::kRange:
+                    out += "[" + std::to_string(segment.first) + ".." +
+                           std::to_string(segment.last) + "]";
+                    break;
+            }
+        }
+    }
+
 private:
     void body(const Expr& expr, std::string& out) {
         switch (expr.kind) {
@@ -103,7 +126,7 @@ private:
                 break;
             case ExprKind::kPath:
                 name(expr.text, false, out);
-                segments(expr, out);
+                segments(expr.segments, out);
                 break;
             case ExprKind::kAccess:
                 access(expr, out);
@@ -114,6 +137,9 @@ private:
                 break;
             case ExprKind::kCase:
                 case_when(expr, out);
+                break;
+            case ExprKind::kEach:
+                each(expr, out);
                 break;
             default:
                 operation(expr, out);
@@ -215,32 +241,26 @@ private:
         // A bare path would swallow the segments, and a number has none.
         const ExprKind kind = query_.nodes[expr.args[0]].kind;
         const bool closed = kind == ExprKind::kCall || kind == ExprKind::kList ||
-                            kind == ExprKind::kObject || kind == ExprKind::kString;
+                            kind == ExprKind::kObject || kind == ExprKind::kString ||
+                            kind == ExprKind::kEach;
         expression(expr.args[0], closed ? kPrimaryS : kPrimaryS + 1, out);
-        segments(expr, out);
+        segments(expr.segments, out);
     }
 
-    static void segments(const Expr& expr, std::string& out) {
-        for (const Segment& segment : expr.segments) {
-            switch (segment.kind) {
-                case Segment::Kind::kName:
-                    if (is_bare_name(segment.name)) {
-                        out.append(".").append(segment.name);
-                    } else {
-                        out += "[";
-                        quote(segment.name, '\'', out);
-                        out += "]";
-                    }
-                    break;
-                case Segment::Kind::kIndex:
-                    out += "[" + std::to_string(segment.first) + "]";
-                    break;
-                case Segment::Kind::kRange:
-                    out += "[" + std::to_string(segment.first) + ".." +
-                           std::to_string(segment.last) + "]";
-                    break;
-            }
+    void each(const Expr& expr, std::string& out) {
+        out += "(FOREACH ";
+        expression(expr.args[0], kOrS, out);
+        if (expr.text != "item") {
+            out += " AS ";
+            name(expr.text, true, out);
         }
+        out += " DO ";
+        expression(expr.args[1], kOrS, out);
+        if (expr.args.size() > 2) {
+            out += " INCASE ";
+            expression(expr.args[2], kOrS, out);
+        }
+        out += ")";
     }
 
     void case_when(const Expr& expr, std::string& out) {
@@ -316,6 +336,24 @@ bool same_loop(const Query& a, const Query& b) {
 }
 
 }  // namespace
+
+std::string print_string(std::string_view text) {
+    std::string out;
+    quote(text, '\'', out);
+    return out;
+}
+
+std::string print_name(std::string_view text) {
+    std::string out;
+    name(text, false, out);
+    return out;
+}
+
+std::string print_segments(std::span<const Segment> path) {
+    std::string out;
+    Printer::segments(path, out);
+    return out;
+}
 
 std::string print_decimal(double value) {
     std::array<char, 32> buffer{};

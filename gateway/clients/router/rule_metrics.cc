@@ -64,6 +64,11 @@ void results(std::span<const rules::RuleStatistics> rules, Text& text) {
     for (const rules::RuleStatistics& rule : rules) {
         text.line(rule_label(rule), rule.counters.not_json);
     }
+    text.family("causeway_rule_number_as_text_total", "counter",
+                "Messages in which a rule compared a number with one sent as text");
+    for (const rules::RuleStatistics& rule : rules) {
+        text.line(rule_label(rule), rule.counters.number_as_text);
+    }
 }
 
 void actions_of(const rules::RuleStatistics& rule, bool error, Text& text) {

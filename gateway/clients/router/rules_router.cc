@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/message/body.h"
+#include "core/message/device_facts.h"
 #include "gateway/clients/mqtt/property.h"
 #include "rules/sink/http_request.h"
 
@@ -139,6 +140,12 @@ std::uint64_t RulesRouter::route(const Publish& publish, SetMs now, std::string&
     if (!publish.peer_host.empty()) {
         message.peerhost = publish.peer_host;
     }
+    if (!publish.device.empty()) {
+        const DeviceFacts device = decode_device_facts(publish.device);
+        message.product = device.product;
+        message.device = device.name;
+        message.device_tags = device.tags;
+    }
     if (publish.expiry_s != 0) {
         message.message_expiry_s = publish.expiry_s;
     }
@@ -198,6 +205,7 @@ std::uint64_t RulesRouter::route_event(const Event& event, SetMs now, std::strin
     message.event = &view;
     message.clientid = event.client_id;
     message.username = given(event.username);
+    message.peerhost = given(event.peer_host);
     message.topic = event.topic;
     message.qos = event.qos;
     message.retain = event.retain;

@@ -1,6 +1,6 @@
-// Runs the examples of docs/rules.md: a block of JSON is a rule file whose tests must pass; below
-// the SQL of a block stand lines "-- TOPIC PAYLOAD => RESULT", where RESULT is the outputs as JSON
-// (between " ; "), "nothing", or "fails REASON". A payload "base64:…" is bytes.
+// Runs the examples of the pages on rules: a block of JSON is a rule file whose tests must pass;
+// below the SQL of a block stand lines "-- TOPIC PAYLOAD => RESULT", where RESULT is the outputs as
+// JSON (between " ; "), "nothing", or "fails REASON". A payload "base64:…" is bytes.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -18,13 +18,12 @@ namespace {
 struct Block {
     std::string language;
     std::string text;
-    std::size_t line = 0;
+    std::string place;
 };
 
-std::vector<Block> blocks_of_manual() {
-    std::ifstream in(std::string(CAUSEWAY_SOURCE_DIR) + "/docs/rules.md");
+void add_blocks(const std::string& page, std::vector<Block>& blocks) {
+    std::ifstream in(std::string(CAUSEWAY_SOURCE_DIR) + "/" + page);
     EXPECT_TRUE(in);
-    std::vector<Block> blocks;
     bool inside = false;
     std::size_t number = 0;
     for (std::string line; std::getline(in, line);) {
@@ -37,10 +36,17 @@ std::vector<Block> blocks_of_manual() {
         }
         inside = !inside;
         if (inside) {
-            blocks.push_back({line.substr(3), {}, number});
+            blocks.push_back({line.substr(3), {}, page + ":" + std::to_string(number)});
         }
     }
     EXPECT_FALSE(inside);
+}
+
+std::vector<Block> blocks_of_manual() {
+    std::vector<Block> blocks;
+    for (const char* page : {"docs/rules.md", "docs/payloads.md"}) {
+        add_blocks(page, blocks);
+    }
     return blocks;
 }
 
@@ -51,7 +57,7 @@ TEST(Manual, RulesPassTheirTests) {
         if (block.language != "json") {
             continue;
         }
-        SCOPED_TRACE("docs/rules.md:" + std::to_string(block.line));
+        SCOPED_TRACE(block.place);
         const auto set = compile_or_fail(block.text);
         const TestReport report = run_tests(*set);
         EXPECT_EQ(report.failed, 0U) << to_text(report);
@@ -118,7 +124,7 @@ TEST(Manual, QueriesGiveWhatIsSaid) {
                 sql += line + "\n";
                 continue;
             }
-            SCOPED_TRACE("docs/rules.md:" + std::to_string(block.line) + ": " + line);
+            SCOPED_TRACE(block.place + ": " + line);
             const std::size_t arrow = line.rfind(" => ");
             ASSERT_NE(arrow, std::string::npos);
             const std::string message = line.substr(3, arrow - 3);
@@ -135,7 +141,7 @@ TEST(Manual, QueriesGiveWhatIsSaid) {
                           line.substr(arrow + 4));
             ++cases_here;
         }
-        EXPECT_GE(cases_here, 1U) << "docs/rules.md:" << block.line;
+        EXPECT_GE(cases_here, 1U) << block.place;
         cases += cases_here;
     }
     EXPECT_GE(cases, 35U);

@@ -99,7 +99,7 @@ TEST(RulesRouterTest, EveryKindOfActionBecomesARoute) {
 TEST(RulesRouterTest, EachRuleTellsOfATracedMessageAndDoesWhatItWouldHaveDone) {
     const auto set = compiled(R"([
         {"id": "a", "sql": "SELECT uuid_v4() AS u FROM 't'", "actions": [{"republish": {"topic": "u"}}]},
-        {"id": "b", "sql": "SELECT * FROM 't' WHERE random() < 2 AND payload.w > 1", "actions": [{"queue": {"name": "q"}}]},
+        {"id": "b", "sql": "SELECT * FROM 't' WHERE random() < 2 AND payload.w = 'key'", "actions": [{"queue": {"name": "q"}}]},
         {"id": "c", "sql": "SELECT * FROM 't'", "enabled": false, "actions": [{"queue": {"name": "q"}}]},
         {"id": "d", "sql": "SELECT uuid_v4() AS u FROM 'u'", "actions": [{"queue": {"name": "q"}}]},
         {"id": "e", "sql": "SELECT traceid() AS t, 1 div payload.v AS v FROM 'v'", "actions": [{"queue": {"name": "q", "key": "${t}"}}]}])");
@@ -114,7 +114,7 @@ TEST(RulesRouterTest, EachRuleTellsOfATracedMessageAndDoesWhatItWouldHaveDone) {
     EXPECT_EQ(rule_metrics(traced.statistics()), rule_metrics(plain.statistics()));
     EXPECT_EQ(kept.take(),
               (trace::Lines{"-rule c: it is disabled", "rule a: republish u",
-                            "-rule b: payload.w > 1 is not true; payload.w is undefined",
+                            "-rule b: payload.w = '***' is not true; payload.w is undefined",
                             "rule d: queue q; as republished to u"}));
     route(traced, "v", R"({"v": 0})", 8);
     EXPECT_TRUE(kept.take().at(0).starts_with("!rule e: division by zero"));

@@ -1,0 +1,376 @@
+// One datum in Avro's binary encoding («Apache Avro 1.11, Binary Encoding»). Avro's own C library
+// allocates whatever a length or count asks for, and cannot be held to a rule's budget.
+#include <algorithm>
+#include <bit>
+#include <cmath>
+#include <limits>
+#include <map>
+#include <utility>
+
+#include "core/base/encoding.h"
+#include "rules/engine/codecs/codec.h"
+#include "rules/engine/functions.h"
+
+namespace causeway::rules {
+namespace {
+
+struct AvroType {
+    enum class Kind : std::uint8_t {
+        kNull,
+        kBoolean,
+        kInt,
+        kLong,
+        kFloat,
+        kDouble,
+        kBytes,
+        kString,
+        kRecord,
+        kEnum,
+        kArray,
+        kMap,
+        kFixed,
+        kUnion
+    };
+    Kind kind = Kind::kNull;
+    std::vector<std::size_t> parts;  // of fields, branches, items or values
+    std::vector<std::string> names;  // of fields, or symbols
+    std::size_t size = 0;            // kFixed
+};
+using AvroKind = AvroType::Kind;
+using AvroTypes = std::vector<AvroType>;  // the root is the first
+
+constexpr std::string_view kAvroNames[] = {"null",   "boolean", "int",    "long",   "float",
+                                           "double", "bytes",   "string", "record", "enum",
+                                           "array",  "map",     "fixed"};
+
+class AvroSchemaReader {
+public:
+    Result<AvroTypes> read(const JsonNode& schema) {
+        type(schema);
+        return fault_.empty() ? Result<AvroTypes>(std::move(types_)) : fail(fault_);
+    }
+
+private:
+    // An empty node where it is missing.
+    const JsonNode& member(const JsonNode& node, std::string_view key) {
+        static const JsonNode none;
+        const JsonNode* found = node.find(key);
+        if (found == nullptr && fault_.empty()) {
+            fault_ = "a type or field lacks '" + std::string(key) + "'";
+        }
+        return found == nullptr ? none : *found;
+    }
+
+    std::size_t type(const JsonNode& node) {
+        const std::size_t index = types_.size();
+        if (node.is(JsonNode::Kind::kArray)) {
+            types_.push_back({AvroKind::kUnion, {}, {}, 0});
+            for (const JsonNode& branch : node.items) {
+                add_part(index, branch);
+            }
+            return index;
+        }
+        const JsonNode& name = node.is(JsonNode::Kind::kString) ? node : member(node, "type");
+        if (name.is(JsonNode::Kind::kArray) || name.is(JsonNode::Kind::kObject)) {
+            return type(name);
+        }
+        const auto* known = std::find(std::begin(kAvroNames), std::end(kAvroNames), name.text);
+        if (known == std::end(kAvroNames)) {
+            return named(name.text);
+        }
+        types_.push_back({static_cast<AvroKind>(known - std::begin(kAvroNames)), {}, {}, 0});
+        describe(index, node);
+        return index;
+    }
+
+    std::size_t named(const std::string& name) {
+        const auto found = named_.find(name.substr(name.rfind('.') + 1));
+        if (found == named_.end() && fault_.empty()) {
+            fault_ = "the type '" + name + "' is not defined before it is used";
+        }
+        return found == named_.end() ? 0 : found->second;
+    }
+
+    void add_part(std::size_t index, const JsonNode& node) {
+        const std::size_t part = type(node);
+        types_[index].parts.push_back(part);
+    }
+
+    void describe(std::size_t index, const JsonNode& node) {
+        const AvroKind kind = types_[index].kind;
+        if (kind == AvroKind::kRecord || kind == AvroKind::kEnum || kind == AvroKind::kFixed) {
+            const std::string& name = member(node, "name").text;
+            if (!named_.emplace(name.substr(name.rfind('.') + 1), index).second && fault_.empty()) {
+                fault_ = "two types are named '" + name + "', perhaps in different namespaces";
+            }
+        }
+        if (kind == AvroKind::kRecord) {
+            for (const JsonNode& field : member(node, "fields").items) {
+                types_[index].names.push_back(member(field, "name").text);
+                add_part(index, member(field, "type"));
+            }
+        } else if (kind == AvroKind::kEnum) {
+            for (const JsonNode& symbol : member(node, "symbols").items) {
+                types_[index].names.push_back(symbol.text);
+            }
+        } else if (kind == AvroKind::kArray || kind == AvroKind::kMap) {
+            add_part(index, member(node, kind == AvroKind::kMap ? "values" : "items"));
+        } else if (kind == AvroKind::kFixed) {
+            types_[index].size = static_cast<std::size_t>(member(node, "size").integer);
+        }
+    }
+
+    AvroTypes types_;
+    std::map<std::string, std::size_t> named_;
+    std::string fault_;
+};
+
+class AvroReader {
+public:
+    AvroReader(Machine& machine, const AvroTypes& types, std::string_view bytes)
+        : machine_(machine), types_(types), in_(bytes), made_(machine) {}
+
+    Value read() {
+        datum(types_[0]);
+        return in_.done() ? made_.result()
+                          : wrong(in_.failed() ? "they end too early" : "more follows the value");
+    }
+
+private:
+    Value wrong(std::string_view why) { return undecodable(machine_, "Avro of this schema", why); }
+    [[nodiscard]] bool good() const { return !in_.failed() && !machine_.failed(); }
+    std::int64_t integer() {
+        const std::uint64_t zigzag = in_.varint();
+        return static_cast<std::int64_t>(zigzag >> 1 ^ (0 - (zigzag & 1U)));
+    }
+    std::string_view sized() { return in_.raw(static_cast<std::size_t>(integer())); }
+    // Of a symbol or a branch; `count` if it is none.
+    std::size_t choice(std::size_t count) {
+        const auto index = static_cast<std::size_t>(integer());
+        if (index >= count) {
+            wrong("a union or enum has no such branch");
+        }
+        return std::min(index, count);
+    }
+
+    Value scalar(const AvroType& type) {
+        switch (type.kind) {
+            case AvroKind::kBoolean:
+                return Value::boolean(in_.u8() != 0);
+            case AvroKind::kInt:
+            case AvroKind::kLong:
+                return Value::integer(integer());
+            case AvroKind::kFloat:
+                return value_of_float(std::bit_cast<float>(in_.u32()));
+            case AvroKind::kDouble:
+                return value_of_double(std::bit_cast<double>(in_.u64()));
+            case AvroKind::kBytes:
+                return machine_.new_bytes(sized());
+            case AvroKind::kString:
+                return value_of_text(machine_, sized());
+            case AvroKind::kFixed:
+                return machine_.new_bytes(in_.raw(type.size));
+            case AvroKind::kEnum: {
+                const std::size_t index = choice(type.names.size());
+                return good() ? Value::string(type.names[index]) : Value{};
+            }
+            default:
+                return Value::null();
+        }
+    }
+
+    void blocks(const AvroType& type) {
+        for (std::int64_t count = integer(); count != 0 && good(); count = integer()) {
+            if (count < 0) {
+                integer();  // its size
+            }
+            for (; count != 0 && good(); count += count < 0 ? 1 : -1) {
+                if (type.kind == AvroKind::kMap) {
+                    made_.add(value_of_text(machine_, sized()));
+                }
+                datum(types_[type.parts[0]]);
+            }
+        }
+    }
+
+    // The builder bounds the depth, because a union only holds what was written inside it.
+    void datum(const AvroType& type) {
+        if (type.kind == AvroKind::kUnion) {
+            if (const std::size_t branch = choice(type.parts.size()); good()) {
+                datum(types_[type.parts[branch]]);
+            }
+        } else if (type.kind == AvroKind::kRecord) {
+            made_.open_object();
+            for (std::size_t i = 0; i < type.parts.size() && good(); ++i) {
+                made_.add(Value::string(type.names[i]));
+                datum(types_[type.parts[i]]);
+            }
+            close();
+        } else if (type.kind == AvroKind::kArray || type.kind == AvroKind::kMap) {
+            if (type.kind == AvroKind::kMap ? made_.open_object() : made_.open_array()) {
+                blocks(type);
+            }
+            close();
+        } else {
+            made_.add(scalar(type));
+        }
+    }
+    void close() {
+        if (good()) {
+            made_.close();
+        }
+    }
+
+    Machine& machine_;
+    const AvroTypes& types_;
+    ByteReader in_;
+    ValueBuilder made_;
+};
+
+class AvroWriter {
+public:
+    AvroWriter(Machine& machine, const AvroTypes& types, std::string& out)
+        : machine_(machine), types_(types), out_(out) {}
+
+    void datum(const AvroType& type, const Value& value, std::string_view name) {
+        if (machine_.failed() ||
+            !machine_.charge(1 + (value.text_like() ? value.text().size() / 64 : 0))) {
+            return;
+        }
+        if (!fits(type, value)) {
+            machine_.fail(FailReason::kType, "'" + std::string(name) +
+                                                 "' of the Avro schema cannot be " +
+                                                 std::string(rules::name(value.type())) +
+                                                 (value.absent() ? "" : " with this value"));
+        } else if (type.kind == AvroKind::kUnion) {
+            const auto branch = branch_for(type, value);
+            integer(branch - type.parts.begin());
+            datum(types_[*branch], value, name);
+        } else if (type.kind == AvroKind::kRecord) {
+            for (std::size_t i = 0; i < type.parts.size(); ++i) {
+                datum(types_[type.parts[i]], value.member(type.names[i]), type.names[i]);
+            }
+        } else if (type.kind == AvroKind::kArray || type.kind == AvroKind::kMap) {
+            block(types_[type.parts[0]], value, name);
+        } else {
+            scalar(type, value);
+        }
+    }
+
+private:
+    void integer(std::int64_t n) {
+        out_.varint(static_cast<std::uint64_t>(n) << 1 ^ static_cast<std::uint64_t>(n >> 63));
+    }
+    void sized(std::string_view bytes) {
+        integer(static_cast<std::int64_t>(bytes.size()));
+        out_.raw(bytes);
+    }
+    [[nodiscard]] std::vector<std::size_t>::const_iterator branch_for(const AvroType& type,
+                                                                      const Value& value) const {
+        return std::find_if(type.parts.begin(), type.parts.end(),
+                            [&](std::size_t part) { return fits(types_[part], value); });
+    }
+    [[nodiscard]] bool fits(const AvroType& type, const Value& value) const {
+        switch (type.kind) {
+            case AvroKind::kNull:
+                return value.absent();
+            case AvroKind::kBoolean:
+                return value.is(Type::kBoolean);
+            case AvroKind::kInt:
+                return value.is(Type::kInteger) && std::in_range<std::int32_t>(value.as_integer());
+            case AvroKind::kLong:
+                return value.is(Type::kInteger);
+            case AvroKind::kFloat:
+                return value.number() &&
+                       std::abs(value.as_decimal()) <= std::numeric_limits<float>::max();
+            case AvroKind::kDouble:
+                return value.number();
+            case AvroKind::kEnum:
+                return value.text_like() &&
+                       std::count(type.names.begin(), type.names.end(), value.text()) != 0;
+            case AvroKind::kFixed:
+                return value.text_like() && value.text().size() == type.size;
+            case AvroKind::kArray:
+                return value.is(Type::kArray);
+            case AvroKind::kRecord:
+            case AvroKind::kMap:
+                return value.is(Type::kObject);
+            case AvroKind::kUnion:
+                return branch_for(type, value) != type.parts.end();
+            default:
+                return value.text_like();
+        }
+    }
+
+    void scalar(const AvroType& type, const Value& value) {
+        switch (type.kind) {
+            case AvroKind::kNull:
+                return;
+            case AvroKind::kBoolean:
+                return out_.u8(value.as_boolean() ? 1 : 0);
+            case AvroKind::kInt:
+            case AvroKind::kLong:
+                return integer(value.as_integer());
+            case AvroKind::kFloat:
+                return out_.u32(
+                    std::bit_cast<std::uint32_t>(static_cast<float>(value.as_decimal())));
+            case AvroKind::kDouble:
+                return out_.u64(std::bit_cast<std::uint64_t>(value.as_decimal()));
+            case AvroKind::kEnum:
+                return integer(std::find(type.names.begin(), type.names.end(), value.text()) -
+                               type.names.begin());
+            case AvroKind::kFixed:
+                return out_.raw(value.text());
+            default:
+                return sized(value.text());
+        }
+    }
+
+    void block(const AvroType& part, const Value& value, std::string_view name) {
+        const bool map = value.is(Type::kObject);
+        const std::size_t count = map ? value.members().size() : value.items().size();
+        integer(static_cast<std::int64_t>(count));
+        for (std::size_t i = 0; i < count && !machine_.failed(); ++i) {
+            if (map) {
+                sized(value.members()[i].key);
+            }
+            datum(part, map ? value.members()[i].value : value.items()[i], name);
+        }
+        if (count != 0) {
+            integer(0);
+        }
+    }
+
+    Machine& machine_;
+    const AvroTypes& types_;
+    ByteWriter out_;
+};
+
+class Avro final : public Codec {
+public:
+    explicit Avro(AvroTypes types) : types_(std::move(types)) {}
+
+    Value decode(Machine& machine, std::string_view bytes, std::string_view) const override {
+        return AvroReader(machine, types_, bytes).read();
+    }
+    Value encode(Machine& machine, const Value& value, std::string_view) const override {
+        std::string& out = machine.scratch();
+        AvroWriter(machine, types_, out).datum(types_[0], value, "the root");
+        return machine.new_bytes(out);
+    }
+
+private:
+    AvroTypes types_;
+};
+
+}  // namespace
+
+MadeCodec make_avro(const JsonNode& schema) {
+    auto types = AvroSchemaReader().read(schema);
+    if (!types) {
+        return tl::unexpected(types.error());
+    }
+    return std::make_unique<const Avro>(std::move(*types));
+}
+
+}  // namespace causeway::rules

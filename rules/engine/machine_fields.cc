@@ -1,0 +1,261 @@
+// How the machine reads the fields of a message, of its device and of an event.
+#include <algorithm>
+
+#include "core/base/encoding.h"
+#include "core/base/text.h"
+#include "core/message/topic.h"
+#include "rules/engine/codecs/codec.h"
+#include "rules/engine/definitions.h"
+#include "rules/engine/functions.h"
+#include "rules/engine/machine.h"
+
+namespace causeway::rules {
+
+Value Machine::field(Field field, std::span<const sql::Segment> path) {
+    if (field == Field::kPayload) {
+        return payload(path);
+    }
+    if (field == Field::kUserProperties) {
+        return user_properties(path);
+    }
+    if (of_events(field)) {
+        return message_->event == nullptr ? Value{} : event_field(field, path);
+    }
+    return path.empty() ? scalar_field(field) : registry(field, path);
+}
+
+Value Machine::registry(Field field, std::span<const sql::Segment> path) {
+    if (path[0].name == "name") {
+        return walk(scalar_field(field), path.subspan(1));
+    }
+    if (field != Field::kDevice || path[0].name != "tags" || !message_->device) {
+        return {};
+    }
+    constexpr std::size_t kTagsMax = 16;
+    auto* members = arena_.make<Member>(kTagsMax);
+    if (members == nullptr) {
+        return out_of_memory(*this);
+    }
+    std::size_t count = 0;
+    for (ByteReader in(message_->device_tags); !in.at_end() && count < kTagsMax; ++count) {
+        members[count].key = in.string();
+        members[count].value = Value::string(in.string());
+    }
+    return walk(Value::object({members, count}), path.subspan(1));
+}
+
+// What a rule has republished is no longer in the device's format.
+const Codec* Machine::decoder() const {
+    return message_->product && message_->hops == 0 && definitions() != nullptr
+               ? definitions()->decoder_of(*message_->product)
+               : nullptr;
+}
+
+Value Machine::raw_payload() {
+    const std::string_view bytes = message_->payload;
+    if ((message_->event != nullptr && !message_->event->has_message) ||
+        !charge(1 + bytes.size() / 8192)) {
+        return {};
+    }
+    return valid_utf8(bytes) ? Value::string(bytes) : Value::bytes(bytes);
+}
+
+Value Machine::payload_text(PayloadAs as) {
+    const std::string_view text = without_mark(message_->payload);
+    const std::size_t first = text.find_first_not_of(" \t\r\n");
+    const char begin = first == std::string_view::npos ? ' ' : text[first];
+    const bool keeps_string = as >= PayloadAs::kBytesUnlessString;
+    const bool keeps_array =
+        as == PayloadAs::kBytesUnlessArray || as == PayloadAs::kBytesUnlessStringOrArray;
+    const bool parsed =
+        (keeps_string && (begin == '"' || begin == 'n')) || (keeps_array && begin == '[');
+    if (decoder() != nullptr) {
+        return raw_payload();
+    }
+    if (parsed || (keeps_string && !document_.is_json())) {
+        return payload({});
+    }
+    return raw_payload();
+}
+
+Value Machine::payload(std::span<const sql::Segment> path) {
+    if (!charge(1 + message_->payload.size() / 8192)) {
+        return {};
+    }
+    if (message_->event != nullptr && !message_->event->has_message) {
+        return {};
+    }
+    if (const Codec* codec = decoder()) {
+        if (!decoded_) {
+            const Value whole = codec->decode(*this, message_->payload, {});
+            decoded_ = failed_ ? std::nullopt : std::optional(whole);
+        }
+        return walk(decoded_.value_or(Value{}), path);
+    }
+    if (!document_.is_json()) {
+        saw_no_json_ = saw_no_json_ || !path.empty();
+        return path.empty() ? Value::bytes(message_->payload) : Value{};
+    }
+    bool too_deep = false;
+    const auto value = document_.at(path, arena_, too_deep);
+    if (value) {
+        return *value;
+    }
+    if (too_deep) {
+        return path.empty() ? Value::bytes(message_->payload)
+                            : fail(FailReason::kType, "the value is nested too deeply");
+    }
+    return fail(FailReason::kBudget, "the evaluation took too much memory");
+}
+
+Value Machine::user_properties(std::span<const sql::Segment> path) {
+    const auto given = message_->user_properties;
+    if (!charge(given.size())) {
+        return {};
+    }
+    if (path.size() == 1 && path[0].kind == sql::Segment::Kind::kName) {
+        for (std::size_t i = given.size(); i-- > 0;) {
+            if (given[i].name == path[0].name) {
+                return Value::string(given[i].value);
+            }
+        }
+        return {};
+    }
+    // A name may be given more than once; the last one counts.
+    auto* members = arena_.make<Member>(given.size());
+    if (members == nullptr || !charge(given.size() * given.size() / 16)) {
+        return fail(FailReason::kBudget, "the evaluation took too much memory");
+    }
+    std::size_t count = 0;
+    for (const UserProperty& property : given) {
+        Member* const end = members + count;
+        Member* const at = std::find_if(
+            members, end, [&](const Member& member) { return member.key == property.name; });
+        *at = Member{property.name, Value::string(property.value)};
+        count += at == end ? 1 : 0;
+    }
+    return walk(Value::object({members, count}), path);
+}
+
+namespace {
+
+Value optional_string(const std::optional<std::string_view>& text) {
+    return text ? Value::string(*text) : Value{};
+}
+
+Value unsigned_integer(std::uint64_t value) {
+    return Value::integer(static_cast<std::int64_t>(value & 0x7FFF'FFFF'FFFF'FFFFU));
+}
+
+Value optional_boolean(const std::optional<bool>& value) {
+    return value ? Value::boolean(*value) : Value{};
+}
+
+}  // namespace
+
+Value Machine::event_field(Field field, std::span<const sql::Segment> path) {
+    const EventView& event = *message_->event;
+    switch (field) {
+        case Field::kEvent:
+            return Value::string(causeway::name(event.kind));
+        case Field::kReason:
+            return optional_string(event.reason);
+        case Field::kFromClientid:
+            return optional_string(event.from_clientid);
+        case Field::kSessionPresent:
+            return optional_boolean(event.session_present);
+        case Field::kCleanStart:
+            return optional_boolean(event.clean_start);
+        case Field::kSessionExpiry:
+            return event.session_expiry_s ? Value::integer(*event.session_expiry_s) : Value{};
+        case Field::kQueue:
+            return optional_string(event.queue);
+        case Field::kSink:
+            return optional_string(event.sink);
+        case Field::kDeadLetter:
+            return optional_string(event.dead_letter);
+        case Field::kKey:
+            return optional_string(event.key);
+        case Field::kRule:
+            return optional_string(event.rule);
+        case Field::kFailures:
+            return event.failures ? walk(failures(*event.failures), path) : Value{};
+        default:
+            return {};
+    }
+}
+
+Value Machine::failures(std::span<const Failure> all) {
+    Value* items = arena_.make<Value>(all.size());
+    for (std::size_t i = 0; items != nullptr && i < all.size(); ++i) {
+        Member* members = arena_.make<Member>(3);
+        if (members == nullptr) {
+            return fail(FailReason::kBudget, "the evaluation took too much memory");
+        }
+        members[0] = {"action", new_string(all[i].action)};
+        members[1] = {"resource", new_string(all[i].resource)};
+        members[2] = {"error", new_string(all[i].error)};
+        items[i] = Value::object({members, 3});
+    }
+    return items == nullptr ? fail(FailReason::kBudget, "the evaluation took too much memory")
+                            : Value::array({items, all.size()});
+}
+
+// What the message of an event has; of an event without one it is undefined.
+bool Machine::lacks(Field field) const {
+    if (message_->event == nullptr || message_->event->has_message) {
+        return false;
+    }
+    return field == Field::kDup || field == Field::kRetain ||
+           (message_->topic.empty() && (field == Field::kTopic || field == Field::kQos));
+}
+
+Value Machine::scalar_field(Field field) {
+    const MessageView& m = *message_;
+    if (lacks(field)) {
+        return {};
+    }
+    switch (field) {
+        case Field::kId:
+            return Value::string(m.id);
+        case Field::kClientid:
+            return Value::string(m.clientid);
+        case Field::kUsername:
+            return optional_string(m.username);
+        case Field::kProduct:
+            return optional_string(m.product);
+        case Field::kDevice:
+            return optional_string(m.device);
+        case Field::kTopic:
+            return Value::string(m.topic);
+        case Field::kQos:
+            return Value::integer(m.qos);
+        case Field::kRetain:
+            return Value::boolean(m.retain);
+        case Field::kDup:
+            return Value::boolean(m.dup);
+        case Field::kTimestamp:
+            return unsigned_integer(m.timestamp_ms);
+        case Field::kReceivedAt:
+            return unsigned_integer(m.received_at_ms);
+        case Field::kPeerhost:
+            return optional_string(m.peerhost);
+        case Field::kNode:
+            return Value::string(m.node);
+        case Field::kContentType:
+            return optional_string(m.content_type);
+        case Field::kResponseTopic:
+            return optional_string(m.response_topic);
+        case Field::kCorrelationData:
+            return m.correlation_data ? Value::bytes(*m.correlation_data) : Value{};
+        case Field::kMessageExpiry:
+            return m.message_expiry_s ? Value::integer(*m.message_expiry_s) : Value{};
+        case Field::kSessionEpoch:
+            return unsigned_integer(m.session_epoch);
+        default:
+            break;
+    }
+    return {};
+}
+
+}  // namespace causeway::rules

@@ -1,0 +1,48 @@
+// What is known of fields, events and functions without running them: types, which event has which
+// field, and which arguments are text. For the compiler, its warnings and rules/convert. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "core/message/event.h"
+#include "rules/engine/fields.h"
+#include "rules/sql/ast.h"
+
+namespace causeway::rules {
+
+// The type of a value if it is neither undefined nor null.
+enum class StaticType : std::uint8_t { kAny, kBoolean, kNumber, kText, kArray, kObject };
+// "a number".
+[[nodiscard]] std::string_view described(StaticType type);
+
+// Of the field itself, without a path behind it.
+[[nodiscard]] StaticType type_of(Field field);
+// Precondition: `function` is in lower case, as in all that follow.
+[[nodiscard]] StaticType result_of(std::string_view function);
+
+// What a function does with an argument that is neither a string nor bytes.
+enum class TextUse : std::uint8_t {
+    kNone,          // it is not meant as text
+    kOnlyText,      // it fails
+    kTextOrArray,   // it takes an array as such, and fails for others
+    kWrittenAgain,  // it takes the value's JSON
+};
+[[nodiscard]] TextUse text_use(std::string_view function, std::size_t argument);
+
+// False for a path that `device` or `product` does not have. Precondition: it is not empty.
+[[nodiscard]] bool is_path_of(Field field, std::span<const sql::Segment> path);
+inline constexpr std::string_view kRegistryPaths =
+    "there are device.name, device.tags.NAME and product.name";
+
+[[nodiscard]] bool event_has(EventKind kind, Field field);
+// The values of `reason`; empty: it has none, or any text.
+[[nodiscard]] std::span<const std::string_view> reasons_of(EventKind kind);
+
+// ASCII only.
+[[nodiscard]] std::string lower_case(std::string_view text);
+
+}  // namespace causeway::rules

@@ -1,0 +1,299 @@
+#include "rules/engine/suspicions.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "rules/engine/definitions.h"
+#include "rules/engine/functions.h"
+#include "rules/engine/signatures.h"
+#include "rules/sql/lexer.h"
+#include "rules/sql/printer.h"
+
+namespace causeway::rules {
+namespace {
+
+class Suspicions {
+public:
+    Suspicions(const sql::Query& query, const Program& program) : query_(query), program_(program) {
+        for (const sql::Source& source : query.sources) {
+            const bool of_events = is_event_source(source.filter);
+            events_ |= of_events ? events_matching(source.filter) : 0;
+            messages_ = messages_ || !of_events;
+        }
+    }
+
+    std::vector<OtherMeaning> find() {
+        for (const Node& node : program_.nodes) {  // operands come before their node
+            types_.push_back(type_of_node(node));
+            look_at(node);
+        }
+        for (const sql::Expr& expr : query_.nodes) {
+            look_for_quoted_text(expr);
+        }
+        if (program_.where) {
+            want(*program_.where, StaticType::kBoolean, "WHERE");
+        }
+        if (program_.loop) {
+            want(*program_.loop, StaticType::kArray, "FOREACH");
+        }
+        std::stable_sort(found_.begin(), found_.end(),
+                         [](const auto& a, const auto& b) { return a.offset < b.offset; });
+        return std::move(found_);
+    }
+
+private:
+    void tell(std::uint32_t offset, std::string message) {
+        if (found_.size() < kToldMax) {
+            found_.push_back({offset, std::move(message)});
+        }
+    }
+    [[nodiscard]] std::span<const std::uint32_t> operands(const Node& node) const {
+        return std::span(program_.operands).subspan(node.first, node.count);
+    }
+    // What an alias stands for.
+    [[nodiscard]] const Node& meant(std::uint32_t index) const {
+        const Node& node = program_.nodes[index];
+        return node.op == Op::kSlot && node.path_count == 0 ? meant(program_.slots[node.first])
+                                                            : node;
+    }
+    [[nodiscard]] Value literal(std::uint32_t index) const {
+        const Node& node = program_.nodes[index];
+        return node.op == Op::kConstant ? program_.constants[node.first] : Value{};
+    }
+    [[nodiscard]] bool is_field(std::uint32_t index, Field field) const {
+        const Node& node = meant(index);
+        return node.op == Op::kField && node.field == field && node.path_count == 0;
+    }
+    [[nodiscard]] std::vector<EventKind> events() const {
+        std::vector<EventKind> kinds;
+        for (std::size_t i = 0; i < kEventNames.size(); ++i) {
+            if ((events_ & mask_of(static_cast<EventKind>(i))) != 0) {
+                kinds.push_back(static_cast<EventKind>(i));
+            }
+        }
+        return kinds;
+    }
+
+    static StaticType type_of_value(const Value& value) {
+        if (value.number()) {
+            return StaticType::kNumber;
+        }
+        if (value.text_like()) {
+            return StaticType::kText;
+        }
+        return value.is(Type::kBoolean) ? StaticType::kBoolean : StaticType::kAny;
+    }
+    [[nodiscard]] StaticType type_of_field(const Node& node) const {
+        if (node.path_count == 0) {
+            return type_of(node.field);
+        }
+        const bool all_tags = node.path_count == 1 &&
+                              program_.segments[node.path_first].name == "tags" &&
+                              node.field == Field::kDevice;
+        return node.field == Field::kPayload || node.field == Field::kFailures || all_tags
+                   ? StaticType::kAny
+                   : StaticType::kText;
+    }
+    [[nodiscard]] StaticType type_of_node(const Node& node) const {
+        switch (node.op) {
+            case Op::kConstant:
+                return type_of_value(program_.constants[node.first]);
+            case Op::kField:
+                return type_of_field(node);
+            case Op::kSlot:
+                return node.path_count == 0 ? types_[program_.slots[node.first]] : StaticType::kAny;
+            case Op::kCall:
+                return result_of(function_table()[node.extra].name);
+            case Op::kNegate:
+                return StaticType::kNumber;
+            case Op::kBinary:
+                return node.operation >= sql::Operation::kEqual ? StaticType::kBoolean
+                                                                : StaticType::kNumber;
+            case Op::kList:
+            case Op::kEach:
+                return StaticType::kArray;
+            case Op::kObject:
+                return StaticType::kObject;
+            default:
+                return node.op >= Op::kNot && node.op <= Op::kIsUndefined ? StaticType::kBoolean
+                                                                          : StaticType::kAny;
+        }
+    }
+
+    void look_at(const Node& node) {
+        if (node.op == Op::kField) {
+            field(node);
+        } else if (node.op == Op::kCall) {
+            call(node);
+        } else if (node.op == Op::kBinary && node.operation < sql::Operation::kEqual) {
+            arithmetic(node);
+        } else if (node.op == Op::kBinary || node.op == Op::kIn || node.op == Op::kBetween) {
+            const bool orders =
+                node.op == Op::kBetween ||
+                (node.op == Op::kBinary && node.operation >= sql::Operation::kLess &&
+                 node.operation != sql::Operation::kTopicMatch);
+            for (const std::uint32_t other : operands(node).subspan(1)) {
+                comparison(node.offset, operands(node)[0], other, orders);
+            }
+        } else if (node.op == Op::kCaseOf) {
+            for (std::uint32_t when = 1; when + 1 < node.extra; when += 2) {
+                comparison(program_.nodes[operands(node)[when]].offset, operands(node)[0],
+                           operands(node)[when], false);
+            }
+        } else if (node.op == Op::kAnd || node.op == Op::kOr || node.op == Op::kNot) {
+            for (const std::uint32_t operand : operands(node)) {
+                want(operand, StaticType::kBoolean, "AND, OR or NOT");
+            }
+        }
+    }
+
+    void want(std::uint32_t index, StaticType wanted, std::string_view who) {
+        if (types_[index] != StaticType::kAny && types_[index] != wanted) {
+            tell(program_.nodes[index].offset,
+                 "this is " + std::string(described(types_[index])) + ", but " + std::string(who) +
+                     " needs " + std::string(described(wanted)) + ", so the rule fails");
+        }
+    }
+
+    void field(const Node& node) {
+        const auto kinds = events();
+        if ((messages_ && !of_events(node.field)) ||
+            std::any_of(kinds.begin(), kinds.end(),
+                        [&](EventKind kind) { return event_has(kind, node.field); })) {
+            return;
+        }
+        tell(node.offset, (kinds.size() == 1 ? std::string(name(kinds[0])) + " has no field '"
+                                             : "none of these events has the field '") +
+                              std::string(kFieldNames[static_cast<std::size_t>(node.field)]) +
+                              "'; docs/rules.md lists the fields of each event");
+    }
+
+    void call(const Node& node) {
+        const std::string function(function_table()[node.extra].name);
+        const auto args = operands(node);
+        const bool codec = function == "decode" || function == "encode";
+        const std::string_view format =
+            codec && literal(args[1]).text_like() ? literal(args[1]).text() : "base64";
+        if (!is_format(program_.definitions.get(), format)) {
+            tell(program_.nodes[args[1]].offset, unknown_format_text(format));
+        }
+        for (std::size_t i = 0; i < args.size() && program_.sql_version == 1; ++i) {
+            const bool rewrites = text_use(function, i) == TextUse::kWrittenAgain ||
+                                  (function == "encode" && format == "base64");
+            if (rewrites && !function.starts_with("str") && is_field(args[i], Field::kPayload)) {
+                tell(node.offset, function +
+                                      "() gets a JSON payload as it is written again, not as it "
+                                      "came. For its bytes, write raw_payload() or give the rule "
+                                      "\"sql_version\": 2");
+            }
+        }
+    }
+
+    void arithmetic(const Node& node) {
+        const auto args = operands(node);
+        if (types_[args[0]] != StaticType::kText && types_[args[1]] != StaticType::kText) {
+            want(args[0], StaticType::kNumber, "arithmetic");
+            want(args[1], StaticType::kNumber, "arithmetic");
+        } else if (node.operation == sql::Operation::kAdd) {
+            tell(node.offset,
+                 "+ fails the rule on text. Join texts with concat(a, b), or read a "
+                 "number from one with float(x)");
+        } else {
+            tell(node.offset, "arithmetic fails the rule on text. Read the number with float(x)");
+        }
+    }
+
+    void comparison(std::uint32_t offset, std::uint32_t a, std::uint32_t b, bool orders) {
+        if (!literal(a).undefined()) {
+            std::swap(a, b);
+        }
+        const Value fixed = literal(b);
+        const bool numeral = fixed.text_like() && !number_of(fixed.text()).undefined();
+        if (types_[a] != StaticType::kAny && types_[b] != StaticType::kAny &&
+            types_[a] != types_[b]) {
+            tell(offset, different_types(types_[a], types_[b], numeral));
+        } else if (fixed.text_like() && is_field(a, Field::kPayload) && numeral) {
+            tell(offset,
+                 "a payload that looks like a number is one, and never equals text. Leave "
+                 "out the quotes, or give the rule \"sql_version\": 2");
+        } else if (orders && numeral && types_[a] == StaticType::kAny) {
+            tell(offset,
+                 "this compares with text: it is false for a number, and for texts '9' is "
+                 "above '10'. Leave out the quotes, and write float(x) if x is sent as text");
+        } else if (!orders && fixed.text_like()) {
+            known_value(program_.nodes[b].offset, a, fixed.text());
+        }
+    }
+
+    static std::string different_types(StaticType a, StaticType b, bool numeral) {
+        std::string text = "this compares " + std::string(described(a)) + " with " +
+                           std::string(described(b)) + ", so <> is always true and all else false";
+        if (numeral && a == StaticType::kNumber) {
+            text += ". Leave out the quotes";
+        } else if (std::minmax({a, b}) == std::pair(StaticType::kNumber, StaticType::kText)) {
+            text += ". Read the number from the text with float(x)";
+        }
+        return text;
+    }
+
+    // `event` and `reason` have few values.
+    void known_value(std::uint32_t offset, std::uint32_t field, std::string_view text) {
+        const bool is_event = is_field(field, Field::kEvent);
+        if ((!is_event && !is_field(field, Field::kReason)) ||
+            text.find_first_of("+#") != std::string_view::npos) {
+            return;
+        }
+        std::string all;
+        for (const EventKind& kind : events()) {
+            const std::string_view event = name(kind);
+            const auto values = is_event ? std::span(&event, 1) : reasons_of(kind);
+            if (std::count(values.begin(), values.end(), text) != 0 ||
+                (values.empty() && event_has(kind, Field::kReason))) {
+                return;
+            }
+            for (const std::string_view value : values) {
+                all.append(all.empty() ? "" : ", ").append(sql::print_string(value));
+            }
+        }
+        if (!all.empty()) {
+            tell(offset, std::string(is_event ? "event" : "reason") + " is never " +
+                             sql::print_string(text) + "; here it can be " + all);
+        }
+    }
+
+    // The query has compiled, so the name is that of a field or an alias, by chance.
+    void look_for_quoted_text(const sql::Expr& expr) {
+        if (expr.kind != sql::ExprKind::kIn && expr.kind != sql::ExprKind::kLike &&
+            (expr.kind != sql::ExprKind::kBinary || expr.operation < sql::Operation::kEqual)) {
+            return;
+        }
+        for (const sql::ExprId id : std::span(expr.args).subspan(1)) {
+            const sql::Expr& operand = query_.nodes[id];
+            if (operand.quoted && operand.segments.empty() && sql::is_bare_name(operand.text) &&
+                !sql::is_reserved(operand.text)) {
+                tell(operand.offset, "\"" + operand.text + "\" is the field " + operand.text +
+                                         ", not text. Write " + sql::print_string(operand.text) +
+                                         " for the text, or the name without quotes");
+            }
+        }
+    }
+
+    static constexpr std::size_t kToldMax = 100;
+
+    const sql::Query& query_;
+    const Program& program_;
+    EventMask events_ = 0;
+    bool messages_ = false;          // a source is a topic filter
+    std::vector<StaticType> types_;  // by node
+    std::vector<OtherMeaning> found_;
+};
+
+}  // namespace
+
+std::vector<OtherMeaning> suspicions(const sql::Query& query, const Program& program) {
+    return Suspicions(query, program).find();
+}
+
+}  // namespace causeway::rules

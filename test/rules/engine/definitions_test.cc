@@ -1,0 +1,198 @@
+// What rule files define for their SQL, SQL version 2, and the device of a message.
+#include <string>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "core/message/device_facts.h"
+#include "rules/engine/value.h"
+#include "test/rules/engine/fixture.h"
+
+namespace causeway::rules {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+std::string rule_of(const std::string& sql, int version = 2) {
+    return R"({"id": "r", "sql_version": )" + std::to_string(version) + R"(, "sql": )" +
+           json_string(sql) + R"(, "actions": [{"queue": {"name": "q"}}]})";
+}
+
+// The output, "nothing", or the failure.
+std::string outcome(Bench& bench, const MessageView& message) {
+    const Evaluation& made = bench.run(message, {.random = bench.random()});
+    if (!made.failures.empty()) {
+        return made.failures[0].error;
+    }
+    return made.outputs.empty() ? "nothing" : made.outputs[0].body;
+}
+
+std::string value_of(const std::string& expression, const std::string& payload,
+                     const std::string& definitions = "", int version = 2) {
+    Bench bench("[" + rule_of("SELECT VALUE " + expression + " FROM '#'", version) + "," +
+                definitions + "]");
+    return outcome(bench, message_on("t", payload));
+}
+
+TEST(SqlVersion, OnlyTheSecondReadsAllTextFromTheBytes) {
+    struct Case {
+        const char* expression;
+        const char* payload;
+        const char* first;
+        const char* second;
+    };
+    for (const Case& one :
+         {Case{"concat(payload, '!')", "[1.10, 2]", "[1.1,2]!", "[1.10, 2]!"},
+          Case{"base64_encode(payload)", "[ ]", "W10=", "WyBd"},
+          Case{"encode(payload(), 'base64')", "[ ]", "W10=", "WyBd"},
+          Case{"upper(payload)", R"("on")", "ON", R"("ON")"},
+          Case{"strlen(payload)", "[1, 2]", "2", "6"}, Case{"length(payload)", "[1, 2]", "2", "2"},
+          Case{"payload = '0'", "0", "false", "true"},
+          Case{"payload IN ('1', '2')", "2", "false", "true"},
+          Case{"payload LIKE '{%'", "{}", "false", "true"},
+          Case{"payload > 5", "6", "true", "true"}, Case{"payload", "[1.10]", "[1.1]", "[1.1]"},
+          Case{"json_encode(payload)", "[ ]", "[]", "[]"}}) {
+        EXPECT_EQ(value_of(one.expression, one.payload, "", 1), one.first) << one.expression;
+        EXPECT_EQ(value_of(one.expression, one.payload, "", 2), one.second) << one.expression;
+    }
+}
+
+TEST(SqlVersion, AnAliasOfThePayloadIsThePayloadAndAnotherValueOfThatNameIsNot) {
+    Bench alias(rule_of("SELECT payload AS p, md5(p) = md5('[ ]') AS same FROM '#'"));
+    EXPECT_EQ(outcome(alias, message_on("t", "[ ]")), R"({"p":[],"same":true})");
+    Bench hidden(rule_of("SELECT 'x' AS payload, upper(payload) AS u FROM '#'"));
+    EXPECT_EQ(outcome(hidden, message_on("t", "y")), R"({"payload":"x","u":"X"})");
+    EXPECT_EQ(value_of("(FOREACH ['x'] AS payload DO upper(payload))", "y"), R"(["X"])");
+}
+
+TEST(Tables, GiveTheRowOfAKey) {
+    const std::string table = R"({"table": "t", "rows": {"a": {"max": 30}, "7": [1]}})";
+    EXPECT_EQ(value_of("lookup('t', payload.k).max", R"({"k": "a"})", table), "30");
+    EXPECT_EQ(value_of("lookup('t', payload.k)", R"({"k": 7})", table), "[1]");
+    EXPECT_EQ(value_of("lookup('t', payload.k) IS UNDEFINED", R"({"k": "b"})", table), "true");
+    EXPECT_EQ(value_of("lookup('t', payload.k, 5)", "{}", table), "5");
+}
+
+TEST(Devices, AreReadInSqlAndTemplatesAndTheFirstVersionKeepsItsStar) {
+    const std::pair<std::string, std::string> tags[] = {{"line", "2"}, {"site", "north"}};
+    const std::string facts = encode_device_facts("pump", "p7", tags);
+    MessageView message = message_on("t", "{}");
+    message.product = "pump";
+    message.device = "p7";
+    message.device_tags = decode_device_facts(facts).tags;
+    Bench bench(R"({"id": "r", "actions": [{"republish": {"topic": "site/${$.device.tags.site}"}}],
+      "sql": "SELECT device, product.name, device.tags FROM 't' WHERE device.tags.line = '2'"})");
+    EXPECT_THAT(Bench::lines(bench.run(message, {.random = bench.random()})),
+                ElementsAre(R"(republish site/north {"device":"p7","name":"pump",)"
+                            R"("tags":{"line":"2","site":"north"}})"));
+    EXPECT_EQ(outcome(bench, message_on("t", "{}")), "nothing") << "no registered device";
+    Bench first(rule_of("SELECT * FROM 't'", 1));
+    EXPECT_THAT(outcome(first, message), testing::Not(HasSubstr("p7")));
+    Bench second(rule_of("SELECT * FROM 't'"));
+    EXPECT_THAT(outcome(second, message), HasSubstr(R"("product":"pump","device":"p7")"));
+}
+
+TEST(Decoders, ReadThePayloadsOfTheirProductOnlyAndNotWhatRulesRepublish) {
+    Bench bench(R"([{"product": "pump", "decoder": "frame"},
+      {"schema": "frame", "type": "struct", "format": ">Bh", "fields": ["kind", "t"]},
+      {"id": "a", "sql": "SELECT payload.t, to_hex(raw_payload()) AS raw FROM 'in'",
+       "actions": [{"republish": {"topic": "out"}}]},
+      {"id": "b", "sql": "SELECT VALUE payload.t FROM 'out'", "actions": [{"queue": {"name": "q"}}]}])");
+    MessageView message = message_on("in", "\x01\xff\xce");
+    message.product = "pump";
+    EXPECT_THAT(Bench::lines(bench.run(message, {.random = bench.random()})),
+                ElementsAre(R"(republish out {"t":-50,"raw":"01ffce"})", "queue q -50"));
+    message.payload = "\x01";
+    EXPECT_THAT(outcome(bench, message), HasSubstr("they end too early"));
+    message.product = "valve";
+    EXPECT_EQ(outcome(bench, message), R"({"raw":"01"})");
+}
+
+TEST(Schemas, CsvHasColumnsAndLines) {
+    const std::string csv =
+        R"({"schema": "s", "type": "csv", "separator": ";", "columns": ["id", "t"], "lines": true})";
+    EXPECT_EQ(value_of("decode(payload, 's')", "a;1.5\r\n\r\nb;2\r\n", csv),
+              R"([{"id":"a","t":1.5},{"id":"b","t":2}])");
+    EXPECT_EQ(value_of("encode(payload, 's')", R"([{"t": 1, "id": "a;b"}])", csv), "\"a;b\";1\n");
+    EXPECT_THAT(value_of("decode(payload, 's')", "a", csv), HasSubstr("1 fields, not 2"));
+}
+
+std::string avro(const std::string& source) {
+    return R"({"schema": "s", "type": "avro", "source": )" + source + "}";
+}
+
+// The first three encodings are the examples of the specification.
+TEST(Schemas, AvroIsReadAndWritten) {
+    struct Case {
+        const char* schema;
+        const char* json;
+        std::string hex;
+    };
+    for (const Case& one :
+         {Case{R"({"type": "record", "name": "test", "fields": [{"name": "a", "type": "long"},
+                      {"name": "b", "type": "string"}]})",
+               R"({"a":27,"b":"foo"})", "3606666f6f"},
+          Case{R"({"type": "array", "items": "long"})", "[3,27]", "04063600"},
+          Case{R"({"type": "array", "items": ["null", "string"]})", R"([null,"a"])",
+               "040002026100"},
+          Case{R"({"type": "map", "values": {"type": "enum", "name": "E", "symbols": ["x", "y"]}})",
+               R"({"k":"y"})", "02026b0200"},
+          Case{R"({"type": "record", "name": "a.L", "fields": [{"name": "v", "type": "float"},
+                      {"name": "next", "type": ["null", "a.L"]}]})",
+               R"({"v":21.1,"next":{"v":-2.0,"next":null}})", "cdcca84102000000c000"}}) {
+        EXPECT_EQ(value_of("decode(hexstr2bin(payload), 's')", one.hex, avro(one.schema)),
+                  one.json);
+        EXPECT_EQ(value_of("to_hex(encode(payload, 's'))", one.json, avro(one.schema)), one.hex);
+    }
+}
+
+TEST(Schemas, HostileAvroCostsNoMoreThanTheBudget) {
+    const std::string read = "decode(hexstr2bin(payload), 's')";
+    EXPECT_THAT(value_of(read, "feffffffffffffff7f", avro(R"({"type": "array", "items": "null"})")),
+                HasSubstr("too many steps"));
+    EXPECT_THAT(value_of(read, "feffffffffffffff7f", avro(R"("string")")),
+                HasSubstr("end too early"));
+    EXPECT_THAT(value_of(read, "08", avro(R"(["null", "int"])")), HasSubstr("no such branch"));
+    const std::string endless =
+        avro(R"({"type": "record", "name": "A", "fields": [{"name": "a", "type": "A"}]})");
+    EXPECT_THAT(value_of(read, "", endless), HasSubstr("nested too deeply"));
+    EXPECT_THAT(value_of("encode(payload, 's')", R"({"a": {}})", endless),
+                HasSubstr("'a' of the Avro"));
+}
+
+TEST(Schemas, ProtobufShowsTheZerosThatAreNotSent) {
+    const std::string schema = R"({"schema": "s", "type": "protobuf", "source": )" +
+                               json_string(R"(syntax = "proto3"; package p;
+      message A { int32 a = 1; string b = 2; B inner = 3; } message B { repeated sint32 n = 1; })") +
+                               "}";
+    const std::string read = "decode(hexstr2bin(payload), 's', 'A')";
+    EXPECT_EQ(value_of(read, "089601", schema), R"({"a":150,"b":""})");
+    EXPECT_EQ(value_of(read, "1a040a020102", schema), R"({"a":0,"b":"","inner":{"n":[-1,1]}})");
+    EXPECT_THAT(value_of(read, "0896", schema), HasSubstr("no Protobuf message p.A"));
+    EXPECT_THAT(value_of("decode(payload, 's')", "", schema), HasSubstr("several messages"));
+    EXPECT_THAT(value_of("encode({'c': 1}, 's', 'p.A')", "", schema), HasSubstr("no field 'c'"));
+    EXPECT_THAT(value_of("encode({'a': 3000000000}, 's', 'A')", "", schema),
+                HasSubstr("does not fit a"));
+}
+
+TEST(Novelty, IsWhatVersionOneOneRefuses) {
+    const auto novelty = [](const std::string& file) {
+        const auto set = compile_or_fail(file);
+        return set->novelty() ? set->novelty()->message : "";
+    };
+    const auto of_sql = [&](const std::string& sql) {
+        return novelty(R"({"id": "r", "sql": )" + json_string(sql) + "}");
+    };
+    EXPECT_EQ(of_sql("SELECT split(payload, ','), device FROM 'a', '$events/#'"), "");
+    EXPECT_EQ(of_sql("SELECT split(payload, ',', 'trim') FROM 'a'"), "this call of split()");
+    EXPECT_EQ(of_sql("SELECT device.tags FROM 'a'"), "a part of device");
+    EXPECT_EQ(of_sql("SELECT VALUE (FOREACH payload) FROM 'a'"), "FOREACH in parentheses");
+    EXPECT_EQ(of_sql("SELECT topic FROM '$events/alarm/+'"), "$events/alarm");
+    EXPECT_EQ(novelty(rule_of("SELECT topic FROM 'a'", 1)), "sql_version");
+    EXPECT_EQ(novelty("[] // none"), "a comment or a last comma");
+    EXPECT_EQ(novelty(R"({"table": "t", "rows": {}})"), "a table");
+}
+
+}  // namespace
+}  // namespace causeway::rules
