@@ -112,7 +112,7 @@ def test_a_queue_is_told_of_in_every_way():
 
 def test_a_sink_and_its_dead_letters():
     wait_until("an order", lambda: publish("order") == 200, LIMIT_S)
-    expect(["sink_failing/shop"])
+    assert endpoint.url not in json.dumps(expect(["sink_failing/shop"])), "more may read an alarm than a URL"
     endpoint_status[0] = 400
     expect(["dead_letters/dead"])
     endpoint_status[0] = 200

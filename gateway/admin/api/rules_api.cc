@@ -57,6 +57,20 @@ Json set_of(const rules::RuleSet* set, bool sql) {
     return Json{{"hash", hash_text(set)}, {"rules", rules}, {"sinks", set->sinks().size()}};
 }
 
+// `bytes`: of what goes with the files.
+std::optional<io::HttpResponse> too_large(const std::vector<control::RuleFile>& files,
+                                          std::size_t bytes) {
+    for (const control::RuleFile& file : files) {
+        bytes += file.name.size() + file.text.size();
+    }
+    if (bytes <= control::kRuleBytesMax) {
+        return std::nullopt;
+    }
+    return error(413, "a version of rules holds at most " +
+                          std::to_string(control::kRuleBytesMax >> 10U) + " KiB, this one " +
+                          std::to_string(bytes >> 10U) + " KiB; rules_dir has no such limit");
+}
+
 }  // namespace
 
 void RulesApi::handle(const io::HttpRequest& request, io::HttpResponder responder,
@@ -191,6 +205,10 @@ void RulesApi::check(const io::HttpRequest& request, io::HttpResponder responder
         responder.respond(body ? error(400, "files is an array of {name, text}") : body.error());
         return;
     }
+    if (auto refusal = too_large(*files, 0)) {
+        responder.respond(std::move(*refusal));
+        return;
+    }
     node_.view(loop_, [this, sources = sources_of(*files),
                        responder = std::move(responder)](const node::ClusterView& view) mutable {
         responder.respond(check_rules(sources, in_force(view), evaluated_.reach));
@@ -214,15 +232,8 @@ void RulesApi::put(const io::HttpRequest& request, io::HttpResponder responder) 
         responder.respond(error(400, "base is the number of the version that was edited"));
         return;
     }
-    std::size_t bytes = comment.get_ref<const std::string&>().size();
-    for (const control::RuleFile& file : *files) {
-        bytes += file.name.size() + file.text.size();
-    }
-    if (bytes > control::kRuleBytesMax) {
-        responder.respond(error(413, "a version of rules holds at most " +
-                                         std::to_string(control::kRuleBytesMax >> 10U) +
-                                         " KiB, this one " + std::to_string(bytes >> 10U) +
-                                         " KiB; rules_dir has no such limit"));
+    if (auto refusal = too_large(*files, comment.get_ref<const std::string&>().size())) {
+        responder.respond(std::move(*refusal));
         return;
     }
     if (auto refusal = refusal_of(*files)) {
@@ -245,11 +256,12 @@ void RulesApi::put(const io::HttpRequest& request, io::HttpResponder responder) 
             return;
         }
         // An older program would refuse such rules, and then lead no set.
-        if (view.model.level < kLevelOfInsight &&
-            (compile(sources_of(command.rules.files)).set->events() & kAlarmEvents) != 0) {
-            responder.respond(error(409,
-                                    "rules can read $events/alarm once the upgrade to version 1.2 "
-                                    "is finished: `causeway cluster upgrade finish`"));
+        if (const auto novelty = view.model.level < kLevelOfInsight
+                                     ? compile(sources_of(command.rules.files)).set->novelty()
+                                     : std::nullopt) {
+            responder.respond(error(409, rules::to_string(*novelty) +
+                                             " can be used once the upgrade to version 1.2 is "
+                                             "finished: `causeway cluster upgrade finish`"));
             return;
         }
         const auto& known = view.model.rules;

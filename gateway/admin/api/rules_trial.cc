@@ -23,6 +23,8 @@ namespace {
 
 // A rule file's own limit, and what stands around the message here.
 constexpr std::size_t kDepthMax = 66;
+// The search for possible loops is quadratic, and here it runs on the API's loop.
+constexpr std::size_t kLoopPairsMax = 250'000;
 
 // How deep the text nests at most: asked before anything recurses over it.
 std::size_t depth_of(std::string_view json) {
@@ -284,7 +286,7 @@ io::HttpResponse check_rules(std::span<const rules::SourceFile> files,
         return ok(answer);
     }
     answer["hints"] = Json::array();
-    for (const rules::Hint& hint : rules::check(**set).hints) {
+    for (const rules::Hint& hint : rules::check(**set, kLoopPairsMax).hints) {
         answer["hints"].emplace_back(diagnostic_json(hint.diagnostic))["kind"] =
             rules::name(hint.kind);
     }

@@ -156,7 +156,7 @@ void Live::read(const control::Documents& documents) {
 }
 
 void Live::origins(absl::AnyInvocable<void(std::vector<std::string>)> take) {
-    own_->peers.find([take = std::move(take)](const Peers::Found& found) mutable {
+    own_->peers.find_together([take = std::move(take)](const Peers::Found& found) mutable {
         std::vector<std::string> urls;
         urls.reserve(found.urls.size());
         for (const auto& [name, url] : found.urls) {

@@ -34,4 +34,15 @@ void Peers::find(absl::AnyInvocable<void(const Found&)> take) {
         });
 }
 
+void Peers::find_together(absl::AnyInvocable<void(const Found&)> take) {
+    waiting_.push_back(std::move(take));
+    if (waiting_.size() == 1) {
+        find([this](const Found& found) {
+            for (auto& one : std::exchange(waiting_, {})) {
+                one(found);
+            }
+        });
+    }
+}
+
 }  // namespace causeway::live

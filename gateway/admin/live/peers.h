@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "gateway/admin/api/questions.h"
 
@@ -29,12 +30,15 @@ public:
     };
     // Effect: `take` is called later, within a second.
     void find(absl::AnyInvocable<void(const Found&)> take);
+    // The same, but callers share a question that is under way. For requests without a token.
+    void find_together(absl::AnyInvocable<void(const Found&)> take);
 
 private:
     api::Questions& questions_;
     std::string run_;
     std::string url_;
     std::map<std::string, std::string> known_;
+    std::vector<absl::AnyInvocable<void(const Found&)>> waiting_;  // for a second at most
 };
 
 }  // namespace causeway::live

@@ -15,7 +15,10 @@ std::vector<alarms::SinkState> sink_states(const std::vector<rules::SinkHealth>&
         if (!sink.configured && sink.oldest_age_ms != 0) {
             trouble = "the rules have no such sink, or it cannot be made";
         } else if (sink.failing) {
-            trouble = sink.last_error.empty() ? "the log says why" : sink.last_error;
+            // The URL and the receiver's words follow, which are not for all who may see alarms.
+            trouble = sink.last_error.empty()
+                          ? "the log says why"
+                          : sink.last_error.substr(0, sink.last_error.find("; "));
         }
         states.push_back({sink.sink, std::move(trouble), sink.oldest_age_ms});
     }
