@@ -11,7 +11,9 @@ import subprocess
 import sys
 import threading
 
+from auth_clients import Wire, connect_packet, signed
 from hub import Hub, run_tests, wait_until
+from raw_client import packet, text
 
 PROGRAM = sys.argv[1]
 NOTHING = "nothing was done: the set has no leader; try again"
@@ -139,6 +141,40 @@ def test_files_as_they_come():
             hashes = run("hash-password", str(passwords)).stdout.splitlines()
             assert len(hashes) == 2 and all(one.startswith("$scrypt$") for one in hashes), hashes
         assert run("hash-password", str(hub.folder)).returncode == 2
+
+
+def test_rules_see_the_device_and_its_login():
+    rules = [{"product": "gate", "decoder": "csv"},
+             {"id": "up", "sql": "SELECT product, device, device.tags.site, payload[1] AS word FROM 'gate/#'",
+              "actions": [{"queue": {"name": "up"}}]},
+             {"id": "gone", "sql": "SELECT username, peerhost FROM '$events/client/disconnected'", "actions": [{"queue": {"name": "gone"}}]}]
+    hub = Hub(PROGRAM, rules=rules)
+    hub.config["listeners"] = [{"type": "tcp", "bind": "127.0.0.1:0", "auth": ["hmac"]}]
+
+    def received(queue):
+        done = subprocess.run([PROGRAM, "queue", "receive", queue, "--wait", "20", "--api", hub.api], capture_output=True, text=True,
+                              timeout=60, check=True)
+        return json.loads(done.stdout)
+
+    def import_with(site):
+        device(hub, "import", "-", "--replace", given=f"Product;Name;Secret;Tags\r\ngate;g;{secret};site={site}\r\n")
+
+    def published():
+        wire.send(packet(0x30, text("gate/g/up") + b"\0hello,7"))
+        return received("up")
+
+    secret = "MDEyMzQ1Njc4OWFiY2RlZg=="
+    with hub:
+        assert hub.send("PUT", "/v1/products/gate", {"name": "gate", "auth": ["hmac"], "permissions": RULES})[0] == 201
+        import_with("north")
+        user, password = signed("gate/g", secret)
+        with Wire(hub.tcp) as wire:
+            wire.send(connect_packet("gate/g", user, password))
+            assert wire.connack() == 0
+            assert published() == {"product": "gate", "device": "g", "site": "north", "word": "hello"}
+            import_with("south")
+            wait_until("the open connection has the new tag", lambda: published()["site"] == "south")
+        assert received("gone") == {"username": user, "peerhost": "127.0.0.1"}
 
 
 def at_a_terminal(hub, *typed):

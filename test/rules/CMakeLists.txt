@@ -4,7 +4,7 @@ causeway_test(rules_sql_test
 causeway_test(rules_engine_test
   SOURCES engine/check_test.cc engine/evaluator_test.cc engine/events_test.cc engine/json_text_test.cc engine/random_test.cc
           engine/rule_set_test.cc engine/manual_test.cc engine/run_tests_test.cc
-          engine/tools_test.cc engine/value_test.cc
+          engine/tools_test.cc engine/value_test.cc engine/definitions_test.cc engine/suspicions_test.cc
   DEPS rules_engine)
 # The tables of cases in engine/cases; --rewrite writes what the code gives now into them.
 causeway_test(rules_cases_test SOURCES engine/cases_test.cc DEPS rules_engine)
@@ -14,3 +14,6 @@ if(NOT CAUSEWAY_SANITIZE)
 endif()
 causeway_fuzz(rule_parser SOURCE rule_parser_fuzz.cc DEPS rules_engine)
 causeway_fuzz(rule_evaluator SOURCE rule_evaluator_fuzz.cc DEPS rules_engine)
+causeway_fuzz(payload_codecs SOURCE payload_codecs_fuzz.cc DEPS rules_engine)
+causeway_test(rules_convert_test SOURCES convert/convert_test.cc DEPS rules_convert rules_engine)
+causeway_fuzz(rule_convert SOURCE convert/convert_fuzz.cc DEPS rules_convert rules_engine)

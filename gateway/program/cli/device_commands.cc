@@ -231,10 +231,10 @@ void add_adding(CLI::App* device, const std::shared_ptr<DeviceArguments>& argume
 
 void add_importing(CLI::App* device, const std::shared_ptr<DeviceArguments>& arguments,
                    int& exit_code) {
-    CLI::App* importing =
-        command(device, "import", "Add many: a device in JSON a line", *arguments, false);
+    CLI::App* importing = command(
+        device, "import", "Add many: from JSON Lines, a JSON array or CSV", *arguments, false);
     ImportArguments& import = arguments->import;
-    importing->add_option("FILE", import.file, "The lines, or - for standard input")->required();
+    importing->add_option("FILE", import.file, "The list, or - for standard input")->required();
     importing->add_option("--from-line", import.from_line, "Go on behind those before it")
         ->check(CLI::PositiveNumber);
     importing->add_option("--batch", import.batch, "Lines of a request")

@@ -5,18 +5,14 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
-#include <filesystem>
-#include <fstream>
 #include <iostream>
-#include <istream>
 #include <mutex>
 #include <set>
-#include <system_error>
 #include <thread>
 #include <vector>
 
-#include "core/base/text.h"
 #include "gateway/program/cli/api_json.h"
+#include "gateway/program/cli/saved_lists.h"
 #include "gateway/program/cli/standard_output.h"
 
 namespace causeway::root {
@@ -38,8 +34,8 @@ struct Batch {
 // What all threads share.
 class Import {
 public:
-    Import(const ImportArguments& arguments, std::istream& in, std::uint64_t bytes)
-        : arguments_(arguments), in_(in), bytes_(bytes) {}
+    Import(const ImportArguments& arguments, Lines& in)
+        : arguments_(arguments), in_(in), bytes_(in.bytes()) {}
 
     int run();
 
@@ -55,7 +51,7 @@ private:
     }
 
     const ImportArguments& arguments_;
-    std::istream& in_;
+    Lines& in_;
     std::uint64_t bytes_;  // of the file; 0: not known
     const Clock::time_point began_ = Clock::now();
 
@@ -79,26 +75,17 @@ bool Import::next(Batch& batch) {
     batch = {};
     std::string line;
     while (stopped_.empty() && batch.lines < arguments_.batch && batch.text.size() < kBatchBytes &&
-           std::getline(in_, line)) {
+           in_.next(line)) {
         read_bytes_ += line.size() + 1;
         const std::uint64_t number = line_++;
-        if (number == 1) {
-            auto first = decode_first_line(std::move(line));
-            if (!first) {
-                stopped_ = "cannot read " + arguments_.file + ": " + first.error().message;
-                resume_ = 1;
-                break;
-            }
-            line = std::move(*first);
-        }
         if (number < arguments_.from_line) {
             continue;
         }
         batch.first = batch.lines == 0 ? number : batch.first;
         ++batch.lines;
-        batch.text.append(line).append("\n");
+        batch.text.append(with_tags_as_object(line)).append("\n");
     }
-    if (in_.bad() && stopped_.empty()) {  // a folder, a disk that fails: not the end of the file
+    if (in_.failed() && stopped_.empty()) {  // a folder, a disk that fails: not the end of the file
         stopped_ = arguments_.file + ": cannot be read";
         resume_ = line_;
     }
@@ -244,17 +231,12 @@ int Import::run() {
 }  // namespace
 
 int import_devices(const ImportArguments& arguments) {
-    if (arguments.file == "-") {
-        return Import(arguments, std::cin, 0).run();
-    }
-    std::ifstream in(arguments.file, std::ios::binary);
+    auto in = open_lines(arguments.file, device_lines);
     if (!in) {
-        std::cerr << arguments.file << ": cannot be read\n";
+        std::cerr << in.error().message << "\n";
         return 2;
     }
-    std::error_code unknown;  // of a pipe
-    const std::uintmax_t bytes = std::filesystem::file_size(arguments.file, unknown);
-    return Import(arguments, in, unknown ? 0 : bytes).run();
+    return Import(arguments, *in).run();
 }
 
 }  // namespace causeway::root

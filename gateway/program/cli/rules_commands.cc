@@ -54,7 +54,11 @@ int test(const RulesArguments& arguments) {
     if (!set) {
         return exit_code;
     }
-    const rules::TestReport report = rules::run_tests(*set);
+    const auto devices = load_devices(arguments.devices);
+    if (!devices) {
+        return 2;
+    }
+    const rules::TestReport report = rules::run_tests(*set, *devices);
     if (!arguments.junit.empty()) {
         std::ofstream out(arguments.junit);
         out << rules::to_junit(report);
@@ -66,6 +70,8 @@ int test(const RulesArguments& arguments) {
     }
     if (arguments.json) {
         std::cout << rules::to_json(report);
+    } else if (set->rules().empty()) {
+        std::cout << arguments.dir << " holds no rule, so nothing was tested\n";
     } else {
         std::cout << Terminal(1).paint(rules::to_text(report),
                                        report.failed == 0 ? Colour::kGreen : Colour::kRed);
@@ -81,6 +87,11 @@ using Shared = std::shared_ptr<RulesArguments>;
 
 constexpr const char* kDirHelp = "Directory of rule files, or one file";
 
+void add_devices_option(CLI::App& command, const Shared& arguments) {
+    command.add_option("--devices", arguments->devices,
+                       "A list as for `device import`, which stands in for the registry");
+}
+
 void add_check(CLI::App& command, const Shared& arguments, int& exit_code) {
     CLI::App* checking =
         command.add_subcommand("check", "Names, types, loops: what a hub would refuse, and hints");
@@ -95,6 +106,7 @@ void add_test(CLI::App& command, const Shared& arguments, int& exit_code) {
     testing->add_option("DIR", arguments->dir, kDirHelp)->required();
     testing->add_option("--junit", arguments->junit, "Also write a JUnit report to this file");
     testing->add_flag("--json", arguments->json, "Print a JSON report");
+    add_devices_option(*testing, arguments);
     testing->footer(
         "Exit code: 0 all passed, 1 a test failed or the set is refused, 2 it cannot be read.");
     testing->callback([arguments, &exit_code] { exit_code = test(*arguments); });
@@ -110,6 +122,7 @@ void add_explain(CLI::App& command, const Shared& arguments, int& exit_code) {
         ->required();
     explaining->add_flag("--all", arguments->all, "Also rules that the topic does not reach");
     explaining->add_flag("--json", arguments->json, "Print JSON");
+    add_devices_option(*explaining, arguments);
     explaining->footer(
         "Exit code: 0 a rule fired, 1 none fired or the set is refused, 2 something cannot be "
         "read.");
@@ -122,6 +135,7 @@ void add_replays(CLI::App& command, const Shared& arguments, int& exit_code) {
     running->add_option("DIR", arguments->dir, kDirHelp)->required();
     running->add_option("--input", arguments->input, "JSON Lines, one message a line; - for stdin")
         ->required();
+    add_devices_option(*running, arguments);
     running->footer(
         "Prints one JSON object a line; sums go to standard error.\n"
         "Exit code: 0 done, 1 something failed or the set is refused, 2 something cannot be read.");
@@ -134,6 +148,7 @@ void add_replays(CLI::App& command, const Shared& arguments, int& exit_code) {
         ->add_option("--input", arguments->input, "JSON Lines, one message a line; - for stdin")
         ->required();
     comparing->add_flag("--json", arguments->json, "Print JSON");
+    add_devices_option(*comparing, arguments);
     comparing->footer("Exit code: 0 none, 1 some, 2 something cannot be read or is refused.");
     comparing->callback([arguments, &exit_code] { exit_code = diff_rules(*arguments); });
 }
@@ -143,7 +158,7 @@ void add_replays(CLI::App& command, const Shared& arguments, int& exit_code) {
 void add_rules_commands(CLI::App& app, int& exit_code) {
     auto arguments = std::make_shared<RulesArguments>();
     CLI::App* command = app.add_subcommand(
-        "rules", "Check, test, explain and replay rule files; give them to a cluster");
+        "rules", "Check, test, explain, replay and convert rule files; give them to a cluster");
     command->require_subcommand(1);
     command->footer(
         "Examples:\n"
@@ -158,6 +173,7 @@ void add_rules_commands(CLI::App& app, int& exit_code) {
     add_test(*command, arguments, exit_code);
     add_explain(*command, arguments, exit_code);
     add_replays(*command, arguments, exit_code);
+    add_rules_convert_command(*command, exit_code);
     add_rules_try_command(*command, exit_code);
     add_rules_cluster_commands(*command, exit_code);
 }

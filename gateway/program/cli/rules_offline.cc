@@ -1,6 +1,5 @@
 #include "gateway/program/cli/rules_offline.h"
 
-#include <fstream>
 #include <functional>
 #include <iostream>
 #include <optional>
@@ -9,52 +8,52 @@
 
 #include <nlohmann/json.hpp>
 
-#include "core/base/text.h"
 #include "core/io/text_file.h"
+#include "core/message/device_facts.h"
+#include "gateway/clients/auth/device.h"
+#include "gateway/program/cli/saved_lists.h"
 #include "gateway/program/cli/terminal.h"
 #include "gateway/program/config/rules_directory.h"
 #include "rules/engine/capture.h"
 #include "rules/engine/explain.h"
+#include "rules/engine/json_text.h"
 #include "rules/engine/replay.h"
 
 namespace causeway::root {
 namespace {
 
-// Calls `each` with every message of a capture and its number. False: it cannot be read, and why
-// was printed.
-bool read_capture(const std::string& path,
+// Calls `each` with every message of a capture and its line. False: it cannot be read, and why was
+// printed.
+bool read_capture(const RulesArguments& arguments,
                   const std::function<void(const rules::CapturedMessage&, std::uint32_t)>& each) {
-    std::ifstream file;
-    if (path != "-") {
-        file.open(path, std::ios::binary);
+    const auto devices = load_devices(arguments.devices);
+    if (!devices) {
+        return false;
     }
-    std::istream& in = path == "-" ? std::cin : file;
+    auto in =
+        open_lines(arguments.input, [](std::string_view text) { return as_json_lines(text); });
+    if (!in) {
+        std::cerr << in.error().message << "\n";
+        return false;
+    }
     std::uint32_t line = 0;
-    for (std::string text; std::getline(in, text);) {
+    for (std::string text; in->next(text);) {
         ++line;
-        if (line == 1) {
-            auto first = decode_first_line(std::move(text));
-            if (!first) {
-                std::cerr << "cannot read " << path << ": " << first.error().message << "\n";
-                return false;
-            }
-            text = std::move(*first);
-        }
-        if (text.find_first_not_of(" \t\r") == std::string::npos) {
+        if (rules::plain_json(text).find_first_not_of(" \t\r") == std::string::npos) {
             continue;
         }
-        const auto message = rules::read_captured(path, line, std::move(text));
+        auto message = rules::read_captured(arguments.input, line, std::move(text));
         if (!message) {
             std::cerr << rules::to_string(message.error()) << "\n";
             return false;
         }
+        devices->complete(*message);
         each(*message, line);
     }
-    if (!in.eof() || in.bad()) {
-        std::cerr << path << ": cannot be read\n";
-        return false;
+    if (in->failed()) {
+        std::cerr << arguments.input << ": cannot be read\n";
     }
-    return true;
+    return !in->failed();
 }
 
 std::optional<rules::CapturedMessage> read_one(const std::string& given) {
@@ -89,6 +88,10 @@ void print_counters(const rules::Replay& replay) {
                       << ", failed " << count.failed << ", cut " << count.cut << ", outputs "
                       << count.outputs << "\n";
         }
+        if (count.number_as_text > 0) {
+            std::cerr << "    in " << count.number_as_text << " of them " << rules::kNumberAsText
+                      << "\n";
+        }
     }
 }
 
@@ -102,8 +105,16 @@ std::shared_ptr<const rules::RuleSet> load_rules(const std::string& dir, bool js
         exit_code = 2;
         return nullptr;
     }
+    const std::vector<std::string> misnamed = misnamed_rules(dir);
+    for (const std::string& path : misnamed) {
+        std::cerr << "warning: " << path << " is not read: the name of a rule file ends in .json\n";
+    }
     if (sources->empty()) {
         std::cerr << "warning: " << dir << ": there is no *.json below it, so no rule\n";
+    }
+    if (sources->empty() && !misnamed.empty()) {
+        exit_code = 1;
+        return nullptr;
     }
     auto set = rules::RuleSet::compile(*sources);
     if (set) {
@@ -128,16 +139,46 @@ std::shared_ptr<const rules::RuleSet> load_rules(const std::string& dir, bool js
     return nullptr;
 }
 
+std::optional<rules::KnownDevices> load_devices(const std::string& path) {
+    rules::KnownDevices devices;
+    if (path.empty()) {
+        return devices;
+    }
+    auto in = open_lines(path, device_lines);
+    if (!in) {
+        std::cerr << in.error().message << "\n";
+        return std::nullopt;
+    }
+    std::uint64_t number = 0;
+    for (std::string line; in->next(line);) {
+        ++number;
+        if (line.find_first_not_of(" \t\r") == std::string::npos) {
+            continue;
+        }
+        const auto device = auth::parse_device(with_tags_as_object(std::move(line)));
+        if (!device) {
+            std::cerr << path << ": line " << number << ": " << device.error().message << "\n";
+            return std::nullopt;
+        }
+        const std::string facts = encode_device_facts(device->product, device->name, device->tags);
+        devices.add({device->product, device->name, std::string(decode_device_facts(facts).tags)},
+                    device->client_id);
+    }
+    return devices;
+}
+
 int explain_rules(const RulesArguments& arguments) {
     int exit_code = 0;
     const auto set = load_rules(arguments.dir, arguments.json, exit_code);
     if (!set) {
         return exit_code;
     }
-    const auto message = read_one(arguments.message);
-    if (!message) {
+    auto message = read_one(arguments.message);
+    const auto devices = load_devices(arguments.devices);
+    if (!message || !devices) {
         return 2;
     }
+    devices->complete(*message);
     rules::ViewParts parts;
     Random random(1);
     const rules::EvalContext context{.now_ms = message->now_ms, .random = random};
@@ -164,8 +205,8 @@ int run_rules(const RulesArguments& arguments) {
     std::uint64_t messages = 0;
     std::uint64_t outputs = 0;
     std::uint64_t failures = 0;
-    const bool read = read_capture(
-        arguments.input, [&](const rules::CapturedMessage& message, std::uint32_t line) {
+    const bool read =
+        read_capture(arguments, [&](const rules::CapturedMessage& message, std::uint32_t line) {
             const rules::Evaluation& evaluation = replay.run(message, line);
             ++messages;
             outputs += evaluation.outputs.size();
@@ -200,8 +241,8 @@ int diff_rules(const RulesArguments& arguments) {
     const Terminal terminal(1);
     nlohmann::json changes = nlohmann::json::array();
     std::uint64_t messages = 0;
-    const bool read = read_capture(
-        arguments.input, [&](const rules::CapturedMessage& message, std::uint32_t line) {
+    const bool read =
+        read_capture(arguments, [&](const rules::CapturedMessage& message, std::uint32_t line) {
             ++messages;
             old_rules.run(message, line);
             new_rules.run(message, line);

@@ -4,8 +4,10 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "rules/engine/capture.h"
 #include "rules/engine/rule_set.h"
 
 namespace causeway::root {
@@ -15,6 +17,7 @@ struct RulesArguments {
     std::string other;    // diff: the second
     std::string message;  // explain: JSON, or a file that holds it
     std::string input;    // run, diff: a capture; "-" is standard input
+    std::string devices;  // a list of them; may be empty
     std::string junit;
     bool json = false;
     bool all = false;
@@ -23,6 +26,9 @@ struct RulesArguments {
 // The set, or null after what is wrong was printed; `exit_code` is then 1 (refused) or 2 (not
 // readable).
 std::shared_ptr<const rules::RuleSet> load_rules(const std::string& dir, bool json, int& exit_code);
+
+// The devices of a list, or none for an empty path; nullopt after what is wrong was printed.
+std::optional<rules::KnownDevices> load_devices(const std::string& path);
 
 int explain_rules(const RulesArguments& arguments);
 int run_rules(const RulesArguments& arguments);

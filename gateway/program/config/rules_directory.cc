@@ -14,6 +14,7 @@
 #include "core/base/encoding.h"
 #include "core/base/hash.h"
 #include "core/io/text_file.h"
+#include "rules/engine/signatures.h"
 
 namespace causeway::root {
 namespace {
@@ -58,12 +59,18 @@ public:
     }
     // After run(): links that lead to nothing it can read, and have no name of a rule file.
     [[nodiscard]] const std::vector<std::string>& away() const { return away_; }
+    [[nodiscard]] const std::vector<std::string>& misnamed() const { return misnamed_; }
 
 private:
     static tl::unexpected<Error> failed(const fs::path& path, int fault = errno) {
         return fail("cannot read " + path.string() + ": " + std::generic_category().message(fault));
     }
     static bool is_rules(const fs::path& path) { return path.extension() == ".json"; }
+    static bool is_misnamed(const fs::path& path) {
+        const std::string name = rules::lower_case(path.filename().string());
+        return !is_rules(path) && (name.ends_with(".json") || name.ends_with(".json.txt") ||
+                                   name.ends_with(".jsonc") || name.ends_with(".json5"));
+    }
 
     Result<> folder(RuleFile of) {
         if (!is_new(of)) {
@@ -128,6 +135,9 @@ private:
         if (S_ISDIR(entry.status.st_mode)) {
             return folder(std::move(entry));
         }
+        if (is_misnamed(entry.path)) {
+            misnamed_.push_back(entry.path.string());
+        }
         if (S_ISREG(entry.status.st_mode) && is_rules(entry.path) && is_new(entry)) {
             files_.push_back(std::move(entry));
         }
@@ -142,6 +152,7 @@ private:
     std::set<std::pair<dev_t, ino_t>> seen_;
     std::vector<fs::path> links_;
     std::vector<std::string> away_;
+    std::vector<std::string> misnamed_;
     std::vector<RuleFile> files_;
 };
 
@@ -178,6 +189,12 @@ std::vector<std::string> links_away(const std::string& dir) {
     Walk walk;
     (void)walk.run(dir);
     return walk.away();
+}
+
+std::vector<std::string> misnamed_rules(const std::string& dir) {
+    Walk walk;
+    (void)walk.run(dir);
+    return walk.misnamed();
 }
 
 std::uint64_t fingerprint(const std::string& dir) {

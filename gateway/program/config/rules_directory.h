@@ -31,6 +31,10 @@ bool holds_rules(const std::string& dir);
 // them, for they may be anything.
 std::vector<std::string> links_away(const std::string& dir);
 
+// Files that are not read and look as if they were meant to be, such as RULES.JSON or
+// rules.json.txt. Not the copies that editors leave.
+std::vector<std::string> misnamed_rules(const std::string& dir);
+
 // A number that changes when one of these files is added, removed, renamed, written or replaced,
 // also by a link that leads elsewhere now. Reads none.
 std::uint64_t fingerprint(const std::string& dir);

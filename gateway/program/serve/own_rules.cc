@@ -49,6 +49,9 @@ Result<OwnRules::Set> OwnRules::read() {
     if (sources->empty()) {  // as meant, or the disk is away
         spdlog::warn("rules: there is no *.json below {}: no rule is evaluated", dir_);
     }
+    for (const std::string& path : misnamed_rules(dir_)) {
+        spdlog::warn("rules: {} is not read: the name of a rule file ends in .json", path);
+    }
     emptied_ = sources->empty() && (emptied_ || !paths_.empty());
     note_paths(*sources);
     if (auto kept = kept_.keep_rules(dir_, *sources); !kept) {

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The offline tools as an operator runs them: rules_cli_test.py PROGRAM SOURCE_DIR."""
+import base64
 import contextlib
 import json
 import os
@@ -65,10 +66,75 @@ class Tools(unittest.TestCase):
         capture.write_text(lines, encoding="utf-8-sig")
         self.assertEqual(self.run_tool("rules", "run", str(folder), "--input", str(capture)).stdout.count("\n"), 1)
         capture.write_text(lines, encoding="utf-16")
+        self.assertEqual(self.run_tool("rules", "run", str(folder), "--input", str(capture)).stdout.count("\n"), 1)
+        capture.write_text(lines, encoding="utf-16-le")
         self.assertIn("save it as UTF-8",
                       self.run_tool("rules", "run", str(folder), "--input", str(capture), code=2).stderr)
         capture.write_text(json.dumps(CAPTURE[0]), encoding="utf-16")
         self.run_tool("rules", "explain", str(folder), "--message", str(capture))
+
+    def test_captures_in_other_shapes(self):
+        folder = self.rules("good", HOT)
+        lines = [json.dumps(message) for message in CAPTURE]
+        for text, line in ((json.dumps(CAPTURE, indent=2), 2), ("// today\n\n" + ",\r\n".join(lines) + ",", 3),
+                           (lines[0][:-1] + ",}\n// the end\n", 1)):
+            output, = self.run_tool("rules", "run", folder, "--input", "-", stdin=text).stdout.splitlines()
+            self.assertEqual(json.loads(output)["message"], line)
+
+    def test_files_that_only_look_like_rules_are_named(self):
+        self.assertIn("nothing was tested", self.run_tool("rules", "test", str(self.dir)).stdout)
+        for name in ("RULES.JSON", "rules.json.txt"):
+            (self.dir / name).write_text(json.dumps(HOT))
+            self.assertIn(name + " is not read", self.run_tool("rules", "test", str(self.dir), code=1).stderr)
+        (self.dir / "hot.json").write_text(json.dumps(HOT))
+        self.assertIn("RULES.JSON is not read", self.run_tool("rules", "check", str(self.dir)).stderr)
+
+    def test_lists_of_devices_stand_in_for_the_registry(self):
+        folder = self.rules("site", HOT | {"sql": "SELECT device, device.tags.site FROM '#'", "tests": []})
+        path = self.dir / "devices"
+        message = json.dumps({"topic": "t", "clientid": "pump/p1"})
+        device = {"product": "pump", "name": "p1", "tags": {"site": "Süd"}}
+        for text, encoding in ((json.dumps(device), "utf-8"), (json.dumps([device], indent=1), "utf-16"),
+                               (json.dumps(device | {"tags": "line=2, site=Süd"}), "utf-8-sig"),
+                               ("Our pumps\r\n\r\nPRODUCT;Device Name;Tags.site\r\n;;\r\npump; p1 ;Süd\r\n", "utf-8-sig"),
+                               ('name,product,tags\np1,pump,"{""site"": ""Süd""}"', "utf-8"),
+                               ("product\tname\ttags\npump\tp1\tsite:Süd;line:2\n", "utf-16")):
+            path.write_text(text, encoding=encoding, newline="")
+            said = self.run_tool("rules", "run", folder, "--input", "-", "--devices", str(path), stdin=message).stdout
+            self.assertEqual(json.loads(said)["output"]["body"], {"device": "p1", "site": "Süd"}, text)
+        for text, told in (("product,name,colour\npump,p1,red", "line 2: the column 'colour'"),
+                           ("product,name\npump,p1\npump,p2,x", "line 3: it has more cells"),
+                           ("product,name,tags\npump,p1,north", "write tags as"), ("pump,p1", "line 1")):
+            path.write_text(text)
+            self.assertIn(told, self.run_tool("rules", "test", folder, "--devices", str(path), code=2).stderr)
+
+    def test_protobuf_agrees_with_protoc(self):
+        (self.dir / "m.proto").write_text("""syntax = "proto3"; import "google/protobuf/timestamp.proto";
+            message M { enum K { OFF = 0; ON = 1; } K k = 1; float t = 2; uint64 big = 3; map<string, sint32> m = 4;
+                        google.protobuf.Timestamp at = 5; repeated bool b = 6; }""")
+
+        def protoc(*arguments, given=b""):
+            return subprocess.run(["protoc", *arguments, "m.proto"], cwd=self.dir, input=given, capture_output=True, check=True).stdout
+        protoc("--include_imports", "--descriptor_set_out=m.set")
+        wire = protoc("--encode=M", given=b'k: ON t: 21.1 big: 18446744073709551615 m {key: "a" value: -2} at {seconds: 9} b: true')
+        schema = {"schema": "m", "type": "protobuf", "descriptor_set": base64.b64encode((self.dir / "m.set").read_bytes()).decode()}
+        rule = {"id": "r", "sql": "SELECT decode(payload, 'm') AS v, to_hex(encode(v, 'm')) AS again FROM 't'",
+                "actions": [{"queue": {"name": "q"}}]}
+        message = json.dumps({"topic": "t", "payload": {"base64": base64.b64encode(wire).decode()}})
+        body = json.loads(self.run_tool("rules", "run", self.rules("m", rule, schema), "--input", "-", stdin=message).stdout)["output"]["body"]
+        self.assertEqual(body, {"again": wire.hex(),
+                                "v": {"k": "ON", "t": 21.1, "big": 2 ** 64 - 1, "m": {"a": -2}, "at": {"seconds": 9, "nanos": 0}, "b": [True]}})
+
+    def test_convert(self):
+        source = self.dir / "hot.sql"
+        source.write_text("SELECT t FROM 'a/+'\r\nWHERE t > 30\r\n", encoding="utf-16", newline="")
+        done = self.run_tool("rules", "convert", "--from", "AWS", str(source))
+        self.assertIn("1 of 1 rules converted", done.stderr)
+        (self.dir / "hot.json").write_text(done.stdout)
+        self.assertIn("2 passed", self.run_tool("rules", "test", str(self.dir)).stdout)
+        lost = self.run_tool("rules", "convert", "--from", "aws", "-", stdin="SELECT aws_lambda('f', *) AS a FROM 'a'", code=1)
+        self.assertIn("let an http action", lost.stderr)
+        self.assertIn("SELECT or FOREACH", self.run_tool("rules", "convert", "--from", "emqx", "-", stdin="hello", code=2).stderr)
 
     def test_a_long_number_hides_no_other_field(self):
         folder = self.rules("good", HOT)

@@ -1,0 +1,31 @@
+// The actions of other products as ours, with the sinks that they need. Internal to rules/convert.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "rules/convert/exports.h"
+#include "rules/convert/notes.h"
+#include "rules/convert/statement.h"
+
+namespace causeway::rules {
+
+// What is no letter, digit, '_', '.' or '-' becomes '-'.
+[[nodiscard]] std::string identifier_of(std::string_view name);
+
+// Each is a JSON object.
+struct NativeActions {
+    std::vector<std::string> actions;
+    std::vector<std::string> error_actions;
+    std::map<std::string, std::string> sinks;  // by id
+};
+
+// A rule that has no action gets one that fills a queue of the name `id`. The statement may be made
+// to carry values for templates.
+[[nodiscard]] NativeActions convert_actions(Dialect dialect, const Export& from,
+                                            const ForeignRule& rule, const std::string& id,
+                                            Statement& statement, Notes& notes);
+
+}  // namespace causeway::rules

@@ -1,0 +1,218 @@
+#include "rules/convert/convert.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "core/message/topic.h"
+#include "rules/convert/actions.h"
+#include "rules/convert/exports.h"
+#include "rules/convert/samples.h"
+#include "rules/convert/statement.h"
+#include "rules/engine/json_text.h"
+#include "rules/engine/run_tests.h"
+#include "rules/engine/value.h"
+
+namespace causeway::rules {
+namespace {
+
+std::string joined(const std::vector<std::string>& parts, std::string_view between) {
+    std::string text;
+    for (const std::string& part : parts) {
+        text.append(text.empty() ? "" : between).append(part);
+    }
+    return text;
+}
+
+// Each line of the text as a comment.
+std::string commented(std::string_view text) {
+    std::string out = "  // ";
+    for (const char c : text.substr(0, text.find_last_not_of(" \t\r\n") + 1)) {
+        out += c == '\n' ? "\n  //   " : std::string(c == '\r' ? 0 : 1, c);
+    }
+    return out + "\n";
+}
+
+struct NativeRule {
+    std::string id;
+    std::string description;
+    std::string sql;
+    NativeActions actions;
+    std::vector<std::string> tests{};
+
+    [[nodiscard]] std::string json(bool enabled) const {
+        std::vector<std::string> members = {"\"id\": " + json_string(id)};
+        if (!description.empty()) {
+            members.push_back("\"description\": " + json_string(description));
+        }
+        if (!enabled) {
+            members.emplace_back("\"enabled\": false");
+        }
+        members.emplace_back("\"sql_version\": 2");
+        members.push_back("\"sql\": " + json_string(sql));
+        for (const auto& [key, list] :
+             {std::pair("actions", &actions.actions),
+              std::pair("error_actions", &actions.error_actions), std::pair("tests", &tests)}) {
+            if (!list->empty()) {
+                members.push_back(json_string(key) + ": [\n      " + joined(*list, ",\n      ") +
+                                  "]");
+            }
+        }
+        return "{ " + joined(members, ",\n    ") + " }";
+    }
+};
+
+class Converter {
+public:
+    Converter(Dialect dialect, const Export& from, std::string_view name)
+        : dialect_(dialect), from_(from), name_(name) {}
+
+    Conversion run() {
+        std::string rules;
+        for (const ForeignRule& theirs : from_.rules) {
+            rules += rule(theirs);
+        }
+        made_.file = "[\n";
+        for (const auto& [id, json] : definitions_) {
+            made_.file += "  " + json + ",\n";
+        }
+        made_.file += rules + "]\n";
+        return std::move(made_);
+    }
+
+private:
+    using Objects = std::map<std::string, std::string>;
+
+    std::string new_id(const ForeignRule& theirs) {
+        std::string base = identifier_of(theirs.name);
+        if (base.find_first_not_of('-') == std::string::npos) {
+            base = name_.empty() ? "rule" : identifier_of(name_);
+        }
+        std::string id = base;
+        for (int n = 2; !ids_.insert(id).second; ++n) {
+            id = base + "-" + std::to_string(n);
+        }
+        return id;
+    }
+
+    // Its lines in the file.
+    std::string rule(const ForeignRule& theirs) {
+        Notes notes;
+        NativeRule ours{new_id(theirs), theirs.description, {}, {}};
+        if (theirs.sql.find(kUnresolved) != std::string::npos) {
+            notes.refuse("Terraform computes the SQL or a part of it: write its value in");
+        } else if (Statement statement(dialect_, theirs.sql, notes); !notes.refused()) {
+            ours.actions = convert_actions(dialect_, from_, theirs, ours.id, statement, notes);
+            ours.sql = statement.text();
+            finish(ours, statement, theirs.enabled, notes);
+        }
+        made_.rules.push_back({ours.id, !notes.refused(), notes.all()});
+        std::string lines = "\n" + commented(ours.id + " was: " + theirs.sql);
+        for (const Note& note : notes.all()) {
+            if (note.kind != Note::Kind::kChanged) {
+                lines += commented(std::string(name(note.kind)) + ": " + note.text);
+            }
+        }
+        if (!notes.refused()) {
+            return lines + "  " + ours.json(theirs.enabled) + ",\n";
+        }
+        return lines +
+               (ours.sql.empty() ? "" : commented("left out: " + ours.json(theirs.enabled)));
+    }
+
+    // Holds it to the hub's own reader, and adds tests.
+    void finish(NativeRule& ours, const Statement& statement, bool enabled, Notes& notes) {
+        Objects needed = ours.actions.sinks;
+        for (const std::string& schema : statement.schemas()) {
+            add_schema(schema, needed, notes);
+        }
+        const auto set = notes.refused() ? nullptr : compiled(ours, needed, notes);
+        if (!set) {
+            return;
+        }
+        for (const Diagnostic& warning : set->warnings()) {
+            notes.check(warning.message);
+        }
+        definitions_.merge(Objects(needed));
+        if (!enabled) {
+            return;
+        }
+        ours.tests = sample_tests(set);
+        Notes ignored;
+        const auto tested = compiled(ours, needed, ignored);
+        if (!tested || run_tests(*tested).failed != 0) {
+            ours.tests.clear();
+        }
+        if (ours.tests.empty() || ours.tests[0].ends_with("[]}")) {
+            notes.check(
+                "no message was found that makes it fire, so write a test with one of yours");
+        }
+    }
+
+    void add_schema(const std::string& name, Objects& needed, Notes& notes) const {
+        const Block& schema = from_.whole.search({"schema_registry", "schemas", name});
+        const std::string& type = schema["type"].text;
+        const std::string& source = schema["source"].text;
+        if (type != "protobuf" && (type != "avro" || !parse_json_text(source))) {
+            return notes.refuse("the input has no Protobuf or Avro schema '" + name +
+                                "'; declare it as docs/payloads.md says, and put the rule back in");
+        }
+        needed["schema " + name] =
+            "{\"schema\": " + json_string(name) + ", \"type\": \"" + type +
+            "\", \"source\": " + (type == "avro" ? source : json_string(source)) + "}";
+    }
+
+    static std::shared_ptr<const RuleSet> compiled(const NativeRule& rule, const Objects& needed,
+                                                   Notes& notes) {
+        std::vector<std::string> objects = {rule.json(true)};
+        for (const auto& [id, json] : needed) {
+            objects.push_back(json);
+        }
+        const SourceFile file{"", "[" + joined(objects, ",") + "]"};
+        auto set = RuleSet::compile({&file, 1});
+        if (set) {
+            return *set;
+        }
+        for (const Diagnostic& fault : set.error()) {
+            notes.refuse(fault.message);
+        }
+        return nullptr;
+    }
+
+    Dialect dialect_;
+    const Export& from_;
+    std::string_view name_;
+    std::set<std::string> ids_;
+    Objects definitions_;  // the sinks and schemas of all rules
+    Conversion made_;
+};
+
+}  // namespace
+
+std::string_view name(Note::Kind kind) {
+    constexpr std::string_view kNames[] = {"changed", "check", "cannot"};
+    return kNames[static_cast<std::size_t>(kind)];
+}
+
+Result<Conversion> convert(Dialect dialect, std::string_view input, std::string_view name) {
+    if (input.starts_with("\x1f\x8b")) {
+        return fail("this is an archive: unpack it with tar, and convert the cluster.hocon in it");
+    }
+    if (!valid_utf8(input)) {
+        return fail("it is not text in UTF-8 or UTF-16: save it as UTF-8");
+    }
+    const auto from = read_export(input);
+    if (!from) {
+        return tl::unexpected(from.error());
+    }
+    Conversion made = Converter(dialect, *from, name).run();
+    // Each rule was good alone, but several can republish to each other for ever.
+    const SourceFile file{"the result", made.file};
+    if (const auto set = RuleSet::compile({&file, 1}); !set) {
+        return fail("the rules are refused together: " + set.error().front().message);
+    }
+    return made;
+}
+
+}  // namespace causeway::rules

@@ -1,0 +1,46 @@
+// Makes a rule file of what was written for another product: `causeway rules convert`. Pure; any
+// thread. Source: docs/converting-rules.md.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/result.h"
+
+namespace causeway::rules {
+
+enum class Dialect : std::uint8_t { kEmqx, kAws, kTencent, kAliyun };
+
+struct Note {
+    enum class Kind : std::uint8_t {
+        kChanged,  // written differently, and means the same
+        kCheck,    // may not mean the same
+        kCannot,   // is missing from the result
+    };
+    Kind kind = Kind::kChanged;
+    std::string text;
+
+    friend bool operator==(const Note&, const Note&) = default;
+};
+[[nodiscard]] std::string_view name(Note::Kind kind);
+
+struct ConvertedRule {
+    std::string id;
+    bool written = false;  // false: it stands in the file only as a comment
+    std::vector<Note> notes;
+};
+
+struct Conversion {
+    std::string file;  // RuleSet::compile() takes it, and its tests pass
+    std::vector<ConvertedRule> rules;
+};
+
+// `input` is one or more statements, or an export in JSON, HOCON or Terraform's language. Rules
+// without a name of their own are called `name`. Errors: it is none of those, or holds no rule.
+[[nodiscard]] Result<Conversion> convert(Dialect dialect, std::string_view input,
+                                         std::string_view name);
+
+}  // namespace causeway::rules

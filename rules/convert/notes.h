@@ -1,0 +1,39 @@
+// What there is to say about the conversion of one rule. Internal to rules/convert.
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "rules/convert/convert.h"
+
+namespace causeway::rules {
+
+class Notes {
+public:
+    void changed(std::string text) { add({Note::Kind::kChanged, std::move(text)}); }
+    void check(std::string text) { add({Note::Kind::kCheck, std::move(text)}); }
+    // The rule is written without it.
+    void cannot(std::string text) { add({Note::Kind::kCannot, std::move(text)}); }
+    // The rule is not written.
+    void refuse(std::string text) {
+        refused_ = true;
+        cannot(std::move(text));
+    }
+
+    [[nodiscard]] bool refused() const { return refused_; }
+    [[nodiscard]] const std::vector<Note>& all() const { return all_; }
+
+private:
+    void add(Note note) {
+        if (std::find(all_.begin(), all_.end(), note) == all_.end()) {
+            all_.push_back(std::move(note));
+        }
+    }
+
+    std::vector<Note> all_;
+    bool refused_ = false;
+};
+
+}  // namespace causeway::rules

@@ -1,0 +1,69 @@
+// A whole statement of another product as one of ours. Internal to rules/convert.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "rules/convert/notes.h"
+#include "rules/convert/rewriter.h"
+
+namespace causeway::rules {
+
+class Statement {
+public:
+    // If `notes` is refused afterwards, nothing else may be asked.
+    Statement(Dialect dialect, std::string_view text, Notes& notes);
+
+    // Whether the output has this member for certain, and whether it is the payload as text.
+    [[nodiscard]] bool selects(std::string_view name) const;
+    [[nodiscard]] bool selects_payload_as(std::string_view name) const;
+    // Our expression for that member. Precondition: selects(name).
+    [[nodiscard]] std::string value_of(std::string_view name) const;
+    // An expression of the other product, as ours.
+    [[nodiscard]] std::string expression(std::string_view theirs);
+    // Effect: the output becomes {"body": what it was, NAME: `ours`, …}, so that a template can
+    // read what only an expression can say. Result: that NAME. Not for EMQX.
+    std::string carry(const std::string& ours);
+    [[nodiscard]] bool carries() const { return !carried_.empty(); }
+
+    [[nodiscard]] const std::vector<std::string>& schemas() const { return schemas_; }
+    // Our statement, with the comments of theirs.
+    [[nodiscard]] std::string text() const;
+
+private:
+    struct Column {
+        std::vector<std::string> name;
+        Sql value;
+        std::uint32_t offset = 0;
+    };
+    // A part of our statement, and where its counterpart begins in theirs.
+    struct Piece {
+        std::string text;
+        std::uint32_t offset = 0;
+    };
+
+    void rewrite_loop(Rewriter& rewriter);
+    void rewrite_items(Rewriter& rewriter);
+    void rewrite_star(Rewriter& rewriter);
+    void rewrite_sources();
+    [[nodiscard]] std::vector<std::string> name_of(const sql::Item& item, std::size_t index) const;
+    [[nodiscard]] std::string tidy(const std::string& expression) const;
+    [[nodiscard]] std::string object_of(std::size_t level,
+                                        const std::vector<const Column*>& columns) const;
+    [[nodiscard]] std::string output_value() const;
+    [[nodiscard]] std::vector<Piece> output_pieces() const;
+
+    Dialect dialect_;
+    Notes& notes_;
+    sql::Query query_;
+    std::optional<Piece> loop_;
+    std::vector<Column> columns_;
+    std::string star_;         // ours for the `*` of AWS IoT, Tencent and Aliyun
+    std::vector<Piece> rest_;  // from INCASE on
+    std::vector<std::string> carried_;
+    std::vector<std::string> schemas_;
+};
+
+}  // namespace causeway::rules
