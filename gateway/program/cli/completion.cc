@@ -167,8 +167,8 @@ void add_completion_command(CLI::App& app, int& exit_code) {
     command->add_option("SHELL", *shell, "bash, zsh or fish")
         ->required()
         ->check(CLI::IsMember({"bash", "zsh", "fish"}));
-    const CLI::Option* names = command->add_flag(
-        "--names", "For the script: the hub's names that complete the line on standard input");
+    const CLI::Option* names = command->add_flag("--names")->description(
+        "For the script: the hub's names that complete the line on standard input");
     command->footer("Example: eval \"$(causeway completion bash)\"");
     command->callback([&app, shell, names, &exit_code] {
         if (names->count() != 0) {

@@ -276,7 +276,7 @@ std::string with_tags_as_object(std::string line) {
         return line;
     }
     const std::size_t size = behind_string(line, value) - value;
-    const auto text = rules::parse_json_text(std::string_view(line).substr(value, size));
+    const auto text = rules::parse_json_text(line.substr(value, size));
     if (const auto tags = text ? tags_in(text->text) : std::nullopt) {
         line.replace(value, size, tags->dump());
     }

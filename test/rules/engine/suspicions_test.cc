@@ -67,8 +67,7 @@ TEST(Suspicions, SpareWhatCanBeMeant) {
           "SELECT md5(raw_payload()), str(payload) FROM 'a' WHERE payload.a + payload.b > 1",
           "SELECT reason, topic FROM 'a', '$events/client/+' WHERE event =~ '$events/+/connected'",
           "SELECT username FROM '$events/message/dropped', '$events/queue/+' WHERE reason = 'x'",
-          "SELECT 1 AS \"a b\" FROM 'a' WHERE payload.n = \"a b\" AND device.tags.site = "
-          "'north'"}) {
+          R"(SELECT 1 AS "a b" FROM 'a' WHERE payload.n = "a b" AND device.tags.site = 'n')"}) {
         EXPECT_THAT(warnings_of(sql), ElementsAre()) << sql;
     }
 }
