@@ -89,34 +89,6 @@ bool read_event(const FileReader& file, const JsonNode& node, CapturedMessage& m
     return true;
 }
 
-// Gives a written event the fields that the hub gives one of its kind, and no others.
-void fit_to_its_kind(CapturedMessage& message) {
-    CapturedEvent& event = *message.event;
-    const auto has = [&](Field field) { return event_has(event.kind, field); };
-    const auto only_if = [&](Field field, auto&... members) {
-        ((members = has(field) ? members : std::remove_reference_t<decltype(members)>{}), ...);
-    };
-    if (const auto reasons = reasons_of(event.kind); !event.reason && !reasons.empty()) {
-        event.reason = reasons[0];
-    }
-    event.session_present = event.session_present.value_or(false);
-    event.clean_start = event.clean_start.value_or(false);
-    event.session_expiry_s = event.session_expiry_s.value_or(0);
-    if (event.kind != EventKind::kRuleFailed) {
-        event.has_message = has(Field::kPayload);
-    }
-    only_if(Field::kReason, event.reason);
-    only_if(Field::kFromClientid, event.from_clientid);
-    only_if(Field::kSessionPresent, event.session_present, event.clean_start);
-    only_if(Field::kSessionExpiry, event.session_expiry_s);
-    only_if(Field::kQueue, event.queue, event.sink, event.dead_letter, event.key);
-    only_if(Field::kRule, event.rule);
-    only_if(Field::kUsername, message.username, message.peerhost);
-    only_if(Field::kTopic, message.topic);
-    only_if(Field::kUserProperties, message.user_properties);
-    only_if(Field::kDevice, message.device);
-}
-
 void read_publisher(const FileReader& file, const JsonNode& node, CapturedMessage& message) {
     for (const std::string_view key : {"peerhost", "product", "device", "device_tags"}) {
         if (const JsonNode* found = node.find(key)) {
@@ -242,10 +214,37 @@ bool read_message(const FileReader& file, const JsonNode& node, CapturedMessage&
         }
     }
     read_publisher(file, node, message);
-    if (message.event) {
-        fit_to_its_kind(message);
-    }
     return true;
+}
+
+void fit_to_its_kind(CapturedMessage& message) {
+    if (!message.event) {
+        return;
+    }
+    CapturedEvent& event = *message.event;
+    const auto has = [&](Field field) { return event_has(event.kind, field); };
+    const auto only_if = [&](Field field, auto&... members) {
+        ((members = has(field) ? members : std::remove_reference_t<decltype(members)>{}), ...);
+    };
+    if (const auto reasons = reasons_of(event.kind); !event.reason && !reasons.empty()) {
+        event.reason = reasons[0];
+    }
+    event.session_present = event.session_present.value_or(false);
+    event.clean_start = event.clean_start.value_or(false);
+    event.session_expiry_s = event.session_expiry_s.value_or(0);
+    if (event.kind != EventKind::kRuleFailed) {
+        event.has_message = has(Field::kPayload);
+    }
+    only_if(Field::kReason, event.reason);
+    only_if(Field::kFromClientid, event.from_clientid);
+    only_if(Field::kSessionPresent, event.session_present, event.clean_start);
+    only_if(Field::kSessionExpiry, event.session_expiry_s);
+    only_if(Field::kQueue, event.queue, event.sink, event.dead_letter, event.key);
+    only_if(Field::kRule, event.rule);
+    only_if(Field::kUsername, message.username, message.peerhost);
+    only_if(Field::kTopic, message.topic);
+    only_if(Field::kUserProperties, message.user_properties);
+    only_if(Field::kDevice, message.device);
 }
 
 void KnownDevices::add(const CapturedDevice& device, const std::string& client_id) {
@@ -333,6 +332,7 @@ tl::expected<CapturedMessage, Diagnostic> read_captured(const std::string& path,
     } else if (file.want(*node, JsonNode::Kind::kObject, "a message")) {
         file.check_keys(*node, kMessageKeys);
         static_cast<void>(read_message(file, *node, message));  // Reported.
+        fit_to_its_kind(message);
     }
     auto wrong = diagnostics.take();
     if (wrong.empty()) {

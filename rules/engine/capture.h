@@ -59,6 +59,9 @@ struct CapturedMessage {
     CapturedDevice device;  // what is not known is empty
 };
 
+// Effect: a written event gets the fields that the hub gives one of its kind, and no others.
+void fit_to_its_kind(CapturedMessage& message);
+
 // Stands in for the registry where there is no hub.
 class KnownDevices {
 public:

@@ -298,9 +298,11 @@ std::string plain_json(std::string_view text) {
     std::string out(text);
     std::size_t comma = kNone;  // that nothing has followed yet
     char last = ',';
+    const std::size_t last_close = text.rfind("*/");  // or each open comment is read to the end
     for (std::size_t at = 0; at < out.size();) {
         const std::string_view rest = text.substr(at);
-        const std::size_t close = rest.starts_with("/*") ? rest.find("*/", 2) : kNone;
+        const bool closed = last_close != kNone && at < last_close;
+        const std::size_t close = closed && rest.starts_with("/*") ? rest.find("*/", 2) : kNone;
         if (close != kNone || rest.starts_with("//")) {
             const std::size_t size =
                 close != kNone ? close + 2 : std::min(rest.find('\n'), rest.size());

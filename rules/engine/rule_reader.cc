@@ -149,6 +149,9 @@ void read_tests(const FileReader& file, const JsonNode& object, Rule& rule) {
     }
     for (const JsonNode& item : node->items) {
         if (auto test = read_test(file, item)) {
+            if (rule.program.sql_version >= 2) {  // version 1 takes an event as it is written
+                fit_to_its_kind(test->message);
+            }
             if (test->name.empty()) {
                 test->name = std::to_string(rule.tests.size() + 1);
             }

@@ -1,4 +1,7 @@
 // MessagePack over nlohmann-json's event parser, which stops when it is told to.
+#include <bit>
+#include <istream>
+
 #include <nlohmann/json.hpp>
 
 #include "rules/engine/codecs/codec.h"
@@ -9,19 +12,35 @@ namespace {
 
 using Tree = nlohmann::ordered_json;
 
+// Bytes that tell how far they have been read.
+class WatchedBytes final : public std::streambuf {
+public:
+    explicit WatchedBytes(std::string_view bytes) {
+        char* first = const_cast<char*>(bytes.data());  // nothing is put back
+        setg(first, first, first + bytes.size());
+    }
+    [[nodiscard]] std::string_view taken() const { return {eback(), gptr()}; }
+};
+
 // The names are those of the parser's interface.
 class MsgpackEvents {
 public:
-    explicit MsgpackEvents(Machine& machine) : machine_(machine), made_(machine) {}
+    MsgpackEvents(Machine& machine, const WatchedBytes& bytes)
+        : machine_(machine), bytes_(bytes), made_(machine) {}
 
     bool null() { return made_.add(Value::null()); }
     bool boolean(bool yes) { return made_.add(Value::boolean(yes)); }
     bool number_integer(std::int64_t n) { return made_.add(Value::integer(n)); }
     bool number_unsigned(std::uint64_t n) { return made_.add(value_of_unsigned(machine_, n)); }
-    // The parser does not say which size it had.
+    // The parser does not say which size it had. One of 32 bits is 0xCA and the last four bytes.
     bool number_float(double n, const std::string&) {
-        const bool single = std::abs(n) < 1e38 && static_cast<float>(n) == n;
-        return made_.add(single ? value_of_float(static_cast<float>(n)) : value_of_double(n));
+        std::uint64_t last = 0;
+        for (const char byte : bytes_.taken().substr(bytes_.taken().size() - 5)) {
+            last = last << 8U | static_cast<std::uint8_t>(byte);
+        }
+        const auto single = std::bit_cast<float>(static_cast<std::uint32_t>(last));
+        return made_.add(last >> 32U == 0xCA && single == n ? value_of_float(single)
+                                                            : value_of_double(n));
     }
     bool string(std::string& text) { return made_.add(value_of_text(machine_, text)); }
     bool binary(Tree::binary_t& bytes) {
@@ -41,6 +60,7 @@ public:
 
 private:
     Machine& machine_;
+    const WatchedBytes& bytes_;
     ValueBuilder made_;
 };
 
@@ -83,9 +103,11 @@ Tree tree_of(Machine& machine, const Value& value) {
 class Msgpack final : public Codec {
 public:
     Value decode(Machine& machine, std::string_view bytes, std::string_view) const override {
-        MsgpackEvents events(machine);
+        WatchedBytes watched(bytes);
+        std::istream in(&watched);
+        MsgpackEvents events(machine, watched);
         if (machine.charge_bytes(bytes.size())) {
-            Tree::sax_parse(bytes.begin(), bytes.end(), &events, Tree::input_format_t::msgpack);
+            Tree::sax_parse(in, &events, Tree::input_format_t::msgpack);
         }
         return events.result();
     }

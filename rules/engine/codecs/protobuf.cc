@@ -2,6 +2,7 @@
 #include <cmath>
 #include <limits>
 #include <utility>
+#include <vector>
 
 #include <google/protobuf/compiler/parser.h>
 #include <google/protobuf/descriptor.h>
@@ -10,6 +11,7 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/io/tokenizer.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+#include <google/protobuf/wire_format_lite.h>
 
 #include "rules/engine/codecs/codec.h"
 #include "rules/engine/functions.h"
@@ -241,6 +243,58 @@ private:
     Machine& machine_;
 };
 
+// Two bytes can make a message of any size, so each is paid for before the library makes it. What
+// is damaged is left for the library to refuse.
+void charge_messages(Machine& machine, const pb::Descriptor& type, pb::io::CodedInputStream& in,
+                     int depth) {
+    using Wire = pb::internal::WireFormatLite;
+    bool good = depth <= kProtobufDepthMax &&
+                machine.charge(1 + static_cast<std::uint64_t>(type.field_count()) / 8);
+    while (good && !machine.failed()) {
+        const std::uint32_t tag = in.ReadTag();
+        const int number = Wire::GetTagFieldNumber(tag);
+        const PbField* field = type.IsExtensionNumber(number)
+                                   ? type.file()->pool()->FindExtensionByNumber(&type, number)
+                                   : type.FindFieldByNumber(number);
+        const pb::Descriptor* inner = field == nullptr ? nullptr : field->message_type();
+        const Wire::WireType wire = Wire::GetTagWireType(tag);
+        if (inner != nullptr && wire == Wire::WIRETYPE_LENGTH_DELIMITED) {
+            const auto outer = in.ReadLengthAndPushLimit();
+            charge_messages(machine, *inner, in, depth + 1);
+            good = in.CheckEntireMessageConsumedAndPopLimit(outer);
+        } else if (inner != nullptr && wire == Wire::WIRETYPE_START_GROUP) {
+            charge_messages(machine, *inner, in, depth + 1);
+        } else {
+            good = tag != 0 && Wire::SkipField(&in, tag);  // false at the end of a group
+        }
+    }
+}
+
+// A schema's own options say nothing about the bytes, and the library reads their values with a
+// recursion that has no bound.
+void drop_custom_options(pb::Message& part) {
+    const pb::Reflection& of = *part.GetReflection();
+    std::vector<const PbField*> fields;
+    of.ListFields(part, &fields);
+    for (const PbField* field : fields) {
+        if (field->message_type() != nullptr && !field->is_repeated()) {
+            drop_custom_options(*of.MutableMessage(&part, field));
+        }
+        const bool several = field->message_type() != nullptr && field->is_repeated();
+        for (int i = several ? of.FieldSize(part, field) - 1 : -1; i >= 0; --i) {
+            pb::Message* item = of.MutableRepeatedMessage(&part, field, i);
+            const auto* option = dynamic_cast<const pb::UninterpretedOption*>(item);
+            if (option == nullptr) {
+                drop_custom_options(*item);
+            } else if (option->name_size() != 1 || option->name(0).is_extension() ||
+                       option->has_aggregate_value()) {
+                of.SwapElements(&part, field, i, of.FieldSize(part, field) - 1);
+                of.RemoveLast(&part, field);
+            }
+        }
+    }
+}
+
 // Keeps the first thing that is wrong with a schema.
 class SchemaFault final : public pb::io::ErrorCollector, public pb::DescriptorPool::ErrorCollector {
 public:
@@ -289,13 +343,17 @@ public:
 
     Value decode(Machine& machine, std::string_view bytes, std::string_view type) const override {
         const auto message = new_message(machine, type);
-        // Two bytes can make a whole message, so bytes cost more here than elsewhere.
         if (!message || !machine.charge(8 + bytes.size() / 8)) {
             return {};
         }
         const pb::LogSilencer quiet;  // or devices could fill the standard error
-        pb::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(bytes.data()),
-                                    static_cast<int>(bytes.size()));
+        const auto* data = reinterpret_cast<const std::uint8_t*>(bytes.data());
+        pb::io::CodedInputStream ahead(data, static_cast<int>(bytes.size()));
+        charge_messages(machine, *message->GetDescriptor(), ahead, 0);
+        if (machine.failed()) {
+            return {};
+        }
+        pb::io::CodedInputStream in(data, static_cast<int>(bytes.size()));
         in.SetRecursionLimit(kProtobufDepthMax);
         if (!message->ParseFromCodedStream(&in) || !in.ConsumedEntireMessage()) {
             return undecodable(machine, "Protobuf message " + message->GetTypeName(),
@@ -342,7 +400,8 @@ private:
     const pb::Descriptor* usual_ = nullptr;
 };
 
-MadeCodec protobuf_of(const pb::FileDescriptorSet& set, std::string_view message) {
+MadeCodec protobuf_of(pb::FileDescriptorSet& set, std::string_view message) {
+    drop_custom_options(set);
     auto codec = std::make_unique<Protobuf>();
     if (auto built = codec->build(set, message); !built) {
         return tl::unexpected(built.error());

@@ -1,10 +1,12 @@
 // What rule files define for their SQL, SQL version 2, and the device of a message.
 #include <string>
+#include <utility>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "core/message/device_facts.h"
+#include "rules/engine/run_tests.h"
 #include "rules/engine/value.h"
 #include "test/rules/engine/fixture.h"
 
@@ -64,6 +66,18 @@ TEST(SqlVersion, AnAliasOfThePayloadIsThePayloadAndAnotherValueOfThatNameIsNot) 
     Bench hidden(rule_of("SELECT 'x' AS payload, upper(payload) AS u FROM '#'"));
     EXPECT_EQ(outcome(hidden, message_on("t", "y")), R"({"payload":"x","u":"X"})");
     EXPECT_EQ(value_of("(FOREACH ['x'] AS payload DO upper(payload))", "y"), R"(["X"])");
+}
+
+TEST(SqlVersion, OnlyTheSecondCompletesTheEventOfATest) {
+    for (const auto& [version, body] : {std::pair("1", "{}"), {"2", R"({"reason": "normal"})"}}) {
+        std::string file = R"({"id": "r", "sql": "SELECT reason FROM '$events/client/#'",
+            "actions": [{"queue": {"name": "q"}}], "tests": [{"event": "$events/client/disconnected",
+            "expect": [{"action": "queue", "body": )";
+        file.append(body).append(R"(}]}], "sql_version": )").append(version).append("}");
+        const TestReport report = run_tests(*compile_or_fail(file));
+        EXPECT_EQ(report.results.size(), 1U);
+        EXPECT_EQ(report.failed, 0U) << version;
+    }
 }
 
 TEST(Tables, GiveTheRowOfAKey) {
@@ -174,6 +188,40 @@ TEST(Schemas, ProtobufShowsTheZerosThatAreNotSent) {
     EXPECT_THAT(value_of("encode({'c': 1}, 's', 'p.A')", "", schema), HasSubstr("no field 'c'"));
     EXPECT_THAT(value_of("encode({'a': 3000000000}, 's', 'A')", "", schema),
                 HasSubstr("does not fit a"));
+}
+
+std::string protobuf(const std::string& source) {
+    return R"({"schema": "s", "type": "protobuf", "message": "M", "source": )" +
+           json_string(R"(syntax = "proto2"; )" + source) + "}";
+}
+
+TEST(Schemas, ProtobufOptionsOfAnyDepthAreIgnored) {
+    std::string deep = "{";
+    for (int i = 0; i < 20'000; ++i) {
+        deep += "a<";
+    }
+    const std::string schema = protobuf(
+        R"(import "google/protobuf/descriptor.proto"; message M { optional M a = 1;
+           repeated int32 n = 2 [(unknown) = 1, packed = true]; }
+           extend google.protobuf.FileOptions { optional M o = 50000; } option (o) = )" +
+        deep + std::string(20'000, '>') + "};");
+    EXPECT_EQ(value_of("to_hex(encode({'n': [1, 2]}, 's'))", "", schema), "12020102");
+}
+
+TEST(Schemas, ProtobufMessagesArePaidForBeforeTheyAreMade) {
+    std::string wide;
+    for (int i = 1; i <= 400; ++i) {
+        wide += "optional double f" + std::to_string(i) + " = " + std::to_string(i) + ";";
+    }
+    const std::string schema = protobuf("message I {" + wide + "} message M { repeated I i = 1; " +
+                                        "repeated group G = 2 { optional I i = 1; } }");
+    const auto read = [&](const std::string& hex) {
+        return value_of("decode(hexstr2bin(" + hex + "), 's')", "", schema);
+    };
+    EXPECT_EQ(read("'130a00140a00'"), R"({"i":[{}],"g":[{"i":{}}]})");
+    // The damage at the end would be the failure if the library had come so far.
+    EXPECT_THAT(read("concat(repeat('0a00', 500), 'ff')"), HasSubstr("steps"));
+    EXPECT_THAT(read("concat(repeat('130a0014', 500), 'ff')"), HasSubstr("steps"));
 }
 
 TEST(Novelty, IsWhatVersionOneOneRefuses) {
