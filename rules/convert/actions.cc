@@ -56,9 +56,11 @@ public:
         std::vector<NativeAction> actions;
         actions.reserve(rule.actions.size());
         for (const Block& theirs : rule.actions) {
-            actions.push_back(action(theirs));
+            if (!switched_off(theirs)) {
+                actions.push_back(action(theirs));
+            }
         }
-        if (actions.empty()) {
+        if (rule.actions.empty()) {
             notes_.check("it came without an action, so its output goes to the queue '" + id_ +
                          "'");
             actions.push_back(queue(id_));
@@ -68,6 +70,9 @@ public:
         }
         on_error_ = true;
         for (const Block& theirs : rule.error_actions) {
+            if (switched_off(theirs)) {
+                continue;
+            }
             notes_.check("an error action gets the envelope of docs/formats/rule-file.md");
             NativeAction one = action(theirs);
             made_.error_actions.push_back(json_of(one, ""));
@@ -79,6 +84,19 @@ private:
     static std::string json_of(NativeAction& action, std::string_view output) {
         action.members.text("body", action.body.empty() ? output : action.body);
         return Members().raw(action.kind, action.members.json()).json();
+    }
+
+    bool switched_off(const Block& theirs) {
+        const bool named = theirs.kind == Block::Kind::kText;
+        const bool off =
+            theirs["status"].text == "STOP" ||
+            (named &&
+             (whole_.search({"actions", theirs.key, theirs.text})["enable"].text == "false" ||
+              whole_.search({"bridges", theirs.key, theirs.text})["enable"].text == "false"));
+        if (off) {
+            notes_.check("the " + theirs.key + " action is switched off there, and is left out");
+        }
+        return off;
     }
 
     NativeAction action(const Block& theirs) {
@@ -157,18 +175,26 @@ private:
     // EMQX names an action that stands elsewhere in the export, and that a connector.
     NativeAction http(const Block& theirs) {
         const Block* settings = &theirs;
+        Block headers;
         std::string url = theirs.child({"url", "api"}).text;
         if (theirs.kind == Block::Kind::kText) {
             const Block& action = whole_.search({"actions", "http", theirs.text});
             const Block& bridge = whole_.search({"bridges", theirs.key, theirs.text});
             settings = action.empty() ? &bridge : &action["parameters"];
-            url = action.empty()
-                      ? bridge["url"].text
-                      : whole_.search({"connectors", "http", action["connector"].text})["url"].text;
+            const Block& connector =
+                whole_.search({"connectors", "http", action["connector"].text});
+            url = (action.empty() ? bridge : connector)["url"].text;
+            headers = connector["headers"];
         }
         for (const Block& resource : whole_["resources"].children) {
             url = resource["id"].text == theirs["$resource"].text ? resource["config"]["url"].text
                                                                   : url;
+        }
+        for (const Block& own : (*settings)["headers"].children) {
+            std::erase_if(headers.children, [&](const Block& other) {
+                return !own.key.empty() && lower_case(other.key) == lower_case(own.key);
+            });
+            headers.children.push_back(own);
         }
         const std::string sink = theirs.kind == Block::Kind::kText
                                      ? identifier_of(theirs.text)
@@ -180,7 +206,7 @@ private:
         NativeAction made{"http", Members().text("sink", sink).text("path", text(path, false))};
         made.members.text("method", upper_case((*settings)["method"].text));
         made.body = text((*settings)["body"].text, false);
-        add_sink(sink, url.substr(0, fixed), *settings, made);
+        add_sink(sink, url.substr(0, fixed), *settings, headers, made);
         return made;
     }
 
@@ -195,7 +221,7 @@ private:
     }
 
     void add_sink(const std::string& sink, const std::string& url, const Block& settings,
-                  NativeAction& action) {
+                  const Block& headers, NativeAction& action) {
         Members fixed;
         Members computed;
         const auto add = [&](const std::string& name, const std::string& value) {
@@ -207,7 +233,7 @@ private:
                 fixed.text(name, value);
             }
         };
-        for (const Block& header : settings["headers"].children) {
+        for (const Block& header : headers.children) {
             header.key.empty() ? add(header["key"].text, header["value"].text)
                                : add(header.key, header.text);
         }
@@ -261,7 +287,7 @@ private:
     }
 
     std::string emqx_value(const std::string& theirs) {
-        const std::string path = theirs.substr(theirs.size() > 1 && theirs[0] == '.' ? 1 : 0);
+        std::string path = theirs.substr(theirs.size() > 1 && theirs[0] == '.' ? 1 : 0);
         const std::string root = path.substr(0, path.find_first_of(".["));
         if (statement_.selects_payload_as(root)) {
             return "$.payload" + path.substr(root.size());
@@ -269,7 +295,7 @@ private:
         if (path == "." || statement_.selects(root)) {
             return path;
         }
-        const std::string ours = message_path(statement_.expression(path));
+        std::string ours = message_path(statement_.expression(path));
         if (ours.empty()) {
             notes_.refuse("an action has ${" + theirs + "}: select that value under a name");
         }

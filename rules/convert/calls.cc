@@ -19,7 +19,7 @@ constexpr unsigned kOfAws = bit_of(Dialect::kAws);
 constexpr unsigned kOfTencent = bit_of(Dialect::kTencent);
 constexpr unsigned kOfAliyun = bit_of(Dialect::kAliyun);
 
-struct CallForm {
+struct CallForm {  // NOLINT(clang-analyzer-optin.performance.Padding): in the order of reading
     unsigned dialects;
     std::string_view function;
     std::size_t arguments;
@@ -135,6 +135,19 @@ std::optional<int> product_level(std::string_view filter) {
     return filter.starts_with('$') ? std::nullopt : std::optional(1);
 }
 
+// The topic on which AWS IoT would have published the event, or with `level` a level of it.
+std::string aws_event_topic(const std::string& level) {
+    const std::string kind = "last(split(event, '/'))";
+    if (level == "(4)" || level == "(5)") {
+        return level == "(4)" ? kind : "clientid()";
+    }
+    const std::string whole =
+        "concat('$aws/events/', CASE WHEN event =~ '$events/client/+' THEN 'presence/' ELSE "
+        "'subscriptions/' END, " +
+        kind + ", '/', clientid())";
+    return level.empty() ? whole : "nth(" + level + ", split(" + whole + ", '/'))";
+}
+
 }  // namespace
 
 void Rewriter::rewrite_literal(const sql::Expr& call, std::size_t index, std::vector<Sql>& args,
@@ -188,8 +201,8 @@ std::optional<Sql> Rewriter::aws_call(const sql::Expr& expr, const std::string& 
             property == "correlation_data") {
             return Sql{property, StaticType::kText};
         }
-    } else if (function == "topic" && args.size() == 1 && args[0].text == "(5)" && reads_events()) {
-        return Sql{"clientid()", StaticType::kText};
+    } else if (function == "topic" && args.size() <= 1 && reads_events()) {
+        return Sql{aws_event_topic(args.empty() ? "" : args[0].text), StaticType::kText};
     }
     return std::nullopt;
 }
@@ -199,8 +212,7 @@ std::optional<Sql> Rewriter::topic_call(const std::string& function, const std::
     const std::string& filter = query_.sources[0].filter;
     if (function == "topic" && args.size() == 1 && filter.starts_with('/')) {
         notes_.changed("topic(n) counts the empty level before the first slash");
-        const Value n =
-            number_of(std::string_view(args[0].text).substr(1, args[0].text.size() - 2));
+        const Value n = number_of(args[0].text.substr(1, args[0].text.size() - 2));
         const bool small = n.is(Type::kInteger) && n.as_integer() < 0xFFFF;
         return Sql{
             "topic(" + (small ? std::to_string(n.as_integer() + 1) : args[0].text + " + 1") + ")",

@@ -100,6 +100,9 @@ private:
     std::string rule(const ForeignRule& theirs) {
         Notes notes;
         NativeRule ours{new_id(theirs), theirs.description, {}, {}};
+        if (!theirs.doubt.empty()) {
+            notes.check(theirs.doubt);
+        }
         if (theirs.sql.find(kUnresolved) != std::string::npos) {
             notes.refuse("Terraform computes the SQL or a part of it: write its value in");
         } else if (Statement statement(dialect_, theirs.sql, notes); !notes.refused()) {

@@ -54,6 +54,9 @@ void add_action(const Block& action, std::vector<Block>& out) {
     } else if (!kind.text.empty()) {
         out.push_back(
             with_key(unwrapped(action.child({"args", "params", "configuration"})), kind.text));
+        if (!action["status"].empty()) {
+            out.back().children.push_back(action["status"]);
+        }
     } else {
         out.insert(out.end(), action.children.begin(), action.children.end());
     }
@@ -106,6 +109,9 @@ void find_rules(const Block& block, const Block& around, std::vector<ForeignRule
     rule.description = block.child({"description", "RuleDesc"}).text;
     rule.enabled = block.child({"enable", "enabled"}).text != "false" &&
                    block["RuleDisabled"].text != "true" && block["status"].text != "STOP";
+    if (block["enabled"].text.find(kUnresolved) != std::string::npos) {
+        rule.doubt = "Terraform computes whether the rule is enabled, and here it is";
+    }
     add_actions(block, block.is("RuleInfo") ? around : block, rule);
     out.push_back(std::move(rule));
 }

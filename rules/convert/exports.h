@@ -15,6 +15,7 @@ struct ForeignRule {
     std::string description;
     std::string sql;
     bool enabled = true;
+    std::string doubt;  // about `enabled`; may be empty
     // Each has its kind as its key, and its settings as its children.
     std::vector<Block> actions;
     std::vector<Block> error_actions;

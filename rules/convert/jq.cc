@@ -33,6 +33,9 @@ public:
     // Where the part that cannot be rewritten begins; empty: there is none.
     [[nodiscard]] const std::string& fault() const { return fault_; }
 
+    // It has a form to which jq gives another result if a value is missing or of another type.
+    [[nodiscard]] bool may_differ() const { return may_differ_; }
+
     static Sql all_of(const Results& results) {
         return results.many ? results.sql : Sql{"[" + kept(results.sql) + "]", StaticType::kArray};
     }
@@ -198,6 +201,9 @@ private:
             }
             const Sql left = one(made);
             const Sql right = one(operation(input, strength + 1));
+            may_differ_ =
+                may_differ_ || (found->theirs.find_first_of("+<>") == 0 &&
+                                (left.type == StaticType::kAny || right.type == StaticType::kAny));
             if (strength < 2) {
                 made = made_of(found->form, {truth(left), truth(right)}, StaticType::kBoolean);
             } else if (strength == 2) {
@@ -250,7 +256,9 @@ private:
                 made = then(made, [&](const Sql& of) { return element(of, input); });
             } else if (at_ > 0 && text_[at_ - 1] != '.' && take(".")) {
                 made = then(made, [&](const Sql& of) { return member(of); });
-            } else if (!take("?")) {
+            } else if (take("?")) {
+                may_differ_ = true;
+            } else {
                 return made;
             }
         }
@@ -350,6 +358,8 @@ private:
             {"ascii_downcase", "lower($1)", StaticType::kText}};
         for (const Plain& row : kPlain) {
             if (take_word(row.theirs)) {
+                may_differ_ =
+                    may_differ_ || (row.theirs == "length" && input.type == StaticType::kAny);
                 return made_of(row.form, {input}, row.type);
             }
         }
@@ -383,6 +393,7 @@ private:
     std::size_t elements_ = 0;
     std::map<std::string, Sql> variables_;
     std::string fault_;
+    bool may_differ_ = false;
 };
 
 }  // namespace
@@ -395,6 +406,11 @@ Sql rewrite_jq(std::string_view program, const Sql& input, bool for_each, Notes&
         notes.refuse("the jq program has no equal in SQL from here on: " + rewriter.fault());
     }
     notes.changed("the jq program is SQL");
+    if (rewriter.may_differ()) {
+        notes.check(
+            "unlike in jq, what is missing has no sum, order or length, + of two members adds only "
+            "numbers, and ? hides no wrong type");
+    }
     if (for_each && !results.many && results.sql.type == StaticType::kArray) {
         notes.check("FOREACH goes through the elements of the one array that the jq program makes");
         return results.sql;

@@ -140,7 +140,7 @@ Sql Rewriter::expression(const sql::Expr& expr) {
         case ExprKind::kNegate:
             return fill("(- $1)", operands(expr), StaticType::kNumber);
         case ExprKind::kNot:
-            return test("NOT $1");
+            return negation(expr);
         case ExprKind::kAnd:
         case ExprKind::kOr:
             return test(placeholders(1, count, expr.kind == ExprKind::kAnd ? " AND " : " OR "));
@@ -162,6 +162,24 @@ Sql Rewriter::expression(const sql::Expr& expr) {
             break;
     }
     return nested_select(expr);
+}
+
+// In AWS IoT a comparison with what is missing is undefined, and so is its opposite.
+Sql Rewriter::negation(const sql::Expr& expr) {
+    const sql::Expr& inner = query_.nodes[expr.args[0]];
+    std::string guards;
+    if (dialect_ == Dialect::kAws && inner.kind == ExprKind::kBinary) {
+        for (const sql::ExprId side : inner.args) {
+            if (query_.nodes[side].kind == ExprKind::kPath) {
+                notes_.changed("NOT does not hold for a member that is missing");
+                guards += rewrite(side).text + " IS NOT UNDEFINED AND ";
+            }
+        }
+    }
+    if (dialect_ == Dialect::kAws && guards.empty() && inner.kind != ExprKind::kCall) {
+        notes_.check("NOT holds here also if a member is missing; add x IS NOT UNDEFINED");
+    }
+    return {"(" + guards + "NOT " + rewrite(expr.args[0]).text + ")", StaticType::kBoolean};
 }
 
 Sql Rewriter::binary(const sql::Expr& expr) {
@@ -189,6 +207,12 @@ Sql Rewriter::comparison(const sql::Expr& expr, std::vector<Sql> sides) {
         const bool numeral = own.kind == ExprKind::kString && !number_of(own.text).undefined();
         if (sides[i].type == StaticType::kNumber) {
             other = as_number(other);
+        } else if (equality && own.kind == ExprKind::kString && other.type != StaticType::kText &&
+                   (own.text == "true" || own.text == "false")) {
+            notes_.changed(sides[i].text + " also compares with a boolean");
+            const std::string no = expr.operation == sql::Operation::kEqual ? "" : " NOT";
+            return fill("($1" + no + " IN (" + sides[i].text + ", " + own.text + "))", {&other, 1},
+                        StaticType::kBoolean);
         } else if (numeral && other.type == StaticType::kAny) {
             notes_.changed(sides[i].text + " also compares with a number");
             const Sql parts[] = {other, sides[i]};

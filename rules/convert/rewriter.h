@@ -61,6 +61,7 @@ private:
 
     Sql expression(const sql::Expr& expr);
     std::vector<Sql> operands(const sql::Expr& expr);
+    Sql negation(const sql::Expr& expr);
     Sql binary(const sql::Expr& expr);
     Sql comparison(const sql::Expr& expr, std::vector<Sql> sides);
     Sql arithmetic(const sql::Expr& expr, std::vector<Sql> sides);

@@ -158,12 +158,15 @@ void Statement::rewrite_items(Rewriter& rewriter) {
         } else if (column.value.whole_payload && dialect_ == Dialect::kEmqx) {
             notes_.changed("the payload as a whole is text, so it is raw_payload()");
         }
-        // What is selected whole already holds its parts, and of two items of one name the last
-        // counts.
+        // What is selected whole already holds its parts.
         const auto above = std::find_if(columns_.begin(), columns_.end(), [&](const Column& other) {
             return other.name.size() == 1 && other.name[0] == column.name[0];
         });
         if (above != columns_.end() && item.alias.empty() && !added_to) {
+            if (dialect_ != Dialect::kEmqx && above->value.text != column.value.text) {
+                notes_.check("two items are called " + column.name[0] +
+                             ", and the first is kept; name them with AS");
+            }
             continue;
         }
         if (dialect_ == Dialect::kEmqx) {
@@ -184,6 +187,12 @@ void Statement::rewrite_star(Rewriter& rewriter) {
         query_.nodes.push_back(std::move(star));
         star_ = rewriter.rewrite(static_cast<sql::ExprId>(query_.nodes.size() - 1)).text;
         notes_.changed("* is the payload, and other items are merged into it");
+        for (const Column& column : columns_) {
+            if (column.name.size() > 1) {
+                notes_.check("what is selected into " + column.name[0] +
+                             " replaces that member of the payload as a whole");
+            }
+        }
         return;
     }
     notes_.check(

@@ -68,12 +68,15 @@ bool Parser::reserved(std::string_view word) const {
                          [&](std::string_view ours) { return is_keyword(word, ours); }));
 }
 
-// Elsewhere "value" is also a name, as in SELECT value FROM or SELECT value AS v.
+// Elsewhere "value" is also a name, as in SELECT value FROM or SELECT value * 2 AS v.
 bool Parser::take_value() {
     if (foreign() && at_word("VALUE")) {
-        const Token next = Lexer(lexer_).next();
-        const bool is_name = is_keyword(next.text, "FROM") || is_keyword(next.text, "AS") ||
-                             next.text == "," || next.text == ".";
+        Lexer ahead(lexer_);
+        const Token next = ahead.next();
+        const bool is_name = next.kind == TokenKind::kSymbol
+                                 ? next.text.find_first_of("([{") == std::string::npos &&
+                                       (next.text != "*" || !is_keyword(ahead.next().text, "FROM"))
+                                 : is_keyword(next.text, "FROM") || is_keyword(next.text, "AS");
         if (grammar_ == Grammar::kEmqx || is_name) {
             return false;
         }

@@ -2,6 +2,7 @@
 #include "rules/convert/convert.h"
 
 #include <string>
+#include <tuple>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -96,6 +97,8 @@ TEST(Convert, EmqxStatementsKeepTheirMeaning) {
              R"({"a": 5, "b": "3"})", R"({"qos":0})"},
             {"SELECT qos" + from + " WHERE payload > 30 AND clientid = \"test-client\"", "31",
              R"({"qos":0})"},
+            {"SELECT qos" + from + " WHERE payload.on = 'true' AND payload.on <> 'false'",
+             R"({"on": true})", R"({"qos":0})"},
             {"SELECT flags.retain, publish_received_at AS at, event" + from, "{}",
              R"({"flags":{"retain":false},"at":1700000000000,"event":"message.publish"})"},
             {"FOREACH payload.a AS x, x.b AS y DO y.n, x.k AS k INCASE y.n > 1" + from +
@@ -136,6 +139,11 @@ TEST(Convert, AwsStatementsKeepTheirMeaning) {
              R"({"b":1,"topic":2,"v":3})"},
             {"SELECT *, topic(2) AS at.unit, 1 AS at.n" + from + " WHERE isUndefined(at)",
              R"({"a": 1})", R"({"a":1,"at":{"unit":"7","n":1}})"},
+            {"SELECT a" + from + " WHERE NOT (b > 5)", R"({"a": 1})", ""},
+            {"SELECT a" + from + " WHERE NOT (b > 5)", R"({"a": 1, "b": 5})", R"({"a":1})"},
+            {"SELECT value - 2 AS a" + from, R"({"value": 3})", R"({"a":1})"},
+            {"SELECT value * 2 AS a" + from, R"({"value": 3})", R"({"a":6})"},
+            {"SELECT VALUE *" + from, R"({"a": 3})", R"({"a":3})"},
             {"SELECT * AS payload, a" + from, R"({"a": 1})", R"({"payload":{"a":1},"a":1})"},
             {"SELECT (SELECT n AS m FROM s WHERE n > 1) AS a, (SELECT VALUE x.n * k FROM s AS x) "
              "AS b" +
@@ -168,6 +176,37 @@ TEST(Convert, EventsKeepTheirWords) {
                   "SELECT clientId, eventType, disconnectReason FROM '$aws/events/presence/#'")
             .run(taken),
         R"({"clientId":"test-client","eventType":"disconnected","disconnectReason":"DUPLICATE_CLIENTID"})");
+    EXPECT_EQ(Converted(kAws, "SELECT topic() AS a, topic(3) AS b FROM '$aws/events/presence/+/+'")
+                  .run(taken),
+              R"({"a":"$aws/events/presence/disconnected/test-client","b":"presence"})");
+}
+
+TEST(Convert, AsksForACheckWhereTheResultMayDiffer) {
+    const std::tuple<Dialect, const char*, const char*> cases[] = {
+        {kAws, "SELECT a FROM 't' WHERE NOT (a > 1 OR b > 1)", "NOT holds here also"},
+        {kAws, "SELECT *, a AS o.x FROM 't'", "what is selected into o replaces"},
+        {kAws, "SELECT reported.t, desired.t FROM 't'", "two items are called t"},
+        {kEmqx, R"(SELECT jq('.a + .b', payload) AS r FROM "t")", "unlike in jq"},
+        {kAws,
+         "resource \"aws_iot_topic_rule\" \"a\" {\nenabled = var.on\nsql = \"SELECT * FROM 't'\" }",
+         "Terraform computes whether"}};
+    for (const auto& [dialect, input, note] : cases) {
+        EXPECT_THAT(Converted(dialect, input).notes, HasSubstr(std::string("check: ") + note));
+    }
+}
+
+TEST(Convert, LeavesOutActionsThatAreSwitchedOff) {
+    const Converted emqx(kEmqx, R"(actions.http.off { enable = false, connector = web }
+      rule_engine.rules.r { sql = "SELECT * FROM \"t\"", actions = ["http:off"] })");
+    const Converted aliyun(kAliyun,
+                           R"({"RuleInfo": {"Name": "up", "Select": "a", "Topic": "/p/+/up"},
+        "RuleActionList": {"RuleActionInfo": [
+        {"Type": "REPUBLISH", "Status": "STOP", "Configuration": "{\"topic\": \"/p/down\"}"}]}})");
+    for (const Converted* one : {&emqx, &aliyun}) {
+        ASSERT_EQ(one->set->rules().size(), 1U) << one->made.file;
+        EXPECT_TRUE(one->set->rules()[0].actions.empty()) << one->made.file;
+        EXPECT_THAT(one->notes, HasSubstr("is switched off there"));
+    }
 }
 
 TEST(Convert, KeepsCommentsAndWritesTestsThatFireAndDoNot) {
@@ -198,7 +237,7 @@ TEST(Convert, SaysWhatItCannotDoAndKeepsTheOtherRules) {
 
 TEST(Convert, ReadsTheConfigurationOfEmqx) {
     const Converted converted(kEmqx, R"(
-      connectors.http.web { url = "https://shop.example/api" }
+      connectors.http.web { url = "https://shop.example/api", headers { x-tenant = seven, X-Site = south } }
       actions { http { hook { connector = web
         parameters { path = "/hot/${clientid}", method = put, body = "${payload.t}"
                      headers { Authorization = "Bearer hush", "x-site" = north } } } } }
@@ -218,7 +257,8 @@ TEST(Convert, ReadsTheConfigurationOfEmqx) {
               HasSubstr(R"("topic":"out/t/1","qos":1,"body":{"t": 5}})")));
     EXPECT_EQ(converted.set->find_sink("hook")->url.text, "https://shop.example/api");
     EXPECT_THAT(converted.made.file,
-                AllOf(Not(HasSubstr("hush")), HasSubstr("CAUSEWAY_SINK_HOOK_AUTHORIZATION")));
+                AllOf(Not(HasSubstr("hush")), HasSubstr(R"("x-tenant": "seven")"),
+                      Not(HasSubstr("south")), HasSubstr("CAUSEWAY_SINK_HOOK_AUTHORIZATION")));
     EXPECT_THAT(converted.notes, HasSubstr("cannot: the hub has no kafka_producer action"));
     ASSERT_EQ(converted.set->rules().size(), 2U);
     EXPECT_FALSE(converted.set->rules()[1].enabled);
