@@ -29,6 +29,7 @@ RATIO = {"id": "ratio", "sql": "SELECT\n  'hush' AS k, 10 / payload.n AS r\nFROM
          "actions": [{"queue": {"name": "ratios"}}]}
 POST = {"id": "post", "sql": "SELECT payload FROM 'post/#'", "actions": [{"http": {"sink": "web"}}]}
 SPARE = {"id": "failures", "sql": "SELECT payload FROM 'spare'"}
+TAP = {"id": "tap", "sql": "SELECT VALUE raw_payload() FROM 'ratio/#'", "actions": [{"queue": {"name": "tap"}}]}
 
 
 def until(what, condition):
@@ -162,6 +163,25 @@ def test_a_draft_is_tried_on_live_messages():
     device.disconnect()
     shows(f"rules try {folder}/draft.json --retained --count 1", "WHERE is not true", "payload.n > 7")
     assert "ratios" not in str(whole("/v1/queues")), "no action was run"
+
+
+def test_a_draft_is_replayed_over_what_came():
+    came = [{"topic": f"ratio/{n}", "payload": {"n": n}} for n in range(1, 301)]
+    write_rules(SINK, RATIO, POST, SPARE, TAP)
+    whole("/v1/rules/metrics", lambda answer: any(rule["id"] == "tap" for rule in answer["rules"]))
+    change(cluster.node(1), "PUT", "/v1/queues/tap", {"rewind_s": 3600})
+    until("every node has the rule", lambda: all(node.get("/v1/rules/tap/metrics")[0] == 200 for node in cluster.nodes))
+    device = Client("replayed").connect(cluster.node(1))
+    for message in came:
+        device.publish(message["topic"], json.dumps(message["payload"]))
+    device.disconnect()
+    shows("queue receive tap --max 20", '"n"')
+    (folder / "draft.json").write_text(json.dumps([SINK, RATIO | {"sql": RATIO["sql"].replace("< 5", "< 7")}, TAP]))
+    (folder / "came").write_text(json.dumps(came))
+    for source in ("--queue tap --since 1h", f"--capture {folder}/came"):
+        shows(f"rules replay {folder}/draft.json {source}", "2 of 300 messages are routed", "on ratio/6")
+    write_rules(SINK, RATIO, POST, SPARE)
+    until("no node has the rule", lambda: all(node.get("/v1/rules/tap/metrics")[0] == 404 for node in cluster.nodes))
 
 
 def test_who_deleted_that_rule():

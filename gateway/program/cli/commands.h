@@ -15,6 +15,7 @@ void add_rules_commands(CLI::App& app, int& exit_code);
 // To those that need no server, under `causeway rules`.
 void add_rules_cluster_commands(CLI::App& rules, int& exit_code);
 void add_rules_try_command(CLI::App& rules, int& exit_code);
+void add_rules_replay_command(CLI::App& rules, int& exit_code);
 void add_rules_convert_command(CLI::App& rules, int& exit_code);
 void add_sink_commands(CLI::App& app, int& exit_code);
 void add_product_commands(CLI::App& app, int& exit_code);

@@ -21,6 +21,7 @@
 #include "gateway/program/cli/commands.h"
 #include "gateway/program/cli/display.h"
 #include "gateway/program/cli/http_client.h"
+#include "gateway/program/cli/rule_files.h"
 #include "gateway/program/cli/table.h"
 #include "gateway/program/config/rules_directory.h"
 
@@ -192,27 +193,6 @@ int versions(const RulesClusterArguments& arguments) {
         std::cout << "no versions: each node evaluates its own rules_dir\n";
     }
     return 0;
-}
-
-// Null: stderr says why there are none.
-Json files_of_version(const Json& rules, std::uint64_t wanted) {
-    const Json number = wanted == 0 ? rules["active"] : Json(wanted);
-    Json holder = number == 0 ? rules["evaluated"] : Json();
-    for (const Json& version : rules["versions"]) {
-        holder = version["version"] == number ? version : holder;
-    }
-    if (holder.is_null()) {
-        std::cerr << "there are no such rules; causeway rules versions lists what is kept\n";
-        return {};
-    }
-    const Json& files = holder["files"];
-    if (files.is_null() || (!files.empty() && !files[0].contains("text"))) {
-        std::cerr << holder.value("files_withheld",
-                                  "only who may change rules may read their files")
-                  << "\n";
-        return {};
-    }
-    return files;
 }
 
 int pull_rules(const RulesClusterArguments& arguments) {

@@ -174,6 +174,7 @@ void add_rules_commands(CLI::App& app, int& exit_code) {
     add_explain(*command, arguments, exit_code);
     add_replays(*command, arguments, exit_code);
     add_rules_convert_command(*command, exit_code);
+    add_rules_replay_command(*command, exit_code);
     add_rules_try_command(*command, exit_code);
     add_rules_cluster_commands(*command, exit_code);
 }

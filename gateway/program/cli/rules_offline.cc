@@ -8,6 +8,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "core/base/one_line.h"
 #include "core/io/text_file.h"
 #include "core/message/device_facts.h"
 #include "gateway/clients/auth/device.h"
@@ -21,40 +22,6 @@
 
 namespace causeway::root {
 namespace {
-
-// Calls `each` with every message of a capture and its line. False: it cannot be read, and why was
-// printed.
-bool read_capture(const RulesArguments& arguments,
-                  const std::function<void(const rules::CapturedMessage&, std::uint32_t)>& each) {
-    const auto devices = load_devices(arguments.devices);
-    if (!devices) {
-        return false;
-    }
-    auto in =
-        open_lines(arguments.input, [](std::string_view text) { return as_json_lines(text); });
-    if (!in) {
-        std::cerr << in.error().message << "\n";
-        return false;
-    }
-    std::uint32_t line = 0;
-    for (std::string text; in->next(text);) {
-        ++line;
-        if (rules::plain_json(text).find_first_not_of(" \t\r") == std::string::npos) {
-            continue;
-        }
-        auto message = rules::read_captured(arguments.input, line, std::move(text));
-        if (!message) {
-            std::cerr << rules::to_string(message.error()) << "\n";
-            return false;
-        }
-        devices->complete(*message);
-        each(*message, line);
-    }
-    if (in->failed()) {
-        std::cerr << arguments.input << ": cannot be read\n";
-    }
-    return !in->failed();
-}
 
 std::optional<rules::CapturedMessage> read_one(const std::string& given) {
     std::string path = "--message";
@@ -167,6 +134,37 @@ std::optional<rules::KnownDevices> load_devices(const std::string& path) {
     return devices;
 }
 
+bool read_capture(const RulesArguments& arguments, const EachMessage& each) {
+    const auto devices = load_devices(arguments.devices);
+    if (!devices) {
+        return false;
+    }
+    auto in =
+        open_lines(arguments.input, [](std::string_view text) { return as_json_lines(text); });
+    if (!in) {
+        std::cerr << in.error().message << "\n";
+        return false;
+    }
+    std::uint32_t line = 0;
+    for (std::string text; in->next(text);) {
+        ++line;
+        if (rules::plain_json(text).find_first_not_of(" \t\r") == std::string::npos) {
+            continue;
+        }
+        auto message = rules::read_captured(arguments.input, line, std::move(text));
+        if (!message) {
+            std::cerr << rules::to_string(message.error()) << "\n";
+            return false;
+        }
+        devices->complete(*message);
+        each(*message, line);
+    }
+    if (in->failed()) {
+        std::cerr << arguments.input << ": cannot be read\n";
+    }
+    return !in->failed();
+}
+
 int explain_rules(const RulesArguments& arguments) {
     int exit_code = 0;
     const auto set = load_rules(arguments.dir, arguments.json, exit_code);
@@ -236,39 +234,45 @@ int diff_rules(const RulesArguments& arguments) {
     if (!after) {
         return 2;
     }
+    return compare_rules(before, after, arguments.json,
+                         [&](const EachMessage& each) { return read_capture(arguments, each); });
+}
+
+int compare_rules(const std::shared_ptr<const rules::RuleSet>& before,
+                  const std::shared_ptr<const rules::RuleSet>& after, bool json,
+                  const std::function<bool(const EachMessage&)>& source) {
     rules::Replay old_rules(before);
     rules::Replay new_rules(after);
     const Terminal terminal(1);
     nlohmann::json changes = nlohmann::json::array();
     std::uint64_t messages = 0;
-    const bool read =
-        read_capture(arguments, [&](const rules::CapturedMessage& message, std::uint32_t line) {
-            ++messages;
-            old_rules.run(message, line);
-            new_rules.run(message, line);
-            const auto change = rules::difference(old_rules.lines(), new_rules.lines());
-            if (change.removed.empty() && change.added.empty()) {
-                return;
-            }
-            changes.push_back({{"message", line},
-                               {"topic", message.topic},
-                               {"removed", change.removed},
-                               {"added", change.added}});
-            if (arguments.json) {
-                return;
-            }
-            std::cout << "message " << line << " on " << message.topic << "\n";
-            for (const std::string& output : change.removed) {
-                std::cout << terminal.paint("- " + output, Colour::kRed) << "\n";
-            }
-            for (const std::string& output : change.added) {
-                std::cout << terminal.paint("+ " + output, Colour::kGreen) << "\n";
-            }
-        });
+    const bool read = source([&](const rules::CapturedMessage& message, std::uint32_t line) {
+        ++messages;
+        old_rules.run(message, line);
+        new_rules.run(message, line);
+        const auto change = rules::difference(old_rules.lines(), new_rules.lines());
+        if (change.removed.empty() && change.added.empty()) {
+            return;
+        }
+        changes.push_back({{"message", line},
+                           {"topic", message.topic},
+                           {"removed", change.removed},
+                           {"added", change.added}});
+        if (json) {
+            return;
+        }
+        std::cout << "message " << line << " on " << one_line(message.topic) << "\n";
+        for (const std::string& output : change.removed) {
+            std::cout << terminal.paint("- " + one_line(output), Colour::kRed) << "\n";
+        }
+        for (const std::string& output : change.added) {
+            std::cout << terminal.paint("+ " + one_line(output), Colour::kGreen) << "\n";
+        }
+    });
     if (!read) {
         return 2;
     }
-    if (arguments.json) {
+    if (json) {
         std::cout << nlohmann::json{{"messages", messages}, {"changed", changes}}.dump(
                          2, ' ', false, nlohmann::json::error_handler_t::replace)
                   << "\n";

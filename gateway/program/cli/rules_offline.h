@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -29,6 +30,15 @@ std::shared_ptr<const rules::RuleSet> load_rules(const std::string& dir, bool js
 
 // The devices of a list, or none for an empty path; nullopt after what is wrong was printed.
 std::optional<rules::KnownDevices> load_devices(const std::string& path);
+
+using EachMessage = std::function<void(const rules::CapturedMessage&, std::uint32_t number)>;
+// Calls `each` with every message of the capture `input`, and its line. False: it cannot be read,
+// and why was printed.
+bool read_capture(const RulesArguments& arguments, const EachMessage& each);
+// Prints the messages of `source` that the two sets route differently.
+int compare_rules(const std::shared_ptr<const rules::RuleSet>& before,
+                  const std::shared_ptr<const rules::RuleSet>& after, bool json,
+                  const std::function<bool(const EachMessage&)>& source);
 
 int explain_rules(const RulesArguments& arguments);
 int run_rules(const RulesArguments& arguments);

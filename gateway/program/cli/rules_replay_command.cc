@@ -1,0 +1,136 @@
+// `causeway rules replay`: what rule files that are not applied yet would have made of past
+// messages, against the hub's active rules. Both sets are evaluated here, and nothing in the hub
+// changes.
+#include <iostream>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+
+#include "core/message/topic.h"
+#include "gateway/clients/auth/crypto.h"
+#include "gateway/program/cli/api_json.h"
+#include "gateway/program/cli/commands.h"
+#include "gateway/program/cli/queue_call.h"
+#include "gateway/program/cli/rule_files.h"
+#include "gateway/program/cli/rules_offline.h"
+
+namespace causeway::root {
+namespace {
+
+struct ReplayArguments {
+    RulesArguments rules;
+    std::string api = kDefaultApi;
+    std::string queue;
+    std::string since;
+};
+
+// Null: stderr says why.
+std::shared_ptr<const rules::RuleSet> active_rules(const std::string& api) {
+    const auto answer = good(request(api + "/v1/rules", std::nullopt));
+    const nlohmann::json files =
+        answer ? files_of_version(nlohmann::json::parse(*answer), 0) : nlohmann::json();
+    if (files.is_null()) {
+        return nullptr;
+    }
+    std::vector<rules::SourceFile> sources;
+    for (const nlohmann::json& file : files) {
+        sources.push_back({file.value("name", ""), file.value("text", "")});
+    }
+    const auto set = rules::RuleSet::compile(sources);
+    if (!set) {
+        std::cerr << "this program cannot read the hub's rules; use one of the hub's version\n";
+    }
+    return set.value_or(nullptr);
+}
+
+rules::CapturedMessage captured_of(const nlohmann::json& queued) {
+    const std::string payload = queued.at("payload");
+    rules::CapturedMessage message;
+    message.topic = queued.value("topic", "");
+    message.clientid = queued.value("clientid", "");
+    message.payload =
+        queued.at("encoding") == "base64" ? auth::from_base64(payload).value_or("") : payload;
+    message.timestamp_ms = message.now_ms = queued.at("sent_at_ms");
+    return message;
+}
+
+// First what the queue keeps for a rewind, then what waits in it.
+bool read_queue(const ReplayArguments& arguments, const EachMessage& each) {
+    const auto devices = load_devices(arguments.rules.devices);
+    queue_cli::Call call;
+    call.api = arguments.api;
+    call.kind = "queue";
+    call.name = arguments.queue;
+    const std::string from = arguments.since.empty() ? "" : "&from=" + escape_url(arguments.since);
+    std::uint32_t count = 0;
+    std::uint64_t without_topic = 0;
+    for (const char* which : {"&kept=true", ""}) {
+        const std::string first = std::string("/messages?max=256").append(from).append(which);
+        for (std::string path = first; !path.empty();) {
+            const nlohmann::json page = devices ? call.ask("GET", path) : nlohmann::json();
+            if (page.is_null()) {
+                return false;
+            }
+            queue_cli::warn_of_missing_sets(page);
+            for (const nlohmann::json& queued : page.at("messages")) {
+                rules::CapturedMessage message = captured_of(queued);
+                devices->complete(message);
+                if (valid_topic_name(message.topic)) {
+                    each(message, ++count);
+                } else {
+                    ++without_topic;
+                }
+            }
+            const nlohmann::json next = page.value("next", nlohmann::json());
+            path = next.is_string() ? first + "&after=" + escape_url(next.get<std::string>()) : "";
+        }
+    }
+    if (without_topic != 0) {
+        std::cerr << without_topic << " messages have no topic, and were left out\n";
+    }
+    return true;
+}
+
+int replay_rules(const ReplayArguments& arguments) {
+    int exit_code = 0;
+    const auto after = load_rules(arguments.rules.dir, false, exit_code);
+    const auto before = after ? active_rules(arguments.api) : nullptr;
+    if (!before) {
+        return 2;
+    }
+    return compare_rules(before, after, arguments.rules.json, [&](const EachMessage& each) {
+        return arguments.queue.empty() ? read_capture(arguments.rules, each)
+                                       : read_queue(arguments, each);
+    });
+}
+
+}  // namespace
+
+void add_rules_replay_command(CLI::App& rules, int& exit_code) {
+    auto arguments = std::make_shared<ReplayArguments>();
+    CLI::App* command = rules.add_subcommand(
+        "replay", "Which past messages rule files would route differently than the active rules");
+    add_api(command, arguments->api, arguments->rules.json);
+    command->add_option("DIR", arguments->rules.dir, "Directory of rule files, or one file")
+        ->required();
+    CLI::Option* queue = command->add_option(
+        "--queue", arguments->queue, "A queue that a rule fills with payloads as they came");
+    CLI::Option* capture =
+        command->add_option("--capture", arguments->rules.input, "A file of messages; - for stdin")
+            ->excludes(queue);
+    command->add_option("--since", arguments->since, "Only the queue's messages since 1h or a time")
+        ->needs(queue);
+    command->add_option("--devices", arguments->rules.devices,
+                        "A list as for `device import`, which stands in for the registry");
+    command->footer("Exit code: 0 none, 1 some, 2 something cannot be read or is refused.");
+    command->callback([arguments, queue, capture, &exit_code] {
+        if (queue->empty() && capture->empty()) {
+            throw CLI::RequiredError("--queue or --capture");
+        }
+        exit_code = replay_rules(*arguments);
+    });
+}
+
+}  // namespace causeway::root
