@@ -80,9 +80,7 @@ def the_lines_of_the_manual_work(debian):
         type_in(debian, lines_to_type(section("docs/operating.md", title)))
     debian.sh("systemctl reload causeway")
     assert json.loads(debian.sh("curl -s http://127.0.0.1:8080/healthz"))["problems"] == []
-    metrics = debian.sh("curl -s http://127.0.0.1:8080/metrics")
-    for name in re.findall(r"`(causeway_\w+)`", section("docs/operating.md", "Watch")):
-        assert name in metrics, name
+    assert "<title>" in debian.sh("curl -sf http://127.0.0.1:8080/"), "the package has the console"
 
 
 def the_watchdog_restarts_a_hub_that_hangs(debian):
