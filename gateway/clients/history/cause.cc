@@ -120,9 +120,9 @@ constexpr Words kWords[] = {
      "give it the present credentials of the device"},
     {Cause::kPermissionsChanged, "permissions_changed",
      "its new permissions do not fit its will, a shared subscription or its names",
-     "see the change in `causeway audit list`"},
+     "see the change in `causeway audit search`"},
     {Cause::kKicked, "kicked", "an operator closed its connection",
-     "it may connect again, and `causeway audit list` shows who did it"},
+     "it may connect again, and `causeway audit search` shows who did it"},
     {Cause::kStopping, "stopping", "the node was stopping",
      "let it connect again, or to another node"},
 };
