@@ -29,7 +29,7 @@ RATIO = {"id": "ratio", "sql": "SELECT\n  'hush' AS k, 10 / payload.n AS r\nFROM
          "actions": [{"queue": {"name": "ratios"}}]}
 POST = {"id": "post", "sql": "SELECT payload FROM 'post/#'", "actions": [{"http": {"sink": "web"}}]}
 SPARE = {"id": "failures", "sql": "SELECT payload FROM 'spare'"}
-TAP = {"id": "tap", "sql": "SELECT VALUE raw_payload() FROM 'ratio/#'", "actions": [{"queue": {"name": "tap"}}]}
+TAP = {"id": "tap", "sql": "SELECT VALUE raw_payload() FROM 'past/#'", "actions": [{"queue": {"name": "tap"}}]}
 
 
 def until(what, condition):
@@ -130,7 +130,7 @@ def test_a_failing_sink_is_seen_and_tried_again():
 
 def test_what_an_editor_needs():
     node = cluster.node(2)
-    assert node.read("/v1/rules")["evaluated"]["files"] == files(SINK, RATIO, POST, SPARE)
+    assert node.read("/v1/rules")["evaluated"]["files"] == files(SINK, RATIO, POST, SPARE, TAP)
     assert "key=hush" not in str(with_role("operator").read("/v1/rules")) + run("rules status --json")
     broken = [{"name": "b.json", "text": '{"id": "b",\n "sql": "SELECT nope(1) FROM \'a\'"}'}]
     fault, = node.post("/v1/rules/check", {"files": broken})[1]["errors"]
@@ -138,7 +138,8 @@ def test_what_an_editor_needs():
     assert node.send("PUT", "/v1/rules", {"files": broken})[1]["errors"] == [fault]
     draft = files(RATIO | {"sql": "SELECT payload FROM 'ratio/#' WHERE payload.n > 7"}, SPARE, {"queue": "q"})
     checked = node.post("/v1/rules/check", {"files": draft})[1]
-    assert checked["changes"] == {"added": ["queue:q"], "changed": ["ratio"], "removed": ["post", "sink:web"]}, checked
+    removed = ["post", "sink:web", "tap"]
+    assert checked["changes"] == {"added": ["queue:q"], "changed": ["ratio"], "removed": removed}, checked
     assert checked["hints"] and checked["tests"]["failed"] == 0, checked
     message = {"topic": "ratio/a", "payload": {"n": 3}}
     ratio, spare = node.post("/v1/rules/explain", {"files": draft, "message": message, "all": True})[1]["rules"]
@@ -166,26 +167,22 @@ def test_a_draft_is_tried_on_live_messages():
 
 
 def test_a_draft_is_replayed_over_what_came():
-    came = [{"topic": f"ratio/{n}", "payload": {"n": n}} for n in range(1, 301)]
-    write_rules(SINK, RATIO, POST, SPARE, TAP)
-    whole("/v1/rules/metrics", lambda answer: any(rule["id"] == "tap" for rule in answer["rules"]))
+    came = [{"topic": f"past/{n}", "payload": {"n": n}} for n in range(1, 301)]
     change(cluster.node(1), "PUT", "/v1/queues/tap", {"rewind_s": 3600})
-    until("every node has the rule", lambda: all(node.get("/v1/rules/tap/metrics")[0] == 200 for node in cluster.nodes))
     device = Client("replayed").connect(cluster.node(1))
     for message in came:
         device.publish(message["topic"], json.dumps(message["payload"]))
     device.disconnect()
     shows("queue receive tap --max 20", '"n"')
-    (folder / "draft.json").write_text(json.dumps([SINK, RATIO | {"sql": RATIO["sql"].replace("< 5", "< 7")}, TAP]))
+    added = RATIO | {"sql": "SELECT payload.n FROM 'past/#' WHERE payload.n IN (6, 290)"}
+    (folder / "draft.json").write_text(json.dumps([added, TAP]))
     (folder / "came").write_text(json.dumps(came))
     for source in ("--queue tap --since 1h", f"--capture {folder}/came"):
-        shows(f"rules replay {folder}/draft.json {source}", "2 of 300 messages are routed", "on ratio/6")
-    write_rules(SINK, RATIO, POST, SPARE)
-    until("no node has the rule", lambda: all(node.get("/v1/rules/tap/metrics")[0] == 404 for node in cluster.nodes))
+        shows(f"rules replay {folder}/draft.json {source}", "2 of 300 messages are routed", "on past/6")
 
 
 def test_who_deleted_that_rule():
-    write_rules(SINK, RATIO, POST)
+    write_rules(SINK, RATIO, POST, TAP)
     found = whole("/v1/audit/search?rule=failures", lambda answer: len(answer["records"]) == 3)["records"]
     assert all((one["who"], one["details"]) == ("rules_dir", {"rules_removed": "failures"}) for one in found), found
     change(with_role("operator", "Ann"), "PUT", "/v1/rules", {"files": [{"name": "../up", "text": json.dumps(RATIO)}]})
@@ -275,6 +272,6 @@ if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as made:
         folder = pathlib.Path(made)
         (folder / "rules").mkdir()
-        write_rules(SINK, RATIO, POST, SPARE)
+        write_rules(SINK, RATIO, POST, SPARE, TAP)
         with LocalCluster.fresh(PROGRAM, 3, SETS, folder / "rules", STEADY_LEADERS) as cluster:
             run_tests(cluster, chosen_tests(sys.modules[__name__]))
