@@ -19,14 +19,25 @@ constexpr unsigned kOfAws = bit_of(Dialect::kAws);
 constexpr unsigned kOfTencent = bit_of(Dialect::kTencent);
 constexpr unsigned kOfAliyun = bit_of(Dialect::kAliyun);
 
-struct CallForm {  // NOLINT(clang-analyzer-optin.performance.Padding): in the order of reading
-    unsigned dialects;
+struct CallForm {
+    constexpr CallForm(unsigned of, std::string_view name, unsigned count, std::string_view ours,
+                       StaticType gives, std::string_view reason = {},
+                       Note::Kind kind = Note::Kind::kChanged)
+        : function(name),
+          form(ours),
+          why(reason),
+          dialects(of),
+          arguments(count),
+          type(gives),
+          note(kind) {}
+
     std::string_view function;
-    std::size_t arguments;
     std::string_view form;
+    std::string_view why;
+    unsigned dialects;
+    unsigned arguments;
     StaticType type;
-    std::string_view why{};
-    Note::Kind note = Note::Kind::kChanged;
+    Note::Kind note;
 };
 
 constexpr StaticType kAnyType = StaticType::kAny;

@@ -167,14 +167,14 @@ def test_a_draft_is_tried_on_live_messages():
 
 
 def test_a_draft_is_replayed_over_what_came():
-    came = [{"topic": f"past/{n}", "payload": {"n": n}} for n in range(1, 301)]
+    came = [{"topic": f"past/{n}", "clientid": "replayed", "payload": {"n": n}} for n in range(1, 301)]
     change(cluster.node(1), "PUT", "/v1/queues/tap", {"rewind_s": 3600})
     device = Client("replayed").connect(cluster.node(1))
     for message in came:
         device.publish(message["topic"], json.dumps(message["payload"]))
     device.disconnect()
-    shows("queue receive tap --max 20", '"n"')
-    added = RATIO | {"sql": "SELECT payload.n FROM 'past/#' WHERE payload.n IN (6, 290)"}
+    shows("queue receive tap --max 20", '"n"')  # these are now kept only for a rewind
+    added = RATIO | {"sql": "SELECT payload.n FROM 'past/#' WHERE payload.n IN (6, 290) AND clientid = 'replayed'"}
     (folder / "draft.json").write_text(json.dumps([added, TAP]))
     (folder / "came").write_text(json.dumps(came))
     for source in ("--queue tap --since 1h", f"--capture {folder}/came"):

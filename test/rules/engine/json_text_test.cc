@@ -78,6 +78,15 @@ TEST(JsonText, NumbersBeyondADecimalKeepTheirDigits) {
     EXPECT_EQ(root->items[3].integer, std::numeric_limits<std::int64_t>::max());
 }
 
+TEST(JsonText, CommentsThatAreNeverClosedStay) {
+    std::string open;
+    for (int i = 0; i < 300'000; ++i) {  // too many to search the rest of the text for each
+        open += "/* ";
+    }
+    EXPECT_TRUE(plain_json("/**/" + open) == "    " + open);
+    EXPECT_EQ(plain_json("1 /*/"), "1 /*/");
+}
+
 TEST(JsonText, ComparesByValue) {
     const auto same = [](std::string_view a, std::string_view b) {
         return same_json(*parse_json_text(a), *parse_json_text(b));
