@@ -1,5 +1,6 @@
 """The modes of scripts/bench, on the library scripts/rig.
 
 A mode's docstring is its help. It has add_arguments(parser), and run(options, folder), which is given an empty folder,
-prints its figures, and may raise Failed or WrongUsage. `arguments`, `machine` and `workloads` are what modes share.
+prints its figures, and may raise Failed or WrongUsage. `arguments`, `commits`, `machine`, `peer_brokers` and
+`workloads` are what modes share.
 """

@@ -1,10 +1,11 @@
-"""Measures Causeway against mosquitto on one machine, in turns.
+"""Measures Causeway against mosquitto or FlashMQ on one machine, in turns.
 
   scripts/bench brokers --mode qos1-durable --rounds 7
+  scripts/bench brokers --mode pair-qos1 --against flashmq --peer-path ~/flashmq/build/flashmq
 
 Modes:
   qos1-durable  64 closed-loop publishers of 64 B at QoS 1: acknowledged messages per second. Causeway
-                has each message on disk before it answers; mosquitto keeps them in memory.
+                has each message on disk before it answers; the others keep them in memory.
   qos0          8 publishers at QoS 0 as fast as the broker reads: messages per second
   qos0-deliver  the same, and one subscriber of all: messages received per second
   fanout-1k-qos0, -qos1, fanout-10k-qos0, -qos1
@@ -23,7 +24,7 @@ import contextlib
 import json
 from pathlib import Path
 
-from benchmarks import arguments, machine
+from benchmarks import arguments, machine, peer_brokers
 from benchmarks.arguments import count
 from benchmarks.workloads import KINDS, Broker, Workloads, fresh_broker, versions
 from rig.process import Failed
@@ -49,6 +50,9 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--settle", type=float, default=25,
                         help="memory: seconds after each step; the store of Causeway flushes every 20")
     parser.add_argument("--brokers", type=arguments.some_of(*KINDS), default="causeway,mosquitto", help="A,B")
+    parser.add_argument("--against", dest="brokers", type=peer_brokers.beside_causeway, default=argparse.SUPPRESS,
+                        metavar="PEER", help="the same as --brokers causeway,PEER")
+    peer_brokers.add_peer_path(parser)
     arguments.add_generator(parser)
     arguments.add_work_dir(parser)
     arguments.add_output(parser, form="FILE.json or FILE.md")
@@ -75,7 +79,8 @@ def rates(loads: Workloads, options: argparse.Namespace, folder: Path) -> Json:
         print(f"round {number}  {broker.name:<10} {rate:12,.0f} {unit}  {figures}", flush=True)
         return {"broker": broker.name, "per_s": rate, **figures}
     with contextlib.ExitStack() as stack:
-        both = [stack.enter_context(fresh_broker(kind, options.program, folder)) for kind in options.brokers]
+        both = [stack.enter_context(fresh_broker(kind, peer_brokers.program_of(kind, options), folder))
+                for kind in options.brokers]
         rounds = in_turns(both, options.rounds, turn)
     return {"unit": unit, "rounds": rounds, "ratio": ratio_of(rounds, "per_s")}
 
@@ -83,7 +88,7 @@ def rates(loads: Workloads, options: argparse.Namespace, folder: Path) -> Json:
 def memory(loads: Workloads, options: argparse.Namespace, folder: Path) -> Json:
     def turn(_: int, side: tuple[str, str]) -> Json:
         kind, transport = side
-        with fresh_broker(kind, options.program, folder) as broker:
+        with fresh_broker(kind, peer_brokers.program_of(kind, options), folder) as broker:
             figures = loads.memory(broker, options.connections, options.steps, options.settle, transport == "tls")
         points = "  ".join(f"{size}: {rss / 2**20:.1f} MiB" for size, rss in figures["rss_by_connections"])
         print(f"{kind:<10} {transport}  {figures['bytes_per_connection']:10,} B/connection  {points}", flush=True)
@@ -111,7 +116,7 @@ def run(options: argparse.Namespace, folder: Path) -> None:
         raise arguments.WrongUsage("--steps must be at least 2 and at most --connections")
     if options.output and options.output.suffix not in (".json", ".md"):
         raise arguments.WrongUsage("--output takes a .json or .md file")
-    facts = machine.surroundings(folder) | versions(options.brokers, options.program)
+    facts = machine.surroundings(folder) | versions(options.brokers, options)
     machine.show(facts)
     loads = Workloads(arguments.generator(options), options.duration, options.warmup, options.processes)
     result: Json = {"mode": options.mode, "brokers": options.brokers, "surroundings": facts}

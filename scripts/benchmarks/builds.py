@@ -1,6 +1,7 @@
-"""Measures one build of Causeway, or compares two in turns: A B, B A, A B and so on.
+"""Measures one build of Causeway, or compares it with another build or broker in turns: A B, B A, A B and so on.
 
   scripts/bench core --program build/release/causeway --against /usr/bin/causeway --rounds 5
+  scripts/bench publish --against flashmq --peer-path ~/flashmq/build/flashmq
 
   publish    64 publishers send 64 bytes, each with one message under way, and nobody subscribes
   fan-out    one publisher sends 64 bytes to --subscribers
@@ -15,28 +16,31 @@ with the least and the most. A / B is taken within each round. Name one program 
 import argparse
 from pathlib import Path
 
-from benchmarks import arguments, machine
+from benchmarks import arguments, commits, machine, peer_brokers
 from benchmarks.arguments import count
-from benchmarks.workloads import Workloads, fresh_broker
+from benchmarks.workloads import Workloads, fresh_broker, version_of
 from rig.report import Json, comparison, in_turns, means, table
 
 CORE = ("publish", "fan-out", "connect", "memory")
 FIGURES = {
-    "publish": {"per_s": "publishes a second", "cpu_us": "CPU µs a publish"},
-    "fan-out": {"per_s": "deliveries a second", "cpu_us": "CPU µs a delivery"},
+    "publish": {"per_s": "publishes a second", "cpu_us": "CPU µs a publish", "p50_us": "µs to the answer, p50",
+                "p99_us": "µs to the answer, p99"},
+    "fan-out": {"per_s": "deliveries a second", "cpu_us": "CPU µs a delivery", "p99_us": "µs from end to end, p99"},
     "connect": {"per_s": "connections a second", "cpu_us": "CPU µs a connection"},
     "memory": {"bytes_per_connection": "bytes a session", "resident_mib": "MiB with all sessions",
                "cpu_us": "CPU µs a session"},
     "handshake": {"cpu_us": "CPU µs a handshake"},
 }
-FORMS = {"per_s": ",.0f", "cpu_us": ",.2f", "bytes_per_connection": ",.0f", "resident_mib": ",.1f"}
+FORMS = {"per_s": ",.0f", "cpu_us": ",.2f", "bytes_per_connection": ",.0f", "resident_mib": ",.1f",
+         "p50_us": ",.0f", "p99_us": ",.0f"}
 # What the store has not flushed is memory too, and waiting the default 20 s at each step would take most of the run.
 FLUSH_SOON = {"store": {"flush_interval_s": 1}}
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     arguments.add_program(parser)
-    parser.add_argument("--against", type=arguments.program, help="the build B to compare it with")
+    parser.add_argument("--against", help=f"B: a program, a commit to be built, {' or '.join(peer_brokers.PEERS)}")
+    peer_brokers.add_peer_path(parser)
     parser.add_argument("--rounds", type=count, default=5, help="figures of each build")
     parser.add_argument("--turns", type=count, default=1, help="measurements whose mean is a round's figure")
     parser.add_argument("--duration", type=float, default=8, help="publish, fan-out, connect: seconds measured")
@@ -53,13 +57,13 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     arguments.add_output(parser)
 
 
-def measure(mode: str, program: str, options: argparse.Namespace, folder: Path) -> Json:
+def measure(mode: str, kind: str, program: str, options: argparse.Namespace, folder: Path) -> Json:
     loads = Workloads(arguments.generator(options), options.duration, options.warmup, options.processes)
-    with fresh_broker("causeway", program, folder, FLUSH_SOON if mode == "memory" else None) as hub:
+    with fresh_broker(kind, program, folder, FLUSH_SOON if mode == "memory" else None) as hub:
         if mode == "publish":
             return loads.publish(hub, 64, options.qos)
         if mode == "fan-out":
-            return loads.deliver(hub, 1, options.subscribers, options.qos, may_lose=options.qos == 0)
+            return loads.deliver(hub, 1, options.subscribers, options.qos, may_lose=options.qos == 0 or not hub.api)
         if mode == "connect":
             return loads.connect(hub, options.connections, options.tls)
         if mode == "memory":
@@ -73,19 +77,23 @@ def run(options: argparse.Namespace, folder: Path) -> None:
         raise arguments.WrongUsage("--steps must be at least 2 and at most --connections")
     if options.tls and options.benchmark not in ("connect", "memory"):
         raise arguments.WrongUsage("--tls is only for the modes connect and memory")
-    programs = {"A": options.program} | ({"B": options.against} if options.against else {})
+    programs = {"A": ("causeway", options.program)}
+    if options.against in peer_brokers.PEERS:
+        programs["B"] = (options.against, peer_brokers.program_of(options.against, options))
+    elif options.against:
+        programs["B"] = ("causeway", commits.program_of(options.against))
     facts = machine.surroundings(folder) | {"generator": arguments.generator(options)}
-    facts |= {side: f"{path} ({machine.first_line(path, '--version')})" for side, path in programs.items()}
+    facts |= {side: f"{path} ({version_of(kind, path)})" for side, (kind, path) in programs.items()}
     machine.show(facts)
     rows, results = [], {}
     for mode in modes:
         def turn(number: int, side: str) -> Json:
-            figures = measure(mode, programs[side], options, folder)
+            figures = measure(mode, *programs[side], options, folder)
             print(f"{mode}, turn {number}, {side}: {figures}", flush=True)
             return figures
         turns = results[mode] = in_turns(list(programs), options.rounds * options.turns, turn)
         arguments.write_json(options, {"surroundings": facts, "rounds": results})
         rows += [[mode, label, *comparison(means(turns, key, options.turns), FORMS[key])]
-                 for key, label in FIGURES[mode].items()]
+                 for key, label in FIGURES[mode].items() if key in turns[0][0]]
     head = ["mode", "median (least to most)", *programs] + (["A / B"] if options.against else [])
     print("\n" + table(head, rows), end="")

@@ -13,7 +13,7 @@ import re
 import time
 from pathlib import Path
 
-from benchmarks import arguments, machine
+from benchmarks import arguments, machine, peer_brokers
 from benchmarks.arguments import count
 from benchmarks.workloads import KINDS, Broker, fresh_broker, versions
 from rig.load import MANY_SOURCES, UNTIL_STOPPED_S, Load
@@ -37,6 +37,9 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--processes", type=count, default=1, help="of the devices' generator")
     parser.add_argument("--brokers", type=arguments.some_of(*KINDS), default="causeway",
                         help="one, or two that take turns: causeway,mosquitto")
+    parser.add_argument("--against", dest="brokers", type=peer_brokers.beside_causeway, default=argparse.SUPPRESS,
+                        metavar="PEER", help="the same as --brokers causeway,PEER")
+    peer_brokers.add_peer_path(parser)
     arguments.add_generator(parser)
     arguments.add_work_dir(parser)
     arguments.add_output(parser)
@@ -86,11 +89,11 @@ def show(number: int, figures: Json) -> None:
 
 def run(options: argparse.Namespace, folder: Path) -> None:
     def turn(number: int, kind: str) -> Json:
-        with fresh_broker(kind, options.program, folder) as broker:
+        with fresh_broker(kind, peer_brokers.program_of(kind, options), folder) as broker:
             figures = measure(broker, options)
         show(number, figures)
         return figures
-    facts = machine.surroundings(folder) | versions(options.brokers, options.program)
+    facts = machine.surroundings(folder) | versions(options.brokers, options)
     storms = [side for one in in_turns(options.brokers, options.rounds, turn) for side in one]
     for kind in options.brokers:
         p99 = spread(one["back_s"]["p99"] for one in storms if one["broker"] == kind)

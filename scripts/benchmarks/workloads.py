@@ -1,24 +1,22 @@
-"""One broker, Causeway or mosquitto, and the loads under which two of them are compared."""
+"""One broker, Causeway or a peer, and the loads under which two of them are compared."""
+import argparse
 import contextlib
 import dataclasses
-import getpass
 import shutil
-import socket
 import statistics
-import subprocess
 import tempfile
 import time
 from pathlib import Path
 from typing import Iterator
 
 from benchmarks.machine import first_line
+from benchmarks.peer_brokers import PEERS, program_of, running
 from rig.hub import Api, Hub
 from rig.load import MANY_SOURCES, UNTIL_STOPPED_S, Address, Load, run_load
-from rig.process import cpu_s_at_rest, output_of, require, resident_bytes, wait_until
+from rig.process import cpu_s_at_rest, require, resident_bytes
 from rig.report import Json
 
-KINDS = ("causeway", "mosquitto")
-MOSQUITTO = "/usr/sbin/mosquitto"
+KINDS = ("causeway", *PEERS)
 
 
 @dataclasses.dataclass
@@ -34,45 +32,24 @@ class Broker:
 
 
 @contextlib.contextmanager
-def _mosquitto(folder: Path) -> Iterator[Broker]:
-    output_of("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout",
-              folder / "server.key", "-out", folder / "server.crt", "-days", 2, "-subj", "/CN=localhost")
-    with socket.create_server(("127.0.0.1", 0)) as one, socket.create_server(("127.0.0.1", 0)) as other:
-        tcp, tls = one.getsockname()[1], other.getsockname()[1]
-    (folder / "mosquitto.conf").write_text(
-        f"user {getpass.getuser()}\nallow_anonymous true\npersistence false\nlistener {tcp} 127.0.0.1\n"
-        f"listener {tls} 127.0.0.1\ncertfile server.crt\nkeyfile server.key\n")
-    with open(folder / "log", "w") as log:
-        process = subprocess.Popen([MOSQUITTO, "-c", "mosquitto.conf"], stdout=log, stderr=log, cwd=folder)
-
-    def listens() -> bool:
-        require(process.poll() is None, "mosquitto does not start")
-        with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", tls)) == 0
-    try:
-        wait_until("mosquitto listens", listens)
-        yield Broker("mosquitto", process.pid, tcp, tls)
-    finally:
-        process.kill()
-        process.wait()
-
-
-@contextlib.contextmanager
 def fresh_broker(kind: str, program: str, parent: Path, config: Json | None = None) -> Iterator[Broker]:
-    """A broker without data. `program` and `config` are for the kind "causeway". After a failure its folder stays."""
+    """A broker without data. `config` is for the kind "causeway". After a failure its folder stays."""
     folder = Path(tempfile.mkdtemp(prefix=f"{kind}-", dir=parent))
-    if kind == "mosquitto":
-        with _mosquitto(folder) as broker:
-            yield broker
+    if kind in PEERS:
+        with running(kind, program, folder) as started:
+            yield Broker(kind, *started)
     else:
         with Hub(program, folder, config=config).with_tls() as hub:
             yield Broker(kind, hub.pid, hub.tcp, hub.tls, hub)
     shutil.rmtree(folder)
 
 
-def versions(kinds: list[str], program: str) -> Json:
-    return {kind: first_line(MOSQUITTO, "-h") if kind == "mosquitto" else first_line(program, "--version")
-            for kind in kinds}
+def version_of(kind: str, program: str) -> str:
+    return first_line(program, PEERS[kind].version_flag if kind in PEERS else "--version")
+
+
+def versions(kinds: list[str], options: argparse.Namespace) -> Json:
+    return {kind: version_of(kind, program_of(kind, options)) for kind in kinds}
 
 
 @dataclasses.dataclass
@@ -91,27 +68,28 @@ class Workloads:
                           processes=self.processes, **options)
         return report, (cpu_s_at_rest(broker.pid) - before) * 1e6
 
-    def publish(self, broker: Broker, publishers: int, qos: int) -> Json:
+    def publish(self, broker: Broker, publishers: int, qos: int, inflight: int = 1) -> Json:
         report, used_us = self._run(broker, "pub", connections=publishers, qos=qos, payload=64, topic="bench/%i/up",
-                                    duration=self.duration, warmup=self.warmup)
+                                    inflight=inflight, duration=self.duration, warmup=self.warmup)
         seen = report["publish"]
         require(seen["sent"], f"{broker.name}: nothing was published: {report}")
         latency = {"p50_us": seen["ack_us"]["p50"], "p99_us": seen["ack_us"]["p99"]} if qos else {}
         return {"per_s": round(seen["per_s"], 1), **latency, "generator_cpu_s": report["cpu_s"],
                 "cpu_us": round(used_us / seen["sent"], 4)}
 
-    def deliver(self, broker: Broker, publishers: int, subscribers: int, qos: int, may_lose: bool = True) -> Json:
+    def deliver(self, broker: Broker, publishers: int, subscribers: int, qos: int, may_lose: bool = True,
+                drain: float | None = None) -> Json:
         """From one to all, from all to one, or in pairs. At QoS 1 it waits long, so that late is not taken for lost."""
         topic = "bench/all" if publishers == 1 else "bench/%i/up"
         report, used_us = self._run(
             broker, "sub", may_lose=may_lose, publishers=publishers, subscribers=subscribers, qos=qos, sub_qos=qos,
             payload=64, topic=topic, filter="bench/#" if subscribers == 1 else topic, inflight=4,
-            drain=60 if qos else 5, duration=self.duration, warmup=self.warmup)
+            drain=drain or (60 if qos else 5), duration=self.duration, warmup=self.warmup)
         seen = report["receive"]
         require(seen["received"], f"{broker.name}: nothing was received: {report}")
         return {"per_s": round(seen["per_s"], 1), "lost": seen["lost"], "expected": seen["expected"],
-                "p99_us": seen["end_to_end_us"]["p99"], "generator_cpu_s": report["cpu_s"],
-                "cpu_us": round(used_us / seen["received"], 4)}
+                "p50_us": seen["end_to_end_us"]["p50"], "p99_us": seen["end_to_end_us"]["p99"],
+                "generator_cpu_s": report["cpu_s"], "cpu_us": round(used_us / seen["received"], 4)}
 
     def _wave(self, broker: Broker, connections: int, tls: bool) -> tuple[float, float]:
         """Opens the connections and closes them. Returns the seconds until the last CONNACK, and the broker's us."""

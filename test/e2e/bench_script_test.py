@@ -9,7 +9,7 @@ import time
 
 from hub import run_tests
 from local_cluster import ROOT, chosen_tests
-from benchmarks import machine
+from benchmarks import machine, peers
 from rig import load, process, report
 
 PROGRAM = sys.argv[1]
@@ -46,6 +46,12 @@ def test_quantiles_tables_and_flags():
     assert load.flags(sub_qos=0, qos=1, tls=True, quiet=False) == ["--sub-qos", "0", "--qos", "1", "--tls"]
 
 
+def test_the_lead_is_over_the_best_peer_whichever_way_is_better():
+    one = [{"per_s": 30, "cpu_us": 4}, {"per_s": 10, "cpu_us": 2}, {"per_s": 20, "cpu_us": 8}]
+    assert peers.rows_of("load", [one]) == [["load", "messages a second", "30", "10", "20", "1.50 (1.50 to 1.50)"],
+                                            ["", "CPU µs a message", "4.00", "2.00", "8.00", "0.50 (0.50 to 0.50)"]]
+
+
 def test_processor_time_is_that_of_the_process():
     assert time.process_time() - 1e-6 <= process.cpu_s(os.getpid()) <= time.process_time() + 1e-6
 
@@ -69,6 +75,9 @@ def test_wrong_usage_is_refused_before_anything_runs():
     assert "1 or more" in script("bench", "core", "--rounds=0", status=2)
     assert "at least 2" in script("bench", "core", "--steps=1", status=2)
     assert "no folder" in script("bench", "core", "--output=/dev/null/x", status=2)
+    assert "must contain" in script("bench", "peers", "--peer-path=/bin/true", status=2)
+    assert "--peer-path" in script("bench", "core", "--against=flashmq", "--peer-path=/NONE/flashmq", status=1)
+    assert "nor a commit" in script("bench", "rules", "--program", PROGRAM, "--against=NONE", status=1)
 
 
 def test_two_builds_take_turns_under_one_generator():
@@ -84,6 +93,12 @@ def test_two_builds_take_turns_under_one_generator():
         calls = (folder / "other.calls").read_text().split()
         assert calls.count("serve") == 1 and "bench" not in calls, calls
         assert not list(folder.glob("causeway-*"))
+
+
+def test_the_keys_of_a_rule_are_counted_after_each_restart():
+    with tempfile.TemporaryDirectory() as folder:
+        said = script("bench", "keys", "--program", PROGRAM, "--keys=600", "--settle=0", "--work-dir", folder)
+    assert "seconds to serve after kill -9" in said, said
 
 
 if __name__ == "__main__":
