@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(causeway VERSION 1.2.0 LANGUAGES CXX)
+project(causeway VERSION 1.3.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -58,7 +58,7 @@ include(scripts/cmake/packages.cmake)
 include(scripts/cmake/precompiled.cmake)
 
 foreach(module
-    core/base core/message core/raft core/state core/io core/curl core/wal core/store core/replica
+    core/base core/message core/keyed core/raft core/state core/io core/curl core/wal core/store core/replica
     cluster/wire cluster/control cluster/placement cluster/link cluster/node
     certs
     rules/sql rules/engine rules/convert rules/sink rules/runner

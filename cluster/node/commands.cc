@@ -6,6 +6,7 @@
 
 #include "cluster/node/set_replica.h"
 #include "core/base/seeded_bug.h"
+#include "core/keyed/model.h"
 #include "core/message/command_parts.h"
 #include "core/message/queue_command.h"
 
@@ -305,6 +306,9 @@ void SetReplica::propose_self(const state::SelfItem& item) {
 
 // The version of the rules that were asked; 0: none.
 std::uint64_t SetReplica::route_event(const state::SelfItem& item) {
+    if (keyed::is_recall(item.event)) {
+        return view_.router.route_recall(item.event, now(), outputs_);
+    }
     Event event;
     if (!decode(item.event, event)) {
         return 0;  // of a newer version: nothing is made of it

@@ -50,22 +50,26 @@ Control::Control(const ControlOptions& options, Core& core, Clock& clock, Ports&
 }
 
 void Control::begin() {
+    // A group's only voter need not wait for an election.
+    const auto alone = [this](const replica::Replica& replica) {
+        const auto& voters = replica.raft().configuration().voters;
+        return voters.size() == 1 && voters.front() == options_.self;
+    };
+    replica::Replica* own = group_.replica();
+    if (own != nullptr && alone(*own)) {
+        own_log_end_ = own->status().last;
+    }
     on_changed();
     if (core_.options().nodes > 1) {
         core_.view().wall_at_boot_ms = 0;  // Core may have taken this node for the only one
     }
-    // A group's only voter need not wait for an election.
-    const auto alone = [this](replica::Replica& replica) {
-        const auto& voters = replica.raft().configuration().voters;
-        if (voters.size() == 1 && voters.front() == options_.self) {
-            replica.campaign();
-        }
-    };
-    if (replica::Replica* replica = group_.replica()) {
-        alone(*replica);
+    if (own != nullptr && alone(*own)) {
+        own->campaign();
     }
     for (const auto& [id, held] : core_.sets()) {
-        alone(held->replica());
+        if (alone(held->replica())) {
+            held->replica().campaign();
+        }
     }
 }
 
@@ -187,6 +191,7 @@ void Control::fetch(NodeId from) {
 
 void Control::on_changed() {
     core_.view().level = model().level;
+    core_.view().router.keep_to_level(model().level);
     const auto cores = std::count_if(model().nodes.begin(), model().nodes.end(),
                                      [](const auto& node) { return node.second.roles.core; });
     if (cores != 0) {
@@ -202,10 +207,11 @@ void Control::set_rules_active(std::uint64_t version) {
 
 // Nobody leads a set before all founders have met and the control group has written down their
 // data directories: whoever comes with another one later is told apart from the start. Nor does a
-// node whose router does not evaluate the active rules: what it led would be routed by others. And
+// node whose router does not evaluate the active rules: what it led would be routed by others. A
+// node alone knows which those are only when it has replayed its log. And
 // who is no member of a group any more has no reason to stand.
 void Control::settle_elections() {
-    const bool fit = !model().cluster_id.empty() &&
+    const bool fit = !model().cluster_id.empty() && model().applied >= own_log_end_ &&
                      (rules_active_ == model().active_rules || CAUSEWAY_BUG(kStandWithOldRules));
     for (const auto& [id, own] : core_.sets()) {
         bool held = !fit;

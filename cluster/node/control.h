@@ -170,6 +170,7 @@ private:
     Balance balance_;
     LeaderIs led_;  // the control group, as its leader says itself
     std::uint64_t rules_active_ = 0;
+    Index own_log_end_;  // at the start, if this node is the control group's only voter
     std::uint32_t level_marked_ = 0;
     MonoMs started_at_ = now();
 

@@ -127,8 +127,9 @@ void ControlGroup::drain() {
         install_received();
     }
     // At once who the nodes are and where. The log does not do: a node that starts again needs them
-    // to find a leader, and a leader to learn how much of its log is committed.
-    if (nodes_changed_ && !saving_ && !to_install_) {
+    // to find a leader, and a leader to learn how much of its log is committed. Likewise which
+    // rules are active: what waits in its sets must not be given to earlier ones.
+    if (save_at_once_ && !saving_ && !to_install_) {
         save("");
     }
     snapshots_->after_drain();
@@ -139,6 +140,7 @@ bool ControlGroup::apply_committed() {
         return false;
     }
     const auto addresses = addresses_in(machine_.model());
+    const std::uint64_t rules = machine_.model().active_rules;
     for (const raft::Entry& entry : std::exchange(committed_, {})) {
         if (entry.kind == raft::EntryKind::kCommand) {
             answer(entry, machine_.apply(entry.index, entry.payload.view()));
@@ -147,7 +149,8 @@ bool ControlGroup::apply_committed() {
         }
     }
     replica_->on_applied(machine_.model().applied);
-    nodes_changed_ = nodes_changed_ || addresses != addresses_in(machine_.model());
+    save_at_once_ = save_at_once_ || addresses != addresses_in(machine_.model()) ||
+                    rules != machine_.model().active_rules;
     changed_at_ = changed_at_ == 0 ? clock_.mono_ms() : changed_at_;
     publish(machine_);
     return true;
@@ -199,7 +202,7 @@ void ControlGroup::save(std::string origin) {
     saved_cluster_ = !machine_.model().cluster_id.empty();
     changed_at_ = 0;
     saved_level_ = machine_.model().level_required;
-    nodes_changed_ = false;
+    save_at_once_ = false;
     control_.save_control(
         ControlImage{true, machine_.model().applied, std::move(origin), machine_.snapshot()});
 }

@@ -59,7 +59,7 @@ public:
     [[nodiscard]] const replica::Replica* replica() const { return replica_.get(); }
     [[nodiscard]] bool serving() const { return serving_; }
     // Whether the state is on its way to the disk: an orderly stop waits for it.
-    [[nodiscard]] bool saving() const { return saving_ || nodes_changed_; }
+    [[nodiscard]] bool saving() const { return saving_ || save_at_once_; }
     // The log may be compacted up to here and no further.
     [[nodiscard]] Index compaction_limit() const;
     // The newest known.
@@ -115,7 +115,7 @@ private:
     std::deque<Waiting> waiting_;         // proposed and not applied, by index
 
     bool saving_ = false;
-    bool nodes_changed_ = false;  // they or their addresses, since the last save began
+    bool save_at_once_ = false;
     Index saved_;
     bool saved_cluster_ = false;     // what is saved says that there is a cluster
     std::uint32_t saved_level_ = 0;  // required by the image that was last given to the disk

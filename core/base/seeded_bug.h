@@ -57,6 +57,9 @@ enum class SeededBug : std::uint8_t {
     kFanOutInPart,          // A topic's message is taken though one queue has no room for it.
     kRedriveIntoFull,       // A dead letter is removed though its target has no room.
     kRewindForEverybody,    // A rewind for one consumer reaches the others.
+    // In the state of rules, for the same simulation.
+    kTimerNotSetAgain,       // A timer that a message has put off is not set for its new time.
+    kObserveWhatIsRepeated,  // A QoS 2 publish that is sent again is observed again.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)

@@ -170,6 +170,11 @@ void encode(const CommandHeader& header, const Announce& command, std::string& o
 }
 bool decode(ByteReader& in, Announce& out) { return read_command(in, out); }
 
+void encode(const CommandHeader& header, const Forget& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, Forget& out) { return read_command(in, out); }
+
 void encode_gateway_down(StreamId dead, std::string& out) {
     write_command({}, GatewayDown{dead}, out);
 }

@@ -56,6 +56,7 @@ enum class CommandKind : std::uint8_t {
     kQueue,     // queues and their topics from level 3 on (queue_command.h)
     kSteer,     // an operator changes a session or retained messages, from level 4 on (steer.h)
     kAnnounce,  // an alarm was raised or cleared; from level 4 on
+    kForget,    // an operator clears the state of a rule; from level 5 on
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.
@@ -290,6 +291,12 @@ struct Announce {
     std::string_view body;
 };
 
+// Answer in detail: varint, how many keys the set has forgotten.
+struct Forget {
+    std::string_view rule;
+    std::optional<std::string_view> key;  // nothing: all
+};
+
 struct SelfPublish {
     std::uint64_t n = 0;  // the item of the set's stream to itself
     std::string_view outputs;
@@ -346,6 +353,7 @@ void encode(const CommandHeader& header, const OutboxDone& command, std::string&
 void encode(const CommandHeader& header, const RecordPut& command, std::string& out);
 void encode(const CommandHeader& header, const RecordDelete& command, std::string& out);
 void encode(const CommandHeader& header, const Announce& command, std::string& out);
+void encode(const CommandHeader& header, const Forget& command, std::string& out);
 void encode(const CommandHeader& header, const SelfPublish& command, std::string& out);
 void encode(const CommandHeader& header, const StateLimits& command, std::string& out);
 void encode(const CommandHeader& header, const Refused& command, std::string& out);
@@ -371,6 +379,7 @@ bool decode(ByteReader& in, OutboxDone& out);
 bool decode(ByteReader& in, RecordPut& out);
 bool decode(ByteReader& in, RecordDelete& out);
 bool decode(ByteReader& in, Announce& out);
+bool decode(ByteReader& in, Forget& out);
 bool decode(ByteReader& in, SelfPublish& out);
 bool decode(ByteReader& in, Refused& out);
 bool decode(ByteReader& in, StateLimits& out);
@@ -384,7 +393,8 @@ void encode(const OpenAnswer& answer, std::string& out);
 bool decode(std::string_view in, OpenAnswer& out);
 
 // What a rule made of a message. A Publish carries a list of them; apply performs all or none.
-enum class RouteKind : std::uint8_t { kQueue = 1, kRepublish, kSink };
+// An observation (core/keyed/model.h) is the body of its output, and its key is the target.
+enum class RouteKind : std::uint8_t { kQueue = 1, kRepublish, kSink, kObservation };
 
 struct RouteOutput {
     RouteKind kind{};

@@ -263,6 +263,13 @@ void fields(auto& a, flat::Is<Announce> auto& v) {
     a.string("body", v.body);
 }
 
+void fields(auto& a, flat::Is<Forget> auto& v) {
+    bool has_key = v.key.has_value();
+    a.string("rule", v.rule);
+    a.boolean("one key", has_key);
+    a.optional("one key", has_key, v.key);
+}
+
 // --- between sets -------------------------------------------------------------------------------
 
 // Group 0 is the control group.
@@ -336,6 +343,7 @@ inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<RecordPut>(CommandKind::kRecordPut, "record put"),
     flat::Kind<RecordDelete>(CommandKind::kRecordDelete, "record delete"),
     flat::Kind<Announce>(CommandKind::kAnnounce, "announce"),
+    flat::Kind<Forget>(CommandKind::kForget, "forget"),
 };
 
 }  // namespace causeway

@@ -12,8 +12,8 @@
 namespace causeway {
 
 void fields(auto& a, flat::Is<RouteOutput> auto& v) {
-    a.fixed("kind (1 queue, 2 republish, 3 sink)", v.kind);
-    a.check("one of these", v.kind >= RouteKind::kQueue && v.kind <= RouteKind::kSink);
+    a.fixed("kind (1 queue, 2 republish, 3 sink, 4 observation)", v.kind);
+    a.check("one of these", v.kind >= RouteKind::kQueue && v.kind <= RouteKind::kObservation);
     a.string("target", v.target);
     a.string("key", v.key);
     a.string("body", v.body);
@@ -93,12 +93,17 @@ void fields(auto& a, flat::Is<NumberedPeerItem> auto& v) {
 void fields(auto& a, flat::Is<PeerItem> auto& v) {
     using Kind = PeerItemKind;
     a.fixed("kind", v.kind);
-    a.check("1 to 8", v.kind >= Kind::kMessage && v.kind <= Kind::kQueue);
+    a.check("1 to 9", v.kind >= Kind::kMessage && v.kind <= Kind::kObservation);
     a.when("kind 8", v.kind == Kind::kQueue, [&] { a.string("queue command", v.body); });
+    a.when("kind 9", v.kind == Kind::kObservation, [&] {
+        a.constant("mark", std::uint8_t{0x40});
+        a.boolean("made by a rule of an event", v.from_event);
+        a.string("observation", v.body);
+    });
     const bool plain = v.kind == Kind::kMessage || v.kind == Kind::kPublish;
     a.when("kind 5 or 6", v.kind == Kind::kRetainedAsk || v.kind == Kind::kRetained,
            [&] { a.varint("session", v.session); });
-    a.when("kind 3 to 7", !plain && v.kind != Kind::kQueue, [&] {
+    a.when("kind 3 to 7", !plain && v.kind < Kind::kQueue, [&] {
         a.string("filter", v.filter);
         a.check("a valid filter", [&] { return valid_topic_filter(v.filter); });
     });

@@ -18,8 +18,10 @@ inline constexpr std::uint32_t kLevelOfRefusalOrder = 2;
 inline constexpr std::uint32_t kLevelOfQueues = 3;
 // From this level on messages are traced, alarms are replicated, and operators change sessions.
 inline constexpr std::uint32_t kLevelOfInsight = 4;
+// From this level on rules keep state by key, and a version of rules can be tried as a canary.
+inline constexpr std::uint32_t kLevelOfRuleState = 5;
 
 // The highest level of these sources. They perform every level below it, too.
-inline constexpr std::uint32_t kLevel = 4;
+inline constexpr std::uint32_t kLevel = 5;
 
 }  // namespace causeway

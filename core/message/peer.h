@@ -52,6 +52,7 @@ enum class PeerItemKind : std::uint8_t {
     kRetained,      // the answer, one topic each
     kGroup,         // a message for one member of the shared subscription `filter`
     kQueue,         // `body` is a command of queue_command.h, without a header
+    kObservation,   // `body` is one of core/keyed/model.h, for a key of the receiving set
 };
 
 struct PeerItem {

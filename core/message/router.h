@@ -25,6 +25,15 @@ public:
         return 0;
     }
 
+    // The same for the rest of a rule with memory: an encoded keyed::Recall.
+    virtual std::uint64_t route_recall(std::string_view /*recall*/, SetMs /*now*/,
+                                       std::string& /*outputs*/) {
+        return 0;
+    }
+
+    // Effect: outputs hold nothing of a level above this one, which is in force in the cluster.
+    virtual void keep_to_level(std::uint32_t /*level*/) {}
+
     // The events that the rules ask for. Any thread.
     [[nodiscard]] virtual EventMask events() const { return 0; }
 

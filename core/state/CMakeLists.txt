@@ -4,7 +4,7 @@ causeway_library(core_state
           machine_parts.h machine_reads.cc peers.cc publish.cc queues.cc records.cc retained.cc rows.cc
           session_table.cc sessions.cc share.cc snapshot.cc streams.cc subscribe.cc subscription_index.cc wills.cc
           work.cc refused_publishes.cc
-          steering.cc steering_reads.cc
+          keyed_state.cc steering.cc steering_reads.cc
           queue/blocks.cc queue/consuming.cc queue/definitions.cc queue/jobs.cc queue/lanes.cc
           queue/messages.cc queue/model.cc queue/parts.cc queue/reads.cc queue/recollections.cc queue/survey.cc
           queue/sending.cc queue/service.cc queue/topics.cc queue/transactions.cc queue/trash.cc steps.cc
@@ -14,11 +14,11 @@ causeway_library(core_state
           machine.h outgoing.h peers.h publish.h queues.h recipient.h records.h retained.h row_fields.h rows.h
           session.h session_parts.h session_table.h sessions.h share.h snapshot.h streams.h subscribe.h
           subscription_index.h tables.h wills.h work.h refused_publishes.h
-          session_lists.h steering.h
+          keyed_state.h session_lists.h steering.h
           queue/blocks.h queue/consuming.h queue/definitions.h queue/jobs.h queue/lanes.h
           queue/messages.h queue/model.h queue/parts.h queue/reads.h queue/recollections.h queue/survey.h queue_survey.h
           queue/sending.h queue/service.h queue/topics.h queue/transactions.h queue/trash.h queue/fields.h
           steps.h queue/steps.h
-  DEPS core_base core_message absl::btree absl::flat_hash_map absl::inlined_vector absl::function_ref)
+  DEPS core_base core_keyed core_message absl::btree absl::flat_hash_map absl::inlined_vector absl::function_ref)
 # One compilation, so that calls between the parts on the way of a message can be inlined.
 set_target_properties(core_state PROPERTIES UNITY_BUILD_BATCH_SIZE 0)

@@ -22,8 +22,9 @@ std::string row_key(std::string_view prefix, SetMs at, std::uint64_t n) {
 
 }  // namespace
 
-void DueRows::put(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n) {
-    kv.put(row_key(prefix, at, n), {});
+void DueRows::put(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n,
+                  std::string_view value) {
+    kv.put(row_key(prefix, at, n), value);
     const Row row{at, n};
     if (row >= known_) {
         return;
@@ -39,6 +40,13 @@ void DueRows::put(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n) {
 void DueRows::erase(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n) {
     kv.erase(row_key(prefix, at, n));
     head_.erase(Row{at, n});
+}
+
+std::string DueRows::take(Kv& kv, std::string_view prefix, const Row& row) {
+    std::string value;
+    const bool found = kv.get(row_key(prefix, row.at, row.n), value);
+    erase(kv, prefix, row.at, row.n);
+    return found ? value : std::string();
 }
 
 void DueRows::read(Kv& kv, std::string_view prefix, const Row& to, std::size_t max) {

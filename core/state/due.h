@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -29,8 +30,11 @@ public:
     };
 
     // `prefix` is that of the rows' keys, and the same in every call.
-    void put(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n);
+    void put(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n,
+             std::string_view value = {});
     void erase(Kv& kv, std::string_view prefix, SetMs at, std::uint64_t n);
+    // Effect: erases the row. Result: the value that it was put with.
+    std::string take(Kv& kv, std::string_view prefix, const Row& row);
 
     // The first items that are visible by `until`, at most `max` of them, by time.
     [[nodiscard]] std::vector<std::uint64_t> first(Kv& kv, std::string_view prefix, SetMs until,

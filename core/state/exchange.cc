@@ -96,6 +96,9 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
         case PeerItemKind::kQueue:
             queues_.take_from_peer(item.body);
             break;
+        case PeerItemKind::kObservation:
+            keys_.take_from_peer(item.body, item.from_event);
+            break;
         case PeerItemKind::kGroup:
             sharing_.deliver_to_group(item.filter, message);
             break;

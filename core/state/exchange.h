@@ -10,6 +10,7 @@
 #include "core/state/context.h"
 #include "core/state/fanout.h"
 #include "core/state/inbox.h"
+#include "core/state/keyed_state.h"
 #include "core/state/late_answers.h"
 #include "core/state/peers.h"
 #include "core/state/publish.h"
@@ -35,6 +36,7 @@ public:
         Fanout& fanout;
         LateAnswers& late_answers;
         QueueService& queues;
+        KeyedState& keys;
     };
     Exchange(Context& context, const Uses& uses)
         : context_(context),
@@ -47,7 +49,8 @@ public:
           sharing_(uses.sharing),
           fanout_(uses.fanout),
           late_answers_(uses.late_answers),
-          queues_(uses.queues) {}
+          queues_(uses.queues),
+          keys_(uses.keys) {}
 
     ResultCode set_layout(const SetLayout& command);
     // `answer`: varint, the last item of that set that was applied.
@@ -72,6 +75,7 @@ private:
     Fanout& fanout_;
     LateAnswers& late_answers_;
     QueueService& queues_;
+    KeyedState& keys_;
 };
 
 }  // namespace causeway::state

@@ -35,7 +35,7 @@ Result<> Machine::load() {
     const bool ok = p.context.layout.load(p.context.kv) && p.streams.load() && p.queues.load() &&
                     p.work.load() && p.peers.load() && p.interests.load() && p.fences.load() &&
                     p.sessions.load() && p.records.load() && p.refusals.load() &&
-                    p.queue_service.load();
+                    p.queue_service.load() && p.keys.load();
     if (!ok) {
         return fail(
             "a record of the state is damaged: refill this node from its peers or a backup");
@@ -59,6 +59,7 @@ void Machine::apply(Index index, const SharedBytes& entry, Outputs& out) {
             p.apply_command(command);
         }
         p.queue_service.end_entry();
+        p.keys.end_entry();
     }
     for (StreamOutputs& stream : out.streams) {
         stream.time = p.context.now();
@@ -197,12 +198,9 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
                 in, [&](const StateLimits& limits) { return set_limits(limits); });
             break;
         case CommandKind::kRecordPut:
-            result.code = with<RecordPut>(
-                in, [&](const RecordPut& command) { return records.put(command, result.detail); });
-            break;
         case CommandKind::kRecordDelete:
-            result.code = with<RecordDelete>(
-                in, [&](const RecordDelete& command) { return records.erase(command); });
+        case CommandKind::kForget:
+            result.code = perform_by_key(header, in, result.detail);
             break;
         case CommandKind::kQueue:
         case CommandKind::kQueueDeclare:
@@ -321,6 +319,18 @@ ResultCode Machine::Parts::perform_queue(const CommandHeader& header, ByteReader
             return with<OutboxDone>(in, [&](const OutboxDone& c) { return queues.outbox_done(c); });
         default:
             return ResultCode::kInvalid;
+    }
+}
+
+ResultCode Machine::Parts::perform_by_key(const CommandHeader& header, ByteReader& in,
+                                          std::string& detail) {
+    switch (header.kind) {
+        case CommandKind::kRecordPut:
+            return with<RecordPut>(in, [&](const RecordPut& c) { return records.put(c, detail); });
+        case CommandKind::kRecordDelete:
+            return with<RecordDelete>(in, [&](const RecordDelete& c) { return records.erase(c); });
+        default:
+            return with<Forget>(in, [&](const Forget& c) { return keys.forget(c, detail); });
     }
 }
 
@@ -453,6 +463,7 @@ void Machine::Parts::step(bool quiet) {
         expire(timer, static_cast<std::uint32_t>(std::max<std::size_t>(share, 1)));
     }
     queue_service.step();
+    keys.step();
 }
 
 void Machine::Parts::publish_unlogged(const Publish& publish, const SharedBytes& owner,
@@ -494,6 +505,7 @@ void Machine::commit() {
     p.streams.flush();
     p.peers.flush();
     p.records.flush();
+    p.keys.flush();
     std::string record;
     encode(p.context.meta, record);
     p.context.kv.put(key_of(Table::kMeta), record);
@@ -506,12 +518,13 @@ const StateLimits& Machine::limits() const { return parts_->context.meta.limits;
 
 SetMs Machine::next_timer() const {
     const auto& timers = parts_->context.timers;
-    return earlier(timers.empty() ? 0 : timers.begin()->at, parts_->queue_service.next_timer());
+    return earlier(timers.empty() ? 0 : timers.begin()->at,
+                   earlier(parts_->queue_service.next_timer(), parts_->keys.next_timer()));
 }
 
-bool Machine::has_work() const { return !parts_->work.empty() || parts_->queue_service.has_work(); }
+bool Machine::has_work() const { return !parts_->work.empty() || has_quiet_work(); }
 bool Machine::has_quiet_work() const {
-    return parts_->work.has_quiet() || parts_->queue_service.has_work();
+    return parts_->work.has_quiet() || parts_->queue_service.has_work() || parts_->keys.has_work();
 }
 
 }  // namespace causeway::state

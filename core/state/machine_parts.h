@@ -8,6 +8,7 @@
 #include "core/state/exchange.h"
 #include "core/state/fences.h"
 #include "core/state/interests.h"
+#include "core/state/keyed_state.h"
 #include "core/state/machine.h"
 #include "core/state/peers.h"
 #include "core/state/publish.h"
@@ -37,11 +38,12 @@ struct Machine::Parts {
           sessions(context, {items, queues, streams, work, peers, interests}),
           retained(context, peers, sessions.table, sessions.store, sessions.inboxes),
           records(context),
+          keys(context, queues, peers),
           publisher(context, {queues, peers, fences, retained, sessions.table, sessions.incoming,
-                              sessions.sharing, sessions.fanout}),
-          exchange(context,
-                   {peers, work, publisher, sessions.table, sessions.index, sessions.inboxes,
-                    sessions.sharing, sessions.fanout, sessions.late_answers, queue_service}) {}
+                              sessions.sharing, sessions.fanout, keys}),
+          exchange(context, {peers, work, publisher, sessions.table, sessions.index,
+                             sessions.inboxes, sessions.sharing, sessions.fanout,
+                             sessions.late_answers, queue_service, keys}) {}
 
     Context context;
     Items items;
@@ -56,6 +58,7 @@ struct Machine::Parts {
     SessionParts sessions;
     Retained retained;
     Records records;
+    KeyedState keys;
     Publisher publisher;
     Exchange exchange;
     Steering steering{context, items, streams, sessions, retained};
@@ -69,6 +72,7 @@ struct Machine::Parts {
     CommandResult perform(const CommandHeader& header, ByteReader& in);
     ResultCode perform_session(const CommandHeader& header, ByteReader& in, std::string& detail);
     ResultCode perform_queue(const CommandHeader& header, ByteReader& in, std::string& detail);
+    ResultCode perform_by_key(const CommandHeader& header, ByteReader& in, std::string& detail);
     ResultCode perform_peer(const CommandHeader& header, ByteReader& in, std::string& detail);
     ResultCode hello(const Hello& command, std::string& detail);
     void publish_wills();

@@ -49,6 +49,8 @@ RecordsFound Machine::read_records(const RecordQuery& query) const {
     } else if (auto asked = steer::query_of(query.key);
                asked && parts_->context.since(kLevelOfInsight)) {
         encode(parts_->steering.read(std::move(*asked)), found.records.emplace_back().value);
+    } else if (const auto kept = keyed::query_of(query.key)) {
+        encode(parts_->keys.read(*kept), found.records.emplace_back().value);
     } else {
         found = parts_->records.read(query);
     }

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/seeded_bug.h"
 #include "core/state/rows.h"
 #include "core/state/steps.h"
 #include "core/state/tables.h"
@@ -121,6 +122,13 @@ ResultCode Publisher::check(const Publish& command, const Origin& origin) const 
     while (next_route_output(in, output)) {
         if (output.kind == RouteKind::kRepublish) {
             needs.add_republish(output, command.client_id);
+        } else if (output.kind == RouteKind::kObservation) {
+            if (!context_.layout.owns(output.target)) {
+                needs.add_forwarded(output.target, output.body, {});
+            } else if (!keys_.has_room()) {
+                steps::refused(context_, command.body, "too much waits for the rules");
+                return ResultCode::kQuotaExceeded;
+            }
         } else {
             const std::uint64_t bytes = item_of(output, origin).bytes();
             needs.add_item(output, bytes);
@@ -178,6 +186,10 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
             }
             continue;
         }
+        if (output.kind == RouteKind::kObservation) {
+            keys_.take(output.target, output.body);
+            continue;
+        }
         Item item = item_of(output, origin);
         item.from_event = context_.from_event;
         const QueueKind kind = queue_kind(output.kind);
@@ -227,6 +239,12 @@ ResultCode Publisher::publish(const Publish& command, StreamId stream) {
     }
     if (command.qos == 2 && session != nullptr && Incoming::holds(*session, command.packet_id)) {
         steps::repeated(context_, command.body);
+        ByteReader in(CAUSEWAY_BUG(kObserveWhatIsRepeated) ? command.outputs : "");
+        for (RouteOutput output; next_route_output(in, output);) {
+            if (output.kind == RouteKind::kObservation) {
+                keys_.take(output.target, output.body);
+            }
+        }
         return ResultCode::kOk;  // sent again: it was accepted the first time
     }
     const SetMs expires_at =
@@ -324,8 +342,9 @@ void Publisher::publish_unlogged(const Publish& command, bool from_peer) {
 }
 
 // An event is nobody's message: only what rules made of it is performed, and makes no event again.
+// So it is with a recall that an event has led to.
 void Publisher::perform_event_outputs(std::string_view outputs, const Item& item) {
-    context_.from_event = true;
+    context_.from_event = item.from_event || !keyed::is_recall(item.event);
     perform_outputs(outputs, Origin{item.message.topic, item.message.client_id, 0});
     context_.from_event = false;
 }

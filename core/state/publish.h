@@ -9,6 +9,7 @@
 #include "core/state/fanout.h"
 #include "core/state/fences.h"
 #include "core/state/incoming.h"
+#include "core/state/keyed_state.h"
 #include "core/state/peers.h"
 #include "core/state/queues.h"
 #include "core/state/retained.h"
@@ -29,6 +30,7 @@ public:
         Incoming& incoming;
         Sharing& sharing;
         Fanout& fanout;
+        KeyedState& keys;
     };
     Publisher(Context& context, const Uses& uses)
         : context_(context),
@@ -39,7 +41,8 @@ public:
           table_(uses.table),
           incoming_(uses.incoming),
           sharing_(uses.sharing),
-          fanout_(uses.fanout) {}
+          fanout_(uses.fanout),
+          keys_(uses.keys) {}
 
     ResultCode publish(const Publish& command, StreamId stream);
     // A publish the leader could not take. kOk for one of QoS 2 whose packet id is known: it was
@@ -87,6 +90,7 @@ private:
     Incoming& incoming_;
     Sharing& sharing_;
     Fanout& fanout_;
+    KeyedState& keys_;
 };
 
 }  // namespace causeway::state

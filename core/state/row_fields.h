@@ -3,7 +3,9 @@
 #pragma once
 
 #include "core/base/flat.h"
+#include "core/keyed/fields.h"
 #include "core/state/interests.h"
+#include "core/state/keyed_state.h"
 #include "core/state/queues.h"
 #include "core/state/rows.h"
 #include "core/state/session.h"
@@ -316,6 +318,20 @@ void fields(auto& a, flat::Is<RecordTotalsRow> auto& v) {
     a.varint("next revision", v.next_revision);
     a.varint("records", v.count);
     a.varint("their bytes (key, value and 16 each)", v.bytes);
+}
+
+// --- rules with memory --------------------------------------------------------------------------
+
+void fields(auto& a, flat::Is<KeptRuleRow> auto& v) {
+    a.varint("storage", v.storage);
+    fields(a, v.name);
+    fields(a, v.totals);
+}
+
+void fields(auto& a, flat::Is<KeptKeyRow> auto& v) {
+    a.varint("timer at", v.timer_at);
+    a.varint("number of the timer", v.timer);
+    a.rest("row", v.row);
 }
 
 }  // namespace causeway::state

@@ -34,6 +34,12 @@ bool decode_limits(std::string_view in, StateLimits& out) {
 void encode(const Meta& meta, std::string& out) { flat::write(meta, out); }
 bool decode(std::string_view in, Meta& out) { return flat::read<kRowsRefuse>(in, out); }
 
+void encode(const KeptRuleRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, KeptRuleRow& out) { return flat::read<kRowsRefuse>(in, out); }
+
+void encode(const KeptKeyRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, KeptKeyRow& out) { return flat::read<kRowsRefuse>(in, out); }
+
 void encode(const Session& session, std::string& out) { flat::write(session, out); }
 bool decode(std::string_view in, Session& out) { return flat::read<kRowsRefuse>(in, out); }
 

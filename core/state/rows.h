@@ -10,6 +10,8 @@
 
 namespace causeway::state {
 
+struct KeptKeyRow;
+struct KeptRuleRow;
 struct Queue;
 struct Stream;
 struct WaitingSubscribe;
@@ -81,6 +83,8 @@ void encode(const RecordRow& row, std::string& out);
 void encode(const RetainedRow& row, std::string& out);
 void encode(const RetainedTimerRow& row, std::string& out);
 void encode(const AnnouncedRow& row, std::string& out);
+void encode(const KeptRuleRow& row, std::string& out);
+void encode(const KeptKeyRow& row, std::string& out);
 void encode(const GroupRow& row, std::string& out);
 void encode(const FenceLeaderRow& row, std::string& out);
 void encode(const WorkItem& row, bool parked, std::string& out);
@@ -101,6 +105,8 @@ bool decode(std::string_view in, RecordRow& out);
 bool decode(std::string_view in, RetainedRow& out);
 bool decode(std::string_view in, RetainedTimerRow& out);
 bool decode(std::string_view in, AnnouncedRow& out);
+bool decode(std::string_view in, KeptRuleRow& out);
+bool decode(std::string_view in, KeptKeyRow& out);
 bool decode(std::string_view in, GroupRow& out);
 bool decode(std::string_view in, FenceLeaderRow& out);
 bool decode(std::string_view in, WorkItem& out, bool& parked);

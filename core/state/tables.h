@@ -54,6 +54,11 @@ enum class Table : char {
     kTopic = 'T',          // name
     kTopicCounts = 'z',    // name
     kTrash = 'X',          // storage or queue id: the key that erasing goes on from
+    // Rules with memory, from level 5 on (keyed_state.h).
+    kKeptRule = 'M',   // storage
+    kKeptKey = 'N',    // storage, key
+    kKeptTimer = 'E',  // due at, number: the key of that row
+    kForgotten = 'W',  // storage: the key that erasing goes on from
 };
 
 inline std::string key_of(Table table) { return {static_cast<char>(table)}; }

@@ -8,11 +8,14 @@ causeway_library(rules_engine
           json_text.cc file_reader.cc action_reader.cc rule_reader.cc sink_reader.cc
           loops.cc other_dialect.cc rule_set.cc check.cc run_tests.cc
           capture.cc explain.cc replay.cc failure_place.cc set_changes.cc
+          memory/compile_memory.cc memory/durations.cc memory/kept_message.cc memory/kept_value.cc
+          memory/machine_memory.cc memory/observer.cc memory/rehearsal.cc memory/state_text.cc
           codecs/codec.cc codecs/avro.cc codecs/cbor.cc codecs/csv.cc codecs/msgpack.cc
           codecs/protobuf.cc codecs/sparkplug.cc codecs/struct.cc
   HEADERS capture.h check.h evaluation.h evaluator.h explain.h message_view.h replay.h rule_set.h
           run_tests.h failure_place.h set_changes.h witness.h signatures.h other_dialect.h
-  DEPS core_base core_message rules_sql absl::function_ref
+          memory/durations.h memory/kept_message.h memory/rehearsal.h memory/state_text.h
+  DEPS core_base core_keyed core_message rules_sql absl::function_ref
   PRIVATE_DEPS absl::flat_hash_map simdjson::simdjson PkgConfig::re2 OpenSSL::Crypto ZLIB::ZLIB
                PkgConfig::cbor PkgConfig::json protobuf::libprotobuf)
 # The libraries behind the codecs take long to compile, so their files are a batch of their own.
@@ -21,6 +24,8 @@ get_target_property(sources rules_engine SOURCES)
 foreach(source ${sources})
   if(source MATCHES "^codecs/")
     set_source_files_properties(${source} PROPERTIES UNITY_GROUP codecs)
+  elseif(source MATCHES "^memory/.*cc$")
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP memory)
   elseif(source MATCHES "^(functions|machine|operators|value|wide|document|evaluator)" AND NOT source MATCHES date)
     set_source_files_properties(${source} PROPERTIES UNITY_GROUP evaluating)
   elseif(source MATCHES "cc$")

@@ -15,7 +15,6 @@ namespace causeway::rules {
 namespace {
 
 constexpr std::int64_t kTimeMaxMs = 253'402'300'799'999;  // the year 9999
-constexpr std::int64_t kTestTimeMs = 1'700'000'000'000;
 
 // JSON as it stands in the file; or the bytes of {"text": …} or {"base64": …} alone.
 bool read_payload(const FileReader& file, const JsonNode& node, std::string& out) {

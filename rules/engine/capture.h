@@ -18,6 +18,9 @@
 
 namespace causeway::rules {
 
+// Of a written message that names none: 2023-11-14T22:13:20Z.
+inline constexpr std::int64_t kTestTimeMs = 1'700'000'000'000;
+
 // See EventView.
 struct CapturedEvent {
     EventKind kind{};

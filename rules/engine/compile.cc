@@ -4,7 +4,7 @@
 
 #include "core/base/check.h"
 #include "rules/engine/compiler.h"
-#include "rules/engine/functions.h"
+#include "rules/engine/signatures.h"
 
 namespace causeway::rules {
 
@@ -12,6 +12,9 @@ using sql::ExprId;
 using sql::ExprKind;
 
 namespace {
+
+constexpr std::string_view kWhereOfWindow =
+    "WHERE, which chooses the messages of a window; HAVING chooses among its results";
 
 // Precondition: a kind whose node has nothing but its operands.
 Op operator_of(ExprKind kind) {
@@ -40,6 +43,7 @@ tl::expected<Program, CompileError> Compiler::run() {
         program_.loop = expression(query_.loop->over).node;
         in_loop_ = true;
     }
+    before_items();
     items();
     visible_ = query_.items.size();
     if (query_.loop && query_.loop->in_case) {
@@ -50,9 +54,11 @@ tl::expected<Program, CompileError> Compiler::run() {
         visible_ = query_.loop ? 0 : visible_;
         in_loop_ = false;
         constant_ = true;
-        program_.where = expression(*query_.where).node;
+        program_.where = has_window() ? input(*query_.where, kWhereOfWindow).node
+                                      : expression(*query_.where).node;
         program_.where_constant = constant_;
     }
+    after_where();
     if (error_) {
         return tl::unexpected<CompileError>(std::move(*error_));
     }
@@ -107,7 +113,9 @@ void Compiler::items() {
     for (std::size_t i = 0; i < query_.items.size(); ++i) {
         const sql::Item& item = query_.items[i];
         visible_ = i;
+        const std::uint32_t memory_reads = memory_reads_;
         items_.push_back(expression(item.expr));
+        item_reads_memory_.push_back(memory_reads_ != memory_reads);
         program_.slots.push_back(items_.back().node);
         names_.push_back(query_.value || error_ ? std::vector<std::string>{} : item_name(item));
         if (!query_.value && !error_) {
@@ -131,7 +139,7 @@ std::vector<std::string> Compiler::item_name(const sql::Item& item) {
         return {expr.text};
     }
     if (expr.kind == ExprKind::kCall) {
-        return {std::string(function_table()[*find_function(expr.text)].name)};
+        return {lower_case(expr.text)};
     }
     fail(item.offset, "this item needs a name: AS name");
     return {"?"};

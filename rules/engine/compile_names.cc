@@ -76,6 +76,11 @@ std::optional<std::size_t> Compiler::aliased_item(const sql::Expr& expr,
 }
 
 Compiled Compiler::alias(const sql::Expr& expr, std::size_t item) {
+    if (item_reads_memory_[item] && !input_of_.empty()) {
+        return fail(expr.offset, "'" + expr.text + "' has memory, and cannot stand in " +
+                                     std::string(input_of_));
+    }
+    memory_reads_ += item_reads_memory_[item] ? 1 : 0;
     const auto rest = std::span(expr.segments).subspan(query_.items[item].alias.size() - 1);
     if (!rest.empty() && is_call_of(query_.nodes[query_.items[item].expr], "raw_payload")) {
         return field(Field::kPayload, expr.offset, rest);
@@ -90,6 +95,9 @@ Compiled Compiler::alias(const sql::Expr& expr, std::size_t item) {
 
 Compiled Compiler::field(Field field, std::uint32_t offset, std::span<const sql::Segment> path) {
     constant_ = false;
+    if (field == Field::kPayload) {
+        note_payload();
+    }
     Node node;
     node.op = Op::kField;
     node.offset = offset;
@@ -139,7 +147,8 @@ Compiled Compiler::path(const sql::Expr& expr) {
     }
     const auto found = find_field(expr.text);
     if (!found) {
-        return unknown_name(expr);
+        const auto bound = window_bound(expr);
+        return bound ? *bound : unknown_name(expr);
     }
     if (of_events(*found) && !reads_events()) {
         return fail(expr.offset, "'" + expr.text +
@@ -187,6 +196,7 @@ bool Compiler::compares_payload_with_text(const sql::Expr& expr) const {
 
 Compiled Compiler::payload_text(sql::ExprId id, PayloadAs as) {
     constant_ = false;
+    note_payload();
     Node node;
     node.op = Op::kPayloadText;
     node.offset = query_.nodes[id].offset;
@@ -254,6 +264,9 @@ void Compiler::check_definition(const sql::Expr& call, std::string_view function
 }
 
 Compiled Compiler::call(const sql::Expr& expr) {
+    if (const auto kept = call_with_memory(expr)) {
+        return *kept;
+    }
     const auto found = find_function(expr.text);
     if (!found) {
         return unknown_function(expr);
@@ -272,6 +285,11 @@ Compiled Compiler::call(const sql::Expr& expr) {
         novel(expr.offset, "this call of " + std::string(spec.name) + "()");
     }
     check_definition(expr, spec.name);
+    if (spec.name.find("payload") != std::string_view::npos) {
+        note_payload();
+    }
+    uses_chance_ = uses_chance_ || spec.name.starts_with("rand") ||
+                   spec.name.find("uuid") != std::string_view::npos;
     // Without arguments they read the message or chance.
     constant_ = constant_ && !expr.args.empty();
     Node node;

@@ -1,9 +1,11 @@
 // The compiler behind compile_query(). Internal to rules/engine: nodes and the output's layout are
-// in compile.cc, names and calls in compile_names.cc. It goes on after a mistake, to tell of all.
+// in compile.cc, names and calls in compile_names.cc, and what has memory in
+// memory/compile_memory.cc. It goes on after a mistake, to tell of all.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -21,6 +23,8 @@ struct Compiled {
     std::uint32_t node = 0;
     std::uint32_t depth = 1;  // of evaluation, aliases followed
 };
+
+struct KeptFunction;
 
 class Compiler {
 public:
@@ -94,6 +98,30 @@ private:
     void check_definition(const sql::Expr& call, std::string_view function);
     std::uint32_t pattern(sql::ExprId id);
 
+    // --- memory
+    void before_items();
+    void after_where();
+    void window(const sql::Expr& call);
+    void key();
+    [[nodiscard]] bool has_window() const {
+        return program_.keeping && program_.keeping->window.size != 0;
+    }
+    // Effect: the rule has memory, because of what stands at `offset`.
+    Keeping& keeping(std::uint32_t offset);
+    // An expression that is evaluated before the memory is asked. `where` names its place.
+    Compiled input(sql::ExprId id, std::string_view where);
+    std::uint64_t fingerprint(const sql::Expr& expr, std::size_t visible);
+    SetMs duration(sql::ExprId id, SetMs least);
+    // Nothing: it is no such call or name.
+    std::optional<Compiled> call_with_memory(const sql::Expr& call);
+    std::optional<Compiled> window_bound(const sql::Expr& expr);
+    Compiled once_per(const sql::Expr& call);
+    Compiled kept_call(const sql::Expr& call, const KeptFunction& spec);
+    std::uint32_t cell(const sql::Expr& call, const KeptFunction& spec);
+    Compiled kept_node(const KeptCall& call, std::uint32_t offset,
+                       std::optional<sql::ExprId> operand);
+    void note_payload() { reads_payload_ = reads_payload_ || input_of_.empty(); }
+
     const sql::Query& query_;
     Program program_;
     std::optional<CompileError> error_;
@@ -104,6 +132,14 @@ private:
     std::size_t visible_ = 0;  // items whose aliases can be used now
     bool in_loop_ = false;     // the element of FOREACH can be used now
     bool constant_ = true;
+    std::string_view input_of_;       // see input(); empty: not inside one
+    std::uint32_t memory_reads_ = 0;  // so far, also through aliases
+    std::vector<bool> item_reads_memory_;
+    std::vector<const sql::Expr*> conjuncts_;            // where once_per() may stand
+    std::map<std::size_t, std::uint64_t> fingerprints_;  // of items
+    std::uint64_t window_seed_ = 0;
+    bool reads_payload_ = false;  // outside of inputs
+    bool uses_chance_ = false;
 };
 
 }  // namespace causeway::rules

@@ -176,7 +176,8 @@ void Definitions::read_product(const FileReader& file, const JsonNode& object) {
             object.offset,
             "a product needs a 'decoder': cbor, msgpack, csv, sparkplug or a schema's name");
     }
-    decoders_.emplace(file.identifier(object, "product"), codec);
+    decoder_infos_.push_back({file.identifier(object, "product"), format});
+    decoders_.emplace(decoder_infos_.back().product, codec);
 }
 
 const Definitions::Table* Definitions::table(std::string_view name) const {

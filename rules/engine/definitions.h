@@ -8,9 +8,11 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "rules/engine/codecs/codec.h"
 #include "rules/engine/json_text.h"
+#include "rules/engine/rule_set.h"
 #include "rules/engine/value.h"
 
 namespace causeway::rules {
@@ -30,6 +32,7 @@ public:
     [[nodiscard]] const Table* table(std::string_view name) const;
     [[nodiscard]] const Codec* schema(std::string_view name) const;
     [[nodiscard]] const Codec* decoder_of(std::string_view product) const;
+    [[nodiscard]] const std::vector<DecoderInfo>& decoders() const { return decoder_infos_; }
 
 private:
     static constexpr std::size_t kTableBytesMax = std::size_t{64} << 20;
@@ -42,6 +45,7 @@ private:
     std::map<std::string, Table, std::less<>> tables_;
     std::map<std::string, std::unique_ptr<const Codec>, std::less<>> schemas_;
     std::map<std::string, const Codec*, std::less<>> decoders_;
+    std::vector<DecoderInfo> decoder_infos_;
 };
 
 // One that is built in, or a schema of `definitions`, which may be null. Null: there is none.

@@ -64,10 +64,17 @@ struct Failure {
     std::uint32_t at = 0;  // the byte of the SQL, or the index of the action
 };
 
+// What a rule with memory has to tell the state of a key.
+struct Remembered {
+    std::string key;
+    std::string observation;  // an encoded keyed::Observation
+};
+
 // The outcome of one evaluate(). Reuse one object to keep its memory.
 struct Evaluation {
     std::vector<Output> outputs;  // in the order of evaluation: message, rule, action
     std::vector<Failure> failures;
+    std::vector<Remembered> remembered;
     std::uint32_t messages = 0;   // evaluated: 1, and 1 for every republish and failed rule here
     std::uint32_t loops_cut = 0;  // rules not run again, and republishes not made, to end a loop
 
@@ -81,7 +88,8 @@ struct ActionCounters {
     std::uint64_t cut = 0;  // a republish beyond the hop limit
 };
 
-// matched = passed + no_result + failed + cut + suspended; failed = the sum of failed_by_reason.
+// matched + recalled = passed + no_result + failed + cut + suspended + remembered;
+// failed = the sum of failed_by_reason.
 struct RuleCounters {
     std::uint64_t matched = 0;         // a message on one of its sources
     std::uint64_t passed = 0;          // WHERE was true and something was made
@@ -89,6 +97,8 @@ struct RuleCounters {
     std::uint64_t failed = 0;          // the SQL failed
     std::uint64_t cut = 0;             // it had made this message before: a loop
     std::uint64_t suspended = 0;       // not run, because it kept going over its budget
+    std::uint64_t remembered = 0;      // the run ended with an observation
+    std::uint64_t recalled = 0;        // runs that the rule's state asked for
     std::uint64_t outputs = 0;         // = passed, and more with FOREACH: each runs the actions
     std::uint64_t not_json = 0;        // of matched: it looked into a payload that is not JSON
     std::uint64_t number_as_text = 0;  // of matched: it compared a number with one in a text
@@ -110,6 +120,7 @@ struct RuleStatistics {
     std::vector<ActionKind> actions;
     std::vector<ActionKind> error_actions;
     RuleCounters counters;
+    bool enabled = true;
 };
 
 }  // namespace causeway::rules

@@ -10,6 +10,7 @@
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
 #include "rules/engine/machine.h"
+#include "rules/engine/memory/observer.h"
 #include "rules/engine/rule.h"
 #include "rules/engine/witness.h"
 
@@ -54,9 +55,16 @@ struct Evaluator::Impl {
           machine({given.steps_per_rule, given.steps, given.scratch_bytes,
                    given.payload_bytes_as_json, given.payload_depth}) {}
 
+    void begin(const RuleSet& rules, const EvalContext& given, std::span<RuleCounters> counts,
+               Evaluation& evaluation);
+    void follow_republishes(const MessageView& first, std::uint64_t at_ms);
     void message(const MessageView& message);
+    void witnessed_rule(std::uint32_t index, const MessageView& message,
+                        const keyed::Recall* recall);
+    // Result: the run has ended with an observation. Else `values` has what the rule made.
+    bool run_sql(const Rule& rule, const keyed::Recall* recall);
     void tell_failures(const MessageView& message);
-    void rule(std::uint32_t index, const MessageView& message);
+    void rule(std::uint32_t index, const MessageView& message, const keyed::Recall* recall);
     void run_actions(std::uint32_t index, const MessageView& message, const Value& output);
     std::optional<RenderError> make(const Action& action, const RenderContext& context,
                                     Output& out);
@@ -75,6 +83,7 @@ struct Evaluator::Impl {
     std::vector<Pending> pending;
     std::vector<Value> values;  // what the rule that runs made
     std::vector<UserProperty> user_properties;
+    keyed::Observation observation;
     // Of the evaluate() that runs.
     const RuleSetImpl* set = nullptr;
     const EvalContext* context = nullptr;
@@ -92,39 +101,59 @@ Evaluator::~Evaluator() = default;
 void Evaluator::evaluate(const RuleSet& rules, const MessageView& message,
                          const EvalContext& context, std::span<RuleCounters> counters,
                          Evaluation& out) {
-    CW_CHECK(counters.size() == rules.rules().size());
-    Impl& impl = *impl_;
-    out.clear();
-    impl.set = &rules.impl();
-    impl.context = &context;
-    impl.counters = counters;
-    impl.out = &out;
-    impl.bytes_left = impl.limits.output_bytes;
-    impl.error_bytes_left = 2 * impl.limits.output_bytes;
-    impl.pending.clear();
-    impl.message_failures = 0;
-    impl.machine.refill_steps();
-    impl.message(message);
-    for (std::size_t i = 0; i < impl.pending.size(); ++i) {
-        const Impl::Pending next = std::move(impl.pending[i]);
-        MessageView view = message;
+    impl_->begin(rules, context, counters, out);
+    impl_->message(message);
+    impl_->follow_republishes(message, message.timestamp_ms);
+}
+
+void Evaluator::recall(const RuleSet& rules, const Recalled& recalled, const EvalContext& context,
+                       std::span<RuleCounters> counters, Evaluation& out) {
+    const MessageView& message = recalled.message;
+    impl_->begin(rules, context, counters, out);
+    impl_->machine.begin_message(message, context);
+    impl_->witnessed_rule(recalled.rule, message, &recalled.recall);
+    impl_->tell_failures(message);
+    impl_->follow_republishes(message, recalled.recall.at);
+}
+
+void Evaluator::Impl::begin(const RuleSet& rules, const EvalContext& given,
+                            std::span<RuleCounters> counts, Evaluation& evaluation) {
+    CW_CHECK(counts.size() == rules.rules().size());
+    evaluation.clear();
+    set = &rules.impl();
+    context = &given;
+    counters = counts;
+    out = &evaluation;
+    bytes_left = limits.output_bytes;
+    error_bytes_left = 2 * limits.output_bytes;
+    pending.clear();
+    message_failures = 0;
+    machine.refill_steps();
+}
+
+void Evaluator::Impl::follow_republishes(const MessageView& first, std::uint64_t at_ms) {
+    // NOLINTNEXTLINE(modernize-loop-convert): the list grows meanwhile
+    for (std::size_t i = 0; i < pending.size(); ++i) {
+        const Pending next = std::move(pending[i]);
+        MessageView view = first;
         view.event = nullptr;
         view.topic = next.topic;
         view.payload = next.payload;
         view.qos = next.qos;
         view.retain = next.retain;
         view.dup = false;
+        view.timestamp_ms = at_ms;
         view.content_type.reset();
         view.response_topic.reset();
         view.correlation_data.reset();
         view.hops = next.hops;
         view.trail = next.trail;
-        impl.user_properties.clear();
+        user_properties.clear();
         for (const Property& property : next.properties) {
-            impl.user_properties.push_back({property.name, property.value});
+            user_properties.push_back({property.name, property.value});
         }
-        view.user_properties = impl.user_properties;
-        impl.message(view);
+        view.user_properties = user_properties;
+        message(view);
     }
 }
 
@@ -141,23 +170,29 @@ void Evaluator::Impl::message(const MessageView& message) {
     matches.erase(std::unique(matches.begin(), matches.end()), matches.end());
     for (const std::uint32_t index : matches) {
         if (context->only_rule == EvalContext::kAllRules || context->only_rule == index) {
-            if (context->witness != nullptr) {
-                context->witness->before(counters[index], *out);
-            }
-            rule(index, message);
-            if (context->witness != nullptr) {
-                context->witness->after(index, message, counters[index], *out);
-            }
+            witnessed_rule(index, message, nullptr);
         }
     }
-    if (message.event == nullptr || message.event->kind != EventKind::kRuleFailed) {
-        tell_failures(message);
+    tell_failures(message);
+}
+
+void Evaluator::Impl::witnessed_rule(std::uint32_t index, const MessageView& message,
+                                     const keyed::Recall* recall) {
+    if (context->witness != nullptr) {
+        context->witness->before(counters[index], *out);
+    }
+    rule(index, message, recall);
+    if (context->witness != nullptr) {
+        context->witness->after(index, message, counters[index], *out);
     }
 }
 
 // $events/rule/failed: once for each rule that failed with this message, in the same entry. What
 // fails then makes no event.
 void Evaluator::Impl::tell_failures(const MessageView& message) {
+    if (message.event != nullptr && message.event->kind == EventKind::kRuleFailed) {
+        return;
+    }
     const std::size_t end = out->failures.size();
     if (message_failures == end || (set->events & mask_of(EventKind::kRuleFailed)) == 0) {
         message_failures = end;
@@ -185,10 +220,39 @@ void Evaluator::Impl::tell_failures(const MessageView& message) {
     message_failures = out->failures.size();
 }
 
-void Evaluator::Impl::rule(std::uint32_t index, const MessageView& message) {
+bool Evaluator::Impl::run_sql(const Rule& rule, const keyed::Recall* recall) {
+    machine.begin_rule(rule.program);
+    values.clear();
+    Observed observed = Observed::kNothing;
+    if (!rule.program.keeping) {
+        observed = machine.where() ? Observed::kFires : Observed::kNothing;
+    } else if (recall == nullptr) {
+        observed = observe_message(machine, rule, observation);
+    } else {
+        observed = observe_recall(machine, rule, *recall, observation);
+    }
+    if (observed == Observed::kFires) {
+        machine.outputs(limits.outputs, values);
+    }
+    if (observed != Observed::kObservation) {
+        return false;
+    }
+    Remembered remembered{observation.key, {}};
+    encode(observation, remembered.observation);
+    if (remembered.observation.size() > bytes_left || out->remembered.size() >= limits.outputs) {
+        machine.fail_for_others("the message makes too much output, with what is kept of it");
+        return false;
+    }
+    bytes_left -= remembered.observation.size();
+    out->remembered.push_back(std::move(remembered));
+    return true;
+}
+
+void Evaluator::Impl::rule(std::uint32_t index, const MessageView& message,
+                           const keyed::Recall* recall) {
     const Rule& rule = set->rules[index];
     RuleCounters& count = counters[index];
-    ++count.matched;
+    ++(recall == nullptr ? count.matched : count.recalled);
     if (limits.suspend_after != 0 && count.over_budget_in_row >= limits.suspend_after) {
         ++count.suspended;
         return;
@@ -199,12 +263,8 @@ void Evaluator::Impl::rule(std::uint32_t index, const MessageView& message) {
         return;
     }
     first_failure = out->failures.size();
-    machine.begin_rule(rule.program);
-    values.clear();
-    if (machine.where()) {
-        machine.outputs(limits.outputs, values);
-    }
-    count.not_json += machine.saw_no_json() ? 1 : 0;
+    const bool remembered = run_sql(rule, recall);
+    count.not_json += machine.saw_no_json() && recall == nullptr ? 1 : 0;
     count.number_as_text += machine.saw_number_as_text() ? 1 : 0;
     if (!machine.over_own_budget()) {
         count.over_budget_in_row = 0;
@@ -217,6 +277,8 @@ void Evaluator::Impl::rule(std::uint32_t index, const MessageView& message) {
         const std::string at =
             " (at byte " + std::to_string(machine.error_offset()) + " of the SQL)";
         fail(index, {machine.reason(), machine.error() + at}, "sql", {}, machine.error_offset());
+    } else if (remembered) {
+        ++count.remembered;
     } else if (values.empty()) {
         ++count.no_result;
     } else {

@@ -29,6 +29,12 @@ struct EvalLimits {
     std::size_t payload_depth = 64;                                // of a value in it
 };
 
+struct Recalled {
+    std::uint32_t rule;  // by RuleSet::rule_for()
+    const keyed::Recall& recall;
+    const MessageView& message;  // of the recall, by read_kept_message()
+};
+
 class Evaluator {
 public:
     explicit Evaluator(EvalLimits limits = {});
@@ -44,6 +50,9 @@ public:
     // valid_topic_name(message.topic). Nothing in the payload or properties can make it fail.
     void evaluate(const RuleSet& rules, const MessageView& message, const EvalContext& context,
                   std::span<RuleCounters> counters, Evaluation& out);
+    // The same for the rest of one rule with memory, and what that republishes.
+    void recall(const RuleSet& rules, const Recalled& recalled, const EvalContext& context,
+                std::span<RuleCounters> counters, Evaluation& out);
 
 private:
     struct Impl;

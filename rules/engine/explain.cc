@@ -7,6 +7,7 @@
 #include "core/message/topic.h"
 #include "rules/engine/evaluator.h"
 #include "rules/engine/machine.h"
+#include "rules/engine/memory/rehearsal.h"
 #include "rules/engine/replay.h"
 #include "rules/engine/rule.h"
 #include "rules/sql/printer.h"
@@ -42,14 +43,20 @@ std::string shown(const Value& value) {
 // Goes through the parts of one rule, after Machine::begin_message().
 class Explainer {
 public:
-    Explainer(Machine& machine, const Rule& rule, Explanation& out)
-        : machine_(machine), rule_(rule), out_(out) {}
+    Explainer(Machine& machine, const Rule& rule, const keyed::Recall* recall, Explanation& out)
+        : machine_(machine), rule_(rule), recall_(recall), out_(out) {}
 
     void run() {
         begin();
         if (rule_.query.where) {
             title(0, "WHERE");
             tree(*rule_.query.where, 1);
+        }
+        if (!rule_.query.group_by.empty()) {
+            title(0, "GROUP BY");
+        }
+        for (const sql::ExprId part : rule_.query.group_by) {
+            tree(part, 1);
         }
         if (out_.verdict == Verdict::kNoResult && !where()) {
             return;
@@ -66,6 +73,7 @@ private:
     void begin() {
         machine_.refill_steps();
         machine_.begin_rule(rule_.program);
+        machine_.recall(recall_);
     }
     bool where() {
         begin();
@@ -142,6 +150,7 @@ private:
 
     Machine& machine_;
     const Rule& rule_;
+    const keyed::Recall* recall_;
     Explanation& out_;
     Value element_;
 };
@@ -152,6 +161,10 @@ std::string verdict_reason(const Rule& rule, const Explanation& explanation,
         case Verdict::kFired:
             return "fired, " + std::to_string(evaluation.outputs.size()) + " outputs";
         case Verdict::kNoResult:
+            if (!evaluation.remembered.empty()) {
+                return "remembered under the key " +
+                       shown(Value::bytes(evaluation.remembered[0].key)) + ", with no output yet";
+            }
             return rule.query.loop ? "WHERE is not true, or FOREACH finds no element"
                                    : "WHERE is not true";
         default:
@@ -183,8 +196,7 @@ std::string_view name(Verdict verdict) {
 std::vector<Explanation> explain(const RuleSet& set, const MessageView& message,
                                  const EvalContext& context, bool matching_only) {
     const EvalLimits limits;
-    Evaluator evaluator(limits);
-    Evaluation evaluation;
+    Rehearsal rehearsal(set);
     Machine machine({limits.steps_per_rule, limits.steps, limits.scratch_bytes,
                      limits.payload_bytes_as_json, limits.payload_depth});
     std::vector<Explanation> all;
@@ -202,14 +214,18 @@ std::vector<Explanation> explain(const RuleSet& set, const MessageView& message,
             explanation.reason = rule.enabled ? "no source matches" : "disabled";
             continue;
         }
-        auto counters = set.make_counters();
         EvalContext alone{context.now_ms, context.random, context.hops_max, nowhere, i};
-        evaluator.evaluate(set, message, alone, counters, evaluation);
-        explanation.verdict = counters[i].passed > 0      ? Verdict::kFired
-                              : counters[i].no_result > 0 ? Verdict::kNoResult
-                                                          : Verdict::kFailed;
+        const Evaluation& evaluation = rehearsal.run(message, alone);
+        const RuleCounters& count = rehearsal.counters()[i];
+        explanation.verdict = count.passed > 0 ? Verdict::kFired
+                              : count.no_result + count.remembered > 0 && count.failed == 0
+                                  ? Verdict::kNoResult
+                                  : Verdict::kFailed;
         explanation.reason = verdict_reason(rule, explanation, evaluation);
-        if (counters[i].number_as_text > 0) {
+        if (rule.program.keeping && explanation.verdict != Verdict::kFailed) {
+            explanation.reason += "; this is as the first message of its key";
+        }
+        if (count.number_as_text > 0) {
             explanation.reason.append("; ").append(kNumberAsText);
         }
         for (const Output& output : evaluation.outputs) {
@@ -219,7 +235,8 @@ std::vector<Explanation> explain(const RuleSet& set, const MessageView& message,
             explanation.outputs.push_back(to_json(set, failure));
         }
         machine.begin_message(message, alone);
-        Explainer(machine, rule, explanation).run();
+        const auto& recall = rehearsal.last_recall();
+        Explainer(machine, rule, recall ? &*recall : nullptr, explanation).run();
     }
     return all;
 }

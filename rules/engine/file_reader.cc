@@ -64,6 +64,12 @@ void FileReader::novel(std::uint32_t offset, std::string what) const {
     }
 }
 
+void FileReader::novel_in_1_3(std::uint32_t offset, std::string what) const {
+    if (!diagnostics_.novelty_of_1_3) {
+        diagnostics_.novelty_of_1_3 = at(offset, std::move(what));
+    }
+}
+
 void FileReader::check_keys(const JsonNode& object,
                             std::span<const std::string_view> allowed) const {
     for (const JsonMember& member : object.members) {

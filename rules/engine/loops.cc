@@ -25,7 +25,9 @@ bool dollar_apart(std::string_view a, std::string_view b) {
     return (wild(a) && b.starts_with('$')) || (wild(b) && a.starts_with('$'));
 }
 
-bool always_fires(const Rule& rule) { return !rule.program.where && !rule.program.loop; }
+bool always_fires(const Rule& rule) {
+    return !rule.program.where && !rule.program.loop && !rule.program.keeping;
+}
 
 }  // namespace
 

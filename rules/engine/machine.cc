@@ -28,6 +28,8 @@ void Machine::begin_rule(const Program& program) {
     failed_ = false;
     saw_no_json_ = false;
     saw_number_as_text_ = false;
+    read_kept_value_ = false;
+    recall_ = nullptr;
     decoded_.reset();
     shared_budget_spent_ = false;
 }
@@ -52,6 +54,17 @@ Value Machine::fail(FailReason reason, std::string message) {
         error_offset_ = current_offset_;
     }
     return {};
+}
+
+void Machine::fail_at(std::uint32_t node, FailReason reason, std::string message) {
+    current_offset_ = program_->nodes[node].offset;
+    fail(reason, std::move(message));
+}
+
+void Machine::fail_for_others(std::string message) {
+    shared_budget_spent_ = true;
+    current_offset_ = 0;
+    fail(FailReason::kBudget, std::move(message));
 }
 
 Value Machine::fail_type(std::string_view wanted, const Value& found) {
@@ -264,6 +277,8 @@ Value Machine::dispatch(const Node& node) {
             return each(node);
         case Op::kElement:
             return walk(elements_[node.extra], path(node));
+        case Op::kKept:
+            return kept(node);
     }
     return {};
 }

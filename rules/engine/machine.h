@@ -53,6 +53,13 @@ public:
 
     // WHERE is there and true, or not there. False also on failure: ask failed().
     bool where();
+    // The same of any node; `word` names it in a failure.
+    bool holds(std::uint32_t node, std::string_view word);
+    // Effect: functions with memory give these results until the next begin_rule(). Without any,
+    // their flags are false.
+    void recall(const keyed::Recall* recall) { recall_ = recall; }
+    // One of them was asked for more than its flag.
+    [[nodiscard]] bool read_kept_value() const { return read_kept_value_; }
     // One output of the rule: an object, or any value for SELECT VALUE.
     Value output();
     // Effect: `out` holds what the rule makes: one output, or for FOREACH one for each element that
@@ -91,6 +98,9 @@ public:
     std::string& scratch();
     // Effect: records the first failure. Result: undefined.
     Value fail(FailReason reason, std::string message);
+    void fail_at(std::uint32_t node, FailReason reason, std::string message);
+    // A failure of the budget that is not due to this run.
+    void fail_for_others(std::string message);
     Value fail_type(std::string_view wanted, const Value& found);
     // Copies into the arena; undefined and failed when that is full.
     Value new_string(std::string_view text);
@@ -123,7 +133,6 @@ private:
     }
     bool overspend(std::uint64_t steps);
     Value slot(std::uint32_t index);
-    bool holds(std::uint32_t node, std::string_view word);
     void loop(std::size_t outputs_max, std::vector<Value>& out);
     Value dispatch(const Node& node);
     Value call(const Node& node);
@@ -142,6 +151,7 @@ private:
     Value case_of(const Node& node);
     void note_types(const Value& a, const Value& b);
     Value each(const Node& node);
+    Value kept(const Node& node);
     Value list(const Node& node);
     Value object(const Node& node);
     Value scalar_field(Field field);
@@ -166,11 +176,13 @@ private:
     const Program* program_ = nullptr;
     const MessageView* message_ = nullptr;
     const EvalContext* context_ = nullptr;
+    const keyed::Recall* recall_ = nullptr;
     std::uint64_t steps_left_ = 0;
     std::uint64_t rule_steps_left_ = 0;
     std::uint32_t current_offset_ = 0;
     bool failed_ = false;
     bool saw_no_json_ = false;
+    bool read_kept_value_ = false;
     bool saw_number_as_text_ = false;
     bool shared_budget_spent_ = false;
     FailReason reason_ = FailReason::kType;

@@ -73,6 +73,8 @@ struct MessageView {
     // (Output::hops and Output::trail of the republish); otherwise 0 and empty.
     std::uint8_t hops = 0;
     std::span<const std::uint64_t> trail;
+
+    std::string_view mark;  // of a traced message: what its body begins with
 };
 
 inline constexpr std::uint8_t kHopsMax = 8;
@@ -90,6 +92,8 @@ struct EvalContext {
     std::uint32_t only_rule = kAllRules;
 
     Witness* witness = nullptr;  // is told of each rule that runs
+
+    bool keeps_state = true;  // false: not yet, and a rule with memory fails
 
     static constexpr std::uint32_t kAllRules = std::numeric_limits<std::uint32_t>::max();
     static bool everywhere(std::string_view) { return true; }

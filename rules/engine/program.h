@@ -14,6 +14,7 @@
 #include <tl/expected.hpp>
 
 #include "rules/engine/fields.h"
+#include "rules/engine/memory/keeping.h"
 #include "rules/engine/value.h"
 #include "rules/sql/ast.h"
 
@@ -47,6 +48,7 @@ enum class Op : std::uint8_t {
     kPayloadText,  // the payload where text is wanted; extra: PayloadAs
     kEach,         // array, value [, condition]; extra: how many others are around it
     kElement,      // of the kEach with that `extra`; path
+    kKept,         // extra: index in Keeping::calls; an operand is the default of previous()
 };
 
 enum class PayloadAs : std::uint8_t {
@@ -116,6 +118,7 @@ struct Program {
     bool where_constant = false;
     // The node of each expression of the query (kNoNode: a pattern): for explain.
     std::vector<std::uint32_t> node_of;
+    std::optional<Keeping> keeping;  // of a rule with memory
     std::uint8_t sql_version = 1;
     std::vector<Novelty> novelties;
     std::shared_ptr<const Definitions> definitions;  // may be null

@@ -1,11 +1,15 @@
 #include "rules/engine/replay.h"
 
 #include <algorithm>
+#include <iterator>
+#include <map>
 #include <utility>
 
 #include "core/message/topic.h"
-#include "rules/engine/evaluator.h"
+#include "rules/engine/definitions.h"
 #include "rules/engine/json_text.h"
+#include "rules/engine/memory/rehearsal.h"
+#include "rules/engine/rule.h"
 #include "rules/engine/value.h"
 
 namespace causeway::rules {
@@ -30,6 +34,14 @@ std::string properties_json(const std::vector<Property>& properties) {
                json_string(property.value);
     }
     return out + "}";
+}
+
+std::vector<std::string> lines_of_timers(Replay& replay, std::uint64_t until_ms) {
+    std::vector<std::string> lines;
+    while (replay.next_timer(until_ms) != nullptr) {
+        std::ranges::move(replay.lines(), std::back_inserter(lines));
+    }
+    return lines;
 }
 
 }  // namespace
@@ -82,54 +94,103 @@ std::string to_json(const RuleSet& set, const Failure& failure) {
 }
 
 struct Replay::Impl {
+    explicit Impl(std::shared_ptr<const RuleSet> given) : set(std::move(given)), rehearsal(*set) {}
+
     std::shared_ptr<const RuleSet> set;
-    std::vector<RuleCounters> counters;
-    Evaluator evaluator;
-    Evaluation evaluation;
+    Rehearsal rehearsal;
+    Random of_timers{0};
+    const Evaluation* last = nullptr;
     ViewParts parts;
 };
 
-Replay::Replay(std::shared_ptr<const RuleSet> set) : impl_(std::make_unique<Impl>()) {
-    impl_->counters = set->make_counters();
-    impl_->set = std::move(set);
-}
+Replay::Replay(std::shared_ptr<const RuleSet> set)
+    : impl_(std::make_unique<Impl>(std::move(set))) {}
 Replay::~Replay() = default;
 
 const Evaluation& Replay::run(const CapturedMessage& message, std::uint64_t n) {
     Random random(n);
     const EvalContext context{.now_ms = message.now_ms, .random = random};
-    impl_->evaluator.evaluate(*impl_->set, view_of(message, impl_->parts), context, impl_->counters,
-                              impl_->evaluation);
-    return impl_->evaluation;
+    impl_->last = &impl_->rehearsal.run(view_of(message, impl_->parts), context);
+    return *impl_->last;
+}
+
+const Evaluation* Replay::next_timer(std::uint64_t until_ms) {
+    impl_->last = impl_->rehearsal.next_timer(until_ms, {.random = impl_->of_timers});
+    return impl_->last;
 }
 
 std::vector<std::string> Replay::lines() const {
     std::vector<std::string> lines;
-    for (const Output& output : impl_->evaluation.outputs) {
+    if (impl_->last == nullptr) {
+        return lines;
+    }
+    for (const Output& output : impl_->last->outputs) {
         lines.push_back(to_json(*impl_->set, output));
     }
-    for (const Failure& failure : impl_->evaluation.failures) {
+    for (const Failure& failure : impl_->last->failures) {
         lines.push_back(to_json(*impl_->set, failure));
     }
     return lines;
 }
 
-const std::vector<RuleCounters>& Replay::counters() const { return impl_->counters; }
+const keyed::OfflineKeys& Replay::keys() const { return impl_->rehearsal.keys(); }
+const std::vector<RuleCounters>& Replay::counters() const { return impl_->rehearsal.counters(); }
 const RuleSet& Replay::set() const { return *impl_->set; }
 
 LineDifference difference(const std::vector<std::string>& a, const std::vector<std::string>& b) {
     LineDifference out;
-    std::vector<std::string> left = b;
-    for (const std::string& line : a) {
-        const auto found = std::find(left.begin(), left.end(), line);
-        if (found == left.end()) {
-            out.removed.push_back(line);
-        } else {
-            left.erase(found);
+    const auto only_in = [](const auto& these, const auto& others,
+                            std::vector<std::string>& lines) {
+        std::map<std::string_view, std::int64_t> left;  // All windows of an hour end at once.
+        for (const std::string& line : others) {
+            ++left[line];
         }
-    }
-    out.added = std::move(left);
+        std::copy_if(these.begin(), these.end(), std::back_inserter(lines),
+                     [&](const std::string& line) { return --left[line] < 0; });
+    };
+    only_in(a, b, out.removed);
+    only_in(b, a, out.added);
     return out;
+}
+
+LineDifference Comparison::run(const CapturedMessage& message, std::uint64_t n) {
+    const auto lines_of = [&](Replay& replay) {
+        std::vector<std::string> lines = lines_of_timers(replay, message.timestamp_ms);
+        replay.run(message, n);
+        std::ranges::move(replay.lines(), std::back_inserter(lines));
+        return lines;
+    };
+    return difference(lines_of(before_), lines_of(after_));
+}
+
+LineDifference Comparison::pass_time(std::uint64_t until_ms) {
+    return difference(lines_of_timers(before_, until_ms), lines_of_timers(after_, until_ms));
+}
+
+tl::expected<std::string, std::string> decoded_payload(const RuleSet& set, std::string_view product,
+                                                       std::string_view payload) {
+    Program program;
+    program.definitions = set.impl().definitions;
+    if (!program.definitions || program.definitions->decoder_of(product) == nullptr) {
+        return tl::unexpected<std::string>("the active rules give that product no decoder");
+    }
+    const EvalLimits limits;
+    Machine machine({limits.steps_per_rule, limits.steps, limits.scratch_bytes,
+                     limits.payload_bytes_as_json, limits.payload_depth});
+    Random random(1);
+    const EvalContext context{.random = random};
+    MessageView message;
+    message.product = product;
+    message.payload = payload;
+    machine.refill_steps();
+    machine.begin_message(message, context);
+    machine.begin_rule(program);
+    const Value value = machine.field(Field::kPayload, {});
+    std::string json;
+    if (machine.failed() || !append_json(value, limits.scratch_bytes, json)) {
+        return tl::unexpected<std::string>(machine.failed() ? machine.error() : "it is too large");
+    }
+    return json;
 }
 
 }  // namespace causeway::rules

@@ -7,8 +7,11 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
+#include "core/keyed/offline.h"
 #include "rules/engine/capture.h"
 #include "rules/engine/evaluation.h"
 #include "rules/engine/rule_set.h"
@@ -31,7 +34,12 @@ public:
 
     // Message `n` (from 1) as the hub would route it, republishes followed. Valid until the next.
     const Evaluation& run(const CapturedMessage& message, std::uint64_t n);
-    // The outputs and failures of the last run, as JSON objects in order.
+    // Effect: time passes up to the next timer or end of a window, and its rule runs. Null: there
+    // is none by `until_ms`. Call it up to each message's time stamp before run().
+    const Evaluation* next_timer(std::uint64_t until_ms);
+    // With the time that has been reached, and what the rules' memory has counted.
+    [[nodiscard]] const keyed::OfflineKeys& keys() const;
+    // The outputs and failures of the last run or timer, as JSON objects in order.
     [[nodiscard]] std::vector<std::string> lines() const;
     // Per rule, since the beginning.
     [[nodiscard]] const std::vector<RuleCounters>& counters() const;
@@ -49,5 +57,26 @@ struct LineDifference {
 };
 [[nodiscard]] LineDifference difference(const std::vector<std::string>& a,
                                         const std::vector<std::string>& b);
+
+// Two sets on the same messages.
+class Comparison {
+public:
+    Comparison(std::shared_ptr<const RuleSet> before, std::shared_ptr<const RuleSet> after)
+        : before_(std::move(before)), after_(std::move(after)) {}
+    // Of the message, and of the timers and windows that were due before it.
+    LineDifference run(const CapturedMessage& message, std::uint64_t n);
+    // Of those that are due by then.
+    LineDifference pass_time(std::uint64_t until_ms);
+    [[nodiscard]] std::uint64_t now_ms() const { return after_.keys().now(); }
+
+private:
+    Replay before_;
+    Replay after_;
+};
+
+// The payload as JSON, by the decoder of that product. The error says why not.
+[[nodiscard]] tl::expected<std::string, std::string> decoded_payload(const RuleSet& set,
+                                                                     std::string_view product,
+                                                                     std::string_view payload);
 
 }  // namespace causeway::rules

@@ -41,10 +41,15 @@ struct Action {
 };
 
 // A case of a rule's "tests".
+struct TestStep {
+    std::optional<CapturedMessage> message;
+    bool has_time = false;  // the message has a time stamp of its own
+    std::uint64_t wait_ms = 0;
+    JsonNode expect;
+};
 struct TestCase {
     std::string name;
-    CapturedMessage message;
-    JsonNode expect;
+    std::vector<TestStep> steps;
     Diagnostic where;
 };
 
@@ -74,7 +79,10 @@ struct RuleSetImpl {
     std::vector<Diagnostic> sink_where;
     std::vector<QueueConfig> queues;
     std::vector<Diagnostic> warnings;
-    std::optional<Diagnostic> novelty;
+    std::optional<Diagnostic> novelty;         // the first thing that version 1.1 refuses
+    std::optional<Diagnostic> novelty_of_1_3;  // and 1.2
+    absl::flat_hash_map<std::string, std::uint32_t> with_memory;  // enabled rules, by id
+    std::shared_ptr<const Definitions> definitions;               // may be null
     absl::flat_hash_map<std::string, std::uint32_t> sink_index;
     absl::flat_hash_map<std::string, std::uint32_t> queue_index;
     TopicTrie<std::uint32_t> trie;                                        // of enabled rules

@@ -1,9 +1,11 @@
 #include "rules/engine/rule_reader.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/hash.h"
 #include "core/message/topic.h"
+#include "rules/engine/memory/durations.h"
 #include "rules/engine/other_dialect.h"
 #include "rules/engine/suspicions.h"
 #include "rules/sql/parser.h"
@@ -102,6 +104,9 @@ bool read_sql(const FileReader& file, const JsonNode& object,
     if (!program->novelties.empty()) {
         file.novel(place.in_file(program->novelties[0].offset), program->novelties[0].what);
     }
+    if (program->keeping) {
+        file.novel_in_1_3(node->offset, "a rule with memory");
+    }
     if (query->where) {
         rule.condition_where = file.at(place.in_file(query->nodes[*query->where].offset));
     }
@@ -139,6 +144,45 @@ bool read_actions(const FileReader& file, const JsonNode& object, std::string_vi
     return good;
 }
 
+bool shows_payload(const Action& action) {
+    const auto shows = [](const Template& text) {
+        return std::any_of(text.pieces.begin(), text.pieces.end(), [](const TemplatePiece& piece) {
+            return piece.from == TemplatePiece::From::kMessage && piece.field == Field::kPayload;
+        });
+    };
+    return shows(action.topic) || shows(action.key) || shows(action.body) || shows(action.path) ||
+           (action.qos_template && shows(*action.qos_template)) ||
+           std::any_of(action.tags.begin(), action.tags.end(), shows) ||
+           std::any_of(action.properties.begin(), action.properties.end(),
+                       [&](const auto& property) { return shows(property.second); });
+}
+
+// Precondition: the SQL is compiled, and the actions are read.
+void read_state(const FileReader& file, const JsonNode& object, Rule& rule) {
+    constexpr std::int64_t kKeptDefaultS = std::int64_t{7} * 86'400;
+    const JsonNode* given = object.find("state");
+    if (!rule.program.keeping) {
+        if (given != nullptr) {
+            file.report(given->offset, "'state' is for a rule with memory, and this SQL has none");
+        }
+        return;
+    }
+    const JsonNode none;
+    const bool sound = given != nullptr && file.want(*given, JsonNode::Kind::kObject, "'state'");
+    const JsonNode& state = sound ? *given : none;
+    file.check_keys(state, {"max_keys", "max_bytes", "expire_s"});
+    Keeping& kept = *rule.program.keeping;
+    kept.budget.keys_max = file.integer(state, "max_keys", {1, 1'000'000'000, 1'000'000});
+    kept.budget.bytes_max =
+        file.integer(state, "max_bytes", {1'024, std::int64_t{1} << 40, 1 << 30});
+    const bool lasts = kept.window.size == 0 || kept.distinct;
+    const SetMs expire_s = file.integer(
+        state, "expire_s", {1, std::int64_t{3'660} * 86'400, lasts ? kKeptDefaultS : 0});
+    kept.budget.expire = kept.longest() + expire_s * 1000;
+    kept.needs_payload = kept.needs_payload || !rule.error_actions.empty() ||
+                         std::any_of(rule.actions.begin(), rule.actions.end(), shows_payload);
+}
+
 void read_tests(const FileReader& file, const JsonNode& object, Rule& rule) {
     const JsonNode* node = object.find("tests");
     if (node == nullptr || !file.want(*node, JsonNode::Kind::kArray, "'tests'")) {
@@ -149,8 +193,11 @@ void read_tests(const FileReader& file, const JsonNode& object, Rule& rule) {
     }
     for (const JsonNode& item : node->items) {
         if (auto test = read_test(file, item)) {
-            if (rule.program.sql_version >= 2) {  // version 1 takes an event as it is written
-                fit_to_its_kind(test->message);
+            for (TestStep& step : test->steps) {
+                // Version 1 takes an event as it is written.
+                if (step.message && rule.program.sql_version >= 2) {
+                    fit_to_its_kind(*step.message);
+                }
             }
             if (test->name.empty()) {
                 test->name = std::to_string(rule.tests.size() + 1);
@@ -165,7 +212,7 @@ void read_tests(const FileReader& file, const JsonNode& object, Rule& rule) {
 std::optional<Rule> read_rule(const FileReader& file, const JsonNode& object,
                               const std::shared_ptr<const Definitions>& definitions) {
     file.check_keys(object, {"id", "description", "enabled", "sql", "sql_version", "actions",
-                             "error_actions", "tests"});
+                             "error_actions", "state", "tests"});
     Rule rule;
     rule.id = file.identifier(object, "id");
     rule.id_hash = hash64(rule.id);
@@ -178,6 +225,9 @@ std::optional<Rule> read_rule(const FileReader& file, const JsonNode& object,
         read_actions(file, object, "actions", sql ? &rule.program : nullptr, rule.actions);
     const bool error_actions =
         read_actions(file, object, "error_actions", nullptr, rule.error_actions);
+    if (sql) {
+        read_state(file, object, rule);
+    }
     read_tests(file, object, rule);
     return sql && actions && error_actions && !rule.id.empty() ? std::optional(std::move(rule))
                                                                : std::nullopt;
@@ -199,31 +249,65 @@ void check_expectation(const FileReader& file, const JsonNode& node) {
     file.boolean(node, "error", false);
 }
 
+// `alone`: it is the whole test.
+std::optional<TestStep> read_step(const FileReader& file, const JsonNode& node, bool alone) {
+    TestStep step;
+    if (const JsonNode* wait = alone ? nullptr : node.find("wait")) {
+        file.check_keys(node, {"wait", "expect"});
+        const auto ms = parse_duration(file.string(node, "wait", "0s"));
+        if (!ms) {
+            file.report(wait->offset, "'wait' must be " + std::string(kDurationsAre));
+        }
+        step.wait_ms = ms.value_or(0);
+    } else {
+        std::vector<std::string_view> keys(kMessageKeys.begin(), kMessageKeys.end());
+        keys.insert(keys.end(), {alone ? "name" : "wait", "expect"});
+        file.check_keys(node, keys);
+        step.has_time = alone || node.find("timestamp") != nullptr;
+        if (!read_message(file, node, step.message.emplace())) {
+            return std::nullopt;
+        }
+    }
+    const JsonNode* expect = node.find("expect");
+    if (expect == nullptr ? alone : !expect->is(JsonNode::Kind::kArray)) {
+        file.report(expect == nullptr ? node.offset : expect->offset,
+                    "a test needs 'expect': the list of actions, [] for none");
+        return std::nullopt;
+    }
+    step.expect = expect == nullptr ? JsonNode() : *expect;
+    for (const JsonNode& item : step.expect.items) {
+        check_expectation(file, item);
+    }
+    return step;
+}
+
 }  // namespace
 
 std::optional<TestCase> read_test(const FileReader& file, const JsonNode& node) {
     if (!file.want(node, JsonNode::Kind::kObject, "a test")) {
         return std::nullopt;
     }
-    std::vector<std::string_view> keys(kMessageKeys.begin(), kMessageKeys.end());
-    keys.insert(keys.end(), {"name", "expect"});
-    file.check_keys(node, keys);
     TestCase test;
     test.where = file.at(node.offset);
     test.name = file.string(node, "name", "");
-    if (!read_message(file, node, test.message)) {
-        return std::nullopt;
+    const JsonNode* steps = node.find("steps");
+    if (steps != nullptr) {
+        file.novel_in_1_3(steps->offset, "'steps' in a test");
+        file.check_keys(node, {"name", "steps"});
+        if (steps->items.empty() || steps->items.size() > kTestsMax) {
+            file.report(steps->offset, "'steps' must be an array of 1 to 1,000 messages and waits");
+            return std::nullopt;
+        }
     }
-    const JsonNode* expect = node.find("expect");
-    if (expect == nullptr || !expect->is(JsonNode::Kind::kArray)) {
-        file.report(expect == nullptr ? node.offset : expect->offset,
-                    "a test needs 'expect': the list of actions, [] for none");
-        return std::nullopt;
+    for (const JsonNode& one : steps == nullptr ? std::span(&node, 1) : std::span(steps->items)) {
+        auto step = file.want(one, JsonNode::Kind::kObject, "a step")
+                        ? read_step(file, one, steps == nullptr)
+                        : std::nullopt;
+        if (!step) {
+            return std::nullopt;
+        }
+        test.steps.push_back(std::move(*step));
     }
-    for (const JsonNode& item : expect->items) {
-        check_expectation(file, item);
-    }
-    test.expect = *expect;
     return test;
 }
 

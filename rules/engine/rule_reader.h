@@ -36,8 +36,9 @@ public:
     std::vector<Diagnostic> take() { return std::move(list_); }
     [[nodiscard]] bool empty() const { return list_.empty(); }
 
-    // The first thing met that version 1.1 refuses.
+    // The first thing met that version 1.1 refuses, and the first that 1.2 does.
     std::optional<Diagnostic> novelty;
+    std::optional<Diagnostic> novelty_of_1_3;
 
 private:
     std::vector<Diagnostic> list_;
@@ -52,6 +53,7 @@ public:
     [[nodiscard]] Diagnostic at(std::uint32_t offset, std::string message = {}) const;
     void report(std::uint32_t offset, std::string message) const;
     void novel(std::uint32_t offset, std::string what) const;
+    void novel_in_1_3(std::uint32_t offset, std::string what) const;
     // As JSON: see plain_json().
     [[nodiscard]] std::string_view text() const { return plain_; }
 

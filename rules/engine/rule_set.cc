@@ -11,6 +11,7 @@
 #include <absl/strings/string_view.h>
 
 #include "core/base/hash.h"
+#include "core/message/level.h"
 #include "rules/engine/definitions.h"
 #include "rules/engine/loops.h"
 #include "rules/engine/rule.h"
@@ -39,6 +40,12 @@ RuleInfo info_of(const Rule& rule) {
     }
     info.tests = rule.tests.size();
     info.where_defined = rule.where;
+    if (const auto& kept = rule.program.keeping) {
+        info.state = {kept->grouping, kept->key_text, kept->key_is_of_one_client, {}, kept->budget};
+        for (const KeptCell& cell : kept->cells) {
+            info.state->cells.push_back(cell.id);
+        }
+    }
     return info;
 }
 
@@ -81,6 +88,8 @@ public:
         }
         set_->version = version_of(files);
         set_->novelty = diagnostics_.novelty;
+        set_->novelty_of_1_3 = diagnostics_.novelty_of_1_3;
+        set_->definitions = definitions_;
         return std::move(set_);
     }
 
@@ -157,6 +166,12 @@ private:
             if (set_->rules.size() >= kRulesMax) {
                 return file.report(object.offset,
                                    "more than " + std::to_string(kRulesMax) + " rules");
+            }
+            if (rule->program.keeping && rule->enabled) {
+                set_->with_memory[rule->id] = static_cast<std::uint32_t>(set_->rules.size());
+                if (set_->with_memory.size() == kRulesWithMemoryMax + 1) {
+                    file.report(object.offset, "more than 1,000 rules have memory");
+                }
             }
             set_->rules.push_back(std::move(*rule));
         } else {
@@ -365,6 +380,7 @@ std::string_view name(FailReason reason) {
 void Evaluation::clear() {
     outputs.clear();
     failures.clear();
+    remembered.clear();
     messages = 0;
     loops_cut = 0;
 }
@@ -388,7 +404,40 @@ std::span<const Diagnostic> RuleSet::sink_places() const { return impl_->sink_wh
 std::span<const QueueConfig> RuleSet::queues() const { return impl_->queues; }
 std::span<const Diagnostic> RuleSet::warnings() const { return impl_->warnings; }
 
-const std::optional<Diagnostic>& RuleSet::novelty() const { return impl_->novelty; }
+std::optional<Diagnostic> RuleSet::novelty(std::uint32_t level) const {
+    const bool newest = impl_->novelty_of_1_3.has_value();
+    auto found = newest ? impl_->novelty_of_1_3 : impl_->novelty;
+    if (!found || level >= (newest ? kLevelOfRuleState : kLevelOfInsight)) {
+        return std::nullopt;
+    }
+    found->message.append(" can be used once the upgrade to version ")
+        .append(newest ? "1.3" : "1.2")
+        .append(" is finished: `causeway cluster upgrade finish`");
+    return found;
+}
+
+bool RuleSet::has_memory() const { return !impl_->with_memory.empty(); }
+
+std::optional<std::uint32_t> RuleSet::rule_for(const keyed::Recall& recall) const {
+    const auto found = impl_->with_memory.find(recall.name.rule);
+    if (found == impl_->with_memory.end()) {
+        return std::nullopt;
+    }
+    const Keeping& kept = *impl_->rules[found->second].program.keeping;
+    const auto answered = [&](const KeptCell& cell) {
+        return std::ranges::count(recall.results, cell.id, &keyed::Result::cell) != 0;
+    };
+    const bool fits = recall.occasion == keyed::Occasion::kTimer
+                          ? std::ranges::count(kept.cells, recall.cause, &KeptCell::id) != 0
+                          : recall.occasion == keyed::Occasion::kNoRoom ||
+                                std::ranges::all_of(kept.cells, answered);
+    return fits && kept.grouping == recall.name.grouping ? std::optional(found->second)
+                                                         : std::nullopt;
+}
+
+std::vector<DecoderInfo> RuleSet::decoders() const {
+    return impl_->definitions ? impl_->definitions->decoders() : std::vector<DecoderInfo>();
+}
 
 const SinkConfig* RuleSet::find_sink(std::string_view id) const {
     const auto found = impl_->sink_index.find(absl::string_view(id.data(), id.size()));

@@ -15,6 +15,7 @@
 
 #include <tl/expected.hpp>
 
+#include "core/keyed/model.h"
 #include "core/message/event.h"
 #include "rules/engine/evaluation.h"
 
@@ -22,6 +23,7 @@ namespace causeway::rules {
 
 inline constexpr std::size_t kFileBytesMax = std::size_t{16} * 1024 * 1024;
 inline constexpr std::size_t kRulesMax = 100'000;
+inline constexpr std::size_t kRulesWithMemoryMax = 1'000;
 inline constexpr std::size_t kActionsMax = 16;
 inline constexpr std::size_t kDiagnosticsMax = 100;
 
@@ -139,6 +141,14 @@ struct ActionInfo {
     ActionKind kind = ActionKind::kQueue;
     std::string target;  // queue, topic template, or sink
 };
+// Of a rule with memory.
+struct StateInfo {
+    std::uint64_t grouping = 0;
+    std::string key;  // its expressions
+    bool key_is_of_one_client = false;
+    std::vector<std::uint64_t> cells;
+    keyed::Budget budget;
+};
 struct RuleInfo {
     std::string id;
     std::string description;
@@ -149,6 +159,11 @@ struct RuleInfo {
     std::vector<ActionInfo> error_actions;
     std::size_t tests = 0;
     Diagnostic where_defined;  // message empty
+    std::optional<StateInfo> state;
+};
+struct DecoderInfo {
+    std::string product;
+    std::string decoder;
 };
 
 struct RuleSetImpl;
@@ -176,8 +191,14 @@ public:
     // What is taken and may not be what was meant, rule by rule; at most
     // kDiagnosticsMax.
     [[nodiscard]] std::span<const Diagnostic> warnings() const;
-    // Something that a node of version 1.1 would refuse, with its name as the message.
-    [[nodiscard]] const std::optional<Diagnostic>& novelty() const;
+    // Something that a program of this level would refuse. The message names it and says when it
+    // can be used.
+    [[nodiscard]] std::optional<Diagnostic> novelty(std::uint32_t level) const;
+    [[nodiscard]] bool has_memory() const;
+    // The enabled rule that can go on with this recall. Nothing: there is none of that id, or it
+    // has another key or other functions by now.
+    [[nodiscard]] std::optional<std::uint32_t> rule_for(const keyed::Recall& recall) const;
+    [[nodiscard]] std::vector<DecoderInfo> decoders() const;
     [[nodiscard]] const SinkConfig* find_sink(std::string_view id) const;
     // Where each of sinks() is defined; the messages are empty.
     [[nodiscard]] std::span<const Diagnostic> sink_places() const;

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/message/topic.h"
-#include "rules/engine/evaluator.h"
+#include "rules/engine/memory/rehearsal.h"
 #include "rules/engine/rule.h"
 
 namespace causeway::rules {
@@ -200,7 +200,7 @@ std::string summary(const Output& output) {
 class Runner {
 public:
     Runner(const RuleSet& set, const KnownDevices& devices)
-        : set_(set), devices_(devices), counters_(set.make_counters()) {}
+        : set_(set), devices_(devices), rehearsal_(set) {}
 
     TestReport run() {
         TestReport report;
@@ -219,31 +219,60 @@ public:
     }
 
 private:
-    void evaluate(std::uint32_t index, const TestCase& test) {
-        ViewParts parts;
-        CapturedMessage given = test.message;
-        devices_.complete(given);
-        const MessageView message = view_of(given, parts);
-        Random random(kSeed);
-        const EvalContext context{.now_ms = test.message.now_ms,
-                                  .random = random,
-                                  .evaluates_here = nowhere,
-                                  .only_rule = index};
-        evaluator_.evaluate(set_, message, context, counters_, evaluation_);
+    // What comes of the time that passes, and then of the message.
+    Evaluation perform(std::uint32_t index, const TestStep& step, Random& random) {
+        EvalContext context{.random = random, .evaluates_here = nowhere, .only_rule = index};
+        const SetMs before = rehearsal_.keys().now();
+        const SetMs now = step.has_time ? step.message->timestamp_ms
+                                        : (before == 0 ? kTestTimeMs : before) + step.wait_ms;
+        Evaluation all;
+        const auto take = [&all](const Evaluation& one) {
+            all.outputs.insert(all.outputs.end(), one.outputs.begin(), one.outputs.end());
+            all.failures.insert(all.failures.end(), one.failures.begin(), one.failures.end());
+        };
+        while (const Evaluation* timer = rehearsal_.next_timer(now, context)) {
+            take(*timer);
+        }
+        if (step.message) {
+            ViewParts parts;
+            CapturedMessage given = *step.message;
+            devices_.complete(given);
+            given.timestamp_ms = now;
+            context.now_ms = step.has_time ? given.now_ms : now;
+            take(rehearsal_.run(view_of(given, parts), context));
+        }
+        return all;
     }
     static bool nowhere(std::string_view) { return false; }
 
     std::string difference(std::uint32_t index, const Rule& rule, const TestCase& test) {
-        if (!rule.enabled) {
-            return test.expect.items.empty() ? "" : "the rule is disabled\n";
+        rehearsal_.forget();
+        Random random(kSeed);
+        for (std::size_t i = 0; i < test.steps.size(); ++i) {
+            const TestStep& step = test.steps[i];
+            if (!rule.enabled && !step.expect.items.empty()) {
+                return "the rule is disabled\n";
+            }
+            const std::uint64_t as_text = rehearsal_.counters()[index].number_as_text;
+            const std::string where =
+                test.steps.size() == 1 ? "" : "step " + std::to_string(i + 1) + ", ";
+            std::string out = compare(where, step.expect.items, perform(index, step, random));
+            if (!out.empty()) {
+                if (rehearsal_.counters()[index].number_as_text > as_text) {
+                    out.append("note: ").append(kNumberAsText).append("\n");
+                }
+                return out;
+            }
         }
-        const std::uint64_t as_text = counters_[index].number_as_text;
-        evaluate(index, test);
+        return {};
+    }
+
+    static std::string compare(const std::string& where, const std::vector<JsonNode>& expected,
+                               const Evaluation& evaluation) {
         std::string out;
-        const auto& expected = test.expect.items;
-        const auto& actual = evaluation_.outputs;
+        const auto& actual = evaluation.outputs;
         for (std::size_t i = 0; i < std::max(expected.size(), actual.size()); ++i) {
-            const std::string path = "output " + std::to_string(i + 1);
+            const std::string path = where + "output " + std::to_string(i + 1);
             if (i >= actual.size()) {
                 out += path + ": expected " + shown(expected[i]) + ", got nothing\n";
             } else if (i >= expected.size()) {
@@ -252,21 +281,16 @@ private:
                 compare_output(path, expected[i], actual[i], out);
             }
         }
-        for (const Failure& failure : evaluation_.failures) {
+        for (const Failure& failure : evaluation.failures) {
             out +=
                 out.empty() ? "" : "note: " + failure.action + " failed: " + failure.error + "\n";
-        }
-        if (!out.empty() && counters_[index].number_as_text > as_text) {
-            out.append("note: ").append(kNumberAsText).append("\n");
         }
         return out;
     }
 
     const RuleSet& set_;
     const KnownDevices& devices_;
-    std::vector<RuleCounters> counters_;
-    Evaluator evaluator_;
-    Evaluation evaluation_;
+    Rehearsal rehearsal_;
 };
 
 std::string xml(std::string_view text) {

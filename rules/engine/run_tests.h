@@ -1,6 +1,6 @@
-// Runs the "tests" in rule files: `causeway rules test`. A test gives one message to its own rule
-// alone and names exactly the outputs it must make, in order. Pure; deterministic (random numbers
-// start from a fixed seed, "now" is in the test).
+// Runs the "tests" in rule files: `causeway rules test`. A test gives a message, or several
+// with time between them, to its own rule alone, and names exactly the outputs it must make, in
+// order. Pure; deterministic (random numbers start from a fixed seed, "now" is in the test).
 #pragma once
 
 #include <cstddef>

@@ -122,11 +122,34 @@ private:
         }
     }
 
+    // A timer is true at its own moment only, when no other function with memory is.
+    void moments(const Node& node) {
+        std::size_t flags = 0;
+        bool timer = false;
+        for (const std::uint32_t operand : operands(node)) {
+            if (const Node& part = meant(operand); part.op == Op::kKept) {
+                const KeptCall& kept = program_.keeping->calls[part.extra];
+                const keyed::Function function = program_.keeping->cells[kept.cell].function;
+                flags += kept.reading == Reading::kFlag ? 1 : 0;
+                timer = timer || function == keyed::Function::kHeldFor ||
+                        function == keyed::Function::kAbsentFor;
+            }
+        }
+        if (timer && flags > 1) {
+            tell(node.offset,
+                 "held_for() and absent_for() are true only at the moment when their time is over, "
+                 "so this AND hardly ever is; join the conditions inside, as in held_for(a AND b, "
+                 "'2m')");
+        }
+    }
+
     void look_at(const Node& node) {
         if (node.op == Op::kField) {
             field(node);
         } else if (node.op == Op::kCall) {
             call(node);
+        } else if (node.op == Op::kAnd) {
+            moments(node);
         } else if (node.op == Op::kBinary && node.operation < sql::Operation::kEqual) {
             arithmetic(node);
         } else if (node.op == Op::kBinary || node.op == Op::kIn || node.op == Op::kBetween) {

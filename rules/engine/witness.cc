@@ -86,6 +86,10 @@ void Witness::after(std::uint32_t rule, const MessageView& message, const RuleCo
     } else if (counters.passed != counters_.passed) {
         account.verdict = Verdict::kFired;
         account.reason = outputs_in_words(std::span(evaluation.outputs).subspan(outputs_));
+    } else if (counters.remembered != counters_.remembered) {
+        account.reason = "not in this run, which only gives the message to the rule's memory";
+    } else if (counters.recalled != counters_.recalled) {
+        account.reason = "with what is remembered, the condition is not true";
     } else if (counters.cut != counters_.cut) {
         account.reason = "it has made this message itself";
     } else {

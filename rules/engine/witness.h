@@ -40,6 +40,7 @@ public:
     void before(const RuleCounters& counters, const Evaluation& evaluation);
     void after(std::uint32_t rule, const MessageView& message, const RuleCounters& counters,
                const Evaluation& evaluation);
+    void forget_accounts() { accounts_.clear(); }
 
 private:
     std::string why_not(std::uint32_t index, const MessageView& message);

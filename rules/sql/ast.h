@@ -13,6 +13,7 @@ namespace causeway::rules::sql {
 // Index of a node in Query::nodes.
 using ExprId = std::uint32_t;
 
+// The state of rules is found by hashes of these three enums' numbers: never renumber.
 enum class ExprKind : std::uint8_t {
     kNull,
     kBoolean,
@@ -117,8 +118,18 @@ struct Query {
     std::vector<Item> items;  // none: a FOREACH without DO, whose output is the element
     std::vector<Source> sources;
     std::optional<ExprId> where;
+    std::vector<ExprId> group_by;  // the parts of the key, and a window as a call
+    std::optional<ExprId> having;
+    std::optional<ExprId> time_by;
+    std::optional<ExprId> late;  // only with time_by
+    std::optional<ExprId> distinct_by;
     std::vector<Expr> nodes;
     std::vector<Comment> comments;  // only in another dialect
+
+    // Precondition: it is one of `nodes`.
+    [[nodiscard]] ExprId id_of(const Expr& node) const {
+        return static_cast<ExprId>(&node - nodes.data());
+    }
 };
 
 // True when both say the same; offsets and the order of nodes do not count. Decimals by their bits.

@@ -321,6 +321,10 @@ ExprId Parser::call(std::string name, std::uint32_t offset) {
     Expr expr = node(ExprKind::kCall, offset);
     expr.text = std::move(name);
     want_symbol("(");
+    if (is_keyword(expr.text, "COUNT") && take_symbol("*")) {  // the same as count()
+        want_symbol(")");
+        return add(std::move(expr));
+    }
     if (!is_keyword(expr.text, "CAST")) {
         arguments(expr.args, ")");
         return add(std::move(expr));

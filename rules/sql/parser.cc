@@ -25,8 +25,36 @@ void Parser::query() {
     if (take_word("WHERE")) {
         query_.where = expression();
     }
+    if (!foreign()) {
+        grouping();
+    }
     if (!error_ && current_.kind != TokenKind::kEnd) {
         unexpected("the end of the query");
+    }
+}
+
+// None of these words is reserved: they stand where no name can. The clauses come in any order.
+void Parser::grouping() {
+    while (true) {
+        if (query_.group_by.empty() && take_word("GROUP")) {
+            want_word("BY");
+            do {
+                query_.group_by.push_back(expression());
+            } while (query_.group_by.size() < kItemsMax && take_symbol(","));
+        } else if (!query_.having && take_word("HAVING")) {
+            query_.having = expression();
+        } else if (!query_.time_by && take_word("TIME")) {
+            want_word("BY");
+            query_.time_by = expression();
+            if (take_word("LATE")) {
+                query_.late = expression();
+            }
+        } else if (!query_.distinct_by && take_word("DISTINCT")) {
+            want_word("BY");
+            query_.distinct_by = expression();
+        } else {
+            return;
+        }
     }
 }
 

@@ -133,6 +133,7 @@ private:
     bool take_value();
     Item item();
     void sources();
+    void grouping();
 
     // --- expressions, lowest precedence first
     ExprId expression();

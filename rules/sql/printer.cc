@@ -1,5 +1,6 @@
 #include "rules/sql/printer.h"
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <charconv>
@@ -133,7 +134,8 @@ private:
                 break;
             case ExprKind::kCall:
                 out += expr.text;
-                list(expr.args, 0, "(", ")", out);
+                list(expr.args, 0, expr.args.empty() && is_keyword(expr.text, "COUNT") ? "(*" : "(",
+                     ")", out);
                 break;
             case ExprKind::kCase:
                 case_when(expr, out);
@@ -398,6 +400,17 @@ std::string print(const Query& query) {
         out += " WHERE ";
         printer.expression(*query.where, kOrS, out);
     }
+    for (std::size_t i = 0; i < query.group_by.size(); ++i) {
+        out += i == 0 ? " GROUP BY " : ", ";
+        printer.expression(query.group_by[i], kOrS, out);
+    }
+    for (const auto& [words, clause] :
+         {std::pair(" HAVING ", query.having), std::pair(" TIME BY ", query.time_by),
+          std::pair(" LATE ", query.late), std::pair(" DISTINCT BY ", query.distinct_by)}) {
+        if (clause) {
+            printer.expression(*clause, kOrS, out.append(words));
+        }
+    }
     return out;
 }
 
@@ -417,7 +430,11 @@ bool same(const Query& a, const Query& b) {
             return false;
         }
     }
-    return same_optional(a, a.where, b, b.where);
+    const auto same_part = [&](ExprId x, ExprId y) { return same_expr(a, x, b, y); };
+    const auto same_clause = [&](auto clause) { return same_optional(a, a.*clause, b, b.*clause); };
+    return std::ranges::equal(a.group_by, b.group_by, same_part) && same_clause(&Query::where) &&
+           same_clause(&Query::having) && same_clause(&Query::time_by) &&
+           same_clause(&Query::late) && same_clause(&Query::distinct_by);
 }
 
 }  // namespace causeway::rules::sql

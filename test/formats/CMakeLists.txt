@@ -1,5 +1,5 @@
 # What holds for the records of all modules: their bytes, and their tables in docs/formats.
-add_library(format_samples STATIC samples.cc trace_samples.cc)
+add_library(format_samples STATIC samples.cc keyed_samples.cc trace_samples.cc)
 target_link_libraries(format_samples PUBLIC cluster_control cluster_wire core_replica)
 causeway_test(formats_test SOURCES archives_test.cc golden_test.cc DEPS format_samples)
 

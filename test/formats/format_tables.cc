@@ -14,6 +14,7 @@
 #include "core/state/queue/fields.h"
 #include "core/state/row_fields.h"
 #include "core/wal/record_fields.h"
+#include "rules/engine/memory/kept_message_fields.h"
 #include "test/formats/describer.h"
 
 namespace causeway::formats {
@@ -130,6 +131,14 @@ std::vector<Table> tables() {
                   row<state::KeyRow>("key line"), row<state::TransactionRow>("transaction"),
                   row<state::Recollection>("recollection"), row<state::RecollectionRange>("range"),
                   row<state::TopicRow>("topic"), row<state::TopicCounts>("topic counts")})},
+        {"rule-state.md", "messages",
+         records({row<keyed::Observation>("observation"), row<keyed::Recall>("recall"),
+                  row<rules::KeptMessage>("kept message")})},
+        {"rule-state.md", "rows",
+         records({row<state::KeptRuleRow>("kept rule"), row<state::KeptKeyRow>("kept key"),
+                  row<keyed::Row>("row")})},
+        {"rule-state.md", "reading",
+         records({row<keyed::Query>("query"), row<keyed::View>("view")})},
         {"snapshot.md", "chunk",
          records({row<state::ChunkHead>("head"), row<state::ChunkRecord>("record")})},
         {"snapshot.md", "origin", records({row<raft::SnapshotMeta>("origin")})},

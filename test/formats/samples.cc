@@ -549,6 +549,7 @@ std::vector<Sample> samples() {
     add_control(all);
     add_queues(all);
     add_trace_samples(all);
+    add_keyed_samples(all);
     return all;
 }
 

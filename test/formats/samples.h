@@ -22,5 +22,7 @@ struct Sample {
 std::vector<Sample> samples();
 // Those of them that are in trace_samples.cc.
 void add_trace_samples(std::vector<Sample>& all);
+// And in keyed_samples.cc.
+void add_keyed_samples(std::vector<Sample>& all);
 
 }  // namespace causeway::formats

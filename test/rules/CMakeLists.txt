@@ -6,6 +6,7 @@ causeway_test(rules_engine_test
           engine/rule_set_test.cc engine/manual_test.cc engine/run_tests_test.cc
           engine/tools_test.cc engine/value_test.cc engine/definitions_test.cc engine/suspicions_test.cc
   DEPS rules_engine)
+causeway_test(rules_memory_test SOURCES engine/memory_model_test.cc engine/memory_test.cc DEPS rules_engine absl::strings)
 # The tables of cases in engine/cases; --rewrite writes what the code gives now into them.
 causeway_test(rules_cases_test SOURCES engine/cases_test.cc DEPS rules_engine)
 # It replaces operator new, which the sanitizers have replaced already.

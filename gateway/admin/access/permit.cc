@@ -80,7 +80,8 @@ RequestNeed need_of(std::string_view method, std::string_view path) {
     if (path == "/v1/publish") {
         return {Need::kPublish, {}, false, Area::kPublish};
     }
-    if (path == "/v1/rules/test" || path == "/v1/rules/explain" || path == "/v1/rules/check") {
+    if (path == "/v1/rules/test" || path == "/v1/rules/explain" || path == "/v1/rules/check" ||
+        path == "/v1/rules/replay" || path == "/v1/rules/decode") {
         return {Need::kOperate, {}, false, Area::kRules};  // trying rules changes nothing
     }
     if (below(path, "/v1/tokens")) {

@@ -66,8 +66,9 @@ void append_counters(const rules::RuleStatistics& rule, std::string& out) {
     absl::StrAppend(&out, R"(},"id":)", compact_json(rule.id), R"(,"matched":)", count.matched,
                     R"(,"no_result":)", count.no_result, R"(,"number_as_text":)",
                     count.number_as_text, R"(,"outputs":)", count.outputs, R"(,"passed":)",
-                    count.passed, R"(,"payload_not_json":)", count.not_json, R"(,"suspended":)",
-                    count.suspended, "}");
+                    count.passed, R"(,"payload_not_json":)", count.not_json);
+    absl::StrAppend(&out, R"(,"recalled":)", count.recalled, R"(,"remembered":)", count.remembered,
+                    R"(,"suspended":)", count.suspended, "}");
 }
 
 // Of one rule; of all when `id` is empty.

@@ -1,7 +1,6 @@
 #include "gateway/admin/api/rules_api.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include "gateway/admin/api/json_body.h"
@@ -53,8 +52,18 @@ Json set_of(const rules::RuleSet* set, bool sql) {
         if (sql) {
             rules.back()["sql"] = rule.sql;
         }
+        if (rule.state) {
+            rules.back()["has_memory"] = true;
+        }
     }
-    return Json{{"hash", hash_text(set)}, {"rules", rules}, {"sinks", set->sinks().size()}};
+    Json decoders = Json::array();
+    for (const rules::DecoderInfo& one : set->decoders()) {
+        decoders.push_back({{"product", one.product}, {"decoder", one.decoder}});
+    }
+    return Json{{"hash", hash_text(set)},
+                {"rules", rules},
+                {"sinks", set->sinks().size()},
+                {"decoders", decoders}};
 }
 
 // `bytes`: of what goes with the files.
@@ -90,6 +99,10 @@ void RulesApi::handle(const io::HttpRequest& request, io::HttpResponder responde
         responder.respond(test_rules(request, evaluated_.active()));
     } else if (path == "/explain" && post) {
         responder.respond(explain_rules(request, evaluated_.active()));
+    } else if (path == "/replay" && post) {
+        responder.respond(replay_rules(request, evaluated_.active()));
+    } else if (path == "/decode" && post) {
+        responder.respond(decode_payload(request, evaluated_.active()));
     } else if (path == "/check" && post) {
         check(request, std::move(responder));
     } else if (path.ends_with(kMetrics) && get) {
@@ -97,10 +110,11 @@ void RulesApi::handle(const io::HttpRequest& request, io::HttpResponder responde
         lists_.rules(std::string(path.substr(path.empty() ? 0 : 1)), std::move(responder));
     } else {
         constexpr std::string_view kUse =
-            "use GET or PUT /v1/rules, POST /v1/rules/activate, /check, /explain or /test, "
-            "GET /v1/rules/failures, /v1/rules/metrics or /v1/rules/{id}/metrics";
-        const bool posted =
-            path == "/activate" || path == "/test" || path == "/explain" || path == "/check";
+            "use GET or PUT /v1/rules, POST /v1/rules/activate, /check, /decode, /explain, /replay "
+            "or /test, "
+            "GET /v1/rules/canary, /failures, /state, /metrics or /v1/rules/{id}/metrics";
+        const bool posted = path == "/activate" || path == "/test" || path == "/explain" ||
+                            path == "/check" || path == "/replay" || path == "/decode";
         const std::string_view allow = path.empty()               ? "GET, PUT"
                                        : posted                   ? "POST"
                                        : path.ends_with(kMetrics) ? "GET"
@@ -134,6 +148,7 @@ void RulesApi::list(const access::Principal& who, io::HttpResponder responder) {
 Json RulesApi::json_of(const node::ClusterView& view, std::map<NodeId, Json>& sets,
                        bool whole) const {
     Json versions = Json::array();
+    const Canary canary = canary_in(view.model.documents);
     for (const control::RuleVersion& rules : view.model.rules) {
         Json files = Json::array();
         for (const control::RuleFile& file : rules.files) {
@@ -146,6 +161,10 @@ Json RulesApi::json_of(const node::ClusterView& view, std::map<NodeId, Json>& se
                                 {"comment", rules.comment},
                                 {"at_ms", rules.at_ms},
                                 {"files", files}});
+        if (rules.version != view.model.active_rules &&
+            std::ranges::count(canary.never_active, rules.version) != 0) {
+            versions.back()["only_tried"] = true;
+        }
     }
     Json nodes = Json::array();
     for (const auto& [id, report] : view.reports) {
@@ -216,7 +235,7 @@ void RulesApi::check(const io::HttpRequest& request, io::HttpResponder responder
 }
 
 void RulesApi::put(const io::HttpRequest& request, io::HttpResponder responder) {
-    const auto body = parse_body(request, {"files", "comment", "base"});
+    const auto body = parse_body(request, {"files", "comment", "base", "canary"});
     if (!body) {
         responder.respond(body.error());
         return;
@@ -232,6 +251,14 @@ void RulesApi::put(const io::HttpRequest& request, io::HttpResponder responder) 
         responder.respond(error(400, "base is the number of the version that was edited"));
         return;
     }
+    std::optional<Canary> canary;
+    if (body->contains("canary")) {
+        const auto wished = wished_canary((*body)["canary"]);
+        if (!wished) {
+            return responder.respond(error(400, wished.error().message));
+        }
+        canary = *wished;
+    }
     if (auto refusal = too_large(*files, comment.get_ref<const std::string&>().size())) {
         responder.respond(std::move(*refusal));
         return;
@@ -243,11 +270,8 @@ void RulesApi::put(const io::HttpRequest& request, io::HttpResponder responder) 
     control::PutRules command;
     command.rules.files = std::move(*files);
     command.rules.comment = comment.get<std::string>();
-    command.rules.at_ms =
-        static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(
-                                       std::chrono::system_clock::now().time_since_epoch())
-                                       .count());
-    node_.view(loop_, [this, base = *base, command = std::move(command),
+    command.rules.at_ms = node_.clock().wall_ms();
+    node_.view(loop_, [this, base = *base, canary, command = std::move(command),
                        responder = std::move(responder)](const node::ClusterView& view) mutable {
         if (base != kVersionMax && base != view.model.active_rules) {
             responder.respond(
@@ -255,31 +279,58 @@ void RulesApi::put(const io::HttpRequest& request, io::HttpResponder responder) 
                                " has become active meanwhile; make your change to that one"));
             return;
         }
+        const auto sources = sources_of(command.rules.files);
         // An older program would refuse such rules, and then lead no set.
-        if (const auto novelty = view.model.level < kLevelOfInsight
-                                     ? compile(sources_of(command.rules.files)).set->novelty()
+        if (const auto novelty = view.model.level < kLevel
+                                     ? compile(sources).set->novelty(view.model.level)
                                      : std::nullopt) {
-            responder.respond(error(409, rules::to_string(*novelty) +
-                                             " can be used once the upgrade to version 1.2 is "
-                                             "finished: `causeway cluster upgrade finish`"));
-            return;
+            responder.respond(error(409, rules::to_string(*novelty)));
+        } else if (const std::string why =
+                       canary ? canary_obstacle(view.model, in_force(view), sources) : "";
+                   !why.empty()) {
+            responder.respond(error(409, why));
+        } else {
+            store(view, std::move(command), canary, std::move(responder));
         }
-        const auto& known = view.model.rules;
-        const std::uint64_t version = known.empty() ? 1 : known.back().version + 1;
-        command.rules.version = version;
-        RuleNotes notes = rule_notes(in_force(view), sources_of(command.rules.files));
-        notes.emplace_back("files", std::to_string(command.rules.files.size()));
-        notes.emplace_back("comment", command.rules.comment);
-        node_.propose(loop_, std::move(command),
-                      [this, version, notes = std::move(notes),
-                       responder = std::move(responder)](const node::Answer& answer) mutable {
-                          if (answer.ok) {
-                              activate_version(version, std::move(notes), std::move(responder));
-                          } else {
-                              responder.respond(error(answer.known ? 409 : 503, answer.message));
-                          }
-                      });
     });
+}
+
+void RulesApi::store(const node::ClusterView& view, control::PutRules command,
+                     std::optional<Canary> canary, io::HttpResponder responder) {
+    const auto& known = view.model.rules;
+    const std::uint64_t version = known.empty() ? 1 : known.back().version + 1;
+    command.rules.version = version;
+    RuleNotes notes = rule_notes(in_force(view), sources_of(command.rules.files));
+    notes.emplace_back("files", std::to_string(command.rules.files.size()));
+    notes.emplace_back("comment", command.rules.comment);
+    if (canary) {
+        begin_canary(*canary, view.model, node_.clock().wall_ms());
+    }
+    node_.propose(loop_, std::move(command),
+                  [this, version, canary, notes = std::move(notes),
+                   responder = std::move(responder)](const node::Answer& answer) mutable {
+                      if (!answer.ok) {
+                          responder.respond(error(answer.known ? 409 : 503, answer.message));
+                      } else if (canary) {
+                          start_canary(*canary, std::move(notes), std::move(responder));
+                      } else {
+                          activate_version(version, std::move(notes), std::move(responder));
+                      }
+                  });
+}
+
+void RulesApi::start_canary(const Canary& canary, RuleNotes notes, io::HttpResponder responder) {
+    const Json told{{"active", canary.base}, {"canary", api::json_of(canary)}};
+    notes.emplace_back("version", std::to_string(canary.version));
+    notes.emplace_back("canary_percent", told["canary"]["percent"].dump());
+    node_.propose(loop_, put_of(canary),
+                  [told, notes = std::move(notes),
+                   responder = std::move(responder)](const node::Answer& answer) mutable {
+                      io::HttpResponse response =
+                          answer.ok ? ok(told) : error(answer.known ? 409 : 503, answer.message);
+                      response.notes = std::move(notes);
+                      responder.respond(std::move(response));
+                  });
 }
 
 void RulesApi::activate(const io::HttpRequest& request, io::HttpResponder responder) {

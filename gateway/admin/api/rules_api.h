@@ -12,6 +12,8 @@
 #include "cluster/node/node.h"
 #include "core/io/http_server.h"
 #include "gateway/admin/api/api.h"
+#include "gateway/admin/api/canary.h"
+#include "gateway/admin/api/rule_notes.h"
 #include "gateway/admin/api/whole_lists.h"
 
 namespace causeway::api {
@@ -37,6 +39,10 @@ private:
     [[nodiscard]] std::vector<rules::SourceFile> in_force(const node::ClusterView& view) const;
     void check(const io::HttpRequest& request, io::HttpResponder responder);
     void put(const io::HttpRequest& request, io::HttpResponder responder);
+    // Effect: the files become the next version, which is activated or tried.
+    void store(const node::ClusterView& view, control::PutRules command,
+               std::optional<Canary> canary, io::HttpResponder responder);
+    void start_canary(const Canary& canary, RuleNotes notes, io::HttpResponder responder);
     void activate(const io::HttpRequest& request, io::HttpResponder responder);
     // Why this node would not take the files: a fault, or a sink that names what it may not.
     [[nodiscard]] std::optional<io::HttpResponse> refusal_of(

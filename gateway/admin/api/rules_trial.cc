@@ -270,6 +270,65 @@ io::HttpResponse explain_rules(const io::HttpRequest& request,
     return response;
 }
 
+io::HttpResponse replay_rules(const io::HttpRequest& request,
+                              const std::shared_ptr<const rules::RuleSet>& active) {
+    constexpr std::size_t kMessagesMax = 1'000;
+    constexpr std::size_t kToldBytesMax = 1U << 20;
+    const auto body = parse_body(request, {"files", "messages"});
+    if (!body) {
+        return body.error();
+    }
+    const Json messages = body->value("messages", Json());
+    if (!body->contains("files") || !messages.is_array() || messages.size() > kMessagesMax) {
+        return error(400, "give files, and messages: an array of up to 1000 as in a capture");
+    }
+    const Compiled files = chosen(*body, active);
+    if (!files.set) {
+        return files.refusal;
+    }
+    rules::Comparison comparison(active ? active : compile({}).set, files.set);
+    Json changed = Json::array();
+    std::size_t bytes = 0;
+    std::uint32_t done = 0;
+    for (; done < messages.size() && bytes < kToldBytesMax; ++done) {
+        const auto message =
+            rules::read_captured("messages", done + 1, compact_json(messages[done]));
+        if (!message) {
+            return error(400, rules::to_string(message.error()));
+        }
+        const rules::LineDifference lines = comparison.run(*message, done + 1);
+        if (!lines.removed.empty() || !lines.added.empty()) {
+            changed.push_back({{"message", done + 1},
+                               {"topic", message->topic},
+                               {"removed", lines.removed},
+                               {"added", lines.added}});
+            bytes += compact_json(changed.back()).size();
+        }
+    }
+    return ok({{"messages", done}, {"changed", changed}});
+}
+
+io::HttpResponse decode_payload(const io::HttpRequest& request,
+                                const std::shared_ptr<const rules::RuleSet>& active) {
+    const auto body = parse_body(request, {"product", "payload", "encoding"});
+    if (!body) {
+        return body.error();
+    }
+    const auto payload = payload_of(*body);
+    const Json product = body->value("product", Json());
+    if (!payload || !product.is_string()) {
+        return error(400, "give product and payload, and encoding base64 for bytes");
+    }
+    const auto json = rules::decoded_payload(*(active ? active : compile({}).set),
+                                             product.get<std::string>(), *payload);
+    if (!json) {
+        return error(422, json.error());
+    }
+    io::HttpResponse response;
+    response.body = "{\"payload\":" + *json + "}\n";
+    return response;
+}
+
 std::optional<io::HttpResponse> beyond_reach(const rules::RuleSet& set,
                                              const rules::SinkReach& reach) {
     const auto faults = reach_faults(set, reach);

@@ -39,4 +39,11 @@ io::HttpResponse check_rules(std::span<const rules::SourceFile> files,
                              std::span<const rules::SourceFile> in_force,
                              const rules::SinkReach& reach);
 
+// Which of some messages rule files would route differently than the active rules.
+io::HttpResponse replay_rules(const io::HttpRequest& request,
+                              const std::shared_ptr<const rules::RuleSet>& active);
+// A payload as the decoder of a product reads it.
+io::HttpResponse decode_payload(const io::HttpRequest& request,
+                                const std::shared_ptr<const rules::RuleSet>& active);
+
 }  // namespace causeway::api

@@ -7,8 +7,10 @@
 
 #include "cluster/node/node.h"
 #include "gateway/admin/api/routes.h"
+#include "gateway/admin/rulewatch/canary_keeper.h"
 #include "gateway/admin/rulewatch/failures.h"
 #include "gateway/admin/rulewatch/sink_list.h"
+#include "gateway/admin/rulewatch/state_api.h"
 #include "gateway/clients/router/rules_router.h"
 
 namespace causeway::rulewatch {
@@ -61,6 +63,8 @@ struct RuleWatch::Parts {
     OwnSinks sinks{};
     Failures failures{};
     std::atomic<std::uint32_t> posted{0};
+    std::optional<CanaryKeeper> canary{};
+    std::optional<StateApi> state{};
 
     void say_failures(std::string_view details, Reply reply) const;
     void say_sinks(Reply reply);
@@ -160,12 +164,25 @@ RuleWatch::RuleWatch(io::Loop& loop, router::RulesRouter& router,
 
 RuleWatch::~RuleWatch() = default;
 
+void RuleWatch::activated(std::uint64_t version) { parts_->canary->activated(version); }
+
+void RuleWatch::detach() { parts_->state.reset(); }
+
 void RuleWatch::attach(node::Node& node, api::Routes& routes, api::Questions& questions,
-                       OwnSinks sinks) {
+                       OwnSinks sinks, TryCanary try_canary) {
     Parts* parts = parts_.get();
     parts->node = &node;
     parts->questions = &questions;
     parts->sinks = std::move(sinks);
+    parts->canary.emplace(CanaryKeeper::Uses{parts->loop, node, parts->router, questions,
+                                             std::move(try_canary), parts->warn});
+    parts->state.emplace(parts->loop, node, parts->router);
+    routes.add_leaf("/v1/rules/state", std::bind_front(&StateApi::answer, &*parts->state));
+    routes.add_leaf("/v1/rules/canary",
+                    [parts](const io::HttpRequest& request, io::HttpResponder responder,
+                            const access::Principal&) {
+                        parts->canary->answer(request, std::move(responder));
+                    });
     questions.add("rule-failures", [parts](std::string_view details, Reply reply) {
         parts->say_failures(details, std::move(reply));
     });

@@ -1,12 +1,13 @@
 // What operators see of rules and sinks at work: the failures of rules in the log and at
-// /v1/rules/failures, and /v1/sinks (docs/watching-rules.md). Admin loop, which must not run after
-// this object has ended.
+// /v1/rules/failures, their state, the canary, and /v1/sinks (docs/watching-rules.md). Admin loop,
+// which must not run after this object has ended.
 #pragma once
 
 #include <functional>
 #include <memory>
 #include <string>
 
+#include "rules/engine/rule_set.h"
 #include "rules/runner/sink_health.h"
 
 namespace causeway::api {
@@ -28,6 +29,10 @@ struct OwnSinks {
     std::function<void(const std::string& sink)> retry_now;
 };
 
+// Effect: the router, the sinks and the queues serve this set as a canary, too. Null: none any
+// more.
+using TryCanary = std::function<void(std::shared_ptr<const rules::RuleSet>, std::uint32_t share)>;
+
 class RuleWatch {
 public:
     // Before the node runs. `warn` takes lines for the program's log.
@@ -38,7 +43,13 @@ public:
     RuleWatch& operator=(const RuleWatch&) = delete;
 
     // Before the loop runs.
-    void attach(node::Node& node, api::Routes& routes, api::Questions& questions, OwnSinks sinks);
+    void attach(node::Node& node, api::Routes& routes, api::Questions& questions, OwnSinks sinks,
+                TryCanary try_canary);
+    // Effect: this node has made that version of the cluster's rules its active one. After
+    // attach().
+    void activated(std::uint64_t version);
+    // After the node has stopped, and before it is destroyed.
+    void detach();
 
 private:
     struct Parts;

@@ -45,6 +45,11 @@ void results(std::span<const rules::RuleStatistics> rules, Text& text) {
         outcome("failed", count.failed);
         outcome("cut", count.cut);
         outcome("suspended", count.suspended);
+        outcome("remembered", count.remembered);
+    }
+    text.family("causeway_rule_recalled_total", "counter", "Runs that a rule's state asked for");
+    for (const rules::RuleStatistics& rule : rules) {
+        text.line(rule_label(rule), rule.counters.recalled);
     }
     text.family("causeway_rule_failures_total", "counter", "Failures of a rule's SQL by reason");
     for (const rules::RuleStatistics& rule : rules) {

@@ -7,17 +7,20 @@ void RuleSteps::set_recorder(trace::Recorder* recorder) {
     selecting_ = trace::Marker(recorder);
 }
 
-void RuleSteps::begin(const rules::RuleSet& set, std::string_view body,
-                      const rules::MessageView& message, rules::EvalContext& evaluation) {
+void RuleSteps::begin(const rules::RuleSet& set, const rules::MessageView& message,
+                      rules::EvalContext& evaluation, bool again) {
     mark_.clear();
     carried_.clear();
     if (message.event != nullptr) {
         return;
     }
-    if (const auto mark = trace::mark_in(body)) {
-        trace::append_mark(*mark, mark_);
+    if (!message.mark.empty()) {
+        mark_ = message.mark;
         evaluation.witness = witness_ ? &*witness_ : &witness_.emplace(trace::kStepsOfKindMax);
         witness_->begin(set, message.topic, evaluation.now_ms);
+        if (again) {
+            witness_->forget_accounts();  // of disabled rules
+        }
     }
     // Neither holds below kLevelOfInsight, where a node might take the context for a header.
     if (!message.user_properties.empty() &&

@@ -16,9 +16,9 @@ class RuleSteps {
 public:
     void set_recorder(trace::Recorder* recorder);
 
-    // Effect: a traced message gets a witness. `body` is that of the message.
-    void begin(const rules::RuleSet& set, std::string_view body, const rules::MessageView& message,
-               rules::EvalContext& evaluation);
+    // Effect: a traced message gets a witness. `again`: a rule with memory goes on with it.
+    void begin(const rules::RuleSet& set, const rules::MessageView& message,
+               rules::EvalContext& evaluation, bool again);
     // Effect: records what the witness saw.
     void end();
 

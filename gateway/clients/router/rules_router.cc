@@ -4,9 +4,11 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/hash.h"
 #include "core/message/body.h"
 #include "core/message/device_facts.h"
 #include "gateway/clients/mqtt/property.h"
+#include "rules/engine/memory/kept_message.h"
 #include "rules/sink/http_request.h"
 
 namespace causeway::router {
@@ -37,14 +39,52 @@ std::array<char, 32> hex_id(std::uint64_t a, std::uint64_t b) {
     return id;
 }
 
+// `counters`: empty until the first message under a new set.
+std::vector<rules::RuleStatistics> statistics_of(const rules::RuleSet* set,
+                                                 std::span<const rules::RuleCounters> counters) {
+    std::vector<rules::RuleStatistics> all;
+    for (std::size_t i = 0; set != nullptr && i < set->rules().size(); ++i) {
+        const rules::RuleInfo& rule = set->rules()[i];
+        rules::RuleStatistics& one = all.emplace_back();
+        one.id = rule.id;
+        one.enabled = rule.enabled;
+        for (const rules::ActionInfo& action : rule.actions) {
+            one.actions.push_back(action.kind);
+        }
+        for (const rules::ActionInfo& action : rule.error_actions) {
+            one.error_actions.push_back(action.kind);
+        }
+        if (!counters.empty()) {
+            one.counters = counters[i];
+        }
+    }
+    return all;
+}
+
 }  // namespace
+
+RulesRouter::InUse::InUse(Set rules) : set(std::move(rules)) {
+    sampler.reset(set);
+    if (set) {
+        counters = set->make_counters();
+    }
+}
 
 RulesRouter::RulesRouter(std::string node_id, std::uint64_t seed)
     : node_id_(std::move(node_id)), random_(seed) {}
 
-void RulesRouter::activate(std::shared_ptr<const rules::RuleSet> rules) {
+void RulesRouter::activate(Set rules) {
     const std::lock_guard lock(mutex_);
     active_ = std::move(rules);
+    canary_ = nullptr;
+    activated_ = true;
+    changed_.store(true, std::memory_order_release);
+}
+
+void RulesRouter::try_canary(Set rules, std::uint32_t share) {
+    const std::lock_guard lock(mutex_);
+    canary_ = std::move(rules);
+    share_ = share;
     changed_.store(true, std::memory_order_release);
 }
 
@@ -53,40 +93,31 @@ std::uint64_t RulesRouter::version() const {
     return active_ ? active_->version() : 0;
 }
 
-std::shared_ptr<const rules::RuleSet> RulesRouter::active() const {
+RulesRouter::Set RulesRouter::active() const {
     const std::lock_guard lock(mutex_);
     return active_;
 }
 
 std::vector<rules::RuleStatistics> RulesRouter::statistics() const {
     const std::lock_guard lock(mutex_);
-    std::vector<rules::RuleStatistics> all;
-    // Until the first message under a new set, its counters are zero.
-    const bool adopted = active_ && counters_.size() == active_->rules().size() &&
-                         !changed_.load(std::memory_order_acquire);
-    for (std::size_t i = 0; active_ && i < active_->rules().size(); ++i) {
-        const rules::RuleInfo& rule = active_->rules()[i];
-        rules::RuleStatistics& one = all.emplace_back();
-        one.id = rule.id;
-        for (const rules::ActionInfo& action : rule.actions) {
-            one.actions.push_back(action.kind);
-        }
-        for (const rules::ActionInfo& action : rule.error_actions) {
-            one.error_actions.push_back(action.kind);
-        }
-        if (adopted) {
-            one.counters = counters_[i];
-        }
+    return statistics_of(active_.get(),
+                         std::span(using_.counters).first(activated_ ? 0 : using_.counters.size()));
+}
+
+CanaryCounts RulesRouter::canary_counts() const {
+    const std::lock_guard lock(mutex_);
+    if (trying_.set != canary_) {
+        return {0, statistics_of(canary_.get(), {}), statistics_of(active_.get(), {})};
     }
-    return all;
+    return {tried_, statistics_of(canary_.get(), trying_.counters),
+            statistics_of(compared_.set.get(), compared_.counters)};
 }
 
 std::vector<std::string> RulesRouter::suspended() const {
     const std::lock_guard lock(mutex_);
     std::vector<std::string> ids;
-    for (std::size_t i = 0; !changed_.load(std::memory_order_acquire) && i < counters_.size();
-         ++i) {
-        if (is_suspended(counters_[i])) {
+    for (std::size_t i = 0; !activated_ && i < using_.counters.size(); ++i) {
+        if (is_suspended(using_.counters[i])) {
             ids.push_back(active_->rules()[i].id);
         }
     }
@@ -94,10 +125,10 @@ std::vector<std::string> RulesRouter::suspended() const {
 }
 
 // Without the lock, since only this thread writes the counters. The sets' times may be far apart.
-void RulesRouter::tell_failures(const rules::MessageView& message) {
+void RulesRouter::tell_failures(InUse& rules, const rules::MessageView& message) {
     const auto now = static_cast<MonoMs>(std::chrono::steady_clock::now().time_since_epoch() /
                                          std::chrono::milliseconds(1));
-    for (FailedRule& one : sampler_.pick(evaluation_.failures, counters_, message, now)) {
+    for (FailedRule& one : rules.sampler.pick(evaluation_.failures, rules.counters, message, now)) {
         tell_(std::move(one));
     }
 }
@@ -107,25 +138,48 @@ void RulesRouter::adopt() const {
         return;
     }
     const std::lock_guard lock(mutex_);
-    using_ = active_;
-    sampler_.reset(using_);
-    counters_ = using_ ? using_->make_counters() : std::vector<rules::RuleCounters>{};
+    if (trying_.set != canary_) {
+        if (trying_.set && trying_.set->has_memory()) {
+            former_ = std::move(trying_);
+        }
+        trying_ = InUse(canary_);
+        compared_ = InUse(canary_ ? active_ : nullptr);
+        tried_ = 0;
+    }
+    if (std::exchange(activated_, false)) {
+        if (using_.set && using_.set->has_memory()) {
+            former_ = std::move(using_);
+        }
+        using_ = InUse(active_);
+    }
+    trying_share_ = share_;
     changed_.store(false, std::memory_order_release);
 }
 
 bool RulesRouter::interested(std::string_view topic) const {
     adopt();
-    return using_ && using_->interested(topic);
+    return (using_.set && using_.set->interested(topic)) ||
+           (trying_.set && trying_.set->interested(topic));
 }
 
 EventMask RulesRouter::events() const {
     const std::lock_guard lock(mutex_);
-    return active_ ? active_->events() : 0;
+    return (active_ ? active_->events() : 0) | (canary_ ? canary_->events() : 0);
+}
+
+// The version is the seed, so that it is not always the same clients who try new rules.
+RulesRouter::InUse& RulesRouter::in_charge_of(const rules::MessageView& message) {
+    const bool tried =
+        trying_.set && hash64(message.clientid.empty() ? message.topic : message.clientid,
+                              trying_.set->version()) %
+                               kWholeShare <
+                           trying_share_;
+    return tried ? trying_ : using_;
 }
 
 std::uint64_t RulesRouter::route(const Publish& publish, SetMs now, std::string& outputs) {
     adopt();
-    if (!using_) {
+    if (!using_.set) {
         return 0;
     }
     rules::MessageView message;
@@ -197,7 +251,10 @@ rules::EventView view_of(const Event& event) {
 
 std::uint64_t RulesRouter::route_event(const Event& event, SetMs now, std::string& outputs) {
     adopt();
-    if (!using_ || (using_->events() & mask_of(event.kind)) == 0) {
+    const auto wants = [&](const InUse& one) {
+        return one.set && (one.set->events() & mask_of(event.kind)) != 0;
+    };
+    if (!wants(using_) && !wants(trying_)) {
         return 0;
     }
     const rules::EventView view = view_of(event);
@@ -230,20 +287,69 @@ std::uint64_t RulesRouter::evaluate(rules::MessageView& message, std::string_vie
     message.content_type = properties.forward.content_type;
     message.response_topic = properties.forward.response_topic;
     message.correlation_data = properties.forward.correlation_data;
-    rules::EvalContext context{now, random_};
-    steps_.begin(*using_, wire_body, message, context);
+    message.mark = wire_body.substr(0, wire_body.size() - unmarked(wire_body).size());
+    return run(in_charge_of(message), message, nullptr, {now, random_}, outputs);
+}
+
+// A message is seen through by the rules that have observed it. A timer is for those of today.
+std::uint64_t RulesRouter::route_recall(std::string_view bytes, SetMs /*now*/,
+                                        std::string& outputs) {
+    adopt();
+    keyed::Recall recall;
+    rules::KeptMessage message;
+    if (!decode(bytes, recall) || !rules::read_kept_message(recall.message, message)) {
+        return 0;
+    }
+    const bool timer = recall.occasion == keyed::Occasion::kTimer;
+    message.view.mark = timer ? std::string_view() : message.view.mark;
+    const auto takes_it = [&](const InUse* one) { return one->set && one->set->rule_for(recall); };
+    InUse* chosen = &in_charge_of(message.view);
+    if (!takes_it(chosen)) {
+        chosen = takes_it(&using_) ? &using_ : !timer && takes_it(&former_) ? &former_ : nullptr;
+    }
+    return chosen == nullptr ? 0
+                             : run(*chosen, message.view, &recall, {recall.at, random_}, outputs);
+}
+
+void RulesRouter::count(InUse& rules, const rules::MessageView& message,
+                        const keyed::Recall* recall, const rules::EvalContext& context) {
+    if (recall == nullptr) {
+        evaluator_.evaluate(*rules.set, message, context, rules.counters, evaluation_);
+    } else if (const auto rule = rules.set->rule_for(*recall)) {
+        evaluator_.recall(*rules.set, {*rule, *recall, message}, context, rules.counters,
+                          evaluation_);
+    }
+}
+
+std::uint64_t RulesRouter::run(InUse& rules, const rules::MessageView& message,
+                               const keyed::Recall* recall, rules::EvalContext context,
+                               std::string& outputs) {
+    context.keeps_state = recall != nullptr || level_ >= kLevelOfRuleState;
     {
         const std::lock_guard lock(mutex_);
-        evaluator_.evaluate(*using_, message, context, counters_, evaluation_);
+        if (&rules == &trying_) {
+            Random same = random_;
+            tried_ += recall == nullptr ? 1 : 0;
+            count(compared_, message, recall, {context.now_ms, same});
+        }
+        steps_.begin(*rules.set, message, context, recall != nullptr);
+        count(rules, message, recall, context);
     }
     for (const rules::Output& output : evaluation_.outputs) {
         append(output, outputs);
     }
+    for (const rules::Remembered& one : evaluation_.remembered) {
+        RouteOutput route;
+        route.kind = RouteKind::kObservation;
+        route.target = one.key;
+        route.body = one.observation;
+        append_route_output(route, outputs);
+    }
     steps_.end();
     if (!evaluation_.failures.empty() && tell_) {
-        tell_failures(message);
+        tell_failures(rules, message);
     }
-    return using_->version();
+    return rules.set->version();
 }
 
 void RulesRouter::append(const rules::Output& output, std::string& outputs) {

@@ -1,7 +1,7 @@
 // The Router of this node: evaluates the active rule set for a publish and encodes what it made as
-// RouteOutputs. route(), route_event() and interested() are called on the core loop; the others
-// on any thread. A set is switched between two messages: each message is evaluated by exactly one
-// version.
+// RouteOutputs. The functions of Router are called on the core loop; the others on any thread. A
+// set is switched between two messages: each message is evaluated by exactly one version. A canary
+// takes the place of the active set for a share of the clients.
 #pragma once
 
 #include <atomic>
@@ -24,18 +24,35 @@
 
 namespace causeway::router {
 
+// Of a canary's share of the clients: all of them.
+inline constexpr std::uint32_t kWholeShare = 10'000;
+
+// What a canary has made of its messages, and what the active set would have made of the same.
+struct CanaryCounts {
+    std::uint64_t messages = 0;
+    std::vector<rules::RuleStatistics> canary;
+    std::vector<rules::RuleStatistics> active;
+};
+
 class RulesRouter final : public Router {
 public:
+    using Set = std::shared_ptr<const rules::RuleSet>;
+
     RulesRouter(std::string node_id, std::uint64_t seed);
     // Before the first message. It outlives the last one.
     void set_recorder(trace::Recorder* recorder) { steps_.set_recorder(recorder); }
 
-    // Effect: the next message is evaluated by `rules`; null: by none. Counters start at zero.
-    void activate(std::shared_ptr<const rules::RuleSet> rules);
+    // Effect: the next message is evaluated by `rules`; null: by none. Counters start at zero, and
+    // a canary ends.
+    void activate(Set rules);
+    // Effect: `rules` evaluates the messages of that share of the clients, chosen by a hash of
+    // their ids. Null: the canary ends. Precondition otherwise: a set is active.
+    void try_canary(Set rules, std::uint32_t share);
     [[nodiscard]] std::uint64_t version() const;
     // The set that evaluates the next message; null: none.
-    [[nodiscard]] std::shared_ptr<const rules::RuleSet> active() const;
+    [[nodiscard]] Set active() const;
     [[nodiscard]] std::vector<rules::RuleStatistics> statistics() const;
+    [[nodiscard]] CanaryCounts canary_counts() const;
     // The ids of the rules that this node does not run any more.
     [[nodiscard]] std::vector<std::string> suspended() const;
     // Effect: `tell` gets some failures, on the core loop, and must not wait. Before the node runs.
@@ -43,36 +60,61 @@ public:
 
     std::uint64_t route(const Publish& publish, SetMs now, std::string& outputs) override;
     std::uint64_t route_event(const Event& event, SetMs now, std::string& outputs) override;
+    std::uint64_t route_recall(std::string_view recall, SetMs now, std::string& outputs) override;
+    void keep_to_level(std::uint32_t level) override { level_ = level; }
     [[nodiscard]] EventMask events() const override;
     [[nodiscard]] bool interested(std::string_view topic) const override;
 
 private:
+    // A set as the core loop uses it.
+    struct InUse {
+        InUse() = default;
+        explicit InUse(Set rules);
+
+        Set set;
+        std::vector<rules::RuleCounters> counters;
+        FailureSampler sampler;
+    };
+
     void adopt() const;
-    void tell_failures(const rules::MessageView& message);
+    InUse& in_charge_of(const rules::MessageView& message);
     // Effect: fills in what the body and the surroundings say, and evaluates.
     std::uint64_t evaluate(rules::MessageView& message, std::string_view wire_body, SetMs now,
                            std::string& outputs);
+    // `recall`: null for a message or an event.
+    std::uint64_t run(InUse& rules, const rules::MessageView& message, const keyed::Recall* recall,
+                      rules::EvalContext context, std::string& outputs);
+    void count(InUse& rules, const rules::MessageView& message, const keyed::Recall* recall,
+               const rules::EvalContext& context);
+    void tell_failures(InUse& rules, const rules::MessageView& message);
     void append(const rules::Output& output, std::string& outputs);
 
     std::string node_id_;
     Random random_;
+    std::uint32_t level_ = kLevel;
     rules::Evaluator evaluator_;
     rules::Evaluation evaluation_;
-    mutable FailureSampler sampler_;
     std::function<void(FailedRule)> tell_;
     std::string body_;
     std::string properties_;
     std::string tags_;
     RuleSteps steps_;
-    // Core loop: the set in use, a copy of active_ taken when changed_ says so.
-    mutable std::shared_ptr<const rules::RuleSet> using_;
     mutable std::atomic<bool> changed_{false};
 
     // Guards the rest. On the core loop it is taken once per message that some rule wants: 20 ns
     // without contention beside an evaluation of a microsecond.
     mutable std::mutex mutex_;
-    std::shared_ptr<const rules::RuleSet> active_;
-    mutable std::vector<rules::RuleCounters> counters_;  // of using_
+    Set active_;
+    Set canary_;
+    std::uint32_t share_ = 0;
+    mutable bool activated_ = false;  // since adopt()
+    // Only the core loop writes these, when changed_ says so, and reads them without the lock.
+    mutable InUse using_;
+    mutable InUse trying_;
+    mutable InUse compared_;  // the active set on the canary's messages; its outputs are dropped
+    mutable InUse former_;    // for the recalls of messages that it has observed
+    mutable std::uint32_t trying_share_ = 0;
+    mutable std::uint64_t tried_ = 0;
 };
 
 }  // namespace causeway::router

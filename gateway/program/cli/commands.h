@@ -3,6 +3,8 @@
 // queue), 2 wrong usage or configuration.
 #pragma once
 
+#include <cstdint>
+
 namespace CLI {
 class App;
 }  // namespace CLI
@@ -15,6 +17,9 @@ void add_rules_commands(CLI::App& app, int& exit_code);
 // To those that need no server, under `causeway rules`.
 void add_rules_cluster_commands(CLI::App& rules, int& exit_code);
 void add_rules_try_command(CLI::App& rules, int& exit_code);
+// Of the commands that give past messages to rules.
+void add_then_option(CLI::App& command, std::uint64_t& then_ms);
+void add_rules_state_commands(CLI::App& rules, int& exit_code);
 void add_rules_replay_command(CLI::App& rules, int& exit_code);
 void add_rules_convert_command(CLI::App& rules, int& exit_code);
 void add_sink_commands(CLI::App& app, int& exit_code);

@@ -22,6 +22,7 @@
 #include "gateway/program/cli/display.h"
 #include "gateway/program/cli/http_client.h"
 #include "gateway/program/cli/rule_files.h"
+#include "gateway/program/cli/rules_canary.h"
 #include "gateway/program/cli/table.h"
 #include "gateway/program/config/rules_directory.h"
 
@@ -42,6 +43,7 @@ struct RulesClusterArguments {
     std::string rule;
     std::uint32_t failures = 5;
     bool json = false;
+    CanaryOptions canary;
 };
 
 // 1: decided and refused, 2: not known.
@@ -92,8 +94,12 @@ int send(const RulesClusterArguments& arguments, const std::string& path, const 
          bool put) {
     const auto answer = request(arguments.api + path, body.dump(), put);
     const auto text = good(answer);
-    return text ? wait_for(arguments, Json::parse(*text)["active"].get<std::uint64_t>())
-                : failure(answer);
+    if (!text) {
+        return failure(answer);
+    }
+    const Json done = Json::parse(*text);
+    return done.contains("canary") ? follow_canary(arguments.api, done["canary"]["version"])
+                                   : wait_for(arguments, done["active"].get<std::uint64_t>());
 }
 
 // A folder without rule files: the wrong one, or one whose disk is away. The exit code, 0 if no
@@ -142,15 +148,18 @@ int apply(const RulesClusterArguments& arguments) {
         files.push_back(
             Json{{"name", name == "." ? source.path : name.string()}, {"text", source.text}});
     }
-    return send(arguments, "/v1/rules", Json{{"files", files}, {"comment", arguments.comment}},
-                true);
+    Json body{{"files", files}, {"comment", arguments.comment}};
+    if (!arguments.canary.share.empty()) {
+        body["canary"] = canary_wishes(arguments.canary);
+    }
+    return send(arguments, "/v1/rules", body, true);
 }
 
 int activate(const RulesClusterArguments& arguments) {
     return send(arguments, "/v1/rules/activate", Json{{"version", arguments.version}}, false);
 }
 
-// The newest version below the active one.
+// The newest version below the active one, unless it was a canary that did not make it.
 int rollback(const RulesClusterArguments& arguments) {
     int exit_code = 0;
     const auto rules = get(arguments.api + "/v1/rules", exit_code);
@@ -159,7 +168,7 @@ int rollback(const RulesClusterArguments& arguments) {
     }
     RulesClusterArguments to = arguments;
     for (const Json& version : (*rules)["versions"]) {
-        if (version["version"] < (*rules)["active"]) {
+        if (version["version"] < (*rules)["active"] && !version.contains("only_tried")) {
             to.version = std::max(to.version, version["version"].get<std::uint64_t>());
         }
     }
@@ -183,7 +192,9 @@ int versions(const RulesClusterArguments& arguments) {
     }
     std::vector<TableRow> rows{{"", "VERSION", "TIME", "FILES", "COMMENT"}};
     for (const Json& version : (*rules)["versions"]) {
-        rows.push_back({version["version"] == (*rules)["active"] ? "*" : " ",
+        rows.push_back({version["version"] == (*rules)["active"] ? "*"
+                        : version.contains("only_tried")         ? "?"
+                                                                 : " ",
                         version["version"].dump(),
                         api::time_text(version["at_ms"].get<std::uint64_t>()),
                         std::to_string(version["files"].size()), version["comment"]});
@@ -278,8 +289,11 @@ void print_rule_failures(const Json& last) {
 void print_counters(const Json& rule) {
     std::cout << rule["id"].get<std::string>() << ": matched " << rule["matched"] << ", passed "
               << rule["passed"] << ", no result " << rule["no_result"] << ", failed "
-              << rule["failed"] << ", cut " << rule["cut"] << ", suspended " << rule["suspended"]
-              << "\n";
+              << rule["failed"] << ", cut " << rule["cut"] << ", suspended " << rule["suspended"];
+    if (rule.value("remembered", std::uint64_t{0}) != 0) {
+        std::cout << ", remembered " << rule["remembered"] << ", recalled " << rule["recalled"];
+    }
+    std::cout << "\n";
     for (const auto& [list, title] :
          {std::pair("actions", "  action "), std::pair("error_actions", "  error action ")}) {
         for (std::size_t i = 0; i < rule[list].size(); ++i) {
@@ -361,6 +375,10 @@ int status(const RulesClusterArguments& arguments) {
     } else {
         std::cout << "this node: " << set["rules"].size() << " rules, " << set["sinks"]
                   << " sinks, set " << set["hash"].get<std::string>() << "\n";
+        for (const Json& one : set.value("decoders", Json::array())) {
+            std::cout << "payloads of the product " << display::cell(one, "product")
+                      << " are read as " << display::cell(one, "decoder") << "\n";
+        }
     }
     print_all_counters(counted);
     print_rule_failures(last);
@@ -388,6 +406,7 @@ void add_rules_cluster_commands(CLI::App& rules, int& exit_code) {
         "apply", "Put a set of rule files as a new version on every node, and activate it", apply);
     applying->add_option("DIR", arguments->dir, "Directory of rule files")->required();
     applying->add_option("--comment", arguments->comment, "Kept with the version");
+    add_canary_options(*applying, arguments->canary);
     CLI::App* activating = add("activate", "Make a kept version the active one", activate);
     activating->add_option("VERSION", arguments->version, "Its number")->required();
     add("rollback", "Make the version before the active one active again", rollback);

@@ -5,9 +5,11 @@
 #include <nlohmann/json.hpp>
 
 #include "gateway/program/cli/commands.h"
+#include "gateway/program/cli/rules_canary.h"
 #include "gateway/program/cli/rules_offline.h"
 #include "gateway/program/cli/terminal.h"
 #include "rules/engine/check.h"
+#include "rules/engine/memory/durations.h"
 #include "rules/engine/run_tests.h"
 
 namespace causeway::root {
@@ -136,6 +138,7 @@ void add_replays(CLI::App& command, const Shared& arguments, int& exit_code) {
     running->add_option("--input", arguments->input, "JSON Lines, one message a line; - for stdin")
         ->required();
     add_devices_option(*running, arguments);
+    add_then_option(*running, arguments->then_ms);
     running->footer(
         "Prints one JSON object a line; sums go to standard error.\n"
         "Exit code: 0 done, 1 something failed or the set is refused, 2 something cannot be read.");
@@ -149,11 +152,26 @@ void add_replays(CLI::App& command, const Shared& arguments, int& exit_code) {
         ->required();
     comparing->add_flag("--json", arguments->json, "Print JSON");
     add_devices_option(*comparing, arguments);
+    add_then_option(*comparing, arguments->then_ms);
     comparing->footer("Exit code: 0 none, 1 some, 2 something cannot be read or is refused.");
     comparing->callback([arguments, &exit_code] { exit_code = diff_rules(*arguments); });
 }
 
 }  // namespace
+
+void add_then_option(CLI::App& command, std::uint64_t& then_ms) {
+    command.add_option_function<std::string>(
+        "--then",
+        [&then_ms](const std::string& text) {
+            const auto ms = rules::parse_duration(text);
+            if (!ms) {
+                throw CLI::ValidationError("--then",
+                                           "must be " + std::string(rules::kDurationsAre));
+            }
+            then_ms = *ms;
+        },
+        "Let this time, as 1h, pass after the last message, for timers and windows");
+}
 
 void add_rules_commands(CLI::App& app, int& exit_code) {
     auto arguments = std::make_shared<RulesArguments>();
@@ -177,6 +195,8 @@ void add_rules_commands(CLI::App& app, int& exit_code) {
     add_rules_replay_command(*command, exit_code);
     add_rules_try_command(*command, exit_code);
     add_rules_cluster_commands(*command, exit_code);
+    add_rules_canary_command(*command, exit_code);
+    add_rules_state_commands(*command, exit_code);
 }
 
 }  // namespace causeway::root

@@ -60,6 +60,11 @@ void print_counters(const rules::Replay& replay) {
                       << "\n";
         }
     }
+    for (const auto& [name, totals] : replay.keys().totals()) {
+        std::cerr << "  " << name.rule << ": keys " << totals.keys << ", timers " << totals.timers
+                  << ", held back " << totals.held_back << ", late " << totals.late << ", repeated "
+                  << totals.repeated << ", refused " << totals.refused << "\n";
+    }
 }
 
 }  // namespace
@@ -203,21 +208,29 @@ int run_rules(const RulesArguments& arguments) {
     std::uint64_t messages = 0;
     std::uint64_t outputs = 0;
     std::uint64_t failures = 0;
+    const auto print = [&](const rules::Evaluation& evaluation, const std::string& occasion) {
+        outputs += evaluation.outputs.size();
+        failures += evaluation.failures.size();
+        for (const std::string& output : replay.lines()) {
+            std::cout << "{" << occasion << ",\"output\":" << output << "}\n";
+        }
+    };
+    const auto pass_time = [&](std::uint64_t until_ms) {
+        while (const rules::Evaluation* timer = replay.next_timer(until_ms)) {
+            print(*timer, "\"timer_at_ms\":" + std::to_string(replay.keys().now()));
+        }
+    };
     const bool read =
         read_capture(arguments, [&](const rules::CapturedMessage& message, std::uint32_t line) {
-            const rules::Evaluation& evaluation = replay.run(message, line);
             ++messages;
-            outputs += evaluation.outputs.size();
-            failures += evaluation.failures.size();
-            for (const std::string& output : replay.lines()) {
-                std::cout << "{\"message\":" << line
-                          << ",\"topic\":" << nlohmann::json(message.topic).dump()
-                          << ",\"output\":" << output << "}\n";
-            }
+            pass_time(message.timestamp_ms);
+            print(replay.run(message, line), "\"message\":" + std::to_string(line) + ",\"topic\":" +
+                                                 nlohmann::json(message.topic).dump());
         });
     if (!read) {
         return 2;
     }
+    pass_time(replay.keys().now() + arguments.then_ms);
     const Terminal terminal(2);
     std::cerr << messages << " messages, " << outputs << " outputs, "
               << terminal.paint(std::to_string(failures) + " failures",
@@ -234,50 +247,56 @@ int diff_rules(const RulesArguments& arguments) {
     if (!after) {
         return 2;
     }
-    return compare_rules(before, after, arguments.json,
+    return compare_rules(before, after, arguments,
                          [&](const EachMessage& each) { return read_capture(arguments, each); });
 }
 
 int compare_rules(const std::shared_ptr<const rules::RuleSet>& before,
-                  const std::shared_ptr<const rules::RuleSet>& after, bool json,
+                  const std::shared_ptr<const rules::RuleSet>& after,
+                  const RulesArguments& arguments,
                   const std::function<bool(const EachMessage&)>& source) {
-    rules::Replay old_rules(before);
-    rules::Replay new_rules(after);
+    const bool json = arguments.json;
+    rules::Comparison comparison(before, after);
     const Terminal terminal(1);
     nlohmann::json changes = nlohmann::json::array();
     std::uint64_t messages = 0;
-    const bool read = source([&](const rules::CapturedMessage& message, std::uint32_t line) {
-        ++messages;
-        old_rules.run(message, line);
-        new_rules.run(message, line);
-        const auto change = rules::difference(old_rules.lines(), new_rules.lines());
+    const auto tell = [&](const rules::LineDifference& change, std::uint32_t line,
+                          const std::string& topic) {
         if (change.removed.empty() && change.added.empty()) {
             return;
         }
         changes.push_back({{"message", line},
-                           {"topic", message.topic},
+                           {"topic", topic},
                            {"removed", change.removed},
                            {"added", change.added}});
         if (json) {
             return;
         }
-        std::cout << "message " << line << " on " << one_line(message.topic) << "\n";
+        std::cout << (line == 0 ? "after the last message"
+                                : "message " + std::to_string(line) + " on " + one_line(topic))
+                  << "\n";
         for (const std::string& output : change.removed) {
             std::cout << terminal.paint("- " + one_line(output), Colour::kRed) << "\n";
         }
         for (const std::string& output : change.added) {
             std::cout << terminal.paint("+ " + one_line(output), Colour::kGreen) << "\n";
         }
+    };
+    const bool read = source([&](const rules::CapturedMessage& message, std::uint32_t line) {
+        ++messages;
+        tell(comparison.run(message, line), line, message.topic);
     });
     if (!read) {
         return 2;
     }
+    const std::size_t of_messages = changes.size();
+    tell(comparison.pass_time(comparison.now_ms() + arguments.then_ms), 0, "");
     if (json) {
         std::cout << nlohmann::json{{"messages", messages}, {"changed", changes}}.dump(
                          2, ' ', false, nlohmann::json::error_handler_t::replace)
                   << "\n";
     } else {
-        std::cout << changes.size() << " of " << messages << " messages are routed differently\n";
+        std::cout << of_messages << " of " << messages << " messages are routed differently\n";
     }
     return changes.empty() ? 0 : 1;
 }

@@ -20,6 +20,7 @@ struct RulesArguments {
     std::string input;    // run, diff: a capture; "-" is standard input
     std::string devices;  // a list of them; may be empty
     std::string junit;
+    std::uint64_t then_ms = 0;  // pass after the last message
     bool json = false;
     bool all = false;
 };
@@ -37,7 +38,8 @@ using EachMessage = std::function<void(const rules::CapturedMessage&, std::uint3
 bool read_capture(const RulesArguments& arguments, const EachMessage& each);
 // Prints the messages of `source` that the two sets route differently.
 int compare_rules(const std::shared_ptr<const rules::RuleSet>& before,
-                  const std::shared_ptr<const rules::RuleSet>& after, bool json,
+                  const std::shared_ptr<const rules::RuleSet>& after,
+                  const RulesArguments& arguments,
                   const std::function<bool(const EachMessage&)>& source);
 
 int explain_rules(const RulesArguments& arguments);

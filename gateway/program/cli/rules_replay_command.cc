@@ -1,6 +1,7 @@
 // `causeway rules replay`: what rule files that are not applied yet would have made of past
 // messages, against the hub's active rules. Both sets are evaluated here, and nothing in the hub
 // changes.
+#include <algorithm>
 #include <iostream>
 #include <memory>
 #include <string>
@@ -93,6 +94,20 @@ bool read_queue(const ReplayArguments& arguments, const EachMessage& each) {
     return true;
 }
 
+// Each set has a part of the queue, and rules with memory need one clock for all.
+bool read_queue_by_time(const ReplayArguments& arguments, const EachMessage& each) {
+    std::vector<rules::CapturedMessage> all;
+    if (!read_queue(arguments,
+                    [&](const auto& message, std::uint32_t) { all.push_back(message); })) {
+        return false;
+    }
+    std::ranges::stable_sort(all, {}, &rules::CapturedMessage::timestamp_ms);
+    for (std::uint32_t i = 0; i < all.size(); ++i) {
+        each(all[i], i + 1);
+    }
+    return true;
+}
+
 int replay_rules(const ReplayArguments& arguments) {
     int exit_code = 0;
     const auto after = load_rules(arguments.rules.dir, false, exit_code);
@@ -100,9 +115,10 @@ int replay_rules(const ReplayArguments& arguments) {
     if (!before) {
         return 2;
     }
-    return compare_rules(before, after, arguments.rules.json, [&](const EachMessage& each) {
+    const auto read = before->has_memory() || after->has_memory() ? read_queue_by_time : read_queue;
+    return compare_rules(before, after, arguments.rules, [&](const EachMessage& each) {
         return arguments.queue.empty() ? read_capture(arguments.rules, each)
-                                       : read_queue(arguments, each);
+                                       : read(arguments, each);
     });
 }
 
@@ -124,6 +140,7 @@ void add_rules_replay_command(CLI::App& rules, int& exit_code) {
         ->needs(queue);
     command->add_option("--devices", arguments->rules.devices,
                         "A list as for `device import`, which stands in for the registry");
+    add_then_option(*command, arguments->rules.then_ms);
     command->footer("Exit code: 0 none, 1 some, 2 something cannot be read or is refused.");
     command->callback([arguments, queue, capture, &exit_code] {
         if (queue->empty() && capture->empty()) {

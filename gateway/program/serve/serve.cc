@@ -76,6 +76,23 @@ int exit_status_of(node::OpenFault fault) {
                                                       : kExitNotNow;
 }
 
+// Those of `set`, and those that only `canary` declares, which may be null.
+std::vector<node::QueueDeclaration> declared_queues(const rules::RuleSet& set,
+                                                    const rules::RuleSet* canary) {
+    std::vector<node::QueueDeclaration> queues;
+    for (const rules::RuleSet* from : {&set, canary}) {
+        for (const auto& queue :
+             from == nullptr ? std::span<const rules::QueueConfig>() : from->queues()) {
+            if (from == &set || set.find_queue(queue.name) == nullptr) {
+                queues.push_back({queue.name, queue.max_messages, queue.max_bytes,
+                                  queue.visibility_timeout_s, queue.retention_s,
+                                  queue.max_receive_count, queue.dead_letter});
+            }
+        }
+    }
+    return queues;
+}
+
 // The parts in the order they are made; destroyed in the opposite one.
 class Hub {
 public:
@@ -114,6 +131,7 @@ private:
                 reach(false), [this] { return own_rules_.named_sources(); }};
     }
     void take_rules(const control::RuleVersion& version);
+    void try_canary(const std::shared_ptr<const rules::RuleSet>& set, std::uint32_t share);
     void offer_to_backups(bool own_rules);
     void reload_rules(bool always);
     void reload();
@@ -250,7 +268,8 @@ Result<> Hub::open() {
     }
     rule_watch_.attach(
         *node_, routes_, *questions_,
-        {std::bind_front(&Sinks::health, &sinks_), std::bind_front(&Sinks::retry_now, &sinks_)});
+        {std::bind_front(&Sinks::health, &sinks_), std::bind_front(&Sinks::retry_now, &sinks_)},
+        std::bind_front(&Hub::try_canary, this));
     api::add_audit_search(admin_, routes_, *questions_, directory_,
                           [this] { return api_ ? api_->audit_log() : nullptr; });
     kept_.forget_others();
@@ -356,13 +375,7 @@ Result<> Hub::open_gateway() {
 }
 
 void Hub::activate(const std::shared_ptr<const rules::RuleSet>& set, bool own_files) {
-    std::vector<node::QueueDeclaration> queues;
-    for (const rules::QueueConfig& queue : set->queues()) {
-        queues.push_back(node::QueueDeclaration{queue.name, queue.max_messages, queue.max_bytes,
-                                                queue.visibility_timeout_s, queue.retention_s,
-                                                queue.max_receive_count, queue.dead_letter});
-    }
-    node_->declare_queues(std::move(queues));
+    node_->declare_queues(declared_queues(*set, nullptr));
     offer_to_backups(own_files);
     // Sinks first: a delivery the new rules owe finds its sink.
     sinks_.use(set, reach(own_files));
@@ -372,6 +385,16 @@ void Hub::activate(const std::shared_ptr<const rules::RuleSet>& set, bool own_fi
     }
     spdlog::info("rules: version {:016x} with {} rules, {} sinks is active", set->version(),
                  set->rules().size(), set->sinks().size());
+}
+
+void Hub::try_canary(const std::shared_ptr<const rules::RuleSet>& set, std::uint32_t share) {
+    node_->declare_queues(declared_queues(*router_.active(), set.get()));
+    sinks_.use(router_.active(), reach(false), set.get());
+    router_.try_canary(set, share);
+    if (set) {
+        spdlog::info("rules: version {:016x} is tried on {} % of the clients", set->version(),
+                     share / 100.0);
+    }
 }
 
 void Hub::offer_to_backups(bool own_rules) {
@@ -404,6 +427,7 @@ void Hub::take_rules(const control::RuleVersion& version) {
     cluster_rules_ = version.version;
     activate(*set, false);
     node_->rules_active(version.version);
+    rule_watch_.activated(version.version);
 }
 
 void Hub::reload_rules(bool always) {
@@ -498,6 +522,7 @@ void Hub::stop() {
     gateway_->stop();
     api_.reset();
     clients_.reset();
+    rule_watch_.detach();
     gateway_.reset();
     sinks_.close();
     node_.reset();

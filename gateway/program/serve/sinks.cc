@@ -36,11 +36,17 @@ void Sinks::attach(node::Node& node, std::uint64_t seed, trace::Recorder* record
     }
 }
 
-void Sinks::use(std::shared_ptr<const rules::RuleSet> set, rules::SinkReach reach) {
-    set_ = std::move(set);
+void Sinks::use(const std::shared_ptr<const rules::RuleSet>& set, rules::SinkReach reach,
+                const rules::RuleSet* canary) {
+    configs_.emplace(set->sinks().begin(), set->sinks().end());
+    if (canary != nullptr) {
+        std::ranges::copy_if(
+            canary->sinks(), std::back_inserter(*configs_),
+            [&](const rules::SinkConfig& sink) { return set->find_sink(sink.id) == nullptr; });
+    }
     reach_ = std::move(reach);
     files_.clear();
-    for (const rules::SinkConfig& sink : set_->sinks()) {
+    for (const rules::SinkConfig& sink : *configs_) {
         std::vector<std::string> read = rules::files_read(reach_, sink);
         std::move(read.begin(), read.end(), std::back_inserter(files_));
     }
@@ -48,7 +54,7 @@ void Sinks::use(std::shared_ptr<const rules::RuleSet> set, rules::SinkReach reac
 }
 
 void Sinks::refresh(bool always) {
-    if (set_ != nullptr && (always || certs::stamps_of(files_) != stamps_)) {
+    if (configs_ && (always || certs::stamps_of(files_) != stamps_)) {
         make();
     }
 }
@@ -56,10 +62,10 @@ void Sinks::refresh(bool always) {
 // The stamps are taken first: a change in between shows up the next time.
 void Sinks::make() {
     stamps_ = certs::stamps_of(files_);
-    loop_.post([this, set = set_, reach = reach_] {
+    loop_.post([this, configs = *configs_, reach = reach_] {
         std::vector<rules::SinkProblem> problems;
         for (const auto& runner : runners_) {
-            problems = runner->apply(set->sinks(), reach);  // the same for each
+            problems = runner->apply(configs, reach);  // the same for each
         }
         std::string first;
         for (const rules::SinkProblem& problem : problems) {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 #include <utility>
@@ -25,8 +26,10 @@ public:
 
     // Effect: drains what each set of the node owes, from start() on. The node outlives close().
     void attach(node::Node& node, std::uint64_t seed, trace::Recorder* recorder = nullptr);
-    // Effect: sinks are those of `set` from now on; `reach` is what they may name.
-    void use(std::shared_ptr<const rules::RuleSet> set, rules::SinkReach reach);
+    // Effect: sinks are those of `set` from now on; `reach` is what they may name. A `canary` adds
+    // those that only it has.
+    void use(const std::shared_ptr<const rules::RuleSet>& set, rules::SinkReach reach,
+             const rules::RuleSet* canary = nullptr);
     // Effect: they are made anew if a file that they read has changed, or `always`.
     void refresh(bool always);
 
@@ -56,7 +59,7 @@ private:
     std::vector<std::unique_ptr<rules::Runner>> runners_;
     std::vector<rules::SinkProblem> problems_;  // sink loop
     std::thread thread_;
-    std::shared_ptr<const rules::RuleSet> set_;
+    std::optional<std::vector<rules::SinkConfig>> configs_;  // nothing: there are no rules yet
     rules::SinkReach reach_;
     std::vector<std::string> files_;
     std::string stamps_;

@@ -227,7 +227,8 @@ TEST(Schemas, ProtobufMessagesArePaidForBeforeTheyAreMade) {
 TEST(Novelty, IsWhatVersionOneOneRefuses) {
     const auto novelty = [](const std::string& file) {
         const auto set = compile_or_fail(file);
-        return set->novelty() ? set->novelty()->message : "";
+        const auto found = set->novelty(3);
+        return found ? found->message.substr(0, found->message.find(" can be used")) : "";
     };
     const auto of_sql = [&](const std::string& sql) {
         return novelty(R"({"id": "r", "sql": )" + json_string(sql) + "}");

@@ -1,6 +1,6 @@
 # Whole clusters on one thread, from one seed: see world.h and run.h.
 set(simulator app.cc checker.cc device.cc device_packets.cc faults.cc gateway.cc network.cc node.cc
-    node_applied.cc population.cc run.cc totals.cc upgrade.cc ../disk/sim_disk.cc
+    node_applied.cc population.cc rule_state.cc run.cc totals.cc upgrade.cc ../disk/sim_disk.cc
     control_check.cc node_control.cc node_start.cc operator.cc settled.cc world.cc
     ../history/delivery_check.cc ../history/register_check.cc)
 # One compilation: most of its time goes into headers.
@@ -15,7 +15,7 @@ set_source_files_properties(${judge} PROPERTIES UNITY_GROUP judge)
 # The planted bugs are in it, switched off.
 set(permissions acl.cc crypto.cc device_key.cc topic_template.cc)
 set(product)
-foreach(module core_base core_message core_raft core_state core_wal core_replica cluster_wire
+foreach(module core_base core_message core_keyed core_raft core_state core_wal core_replica cluster_wire
         cluster_control cluster_placement cluster_node gateway_mqtt gateway_queues gateway_session)
   get_target_property(sources ${module} SOURCES)
   get_target_property(folder ${module} SOURCE_DIR)
@@ -52,7 +52,8 @@ add_test(NAME cluster_sim_first COMMAND cluster_sim --seeds 400)
 add_test(NAME cluster_sim_second COMMAND cluster_sim --first 401 --seeds 400)
 add_test(NAME cluster_sim_light COMMAND cluster_sim --light --seeds 2000)
 add_test(NAME cluster_sim_queues COMMAND cluster_sim --queues --seeds 200)
-set_tests_properties(cluster_sim_first cluster_sim_second cluster_sim_light cluster_sim_queues
+add_test(NAME cluster_sim_rules COMMAND cluster_sim --rules --seeds 100)
+set_tests_properties(cluster_sim_first cluster_sim_second cluster_sim_light cluster_sim_queues cluster_sim_rules
   PROPERTIES TIMEOUT 900)
 
 # A seed is the whole run: its trace is the same each time.
@@ -89,4 +90,7 @@ endforeach()
 foreach(bug any_lease_acknowledges forget_deduplication key_freed_by_retry sends_without_receipt
         forget_decision fan_out_in_part redrive_into_full rewind_for_everybody)
   add_test(NAME cluster_sim_${bug} COMMAND cluster_sim --queues --bug ${bug} --seeds 300)
+endforeach()
+foreach(bug timer_not_set_again observe_what_is_repeated)
+  add_test(NAME cluster_sim_${bug} COMMAND cluster_sim --rules --bug ${bug} --seeds 300)
 endforeach()

@@ -1,6 +1,6 @@
 // cluster_sim --seeds N [--first S]: N runs; cluster_sim --seed S [--trace]: one, told line by
-// line. --light and --queues choose other workloads. Every failing seed is listed, also one that
-// ends its process; the first is run again, and the last lines of its trace are printed.
+// line. --light, --queues and --rules choose other workloads. Every failing seed is listed, also
+// one that ends its process; the first is run again, and the last lines of its trace are printed.
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -79,6 +79,8 @@ constexpr struct {
     {"fan_out_in_part", SeededBug::kFanOutInPart, {"queue lost"}},
     {"redrive_into_full", SeededBug::kRedriveIntoFull, {"queue lost"}},
     {"rewind_for_everybody", SeededBug::kRewindForEverybody, {"queue returned"}},
+    {"timer_not_set_again", SeededBug::kTimerNotSetAgain, {"INV-rule-state"}},
+    {"observe_what_is_repeated", SeededBug::kObserveWhatIsRepeated, {"INV-rule-state"}},
 };
 
 bool plant(const std::string& name) {
@@ -128,6 +130,10 @@ bool parse(int argc, char** argv, Arguments& out) {
         }
         if (name == "--light" || name == "--queues") {
             out.workload = name == "--light" ? Workload::kLight : Workload::kQueues;
+            continue;
+        }
+        if (name == "--rules") {
+            out.workload = Workload::kRules;
             continue;
         }
         if (++i == argc) {
@@ -191,7 +197,7 @@ std::string run_seed(const Arguments& arguments, Progress& progress) {
     if (++progress.failed == 1 && !hunting && !arguments.trace) {
         options.trace_lines = arguments.lines;
         print_trace(run_cluster(options));
-        constexpr std::array kSwitches{"", " --light", " --queues"};
+        constexpr std::array kSwitches{"", " --light", " --queues", " --rules"};
         std::printf("again: cluster_sim%s --seed %llu --trace\n",
                     kSwitches.at(static_cast<std::size_t>(arguments.workload)), progress.seed);
     }
@@ -260,9 +266,10 @@ int main(int argc, char** argv) {
     Arguments arguments;
     if (!parse(argc, argv, arguments)) {
         std::fputs(
-            "usage: cluster_sim [--light|--queues] [--bug NAME] [--seeds N] [--first S] [--seconds "
+            "usage: cluster_sim [--light|--queues|--rules] [--bug NAME] [--seeds N] [--first S] "
+            "[--seconds "
             "T]\n"
-            "       cluster_sim [--light|--queues] --seed S [--trace]\n",
+            "       cluster_sim [--light|--queues|--rules] --seed S [--trace]\n",
             stderr);
         return 2;
     }

@@ -9,6 +9,7 @@
 #include "test/sim/cluster/app.h"
 #include "test/sim/cluster/population.h"
 #include "test/sim/cluster/queue_apps.h"
+#include "test/sim/cluster/rule_state.h"
 #include "test/sim/cluster/settled.h"
 #include "test/sim/cluster/upgrade.h"
 #include "test/sim/history/delivery_check.h"
@@ -82,7 +83,9 @@ public:
     bool risen() override;
 
 private:
-    [[nodiscard]] bool light() const { return options_.workload != Workload::kFull; }
+    [[nodiscard]] bool light() const {
+        return options_.workload == Workload::kLight || options_.workload == Workload::kQueues;
+    }
     // Effect: the world runs until nothing is `missing` any more, and fails if that takes longer.
     void expect(const char* invariant, TimeUs within, absl::FunctionRef<std::string()> missing);
     [[nodiscard]] Faults::Nodes voters(GroupId group);
@@ -96,6 +99,7 @@ private:
     [[nodiscard]] bool nothing_owed();
     void expect_equal();
     void check_history();
+    void check_rules();
     [[nodiscard]] bool speaks_5(std::string_view client_id) const;
     void collect(RunTotals& totals);
     [[nodiscard]] bool converged();
@@ -103,7 +107,10 @@ private:
     RunOptions options_;
     World world_;
     NodeSettings settings_;
-    QueueRule rules_;
+    QueueRule queue_rule_;
+    RulesWithMemory with_memory_{queue_rule_};
+    Router& rules_ =
+        options_.workload == Workload::kRules ? static_cast<Router&>(with_memory_) : queue_rule_;
     ClusterChecker checker_{world_, settings_.founders};
     ControlCheck control_check_{world_, checker_};
     Network network_{world_, NetworkOptions{}};
@@ -400,6 +407,25 @@ void ClusterRun::check_history() {
     }
 }
 
+void ClusterRun::check_rules() {
+    std::vector<state::OutboxItem> accepted;
+    std::vector<state::OutboxItem> outputs;
+    for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
+        // Reading moves only the machine's own hints.
+        auto& machine =
+            const_cast<state::Machine&>(voters(GroupId(set)).front()->machine(GroupId(set)));
+        for (auto [name, items] : {std::pair(RulesWithMemory::kAccepted, &accepted),
+                                   std::pair(RulesWithMemory::kOutputs, &outputs)}) {
+            std::ranges::move(machine.read_outbox(name, 0, ~std::uint64_t{0}),
+                              std::back_inserter(*items));
+        }
+    }
+    totals_.rule_outputs = outputs.size();
+    if (std::string fault = check_rule_state(accepted, outputs); !fault.empty()) {
+        world_.fail(std::move(fault));
+    }
+}
+
 void ClusterRun::collect(RunTotals& totals) {
     totals.runs = 1;
     totals.events = world_.events();
@@ -444,6 +470,7 @@ RunResult ClusterRun::run() {
         expect_equal();
     }
     if (world_.failure.empty()) {
+        check_rules();
         check_history();
     }
     collect(totals_);

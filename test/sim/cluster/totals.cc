@@ -40,7 +40,8 @@ std::string RunTotals::text() const {
         << " crashes in a transfer, " << faults.crashes_in_install << " around an install ("
         << nodes.snapshots_recorded_late << " before the log knew)\n"
         << sent << " sent, " << acknowledged << " acknowledged, " << devices.refused << " refused, "
-        << delivered << " delivered (" << redelivered << " again), " << owed << " owed\n"
+        << delivered << " delivered (" << redelivered << " again), " << owed << " owed, "
+        << rule_outputs << " outputs of rules with memory\n"
         << devices.connects << " connects, " << devices.resumed << " resumed, " << devices.takeovers
         << " takeovers (" << devices.takeovers_qos2 << " with QoS 2 under way), " << devices.wills
         << " wills (" << devices.wills_due << " due), " << nodes.gateways_down
@@ -107,6 +108,9 @@ std::string RunTotals::too_few(Workload workload) const {
     at_least("events", events, 200'000);
     at_least("acknowledged publishes", acknowledged, 20'000);
     at_least("leaders", log.leaders, 300);
+    if (workload == Workload::kRules && runs >= 10) {
+        at_least("outputs of rules with memory", rule_outputs, 20'000);
+    }
     at_least("starts", nodes.starts, 400);
     if (runs < 10) {
         return out.str();

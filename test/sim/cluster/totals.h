@@ -39,6 +39,7 @@ struct RunTotals {
     std::uint64_t delivered = 0;
     std::uint64_t redelivered = 0;
     std::uint64_t owed = 0;
+    std::uint64_t rule_outputs = 0;  // of rules with memory
     FaultTotals faults;
     CheckTotals log;
     DeviceTotals devices;

@@ -1,0 +1,194 @@
+// The descriptions (core/base/flat.h) of what rules keep by key: docs/formats/rule-state.md. For
+// the codecs and test/formats only.
+#pragma once
+
+#include "core/base/flat.h"
+#include "core/keyed/model.h"
+
+namespace causeway::keyed {
+
+// Sums and products of such times cannot overflow.
+inline constexpr SetMs kTimeMax = SetMs{1} << 56U;
+
+void time_field(auto& a, const char* name, auto& value) {
+    a.varint(name, value);
+    a.check("< 2⁵⁶", value < kTimeMax);
+}
+
+void function_field(auto& a, auto& function) {
+    a.fixed("function", function);
+    a.check("1 to 11", function >= Function::kChanged && function <= Function::kSpread);
+}
+
+void fields(auto& a, flat::Is<Bucket> auto& v) {
+    a.varint("place", v.place);
+    a.varint("count", v.count);
+}
+
+void fields(auto& a, flat::Is<Summary> auto& v) {
+    bool has_values = !v.last.empty();
+    bool has_buckets = !v.buckets.empty();
+    a.packed(flat::bits<0x01>("has numbers", v.has_numbers),
+             flat::bits<0x02>("sum is a decimal", v.sum.is_decimal),
+             flat::bits<0x04>("least is", v.min.is_decimal),
+             flat::bits<0x08>("greatest is", v.max.is_decimal),
+             flat::bits<0x10>("has values", has_values),
+             flat::bits<0x20>("has buckets", has_buckets));
+    a.varint("count", v.count);
+    a.when("has numbers", v.has_numbers, [&] {
+        a.varint("sum", v.sum.bits);
+        a.varint("least", v.min.bits);
+        a.varint("greatest", v.max.bits);
+    });
+    a.when("has values", has_values, [&] {
+        a.string("first", v.first);
+        a.varint("first at", v.first_at);
+        a.string("last", v.last);
+        a.varint("last at", v.last_at);
+    });
+    a.when("has buckets", has_buckets, [&] {
+        a.fixed("shift", v.shift);
+        a.check("< 64", v.shift < 64);
+        a.list("buckets", v.buckets, kBucketsMax);
+    });
+}
+
+void fields(auto& a, flat::Is<Name> auto& v) {
+    a.string("rule", v.rule);
+    a.fixed("grouping", v.grouping);
+}
+
+void fields(auto& a, flat::Is<Window> auto& v) {
+    time_field(a, "size (0: none)", v.size);
+    a.when("there is one", v.size != 0, [&] {
+        time_field(a, "hop (0: it slides)", v.hop);
+        a.check("at most 1,024 in the size",
+                v.hop == 0 || (v.hop <= v.size && v.size / v.hop <= 1'024));
+        time_field(a, "offset", v.offset);
+        time_field(a, "late", v.late);
+    });
+}
+
+void fields(auto& a, flat::Is<Message> auto& v) {
+    a.string("topic", v.topic);
+    a.string("client id", v.client_id);
+    a.string("kept message", v.rest);
+}
+
+void fields(auto& a, flat::Is<Input> auto& v) {
+    a.fixed("cell", v.cell);
+    function_field(a, v.function);
+    time_field(a, "period", v.period);
+    a.packed(flat::bits<0x01>("given", v.given), flat::bits<0x02>("flag", v.flag),
+             flat::bits<0x04>("number is a decimal", v.number.is_decimal));
+    a.varint("number", v.number.bits);
+    a.string("value", v.value);
+}
+
+void fields(auto& a, flat::Is<Result> auto& v) {
+    a.fixed("cell", v.cell);
+    a.boolean("flag", v.flag);
+    fields(a, v.summary);
+}
+
+void fields(auto& a, flat::Is<Recall> auto& v) {
+    a.constant("mark", kRecallMark);
+    fields(a, v.name);
+    a.string("key", v.key);
+    a.packed(flat::bits<0x03>("occasion (1 message, 2 timer, 3 no room)", v.occasion),
+             flat::bits<0x04>("let through", v.let_through));
+    time_field(a, "at", v.at);
+    a.varint("cell of the timer", v.cause);
+    time_field(a, "end of the window", v.window_end);
+    a.list("results", v.results, kCellsMax);
+    fields(a, v.message);
+}
+
+void fields(auto& a, flat::Is<Observation> auto& v) {
+    bool has_identity = v.identity.has_value();
+    bool has_time = v.own_time.has_value();
+    bool waits = v.waiting.has_value();
+    fields(a, v.name);
+    a.string("key", v.key);
+    a.check("≤ 256 bytes", v.key.size() <= kKeyBytesMax);
+    a.varint("keys max", v.budget.keys_max);
+    a.varint("bytes max", v.budget.bytes_max);
+    time_field(a, "expire", v.budget.expire);
+    time_field(a, "at", v.at);
+    a.packed(flat::bits<0x01>("always", v.always), flat::bits<0x02>("has identity", has_identity),
+             flat::bits<0x04>("has own time", has_time), flat::bits<0x08>("waits", waits));
+    a.optional("has identity", has_identity, v.identity);
+    a.optional("has own time", has_time, v.own_time);
+    fields(a, v.window);
+    a.list("inputs", v.inputs, kCellsMax);
+    fields(a, v.message);
+    time_field(a, "once per", v.once_per);
+    a.optional("waits", waits, v.waiting);
+}
+
+void fields(auto& a, flat::Is<Pane> auto& v) {
+    a.varint("end", v.end);
+    fields(a, v.summary);
+}
+
+void fields(auto& a, flat::Is<Cell> auto& v) {
+    bool has_since = v.since.has_value();
+    a.fixed("id", v.id);
+    function_field(a, v.function);
+    a.varint("period", v.period);
+    a.packed(flat::bits<0x01>("has since", has_since), flat::bits<0x02>("fired", v.fired));
+    a.optional("has since", has_since, v.since);
+    fields(a, v.held);
+    a.list("panes", v.panes, flat::kAnyCount);
+}
+
+void fields(auto& a, flat::Is<Row> auto& v) {
+    a.varint("last message at", v.at);
+    a.varint("expire", v.expire);
+    a.list("cells", v.cells, kCellsMax);
+    a.list("recent identities", v.recent, kRecentMax);
+    fields(a, v.window);
+    a.varint("open from", v.open_from);
+    fields(a, v.message);
+    a.varint("once per", v.once_per);
+    a.varint("let through at", v.let_through_at);
+}
+
+void fields(auto& a, flat::Is<Totals> auto& v) {
+    a.varint("keys", v.keys);
+    a.varint("bytes", v.bytes);
+    a.varint("timers", v.timers);
+    a.varint("held back", v.held_back);
+    a.varint("late", v.late);
+    a.varint("repeated", v.repeated);
+    a.varint("refused", v.refused);
+    a.varint("expired", v.expired);
+    a.varint("dropped", v.dropped);
+}
+
+void fields(auto& a, flat::Is<Query> auto& v) {
+    bool has_after = v.after.has_value();
+    fields(a, v.name);
+    a.string("prefix", v.prefix);
+    a.boolean("has after", has_after);
+    a.optional("has after", has_after, v.after);
+    a.varint("max", v.max);
+}
+
+void fields(auto& a, flat::Is<View::Kept> auto& v) {
+    fields(a, v.name);
+    fields(a, v.totals);
+}
+
+void fields(auto& a, flat::Is<View::Key> auto& v) {
+    a.string("key", v.key);
+    a.string("row", v.row);
+}
+
+void fields(auto& a, flat::Is<View> auto& v) {
+    a.list("rules", v.kept, flat::kAnyCount);
+    a.list("keys", v.keys, flat::kAnyCount);
+    a.boolean("more", v.more);
+}
+
+}  // namespace causeway::keyed

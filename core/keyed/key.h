@@ -1,0 +1,37 @@
+// How the state of one key changes, by a message and by time: the meaning of every function in
+// docs/rules.md, "Rules with memory". A set's state machine and the offline tools both call this,
+// and differ only in where they keep the rows. What comes out does not depend on when advance() is
+// called, because observe() first does what was due before its message. Pure; any thread.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/keyed/model.h"
+
+namespace causeway::keyed {
+
+struct Change {
+    std::string row;  // empty: nothing is left of the key
+    SetMs due = 0;    // advance() has nothing to do before
+    std::vector<Recall> recalls;
+};
+
+// `row` is what the last Change of this key gave, or empty. `totals` are those of its Name.
+// A message counts at its own time stamp or at `now`, whichever is later. If the budget refuses it,
+// the key stays as it was, and there is a recall with Occasion::kNoRoom.
+[[nodiscard]] Change observe(std::string_view row, const Observation& observation, SetMs now,
+                             Totals& totals);
+[[nodiscard]] Change advance(std::string_view row, const Name& name, std::string_view key,
+                             SetMs now, Totals& totals);
+
+// When the cell's held_for() or absent_for() fires.
+[[nodiscard]] std::optional<SetMs> timer_of(const Cell& cell);
+// The end of the row's first open window that has a message. A sliding one has none.
+[[nodiscard]] std::optional<SetMs> next_window_end(const Row& row);
+// Of the cell's values in the window that ends at `end`.
+[[nodiscard]] Summary in_window(const Cell& cell, const Window& window, SetMs end);
+
+}  // namespace causeway::keyed

@@ -1,0 +1,219 @@
+// The state that rules keep by key, and what goes in and out of it. The leader evaluates the
+// arguments of a rule's functions and logs them as an Observation. Apply changes the key's Row by
+// that and by time (key.h), and asks for the rest of the rule with a Recall. So no SQL runs in
+// apply: docs/decisions/0034-rules-with-memory.md. Plain values; any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/time.h"
+#include "core/keyed/summary.h"
+
+namespace causeway::keyed {
+
+inline constexpr std::size_t kKeyBytesMax = 256;
+inline constexpr std::size_t kCellsMax = 32;
+inline constexpr std::size_t kRowBytesMax = 1U << 20;
+// So many messages of a key are known again when they are repeated.
+inline constexpr std::size_t kRecentMax = 32;
+// A sliding window tells so many moments apart. Beyond them, it gathers messages into as many
+// parts.
+inline constexpr std::uint64_t kSlidingPanes = 128;
+
+// Stored: never renumber.
+enum class Function : std::uint8_t {
+    kChanged = 1,
+    kPrevious,
+    kCounter,
+    kHeldFor,
+    kEndedAfter,
+    kAbsentFor,
+    kBackAfter,
+    // Of a window.
+    kCount,
+    kNumbers,  // sum, average, least and greatest
+    kEnds,     // first and last
+    kSpread,   // percentiles
+};
+
+// The keys of one rule. They are others when the rule makes its key in another way.
+struct Name {
+    std::string rule;
+    std::uint64_t grouping = 0;  // a hash of the key's expressions
+
+    auto operator<=>(const Name&) const = default;  // NOLINT(modernize-use-nullptr): no pointer
+};
+
+// A tumbling window has hop = size. A sliding one has no hop, and ends with each message.
+struct Window {
+    SetMs size = 0;  // 0: none
+    SetMs hop = 0;
+    SetMs offset = 0;  // a window ends where time + offset is a multiple of hop
+    SetMs late = 0;    // it stays open so long after its end
+
+    friend bool operator==(const Window&, const Window&) = default;
+};
+
+// A message as it waits for a later run of its rule.
+struct Message {
+    std::string topic;
+    std::string client_id;
+    std::string rest;  // only the rules read it
+};
+
+// The arguments of one function for one message.
+struct Input {
+    std::uint64_t cell = 0;  // a hash of the function and its expressions
+    Function function = Function::kChanged;
+    SetMs period = 0;
+    bool given = false;  // false: the message says nothing to this function
+    // The condition; for a counter: start from zero; for kChanged: the result of a first value.
+    bool flag = false;
+    Number number;
+    std::string value;
+};
+
+struct Budget {
+    std::uint64_t keys_max = 0;
+    std::uint64_t bytes_max = 0;
+    SetMs expire = 0;  // a key is forgotten so long after its last message
+};
+
+// What one function gives.
+struct Result {
+    std::uint64_t cell = 0;
+    bool flag = false;
+    Summary summary;  // a counter is its sum, and a previous value its last
+};
+
+// Stored: never renumber.
+enum class Occasion : std::uint8_t {
+    kMessage = 1,
+    kTimer,   // or the end of a window; the message is the key's last one
+    kNoRoom,  // the budget has refused the message
+};
+
+// The rest of a rule is to run.
+struct Recall {
+    Name name;
+    std::string key;
+    Occasion occasion = Occasion::kMessage;
+    bool let_through = false;  // once_per() has been asked, and agrees
+    SetMs at = 0;
+    std::uint64_t cause = 0;  // the cell whose timer it is
+    SetMs window_end = 0;
+    std::vector<Result> results;
+    Message message;
+};
+
+struct Observation {
+    Name name;
+    std::string key;
+    Budget budget;
+    SetMs at = 0;
+    // The rule runs on whatever comes of it. Else only if a function's flag is true.
+    bool always = false;
+    std::optional<std::uint64_t> identity;  // the same for a message that is repeated
+    Window window;
+    std::optional<SetMs> own_time;  // by which the message falls into windows, if not its arrival
+    std::vector<Input> inputs;
+    Message message;
+    // once_per(): nothing else is observed, and `waiting` is recalled unless one was within so
+    // long.
+    SetMs once_per = 0;
+    std::optional<Recall> waiting;
+};
+
+// The values of a window that came in one hop, or of a sliding one at one moment.
+struct Pane {
+    SetMs end = 0;
+    Summary summary;
+};
+
+// The state of one function.
+struct Cell {
+    std::uint64_t id = 0;
+    Function function = Function::kChanged;
+    SetMs period = 0;
+    std::optional<SetMs> since;  // the condition holds, or nothing was heard
+    bool fired = false;
+    Summary held;
+    std::vector<Pane> panes;  // ascending
+};
+
+// The state of one key.
+struct Row {
+    SetMs at = 0;  // of its last message
+    SetMs expire = 0;
+    std::vector<Cell> cells;
+    std::vector<std::uint64_t> recent;  // identities, the newest last
+    Window window;
+    SetMs open_from = 0;  // windows that end before it are closed
+    Message message;      // the last one, while a timer runs
+    SetMs once_per = 0;   // 0: nothing was let through lately
+    SetMs let_through_at = 0;
+};
+
+// Of the keys of one Name in one set.
+struct Totals {
+    std::uint64_t keys = 0;
+    std::uint64_t bytes = 0;
+    std::uint64_t timers = 0;     // that have fired, and windows that have closed
+    std::uint64_t held_back = 0;  // by once_per()
+    std::uint64_t late = 0;       // their own time lay in no open window
+    std::uint64_t repeated = 0;
+    std::uint64_t refused = 0;  // by the budget
+    std::uint64_t expired = 0;  // keys
+    std::uint64_t dropped = 0;  // recalls, because too many waited for the rules
+
+    Totals& operator+=(const Totals& other);
+};
+
+// What an operator asks a set: the totals of all rules, and some keys of `name`.
+struct Query {
+    Name name;
+    std::string prefix;
+    std::optional<std::string> after;
+    std::uint32_t max = 0;
+};
+
+struct View {
+    struct Kept {
+        Name name;
+        Totals totals;
+    };
+    struct Key {
+        std::string key;
+        std::string row;
+    };
+    std::vector<Kept> kept;  // only those of the query's rule, if it names one
+    std::vector<Key> keys;   // ascending
+    bool more = false;
+};
+
+// Each appends, or reads; false: the bytes are no such record. docs/formats/rule-state.md.
+void encode(const Observation& observation, std::string& out);
+void encode(const Recall& recall, std::string& out);
+void encode(const Row& row, std::string& out);
+void encode(const View& view, std::string& out);
+bool decode(std::string_view in, Observation& out);
+bool decode(std::string_view in, Recall& out);
+bool decode(std::string_view in, Row& out);
+bool decode(std::string_view in, View& out);
+
+// A recall waits among the events of its set, and no event begins with this byte.
+inline constexpr std::uint8_t kRecallMark = 0x80;
+[[nodiscard]] inline bool is_recall(std::string_view event) {
+    return event.starts_with(static_cast<char>(kRecallMark));
+}
+
+// A query travels as the key of a record that no device can have.
+[[nodiscard]] std::string record_key_of(const Query& query);
+[[nodiscard]] std::optional<Query> query_of(std::string_view record_key);
+
+}  // namespace causeway::keyed

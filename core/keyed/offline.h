@@ -1,0 +1,41 @@
+// The keys of rules where there is no set: in memory, with a clock that its user moves. For
+// `causeway rules test`, `run` and their like. Pure; one thread.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/keyed/key.h"
+
+namespace causeway::keyed {
+
+class OfflineKeys {
+public:
+    // Effect: the clock goes to the observation's time, unless it is further. Call advance() first.
+    std::vector<Recall> observe(const Observation& observation);
+    // Effect: the clock goes on to the next thing that is due, and that is done. Nothing: there is
+    // none by `until`, and the clock has gone there.
+    std::optional<std::vector<Recall>> advance(SetMs until);
+
+    [[nodiscard]] SetMs now() const { return now_; }
+    [[nodiscard]] const std::map<Name, Totals>& totals() const { return totals_; }
+
+private:
+    using Id = std::pair<Name, std::string>;
+    struct Held {
+        std::string row;
+        SetMs due = 0;
+    };
+    std::vector<Recall> keep(const Id& id, Change change);
+
+    SetMs now_ = 0;
+    std::map<Id, Held> rows_;
+    std::set<std::pair<SetMs, Id>> due_;
+    std::map<Name, Totals> totals_;
+};
+
+}  // namespace causeway::keyed

@@ -1,0 +1,125 @@
+#include "core/keyed/summary.h"
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+
+namespace causeway::keyed {
+namespace {
+
+constexpr std::uint64_t kSign = std::uint64_t{1} << 63U;
+
+bool less(Number a, Number b) {
+    return a.is_decimal || b.is_decimal ? a.decimal() < b.decimal() : a.integer() < b.integer();
+}
+
+std::uint64_t place_of(double value) {
+    const auto bits = std::bit_cast<std::uint64_t>(value == 0 ? 0.0 : value);
+    return (bits & kSign) != 0 ? ~bits : bits | kSign;
+}
+
+// The middle of the bucket, within what was really seen.
+double value_of(const Summary& summary, const Bucket& bucket) {
+    const std::uint64_t half = (std::uint64_t{1} << summary.shift) / 2;
+    const std::uint64_t place = bucket.place << summary.shift | half;
+    const auto value = std::bit_cast<double>((place & kSign) != 0 ? place & ~kSign : ~place);
+    return std::fmin(std::fmax(value, summary.min.decimal()), summary.max.decimal());
+}
+
+// Effect: drops `bits` more of each place, and joins the buckets that become one.
+void coarsen(std::vector<Bucket>& buckets, unsigned bits) {
+    std::size_t kept = 0;
+    for (Bucket bucket : buckets) {
+        bucket.place >>= bits;
+        if (kept != 0 && buckets[kept - 1].place == bucket.place) {
+            buckets[kept - 1].count += bucket.count;
+        } else {
+            buckets[kept++] = bucket;
+        }
+    }
+    buckets.resize(kept);
+}
+
+void merge_buckets(Summary& into, const Summary& other) {
+    if (other.shift > into.shift) {
+        coarsen(into.buckets, other.shift - into.shift);
+        into.shift = other.shift;
+    }
+    const auto own = static_cast<std::ptrdiff_t>(into.buckets.size());
+    for (const Bucket& bucket : other.buckets) {
+        into.buckets.push_back({bucket.place >> (into.shift - other.shift), bucket.count});
+    }
+    std::inplace_merge(into.buckets.begin(), into.buckets.begin() + own, into.buckets.end(),
+                       [](const Bucket& a, const Bucket& b) { return a.place < b.place; });
+    coarsen(into.buckets, 0);
+    for (; into.buckets.size() > kBucketsMax && into.shift < 63; ++into.shift) {
+        coarsen(into.buckets, 1);
+    }
+}
+
+// Of rank `rank`, from 0.
+double ranked(const Summary& summary, std::uint64_t rank) {
+    if (rank == 0 || rank + 1 >= summary.count) {
+        return (rank == 0 ? summary.min : summary.max).decimal();
+    }
+    for (const Bucket& bucket : summary.buckets) {
+        if (rank < bucket.count) {
+            return value_of(summary, bucket);
+        }
+        rank -= bucket.count;
+    }
+    return summary.max.decimal();
+}
+
+}  // namespace
+
+Number operator+(Number a, Number b) {
+    if (std::int64_t sum = 0;
+        !a.is_decimal && !b.is_decimal && !__builtin_add_overflow(a.integer(), b.integer(), &sum)) {
+        return Number::of(sum);
+    }
+    const double sum = a.decimal() + b.decimal();
+    return Number::of(std::isfinite(sum) ? sum : std::numeric_limits<double>::infinity());
+}
+
+Summary summary_of(Number number, bool spread) {
+    Summary one;
+    one.count = 1;
+    one.has_numbers = true;
+    one.sum = one.min = one.max = number;
+    if (spread) {
+        one.buckets.push_back({place_of(number.decimal()), 1});
+    }
+    return one;
+}
+
+void merge(Summary& into, const Summary& later) {
+    into.count += later.count;
+    if (later.has_numbers) {
+        into.sum = into.has_numbers ? into.sum + later.sum : later.sum;
+        into.min = into.has_numbers && !less(later.min, into.min) ? into.min : later.min;
+        into.max = into.has_numbers && !less(into.max, later.max) ? into.max : later.max;
+        into.has_numbers = true;
+    }
+    if (!later.first.empty() && (into.first.empty() || later.first_at < into.first_at)) {
+        into.first = later.first;
+        into.first_at = later.first_at;
+    }
+    if (!later.last.empty() && later.last_at >= into.last_at) {
+        into.last = later.last;
+        into.last_at = later.last_at;
+    }
+    if (!later.buckets.empty()) {
+        merge_buckets(into, later);
+    }
+}
+
+double percentile(const Summary& summary, double fraction) {
+    const double place = fraction * static_cast<double>(summary.count - 1);
+    const auto below = static_cast<std::uint64_t>(place);
+    const double weight = place - static_cast<double>(below);
+    const double low = ranked(summary, below);
+    return weight == 0 ? low : std::lerp(low, ranked(summary, below + 1), weight);
+}
+
+}  // namespace causeway::keyed

@@ -1,0 +1,65 @@
+// What is kept of the values that fall into a window: their number, sum, extremes, first and last,
+// and for percentiles how often each came. It uses only operations that IEEE 754 defines to the
+// bit, so every replica gets the same. Pure; any thread.
+#pragma once
+
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/base/time.h"
+
+namespace causeway::keyed {
+
+// An integer or a decimal. A sum is an integer until a decimal joins it or it overflows.
+struct Number {
+    bool is_decimal = false;
+    std::uint64_t bits = 0;
+
+    static Number of(std::int64_t value) { return {false, static_cast<std::uint64_t>(value)}; }
+    static Number of(double value) { return {true, std::bit_cast<std::uint64_t>(value)}; }
+    [[nodiscard]] std::int64_t integer() const { return static_cast<std::int64_t>(bits); }
+    [[nodiscard]] double decimal() const {
+        return is_decimal ? std::bit_cast<double>(bits) : static_cast<double>(integer());
+    }
+};
+
+// Beyond the largest decimal it is infinite, and stays so.
+[[nodiscard]] Number operator+(Number a, Number b);
+
+// Values that are the same but for their last Summary::shift bits.
+struct Bucket {
+    std::uint64_t place = 0;  // ascends with the value
+    std::uint64_t count = 0;
+};
+
+// With more different values than this, their last bits are given up until they fit.
+inline constexpr std::size_t kBucketsMax = 512;
+
+struct Summary {
+    std::uint64_t count = 0;
+    bool has_numbers = false;
+    Number sum;
+    Number min;
+    Number max;
+    // Bytes that only the rules can read. Empty: none.
+    std::string first;
+    std::string last;
+    SetMs first_at = 0;
+    SetMs last_at = 0;
+    std::uint8_t shift = 0;
+    std::vector<Bucket> buckets;  // ascending
+};
+
+// Of one finite number. `spread`: with its bucket.
+[[nodiscard]] Summary summary_of(Number number, bool spread);
+// Effect: `into` also covers what `later` does. Of two values with one time, that of `later` is
+// last.
+void merge(Summary& into, const Summary& later);
+// The value below which `fraction` (0 to 1) of all lie, interpolated between its two neighbours.
+// Precondition: there are buckets.
+[[nodiscard]] double percentile(const Summary& summary, double fraction);
+
+}  // namespace causeway::keyed

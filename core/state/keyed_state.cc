@@ -1,0 +1,294 @@
+#include "core/state/keyed_state.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "core/base/seeded_bug.h"
+#include "core/message/records.h"
+#include "core/state/rows.h"
+#include "core/state/tables.h"
+
+namespace causeway::state {
+namespace {
+
+constexpr std::uint32_t kKeyedStep = 256;
+// Of what waits for the rules. Timers stop far below the bound of events, so they crowd none out.
+// Publishes are refused at the second bound. What nobody can refuse is dropped at twice that.
+constexpr std::uint64_t kTimersPauseItems = 4'096;
+constexpr std::uint64_t kTimersPauseBytes = 16U << 20;
+constexpr std::uint64_t kRecallsMax = 262'144;
+constexpr std::uint64_t kRecallBytesMax = 256U << 20;
+
+const std::string& timer_prefix() {
+    static const std::string prefix = key_of(Table::kKeptTimer);
+    return prefix;
+}
+
+bool waits_less(Queues& queues, std::uint64_t items, std::uint64_t bytes) {
+    const Queue* self = queues.find(QueueKind::kSelf, "self");
+    return self == nullptr || (self->messages < items && self->bytes < bytes);
+}
+
+}  // namespace
+
+bool KeyedState::load() {
+    bool ok = true;
+    std::string prefix = key_of(Table::kKeptRule);
+    context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view, std::string_view value) {
+        KeptRuleRow rule;
+        ok = decode(value, rule);
+        storages_[rule.name] = rule.storage;
+        rules_[rule.storage] = rule;
+        return ok;
+    });
+    prefix = key_of(Table::kForgotten);
+    context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view at) {
+        forgotten_[ByteReader(key.substr(1)).key_u64()] = at;
+        return true;
+    });
+    timers_changed_ = true;
+    end_entry();
+    return ok;
+}
+
+void KeyedState::flush() {
+    for (const std::uint64_t storage : dirty_) {
+        scratch_.clear();
+        encode(rules_.at(storage), scratch_);
+        context_.kv.put(key_of(Table::kKeptRule, storage), scratch_);
+    }
+    dirty_.clear();
+}
+
+bool KeyedState::has_room() const { return waits_less(queues_, kRecallsMax, kRecallBytesMax); }
+
+void KeyedState::take(std::string_view key, std::string_view observation) {
+    if (context_.layout.owns(key)) {
+        return take_from_peer(observation, context_.from_event);
+    }
+    PeerItem item;
+    item.kind = PeerItemKind::kObservation;
+    item.body = observation;
+    item.from_event = context_.from_event;
+    peers_.append(context_.layout.owner(key), item);
+}
+
+void KeyedState::take_from_peer(std::string_view observation, bool from_event) {
+    KeptRuleRow* rule = decode(observation, observation_) ? open(observation_.name) : nullptr;
+    if (rule == nullptr) {
+        ++context_.counters().events_dropped;
+        return;
+    }
+    const KeptKeyRow before = find(*rule, observation_.key);
+    keep(*rule, observation_.key, before,
+         keyed::observe(before.row, observation_, context_.now(), rule->totals), from_event);
+}
+
+KeptRuleRow* KeyedState::open(const keyed::Name& name) {
+    if (const auto found = storages_.find(name); found != storages_.end()) {
+        return &rules_.at(found->second);
+    }
+    if (rules_.size() >= kRulesMax) {
+        const auto idle = std::find_if(rules_.begin(), rules_.end(),
+                                       [](const auto& one) { return one.second.totals.keys == 0; });
+        if (idle == rules_.end()) {
+            return nullptr;
+        }
+        drop(keyed::Name(idle->second.name));
+    }
+    const std::uint64_t storage = context_.meta.next_id++;
+    storages_[name] = storage;
+    return &(rules_[storage] = KeptRuleRow{storage, name, {}});
+}
+
+void KeyedState::drop(const keyed::Name& name) {
+    const std::uint64_t storage = storages_.extract(name).mapped();
+    if (rules_.extract(storage).mapped().totals.keys != 0) {
+        forgotten_[storage] = {};
+        context_.kv.put(key_of(Table::kForgotten, storage), {});
+    }
+    dirty_.erase(storage);
+    context_.kv.erase(key_of(Table::kKeptRule, storage));
+}
+
+KeptKeyRow KeyedState::find(const KeptRuleRow& rule, std::string_view key) {
+    KeptKeyRow row;
+    const bool found = context_.kv.get(key_of(Table::kKeptKey, rule.storage, key), stored_);
+    return found && decode(stored_, row) ? row : KeptKeyRow{};
+}
+
+void KeyedState::keep(KeptRuleRow& rule, std::string_view key, KeptKeyRow before,
+                      const keyed::Change& change, bool from_event) {
+    dirty_.insert(rule.storage);
+    const std::string row_key = key_of(Table::kKeptKey, rule.storage, key);
+    KeptKeyRow after{before.timer_at, before.timer, change.row};
+    if (after.timer_at != 0 && (change.row.empty() || change.due < after.timer_at)) {
+        timers_.erase(context_.kv, timer_prefix(), after.timer_at, after.timer);
+        timers_changed_ = true;
+        after.timer_at = 0;
+    }
+    if (!change.row.empty()) {
+        if (after.timer_at == 0) {
+            after.timer_at = change.due;
+            after.timer = context_.meta.next_id++;
+            timers_.put(context_.kv, timer_prefix(), after.timer_at, after.timer, row_key);
+            timers_changed_ = true;
+        }
+        scratch_.clear();
+        encode(after, scratch_);
+        context_.kv.put(row_key, scratch_);
+    } else if (!before.row.empty()) {
+        context_.kv.erase(row_key);
+    }
+    for (const keyed::Recall& one : change.recalls) {
+        recall(rule, one, from_event);
+    }
+}
+
+void KeyedState::recall(KeptRuleRow& rule, const keyed::Recall& recall, bool from_event) {
+    if (!waits_less(queues_, 2 * kRecallsMax, 2 * kRecallBytesMax)) {
+        ++rule.totals.dropped;
+        return;
+    }
+    SelfItem told{0,  recall.message.topic, {}, recall.message.client_id, 0, false,
+                  {}, context_.now()};
+    encode(recall, told.event);
+    Item item;
+    item.message.topic = told.topic;
+    item.message.client_id = told.client_id;
+    item.event = told.event;
+    item.from_event = from_event;
+    told.n = queues_.send(queues_.open(QueueKind::kSelf, "self"), item, 0);
+    context_.out->self_items.push_back(std::move(told));
+}
+
+bool KeyedState::forget_key(KeptRuleRow& rule, std::string_view key) {
+    const KeptKeyRow before = find(rule, key);
+    if (before.row.empty()) {
+        return false;
+    }
+    --rule.totals.keys;
+    rule.totals.bytes -= key.size() + before.row.size();
+    keep(rule, key, before, {}, false);
+    return true;
+}
+
+ResultCode KeyedState::forget(const Forget& command, std::string& detail) {
+    std::uint64_t keys = 0;
+    auto at = storages_.lower_bound({std::string(command.rule), 0});
+    while (at != storages_.end() && at->first.rule == command.rule) {
+        KeptRuleRow& rule = rules_.at(at++->second);
+        if (command.key) {
+            keys += forget_key(rule, *command.key) ? 1 : 0;
+        } else {
+            keys += rule.totals.keys;
+            drop(keyed::Name(rule.name));
+        }
+    }
+    ByteWriter(detail).varint(keys);
+    return ResultCode::kOk;
+}
+
+void KeyedState::step() {
+    for (std::uint32_t done = 0; done < kKeyedStep; ++done) {
+        const DueRows::Row timer = timers_.next(context_.kv, timer_prefix());
+        if (timer.at == 0 || timer.at > context_.now() ||
+            !waits_less(queues_, kTimersPauseItems, kTimersPauseBytes)) {
+            break;
+        }
+        fire(timer);
+    }
+    erase_forgotten();
+}
+
+void KeyedState::fire(const DueRows::Row& timer) {
+    const std::string row_key = timers_.take(context_.kv, timer_prefix(), timer);
+    timers_changed_ = true;
+    ByteReader in(row_key);
+    in.u8();
+    const auto rule = rules_.find(in.key_u64());
+    if (rule == rules_.end()) {
+        return;  // forgotten
+    }
+    KeptRuleRow& kept = rule->second;
+    const std::string_view key = in.rest();
+    KeptKeyRow before = find(kept, key);
+    before.timer_at = 0;
+    keyed::Change change = keyed::advance(before.row, kept.name, key, context_.now(), kept.totals);
+    if (CAUSEWAY_BUG(kTimerNotSetAgain) && !change.row.empty()) {
+        change.due += 3'600'000;
+    }
+    keep(kept, key, before, change, false);
+}
+
+void KeyedState::erase_forgotten() {
+    if (forgotten_.empty()) {
+        return;
+    }
+    auto& [storage, from] = *forgotten_.begin();
+    const std::string prefix = key_of(Table::kKeptKey, storage);
+    std::vector<std::pair<std::string, KeptKeyRow>> rows;
+    context_.kv.scan(prefix + from, after_prefix(prefix), [&](auto key, std::string_view value) {
+        decode(value, rows.emplace_back(key, KeptKeyRow{}).second);
+        return rows.size() < kKeyedStep;
+    });
+    for (const auto& [key, row] : rows) {
+        timers_.erase(context_.kv, timer_prefix(), row.timer_at, row.timer);
+        context_.kv.erase(key);
+        from = key.substr(prefix.size());
+    }
+    timers_changed_ = true;
+    if (rows.size() == kKeyedStep) {
+        context_.kv.put(key_of(Table::kForgotten, storage), from);
+    } else {
+        context_.kv.erase(key_of(Table::kForgotten, storage));
+        forgotten_.erase(forgotten_.begin());
+    }
+}
+
+void KeyedState::end_entry() {
+    if (std::exchange(timers_changed_, false)) {
+        next_timer_ = timers_.next(context_.kv, timer_prefix()).at;
+    }
+}
+
+SetMs KeyedState::next_timer() const {
+    return next_timer_ != 0 && waits_less(queues_, kTimersPauseItems, kTimersPauseBytes)
+               ? next_timer_
+               : 0;
+}
+
+bool KeyedState::has_work() const {
+    const SetMs next = next_timer();
+    return !forgotten_.empty() || (next != 0 && next <= context_.now());
+}
+
+keyed::View KeyedState::read(const keyed::Query& query) const {
+    keyed::View view;
+    for (const auto& [name, storage] : storages_) {
+        if (query.name.rule.empty() || name.rule == query.name.rule) {
+            view.kept.push_back({name, rules_.at(storage).totals});
+        }
+    }
+    const auto found = storages_.find(query.name);
+    if (found == storages_.end() || query.max == 0) {
+        return view;
+    }
+    const std::string all = key_of(Table::kKeptKey, found->second);
+    const std::string first = all + query.prefix;
+    std::size_t bytes = 0;
+    const auto visit = [&](std::string_view key, std::string_view value) {
+        view.more =
+            view.keys.size() >= std::min(query.max, kRecordScanMax) || bytes >= kRecordScanBytes;
+        if (KeptKeyRow row; !view.more && decode(value, row)) {
+            view.keys.push_back({std::string(key.substr(all.size())), std::string(row.row)});
+            bytes += key.size() + value.size();
+        }
+        return !view.more;
+    };
+    context_.kv.scan(query.after ? std::max(first, all + *query.after + '\0') : first,
+                     after_prefix(first), visit);
+    return view;
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,92 @@
+// The keys of rules with memory in one set (INV-rule-state). core/keyed decides how a key changes;
+// this keeps the rows and their timers in the table, and hands recalls to the set's stream to
+// itself. Memory holds only the totals of each rule and the nearest timers, however many keys there
+// are. A key belongs to the set of its slot, and an observation from elsewhere travels there.
+// Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "core/keyed/key.h"
+#include "core/state/due.h"
+#include "core/state/peers.h"
+#include "core/state/queues.h"
+
+namespace causeway::state {
+
+// The rows of one rule's keys are under `storage`, which is never used again once they are
+// forgotten.
+struct KeptRuleRow {
+    std::uint64_t storage = 0;
+    keyed::Name name;
+    keyed::Totals totals;
+};
+
+// A key has one timer, never later than its next business. So a message that only puts that off
+// writes nothing but this row.
+struct KeptKeyRow {
+    SetMs timer_at = 0;
+    std::uint64_t timer = 0;
+    std::string_view row;  // keyed::Row
+};
+
+class KeyedState {
+public:
+    // Rules that have state at one time. To make room, those without keys are forgotten.
+    static constexpr std::size_t kRulesMax = 4'096;
+
+    KeyedState(Context& context, Queues& queues, Peers& peers)
+        : context_(context), queues_(queues), peers_(peers) {}
+    // False: damaged.
+    bool load();
+    void flush();
+
+    // False: so much waits for the rules that a publish with an observation should be refused.
+    [[nodiscard]] bool has_room() const;
+    // Effect: performs an encoded keyed::Observation, or sends it to the set of its key.
+    void take(std::string_view key, std::string_view observation);
+    void take_from_peer(std::string_view observation, bool from_event);
+    // Answer in `detail`: varint, the number of keys.
+    ResultCode forget(const Forget& command, std::string& detail);
+
+    // Effect: up to 256 timers fire, and as many rows of what was forgotten are erased.
+    void step();
+    void end_entry();
+    // 0: none, or the rules must first take what waits for them.
+    [[nodiscard]] SetMs next_timer() const;
+    [[nodiscard]] bool has_work() const;
+
+    [[nodiscard]] keyed::View read(const keyed::Query& query) const;
+
+private:
+    KeptRuleRow* open(const keyed::Name& name);
+    void drop(const keyed::Name& name);
+    // The views live in stored_, until the next call.
+    KeptKeyRow find(const KeptRuleRow& rule, std::string_view key);
+    void keep(KeptRuleRow& rule, std::string_view key, KeptKeyRow before,
+              const keyed::Change& change, bool from_event);
+    bool forget_key(KeptRuleRow& rule, std::string_view key);
+    void recall(KeptRuleRow& rule, const keyed::Recall& recall, bool from_event);
+    void fire(const DueRows::Row& timer);
+    void erase_forgotten();
+
+    Context& context_;
+    Queues& queues_;
+    Peers& peers_;
+    std::map<std::uint64_t, KeptRuleRow> rules_;  // by storage
+    std::map<keyed::Name, std::uint64_t> storages_;
+    std::set<std::uint64_t> dirty_;
+    std::map<std::uint64_t, std::string> forgotten_;  // storage: the key that erasing goes on from
+    DueRows timers_;
+    SetMs next_timer_ = 0;
+    bool timers_changed_ = false;
+    keyed::Observation observation_;
+    std::string stored_;
+    std::string scratch_;
+};
+
+}  // namespace causeway::state

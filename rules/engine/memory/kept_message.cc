@@ -1,0 +1,43 @@
+#include "rules/engine/memory/kept_message.h"
+
+#include "core/base/flat_reader.h"
+#include "core/base/flat_writer.h"
+#include "rules/engine/memory/kept_message_fields.h"
+
+namespace causeway::rules {
+
+keyed::Message keep_message(const MessageView& message, bool with_payload) {
+    KeptMessage kept;
+    kept.view = message;
+    kept.view.payload = with_payload ? message.payload : std::string_view();
+    kept.properties.assign(message.user_properties.begin(), message.user_properties.end());
+    kept.trail.assign(message.trail.begin(), message.trail.end());
+    kept.is_event = message.event != nullptr;
+    if (kept.is_event) {
+        kept.event = *message.event;
+        const auto failures = kept.event.failures.value_or(std::span<const Failure>());
+        kept.failures.assign(failures.begin(), failures.end());
+    }
+    keyed::Message out{std::string(message.topic), std::string(message.clientid), {}};
+    flat::write(kept, out.rest);
+    return out;
+}
+
+bool read_kept_message(const keyed::Message& message, KeptMessage& out) {
+    ByteReader in(message.rest);
+    flat::Reader<flat::Refuse::kNothingMore> reader(in);
+    fields(reader, out);
+    out.view.topic = message.topic;
+    out.view.clientid = message.client_id;
+    out.view.trace_id = out.view.id;
+    out.view.user_properties = out.properties;
+    out.view.trail = out.trail;
+    out.view.event = out.is_event ? &out.event : nullptr;
+    out.event.failures.reset();
+    if (out.event.kind == EventKind::kRuleFailed) {
+        out.event.failures = out.failures;
+    }
+    return !in.failed();
+}
+
+}  // namespace causeway::rules

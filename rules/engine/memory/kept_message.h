@@ -1,0 +1,31 @@
+// A message as it waits in the state of a key for a later run of its rule. Pure.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "core/keyed/model.h"
+#include "rules/engine/evaluation.h"
+#include "rules/engine/message_view.h"
+
+namespace causeway::rules {
+
+// What keyed::Message::rest holds. `view` points into the other members, so it is not copied.
+struct KeptMessage {
+    KeptMessage() = default;
+    KeptMessage(const KeptMessage&) = delete;
+    KeptMessage& operator=(const KeptMessage&) = delete;
+
+    MessageView view;
+    bool is_event = false;
+    EventView event;
+    std::vector<UserProperty> properties;
+    std::vector<std::uint64_t> trail;
+    std::vector<Failure> failures;
+};
+
+[[nodiscard]] keyed::Message keep_message(const MessageView& message, bool with_payload);
+// False: it is damaged. The views point into `message`.
+[[nodiscard]] bool read_kept_message(const keyed::Message& message, KeptMessage& out);
+
+}  // namespace causeway::rules

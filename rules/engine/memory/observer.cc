@@ -1,0 +1,202 @@
+#include "rules/engine/memory/observer.h"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "core/base/hash.h"
+#include "rules/engine/functions.h"
+#include "rules/engine/memory/kept_message.h"
+#include "rules/engine/memory/kept_value.h"
+
+namespace causeway::rules {
+namespace {
+
+// Parts are joined by '/', so that "product/device" is in the set of that device.
+void append_key_part(std::string_view part, std::string& key) {
+    for (const char c : part) {
+        key.append(c == '/' ? "%2F" : c == '%' ? "%25" : std::string_view(&c, 1));
+    }
+}
+
+std::string key_of(Machine& machine, const Keeping& keeping) {
+    std::string key;
+    for (std::size_t i = 0; i < keeping.key.size(); ++i) {
+        const Value part = machine.evaluate(keeping.key[i]);
+        std::string text;
+        append_text(part, keyed::kKeyBytesMax + 1, text);
+        if (keeping.key.size() == 1) {
+            key = std::move(text);
+        } else {
+            append_key_part(text, key.append(i == 0 ? "" : "/"));
+        }
+        if (part.undefined()) {
+            machine.fail_at(keeping.key[i], FailReason::kMissing,
+                            "the key is undefined for this message; give it a default with "
+                            "coalesce(), or narrow the sources");
+        } else if (key.size() > keyed::kKeyBytesMax) {
+            machine.fail_at(keeping.key[i], FailReason::kType,
+                            "the key is longer than 256 bytes; group by a part or by md5() of it");
+        }
+    }
+    return key;
+}
+
+void wrong_type(Machine& machine, std::uint32_t node, std::string_view wanted, const Value& found) {
+    const bool sent_as_text = found.text_like() && number_of(found.text()).number();
+    machine.fail_at(node, FailReason::kType,
+                    std::string(wanted) + " is needed, found " + std::string(name(found.type())) +
+                        (sent_as_text ? "; read it with float(x)" : ""));
+}
+
+keyed::Number number_for(Machine& machine, std::uint32_t node, const Value& value) {
+    if (value.is(Type::kInteger)) {
+        return keyed::Number::of(value.as_integer());
+    }
+    if (!value.number()) {
+        wrong_type(machine, node, "a number", value);
+    } else if (!std::isfinite(value.as_decimal())) {
+        machine.fail_at(node, FailReason::kArithmetic, "the number is too large");
+    }
+    return machine.failed() ? keyed::Number{} : keyed::Number::of(value.as_decimal());
+}
+
+bool truth_for(Machine& machine, std::uint32_t node, const Value& value) {
+    if (!value.absent() && !value.is(Type::kBoolean)) {
+        wrong_type(machine, node, "a condition", value);
+    }
+    return value.is_true();
+}
+
+void fill_counter(Machine& machine, const KeptCell& cell, const Value& amount,
+                  keyed::Input& input) {
+    input.flag = cell.second && truth_for(machine, *cell.second, machine.evaluate(*cell.second));
+    input.given = input.given || input.flag;
+    input.number = amount.absent() || amount.is(Type::kBoolean)
+                       ? keyed::Number::of(std::int64_t{amount.is_true() ? 1 : 0})
+                       : number_for(machine, *cell.value, amount);
+}
+
+keyed::Input input_of(Machine& machine, const KeptCell& cell) {
+    using Function = keyed::Function;
+    const Value value = cell.value ? machine.evaluate(*cell.value) : Value::boolean(true);
+    // For these two, null is a value like another.
+    const bool takes_null = cell.function <= Function::kPrevious;
+    keyed::Input input{cell.id, cell.function, cell.period, {}, {}, {}, {}};
+    input.given = takes_null ? !value.undefined() : !value.absent();
+    if (cell.function == Function::kCounter) {
+        fill_counter(machine, cell, value, input);
+    } else if (!input.given) {
+        return input;
+    } else if (cell.function == Function::kChanged) {
+        input.value = comparable_value(machine, value);
+        const Value initial = cell.second ? machine.evaluate(*cell.second) : Value{};
+        input.flag = initial.undefined() || comparable_value(machine, initial) != input.value;
+    } else if (cell.function == Function::kPrevious || cell.function == Function::kEnds) {
+        input.value = kept_value(machine, value);
+    } else if (cell.function == Function::kHeldFor || cell.function == Function::kEndedAfter) {
+        input.flag = truth_for(machine, *cell.value, value);
+    } else if (cell.function == Function::kNumbers || cell.function == Function::kSpread) {
+        input.number = number_for(machine, *cell.value, value);
+    }
+    return input;
+}
+
+SetMs own_time_of(Machine& machine, std::uint32_t node) {
+    constexpr double kYear9999 = 253'402'300'799'999;
+    const Value time = machine.evaluate(node);
+    if (!time.number() || time.as_decimal() < 0 || time.as_decimal() > kYear9999) {
+        wrong_type(machine, node, "a time in milliseconds since 1970", time);
+        return 0;
+    }
+    return static_cast<SetMs>(time.as_decimal());
+}
+
+void address(const Rule& rule, std::string key, SetMs at, keyed::Observation& out) {
+    out = keyed::Observation{};
+    out.name = {rule.id, rule.program.keeping->grouping};
+    out.key = std::move(key);
+    out.budget = rule.program.keeping->budget;
+    out.at = at;
+}
+
+Observed ask_once_per(const Rule& rule, keyed::Recall waiting, keyed::Observation& out) {
+    address(rule, waiting.key, waiting.at, out);
+    out.once_per = rule.program.keeping->once_per;
+    out.waiting = std::move(waiting);
+    return Observed::kObservation;
+}
+
+// Whether WHERE may be true although no function's flag is. Most messages end in apply if not.
+bool may_fire_without_a_flag(Machine& machine, const Keeping& keeping) {
+    const bool holds = machine.where() || machine.failed();
+    machine.forget_failure();  // The next run meets it again, and the state is changed meanwhile.
+    return holds || machine.read_kept_value() || keeping.uses_chance;
+}
+
+}  // namespace
+
+Observed observe_message(Machine& machine, const Rule& rule, keyed::Observation& out) {
+    const Keeping& keeping = *rule.program.keeping;
+    const MessageView& message = machine.message();
+    const bool only_once_per = keeping.cells.empty() && !keeping.distinct;
+    if (!machine.context().keeps_state) {
+        machine.fail(FailReason::kType,
+                     "rules have memory once the upgrade to version 1.3 is finished: `causeway "
+                     "cluster upgrade finish`");
+    }
+    if (machine.failed() || ((keeping.window.size != 0 || only_once_per) && !machine.where())) {
+        return Observed::kNothing;
+    }
+    address(rule, key_of(machine, keeping), message.timestamp_ms, out);
+    out.window = keeping.window;
+    for (const KeptCell& cell : keeping.cells) {
+        out.inputs.push_back(input_of(machine, cell));
+    }
+    if (keeping.time) {
+        out.own_time = own_time_of(machine, *keeping.time);
+    }
+    if (const Value id = keeping.distinct ? machine.evaluate(*keeping.distinct) : Value{};
+        !id.absent()) {
+        out.identity = hash64(comparable_value(machine, id));
+    }
+    if (machine.failed()) {
+        return Observed::kNothing;
+    }
+    out.message = keep_message(message, keeping.needs_payload);
+    if (only_once_per) {
+        return ask_once_per(
+            rule,
+            {out.name, out.key, keyed::Occasion::kMessage, false, out.at, 0, 0, {}, out.message},
+            out);
+    }
+    out.always = keeping.window.size == 0 && may_fire_without_a_flag(machine, keeping);
+    const bool says_something =
+        out.identity || std::any_of(out.inputs.begin(), out.inputs.end(),
+                                    [](const keyed::Input& input) { return input.given; });
+    return says_something || out.always ? Observed::kObservation : Observed::kNothing;
+}
+
+Observed observe_recall(Machine& machine, const Rule& rule, const keyed::Recall& recall,
+                        keyed::Observation& out) {
+    const Keeping& keeping = *rule.program.keeping;
+    if (recall.occasion == keyed::Occasion::kNoRoom) {
+        machine.fail_for_others(
+            "the rule's state has no room for this message; raise \"max_keys\" or \"max_bytes\" in "
+            "its \"state\", or lower \"expire_s\"");
+        return Observed::kNothing;
+    }
+    machine.recall(&recall);
+    if (recall.let_through) {
+        return Observed::kFires;
+    }
+    const bool holds = keeping.window.size == 0
+                           ? machine.where()
+                           : !keeping.having || machine.holds(*keeping.having, "HAVING");
+    if (!holds) {
+        return Observed::kNothing;
+    }
+    return keeping.once_per == 0 ? Observed::kFires : ask_once_per(rule, recall, out);
+}
+
+}  // namespace causeway::rules

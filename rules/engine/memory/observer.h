@@ -1,0 +1,25 @@
+// The runs of a rule with memory. For a message it evaluates the key and the functions' arguments,
+// which make an observation. For the recall that comes back it decides whether the rule fires, or
+// must still ask once_per(). Internal to rules/engine.
+#pragma once
+
+#include <cstdint>
+
+#include "core/keyed/model.h"
+#include "rules/engine/machine.h"
+#include "rules/engine/rule.h"
+
+namespace causeway::rules {
+
+enum class Observed : std::uint8_t {
+    kNothing,      // the rule has no result, or the machine has failed
+    kObservation,  // it is in `out`
+    kFires,
+};
+
+// Precondition of both: Machine::begin_rule() for the rule, which has memory.
+[[nodiscard]] Observed observe_message(Machine& machine, const Rule& rule, keyed::Observation& out);
+[[nodiscard]] Observed observe_recall(Machine& machine, const Rule& rule,
+                                      const keyed::Recall& recall, keyed::Observation& out);
+
+}  // namespace causeway::rules

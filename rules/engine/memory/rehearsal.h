@@ -1,0 +1,45 @@
+// A rule set with its memory, where there is no hub: observations and recalls go round here as they
+// go through a set's log there. For the tools. Pure; one thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "core/keyed/offline.h"
+#include "rules/engine/evaluator.h"
+
+namespace causeway::rules {
+
+class Rehearsal {
+public:
+    // `set` must outlive it.
+    explicit Rehearsal(const RuleSet& set) : set_(set), counters_(set.make_counters()) {}
+
+    // Effect: the clock goes on to the next timer or end of a window, and its rule runs. Null:
+    // there is none by `until`, and the clock has gone there. Results are valid until the next
+    // call.
+    const Evaluation* next_timer(SetMs until, const EvalContext& context);
+    // The message counts at its time stamp, or now if that is past. Call next_timer() first.
+    const Evaluation& run(const MessageView& message, const EvalContext& context);
+    // Effect: there is no key any more, and no time has passed.
+    void forget() { keys_ = {}; }
+
+    [[nodiscard]] const keyed::OfflineKeys& keys() const { return keys_; }
+    [[nodiscard]] const std::vector<RuleCounters>& counters() const { return counters_; }
+    // The last one of the last call.
+    [[nodiscard]] const std::optional<keyed::Recall>& last_recall() const { return last_recall_; }
+
+private:
+    void go_round(std::vector<keyed::Recall> recalls, const EvalContext& context);
+    void observe(const Evaluation& evaluation, std::vector<keyed::Recall>& recalls);
+
+    const RuleSet& set_;
+    std::vector<RuleCounters> counters_;
+    Evaluator evaluator_;
+    keyed::OfflineKeys keys_;
+    Evaluation all_;
+    std::optional<keyed::Recall> last_recall_;
+};
+
+}  // namespace causeway::rules

@@ -1,0 +1,103 @@
+#include "rules/engine/memory/state_text.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "core/keyed/key.h"
+#include "rules/engine/functions.h"
+#include "rules/engine/memory/kept_value.h"
+#include "rules/engine/rule.h"
+
+namespace causeway::rules {
+namespace {
+
+class ObjectText {
+public:
+    ObjectText& raw(std::string_view name, std::string_view json) {
+        text_.append(text_.empty() ? "{\"" : ",\"").append(name).append("\":").append(json);
+        return *this;
+    }
+    ObjectText& value(std::string_view name, const Value& value) {
+        std::string json;
+        const bool sound = !value.is(Type::kDecimal) || std::isfinite(value.as_decimal());
+        append_json(sound ? value : Value::null(), kTextMax, json);
+        return raw(name, json);
+    }
+    ObjectText& number(std::string_view name, std::uint64_t number) {
+        return raw(name, std::to_string(number));
+    }
+    [[nodiscard]] std::string text() const { return text_ + "}"; }
+
+private:
+    std::string text_;
+};
+
+void describe_window(const keyed::Summary& summary, ObjectText& out) {
+    out.number("count", summary.count);
+    if (summary.has_numbers) {
+        out.value("sum", value_of_number(summary.sum))
+            .value("avg",
+                   Value::decimal(summary.sum.decimal() / static_cast<double>(summary.count)))
+            .value("min", value_of_number(summary.min))
+            .value("max", value_of_number(summary.max));
+    }
+    if (!summary.buckets.empty()) {
+        out.value("median", Value::decimal(keyed::percentile(summary, 0.5)));
+    }
+    if (!summary.last.empty()) {
+        out.raw("first", json_of_kept(summary.first)).raw("last", json_of_kept(summary.last));
+    }
+}
+
+std::string cell_json(const Keeping& keeping, const keyed::Row& row, const keyed::Cell& cell) {
+    const auto known = std::find_if(keeping.cells.begin(), keeping.cells.end(),
+                                    [&](const KeptCell& one) { return one.id == cell.id; });
+    ObjectText out;
+    out.value("function",
+              known == keeping.cells.end() ? Value::null() : Value::string(known->text));
+    if (!cell.panes.empty()) {
+        const SetMs end = keyed::next_window_end(row).value_or(row.at);
+        describe_window(keyed::in_window(cell, row.window, end), out);
+    } else if (cell.since) {
+        out.number("since_ms", *cell.since);
+        if (const auto at = keyed::timer_of(cell)) {
+            out.number("fires_at_ms", *at);
+        } else if (cell.fired) {
+            out.raw("fired", "true");
+        }
+    } else if (cell.held.has_numbers) {
+        out.value("value", value_of_number(cell.held.sum));
+    } else {
+        out.raw("value", json_of_kept(cell.held.last));
+    }
+    return out.text();
+}
+
+}  // namespace
+
+std::string key_json(const RuleSet& set, std::size_t rule, std::string_view key,
+                     std::string_view row_bytes) {
+    ObjectText out;
+    out.value("key", Value::bytes(key)).number("bytes", key.size() + row_bytes.size());
+    keyed::Row row;
+    if (!decode(row_bytes, row)) {
+        return out.raw("functions", "[]").text();
+    }
+    if (!row.cells.empty() || !row.recent.empty()) {
+        out.number("last_message_at_ms", row.at).number("expires_at_ms", row.at + row.expire);
+    }
+    if (row.once_per != 0) {
+        out.number("held_back_until_ms", row.let_through_at + row.once_per);
+    }
+    if (const auto end = keyed::next_window_end(row)) {
+        out.number("window_end_ms", *end).number("window_closes_at_ms", *end + row.window.late);
+    }
+    std::string cells = "[";
+    for (const keyed::Cell& cell : row.cells) {
+        cells.append(cells.size() > 1 ? "," : "")
+            .append(cell_json(*set.impl().rules[rule].program.keeping, row, cell));
+    }
+    return out.raw("functions", cells + "]").text();
+}
+
+}  // namespace causeway::rules

@@ -1,0 +1,17 @@
+// The state of one key for people, as the API shows it (docs/watching-rules.md). Pure.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "rules/engine/rule_set.h"
+
+namespace causeway::rules {
+
+// A JSON object. `row` is an encoded keyed::Row. The functions are named as in rule number `rule`
+// of `set`, which has memory.
+[[nodiscard]] std::string key_json(const RuleSet& set, std::size_t rule, std::string_view key,
+                                   std::string_view row);
+
+}  // namespace causeway::rules

@@ -1,0 +1,75 @@
+// What rules with memory leave in the log and in the store.
+#include <string>
+#include <vector>
+
+#include "core/keyed/key.h"
+#include "core/message/peer.h"
+#include "core/state/keyed_state.h"
+#include "core/state/rows.h"
+#include "test/formats/samples.h"
+
+namespace causeway::formats {
+namespace {
+
+template <typename Record>
+Sample keyed_sample(const std::string& name, const Record& record) {
+    return {"keyed/" + name, [record](std::string& out) { encode(record, out); },
+            [](const SharedBytes& bytes, std::string* again) {
+                Record read;
+                const bool sound = decode(bytes.view(), read);
+                if (sound && again != nullptr) {
+                    encode(read, *again);
+                }
+                return sound;
+            }};
+}
+
+bool read_forget(const SharedBytes& bytes, std::string* again) {
+    ByteReader in(bytes.view());
+    CommandHeader header;
+    Forget command;
+    const bool sound = decode_header(in, header) && decode(in, command);
+    if (sound && again != nullptr) {
+        encode(header, command, *again);
+    }
+    return sound;
+}
+
+}  // namespace
+
+void add_keyed_samples(std::vector<Sample>& all) {
+    keyed::Summary summary = keyed::summary_of(keyed::Number::of(2.5), true);
+    summary.first = "sa";
+    summary.last = "j7";
+    summary.last_at = 300;
+    const keyed::Message message{"t", "c", "rest"};
+    const keyed::Window window{600, 300, 5, 6};
+    const keyed::Recall recall{{"r", 1}, "k", keyed::Occasion::kTimer, true,   300,
+                               2,        3,   {{4, true, summary}},    message};
+    const keyed::Input input{4,    keyed::Function::kHeldFor,           300, true,
+                             true, keyed::Number::of(std::int64_t{-1}), "v"};
+    const keyed::Cell cell{4, keyed::Function::kSpread, 300, 7, true, {}, {{900, summary}}};
+    const keyed::Totals totals{1, 2, 3, 4, 5, 6, 7, 8, 300};
+    PeerItem item;
+    item.kind = PeerItemKind::kObservation;
+    item.body = "observation";
+    item.from_event = true;
+    all.push_back(keyed_sample("recall", recall));
+    all.push_back(keyed_sample(
+        "observation",
+        keyed::Observation{
+            {"r", 1}, "k", {1, 2, 3}, 300, true, 8, window, 9, {input}, message, 10, recall}));
+    all.push_back(
+        keyed_sample("row", keyed::Row{300, 1, {cell}, {2, 3}, window, 4, message, 5, 6}));
+    all.push_back(keyed_sample("view", keyed::View{{{{"r", 1}, totals}}, {{"k", "row"}}, true}));
+    all.push_back(keyed_sample("rule", state::KeptRuleRow{300, {"r", 1}, totals}));
+    all.push_back(keyed_sample("key", state::KeptKeyRow{300, 2, "row"}));
+    all.push_back(keyed_sample("peer_item", item));
+    all.push_back({"keyed/forget",
+                   [](std::string& out) {
+                       encode(CommandHeader{}, Forget{"r", "k"}, out);
+                   },
+                   read_forget});
+}
+
+}  // namespace causeway::formats

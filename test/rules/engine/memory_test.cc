@@ -1,0 +1,283 @@
+// Rules with memory: what is refused, what fails, and what a change of the rule keeps. The examples
+// of docs/rules.md are run by manual_test.cc.
+#include <gmock/gmock.h>
+
+#include "core/message/level.h"
+#include "rules/engine/explain.h"
+#include "rules/engine/memory/durations.h"
+#include "rules/engine/memory/kept_message.h"
+#include "rules/engine/memory/rehearsal.h"
+#include "rules/engine/memory/state_text.h"
+#include "rules/engine/run_tests.h"
+#include "rules/engine/value.h"
+#include "rules/sql/parser.h"
+#include "rules/sql/printer.h"
+#include "test/rules/engine/fixture.h"
+
+namespace causeway::rules {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+std::string rule_with(const std::string& sql, const std::string& more = "") {
+    return R"({"id": "r", "actions": [{"queue": {"name": "q"}}], )" + more +
+           "\"sql\": " + json_string(sql) + "}";
+}
+
+class Remembering {
+public:
+    explicit Remembering(const std::string& file)
+        : set_(compile_or_fail(file)), rehearsal_(*set_) {}
+
+    // Bodies and errors of the message, which comes `after` the one before, and of what was due
+    // first.
+    std::vector<std::string> send(std::string_view payload, SetMs after = 1,
+                                  std::string_view topic = "a/1") {
+        std::vector<std::string> lines = wait(after);
+        MessageView message = message_on(topic, payload);
+        message.timestamp_ms = rehearsal_.keys().now();
+        add(rehearsal_.run(message, {.random = random_}), lines);
+        return lines;
+    }
+    std::vector<std::string> wait(SetMs time) {
+        std::vector<std::string> lines;
+        const SetMs until = rehearsal_.keys().now() + time;
+        while (const Evaluation* timer = rehearsal_.next_timer(until, {.random = random_})) {
+            add(*timer, lines);
+        }
+        return lines;
+    }
+    [[nodiscard]] const RuleCounters& counters() const { return rehearsal_.counters()[0]; }
+
+private:
+    static void add(const Evaluation& evaluation, std::vector<std::string>& lines) {
+        for (const Output& output : evaluation.outputs) {
+            lines.push_back(output.body);
+        }
+        for (const Failure& failure : evaluation.failures) {
+            lines.push_back(failure.error);
+        }
+    }
+
+    std::shared_ptr<const RuleSet> set_;
+    Rehearsal rehearsal_;
+    Random random_{1};
+};
+
+keyed::Observation observation_for(const std::string& sql,
+                                   std::string_view payload = "{\"a\": true}") {
+    Bench bench(rule_with(sql));
+    keyed::Observation observation;
+    EXPECT_TRUE(decode(bench.run("a/1", payload).remembered.at(0).observation, observation));
+    return observation;
+}
+
+TEST(Memory, MistakesAreRefusedWithTheirRemedy) {
+    const std::vector<std::pair<std::string, std::string>> cases = {
+        {"SELECT avg(qos) FROM 'a'", "avg() needs a window"},
+        {"SELECT qos FROM 'a' GROUP BY topic", "GROUP BY needs a window"},
+        {"SELECT qos FROM 'a' WHERE count(*) > 1 GROUP BY tumbling('1m')", "HAVING chooses"},
+        {"SELECT max(qos) AS m FROM 'a' WHERE m > 1 GROUP BY tumbling('1m')", "'m' has memory"},
+        {"SELECT changed(qos) FROM 'a' GROUP BY tumbling('1m')", "second rule"},
+        {"SELECT changed(previous(qos)) FROM 'a'", "another function with memory"},
+        {"SELECT counter() AS n FROM 'a' GROUP BY n", "cannot stand in GROUP BY"},
+        {"FOREACH payload INCASE changed(item) FROM 'a'", "FOREACH has no memory"},
+        {"SELECT (FOREACH payload DO changed(item)) AS x FROM 'a'", "cannot stand in FOREACH"},
+        {"SELECT qos FROM 'a' WHERE retain OR once_per('1m')", "by AND"},
+        {"SELECT qos FROM 'a' WHERE once_per('1m') AND once_per('2m')", "stands once"},
+        {"SELECT qos FROM 'a' WHERE held_for(retain, 120)", "a time such as"},
+        {"SELECT qos FROM 'a' WHERE held_for(retain, '2 minutes')", "a time such as"},
+        {"SELECT qos FROM 'a' WHERE held_for(retain, '0s')", "at least 100ms"},
+        {"SELECT qos FROM 'a' WHERE held_for('2m')", "held_for(condition, '2m')"},
+        {"SELECT qos FROM 'a' HAVING retain", "HAVING needs a window"},
+        {"SELECT qos FROM 'a' GROUP BY sliding('1m') TIME BY qos", "tumbling or hopping"},
+        {"SELECT qos FROM 'a' GROUP BY hopping('1h', '7m')", "multiple"},
+        {"SELECT qos FROM 'a' GROUP BY hopping('1d', '1s')", "longer hop"},
+        {"SELECT count(*) FROM 'a' GROUP BY hopping('1d')", "a window is"},
+        {"SELECT qos FROM 'a' GROUP BY tumbling('1d', 'Europe/Oslo')", "'+01:00'"},
+        {"SELECT qos FROM 'a' GROUP BY tumbling('1d'), sliding('1h')", "one window"},
+        {"SELECT tumbling('1d') AS w FROM 'a'", "by itself in GROUP BY"},
+        {"SELECT percentile(qos, 101) FROM 'a' GROUP BY tumbling('1d')", "0 to 100"},
+        {"SELECT window_start FROM 'a'", "unknown field"}};
+    for (const auto& [sql, remedy] : cases) {
+        const SourceFile file{"r.json", rule_with(sql)};
+        const auto set = RuleSet::compile({&file, 1});
+        ASSERT_FALSE(set) << sql;
+        EXPECT_THAT(set.error()[0].message, HasSubstr(remedy)) << sql;
+    }
+    const auto never = compile_or_fail(
+        rule_with("SELECT qos FROM 'a' WHERE held_for(retain, '1m') AND changed(qos)"));
+    ASSERT_EQ(never->warnings().size(), 1U);
+    EXPECT_THAT(never->warnings()[0].message, HasSubstr("hardly ever"));
+}
+
+TEST(Memory, TheNewWordsAreNotReservedAndArePrintedBack) {
+    compile_or_fail(
+        rule_with("SELECT qos AS group, qos AS time, qos AS having FROM 'a' WHERE time"));
+    const std::string text =
+        "SELECT count(*) FROM 'a' WHERE retain GROUP BY topic, tumbling('1m') HAVING count(*) > 1 "
+        "TIME BY "
+        "payload.at LATE '1s' DISTINCT BY payload.id";
+    const auto query = sql::parse(text);
+    ASSERT_TRUE(query);
+    EXPECT_EQ(sql::print(*query), text);
+    EXPECT_FALSE(sql::same(*query, *sql::parse(text + "x")));
+}
+
+TEST(Memory, Durations) {
+    EXPECT_EQ(parse_duration("1h30m5s7ms"), 5'405'007U);
+    EXPECT_EQ(duration_text(5'405'007), "1h30m5s7ms");
+    for (const char* text : {"", "5", "m", "-1s", "1.5h", "367d", "99999999999s", "1m "}) {
+        EXPECT_FALSE(parse_duration(text)) << text;
+    }
+}
+
+TEST(Memory, WrongValuesFailTheRuleAndLeaveTheStateAlone) {
+    Remembering sum(
+        rule_with("SELECT VALUE sum(payload.n) FROM '#' GROUP BY payload.k, sliding('1h')"));
+    EXPECT_THAT(sum.send(R"({"k": 1, "n": 2})"), ElementsAre("2"));
+    EXPECT_THAT(sum.send(R"({"k": 1, "n": "3"})"), ElementsAre(HasSubstr("read it with float(x)")));
+    EXPECT_THAT(sum.send(R"({"k": 1, "n": 1e400})"), ElementsAre(HasSubstr("too large")));
+    EXPECT_THAT(sum.send(R"({"n": 3})"), ElementsAre(HasSubstr("the key is undefined")));
+    EXPECT_THAT(sum.send("{\"k\": \"" + std::string(257, 'k') + "\"}"),
+                ElementsAre(HasSubstr("256 bytes")));
+    EXPECT_THAT(sum.send(R"({"k": 1, "n": 9223372036854775807})"),
+                ElementsAre(HasSubstr("922337203685477")));
+    Remembering large(rule_with("SELECT previous(payload) FROM '#'"));
+    EXPECT_THAT(large.send(std::string(5'000, 'x')), ElementsAre(HasSubstr("4 KiB")));
+}
+
+TEST(Memory, ChangedComparesAsEqualsDoes) {
+    Remembering rule(rule_with("SELECT VALUE 1 FROM '#' WHERE changed(payload.v)"));
+    const std::string large(1'000, 'x');
+    EXPECT_EQ(rule.send(R"({"v": {"a": 1, "b": [2.0]}})").size(), 1U);
+    EXPECT_THAT(rule.send(R"({"v": {"b": [2], "a": 1.0}})"), IsEmpty());
+    EXPECT_THAT(rule.send("{}"), IsEmpty());
+    EXPECT_EQ(rule.send(R"({"v": null})").size(), 1U);
+    EXPECT_EQ(rule.send(R"({"v": "null"})").size(), 1U);
+    EXPECT_EQ(rule.send("{\"v\": \"" + large + "a\"}").size(), 1U);
+    EXPECT_THAT(rule.send("{\"v\": \"" + large + "a\"}"), IsEmpty());
+    EXPECT_EQ(rule.send("{\"v\": \"" + large + "b\"}").size(), 1U);
+    // What changes nothing is not recalled, and the counters add up.
+    const RuleCounters& count = rule.counters();
+    EXPECT_THAT((std::array{count.matched, count.recalled, count.remembered, count.passed,
+                            count.no_result}),
+                ElementsAre(8, 5, 7, 5, 1));
+}
+
+TEST(Memory, ATimerRunsWithTheLastMessageThatSaidSomething) {
+    Remembering rule(
+        rule_with("SELECT payload.n, timestamp, now_timestamp('millisecond') AS now, "
+                  "counter(payload.n) FROM '#' WHERE held_for(payload.on, '1s')"));
+    rule.send(R"({"on": true, "n": 1})", 100);
+    rule.send(R"({"on": true, "n": 2})", 100);
+    rule.send("{}", 100);
+    EXPECT_THAT(rule.wait(5'000), ElementsAre(R"({"n":2,"timestamp":200,"now":1100,"counter":3})"));
+}
+
+TEST(Memory, ThePayloadIsKeptOnlyIfItIsReadAgain) {
+    const auto kept = [](const std::string& sql) {
+        const keyed::Observation observation = observation_for(sql);
+        KeptMessage message;
+        return read_kept_message(observation.message, message) && !message.view.payload.empty();
+    };
+    EXPECT_FALSE(kept("SELECT topic FROM '#' WHERE held_for(payload.a, '1m')"));
+    EXPECT_FALSE(kept("SELECT count(payload.a) FROM '#' WHERE payload.a GROUP BY sliding('1m')"));
+    for (const std::string item :
+         {"*", "payload.a", "payloadlen()", "strlen(payload)", "previous(qos, payload)"}) {
+        EXPECT_TRUE(kept("SELECT " + item + " FROM '#' WHERE changed(qos)")) << item;
+    }
+    Remembering templated(R"x({"id": "r", "sql": "SELECT qos FROM '#' WHERE changed(qos)",
+                              "actions": [{"queue": {"name": "q", "body": "${$.payload}"}}]})x");
+    EXPECT_THAT(templated.send("text"), ElementsAre("text"));
+}
+
+TEST(Memory, OneRuleFeedsAnotherAndLoopsAreCut) {
+    Remembering rules(R"x([
+        {"id": "mean", "sql": "SELECT avg(payload) AS mean FROM 'a/#' GROUP BY tumbling('1s')", "actions": [{"republish": {"topic": "b"}}]},
+        {"id": "high", "sql": "SELECT VALUE 'high' FROM 'b' WHERE changed(payload.mean > 5, false)", "actions": [{"republish": {"topic": "a/2"}}]}])x");
+    rules.send("8");
+    EXPECT_THAT(rules.wait(60'000), ElementsAre(R"({"mean":8.0})", "high"));
+    EXPECT_EQ(rules.counters().cut, 1U);
+}
+
+TEST(Memory, AFullBudgetFailsTheRuleButNeverSuspendsIt) {
+    Remembering rule(rule_with("SELECT VALUE counter() FROM '#'",
+                               R"("state": {"max_keys": 1, "expire_s": 10},)"));
+    EXPECT_THAT(rule.send("", 1, "first"), ElementsAre("1"));
+    for (int i = 0; i < 150; ++i) {
+        ASSERT_THAT(rule.send("", 1, "second"), ElementsAre(HasSubstr("max_keys")));
+    }
+    EXPECT_THAT(rule.send("", 1, "first"), ElementsAre("2"));
+    EXPECT_THAT(rule.send("", 10'000, "second"), ElementsAre("1"));
+}
+
+TEST(Memory, ManyValuesAreRoundedWithinTheirBounds) {
+    Remembering day(
+        rule_with("SELECT VALUE percentile(payload, 90) FROM '#' GROUP BY hopping('2h', '1h')"));
+    Remembering recent(rule_with("SELECT VALUE count(*) FROM '#' GROUP BY sliding('6400ms')"));
+    std::vector<std::string> count;
+    for (int i = 0; i < 1'200; ++i) {
+        day.send(std::to_string(1 + (i * 7 % 1'200) * 0.83));
+        count = recent.send("", 10);
+    }
+    EXPECT_NEAR(std::stod(day.wait(3'600'000).at(0)), 896.65, 896.65 * 0.016);
+    EXPECT_NEAR(std::stod(count.at(0)), 640, 640.0 / 128);
+}
+
+// Stored state is found by these numbers. If they change, an upgrade loses it.
+TEST(Memory, TheSameKeyAndFunctionKeepTheirState) {
+    const keyed::Observation one =
+        observation_for("SELECT qos FROM '#' WHERE held_for(payload.a AND qos IN (0, 1.5), '2m')");
+    EXPECT_EQ(one.name.grouping, 10543812197678714912U);
+    EXPECT_EQ(one.inputs.at(0).cell, 2047045030128432587U);
+    const keyed::Observation same = observation_for(
+        "SELECT payload.a AS x, changed(x) FROM 'a/+' WHERE HELD_FOR(x and (qos in (0,1.5)), '3m') "
+        "GROUP BY topic");
+    EXPECT_EQ(same.name, one.name);
+    EXPECT_EQ(same.inputs.at(1).cell, one.inputs[0].cell);
+    const keyed::Observation other = observation_for(
+        "SELECT qos FROM '#' WHERE held_for(payload.a, '1m') OR held_for(payload.a, '2m') GROUP BY "
+        "topic(1), topic");
+    EXPECT_NE(other.name, one.name);
+    EXPECT_EQ(other.key, "a/a%2F1");
+    EXPECT_NE(other.inputs.at(0).cell, other.inputs.at(1).cell);
+    const keyed::Observation window =
+        observation_for("SELECT avg(qos), max(qos) FROM '#' GROUP BY tumbling('1d', '-05:00')");
+    ASSERT_EQ(window.inputs.size(), 2U);
+    EXPECT_EQ(window.inputs[1].cell, 9682101206372613604U);
+    EXPECT_EQ(window.window.offset, 19U * 3'600'000);
+}
+
+TEST(Memory, NeedsItsLevel) {
+    Bench bench(rule_with("SELECT counter() FROM '#'"));
+    EXPECT_THAT(bench.set().novelty(kLevelOfInsight).value_or(Diagnostic{}).message,
+                HasSubstr("version 1.3"));
+    EXPECT_FALSE(bench.set().novelty(kLevelOfRuleState));
+    const Evaluation& early =
+        bench.run(message_on("a", ""), {.random = bench.random(), .keeps_state = false});
+    EXPECT_THAT(early.remembered, IsEmpty());
+    EXPECT_THAT(early.failures.at(0).error, HasSubstr("upgrade finish"));
+}
+
+TEST(Memory, IsShownAndExplained) {
+    const std::string sql = "SELECT previous(payload.a) FROM '#' WHERE held_for(payload.a, '2s')";
+    const auto set = compile_or_fail(rule_with(
+        sql, R"("tests": [{"steps": [{"topic": "a", "payload": {"a": true}}, {"wait": "2s"}]}],)"));
+    keyed::Totals totals;
+    EXPECT_EQ(
+        key_json(*set, 0, "\xFF", keyed::observe({}, observation_for(sql), 5, totals).row),
+        R"x({"key":"/w==","bytes":84,"last_message_at_ms":5,"expires_at_ms":604802005,"functions":[)x"
+        R"x({"function":"previous(payload.a)","value":true},)x"
+        R"x({"function":"held_for(payload.a, '2s')","since_ms":5,"fires_at_ms":2005}]})x");
+    Random random(1);
+    EXPECT_THAT(
+        explain(*set, message_on("a/1", "{\"a\": true}"), {.random = random}, true).at(0).reason,
+        HasSubstr("remembered under the key \"a/1\""));
+    EXPECT_THAT(to_text(run_tests(*set)), HasSubstr("step 2, output 1: expected nothing"));
+}
+
+}  // namespace
+}  // namespace causeway::rules
