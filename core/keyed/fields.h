@@ -152,6 +152,10 @@ void fields(auto& a, flat::Is<Row> auto& v) {
     fields(a, v.message);
     a.varint("once per", v.once_per);
     a.varint("let through at", v.let_through_at);
+    a.trailing("one is not 0", v.once_per_kept_until != 0 || v.from_event, [&] {
+        a.varint("once per is kept until", v.once_per_kept_until);
+        a.boolean("an event has led to the message", v.from_event);
+    });
 }
 
 void fields(auto& a, flat::Is<Totals> auto& v) {

@@ -40,13 +40,17 @@ std::optional<Timer> first_timer(const Row& row) {
     return first;
 }
 
+SetMs end_of_once_per(const Row& row) {
+    return std::max(row.let_through_at + row.once_per + kOncePerKeptMs, row.once_per_kept_until);
+}
+
 SetMs next_due(const Row& row) {
     SetMs due = remembers(row) ? row.at + row.expire : ~SetMs{0};
     if (const auto timer = first_timer(row)) {
         due = std::min(due, timer->at);
     }
     if (row.once_per != 0) {
-        due = std::min(due, row.let_through_at + row.once_per + kOncePerKeptMs);
+        due = std::min(due, end_of_once_per(row));
     }
     return std::max<SetMs>(due, 1);
 }
@@ -76,7 +80,8 @@ bool feed(Cell& cell, const Input& input, SetMs at) {
             return changed;
         }
         case Function::kPrevious:
-            cell.held = summary_of(input, at);
+            cell.held.count = 1;
+            cell.held.first = std::exchange(cell.held.last, input.value);
             return false;
         case Function::kCounter:
             cell.held = summary_of(input.flag ? input.number : cell.held.sum + input.number, false);
@@ -127,14 +132,15 @@ public:
     void pass_time(SetMs now) {
         for (auto timer = first_timer(row_); timer && timer->at <= now; timer = first_timer(row_)) {
             fire(*timer);
+            row_.once_per_kept_until = row_.once_per == 0 ? 0 : now + kOncePerKeptMs;
         }
         if (remembers(row_) && row_.at + row_.expire <= now) {
             ++totals_.expired;
             row_.cells.clear();
             row_.recent.clear();
         }
-        if (row_.let_through_at + row_.once_per + kOncePerKeptMs <= now) {
-            row_.once_per = row_.let_through_at = 0;
+        if (end_of_once_per(row_) <= now) {
+            row_.once_per = row_.let_through_at = row_.once_per_kept_until = 0;
         }
     }
 
@@ -154,10 +160,12 @@ public:
         }
         if (heard) {
             row_.message = observation.message;
+            row_.from_event = observation.from_event;
         }
         note_identity(observation);
         if (runs) {
             recall.message = observation.message;
+            recall.from_event = observation.from_event;
             change_.recalls.push_back(std::move(recall));
         }
     }
@@ -169,6 +177,7 @@ public:
             row_.let_through_at = observation.at;
             change_.recalls.push_back(*observation.waiting);
             change_.recalls.back().let_through = true;
+            change_.recalls.back().from_event = observation.from_event;
         }
         row_.once_per = observation.once_per;
     }
@@ -176,6 +185,7 @@ public:
     void refuse(const Observation& observation, SetMs at) {
         ++totals_.refused;
         change_.recalls.push_back(recall_at(at, Occasion::kNoRoom));
+        change_.recalls.back().from_event = observation.from_event;
         change_.recalls.back().message =
             observation.waiting ? observation.waiting->message : observation.message;
     }
@@ -185,6 +195,7 @@ public:
         std::erase_if(row_.cells, is_blank);
         if (!first_timer(row_)) {
             row_.message = {};
+            row_.from_event = false;
         }
         if (remembers(row_) || row_.once_per != 0) {
             encode(row_, change_.row);
@@ -213,6 +224,7 @@ private:
         Recall& recall = change_.recalls.emplace_back(recall_at(timer.at, Occasion::kTimer));
         recall.cause = row_.cells[timer.cell].id;
         recall.message = row_.message;
+        recall.from_event = row_.from_event;
         if (const auto end = next_window_end(row_)) {
             tell_window(*end, recall);
             row_.open_from = *end + row_.window.hop;
@@ -221,6 +233,8 @@ private:
             for (Cell& cell : row_.cells) {
                 const bool due = timer_of(cell) == timer.at;
                 recall.results.push_back({cell.id, due, cell.held});
+                // previous() is the value before the message with which the rule runs.
+                recall.results.back().summary.last = cell.held.first;
                 cell.fired = cell.fired || due;
                 cell.since =
                     due && cell.function == Function::kAbsentFor ? std::nullopt : cell.since;
@@ -264,6 +278,12 @@ private:
         return late;
     }
 
+    // Closed windows stay so if only LATE has changed.
+    [[nodiscard]] SetMs reopened_from(const Window& window) const {
+        return window.hop == row_.window.hop && window.offset == row_.window.offset ? row_.open_from
+                                                                                    : 0;
+    }
+
     // Effect: the row has a cell for each input, in their order. Those of an earlier rule go.
     void match_cells(const Observation& observation) {
         std::vector<Cell> cells(observation.inputs.size());
@@ -280,7 +300,7 @@ private:
             cells[i].period = input.period;
         }
         row_.cells = std::move(cells);
-        row_.open_from = row_.window.hop == observation.window.hop ? row_.open_from : 0;
+        row_.open_from = reopened_from(observation.window);
         row_.window = observation.window;
     }
 

@@ -109,6 +109,7 @@ struct Recall {
     SetMs window_end = 0;
     std::vector<Result> results;
     Message message;
+    bool from_event = false;  // an event has led to it; the set notes that beside these bytes
 };
 
 struct Observation {
@@ -127,6 +128,7 @@ struct Observation {
     // long.
     SetMs once_per = 0;
     std::optional<Recall> waiting;
+    bool from_event = false;  // as of a Recall
 };
 
 // The values of a window that came in one hop, or of a sliding one at one moment.
@@ -157,6 +159,8 @@ struct Row {
     Message message;      // the last one, while a timer runs
     SetMs once_per = 0;   // 0: nothing was let through lately
     SetMs let_through_at = 0;
+    SetMs once_per_kept_until = 0;  // for the recalls of timers that have fired late
+    bool from_event = false;        // of `message`
 };
 
 // Of the keys of one Name in one set.

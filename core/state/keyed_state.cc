@@ -79,9 +79,10 @@ void KeyedState::take_from_peer(std::string_view observation, bool from_event) {
         ++context_.counters().events_dropped;
         return;
     }
+    observation_.from_event = from_event;
     const KeptKeyRow before = find(*rule, observation_.key);
     keep(*rule, observation_.key, before,
-         keyed::observe(before.row, observation_, context_.now(), rule->totals), from_event);
+         keyed::observe(before.row, observation_, context_.now(), rule->totals));
 }
 
 KeptRuleRow* KeyedState::open(const keyed::Name& name) {
@@ -118,7 +119,7 @@ KeptKeyRow KeyedState::find(const KeptRuleRow& rule, std::string_view key) {
 }
 
 void KeyedState::keep(KeptRuleRow& rule, std::string_view key, KeptKeyRow before,
-                      const keyed::Change& change, bool from_event) {
+                      const keyed::Change& change) {
     dirty_.insert(rule.storage);
     const std::string row_key = key_of(Table::kKeptKey, rule.storage, key);
     KeptKeyRow after{before.timer_at, before.timer, change.row};
@@ -141,11 +142,11 @@ void KeyedState::keep(KeptRuleRow& rule, std::string_view key, KeptKeyRow before
         context_.kv.erase(row_key);
     }
     for (const keyed::Recall& one : change.recalls) {
-        recall(rule, one, from_event);
+        recall(rule, one);
     }
 }
 
-void KeyedState::recall(KeptRuleRow& rule, const keyed::Recall& recall, bool from_event) {
+void KeyedState::recall(KeptRuleRow& rule, const keyed::Recall& recall) {
     if (!waits_less(queues_, 2 * kRecallsMax, 2 * kRecallBytesMax)) {
         ++rule.totals.dropped;
         return;
@@ -157,7 +158,7 @@ void KeyedState::recall(KeptRuleRow& rule, const keyed::Recall& recall, bool fro
     item.message.topic = told.topic;
     item.message.client_id = told.client_id;
     item.event = told.event;
-    item.from_event = from_event;
+    item.from_event = recall.from_event;
     told.n = queues_.send(queues_.open(QueueKind::kSelf, "self"), item, 0);
     context_.out->self_items.push_back(std::move(told));
 }
@@ -169,7 +170,7 @@ bool KeyedState::forget_key(KeptRuleRow& rule, std::string_view key) {
     }
     --rule.totals.keys;
     rule.totals.bytes -= key.size() + before.row.size();
-    keep(rule, key, before, {}, false);
+    keep(rule, key, before, {});
     return true;
 }
 
@@ -218,7 +219,7 @@ void KeyedState::fire(const DueRows::Row& timer) {
     if (CAUSEWAY_BUG(kTimerNotSetAgain) && !change.row.empty()) {
         change.due += 3'600'000;
     }
-    keep(kept, key, before, change, false);
+    keep(kept, key, before, change);
 }
 
 void KeyedState::erase_forgotten() {

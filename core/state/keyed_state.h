@@ -68,9 +68,9 @@ private:
     // The views live in stored_, until the next call.
     KeptKeyRow find(const KeptRuleRow& rule, std::string_view key);
     void keep(KeptRuleRow& rule, std::string_view key, KeptKeyRow before,
-              const keyed::Change& change, bool from_event);
+              const keyed::Change& change);
     bool forget_key(KeptRuleRow& rule, std::string_view key);
-    void recall(KeptRuleRow& rule, const keyed::Recall& recall, bool from_event);
+    void recall(KeptRuleRow& rule, const keyed::Recall& recall);
     void fire(const DueRows::Row& timer);
     void erase_forgotten();
 

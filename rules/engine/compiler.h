@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -135,8 +134,8 @@ private:
     std::string_view input_of_;       // see input(); empty: not inside one
     std::uint32_t memory_reads_ = 0;  // so far, also through aliases
     std::vector<bool> item_reads_memory_;
-    std::vector<const sql::Expr*> conjuncts_;            // where once_per() may stand
-    std::map<std::size_t, std::uint64_t> fingerprints_;  // of items
+    std::vector<const sql::Expr*> conjuncts_;  // where once_per() may stand
+    std::vector<std::uint64_t> fingerprints_;  // of items
     std::uint64_t window_seed_ = 0;
     bool reads_payload_ = false;  // outside of inputs
     bool uses_chance_ = false;

@@ -91,6 +91,7 @@ struct Evaluator::Impl {
     Evaluation* out = nullptr;
     std::size_t bytes_left = 0;
     std::size_t error_bytes_left = 0;
+    std::size_t kept_bytes_left = 0;
     std::size_t first_failure = 0;     // of the rule that runs
     std::size_t message_failures = 0;  // of the message that is evaluated: the first
 };
@@ -126,6 +127,7 @@ void Evaluator::Impl::begin(const RuleSet& rules, const EvalContext& given,
     out = &evaluation;
     bytes_left = limits.output_bytes;
     error_bytes_left = 2 * limits.output_bytes;
+    kept_bytes_left = 2 * limits.output_bytes;
     pending.clear();
     message_failures = 0;
     machine.refill_steps();
@@ -239,11 +241,12 @@ bool Evaluator::Impl::run_sql(const Rule& rule, const keyed::Recall* recall) {
     }
     Remembered remembered{observation.key, {}};
     encode(observation, remembered.observation);
-    if (remembered.observation.size() > bytes_left || out->remembered.size() >= limits.outputs) {
-        machine.fail_for_others("the message makes too much output, with what is kept of it");
+    if (remembered.observation.size() > kept_bytes_left ||
+        out->remembered.size() >= limits.outputs) {
+        machine.fail_for_others("the rules would keep too much of this message");
         return false;
     }
-    bytes_left -= remembered.observation.size();
+    kept_bytes_left -= remembered.observation.size();
     out->remembered.push_back(std::move(remembered));
     return true;
 }

@@ -58,7 +58,9 @@ public:
         for (const sql::ExprId part : rule_.query.group_by) {
             tree(part, 1);
         }
-        if (out_.verdict == Verdict::kNoResult && !where()) {
+        // Until its window ends, such a rule has nothing to select from.
+        const bool waits = rule_.program.keeping && recall_ == nullptr;
+        if (out_.verdict == Verdict::kNoResult && (waits || !where())) {
             return;
         }
         if (rule_.query.loop) {

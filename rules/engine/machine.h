@@ -58,6 +58,9 @@ public:
     // Effect: functions with memory give these results until the next begin_rule(). Without any,
     // their flags are false.
     void recall(const keyed::Recall* recall) { recall_ = recall; }
+    // Like evaluate(), but a comparison with undefined is undefined and not false: a message that
+    // lacks a field says nothing to a function with memory.
+    Value argument(std::uint32_t node);
     // One of them was asked for more than its flag.
     [[nodiscard]] bool read_kept_value() const { return read_kept_value_; }
     // One output of the rule: an object, or any value for SELECT VALUE.
@@ -152,6 +155,9 @@ private:
     void note_types(const Value& a, const Value& b);
     Value each(const Node& node);
     Value kept(const Node& node);
+    [[nodiscard]] Value compared_with_undefined() const {
+        return in_argument_ ? Value{} : Value::boolean(false);
+    }
     Value list(const Node& node);
     Value object(const Node& node);
     Value scalar_field(Field field);
@@ -183,6 +189,7 @@ private:
     bool failed_ = false;
     bool saw_no_json_ = false;
     bool read_kept_value_ = false;
+    bool in_argument_ = false;
     bool saw_number_as_text_ = false;
     bool shared_budget_spent_ = false;
     FailReason reason_ = FailReason::kType;

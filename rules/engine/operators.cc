@@ -187,7 +187,7 @@ void Machine::note_types(const Value& a, const Value& b) {
 
 Value Machine::compare(Operation operation, const Value& a, const Value& b) {
     if (a.undefined() || b.undefined()) {
-        return Value::boolean(false);
+        return compared_with_undefined();
     }
     if (!charge(comparison_cost(a))) {
         return {};
@@ -222,7 +222,7 @@ Value Machine::in(const Node& node) {
     const auto args = operands(node);
     const Value value = evaluate(args[0]);
     if (value.undefined()) {
-        return Value::boolean(false);
+        return compared_with_undefined();
     }
     const std::uint64_t cost = comparison_cost(value);
     for (const std::uint32_t operand : args.subspan(1)) {
@@ -242,7 +242,7 @@ Value Machine::between(const Node& node) {
     const Value low = evaluate(args[1]);
     const Value high = evaluate(args[2]);
     if (value.undefined() || low.undefined() || high.undefined()) {
-        return Value::boolean(false);
+        return compared_with_undefined();
     }
     note_types(value, low);
     return Value::boolean((std::is_gteq(order(value, low)) && std::is_lteq(order(value, high))) !=
@@ -253,7 +253,7 @@ Value Machine::like(const Node& node) {
     const Value text = evaluate(operands(node)[0]);
     const Value pattern = evaluate(operands(node)[1]);
     if (text.undefined() || pattern.undefined()) {
-        return Value::boolean(false);
+        return compared_with_undefined();
     }
     if (!text.text_like() || !pattern.text_like()) {
         return Value::boolean(node.negated);

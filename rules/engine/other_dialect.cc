@@ -54,9 +54,12 @@ std::string_view instead_of(std::string_view function) {
         "a rule calls no service, so let an http action send the message there";
     constexpr std::string_view kSchema =
         "declare the schema in a rule file, and call decode(payload, 'NAME') or encode(x, 'NAME')";
-    constexpr std::string_view kNoMemory =
-        "rules keep nothing between messages, and fixed values belong in a table for lookup()";
+    constexpr std::string_view kOwnMemory =
+        "a rule remembers with previous(), changed() and counter(), and fixed values belong in a "
+        "table for lookup()";
     constexpr std::pair<std::string_view, std::string_view> kAll[] = {
+        {"mean", "write avg(x) in a window, or array_avg(array)"},
+        {"average", "write avg(x) in a window, or array_avg(array)"},
         {"get_thing_shadow", kOfDevice},
         {"get_dynamodb", kOfDevice},
         {"get_registry_data", kOfDevice},
@@ -67,10 +70,10 @@ std::string_view instead_of(std::string_view function) {
         {"machinelearning_predict", kOutside},
         {"schema_decode", kSchema},
         {"schema_encode", kSchema},
-        {"kv_store_get", kNoMemory},
-        {"kv_store_put", kNoMemory},
-        {"proc_dict_get", kNoMemory},
-        {"proc_dict_put", kNoMemory},
+        {"kv_store_get", kOwnMemory},
+        {"kv_store_put", kOwnMemory},
+        {"proc_dict_get", kOwnMemory},
+        {"proc_dict_put", kOwnMemory},
         {"principal", "read device, username or clientid"},
         {"accountid", "a hub has no accounts, so write the text itself"},
         {"jq", "`causeway rules convert --from emqx` rewrites most jq programs"}};

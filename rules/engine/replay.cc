@@ -94,7 +94,9 @@ std::string to_json(const RuleSet& set, const Failure& failure) {
 }
 
 struct Replay::Impl {
-    explicit Impl(std::shared_ptr<const RuleSet> given) : set(std::move(given)), rehearsal(*set) {}
+    Impl(std::shared_ptr<const RuleSet> given, bool bounded)
+        : set(std::move(given)),
+          rehearsal(*set, bounded ? Rehearsal::kBoundedWork : Rehearsal::kAnyWork) {}
 
     std::shared_ptr<const RuleSet> set;
     Rehearsal rehearsal;
@@ -103,8 +105,8 @@ struct Replay::Impl {
     ViewParts parts;
 };
 
-Replay::Replay(std::shared_ptr<const RuleSet> set)
-    : impl_(std::make_unique<Impl>(std::move(set))) {}
+Replay::Replay(std::shared_ptr<const RuleSet> set, bool bounded)
+    : impl_(std::make_unique<Impl>(std::move(set), bounded)) {}
 Replay::~Replay() = default;
 
 const Evaluation& Replay::run(const CapturedMessage& message, std::uint64_t n) {
@@ -133,6 +135,7 @@ std::vector<std::string> Replay::lines() const {
     return lines;
 }
 
+bool Replay::exhausted() const { return impl_->rehearsal.exhausted(); }
 const keyed::OfflineKeys& Replay::keys() const { return impl_->rehearsal.keys(); }
 const std::vector<RuleCounters>& Replay::counters() const { return impl_->rehearsal.counters(); }
 const RuleSet& Replay::set() const { return *impl_->set; }

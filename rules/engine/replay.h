@@ -27,7 +27,9 @@ namespace causeway::rules {
 
 class Replay {
 public:
-    explicit Replay(std::shared_ptr<const RuleSet> set);
+    // `bounded`: for a request to a hub. Rules with memory stop when they have done too much.
+    explicit Replay(std::shared_ptr<const RuleSet> set, bool bounded = false);
+    [[nodiscard]] bool exhausted() const;
     ~Replay();
     Replay(const Replay&) = delete;
     Replay& operator=(const Replay&) = delete;
@@ -61,8 +63,10 @@ struct LineDifference {
 // Two sets on the same messages.
 class Comparison {
 public:
-    Comparison(std::shared_ptr<const RuleSet> before, std::shared_ptr<const RuleSet> after)
-        : before_(std::move(before)), after_(std::move(after)) {}
+    Comparison(std::shared_ptr<const RuleSet> before, std::shared_ptr<const RuleSet> after,
+               bool bounded = false)
+        : before_(std::move(before), bounded), after_(std::move(after), bounded) {}
+    [[nodiscard]] bool exhausted() const { return before_.exhausted() || after_.exhausted(); }
     // Of the message, and of the timers and windows that were due before it.
     LineDifference run(const CapturedMessage& message, std::uint64_t n);
     // Of those that are due by then.

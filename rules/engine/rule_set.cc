@@ -43,7 +43,7 @@ RuleInfo info_of(const Rule& rule) {
     if (const auto& kept = rule.program.keeping) {
         info.state = {kept->grouping, kept->key_text, kept->key_is_of_one_client, {}, kept->budget};
         for (const KeptCell& cell : kept->cells) {
-            info.state->cells.push_back(cell.id);
+            info.state->cells.emplace_back(cell.id, cell.period);
         }
     }
     return info;

@@ -11,6 +11,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <tl/expected.hpp>
@@ -146,7 +147,7 @@ struct StateInfo {
     std::uint64_t grouping = 0;
     std::string key;  // its expressions
     bool key_is_of_one_client = false;
-    std::vector<std::uint64_t> cells;
+    std::vector<std::pair<std::uint64_t, SetMs>> cells;  // with their periods
     keyed::Budget budget;
 };
 struct RuleInfo {

@@ -257,6 +257,10 @@ private:
             const std::string where =
                 test.steps.size() == 1 ? "" : "step " + std::to_string(i + 1) + ", ";
             std::string out = compare(where, step.expect.items, perform(index, step, random));
+            if (rehearsal_.exhausted() && rule.program.keeping) {
+                return "the tests of this rule set make too many timers and outputs; shorten their "
+                       "waits\n";
+            }
             if (!out.empty()) {
                 if (rehearsal_.counters()[index].number_as_text > as_text) {
                     out.append("note: ").append(kNumberAsText).append("\n");

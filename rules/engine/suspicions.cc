@@ -38,6 +38,9 @@ public:
         if (program_.loop) {
             want(*program_.loop, StaticType::kArray, "FOREACH");
         }
+        if (program_.keeping && program_.keeping->key.empty()) {
+            std::ranges::for_each(program_.slots, [this](std::uint32_t item) { ungrouped(item); });
+        }
         std::stable_sort(found_.begin(), found_.end(),
                          [](const auto& a, const auto& b) { return a.offset < b.offset; });
         return std::move(found_);
@@ -122,6 +125,17 @@ private:
         }
     }
 
+    void ungrouped(std::uint32_t item) {
+        const Node& node = program_.nodes[item];
+        if (is_field(item, Field::kTopic) || is_field(item, Field::kClientid) ||
+            is_field(item, Field::kDevice) ||
+            (node.op == Op::kCall && function_table()[node.extra].name == "topic")) {
+            tell(node.offset,
+                 "the window puts all messages together, so this is that of the last one; add it "
+                 "to GROUP BY");
+        }
+    }
+
     // A timer is true at its own moment only, when no other function with memory is.
     void moments(const Node& node) {
         std::size_t flags = 0;
@@ -150,6 +164,11 @@ private:
             call(node);
         } else if (node.op == Op::kAnd) {
             moments(node);
+        } else if (node.op == Op::kKept) {
+            const KeptCall& kept = program_.keeping->calls[node.extra];
+            if (kept.reading == Reading::kPercentile && kept.fraction > 0 && kept.fraction < 0.01) {
+                tell(node.offset, "a percentile goes from 0 to 100, so the 95th is written 95");
+            }
         } else if (node.op == Op::kBinary && node.operation < sql::Operation::kEqual) {
             arithmetic(node);
         } else if (node.op == Op::kBinary || node.op == Op::kIn || node.op == Op::kBetween) {

@@ -1,7 +1,8 @@
 // Fuzzes evaluation alone: the input is a payload, a NUL byte, and the SQL of a rule, which is
 // parsed and compiled once for each new text. Small budgets, so that a slow program is found as one
 // that goes over them and not as a hang. Checks: nothing crashes, counters add up, two evaluations
-// give the same, every output that is JSON by its template is JSON, and explain() ends.
+// give the same, every output that is JSON by its template is JSON, explain() ends, and so do the
+// timers of a rule with memory.
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
@@ -12,6 +13,7 @@
 #include "rules/engine/document.h"
 #include "rules/engine/evaluator.h"
 #include "rules/engine/explain.h"
+#include "rules/engine/memory/rehearsal.h"
 #include "rules/engine/rule_set.h"
 #include "rules/engine/value.h"
 
@@ -54,8 +56,8 @@ std::string evaluate(const RuleSet& set, const MessageView& message) {
     const EvalContext context{.now_ms = 1'700'000'000'000, .random = random};
     evaluator.evaluate(set, message, context, counters, out);
     const RuleCounters& count = counters[0];
-    CW_CHECK(count.matched ==
-             count.passed + count.no_result + count.failed + count.cut + count.suspended);
+    CW_CHECK(count.matched == count.passed + count.no_result + count.failed + count.cut +
+                                  count.suspended + count.remembered);
     CW_CHECK(count.outputs >= count.passed);
     for (const ActionCounters& action : count.actions) {
         CW_CHECK(count.outputs == action.sent + action.failed + action.cut);
@@ -73,6 +75,22 @@ std::string evaluate(const RuleSet& set, const MessageView& message) {
         shown.append(output.target).append("\n").append(output.body).append("\n");
     }
     return shown;
+}
+
+// The payload and ever shorter ends of it, a second apart.
+void rehearse(const RuleSet& set, MessageView message, const EvalContext& context) {
+    Rehearsal rehearsal(set);
+    for (int i = 0; i < 4; ++i, message.timestamp_ms += 1'000) {
+        while (rehearsal.next_timer(message.timestamp_ms, context) != nullptr) {
+        }
+        rehearsal.run(message, context);
+        message.payload.remove_prefix(i == 0 ? 0 : message.payload.size() / 2);
+    }
+    while (rehearsal.next_timer(std::uint64_t{1} << 50, context) != nullptr) {
+    }
+    for (const auto& [name, totals] : rehearsal.keys().totals()) {
+        CW_CHECK(totals.keys == 0 && totals.bytes == 0);
+    }
 }
 
 void run(std::string_view input) {
@@ -93,6 +111,9 @@ void run(std::string_view input) {
     Random random(1);
     const EvalContext context{.now_ms = 1'700'000'000'000, .random = random};
     static_cast<void>(to_text(explain(*set, message, context, false)));
+    if (set->has_memory()) {
+        rehearse(*set, message, context);
+    }
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ std::string shared_state(const rules::RuleSet& active, const rules::RuleSet& tri
             old->state->grouping == rule.state->grouping &&
             !std::ranges::is_permutation(old->state->cells, rule.state->cells)) {
             return "the rule " + rule.id +
-                   " remembers other things than before, under keys that many clients share; give "
+                   " remembers other things than before, under keys that clients may share; give "
                    "it a new id, or apply it without a canary";
         }
     }
@@ -57,6 +57,7 @@ Canary canary_in(const control::Documents& documents) {
         json.at("reason").get_to(canary.reason);
         json.at("ended_at_ms").get_to(canary.ended_at_ms);
         json.at("never_active").get_to(canary.never_active);
+        canary.promoting = json.value("promoting", false);
         json.at("state").get_to(canary.state);
     } catch (const Json::exception&) {
         canary.state.clear();  // What cannot be read does not run.
@@ -73,6 +74,7 @@ Json json_of(const Canary& canary) {
             {"manual", canary.manual},
             {"started_at_ms", canary.started_at_ms},
             {"state", canary.state.empty() ? "none" : canary.state},
+            {"promoting", canary.promoting},
             {"reason", canary.reason},
             {"ended_at_ms", canary.ended_at_ms},
             {"never_active", canary.never_active}};

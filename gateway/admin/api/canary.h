@@ -23,7 +23,8 @@ struct Canary {
     std::uint64_t min_messages = 100;
     bool manual = false;
     std::uint64_t started_at_ms = 0;
-    std::string state;  // "running", "promoted" or "withdrawn"
+    std::string state;       // "running", "promoted" or "withdrawn"
+    bool promoting = false;  // it still runs, but can no longer be withdrawn
     std::string reason;
     std::uint64_t ended_at_ms = 0;
     std::vector<std::uint64_t> never_active;  // kept versions that were tried and not promoted

@@ -236,7 +236,7 @@ io::HttpResponse test_rules(const io::HttpRequest& request,
     if (!trial) {
         return trial.error();
     }
-    rules::Replay replay(trial->set);
+    rules::Replay replay(trial->set, true);
     const rules::Evaluation& evaluation = replay.run(trial->message, 1);
     bool fired = false;
     for (const rules::RuleCounters& count : replay.counters()) {
@@ -286,7 +286,7 @@ io::HttpResponse replay_rules(const io::HttpRequest& request,
     if (!files.set) {
         return files.refusal;
     }
-    rules::Comparison comparison(active ? active : compile({}).set, files.set);
+    rules::Comparison comparison(active ? active : compile({}).set, files.set, true);
     Json changed = Json::array();
     std::size_t bytes = 0;
     std::uint32_t done = 0;
@@ -297,6 +297,9 @@ io::HttpResponse replay_rules(const io::HttpRequest& request,
             return error(400, rules::to_string(message.error()));
         }
         const rules::LineDifference lines = comparison.run(*message, done + 1);
+        if (comparison.exhausted()) {
+            break;
+        }
         if (!lines.removed.empty() || !lines.added.empty()) {
             changed.push_back({{"message", done + 1},
                                {"topic", message->topic},

@@ -24,10 +24,25 @@ CanaryKeeper::CanaryKeeper(Uses uses)
     });
 }
 
+// The way through the core loop lets the documents of the same moment arrive first.
 void CanaryKeeper::activated(std::uint64_t version) {
     active_ = version;
     trying_ = 0;  // The router has dropped it.
+    loading_ = false;
     follow();
+    uses_.node.ping([this, version] {
+        uses_.loop.post([this, version] {
+            untold_ = version == active_ ? version : untold_;
+            tell_node();
+        });
+    });
+}
+
+// Only then may the node lead: the timers of the canary's rules must find them.
+void CanaryKeeper::tell_node() {
+    if (!loading_ && untold_ != 0) {
+        uses_.node.rules_active(std::exchange(untold_, 0));
+    }
 }
 
 void CanaryKeeper::follow() {
@@ -44,10 +59,14 @@ void CanaryKeeper::follow() {
         uses_.try_canary(nullptr, 0);
     }
     fault_.clear();
+    loading_ = wanted != 0;
+    tell_node();
     if (wanted != 0) {
         uses_.node.view(uses_.loop, [this, wanted](const node::ClusterView& view) {
             if (trying_ == wanted) {
                 load(view.model);
+                loading_ = false;
+                tell_node();
             }
         });
     }
@@ -101,27 +120,35 @@ void CanaryKeeper::judge() {
     });
 }
 
+// The decision to promote is written down first, so that it cannot cross a withdrawal.
 void CanaryKeeper::act(const api::Canary& judged, const CanaryVerdict& verdict) {
     const auto done = [this](const api::Canary&, const std::string&) { judging_ = false; };
-    if (judged.manual || verdict.kind == CanaryVerdict::Kind::kGoOn || !runs() ||
-        judged.revision != canary_.revision) {
+    if (judged.manual || !runs() || judged.revision != canary_.revision ||
+        (verdict.kind == CanaryVerdict::Kind::kGoOn && !judged.promoting)) {
         judging_ = false;
-    } else if (verdict.kind == CanaryVerdict::Kind::kWithdraw) {
-        end(judged, false, verdict.reason, done);
-    } else {
+    } else if (judged.promoting) {
         uses_.node.propose(uses_.loop, control::ActivateRules{judged.version},
-                           [this, judged, verdict, done](const node::Answer& answer) {
+                           [this, judged, done](const node::Answer& answer) {
                                if (answer.ok) {
-                                   end(judged, true, verdict.reason, done);
+                                   end(judged, true, judged.reason, done);
                                } else {
                                    judging_ = false;
                                }
                            });
+    } else if (verdict.kind == CanaryVerdict::Kind::kWithdraw) {
+        end(judged, false, verdict.reason, done);
+    } else {
+        api::Canary decided = judged;
+        decided.promoting = true;
+        decided.reason = verdict.reason;
+        uses_.node.propose(uses_.loop, api::put_of(decided),
+                           [this](const node::Answer&) { judging_ = false; });
     }
 }
 
 void CanaryKeeper::end(api::Canary canary, bool promoted, std::string reason, Ended done) {
     canary.state = promoted ? "promoted" : "withdrawn";
+    canary.promoting = false;
     canary.reason = std::move(reason);
     canary.ended_at_ms = uses_.node.clock().wall_ms();
     std::erase(canary.never_active, promoted ? canary.version : 0);
@@ -154,6 +181,9 @@ void CanaryKeeper::answer(const io::HttpRequest& request, io::HttpResponder resp
                                 });
     } else if (request.method != "DELETE") {
         responder.respond(api::not_allowed(request, "GET, DELETE"));
+    } else if (canary_.promoting) {
+        responder.respond(
+            api::error(409, "the canary is being promoted; `causeway rules rollback` undoes that"));
     } else if (!runs()) {
         responder.respond(
             api::error(409, "no canary runs; `causeway rules canary` tells of the last"));

@@ -25,7 +25,8 @@ public:
     };
     explicit CanaryKeeper(Uses uses);
 
-    // Effect: this node has made that version of the cluster's rules its active one.
+    // Effect: this node has made that version of the cluster's rules its active one. The node is
+    // told so as soon as the canary beside it is in the router, too.
     void activated(std::uint64_t version);
     void answer(const io::HttpRequest& request, io::HttpResponder responder);
 
@@ -34,6 +35,7 @@ private:
 
     [[nodiscard]] bool runs() const { return canary_.runs() && canary_.base == active_; }
     void follow();
+    void tell_node();
     void load(const control::Model& model);
     void judge();
     void act(const api::Canary& judged, const CanaryVerdict& verdict);
@@ -44,6 +46,8 @@ private:
     std::uint64_t active_ = 0;
     std::uint64_t trying_ = 0;  // the version that the router has, or is about to get
     std::string fault_;         // why it does not
+    bool loading_ = false;
+    std::uint64_t untold_ = 0;  // the active version, while the node does not know that it is
     bool judging_ = false;
     io::Timer timer_;
 };

@@ -46,7 +46,9 @@ std::string fault_of_rule(const api::Json& rule) {
                             counted(tried, "matched"), " messages, the active version ",
                             counted(active, "failed"), " times");
     }
-    if (tried.is_object() && counted(tried, "passed") + counted(tried, "remembered") == 0 &&
+    // A rule that has only now got memory may well be waiting for its first timer.
+    const bool alike = counted(tried, "remembered") == 0 || counted(active, "remembered") != 0;
+    if (tried.is_object() && alike && counted(tried, "passed") == 0 &&
         counted(active, "passed") >= kFiringsMissed) {
         return absl::StrCat("the rule ", rule.value("id", ""),
                             " never fired, the active version would have ",

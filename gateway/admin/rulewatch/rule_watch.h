@@ -45,8 +45,8 @@ public:
     // Before the loop runs.
     void attach(node::Node& node, api::Routes& routes, api::Questions& questions, OwnSinks sinks,
                 TryCanary try_canary);
-    // Effect: this node has made that version of the cluster's rules its active one. After
-    // attach().
+    // Effect: this node has made that version of the cluster's rules its active one, and may lead
+    // sets. After attach().
     void activated(std::uint64_t version);
     // After the node has stopped, and before it is destroyed.
     void detach();

@@ -6,6 +6,7 @@
 #include "cluster/node/node.h"
 #include "cluster/node/vitals.h"
 #include "gateway/admin/api/json_body.h"
+#include "rules/engine/failure_place.h"
 #include "rules/engine/memory/state_text.h"
 
 namespace causeway::rulewatch {
@@ -16,6 +17,7 @@ struct StateReading {
     io::HttpResponder responder;
     router::RulesRouter::Set set;
     keyed::Query query;
+    bool strings;                       // of the SQL may be shown
     std::optional<std::size_t> rule{};  // whose keys are asked for
     std::size_t left = 0;
     std::map<keyed::Name, keyed::Totals> totals{};
@@ -68,10 +70,11 @@ api::Json rules_json(StateReading& reading) {
         }
         const keyed::Name name{rule.id, rule.state->grouping};
         all.emplace_back(totals_json(rule.id, reading.totals[name]))
-            .update({{"in_use", rule.enabled},
-                     {"key", rule.state->key},
-                     {"max_keys", rule.state->budget.keys_max},
-                     {"max_bytes", rule.state->budget.bytes_max}});
+            .update(
+                {{"in_use", rule.enabled},
+                 {"key", reading.strings ? rule.state->key : rules::masked_sql(rule.state->key)},
+                 {"max_keys", rule.state->budget.keys_max},
+                 {"max_bytes", rule.state->budget.bytes_max}});
         reading.totals.erase(name);
     }
     for (const auto& [name, totals] : reading.totals) {
@@ -121,7 +124,7 @@ io::HttpResponse state_response(StateReading& reading) {
             break;
         }
         keys.append(keys.empty() ? "" : ",")
-            .append(rules::key_json(*reading.set, *reading.rule, key, row));
+            .append(rules::key_json(*reading.set, *reading.rule, key, row, reading.strings));
         last = &key;
     }
     whole["next"] = more && last != nullptr ? api::Json(cursor_of(*last)) : api::Json();
@@ -153,7 +156,7 @@ void StateApi::answer(const io::HttpRequest& request, io::HttpResponder responde
                       const access::Principal& who) {
     const std::string rule = request.query_value("rule").value_or("");
     if (request.method == "GET") {
-        return list(request, std::move(responder), access::may_see_payloads(who));
+        return list(request, std::move(responder), who);
     }
     if (request.method != "DELETE") {
         return responder.respond(api::not_allowed(request, "GET, DELETE"));
@@ -173,7 +176,8 @@ void StateApi::answer(const io::HttpRequest& request, io::HttpResponder responde
     });
 }
 
-void StateApi::list(const io::HttpRequest& request, io::HttpResponder responder, bool values) {
+void StateApi::list(const io::HttpRequest& request, io::HttpResponder responder,
+                    const access::Principal& who) {
     keyed::Query query{{request.query_value("rule").value_or(""), 0},
                        request.query_value("prefix").value_or(""),
                        std::nullopt,
@@ -185,13 +189,13 @@ void StateApi::list(const io::HttpRequest& request, io::HttpResponder responder,
         return responder.respond(
             api::error(400, "limit is a number up to 1000, and after is the next of an answer"));
     }
-    if (*limit != 0 && !values) {
+    if (*limit != 0 && !access::may_see_payloads(who)) {
         return responder.respond(api::error(403,
                                             "keys hold values of messages, which this token may "
                                             "not read; limit=0 gives the totals"));
     }
-    const auto all =
-        std::make_shared<StateReading>(StateReading{std::move(responder), router_.active(), query});
+    const auto all = std::make_shared<StateReading>(StateReading{
+        std::move(responder), router_.active(), query, access::may_see_rule_files(who)});
     for (std::size_t i = 0; all->set && i < all->set->rules().size() && *limit != 0; ++i) {
         if (const rules::RuleInfo& rule = all->set->rules()[i];
             rule.state && rule.id == query.name.rule) {

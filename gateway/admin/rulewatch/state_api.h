@@ -40,7 +40,8 @@ public:
 private:
     struct Forgetting;
 
-    void list(const io::HttpRequest& request, io::HttpResponder responder, bool values);
+    void list(const io::HttpRequest& request, io::HttpResponder responder,
+              const access::Principal& who);
     void forget(const std::string& rule, const std::optional<std::string>& key,
                 io::HttpResponder responder);
     // `keys`: nothing if it is not known whether the set has done it.

@@ -91,6 +91,13 @@ void actions_of(const rules::RuleStatistics& rule, bool error, Text& text) {
 
 }  // namespace
 
+std::string untaken_metric(std::uint64_t recalls) {
+    Text text;
+    text.family("causeway_rule_recalls_untaken_total", "counter",
+                "Runs that a state asked for, and whose rule was not there");
+    return text.take() + "causeway_rule_recalls_untaken_total " + std::to_string(recalls) + "\n";
+}
+
 std::string rule_metrics(std::span<const rules::RuleStatistics> rules) {
     Text text;
     results(rules, text);

@@ -1,6 +1,7 @@
 // The counters of rules and their actions in the text format of Prometheus. Pure.
 #pragma once
 
+#include <cstdint>
 #include <span>
 #include <string>
 
@@ -10,5 +11,6 @@ namespace causeway::router {
 
 // Effect: every family once, with its lines together. Sums (docs/rules.md, "Counters") hold in it.
 [[nodiscard]] std::string rule_metrics(std::span<const rules::RuleStatistics> rules);
+[[nodiscard]] std::string untaken_metric(std::uint64_t recalls);
 
 }  // namespace causeway::router

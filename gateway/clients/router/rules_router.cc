@@ -307,8 +307,11 @@ std::uint64_t RulesRouter::route_recall(std::string_view bytes, SetMs /*now*/,
     if (!takes_it(chosen)) {
         chosen = takes_it(&using_) ? &using_ : !timer && takes_it(&former_) ? &former_ : nullptr;
     }
-    return chosen == nullptr ? 0
-                             : run(*chosen, message.view, &recall, {recall.at, random_}, outputs);
+    if (chosen == nullptr) {
+        untaken_.fetch_add(1, std::memory_order_relaxed);
+        return 0;
+    }
+    return run(*chosen, message.view, &recall, {recall.at, random_}, outputs);
 }
 
 void RulesRouter::count(InUse& rules, const rules::MessageView& message,

@@ -53,6 +53,10 @@ public:
     [[nodiscard]] Set active() const;
     [[nodiscard]] std::vector<rules::RuleStatistics> statistics() const;
     [[nodiscard]] CanaryCounts canary_counts() const;
+    // Timers and messages whose rule was removed or changed, or is not known here yet.
+    [[nodiscard]] std::uint64_t untaken_recalls() const {
+        return untaken_.load(std::memory_order_relaxed);
+    }
     // The ids of the rules that this node does not run any more.
     [[nodiscard]] std::vector<std::string> suspended() const;
     // Effect: `tell` gets some failures, on the core loop, and must not wait. Before the node runs.
@@ -99,6 +103,7 @@ private:
     std::string properties_;
     std::string tags_;
     RuleSteps steps_;
+    std::atomic<std::uint64_t> untaken_{0};
     mutable std::atomic<bool> changed_{false};
 
     // Guards the rest. On the core loop it is taken once per message that some rule wants: 20 ns

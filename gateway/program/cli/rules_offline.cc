@@ -53,7 +53,11 @@ void print_counters(const rules::Replay& replay) {
             std::cerr << "  " << replay.set().rules()[i].id << ": matched " << count.matched
                       << ", passed " << count.passed << ", no result " << count.no_result
                       << ", failed " << count.failed << ", cut " << count.cut << ", outputs "
-                      << count.outputs << "\n";
+                      << count.outputs;
+            if (count.remembered > 0) {
+                std::cerr << ", remembered " << count.remembered << ", recalled " << count.recalled;
+            }
+            std::cerr << "\n";
         }
         if (count.number_as_text > 0) {
             std::cerr << "    in " << count.number_as_text << " of them " << rules::kNumberAsText
@@ -61,9 +65,9 @@ void print_counters(const rules::Replay& replay) {
         }
     }
     for (const auto& [name, totals] : replay.keys().totals()) {
-        std::cerr << "  " << name.rule << ": keys " << totals.keys << ", timers " << totals.timers
-                  << ", held back " << totals.held_back << ", late " << totals.late << ", repeated "
-                  << totals.repeated << ", refused " << totals.refused << "\n";
+        std::cerr << "  " << name.rule << ": keys " << totals.keys << ", timers fired "
+                  << totals.timers << ", held back " << totals.held_back << ", late " << totals.late
+                  << ", repeated " << totals.repeated << ", refused " << totals.refused << "\n";
     }
 }
 
@@ -237,6 +241,10 @@ int run_rules(const RulesArguments& arguments) {
                                 failures > 0 ? Colour::kRed : Colour::kGreen)
               << "\n";
     print_counters(replay);
+    if (!replay.keys().totals().empty() && arguments.then_ms == 0) {
+        std::cerr << "The clock stopped at the last message's timestamp. --then 1h lets later "
+                     "timers fire and windows end.\n";
+    }
     return failures > 0 ? 1 : 0;
 }
 

@@ -426,7 +426,6 @@ void Hub::take_rules(const control::RuleVersion& version) {
     }
     cluster_rules_ = version.version;
     activate(*set, false);
-    node_->rules_active(version.version);
     rule_watch_.activated(version.version);
 }
 
@@ -455,7 +454,8 @@ void Hub::publish_sys() {
 }
 
 std::string Hub::more_metrics() {
-    return router::rule_metrics(router_.statistics()) + standing_metrics(standings()) +
+    return router::rule_metrics(router_.statistics()) +
+           router::untaken_metric(router_.untaken_recalls()) + standing_metrics(standings()) +
            tracing_->metrics() + alarms_->metrics();
 }
 

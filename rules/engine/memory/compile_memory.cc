@@ -7,7 +7,6 @@
 #include "core/base/encoding.h"
 #include "core/base/hash.h"
 #include "rules/engine/compiler.h"
-#include "rules/engine/functions.h"
 #include "rules/engine/memory/durations.h"
 #include "rules/engine/signatures.h"
 #include "rules/sql/printer.h"
@@ -114,9 +113,9 @@ std::uint64_t Compiler::fingerprint(const sql::Expr& expr, std::size_t visible) 
     std::span<const sql::Segment> path = expr.segments;
     std::uint64_t hash = 0;
     if (item) {
-        if (!fingerprints_.contains(*item)) {
-            const std::uint64_t meant = fingerprint(query_.nodes[query_.items[*item].expr], *item);
-            fingerprints_[*item] = meant;
+        // In their order, so that a chain of aliases does not recurse.
+        for (std::size_t i = fingerprints_.size(); i <= *item; ++i) {
+            fingerprints_.push_back(fingerprint(query_.nodes[query_.items[i].expr], i));
         }
         hash = fingerprints_[*item];
         path = path.subspan(query_.items[*item].alias.size() - 1);
@@ -254,11 +253,10 @@ void Compiler::key() {
         const Node& written = program_.nodes[index];
         const Node& node =
             written.op == Op::kSlot ? program_.nodes[program_.slots[written.first]] : written;
-        const std::string_view name = node.op == Op::kCall ? function_table()[node.extra].name
-                                      : node.op == Op::kField && node.path_count == 0
-                                          ? kFieldNames[static_cast<std::size_t>(node.field)]
-                                          : "";
-        kept.key_is_of_one_client |= name == "topic" || name == "clientid" || name == "device";
+        kept.key_is_of_one_client |=
+            node.op == Op::kField && node.path_count == 0 &&
+            (node.field == Field::kTopic || node.field == Field::kClientid ||
+             node.field == Field::kDevice);
     };
     if (query_.group_by.empty()) {
         sql::Expr usual;

@@ -48,7 +48,7 @@ struct Keeping {
     std::uint64_t grouping = 0;
     std::vector<std::uint32_t> key;
     std::string key_text;
-    bool key_is_of_one_client = false;  // as far as can be told: it has the topic or the client
+    bool key_is_of_one_client = false;  // a part is the whole topic, the client or the device
     std::vector<KeptCell> cells;        // with a window, the first counts all messages
     std::vector<KeptCall> calls;
     keyed::Window window;

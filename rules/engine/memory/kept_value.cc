@@ -58,7 +58,8 @@ std::string kept_value(Machine& machine, const Value& value) {
                        : value.text_like()     ? kKeptBytes
                                                : kKeptJson);
     if (!append_text(value, kKeptValueBytesMax + 1, out) || !machine.charge_bytes(out.size())) {
-        machine.fail(FailReason::kBudget,
+        // Not a matter of the budget, or one device could get the rule suspended for all.
+        machine.fail(FailReason::kType,
                      "a value that is remembered has at most 4 KiB; remember a part of it");
     }
     return out;

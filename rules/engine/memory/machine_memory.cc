@@ -39,6 +39,16 @@ const keyed::Result& result_of(const keyed::Recall* recall, std::uint64_t cell) 
 
 }  // namespace
 
+// An alias may have another value in here.
+Value Machine::argument(std::uint32_t node) {
+    slots_.assign(slots_.size(), Slot{});
+    in_argument_ = true;
+    const Value value = evaluate(node);
+    in_argument_ = false;
+    slots_.assign(slots_.size(), Slot{});
+    return value;
+}
+
 Value Machine::kept(const Node& node) {
     const Keeping& keeping = *program_->keeping;
     const KeptCall& call = keeping.calls[node.extra];

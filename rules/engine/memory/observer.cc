@@ -55,7 +55,8 @@ keyed::Number number_for(Machine& machine, std::uint32_t node, const Value& valu
     }
     if (!value.number()) {
         wrong_type(machine, node, "a number", value);
-    } else if (!std::isfinite(value.as_decimal())) {
+    } else if (std::abs(value.as_decimal()) >
+               1e290) {  // Or one device could overflow a shared sum.
         machine.fail_at(node, FailReason::kArithmetic, "the number is too large");
     }
     return machine.failed() ? keyed::Number{} : keyed::Number::of(value.as_decimal());
@@ -70,7 +71,7 @@ bool truth_for(Machine& machine, std::uint32_t node, const Value& value) {
 
 void fill_counter(Machine& machine, const KeptCell& cell, const Value& amount,
                   keyed::Input& input) {
-    input.flag = cell.second && truth_for(machine, *cell.second, machine.evaluate(*cell.second));
+    input.flag = cell.second && truth_for(machine, *cell.second, machine.argument(*cell.second));
     input.given = input.given || input.flag;
     input.number = amount.absent() || amount.is(Type::kBoolean)
                        ? keyed::Number::of(std::int64_t{amount.is_true() ? 1 : 0})
@@ -79,7 +80,7 @@ void fill_counter(Machine& machine, const KeptCell& cell, const Value& amount,
 
 keyed::Input input_of(Machine& machine, const KeptCell& cell) {
     using Function = keyed::Function;
-    const Value value = cell.value ? machine.evaluate(*cell.value) : Value::boolean(true);
+    const Value value = cell.value ? machine.argument(*cell.value) : Value::boolean(true);
     // For these two, null is a value like another.
     const bool takes_null = cell.function <= Function::kPrevious;
     keyed::Input input{cell.id, cell.function, cell.period, {}, {}, {}, {}};
@@ -109,7 +110,13 @@ SetMs own_time_of(Machine& machine, std::uint32_t node) {
         wrong_type(machine, node, "a time in milliseconds since 1970", time);
         return 0;
     }
-    return static_cast<SetMs>(time.as_decimal());
+    const auto ms = static_cast<SetMs>(time.as_decimal());
+    if (ms < machine.message().timestamp_ms / 100) {
+        machine.fail_at(
+            node, FailReason::kType,
+            "this time is in 1970; TIME BY takes milliseconds, so multiply seconds by 1000");
+    }
+    return ms;
 }
 
 void address(const Rule& rule, std::string key, SetMs at, keyed::Observation& out) {

@@ -9,7 +9,7 @@
 namespace causeway::rules {
 
 const Evaluation* Rehearsal::next_timer(SetMs until, const EvalContext& context) {
-    while (auto recalls = keys_.advance(until)) {
+    while (auto recalls = exhausted() ? std::nullopt : keys_.advance(until)) {
         if (!recalls->empty()) {
             all_.clear();
             go_round(std::move(*recalls), context);
@@ -41,7 +41,7 @@ void Rehearsal::go_round(std::vector<keyed::Recall> recalls, const EvalContext& 
     constexpr std::size_t kRecallsMax = 100'000;  // of rules that feed each other
     last_recall_.reset();
     Evaluation one;
-    for (std::size_t i = 0; i < std::min(recalls.size(), kRecallsMax); ++i) {
+    for (std::size_t i = 0; i < std::min(recalls.size(), kRecallsMax) && !exhausted(); ++i) {
         const keyed::Recall& recall = last_recall_.emplace(std::move(recalls[i]));
         const auto rule = set_.rule_for(recall);
         KeptMessage message;
@@ -51,6 +51,11 @@ void Rehearsal::go_round(std::vector<keyed::Recall> recalls, const EvalContext& 
         EvalContext then = context;
         then.now_ms = recall.at;
         evaluator_.recall(set_, {*rule, recall, message.view}, then, counters_, one);
+        std::size_t bytes = recall.message.rest.size();
+        for (const Output& output : one.outputs) {
+            bytes += output.body.size() + output.key.size();
+        }
+        work_left_ -= std::min<std::uint64_t>(work_left_, 1 + one.outputs.size() + bytes / 1024);
         observe(one, recalls);
         std::ranges::move(one.outputs, std::back_inserter(all_.outputs));
         std::ranges::move(one.failures, std::back_inserter(all_.failures));

@@ -13,8 +13,13 @@ namespace causeway::rules {
 
 class Rehearsal {
 public:
-    // `set` must outlive it.
-    explicit Rehearsal(const RuleSet& set) : set_(set), counters_(set.make_counters()) {}
+    // In all, counted in recalls and in KiB of their messages and outputs.
+    static constexpr std::uint64_t kBoundedWork = 50'000;
+    static constexpr std::uint64_t kAnyWork = ~std::uint64_t{0};
+
+    // `set` must outlive it. When `work` is used up, no recall runs any more.
+    explicit Rehearsal(const RuleSet& set, std::uint64_t work = kBoundedWork)
+        : set_(set), counters_(set.make_counters()), work_left_(work) {}
 
     // Effect: the clock goes on to the next timer or end of a window, and its rule runs. Null:
     // there is none by `until`, and the clock has gone there. Results are valid until the next
@@ -25,6 +30,7 @@ public:
     // Effect: there is no key any more, and no time has passed.
     void forget() { keys_ = {}; }
 
+    [[nodiscard]] bool exhausted() const { return work_left_ == 0; }
     [[nodiscard]] const keyed::OfflineKeys& keys() const { return keys_; }
     [[nodiscard]] const std::vector<RuleCounters>& counters() const { return counters_; }
     // The last one of the last call.
@@ -36,6 +42,7 @@ private:
 
     const RuleSet& set_;
     std::vector<RuleCounters> counters_;
+    std::uint64_t work_left_;
     Evaluator evaluator_;
     keyed::OfflineKeys keys_;
     Evaluation all_;

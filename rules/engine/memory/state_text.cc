@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "core/keyed/key.h"
+#include "rules/engine/failure_place.h"
 #include "rules/engine/functions.h"
 #include "rules/engine/memory/kept_value.h"
 #include "rules/engine/rule.h"
@@ -49,12 +50,14 @@ void describe_window(const keyed::Summary& summary, ObjectText& out) {
     }
 }
 
-std::string cell_json(const Keeping& keeping, const keyed::Row& row, const keyed::Cell& cell) {
+std::string cell_json(const Keeping& keeping, const keyed::Row& row, const keyed::Cell& cell,
+                      bool strings) {
     const auto known = std::find_if(keeping.cells.begin(), keeping.cells.end(),
                                     [&](const KeptCell& one) { return one.id == cell.id; });
     ObjectText out;
-    out.value("function",
-              known == keeping.cells.end() ? Value::null() : Value::string(known->text));
+    out.value("function", known == keeping.cells.end()
+                              ? Value::null()
+                              : Value::string(strings ? known->text : masked_sql(known->text)));
     if (!cell.panes.empty()) {
         const SetMs end = keyed::next_window_end(row).value_or(row.at);
         describe_window(keyed::in_window(cell, row.window, end), out);
@@ -76,7 +79,7 @@ std::string cell_json(const Keeping& keeping, const keyed::Row& row, const keyed
 }  // namespace
 
 std::string key_json(const RuleSet& set, std::size_t rule, std::string_view key,
-                     std::string_view row_bytes) {
+                     std::string_view row_bytes, bool strings) {
     ObjectText out;
     out.value("key", Value::bytes(key)).number("bytes", key.size() + row_bytes.size());
     keyed::Row row;
@@ -95,7 +98,7 @@ std::string key_json(const RuleSet& set, std::size_t rule, std::string_view key,
     std::string cells = "[";
     for (const keyed::Cell& cell : row.cells) {
         cells.append(cells.size() > 1 ? "," : "")
-            .append(cell_json(*set.impl().rules[rule].program.keeping, row, cell));
+            .append(cell_json(*set.impl().rules[rule].program.keeping, row, cell, strings));
     }
     return out.raw("functions", cells + "]").text();
 }

@@ -199,6 +199,43 @@ keyed::Observation random_observation(Random& random, SetMs at) {
     return one;
 }
 
+TEST_P(KeyedState, ATimerThatAnEventHasSetMakesNoEvent) {
+    StateLimits limits;
+    limits.events = mask_of(EventKind::kClientConnected) | mask_of(EventKind::kMessageDelivered);
+    rig.limits(limits);
+    const StreamId stream = rig.hello(1);
+    rig.subscribe(stream, rig.open(stream, "app", 1), "out", 1);
+    const auto finish_last = [this](const std::string& outputs) {
+        rig.run(0, SelfPublish{rig.machine().read_self(0, ~std::uint64_t{0}).back().n, outputs, 1});
+    };
+    finish_last(as_outputs({door("a", true, rig.now())}));
+    rig.pass_s(2);
+    std::string republish;
+    append_route_output({RouteKind::kRepublish, "out", {}, make_body({}, "x"), 0, 1, false, {}},
+                        republish);
+    finish_last(republish);
+    EXPECT_EQ(rig.delivered(stream).size(), 1U);
+    EXPECT_THAT(rig.out().self_items, IsEmpty());
+}
+
+TEST_P(KeyedState, DamagedObservationsKeepTheTablesConsistent) {
+    Random random(20);
+    for (int i = 0; i < 400; ++i) {
+        std::string outputs = as_outputs({random_observation(random, rig.now())});
+        outputs[6 + random.below(outputs.size() - 6)] ^= static_cast<char>(1U << random.below(8));
+        rig.run(0, publish_with("t", outputs));
+        rig.pass_s(random.below(2));
+        take_recalls();
+    }
+    std::uint64_t keys = 0;
+    for (const keyed::View::Kept& kept : view_of(rig, {}).kept) {
+        keys += kept.totals.keys;
+    }
+    EXPECT_GT(keys, 0U);
+    EXPECT_EQ(rows_of(rig, Table::kKeptKey), keys);
+    EXPECT_EQ(rows_of(rig, Table::kKeptTimer), keys);
+}
+
 // Steps come at random, and often much too late.
 TEST_P(KeyedState, GivesWhatTheOfflineKeysDo) {
     Random random(19);

@@ -107,10 +107,6 @@ TEST(Memory, MistakesAreRefusedWithTheirRemedy) {
         ASSERT_FALSE(set) << sql;
         EXPECT_THAT(set.error()[0].message, HasSubstr(remedy)) << sql;
     }
-    const auto never = compile_or_fail(
-        rule_with("SELECT qos FROM 'a' WHERE held_for(retain, '1m') AND changed(qos)"));
-    ASSERT_EQ(never->warnings().size(), 1U);
-    EXPECT_THAT(never->warnings()[0].message, HasSubstr("hardly ever"));
 }
 
 TEST(Memory, TheNewWordsAreNotReservedAndArePrintedBack) {
@@ -139,14 +135,19 @@ TEST(Memory, WrongValuesFailTheRuleAndLeaveTheStateAlone) {
         rule_with("SELECT VALUE sum(payload.n) FROM '#' GROUP BY payload.k, sliding('1h')"));
     EXPECT_THAT(sum.send(R"({"k": 1, "n": 2})"), ElementsAre("2"));
     EXPECT_THAT(sum.send(R"({"k": 1, "n": "3"})"), ElementsAre(HasSubstr("read it with float(x)")));
-    EXPECT_THAT(sum.send(R"({"k": 1, "n": 1e400})"), ElementsAre(HasSubstr("too large")));
+    EXPECT_THAT(sum.send(R"({"k": 1, "n": 1e308})"), ElementsAre(HasSubstr("too large")));
     EXPECT_THAT(sum.send(R"({"n": 3})"), ElementsAre(HasSubstr("the key is undefined")));
     EXPECT_THAT(sum.send("{\"k\": \"" + std::string(257, 'k') + "\"}"),
                 ElementsAre(HasSubstr("256 bytes")));
     EXPECT_THAT(sum.send(R"({"k": 1, "n": 9223372036854775807})"),
                 ElementsAre(HasSubstr("922337203685477")));
     Remembering large(rule_with("SELECT previous(payload) FROM '#'"));
-    EXPECT_THAT(large.send(std::string(5'000, 'x')), ElementsAre(HasSubstr("4 KiB")));
+    for (int i = 0; i < 110; ++i) {
+        ASSERT_THAT(large.send(std::string(5'000, 'x')), ElementsAre(HasSubstr("4 KiB")));
+    }
+    Remembering timed(
+        rule_with("SELECT count(*) FROM '#' GROUP BY tumbling('1m') TIME BY payload"));
+    EXPECT_THAT(timed.send("1700000000", kTestTimeMs), ElementsAre(HasSubstr("by 1000")));
 }
 
 TEST(Memory, ChangedComparesAsEqualsDoes) {
@@ -167,6 +168,28 @@ TEST(Memory, ChangedComparesAsEqualsDoes) {
                 ElementsAre(8, 5, 7, 5, 1));
 }
 
+TEST(Memory, AMessageWithoutTheFieldIsNoAllClear) {
+    Remembering rule(rule_with(
+        "SELECT payload.t > 5 AS hot FROM '#' WHERE changed(hot, false) OR (NOT hot AND qos = 1)"));
+    EXPECT_THAT(rule.send(R"({"t": 9})"), ElementsAre(R"({"hot":true})"));
+    EXPECT_THAT(rule.send(R"({"lid": 1})"), IsEmpty());
+    EXPECT_THAT(rule.send(R"({"t": 1})"), ElementsAre(R"({"hot":false})"));
+}
+
+TEST(Memory, WhatCanHardlyBeMeantIsWarnedOf) {
+    for (const auto& [sql, words] :
+         {std::pair("SELECT qos FROM 'a' WHERE held_for(retain, '1m') AND changed(qos)",
+                    "hardly ever"),
+          std::pair("SELECT percentile(qos, 0.95) FROM 'a' GROUP BY sliding('1m')",
+                    "from 0 to 100"),
+          std::pair("SELECT topic(2), count(*) FROM 'a' GROUP BY sliding('1m')",
+                    "all messages together")}) {
+        const auto set = compile_or_fail(rule_with(sql));
+        ASSERT_EQ(set->warnings().size(), 1U) << sql;
+        EXPECT_THAT(set->warnings()[0].message, HasSubstr(words));
+    }
+}
+
 TEST(Memory, ATimerRunsWithTheLastMessageThatSaidSomething) {
     Remembering rule(
         rule_with("SELECT payload.n, timestamp, now_timestamp('millisecond') AS now, "
@@ -175,6 +198,55 @@ TEST(Memory, ATimerRunsWithTheLastMessageThatSaidSomething) {
     rule.send(R"({"on": true, "n": 2})", 100);
     rule.send("{}", 100);
     EXPECT_THAT(rule.wait(5'000), ElementsAre(R"({"n":2,"timestamp":200,"now":1100,"counter":3})"));
+}
+
+TEST(Memory, AtATimerPreviousIsTheValueBeforeTheLastMessage) {
+    Remembering rule(
+        rule_with("SELECT VALUE [previous(payload), payload] FROM '#' WHERE absent_for('1s')"));
+    rule.send("1");
+    rule.send("2");
+    EXPECT_THAT(rule.wait(1'000), ElementsAre("[1,2]"));
+}
+
+TEST(Memory, WhatIsKeptDoesNotUseUpTheOutputOfOtherRules) {
+    Bench bench(
+        "[" + rule_with("SELECT payloadlen() FROM '#' WHERE once_per('1m')") +
+        R"(, {"id": "all", "sql": "SELECT VALUE payload FROM '#'", "actions": [{"queue": {"name": "q"}}]}])");
+    const Evaluation& both = bench.run("a", std::string(200'000, 'x'));
+    EXPECT_EQ(both.outputs.size() + both.remembered.size(), 2U);
+}
+
+TEST(Memory, AnotherZoneStartsItsOwnWindows) {
+    keyed::Totals totals;
+    const keyed::Change first = keyed::observe(
+        {}, observation_for("SELECT count(*) FROM '#' GROUP BY tumbling('1d')"), 1, totals);
+    const keyed::Change second = keyed::observe(
+        first.row, observation_for("SELECT count(*) FROM '#' GROUP BY tumbling('1d', '+01:00')"), 2,
+        totals);
+    EXPECT_EQ(second.due, 23U * 3'600'000);
+}
+
+TEST(Memory, OncePerOutlastsTimersThatFireLate) {
+    keyed::Totals totals;
+    const keyed::Observation held =
+        observation_for("SELECT qos FROM '#' WHERE held_for(payload.a, '1s')");
+    keyed::Observation asking = observation_for("SELECT qos FROM '#' WHERE once_per('1h')");
+    const std::string row =
+        keyed::observe(keyed::observe({}, held, 0, totals).row, asking, 0, totals).row;
+    const keyed::Change late = keyed::advance(row, held.name, held.key, kDayMs, totals);
+    asking.at = late.recalls.at(0).at;
+    EXPECT_THAT(keyed::observe(late.row, asking, kDayMs, totals).recalls, IsEmpty());
+}
+
+TEST(Memory, ARehearsalEndsWhenItsWorkIsDone) {
+    const auto set =
+        compile_or_fail(rule_with("SELECT count(*) FROM '#' GROUP BY hopping('36s', '100ms')"));
+    Rehearsal rehearsal(*set, 20);
+    Random random(1);
+    rehearsal.run(message_on("a", ""), {.random = random});
+    while (rehearsal.next_timer(kDayMs, {.random = random}) != nullptr) {
+    }
+    EXPECT_EQ(rehearsal.counters()[0].passed, 10U);
 }
 
 TEST(Memory, ThePayloadIsKeptOnlyIfItIsReadAgain) {
@@ -268,7 +340,7 @@ TEST(Memory, IsShownAndExplained) {
         sql, R"("tests": [{"steps": [{"topic": "a", "payload": {"a": true}}, {"wait": "2s"}]}],)"));
     keyed::Totals totals;
     EXPECT_EQ(
-        key_json(*set, 0, "\xFF", keyed::observe({}, observation_for(sql), 5, totals).row),
+        key_json(*set, 0, "\xFF", keyed::observe({}, observation_for(sql), 5, totals).row, true),
         R"x({"key":"/w==","bytes":84,"last_message_at_ms":5,"expires_at_ms":604802005,"functions":[)x"
         R"x({"function":"previous(payload.a)","value":true},)x"
         R"x({"function":"held_for(payload.a, '2s')","since_ms":5,"fires_at_ms":2005}]})x");

@@ -112,6 +112,7 @@ TEST_F(CanaryTrial, AMessageIsSeenThroughByTheRulesThatObservedIt) {
     };
     EXPECT_EQ(recalled(first), "old");
     EXPECT_EQ(recalled(timer), "");
+    EXPECT_EQ(router.untaken_recalls(), 1U);
 }
 
 }  // namespace
