@@ -58,7 +58,8 @@ include(scripts/cmake/packages.cmake)
 include(scripts/cmake/precompiled.cmake)
 
 foreach(module
-    core/base core/message core/keyed core/raft core/state core/io core/curl core/wal core/store core/replica
+    core/base core/message core/keyed core/raft core/state core/tlsrecord
+    core/io core/curl core/wal core/store core/replica
     cluster/wire cluster/control cluster/placement cluster/link cluster/node
     certs
     rules/sql rules/engine rules/convert rules/sink rules/runner
