@@ -19,6 +19,7 @@
 struct ssl_st;
 struct x509_st;
 struct ssl_ctx_st;
+struct stack_st_X509;
 
 namespace causeway::certs {
 
@@ -93,20 +94,22 @@ Result<PeerContexts> make_peer_contexts(const PeerTlsConfig& config);
 // again, nor signatures but where only they tell of whom a certificate is. True for a session
 // without a certificate. A session that was resumed and whose certificate is not directly of a
 // trusted CA is not: what was between them is not known any more. True for a session of this very
-// context. About 1 us; any thread that may use `session`.
-bool still_trusted(SslContext* context, const ssl_st* session);
-// The certificate that the session's peer has shown is past its date. A resumed session may have
+// context. `leaf`, `chain` and `made_by` are what io::TlsSession::shown() says. About 1 us; any
+// thread that may use the session.
+bool still_trusted(SslContext* context, x509_st* leaf, const stack_st_X509* chain,
+                   const SslContext* made_by);
+// The certificate that a session's peer has shown is past its date. A resumed session may have
 // one. False without a certificate.
-bool certificate_expired(const ssl_st* session);
+bool certificate_expired(const x509_st* leaf);
 // When that date is, in seconds since 1970; 0 without a certificate.
-std::uint64_t certificate_end_s(const ssl_st* session);
+std::uint64_t certificate_end_s(const x509_st* leaf);
 // The certificate of the session's peer, also if the handshake failed over it; null: none. It lives
 // as long as the session.
 const x509_st* shown_certificate(const ssl_st* session);
-// Effect: the context takes no ticket any more that holds the certificate of this session's peer:
+// Effect: the context takes no ticket any more that holds this certificate of a session's peer:
 // who has another by now is asked for it. None without a certificate. Remembers about 1,000; any
 // thread.
-void stop_resuming(SslContext* context, const ssl_st* session);
+void stop_resuming(SslContext* context, const x509_st* certificate);
 
 // Keys of session tickets: who has the same ones resumes each other's sessions.
 struct TicketKeys {

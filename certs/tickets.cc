@@ -177,8 +177,7 @@ void limit_resumption(SslContext* context) {
     SSL_CTX_set_session_ticket_cb(context, on_new_ticket, on_ticket, extra);
 }
 
-void stop_resuming(SslContext* context, const ssl_st* session) {
-    const X509* certificate = SSL_get0_peer_certificate(session);
+void stop_resuming(SslContext* context, const x509_st* certificate) {
     ContextExtra* extra = extra_of(context);
     if (certificate != nullptr && extra != nullptr) {
         const std::uint64_t hash = hash_of(certificate);

@@ -327,17 +327,16 @@ const x509_st* shown_certificate(const ssl_st* session) {
                             : static_cast<const X509*>(SSL_get_ex_data(session, refused_index()));
 }
 
-bool still_trusted(SslContext* context, const ssl_st* session) {
-    X509* leaf = SSL_get0_peer_certificate(session);
+bool still_trusted(SslContext* context, x509_st* leaf, const stack_st_X509* chain,
+                   const SslContext* made_by) {
     const ContextExtra* extra = extra_of(context);
-    if (leaf == nullptr || SSL_get_SSL_CTX(session) == context ||
+    if (leaf == nullptr || made_by == context ||
         SSL_CTX_get_verify_mode(context) == SSL_VERIFY_NONE) {
         return true;
     }
     if (extra == nullptr) {
         return false;
     }
-    const STACK_OF(X509)* chain = SSL_get0_verified_chain(session);
     if (chain == nullptr) {  // resumed
         return !revoked(extra->crls, leaf) &&
                std::any_of(extra->trusted.begin(), extra->trusted.end(), [&](const Trusted& one) {

@@ -20,7 +20,7 @@ constexpr std::size_t kUnsentBytesMax = std::size_t{256} * 1024;
 
 // The peer has shown a certificate that has ended by then.
 bool peer_ended(const TlsSession& tls, std::int64_t now_s) {
-    const X509* certificate = SSL_get0_peer_certificate(tls.native());
+    const X509* certificate = tls.shown().certificate;
     std::time_t now = now_s;
     // 0: its end cannot be read.
     return certificate != nullptr && X509_cmp_time(X509_get0_notAfter(certificate), &now) <= 0;

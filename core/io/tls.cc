@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "core/io/tls_hand_over.h"
 #include "core/io/tls_psk.h"
 
 namespace causeway::io {
@@ -194,6 +195,43 @@ bool set_expected_name(SSL* ssl, const std::string& name) {
 
 }  // namespace
 
+// What goes on in OpenSSL's place, and what is still asked about the handshake.
+struct TlsSession::Own {
+    struct Free {
+        void operator()(X509* one) const { X509_free(one); }
+        void operator()(STACK_OF(X509) * all) const { sk_X509_pop_free(all, X509_free); }
+        void operator()(SSL_CTX* one) const { SSL_CTX_free(one); }
+    };
+
+    // False: no memory.
+    bool keep_facts(const SSL* ssl) {
+        version = SSL_get_version(ssl);
+        cipher = SSL_get_cipher_name(ssl);
+        resumed = SSL_session_reused(ssl) != 0;
+        verified = SSL_get_verify_result(ssl) == X509_V_OK;
+        if (SSL_get0_peer_certificate(ssl) == nullptr) {
+            return true;
+        }
+        certificate.reset(SSL_get1_peer_certificate(ssl));
+        if (SSL_CTX_up_ref(SSL_get_SSL_CTX(ssl)) == 1) {
+            context.reset(SSL_get_SSL_CTX(ssl));
+        }
+        STACK_OF(X509)* verified_chain = SSL_get0_verified_chain(ssl);
+        chain.reset(verified_chain == nullptr ? nullptr : X509_chain_up_ref(verified_chain));
+        return certificate != nullptr && context != nullptr &&
+               (chain != nullptr || verified_chain == nullptr);
+    }
+
+    std::unique_ptr<tlsrecord::RecordLayer> records;
+    std::unique_ptr<X509, Free> certificate;
+    std::unique_ptr<STACK_OF(X509), Free> chain;
+    std::unique_ptr<SSL_CTX, Free> context;  // Held, so that no later one can have its address.
+    const char* version = nullptr;           // Static, like the next.
+    const char* cipher = nullptr;
+    bool resumed = false;
+    bool verified = false;
+};
+
 Result<std::unique_ptr<TlsSession>> TlsSession::make(ssl_ctx_st* context) {
     ERR_clear_error();
     SSL* ssl = SSL_new(context);
@@ -215,6 +253,7 @@ Result<std::unique_ptr<TlsSession>> TlsSession::server(ssl_ctx_st* context) {
     auto session = make(context);
     if (session) {
         SSL_set_accept_state((*session)->ssl_);
+        (*session)->hand_over_ = HandOver::watch((*session)->ssl_);
     }
     return session;
 }
@@ -245,7 +284,6 @@ TlsStatus TlsSession::feed(std::string_view ciphertext, Sink sink, std::string& 
     if (status_ == TlsStatus::kFailed || status_ == TlsStatus::kPeerClosed) {
         return status_;
     }
-    ERR_clear_error();
     std::string held;
     if (status_ == TlsStatus::kHandshaking) {
         if (!may_go_on(ciphertext)) {
@@ -257,7 +295,13 @@ TlsStatus TlsSession::feed(std::string_view ciphertext, Sink sink, std::string& 
         }
     }
     const CallScope scope(ciphertext, out);
-    if (status_ == TlsStatus::kOpen || handshake()) {
+    if (status_ == TlsStatus::kHandshaking && !handshake(out)) {
+        return status_;
+    }
+    if (own_ != nullptr) {
+        own_->records->feed(call.in, sink, out);  // What the handshake has left of it.
+        note_own_status();
+    } else {
         read_all(sink);
     }
     return status_;
@@ -317,8 +361,13 @@ PskHandshake& begin_psk_handshake(ssl_st* ssl) {
     return *session->psk_;
 }
 
-bool TlsSession::handshake() {
+bool TlsSession::handshake(std::string& out) {
+    ERR_clear_error();
+    const std::size_t sent_before = out.size();
     const int result = SSL_do_handshake(ssl_);
+    if (hand_over_ != nullptr) {
+        hand_over_->note_sent(std::string_view(out).substr(sent_before));
+    }
     if (result == 1) {
         status_ = TlsStatus::kOpen;
         EVP_PKEY* key = nullptr;
@@ -329,7 +378,10 @@ bool TlsSession::handshake() {
             wipe(key);
         }
         end_psk();
-        OpenConnections::of_this_thread().take_in(ssl_);
+        hand_over();
+        if (own_ == nullptr) {
+            OpenConnections::of_this_thread().take_in(ssl_);
+        }
         ERR_clear_error();
         return true;
     }
@@ -342,6 +394,36 @@ bool TlsSession::handshake() {
         fail_with(error);
     }
     return false;
+}
+
+void TlsSession::hand_over() {
+    if (hand_over_ == nullptr) {
+        return;
+    }
+    auto own = std::make_unique<Own>();
+    own->records = hand_over_->finish(ssl_);
+    hand_over_.reset();
+    if (own->records != nullptr && own->keep_facts(ssl_)) {
+        own_ = std::move(own);
+        SSL_free(std::exchange(ssl_, nullptr));
+    }
+}
+
+void TlsSession::note_own_status() {
+    const std::optional<tlsrecord::Failure>& failure = own_->records->failure();
+    if (!failure) {
+        status_ = own_->records->peer_closed() ? TlsStatus::kPeerClosed : status_;
+        return;
+    }
+    const int alert = static_cast<int>(failure->alert);
+    const char* why =
+        failure->why != nullptr
+            ? failure->why
+            : ERR_reason_error_string(ERR_PACK(ERR_LIB_SSL, 0, SSL_AD_REASON_OFFSET + alert));
+    status_ = TlsStatus::kFailed;
+    error_ = std::make_unique<const std::string>(
+        why != nullptr ? why : "the peer sent alert " + std::to_string(alert));
+    ERR_clear_error();
 }
 
 // What was needed for the handshake goes, and the identity too if it was not proven.
@@ -359,6 +441,7 @@ void TlsSession::end_psk() {
 }
 
 void TlsSession::read_all(Sink sink) {
+    ERR_clear_error();
     char plain[kRecordBytes];
     while (true) {
         std::size_t size = 0;
@@ -396,6 +479,11 @@ bool TlsSession::write(std::string_view plaintext, std::string& out) {
     if (plaintext.empty()) {
         return true;
     }
+    if (own_ != nullptr) {
+        const bool sealed = own_->records->write(plaintext, out);
+        note_own_status();
+        return sealed;
+    }
     const CallScope scope({}, out);
     ERR_clear_error();
     std::size_t written = 0;
@@ -411,11 +499,15 @@ void TlsSession::shutdown(std::string& out) {
     if (!can_write()) {
         return;
     }
+    shut_down_ = true;
+    if (own_ != nullptr) {
+        own_->records->shutdown(out);
+        return;
+    }
     const CallScope scope({}, out);
     ERR_clear_error();
     SSL_shutdown(ssl_);  // 0: sent, and the peer's is not here yet; we do not wait for it.
     ERR_clear_error();
-    shut_down_ = true;
 }
 
 std::optional<TlsPeer> TlsSession::peer() const {
@@ -427,25 +519,41 @@ std::optional<TlsPeer> TlsSession::peer() const {
         peer.psk_identity = psk_->identity;
         return peer;
     }
-    const X509* certificate = SSL_get0_peer_certificate(ssl_);
+    const X509* certificate = shown().certificate;
     if (certificate == nullptr) {
         return std::nullopt;
     }
     TlsPeer peer = describe_peer(certificate);
     // With SSL_VERIFY_NONE OpenSSL still records the result for the certificate it was sent.
-    peer.verified = SSL_get_verify_result(ssl_) == X509_V_OK;
+    peer.verified = own_ != nullptr ? own_->verified : SSL_get_verify_result(ssl_) == X509_V_OK;
     return peer;
 }
 
-bool TlsSession::resumed() const { return SSL_session_reused(ssl_) != 0; }
+TlsSession::Shown TlsSession::shown() const {
+    if (own_ != nullptr) {
+        return {own_->certificate.get(), own_->chain.get(), own_->context.get()};
+    }
+    X509* certificate = SSL_get0_peer_certificate(ssl_);
+    return certificate == nullptr
+               ? Shown{}
+               : Shown{certificate, SSL_get0_verified_chain(ssl_), SSL_get_SSL_CTX(ssl_)};
+}
+
+bool TlsSession::resumed() const {
+    return own_ != nullptr ? own_->resumed : SSL_session_reused(ssl_) != 0;
+}
 
 const std::string& TlsSession::error() const {
     static const std::string none;
     return error_ == nullptr ? none : *error_;
 }
 
-std::string_view TlsSession::version() const { return SSL_get_version(ssl_); }
+std::string_view TlsSession::version() const {
+    return own_ != nullptr ? own_->version : SSL_get_version(ssl_);
+}
 
-std::string_view TlsSession::cipher() const { return SSL_get_cipher_name(ssl_); }
+std::string_view TlsSession::cipher() const {
+    return own_ != nullptr ? own_->cipher : SSL_get_cipher_name(ssl_);
+}
 
 }  // namespace causeway::io

@@ -4,7 +4,8 @@
 //
 // Memory: the sessions of a thread share one BIO without a buffer, which reads from and writes to
 // what the call in progress was given; with SSL_MODE_RELEASE_BUFFERS an idle session holds no
-// record buffers (test/bench/io).
+// record buffers (test/bench/io). Where the context allows it (tls_hand_over.h), a server session
+// frees OpenSSL's connection at the end of the handshake, and core/tlsrecord does the rest.
 #pragma once
 
 #include <cstdint>
@@ -20,9 +21,11 @@
 
 struct ssl_st;
 struct ssl_ctx_st;
+struct stack_st_X509;
 
 namespace causeway::io {
 
+class HandOver;
 struct PskHandshake;
 
 enum class TlsStatus : std::uint8_t {
@@ -68,7 +71,15 @@ public:
     [[nodiscard]] std::optional<TlsPeer> peer() const;
     // The handshake went on from a session before.
     [[nodiscard]] bool resumed() const;
-    // For certs: what the peer has shown, looked at again.
+    // For certs, to look again at what the peer has shown. Each lives as long as the session.
+    struct Shown {
+        x509_st* certificate = nullptr;        // Null: none was accepted, and the rest is null too.
+        const stack_st_X509* chain = nullptr;  // As it was verified; null: resumed.
+        const ssl_ctx_st* context = nullptr;   // Of the handshake.
+    };
+    [[nodiscard]] Shown shown() const;
+    [[nodiscard]] bool handed_over() const { return own_ != nullptr; }
+    // Null once it is handed over.
     [[nodiscard]] const ssl_st* native() const { return ssl_; }
 
     // Of a server session whose context takes pre-shared keys (tls_psk.h): the identity whose key
@@ -85,18 +96,24 @@ public:
 
 private:
     friend struct TlsBio;
+    struct Own;
     explicit TlsSession(ssl_st* ssl);
     static Result<std::unique_ptr<TlsSession>> make(ssl_ctx_st* context);
     friend PskHandshake* psk_handshake_of(const ssl_st* ssl);
     friend PskHandshake& begin_psk_handshake(ssl_st* ssl);
-    bool handshake();
+    bool handshake(std::string& out);
+    void hand_over();
+    void note_own_status();
     void end_psk();
     // False: what came is kept until the key is here, or until more has come.
     bool may_go_on(std::string_view ciphertext);
     void read_all(Sink sink);
     void fail_with(int ssl_error);
 
+    // Exactly one of these two is not null.
     ssl_st* ssl_;
+    std::unique_ptr<Own> own_;
+    std::unique_ptr<HandOver> hand_over_;       // During a handshake that may end in one.
     std::unique_ptr<const std::string> error_;  // Null: none.
     // Null: no pre-shared key has come up. Kept for its identity if one was used.
     std::unique_ptr<PskHandshake> psk_;

@@ -250,8 +250,8 @@ TEST_F(Chain, ARevokedIntermediateEndsTheSessionsOfItsDevices) {
     ASSERT_TRUE(revoke(root_, {{}, {}, plant_crt_}));
     static_cast<void>(config(trusted, {}, false));  // writes the lists anew
     ASSERT_EQ(*tls->refresh(::time(nullptr), false), ServerTls::Change::kTrust);
-    EXPECT_FALSE(still_trusted(tls->context().get(), first.server.get()));
-    EXPECT_FALSE(still_trusted(tls->context().get(), resumed.server.get()));
+    EXPECT_FALSE(still_trusted(tls->context().get(), first));
+    EXPECT_FALSE(still_trusted(tls->context().get(), resumed));
 }
 
 // As CAs publish them, while few of them write the place into the certificates.
@@ -330,10 +330,10 @@ TEST_F(Chain, ARootThatIsGoneTakesItsResumedSessionsAlongThoughAnotherHasItsName
     ASSERT_EQ(SSL_session_reused(resumed.server.get()), 1);
     joined("trusted.crt", {fresh + "/ca.crt", root_crt_});
     ASSERT_EQ(*tls->refresh(std::time(nullptr), false), ServerTls::Change::kTrust);
-    EXPECT_TRUE(still_trusted(tls->context().get(), resumed.server.get()));
+    EXPECT_TRUE(still_trusted(tls->context().get(), resumed));
     joined("trusted.crt", {fresh + "/ca.crt"});
     ASSERT_EQ(*tls->refresh(std::time(nullptr), false), ServerTls::Change::kTrust);
-    EXPECT_FALSE(still_trusted(tls->context().get(), resumed.server.get()));
+    EXPECT_FALSE(still_trusted(tls->context().get(), resumed));
 }
 
 TEST_F(Chain, NodesLookAtListsAboveTheirOwnCa) {

@@ -56,6 +56,16 @@ inline Handshake shake_hands(SslContext* server_context, SslContext* client_cont
     return made;
 }
 
+inline X509* client_certificate(const Handshake& made) {
+    return SSL_get0_peer_certificate(made.server.get());
+}
+
+inline bool still_trusted(SslContext* context, const Handshake& made) {
+    const SSL* server = made.server.get();
+    return still_trusted(context, client_certificate(made), SSL_get0_verified_chain(server),
+                         SSL_get_SSL_CTX(server));
+}
+
 // The CN of what the server has shown.
 inline std::string shown_name(const Handshake& made) {
     X509* certificate = SSL_get0_peer_certificate(made.client.get());

@@ -141,7 +141,7 @@ TEST_F(Listener, ANewCertificateKeepsSessions) {
     ASSERT_TRUE(renew(folder_.path(), folder_ / "server.crt", {10, true}));
     EXPECT_EQ(*tls.refresh(now_, false), Change::kContext);
     EXPECT_TRUE(resumes(tls, first));
-    EXPECT_TRUE(still_trusted(tls.context().get(), first.server.get()));
+    EXPECT_TRUE(still_trusted(tls.context().get(), first));
     // After 12 hours the tickets' keys are new.
     EXPECT_EQ(*tls.refresh(now_ + 12 * 3600, false), Change::kContext);
     EXPECT_FALSE(resumes(tls, first));
@@ -207,7 +207,7 @@ TEST_F(Listener, WhoOftenComesBackShowsItsCertificateEvery12Hours) {
 TEST_F(Listener, ACertificateThatHasEndedIsAskedForAnew) {
     ServerTls tls = open();
     const auto end = static_cast<std::int64_t>(
-        certificate_end_s(shake_hands(tls.context().get(), client_.get()).server.get()));
+        certificate_end_s(client_certificate(shake_hands(tls.context().get(), client_.get()))));
     ASSERT_TRUE(tls.refresh(end - 3600, true));
     const Handshake first = shake_hands(tls.context().get(), client_.get());
     EXPECT_TRUE(resumes(tls, first));
@@ -224,7 +224,7 @@ TEST_F(Listener, ACertificateThatWasRefusedIsAskedForAnew) {
     const Handshake first = shake_hands(tls.context().get(), client_.get());
     const Handshake second = come_again(tls, first);
     ASSERT_TRUE(was_resumed(second));
-    stop_resuming(tls.context().get(), second.server.get());
+    stop_resuming(tls.context().get(), client_certificate(second));
     EXPECT_FALSE(resumes(tls, first));
     EXPECT_FALSE(resumes(tls, second)) << "its ticket is newer, its certificate is not";
     EXPECT_TRUE(resumes(tls, other));
@@ -257,9 +257,9 @@ TEST_F(Listener, RevocationEndsSessionsAndTheirTickets) {
     ASSERT_EQ(SSL_session_reused(resumed.server.get()), 1);
     ASSERT_TRUE(revoke(folder_.path(), {{}, "d", {}}));
     EXPECT_EQ(*tls.refresh(now_, false), Change::kTrust);
-    EXPECT_FALSE(still_trusted(tls.context().get(), first.server.get()));
-    EXPECT_FALSE(still_trusted(tls.context().get(), resumed.server.get()));
-    EXPECT_TRUE(still_trusted(tls.context().get(), other.server.get()));
+    EXPECT_FALSE(still_trusted(tls.context().get(), first));
+    EXPECT_FALSE(still_trusted(tls.context().get(), resumed));
+    EXPECT_TRUE(still_trusted(tls.context().get(), other));
     const Handshake again = shake_hands(tls.context().get(), client_.get(), {{}, session});
     EXPECT_FALSE(again.done);
     SSL_SESSION_free(session);
@@ -275,10 +275,10 @@ TEST_F(Listener, ACaThatIsNotTrustedAnyMoreEndsItsSessions) {
     const std::string old_ca = slurp(folder_ / "ca.crt");
     spill(folder_ / "ca.crt", old_ca + slurp(other / "ca.crt"));
     EXPECT_EQ(*tls.refresh(now_, false), Change::kTrust);
-    EXPECT_TRUE(still_trusted(tls.context().get(), first.server.get()));
+    EXPECT_TRUE(still_trusted(tls.context().get(), first));
     spill(folder_ / "ca.crt", slurp(other / "ca.crt"));
     EXPECT_EQ(*tls.refresh(now_, false), Change::kTrust);
-    EXPECT_FALSE(still_trusted(tls.context().get(), first.server.get()));
+    EXPECT_FALSE(still_trusted(tls.context().get(), first));
 }
 
 TEST_F(Listener, ABrokenFileLeavesWhatThereIs) {

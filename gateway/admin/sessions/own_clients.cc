@@ -81,7 +81,8 @@ LiveFacts live_facts(net::Connection& connection) {
     facts.address = session.host();
     facts.socket = channel.listener().options.proxy_protocol ? "" : channel.stream().peer_address();
     facts.device = net::device_of(connection);
-    facts.certificate_end_s = tls == nullptr ? 0 : certs::certificate_end_s(tls->native());
+    facts.certificate_end_s =
+        tls == nullptr ? 0 : certs::certificate_end_s(tls->shown().certificate);
     if (membership != nullptr) {
         facts.scheme = auth::name(membership->proof.scheme);
     } else if (facts.certificate_end_s != 0) {

@@ -128,15 +128,20 @@ void Channel::close(bool flush) {
 std::optional<auth::Certificate> Channel::certificate() const {
     const io::TlsSession* tls = stream_->tls();
     const auto peer = tls == nullptr ? std::nullopt : tls->peer();
-    return peer && peer->verified ? std::optional(auth::Certificate{
-                                        peer->common_name, peer->subject, peer->fingerprint,
-                                        peer->uris, certs::certificate_end_s(tls->native())})
-                                  : std::nullopt;
+    return peer && peer->verified
+               ? std::optional(auth::Certificate{
+                     peer->common_name, peer->subject, peer->fingerprint, peer->uris,
+                     certs::certificate_end_s(tls->shown().certificate)})
+               : std::nullopt;
 }
 
 std::string Channel::certificate_name() const {
     const io::TlsSession* tls = open() ? stream_->tls() : nullptr;
-    const x509_st* shown = tls == nullptr ? nullptr : certs::shown_certificate(tls->native());
+    if (tls == nullptr) {
+        return {};
+    }
+    const x509_st* shown =
+        tls->handed_over() ? tls->shown().certificate : certs::shown_certificate(tls->native());
     if (shown == nullptr) {
         return {};
     }
@@ -163,7 +168,8 @@ bool Channel::still_trusted() const {
             return false;
         }
     }
-    return certs::still_trusted(options.tls.get(), tls->native());
+    const io::TlsSession::Shown shown = tls->shown();
+    return certs::still_trusted(options.tls.get(), shown.certificate, shown.chain, shown.context);
 }
 
 void Channel::check_trust() {

@@ -124,10 +124,11 @@ public:
     void on(stage::Handshaking& at, const event::HandshakeDone&) {
         const io::TlsSession& tls = *channel_.stream().tls();
         services_.status.tls_resumed += tls.resumed() ? 1 : 0;
+        services_.status.tls_handed_over += tls.handed_over() ? 1 : 0;
         // The context may be another since the handshake began, and the certificate's time may be
         // over since the session that was resumed.
         if (!channel_.still_trusted() ||
-            (tls.resumed() && certs::certificate_expired(tls.native()))) {
+            (tls.resumed() && certs::certificate_expired(tls.shown().certificate))) {
             channel_.dismiss();
             return;
         }
@@ -139,7 +140,7 @@ public:
             who->verified = peer->verified;
             who->psk_identity = peer->psk_identity;
             who->certificate = {peer->common_name, peer->subject, peer->fingerprint, peer->uris,
-                                certs::certificate_end_s(tls.native())};
+                                certs::certificate_end_s(tls.shown().certificate)};
         }
         if (!peer || peer->psk_identity.empty()) {
             channel_.psk_file_key_ = 0;  // named, but not used
@@ -235,7 +236,7 @@ private:
         const io::TlsSession* tls = channel_.stream().tls();
         if (tls != nullptr && tls->resumed() && auth::is_failure(verdict.denial)) {
             // What the ticket holds may be a certificate that was replaced.
-            certs::stop_resuming(options_.tls.get(), tls->native());
+            certs::stop_resuming(options_.tls.get(), tls->shown().certificate);
         }
         decision.kind = Decision::Kind::kDenied;
         decision.denial = verdict.denial;

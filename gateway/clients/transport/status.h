@@ -23,10 +23,11 @@ struct AdmissionStatus {
 
 struct ChannelStatus {
     std::uint64_t tls_failed = 0;
-    std::uint64_t tls_resumed = 0;    // handshakes that went on from a session before
-    std::uint64_t tls_psk = 0;        // ... that asked for a pre-shared key
-    std::uint64_t tls_dismissed = 0;  // closed: not trusted any more, or of a date that is over
-    std::uint64_t proxy_failed = 0;   // no PROXY header where one must be
+    std::uint64_t tls_resumed = 0;      // handshakes that went on from a session before
+    std::uint64_t tls_psk = 0;          // ... that asked for a pre-shared key
+    std::uint64_t tls_handed_over = 0;  // ... after which core/tlsrecord took over
+    std::uint64_t tls_dismissed = 0;    // closed: not trusted any more, or of a date that is over
+    std::uint64_t proxy_failed = 0;     // no PROXY header where one must be
     std::uint64_t bytes_in = 0;
 };
 

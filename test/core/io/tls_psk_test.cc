@@ -10,6 +10,7 @@
 
 #include "core/base/random.h"
 #include "core/io/tls.h"
+#include "core/io/tls_hand_over.h"
 #include "test/core/io/support.h"
 
 namespace causeway::io {
@@ -89,6 +90,7 @@ protected:
         }
         auto made = certs::make_server_context(config).value();
         accept_psk(made.get());
+        allow_hand_over(made.get());
         return made;
     }
     std::shared_ptr<ssl_ctx_st> client_context() const {
@@ -122,6 +124,7 @@ TEST_P(Psk, TheHandshakeWaitsForTheKey) {
         Sides made = sides();
         made.pump(right_key, chunk);
         ASSERT_TRUE(made.open()) << made.server->error() << made.client->error();
+        EXPECT_TRUE(made.server->handed_over());
         EXPECT_EQ(made.asked, std::vector<std::string>{"plant/dev7"});
         EXPECT_EQ(made.server->peer()->psk_identity, "plant/dev7");
         EXPECT_FALSE(made.server->peer()->verified);
