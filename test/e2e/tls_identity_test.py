@@ -366,6 +366,22 @@ def test_versions_and_ciphers():
                 assert "VERSION" in str(error), error
 
 
+def test_hand_over():
+    for keys, count in (({}, 2), ({"tls_hand_over": False}, 0)):
+        hub, ca = hub_with_identity(**keys)
+        certificate, key = ca.device("plant/dev7")
+        with hub:
+            for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
+                context = ssl.create_default_context(cafile=ca.file("ca.crt"))
+                context.load_cert_chain(certificate, key)
+                context.maximum_version = version
+                with socket.create_connection(("localhost", hub.tls), timeout=60) as raw:
+                    with context.wrap_socket(raw, server_hostname="localhost") as tls:
+                        tls.sendall(b"\x10\x0d\x00\x04MQTT\x04\x02\x00\x00\x00\x01d")
+                        assert tls.recv(4) == b"\x20\x02\x00\x00"
+            assert hub.metrics()["causeway_tls_handed_over_total"] == count
+
+
 def test_the_command_line():
     hub = Hub(PROGRAM)
     ca = authority(hub.folder / "certs")
@@ -392,4 +408,4 @@ def test_the_command_line():
 sys.exit(run_tests([test_the_command_line, test_who_gets_in, test_a_revocation_closes_live_connections,
                     test_a_session_does_not_outlive_its_certificate, test_rotation_under_load,
                     test_a_broken_file_changes_nothing, test_certificates_by_name, test_pre_shared_keys,
-                    test_versions_and_ciphers]))
+                    test_versions_and_ciphers, test_hand_over]))

@@ -116,6 +116,9 @@ void add_gateway(const net::ShardStatus& gateway, Families& out) {
                 gateway.tls_resumed);
     out.counter("causeway_tls_psk_total", "TLS handshakes that asked for a pre-shared key",
                 gateway.tls_psk);
+    out.counter("causeway_tls_handed_over_total",
+                "TLS connections that left OpenSSL for the hub's own record layer",
+                gateway.tls_handed_over);
     out.counter("causeway_tls_dismissed_total",
                 "Connections closed because their certificate or key is not good any more",
                 gateway.tls_dismissed);

@@ -56,7 +56,7 @@ void add(ShardStatus& sum, const ShardStatus& one) {
         &ShardStatus::tls_dismissed,      &ShardStatus::proxy_failed,
         &ShardStatus::websocket_refused,  &ShardStatus::bytes_in,
         &ShardStatus::unavailable,        &ShardStatus::paused,
-        &ShardStatus::paused_unread};
+        &ShardStatus::paused_unread,      &ShardStatus::tls_handed_over};
     for (const auto counter : kCounters) {
         sum.*counter += one.*counter;
     }

@@ -51,6 +51,7 @@ struct ListenerConfig {
     std::string crl;                              // PEM file of revocation lists
     bool crl_required = false;
     bool tls13_only = false;
+    bool tls_hand_over = true;  // from OpenSSL to core/tlsrecord, after the handshake
     std::string ciphers;        // TLS 1.2; empty: ours
     std::string ciphersuites;   // TLS 1.3
     std::string psk_file;       // pre-shared keys of devices that are in no registry

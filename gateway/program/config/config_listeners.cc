@@ -37,6 +37,7 @@ void read_listener_tls(Section& section, ListenerConfig& out) {
     std::size_t tls_min = 0;
     section.word("tls_min", tls_min, {"1.2", "1.3"});
     out.tls13_only = tls_min == 1;
+    section.flag("tls_hand_over", out.tls_hand_over);
     section.text("ciphers", out.ciphers);
     section.text("ciphersuites", out.ciphersuites);
     section.text("psk_file", out.psk_file);
@@ -69,7 +70,7 @@ void check_listener_tls(Section& section, const ListenerConfig& out) {
     const bool any = shown || half || !out.client_ca.empty() || !out.crl.empty() ||
                      out.verify != Verify::kNone || !out.certificates.empty() || out.tls13_only ||
                      !out.ciphers.empty() || !out.ciphersuites.empty() || !out.psk_file.empty() ||
-                     !out.ticket_secret.empty();
+                     !out.ticket_secret.empty() || !out.tls_hand_over;
     if (!out.tls && any) {
         section.fault("type", "certificates belong to a listener of type tls or wss");
     }

@@ -5,6 +5,7 @@
 #include <spdlog/spdlog.h>
 
 #include "certs/watch.h"
+#include "core/io/tls_hand_over.h"
 #include "core/io/tls_psk.h"
 
 namespace causeway::root {
@@ -29,6 +30,19 @@ certs::ServerTlsConfig tls_config(const ListenerConfig& config) {
     tls.psk = config.takes_psk();
     tls.ticket_secret = config.ticket_secret;
     return tls;
+}
+
+certs::ServerTls::Prepare preparation(const ListenerConfig& config) {
+    if (!config.takes_psk()) {
+        return config.tls_hand_over ? io::allow_hand_over : nullptr;
+    }
+    if (!config.tls_hand_over) {
+        return io::accept_psk;
+    }
+    return [](certs::SslContext* context) {
+        io::accept_psk(context);
+        io::allow_hand_over(context);
+    };
 }
 
 }  // namespace
@@ -56,8 +70,7 @@ Result<> ListenersTls::open_psks(Listener& listener) {
 }
 
 Result<> ListenersTls::open_one(const ListenerConfig& config, std::int64_t now_s, Listener& out) {
-    auto tls = ServedTls::open(tls_config(config), config.takes_psk() ? io::accept_psk : nullptr,
-                               now_s, *kept_);
+    auto tls = ServedTls::open(tls_config(config), preparation(config), now_s, *kept_);
     if (!tls) {
         return tl::unexpected(tls.error());
     }

@@ -27,6 +27,17 @@ TEST(Config, ASchemeNeedsWhatItAsks) {
     EXPECT_EQ(fault_of(with_schemes(R"(["hmac", "password", "scram"])", "{}")), "");
 }
 
+TEST(Config, OnlyATlsListenerCanKeepToOpenSsl) {
+    const std::string tls =
+        R"({"listeners": [{"type": "tls", "certificate": "c", "private_key": "k", "anonymous": true)";
+    EXPECT_TRUE(parse_config("f", tls + "}]}").value().listeners[0].tls_hand_over);
+    EXPECT_FALSE(parse_config("f", tls + R"(, "tls_hand_over": false}]})")
+                     .value()
+                     .listeners[0]
+                     .tls_hand_over);
+    EXPECT_NE(fault_of(R"({"listeners": [{"anonymous": true, "tls_hand_over": false}]})"), "");
+}
+
 TEST(Config, AnAddressOfLoginsIsOne) {
     const auto url = [](const std::string& text) {
         return fault_of(with_schemes(R"(["http"])", R"({"http_url": ")" + text + "\"}"));
