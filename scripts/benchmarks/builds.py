@@ -49,6 +49,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--subscribers", type=count, default=1_000, help="fan-out")
     parser.add_argument("--connections", type=count, default=15_000, help="connect, memory, handshake")
     parser.add_argument("--tls", action="store_true", help="connect, memory: over TLS")
+    parser.add_argument("--no-hand-over", action="store_true", help="TLS connections stay with OpenSSL")
     parser.add_argument("--steps", type=count, default=3, help="memory: points of the slope")
     parser.add_argument("--settle", type=float, default=4, help="memory: seconds after each step")
     parser.add_argument("--processes", type=count, default=1, help="of the generator")
@@ -59,7 +60,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def measure(mode: str, kind: str, program: str, options: argparse.Namespace, folder: Path) -> Json:
     loads = Workloads(arguments.generator(options), options.duration, options.warmup, options.processes)
-    with fresh_broker(kind, program, folder, FLUSH_SOON if mode == "memory" else None) as hub:
+    tls_keys = {"tls_hand_over": False} if options.no_hand_over else None
+    with fresh_broker(kind, program, folder, FLUSH_SOON if mode == "memory" else None, tls_keys) as hub:
         if mode == "publish":
             return loads.publish(hub, 64, options.qos)
         if mode == "fan-out":

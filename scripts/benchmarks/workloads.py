@@ -32,14 +32,18 @@ class Broker:
 
 
 @contextlib.contextmanager
-def fresh_broker(kind: str, program: str, parent: Path, config: Json | None = None) -> Iterator[Broker]:
-    """A broker without data. `config` is for the kind "causeway". After a failure its folder stays."""
+def fresh_broker(kind: str, program: str, parent: Path, config: Json | None = None,
+                 tls_keys: Json | None = None) -> Iterator[Broker]:
+    """A broker without data. `config` and the keys of the TLS listener are for the kind "causeway".
+
+    After a failure its folder stays.
+    """
     folder = Path(tempfile.mkdtemp(prefix=f"{kind}-", dir=parent))
     if kind in PEERS:
         with running(kind, program, folder) as started:
             yield Broker(kind, *started)
     else:
-        with Hub(program, folder, config=config).with_tls() as hub:
+        with Hub(program, folder, config=config).with_tls(**(tls_keys or {})) as hub:
             yield Broker(kind, hub.pid, hub.tcp, hub.tls, hub)
     shutil.rmtree(folder)
 
