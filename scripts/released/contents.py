@@ -1,7 +1,8 @@
 """All that a hub is given to store. A part's `fill` returns what its checks are later given as expected."""
 from typing import Callable
 
-from released import access, exchanges, insight, load, queue_service, queues, registry, retained, rules, sessions
+from released import (access, exchanges, insight, load, queue_service, queues, registry, retained, rule_state, rules,
+                      sessions)
 from released.deployment import Deployment
 from released.mqtt import DAY_S
 from released.report import Json, Report
@@ -11,12 +12,15 @@ Check = Callable[[Deployment, Json, Report], None]
 # Rules and devices are first because others use them; the audit log is last because others write to it.
 FILLS = {"rules": rules.fill, "registry": registry.fill, "sessions": sessions.fill, "shared": sessions.fill_shared,
          "exchanges": exchanges.fill, "retained": retained.fill, "queues": queues.fill,
-         "queue_service": queue_service.fill, "insight": insight.fill, "access": access.fill}
+         "queue_service": queue_service.fill, "insight": insight.fill, "rule_state": rule_state.fill,
+         "access": access.fill}
 CHECKS: dict[str, Check] = {
     "rules": rules.check, "registry": registry.check, "sessions": sessions.check, "shared": sessions.check_shared,
     "exchanges": exchanges.check, "retained": retained.check, "queues": queues.check, "access": access.check,
-    "load": load.check, "queue_service": queue_service.check, "insight": insight.check}
-LATER_CHECKS: dict[str, Check] = {"retained": retained.check_later, "queues": queues.check_later}
+    "load": load.check, "queue_service": queue_service.check, "insight": insight.check,
+    "rule_state": rule_state.check}
+LATER_CHECKS: dict[str, Check] = {"retained": retained.check_later, "queues": queues.check_later,
+                                  "rule_state": rule_state.check_later}
 
 
 def fill(hub: Deployment) -> Json:
@@ -26,7 +30,7 @@ def fill(hub: Deployment) -> Json:
 def check(hub: Deployment, contents: Json, report: Report) -> None:
     """Looks for the contents in a running hub, uses them up, and stops the hub.
 
-    The hub is restarted 16 days later on the way: leases, delays and the will show only when they are due.
+    The hub is restarted 16 days later on the way: leases, delays, timers and the will show only when they are due.
     """
     def run(name: str, part: Check) -> None:
         try:

@@ -1,7 +1,8 @@
-"""Three versions of the rules with a step back to the second, and the calls that their sink owes."""
+"""Three versions of the rules with a step back to the second, a fourth as a canary, and the calls that a sink owes."""
 import json
 
 from hub import wait_until
+from released import rule_state
 from released.deployment import Deployment
 from released.mqtt import DAY_S, YEAR_S
 from released.report import Json, Report, shown
@@ -26,20 +27,25 @@ RULES: list[Json] = [
      "actions": [{"queue": {"name": "waiting", "body": "${clientid} came"}}]},
     {"id": "unused", "enabled": False, "sql": "SELECT * FROM '#'", "actions": []},
     {"sink": "service", "url": {"env": "CAUSEWAY_SINK_RELEASED"}, "breaker": {"failures": 0},
-     "retry": {"initial_ms": 500, "max_ms": 500, "max_age_s": YEAR_S}}]
+     "retry": {"initial_ms": 500, "max_ms": 500, "max_age_s": YEAR_S}},
+    *rule_state.RULES]
 
 
 def _all_evaluate(hub: Deployment, version: int) -> bool:
     return [node["active"] for node in hub.ask("GET", "rules")["nodes"]] == [version] * len(hub.nodes)
 
 
+def _files(rules: list[Json]) -> list[Json]:
+    return [{"name": "queues.json", "text": json.dumps(QUEUES)}, {"name": "rules.json", "text": json.dumps(rules)}]
+
+
 def fill(hub: Deployment) -> Json:
     for comment, rules in (("first", RULES[:1]), ("complete ✓", RULES), ("taken back", RULES[:2])):
-        files = [{"name": "queues.json", "text": json.dumps(QUEUES)}, {"name": "rules.json", "text": json.dumps(rules)}]
-        version = hub.ask("PUT", "rules", {"files": files, "comment": comment})["active"]
+        version = hub.ask("PUT", "rules", {"files": _files(rules), "comment": comment})["active"]
         wait_until("the new rules on every node", lambda: _all_evaluate(hub, version))
     hub.ask("POST", "rules/activate", {"version": 2})
     wait_until("the step back on every node", lambda: _all_evaluate(hub, 2))
+    hub.ask("PUT", "rules", {"files": _files([*RULES, rule_state.TRIED]), "canary": rule_state.CANARY})
     with hub.connect() as publisher:
         for number, payload in enumerate(PAYLOADS[1:]):
             publisher.publish(f"call/{number}", payload, 2)

@@ -140,6 +140,13 @@ def expect_too_old(config):
     assert refused.returncode == 2 and ("too old" in said or "a version this program cannot read" in said), refused
 
 
+def expect_no_memory_and_no_canary(node):
+    for sql, more in (("SELECT counter() AS n FROM 'a'", {}), ("SELECT topic FROM 'a'", {"canary": {"percent": 5}})):
+        files = [{"name": "rules.json", "text": json.dumps({"id": "new", "sql": sql})}]
+        status, answer = node.send("PUT", "/v1/rules", {"files": files, **more})
+        assert status == 409 and "upgrade finish" in answer["error"], answer
+
+
 def test_node_by_node_and_back_under_load():
     with loaded_cluster() as (cluster, load):
         replaced = replace_all(cluster, load, options.newer)
@@ -149,6 +156,8 @@ def test_node_by_node_and_back_under_load():
         assert first.post("/v1/cluster/finish-upgrade", {})[0] == 409
         assert len(list(replaced)) == 2
         before = view(first)["level"]
+        if before < 5:
+            expect_no_memory_and_no_canary(first)
         assert len(list(replace_all(cluster, load, options.older))) == 3
         assert len(list(replace_all(cluster, load, options.newer))) == 3
         assert "can still come back" in run(options.newer, "cluster", "status", "--api", first.api).stdout

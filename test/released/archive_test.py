@@ -1,5 +1,6 @@
 """archive_test.py PROGRAM ARCHIVE: the program finds all that the archive holds, at each step of an upgrade."""
 import concurrent.futures
+import json
 import sys
 import time
 from pathlib import Path
@@ -84,6 +85,22 @@ def test_no_token_subscribes_below_level_4():
         wait_until("the refusal", refused, 60)
 
 
+def test_memory_and_canaries_wait_for_level_5():
+    def put(sql, **more):
+        body = {"files": [{"name": "new.json", "text": json.dumps({"id": "new", "sql": sql})}], **more}
+        return wait_until("an answer", lambda: (got := hub.nodes[0].send("PUT", "/v1/rules", body))[0] != 503 and got)
+
+    def tries():
+        return [put("SELECT counter() AS n FROM 'a'"), put("SELECT topic FROM 'a'", canary={"percent": 5})]
+    with copy_of(ARCHIVE, PROGRAM) as (hub, _):
+        hub.start()
+        for status, answer in tries():
+            assert status == 409 and "upgrade finish" in answer["error"], answer
+        assert hub.nodes[0].send("DELETE", "/v1/rules/state?rule=new&all=true", b"")[0] == 409
+        finish(hub)
+        assert [status for status, _ in tries()] == [200, 200]
+
+
 def test_after_the_upgrade():
     with copy_of(ARCHIVE, PROGRAM) as (hub, expected):
         hub.start()
@@ -107,6 +124,8 @@ if __name__ == "__main__":
     tests = [test_at_the_level_of_the_data]
     if (STORED_LEVEL or 0) < 4 and ARCHIVE.name == "one-node.tar.xz":
         tests.append(test_no_token_subscribes_below_level_4)
+    if STORED_LEVEL == 4 and ARCHIVE.name == "one-node.tar.xz":
+        tests.append(test_memory_and_canaries_wait_for_level_5)
     if STORED_LEVEL != current_level():
         tests.append(test_after_the_upgrade)
         if ARCHIVE.name != "one-node.tar.xz":  # the other two cover a node alone and a flushed store
