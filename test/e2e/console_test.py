@@ -12,6 +12,7 @@ import traceback
 import types
 
 import chromium
+import console_rule_walks
 import node_clients
 from client import Client
 from hub import wait_until
@@ -208,6 +209,7 @@ def test_a_refused_device_and_why(walk, page):
     page.click("thermo/dev7")
     page.do("wait", ".notice:has-text('password')", "visible")
     page.inspect("client-refused", "holds no session", "Remedy:")
+    walk.shows(".notice .command", ["causeway device rotate"])
     walk.open("devices/thermo/dev7")
     page.act("Disable")
     assert not walk.api("GET", "/v1/devices/thermo/dev7")["enabled"]
@@ -576,8 +578,9 @@ def main():
     parser.add_argument("--limit", type=int, default=120, metavar="SECONDS", help="how long a step may take")
     options = parser.parse_args()
     folder = node_clients.install_or_skip(options.folder, chromium.install, "the browser")
-    tests = [test for name, test in globals().items()
-             if name.startswith("test_") and any(part in name for part in options.tests or [""])]
+    *first, fatal = [test for name, test in globals().items() if name.startswith("test_")]  # the last kills a node
+    tests = [test for test in (*first, *console_rule_walks.TESTS, fatal)
+             if any(part in test.__name__ for part in options.tests or [""])]
     assert tests, "no test has such a name"
     for may_repeat in True, True, False:
         with chromium.Browser(folder, options.limit, options.screenshots) as page:

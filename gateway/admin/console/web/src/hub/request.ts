@@ -13,7 +13,8 @@ export class Refusal extends Error {
 
 export const messageOf = (problem: unknown) => (problem instanceof Error ? problem.message : String(problem));
 
-export async function request<T>(method: string, path: string, body?: object): Promise<T> {
+/** The answer as it came, for JSON whose large numbers must not be rounded. */
+export async function requestText(method: string, path: string, body?: object): Promise<string> {
   let response;
   try {
     const signal = AbortSignal.timeout(30_000);
@@ -23,8 +24,11 @@ export async function request<T>(method: string, path: string, body?: object): P
     throw new Refusal(0, { error: `The node did not answer.${outcome}` });
   }
   if (!response.ok) throw new Refusal(response.status, await response.json().catch(() => ({})));
-  return response.json();
+  return response.text();
 }
+
+export const request = async <T>(method: string, path: string, body?: object): Promise<T> =>
+  JSON.parse(await requestText(method, path, body));
 
 /** Rises whenever what is shown has to be read again. */
 export const generation = new Store(0);

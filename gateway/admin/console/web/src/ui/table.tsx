@@ -3,8 +3,6 @@ import { useState } from "preact/hooks";
 import { number } from "../text/format";
 import { shown } from "./text";
 
-const ROWS_AT_ONCE = 200;
-
 /** On a narrow screen each row becomes a block, in which a "wide" cell has a line of its own. */
 export type Column<T> = [title: string, cell: (row: T) => ComponentChildren, kind?: "number" | "wide" | "buttons"];
 
@@ -15,10 +13,12 @@ interface Props<T> {
   empty: string;
   /** Needed where rows have links or buttons, so that the focus stays with its row when others come and go. */
   id?: (row: T) => string | number;
+  /** How many rows are shown at first, and added by each click. */
+  atOnce?: number;
 }
 
-export function Table<T>({ rows, columns, empty, id }: Props<T>) {
-  const [limit, setLimit] = useState(ROWS_AT_ONCE);
+export function Table<T>({ rows, columns, empty, id, atOnce = 200 }: Props<T>) {
+  const [limit, setLimit] = useState(atOnce);
   const present = columns.filter((column) => column !== false);
   if (!rows.length) return <p class="empty">{empty}</p>;
   return (
@@ -46,7 +46,7 @@ export function Table<T>({ rows, columns, empty, id }: Props<T>) {
         </tbody>
       </table>
       {rows.length > limit && (
-        <button onClick={() => setLimit(limit + ROWS_AT_ONCE)}>Show more of {number(rows.length)}</button>
+        <button onClick={() => setLimit(limit + atOnce)}>Show more of {number(rows.length)}</button>
       )}
     </div>
   );

@@ -3,7 +3,7 @@ import { useWatch } from "../../hub/hooks";
 import { may } from "../../hub/session";
 import { decode } from "../../route";
 import { bytes, count, duration, words } from "../../text/format";
-import { Action, Card, Facts, Loaded, Name, Preview, Table, Text, Time, View, alarming } from "../../ui";
+import { Action, Card, Facts, Loaded, Name, Preview, Sentence, Table, Text, Time, View, alarming } from "../../ui";
 import { startTrace } from "../trace/start";
 import { ban, clearInbox, endSession, kick, unsubscribe } from "./actions";
 import { Events } from "./events";
@@ -115,6 +115,9 @@ export function Client({ handle }: { handle: string }) {
   const history = useWatch<{ events: ClientEvent[] }>(`${path}/history`);
   const client = details.data;
   const id = client?.client_id ?? decode(handle);
+  // The sentence quotes the id and the history, in which a client could pose as a command.
+  const quoted = JSON.stringify([id, history.data?.events.map((event) => ({ ...event, remedy: "" }))]);
+  const plain = !history.data || quoted.includes("`");
   return (
     <View
       title={id}
@@ -133,7 +136,7 @@ export function Client({ handle }: { handle: string }) {
       {/* No <Notice>: the sentence counts seconds, and a screen reader would read it out each time. */}
       {why && (
         <p class={`notice ${why.cause === "connected" ? "good" : "warn"}`}>
-          <Text of={why.why} />
+          {plain ? <Text of={why.why} /> : <Sentence of={why.why} />}
         </p>
       )}
       {details.error?.status === 404 ? (

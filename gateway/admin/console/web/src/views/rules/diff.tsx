@@ -5,6 +5,18 @@ import type { RuleFile } from "./model";
 
 const TONES = { " ": "plain", "+": "good", "-": "bad" };
 
+export function Lines({ of }: { of: { mark: keyof typeof TONES; text: string }[] }) {
+  return (
+    <pre class="diff" tabIndex={0}>
+      {of.map(({ mark, text }) => (
+        <span class={TONES[mark]}>
+          {mark} {visibleLines(text)}
+        </span>
+      ))}
+    </pre>
+  );
+}
+
 export function Diff({ before, after }: { before: RuleFile[]; after: RuleFile[] }) {
   const textOf = (files: RuleFile[], name: string) =>
     files.find((file) => file.name === name)?.text.replaceAll("\r\n", "\n") ?? "";
@@ -19,13 +31,7 @@ export function Diff({ before, after }: { before: RuleFile[]; after: RuleFile[] 
           <h3>
             <Name of={name} />
           </h3>
-          <pre class="diff" tabIndex={0}>
-            {diff(textOf(before, name), textOf(after, name)).map(({ mark, text }) => (
-              <span class={TONES[mark]}>
-                {mark} {visibleLines(text)}
-              </span>
-            ))}
-          </pre>
+          <Lines of={diff(textOf(before, name), textOf(after, name))} />
         </>
       ))}
     </>

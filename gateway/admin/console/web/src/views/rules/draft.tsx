@@ -1,13 +1,13 @@
 // Edited rule files, until they are activated. They may hold secrets, so they are kept only in the page's memory.
 import { unsaved } from "../../hub/failover";
-import { request } from "../../hub/request";
+import { change, request } from "../../hub/request";
 import { go } from "../../route";
 import { Store } from "../../store";
 import { count } from "../../text/format";
-import { type Question, Facts, Notice } from "../../ui";
+import { type Field, type Question, Facts, Notice, numberOf } from "../../ui";
 import { activateBy } from "./activation";
 import { Diff } from "./diff";
-import { type Check, type RuleFile, type RuleSets, activeFiles } from "./model";
+import { type Canary, type Check, type RuleFile, type RuleSets, CANARY_PATH, activeFiles } from "./model";
 
 interface Draft {
   /** The version that was active at the first edit. */
@@ -20,37 +20,101 @@ draft.listen(() => unsaved.set(draft.value !== null));
 
 export const check = (files: RuleFile[]) => request<Check>("POST", "/v1/rules/check", { files });
 
-export async function review({ base, files }: Draft): Promise<Question> {
-  const [now, { errors, changes, tests }] = await Promise.all([request<RuleSets>("GET", "/v1/rules"), check(files)]);
-  if (errors.length) return { title: "The rules have errors", body: "Mend what is listed under the text first." };
+const COMMENT: Field = { name: "comment", label: "Comment", example: "why, for those who come after you" };
+
+const CANARY_FIELDS: Field[] = [
+  { name: "percent", label: "Share in percent", value: "5", hint: "From 0.01 to 100.", required: true },
+  { name: "for_s", label: "For at least, in seconds", type: "number", value: "300" },
+  { name: "min_messages", label: "And at least, in messages", type: "number", value: "100" },
+  { name: "manual", label: "I promote or withdraw it myself", type: "checkbox" },
+  COMMENT,
+];
+
+const FAULTY: Question = { title: "The rules have errors", body: "Mend what is listed under the text first." };
+
+/** The hub as it is now, and what the draft would change in it. No `changes`: the draft has errors. */
+async function examine({ base, files }: Draft) {
+  const [now, canary, { errors, changes, tests }] = await Promise.all([
+    request<RuleSets>("GET", "/v1/rules"),
+    request<Canary>("GET", CANARY_PATH),
+    check(files),
+  ]);
+  const tried = canary.state === "running" && canary.base === now.active ? canary.version : 0;
+  const body = (
+    <>
+      <Notice tone="bad">
+        {now.active !== base &&
+          `Somebody has activated version ${now.active} since you began. You would undo their changes, as shown below.`}
+      </Notice>
+      <Notice tone="warn">{!now.active && "From the first version on, no node reads its rules_dir any more."}</Notice>
+      <Notice tone="warn">{!!tried && `This ends the canary of version ${tried}.`}</Notice>
+      <Notice tone="warn">{!!tests?.failed && `${count(tests.failed, "test")} in the files failed.`}</Notice>
+      <Facts
+        of={{
+          Added: changes?.added.join(", "),
+          Changed: changes?.changed.join(", "),
+          Removed: changes?.removed.join(", "),
+        }}
+      />
+      <Diff before={activeFiles(now)} after={files} />
+    </>
+  );
+  return { active: now.active, tried, changes: !errors.length && body };
+}
+
+function leave(outcome: string): string {
+  draft.set(null);
+  go("#/rules");
+  return outcome;
+}
+
+export async function review(edited: Draft): Promise<Question> {
+  const { active, changes } = await examine(edited);
+  if (!changes) return FAULTY;
   return {
     title: "Activate these changes on all nodes?",
     submit: "Activate",
     wide: true,
+    body: changes,
+    fields: [COMMENT],
+    run: async ({ comment }) =>
+      leave(await activateBy("PUT", "/v1/rules", { files: edited.files, comment, base: active })),
+  };
+}
+
+export async function reviewCanary(edited: Draft): Promise<Question> {
+  const { active, tried, changes } = await examine(edited);
+  if (!changes) return FAULTY;
+  if (!active)
+    return {
+      title: "No version is active yet",
+      body: "A canary runs beside a version, and the nodes still read their rules_dir. Activate a first version.",
+    };
+  if (tried) return { title: `Version ${tried} is being tried`, body: "Promote or withdraw it first, under In force." };
+  return {
+    title: "Try these changes on a share of the clients?",
+    submit: "Start the canary",
+    wide: true,
     body: (
       <>
-        <Notice tone="bad">
-          {now.active !== base &&
-            `Somebody has activated version ${now.active} since you began. You would undo their changes, as shown below.`}
-        </Notice>
-        <Notice tone="warn">{!now.active && "From the first version on, no node reads its rules_dir any more."}</Notice>
-        <Notice tone="warn">{!!tests?.failed && `${count(tests.failed, "test")} in the files failed.`}</Notice>
-        <Facts
-          of={{
-            Added: changes?.added.join(", "),
-            Changed: changes?.changed.join(", "),
-            Removed: changes?.removed.join(", "),
-          }}
-        />
-        <Diff before={activeFiles(now)} after={files} />
+        <p>
+          Their messages really take the new rules, and the others stay with version {active}. The hub compares both. It
+          withdraws the canary if a rule fails more often or no longer fires, and otherwise activates it for all.
+        </p>
+        {changes}
       </>
     ),
-    fields: [{ name: "comment", label: "Comment", example: "why, for those who come after you" }],
-    async run({ comment }) {
-      const outcome = await activateBy("PUT", "/v1/rules", { files, comment, base: now.active });
-      draft.set(null);
-      go("#/rules");
-      return outcome;
+    fields: CANARY_FIELDS,
+    async run({ comment, for_s, min_messages, manual, ...given }) {
+      const percent = Number(given.percent?.replace(",", ".").replace("%", ""));
+      if (!(percent >= 0.01 && percent <= 100)) throw new Error("The share is a number from 0.01 to 100.");
+      const { canary } = await change<{ canary: Canary }>("PUT", "/v1/rules", {
+        files: edited.files,
+        comment,
+        base: active,
+        canary: { percent, for_s: numberOf(for_s), min_messages: numberOf(min_messages), manual: !!manual },
+      });
+      return leave(`Version ${canary.version} is tried on ${canary.percent} % of the clients.`);
     },
   };
 }

@@ -5,7 +5,7 @@ import { useStore } from "../../store";
 import { count, visible } from "../../text/format";
 import { type Question, type Tone, Action, Card, Notice, Text } from "../../ui";
 import { Code, useChecked } from "./code";
-import { check, draft, review } from "./draft";
+import { check, draft, review, reviewCanary } from "./draft";
 import { type Check, type Diagnostic, type RuleFile, type RuleSets, activeFiles } from "./model";
 import { Trial } from "./trial";
 
@@ -103,6 +103,7 @@ export function Edit({ sets }: { sets: RuleSets }) {
           edited && (
             <>
               <Action label="Discard" look="danger" ask={discard} />
+              <Action label="Try on a share of clients" ask={() => reviewCanary(edited)} />
               <Action label="Review and activate" look="primary" ask={() => review(edited)} />
             </>
           )

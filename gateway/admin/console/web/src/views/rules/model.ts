@@ -1,4 +1,5 @@
 // What the API says of rules (docs/api.md, "Rules").
+import type { Decoder } from "../../ui";
 
 export interface RuleFile {
   name: string;
@@ -10,6 +11,8 @@ export interface Version {
   comment: string;
   at_ms: number;
   files: RuleFile[];
+  /** It was a canary, and has never been active. */
+  only_tried?: boolean;
 }
 
 /** Texts and SQL are there only for those who may write rules. */
@@ -20,7 +23,8 @@ export interface RuleSets {
   /** `set` is null if the node did not answer. */
   nodes: { active: number; set: string | null }[];
   evaluated: {
-    rules: { id: string; description: string; enabled: boolean; sql?: string }[];
+    rules: { id: string; description: string; enabled: boolean; sql?: string; has_memory?: boolean }[];
+    decoders?: Decoder[];
     files?: RuleFile[];
     files_withheld?: string;
   } | null;
@@ -42,6 +46,31 @@ export interface Check {
     results: { rule: string; test: string; file: string; line: number; passed: boolean; difference: string }[];
   };
   changes?: Record<"added" | "changed" | "removed", string[]>;
+}
+
+export const CANARY_PATH = "/v1/rules/canary";
+
+/** What both versions of a rule have made of the same messages. Null: that version does not run the rule. */
+export type Compared = { id: string } & Record<
+  "active" | "canary",
+  Record<"matched" | "passed" | "remembered" | "failed", number> | null
+>;
+
+export interface Canary {
+  state: "none" | "running" | "promoted" | "withdrawn";
+  reason: string;
+  version: number;
+  /** The version beside which it runs. */
+  base: number;
+  percent: number;
+  for_s: number;
+  min_messages: number;
+  manual: boolean;
+  started_at_ms: number;
+  ended_at_ms: number;
+  /** Counted only while it runs. */
+  messages?: number;
+  rules?: Compared[];
 }
 
 export const activeFiles = ({ active, versions, evaluated }: RuleSets) =>

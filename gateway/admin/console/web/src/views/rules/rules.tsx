@@ -1,19 +1,24 @@
 import { useRead } from "../../hub/hooks";
 import { may } from "../../hub/session";
-import { useRoute } from "../../route";
+import { decode, useRoute } from "../../route";
 import { useStore } from "../../store";
 import { Badge, Loaded, View } from "../../ui";
 import { draft } from "./draft";
 import { Edit } from "./edit";
+import { Memory } from "./memory";
 import type { RuleSets } from "./model";
 import { TryQuery } from "./query";
 import { Status } from "./status";
 import { Versions } from "./versions";
 
 export function Rules() {
-  const [, tab] = useRoute().parts;
+  const [, tab, rule] = useRoute().parts;
   const answer = useRead<RuleSets>("/v1/rules");
   const writes = may("rules");
+  if (tab === "state" && rule) {
+    const id = decode(rule);
+    return <Memory rule={id} sql={answer.data?.evaluated?.rules.find((one) => one.id === id)?.sql} />;
+  }
   function content(sets: RuleSets) {
     if (writes && tab === "edit") return <Edit sets={sets} />;
     if (writes && tab === "query") return <TryQuery />;

@@ -1,13 +1,15 @@
-// The rules in force, with what they have counted and where they have failed.
+// The rules in force, with what they have counted and where they have failed, their memory, decoders and canary.
 import { useWatch } from "../../hub/hooks";
 import { may } from "../../hub/session";
 import { withQuery } from "../../route";
 import { Badge, Card, Loaded, Name, Table, Text, Time, alarming } from "../../ui";
 import { clientLink } from "../clients/model";
+import { CanaryCard, useCanary } from "./canary";
+import { Memories, memoryLink } from "./memory";
 import { type RuleSets, activeFiles } from "./model";
 
 type Counters = { id: string; actions: { failed: number }[] } & Record<
-  "matched" | "passed" | "no_result" | "failed" | "cut" | "outputs",
+  "matched" | "passed" | "no_result" | "failed" | "cut" | "outputs" | "remembered" | "recalled",
   number
 >;
 
@@ -25,8 +27,8 @@ interface Failure {
   sql: { excerpt?: string; caret: number } | null;
 }
 
-function editLink(sets: RuleSets, id: string): string {
-  const pattern = new RegExp(`"id"\\s*:\\s*"${id.replaceAll(".", "\\.")}"`);
+function editLink(sets: RuleSets, id: string, member = "id"): string {
+  const pattern = new RegExp(`"${member}"\\s*:\\s*"${id.replaceAll(".", "\\.")}"`);
   const file = activeFiles(sets).find(({ text }) => pattern.test(text));
   return withQuery("#/rules/edit", { file: file?.name, line: file?.text.split(pattern)[0]?.split("\n").length });
 }
@@ -49,15 +51,42 @@ function Reason({ error, sql }: Failure) {
   );
 }
 
+function Decoders({ sets }: { sets: RuleSets }) {
+  const decoders = sets.evaluated?.decoders ?? [];
+  if (!decoders.length) return null;
+  return (
+    <Card title="Decoders" actions={<small>Rules see the payloads of these products as fields.</small>}>
+      <Table
+        rows={decoders}
+        id={(one) => one.product}
+        empty=""
+        columns={[
+          ["Product", ({ product }) => <Name of={product} to={may("rules") && editLink(sets, product, "product")} />],
+          ["Decoder", (one) => <Name of={one.decoder} />],
+        ]}
+      />
+    </Card>
+  );
+}
+
 export function Status({ sets }: { sets: RuleSets }) {
   const counted = useWatch<{ rules: Counters[] }>("/v1/rules/metrics");
   const failed = useWatch<{ failures: Failure[]; suspended: { rule: string }[] }>("/v1/rules/failures");
   const known = new Map(sets.evaluated?.rules.map((rule) => [rule.id, rule]));
+  const remembers = [...known.values()].some((rule) => rule.has_memory);
+  const canary = useCanary();
+  // One that later versions have overtaken is history, and goes to the end.
+  const topical = [canary.data?.base, canary.data?.version].includes(sets.active);
   const describe = ({ id }: Counters) => (
     <>
       <Name of={id} to={may("rules") && editLink(sets, id)} />{" "}
       {known.get(id)?.enabled === false && <Badge>disabled</Badge>}
       {failed.data?.suspended.some(({ rule }) => rule === id) && <Badge tone="bad">suspended</Badge>}
+      {known.get(id)?.has_memory && (
+        <a class="badge plain" href={memoryLink(id)} aria-label={`Memory of ${id}`}>
+          memory ›
+        </a>
+      )}
       <small>
         <Text of={known.get(id)?.description || known.get(id)?.sql?.replace(/\s+/g, " ") || ""} max={200} />
       </small>
@@ -65,7 +94,11 @@ export function Status({ sets }: { sets: RuleSets }) {
   );
   return (
     <>
-      <Card title="Counted since they were activated">
+      {topical && <CanaryCard from={canary} sets={sets} />}
+      <Card
+        title="Counted since they were activated"
+        actions={canary.data?.state === "running" && <small>Without the canary's messages.</small>}
+      >
         <Loaded from={counted}>
           {({ rules }) => (
             <Table
@@ -75,6 +108,8 @@ export function Status({ sets }: { sets: RuleSets }) {
               columns={[
                 ["Rule", describe, "wide"],
                 ["Matched", (rule) => rule.matched, "number"],
+                remembers && ["Remembered", (rule) => rule.remembered, "number"],
+                remembers && ["Recalled", (rule) => rule.recalled, "number"],
                 ["Fired", (rule) => rule.passed, "number"],
                 ["Did not fire", (rule) => rule.no_result, "number"],
                 ["Failed or cut", (rule) => alarming(rule.failed + rule.cut, "bad"), "number"],
@@ -93,6 +128,7 @@ export function Status({ sets }: { sets: RuleSets }) {
           )}
         </Loaded>
       </Card>
+      <Memories />
       <Card title="Latest failures">
         <Loaded from={failed}>
           {({ failures }) => (
@@ -115,6 +151,8 @@ export function Status({ sets }: { sets: RuleSets }) {
           )}
         </Loaded>
       </Card>
+      <Decoders sets={sets} />
+      {!topical && <CanaryCard from={canary} sets={sets} />}
     </>
   );
 }

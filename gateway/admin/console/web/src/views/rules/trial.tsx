@@ -1,10 +1,11 @@
-// Trying rules that are not active, on a sample and on live messages. No action is run.
+// Trying rules that are not active, on a sample, on live messages and on past ones. No action is run.
 import { useRef, useState } from "preact/hooks";
 import { messageOf, request } from "../../hub/request";
 import { may } from "../../hub/session";
 import { type LiveMessage, useSubscription } from "../../hub/subscription";
 import { type Values, Action, Badge, Block, Card, Form, Name, Notice, Payload, Table, Text, Time } from "../../ui";
 import type { RuleFile } from "./model";
+import { Replay } from "./replay";
 
 const LIVE_KEPT_MAX = 20;
 const LIVE_PAUSE_MS = 500;
@@ -185,6 +186,7 @@ export function Trial({ rules }: { rules: Tried }) {
     <div class="stack">
       <Sample rules={rules} />
       {may("payloads") && <Live rules={rules} />}
+      {"files" in rules && may("queues") && <Replay files={rules.files} />}
     </div>
   );
 }

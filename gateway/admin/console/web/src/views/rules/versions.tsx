@@ -6,7 +6,7 @@ import { activateBy } from "./activation";
 import { Diff } from "./diff";
 import { type RuleSets, type Version, activeFiles } from "./model";
 
-async function activate({ version, files }: Version): Promise<Question> {
+export async function activate({ version, files }: Version): Promise<Question> {
   const now = await request<RuleSets>("GET", "/v1/rules");
   return {
     title: `Go from version ${now.active} to ${version}?`,
@@ -23,7 +23,10 @@ export function Versions({ sets: { active, versions } }: { sets: RuleSets }) {
     return (
       <>
         {one.version !== active && (
-          <Action label={one.version < active ? "Roll back" : "Activate"} ask={() => activate(one)} />
+          <Action
+            label={one.version < active && !one.only_tried ? "Roll back" : "Activate"}
+            ask={() => activate(one)}
+          />
         )}
         <Action
           label="Changes"
@@ -51,6 +54,7 @@ export function Versions({ sets: { active, versions } }: { sets: RuleSets }) {
             (one) => (
               <>
                 {one.version} {one.version === active && <Badge tone="good">active</Badge>}
+                {one.only_tried && <Badge>only tried</Badge>}
               </>
             ),
           ],
