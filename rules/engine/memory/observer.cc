@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/hash.h"
+#include "core/message/topic.h"
 #include "rules/engine/functions.h"
 #include "rules/engine/memory/kept_message.h"
 #include "rules/engine/memory/kept_value.h"
@@ -24,7 +25,11 @@ std::string key_of(Machine& machine, const Keeping& keeping) {
     for (std::size_t i = 0; i < keeping.key.size(); ++i) {
         const Value part = machine.evaluate(keeping.key[i]);
         std::string text;
-        append_text(part, keyed::kKeyBytesMax + 1, text);
+        if (part.is(Type::kBytes) && !valid_utf8(part.text())) {
+            append_base64(part.text().substr(0, keyed::kKeyBytesMax), text);  // as in JSON
+        } else {
+            append_text(part, keyed::kKeyBytesMax + 1, text);
+        }
         if (keeping.key.size() == 1) {
             key = std::move(text);
         } else {

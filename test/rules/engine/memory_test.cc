@@ -315,6 +315,7 @@ TEST(Memory, TheSameKeyAndFunctionKeepTheirState) {
         "topic(1), topic");
     EXPECT_NE(other.name, one.name);
     EXPECT_EQ(other.key, "a/a%2F1");
+    EXPECT_EQ(observation_for("SELECT counter() FROM '#' GROUP BY payload", "\xFF").key, "/w==");
     EXPECT_NE(other.inputs.at(0).cell, other.inputs.at(1).cell);
     const keyed::Observation window =
         observation_for("SELECT avg(qos), max(qos) FROM '#' GROUP BY tumbling('1d', '-05:00')");
