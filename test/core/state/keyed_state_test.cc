@@ -222,7 +222,8 @@ TEST_P(KeyedState, DamagedObservationsKeepTheTablesConsistent) {
     Random random(20);
     for (int i = 0; i < 400; ++i) {
         std::string outputs = as_outputs({random_observation(random, rig.now())});
-        outputs[6 + random.below(outputs.size() - 6)] ^= static_cast<char>(1U << random.below(8));
+        char& damaged = outputs[6 + random.below(outputs.size() - 6)];
+        damaged = static_cast<char>(damaged ^ (1 << random.below(8)));
         rig.run(0, publish_with("t", outputs));
         rig.pass_s(random.below(2));
         take_recalls();
