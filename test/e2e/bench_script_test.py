@@ -1,4 +1,4 @@
-"""scripts/bench and its library. Only loads that end by a count are run, so no speed is needed to pass."""
+"""scripts/bench and its library. The loads are small, and no case asserts a time or a rate."""
 import json
 import os
 import pathlib
@@ -9,7 +9,7 @@ import time
 
 from hub import run_tests
 from local_cluster import ROOT, chosen_tests
-from benchmarks import machine, peers
+from benchmarks import machine, overload, peers
 from rig import load, process, report
 
 PROGRAM = sys.argv[1]
@@ -99,6 +99,28 @@ def test_the_keys_of_a_rule_are_counted_after_each_restart():
     with tempfile.TemporaryDirectory() as folder:
         said = script("bench", "keys", "--program", PROGRAM, "--keys=600", "--settle=0", "--work-dir", folder)
     assert "seconds to serve after kill -9" in said, said
+
+
+def measured(mode, *words):
+    """What the mode said, and its figures."""
+    with tempfile.TemporaryDirectory() as folder:
+        output = pathlib.Path(folder) / "figures.json"
+        said = script("bench", mode, "--program", PROGRAM, *words, "--work-dir", folder, "--output", output)
+        return said, json.loads(output.read_text())
+
+
+def test_overload_needs_pauses_a_backlog_and_a_generator_with_time_to_spare():
+    twice = {"pauses": 1, "per_s": 50, "offered_per_s": 100, "generator_cores": 0.5}
+    assert not overload.doubts(twice, 1) and not overload.doubts(twice | {"generator_cores": 1}, 2)
+    for change in ({"pauses": 0}, {"per_s": 95}, {"generator_cores": 1}):
+        assert len(overload.doubts(twice | change, 1)) == 1, change
+
+
+def test_overload_says_that_two_devices_are_none():
+    said, figures = measured("overload", "--greedy=2", "--inflight=1", "--modest=5", "--rules=1", "--keep-alive=60",
+                             "--rounds=1", "--duration=0.3", "--warmup=0", "--search=0.3")
+    assert "NOT overloaded" in said and "paused no socket" in said and not figures["overloaded"], said
+    assert all(one["closed"] == {"greedy": 0, "modest": 0} for one in figures["rounds"][0].values()), figures
 
 
 if __name__ == "__main__":
