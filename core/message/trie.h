@@ -2,11 +2,13 @@
 // Used by the gateways' routing tables and by the replicated state of a set. Pure; one owner, no
 // lock.
 //
-// Shape. One node per distinct filter prefix, in one vector, linked by 32-bit indices. "+" and "#"
-// children are fields of their parent; all other children of all nodes share one hash set keyed by
-// (parent, level). A node is 40 bytes and about 8 more in the set, so 10^6 filters of the form
-// "plant/devN/down" (two nodes each) take about 100 MB with their values. Values form a chain per
-// node.
+// Shape. One node per distinct filter prefix, in one vector, linked by 32-bit indices. The "+"
+// child, the "#" child and one child with an exact name, the near child, are fields of their
+// parent; all other children of all nodes share one hash set keyed by (parent, level). In a large
+// trie a search of that set has to wait for memory. Most nodes below a device's id have a single
+// child, which was made right behind them, and the near child spares them the search. A node is 40
+// bytes, and about 8 more if it is in the set, so 10^6 filters of the form "plant/devN/down" (two
+// nodes each) take about 100 MB with their values. The values of a node form a ring.
 //
 // Match. A node's depth fixes the level of the topic it is compared with, so each node is entered
 // at most once per match and the work is at most the number of nodes on matching paths. The walk
@@ -31,6 +33,7 @@
 #include <absl/container/flat_hash_set.h>
 #include <absl/functional/function_ref.h>
 #include <absl/hash/hash.h>
+#include <absl/strings/string_view.h>
 
 #include "core/base/check.h"
 
@@ -86,9 +89,9 @@ private:
 }  // namespace trie_internal
 
 // T is movable and default-constructible; its own heap memory is not in memory_bytes().
-// Invariants: every node but the root has a value or a child; the chain of a node holds its values
-// in insertion order; edges_ holds exactly the nodes that are neither the root nor a "+" or "#"
-// child.
+// Invariants: every node but the root has a value or a child; the ring of a node holds its values
+// in insertion order, and leads from the last to the first; edges_ holds exactly the nodes that are
+// neither the root nor a "+", "#" or near child.
 template <typename T>
 class TopicTrie {
 public:
@@ -115,9 +118,9 @@ public:
             return 0;
         }
         std::size_t erased = 0;
-        std::uint32_t previous = kNone;
-        for (std::uint32_t at = nodes_[node].first_value; at != kNone;) {
-            const std::uint32_t next = values_[at].next;
+        std::uint32_t previous = nodes_[node].last_value;
+        for (std::uint32_t at = first_value(node); at != kNone;) {
+            const std::uint32_t next = next_value(node, at);
             if (pred(values_[at].value)) {
                 unlink(node, previous, at);
                 ++erased;
@@ -138,7 +141,7 @@ public:
         if (node == kNone) {
             return nullptr;
         }
-        for (std::uint32_t at = nodes_[node].first_value; at != kNone; at = values_[at].next) {
+        for (std::uint32_t at = first_value(node); at != kNone; at = next_value(node, at)) {
             if (pred(values_[at].value)) {
                 return &values_[at].value;
             }
@@ -151,30 +154,40 @@ public:
     // valid_topic_name(topic); `visit` does not change the trie.
     void match(std::string_view topic, absl::FunctionRef<void(const T&)> visit) const {
         // [MQTT-4.7.2-1]: the first level of "$..." meets no wildcard.
-        const bool plain = !topic.starts_with('$');
+        bool wildcards = !topic.starts_with('$');
         std::uint32_t node = kRoot;
-        std::size_t at = 0;  // start of the level that children of `node` are compared with
-        if (plain) {
-            visit_values(nodes_[kRoot].hash_child, visit);
-        }
-        std::uint32_t next = plain ? nodes_[kRoot].plus_child : kNone;
-        next = next != kNone ? next : exact_child(kRoot, level_at(topic, at));
+        // The start of the level that the children of `node` are compared with. It is beyond the
+        // topic's end when the levels are used up.
+        std::size_t at = 0;
+        std::size_t forks = 0;  // how many "+" on the way here have exact siblings still to try
         while (true) {
-            if (next != kNone) {
-                node = next;
-                at = level_end(topic, at) + 1;
-                next = enter(node, topic, at, visit);
-                continue;
+            const Node& here = nodes_[node];
+            visit_values(wildcards ? here.hash_child : kNone, visit);
+            std::uint32_t next = kNone;
+            std::string_view level;
+            if (at > topic.size()) {
+                visit_values(node, visit);
+            } else if (level = level_at(topic, at); wildcards && here.plus_child != kNone) {
+                next = here.plus_child;
+                forks += here.has_exact_child() ? 1 : 0;
+            } else {
+                next = exact_child(node, level);
             }
-            if (node == kRoot) {
-                return;
+            while (next == kNone) {
+                if (forks == 0) {
+                    return;
+                }
+                const std::uint32_t left = std::exchange(node, nodes_[node].parent);
+                level = level_before(topic, at);
+                at -= level.size() + 1;
+                if (nodes_[node].plus_child == left && nodes_[node].has_exact_child()) {
+                    --forks;
+                    next = exact_child(node, level);
+                }
             }
-            // Back up one level; behind a "+" its exact sibling is still to come.
-            at = previous_level(topic, at);
-            const std::uint32_t parent = nodes_[node].parent;
-            const bool was_plus = nodes_[parent].plus_child == node;
-            node = parent;
-            next = was_plus ? exact_child(parent, level_at(topic, at)) : kNone;
+            node = next;
+            at += level.size() + 1;
+            wildcards = true;
         }
     }
 
@@ -191,15 +204,25 @@ public:
 private:
     static constexpr std::uint32_t kNone = std::numeric_limits<std::uint32_t>::max();
     static constexpr std::uint32_t kRoot = 0;
+    // A set of so many edges still fits into a core's own cache.
+    static constexpr std::size_t kCachedEdgesMax = 50'000;
 
     struct Node {
         std::uint32_t parent = kNone;  // of a free node: the next free one
         std::uint32_t plus_child = kNone;
         std::uint32_t hash_child = kNone;
-        std::uint32_t child_count = 0;  // all kinds
-        std::uint32_t first_value = kNone;
+        std::uint32_t near_child = kNone;
+        std::uint32_t edge_count = 0;  // its children in edges_
         std::uint32_t last_value = kNone;
         trie_internal::LevelName name;
+
+        [[nodiscard]] bool has_exact_child() const {
+            return near_child != kNone || edge_count != 0;
+        }
+        [[nodiscard]] bool useless() const {
+            return last_value == kNone && plus_child == kNone && hash_child == kNone &&
+                   !has_exact_child();
+        }
     };
     static_assert(sizeof(Node) == 40);
     struct Value {
@@ -214,7 +237,8 @@ private:
         using is_transparent = void;
         const std::vector<Node>* nodes = nullptr;
         std::size_t operator()(const Edge& edge) const {
-            return absl::HashOf(edge.parent, edge.name);
+            // A std::string_view would go through std::hash first, which is slower.
+            return absl::HashOf(edge.parent, absl::string_view(edge.name.data(), edge.name.size()));
         }
         std::size_t operator()(std::uint32_t node) const {
             return (*this)(Edge{(*nodes)[node].parent, (*nodes)[node].name.view()});
@@ -239,37 +263,42 @@ private:
     static std::string_view level_at(std::string_view topic, std::size_t at) {
         return topic.substr(at, level_end(topic, at) - at);
     }
-    // The start of the level before the one that starts at `at`, which is > 0.
-    static std::size_t previous_level(std::string_view topic, std::size_t at) {
-        if (at < 2) {
-            return 0;
-        }
-        const std::size_t slash = topic.rfind('/', at - 2);
-        return slash == std::string_view::npos ? 0 : slash + 1;
+    // The level before the one that starts at `at`, which is > 0.
+    static std::string_view level_before(std::string_view topic, std::size_t at) {
+        // string_view::rfind() would go byte by byte.
+        const auto* slash = static_cast<const char*>(memrchr(topic.data(), '/', at - 1));
+        return {slash == nullptr ? topic.data() : slash + 1, topic.data() + (at - 1)};
     }
 
-    // Visits what `node` has to offer and names the child to go on with. `at` is beyond the topic's
-    // end when its levels are used up.
-    std::uint32_t enter(std::uint32_t node, std::string_view topic, std::size_t at,
-                        absl::FunctionRef<void(const T&)> visit) const {
-        visit_values(nodes_[node].hash_child, visit);
-        if (at > topic.size()) {
-            visit_values(node, visit);
-            return kNone;
-        }
-        const std::uint32_t plus = nodes_[node].plus_child;
-        return plus != kNone ? plus : exact_child(node, level_at(topic, at));
-    }
     void visit_values(std::uint32_t node, absl::FunctionRef<void(const T&)> visit) const {
         if (node == kNone) {
             return;
         }
-        for (std::uint32_t at = nodes_[node].first_value; at != kNone; at = values_[at].next) {
+        for (std::uint32_t at = first_value(node); at != kNone; at = next_value(node, at)) {
             visit(values_[at].value);
         }
     }
+    std::uint32_t first_value(std::uint32_t node) const {
+        const std::uint32_t last = nodes_[node].last_value;
+        return last == kNone ? kNone : values_[last].next;
+    }
+    std::uint32_t next_value(std::uint32_t node, std::uint32_t at) const {
+        return at == nodes_[node].last_value ? kNone : values_[at].next;
+    }
     std::uint32_t exact_child(std::uint32_t parent, std::string_view name) const {
-        const auto found = edges_.find(Edge{parent, name});
+        const std::uint32_t near = nodes_[parent].near_child;
+        if (near != kNone && nodes_[near].name.view() == name) {  // [MQTT-4.7.3-4]
+            return near;
+        }
+        if (nodes_[parent].edge_count == 0) {
+            return kNone;
+        }
+        const Edge edge{parent, name};
+        if (edges_.size() > kCachedEdgesMax) {
+            // The set's tag and its slot lie apart. This way they are waited for together.
+            edges_.prefetch(edge);
+        }
+        const auto found = edges_.find(edge);
         return found == edges_.end() ? kNone : *found;
     }
     std::uint32_t child(std::uint32_t parent, std::string_view name) const {
@@ -304,13 +333,15 @@ private:
         nodes_[node].parent = parent;
         nodes_[node].name = trie_internal::LevelName(name);
         name_bytes_ += nodes_[node].name.heap_bytes();
-        ++nodes_[parent].child_count;
         if (name == "+") {
             nodes_[parent].plus_child = node;
         } else if (name == "#") {
             nodes_[parent].hash_child = node;
+        } else if (nodes_[parent].near_child == kNone) {
+            nodes_[parent].near_child = node;
         } else {
             edges_.insert(node);
+            ++nodes_[parent].edge_count;
         }
         return node;
     }
@@ -324,16 +355,15 @@ private:
             values_.emplace_back();
         }
         values_[at].value = std::move(value);
-        values_[at].next = kNone;
-        Node& owner = nodes_[node];
-        (owner.last_value == kNone ? owner.first_value : values_[owner.last_value].next) = at;
-        owner.last_value = at;
+        const std::uint32_t last = std::exchange(nodes_[node].last_value, at);
+        values_[at].next = last == kNone ? at : std::exchange(values_[last].next, at);
     }
+    // `previous` stands before `at` in the ring, and is `at` itself if that is the only value.
     void unlink(std::uint32_t node, std::uint32_t previous, std::uint32_t at) {
         Node& owner = nodes_[node];
-        (previous == kNone ? owner.first_value : values_[previous].next) = values_[at].next;
+        values_[previous].next = values_[at].next;
         if (owner.last_value == at) {
-            owner.last_value = previous;
+            owner.last_value = previous == at ? kNone : previous;
         }
         values_[at].value = T{};
         values_[at].next = free_value_;
@@ -341,17 +371,18 @@ private:
     }
     // Frees the node and its ancestors as far as they became useless.
     void prune(std::uint32_t node) {
-        while (node != kRoot && nodes_[node].first_value == kNone &&
-               nodes_[node].child_count == 0) {
+        while (node != kRoot && nodes_[node].useless()) {
             const std::uint32_t parent = nodes_[node].parent;
             if (nodes_[parent].plus_child == node) {
                 nodes_[parent].plus_child = kNone;
             } else if (nodes_[parent].hash_child == node) {
                 nodes_[parent].hash_child = kNone;
+            } else if (nodes_[parent].near_child == node) {
+                nodes_[parent].near_child = kNone;
             } else {
                 edges_.erase(node);
+                --nodes_[parent].edge_count;
             }
-            --nodes_[parent].child_count;
             name_bytes_ -= nodes_[node].name.heap_bytes();
             nodes_[node] = Node{};
             nodes_[node].parent = free_node_;

@@ -129,6 +129,22 @@ TEST(TopicTrie, EraseKeepsOrderAndGivesNodesBack) {
     EXPECT_LT(trie.memory_bytes(), before + 1000);
 }
 
+TEST(TopicTrie, SiblingsOutliveTheFirstChild) {
+    TopicTrie<int> trie;
+    const auto any = [](int) { return true; };
+    trie.insert("a/first", 1);
+    trie.insert("a/second", 2);
+    EXPECT_EQ(trie.erase("a/first", any), 1U);
+    trie.insert("a/second", 3);
+    trie.insert("a/third", 4);
+    trie.insert("a/first", 5);
+    EXPECT_THAT(matches(trie, "a/first"), ElementsAre(5));
+    EXPECT_THAT(matches(trie, "a/second"), ElementsAre(2, 3));
+    EXPECT_EQ(trie.erase("a/second", any), 2U);
+    EXPECT_EQ(trie.erase("a/first", any), 1U);
+    EXPECT_THAT(matches(trie, "a/third"), ElementsAre(4));
+}
+
 TEST(TopicTrie, FindGivesTheFirstThatSatisfies) {
     TopicTrie<int> trie;
     trie.insert("a/+", 1);
