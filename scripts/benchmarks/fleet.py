@@ -2,30 +2,41 @@
 
   scripts/bench fleet --sessions 300000
   scripts/bench fleet --sessions 60000 --tls --output fleet.json
+  scripts/bench fleet --sessions 1000000 --tls-sessions 100000 --wills --storm 100000
 
 Each session has one subscription and keeps alive, and each set has one replica. The fleet grows in steps on the same
 processes. After each step, when the store has flushed, GET /v1/memory of every node is added up. At the last size,
 other devices publish, pairs of clients exchange messages, and sessions of the fleet are sent commands.
-The run fails unless every session came and stayed, and every command arrived.
+
+With --storm, that many sessions then lose their sockets, in equal parts on all gateways. They all connect and subscribe
+again in the same moment, while publishes and commands go on and one client receives their wills.
+
+The run fails unless every session came and stayed, and every command and will arrived. It ends early when less than
+3 % of the machine's memory is available.
 """
 import argparse
 import collections
 import contextlib
+import signal
 import statistics
 import time
 from pathlib import Path
+from typing import Iterator
 
-from benchmarks import arguments
+from benchmarks import arguments, machine
 from benchmarks.arguments import count
+from benchmarks.devices import Devices, DevicesWithWills
 from rig.cluster import own_hosts
 from rig.hub import Hub
 from rig.load import UNTIL_STOPPED_S, Load, run_load
-from rig.process import cpu_s, output_of, require
-from rig.report import Json, milliseconds
+from rig.process import Failed, cpu_s, output_of, require
+from rig.report import Json, milliseconds, quantile
 
 # These fit a limit of 20,000 open files for each process.
 PER_GATEWAY = 18_750
 PER_GATEWAY_MAX = 19_500
+AVAILABLE_SHARE_MIN = 0.03
+WORK_SOURCES = "127.21.0.0/16"
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -34,7 +45,11 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--steps", type=count, default=3, help="sizes looked at")
     parser.add_argument("--gateways", type=int, help=f"default: one for each {PER_GATEWAY} sessions")
     parser.add_argument("--sets", type=count, default=4, help="of the cluster")
-    parser.add_argument("--tls", action="store_true", help="the fleet connects over TLS")
+    transport = parser.add_mutually_exclusive_group()
+    transport.add_argument("--tls", action="store_true", help="the fleet connects over TLS")
+    transport.add_argument("--tls-sessions", type=count, default=0, help="only so many do, on gateways of their own")
+    parser.add_argument("--wills", action="store_true", help="each session has a will; the devices are then in Python")
+    parser.add_argument("--storm", type=count, default=0, help="sessions that come back at once; needs --wills")
     parser.add_argument("--keep-alive", type=int, default=300, help="seconds; a session pings after three quarters")
     parser.add_argument("--settle", type=float, default=30, help="seconds after each step")
     parser.add_argument("--rate", type=int, default=500, help="messages a second of each kind of work")
@@ -51,6 +66,41 @@ def say(text: str) -> None:
 
 def quantiles(latency_us: Json) -> str:
     return "p50/p99/max {p50:.1f}/{p99:.1f}/{max:.1f} ms".format(**milliseconds(latency_us))
+
+
+def equal_parts(whole: int, parts: int) -> list[int]:
+    return [(whole + index) // parts for index in range(parts)]
+
+
+def gateways_of(options: argparse.Namespace) -> tuple[int, int]:
+    """How many serve TCP, and how many TLS."""
+    tls, tcp = options.tls_sessions, options.sessions - options.tls_sessions
+    if not options.gateways:
+        return -(-tcp // PER_GATEWAY), -(-tls // PER_GATEWAY)
+    for_tls = min(-(-options.gateways * tls // options.sessions), options.gateways - bool(tcp))
+    return options.gateways - for_tls, for_tls
+
+
+def shares_of(size: int, options: argparse.Namespace) -> list[int]:
+    """So many sessions in the mix of the whole fleet, for each gateway."""
+    tls, (for_tcp, for_tls) = size * options.tls_sessions // options.sessions, gateways_of(options)
+    return equal_parts(size - tls, for_tcp) + equal_parts(tls, for_tls)
+
+
+@contextlib.contextmanager
+def memory_watched() -> Iterator[None]:
+    """Fails the block before the kernel would have to end some process for lack of memory."""
+    def look(*_: object) -> None:
+        memory = machine.memory_bytes()
+        if memory["MemAvailable"] < AVAILABLE_SHARE_MIN * memory["MemTotal"]:
+            signal.setitimer(signal.ITIMER_REAL, 0)
+            raise Failed(f"only {memory['MemAvailable'] >> 20} MiB of memory are left: lower --sessions")
+    signal.signal(signal.SIGALRM, look)
+    signal.setitimer(signal.ITIMER_REAL, 0.25, 0.25)
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
 
 
 def make_node(program: str, folder: Path, number: int, sets: int) -> Hub:
@@ -76,28 +126,41 @@ class Fleet:
 
     def __init__(self, options: argparse.Namespace, folder: Path, stack: contextlib.ExitStack) -> None:
         self.options, self.stack, self.generator = options, stack, arguments.generator(options)
+        self.memory_before = machine.memory_bytes()
+        for_tcp, for_tls = gateways_of(options)
         output_of(options.program, "cert", "init", "--dir", folder / "certs")
-        self.nodes = [stack.enter_context(make_node(options.program, folder, number, options.sets))
-                      for number in range(1, options.gateways + 2)]
-        self.gateways = self.nodes[1:]
-        self.loads: list[Load] = []
+        core = stack.enter_context(make_node(options.program, folder, 1, options.sets))
+        self.gateways = [stack.push(make_node(options.program, folder, number, options.sets).spawn())
+                         for number in range(2, for_tcp + for_tls + 2)]
+        self.nodes = [core, *(gateway.ready() for gateway in self.gateways)]
+        self.devices: list[Devices] = []
+        for index, gateway in enumerate(self.gateways):
+            self.devices.append((DevicesWithWills if options.wills else Devices)(
+                self.generator, gateway, index >= for_tcp, options.keep_alive, 22 + index))
+            stack.callback(self.devices[-1].kill)
+        stack.push(self.kill_nodes_on_failure)
         self.held = 0
-        say(f"{len(self.nodes)} processes: 1 with {options.sets} sets, {options.gateways} gateways")
+        say(f"{len(self.nodes)} processes: 1 with {options.sets} sets, {len(self.gateways)} gateways")
+
+    def kill_nodes_on_failure(self, kind: object, *_: object) -> None:
+        """Nodes that outlived their devices would take long over all their wills."""
+        for node in self.nodes if kind else []:
+            node.kill()
 
     def grow_to(self, size: int) -> None:
-        began, more, tls = time.monotonic(), size - self.held, self.options.tls
-        shares = [(more + index) // len(self.gateways) for index in range(len(self.gateways))]
-        for index, (gateway, share) in enumerate(zip(self.gateways, shares)):
-            self.loads.append(self.stack.enter_context(Load(
-                self.generator, "sub", ("127.0.0.1", gateway.tls) if tls else gateway.address, tls=tls, mqtt=5,
-                subscribers=share, first=self.held, client_id="plant/dev%i", filter="plant/dev%i/down", sub_qos=1,
-                keep_alive=self.options.keep_alive, duration=UNTIL_STOPPED_S, retries=10,
-                source_address=f"127.{22 + index}.0.0/16")))
+        began, more = time.monotonic(), size - self.held
+        shares = [after - before for before, after in zip(shares_of(self.held, self.options),
+                                                          shares_of(size, self.options))]
+        for devices, share in zip(self.devices, shares):
+            devices.add(self.held, share)
             self.held += share
-        for load, share in zip(self.loads[-len(shares):], shares):
-            load.wait_connected(share)
+        for devices in self.devices:
+            devices.wait_added()
         took = time.monotonic() - began
         say(f"{size:,} sessions; {more:,} more in {took:.0f} s ({more / took:,.0f}/s)")
+
+    def cpu_s(self) -> float:
+        return sum(cpu_s(node.pid) for node in self.nodes)
 
     def look(self) -> Json:
         seen = [node.read("/v1/memory") for node in self.nodes]
@@ -105,7 +168,10 @@ class Fleet:
         for one in seen:
             for part in one["parts"]:
                 parts[part["part"]] += part["bytes"]
-        return {**{key: sum(one[key] for one in seen) for key in ("online", "resident_bytes")}, "parts": parts}
+        before, now = self.memory_before, machine.memory_bytes()
+        return {**{key: sum(one[key] for one in seen) for key in ("online", "resident_bytes")}, "parts": parts,
+                "machine_bytes": before["MemAvailable"] - now["MemAvailable"],
+                "kernel_bytes": now["Slab"] - before["Slab"]}
 
     def work(self) -> Json:
         """Publishes and commands while the fleet keeps alive."""
@@ -113,8 +179,8 @@ class Fleet:
 
         def load(gateway: Hub, command: str, **more: object) -> Json:
             return run_load(self.generator, command, gateway.address, may_lose=True, qos=1, rate=rate,
-                            duration=self.options.work, source_address="127.21.0.0/16", **more)
-        before, began = sum(cpu_s(node.pid) for node in self.nodes), time.monotonic()
+                            duration=self.options.work, source_address=WORK_SOURCES, **more)
+        before, began = self.cpu_s(), time.monotonic()
         up = load(self.gateways[0], "pub", connections=64, inflight=1000, topic="plant/up%i/up",
                   client_id="plant/up%i")["publish"]
         say(f"PUBLISH to PUBACK, 64 devices, {rate}/s: {quantiles(up['ack_us'])}; "
@@ -128,17 +194,74 @@ class Fleet:
                     client_id="ops/c%i")["publish"]
         say(f"commands to {targets} sessions of the fleet, {rate}/s: acknowledged in {quantiles(told['ack_us'])}; "
             f"{told['acknowledged']} sent")
-        cores = (sum(cpu_s(node.pid) for node in self.nodes) - before) / (time.monotonic() - began)
+        cores = (self.cpu_s() - before) / (time.monotonic() - began)
         say(f"CPU of all nodes meanwhile, keep alive and work: {cores:.2f} cores")
-        return {"publish": up, "pair": pair, "commands": told}
+        return {"publish": up, "pair": pair, "commands": told, "cores": cores}
+
+    def storm(self) -> Json:
+        """A device is back when it has its SUBACK. Its time counts from the order to close the sockets."""
+        size, rate = self.options.storm, self.options.rate
+        fleets = [devices for devices in self.devices if isinstance(devices, DevicesWithWills)]
+        shares = shares_of(size, self.options)
+        # The devices with the lowest numbers came first to the first gateway, and those that came last are the storm.
+        targets = min(self.options.commands, shares_of(self.held // self.options.steps, self.options)[0],
+                      fleets[0].held - shares[0])
+        with contextlib.ExitStack() as stack:
+            def load(gateway: Hub, command: str, clients: int, **more: object) -> Load:
+                started = stack.enter_context(Load(self.generator, command, gateway.address, warmup=0,
+                                                   duration=UNTIL_STOPPED_S, source_address=WORK_SOURCES, **more))
+                started.wait_connected(clients)
+                return started
+            watcher = load(self.gateways[-1], "sub", 1, filter="plant/+/gone", client_id="ops/wills", persistent=True)
+            up = load(self.gateways[0], "pub", 64, connections=64, rate=rate, inflight=1000, topic="plant/up%i/up",
+                      client_id="plant/up%i")
+            down = load(self.gateways[0], "pub", targets, connections=targets, rate=rate, inflight=10,
+                        topic="plant/dev%i/down", client_id="ops/c%i")
+            pids = {"sets": [self.nodes[0].pid], "gateways": [gateway.pid for gateway in self.gateways],
+                    "devices": [devices.process.pid for devices in fleets]}
+            before, began = {name: sum(map(cpu_s, some)) for name, some in pids.items()}, time.monotonic()
+            for devices, share in zip(fleets, shares):
+                devices.order("storm", share, began)
+            answers = [devices.answer() for devices in fleets]
+            used_s = {name: round(sum(map(cpu_s, some)) - before[name], 1) for name, some in pids.items()}
+            for one in (up, down):
+                one.interrupt()
+            published, told = (one.report(may_lose=True)["publish"] for one in (up, down))
+            wills = self.wills_received(watcher)
+        back_s = sorted(seconds for answer in answers for seconds in answer["back_s"])
+        require(back_s, f"no device came back: {answers[0]}")
+        times = {name: quantile(back_s, share) for name, share in (("p50", 0.5), ("p99", 0.99), ("max", 1))}
+        failures: collections.Counter[str] = collections.Counter()
+        for answer in answers:
+            failures.update(answer["failures"])
+        say(f"storm: {len(back_s):,} of {size:,} back: p50 {times['p50']:.1f} s, p99 {times['p99']:.1f} s, "
+            f"last {times['max']:.1f} s; {wills:,} wills received; failed tries of the whole run {dict(failures)}")
+        say(f"meanwhile PUBLISH to PUBACK {quantiles(published['ack_us'])}; commands {quantiles(told['ack_us'])}")
+        say(f"seconds of CPU in the storm: {used_s}")
+        return {"asked": size, "back": len(back_s), "back_s": times, "wills": wills, "tries_failed": failures,
+                "publish": published, "commands": told, "cpu_s": used_s}
+
+    def wills_received(self, watcher: Load) -> int:
+        """Waits until the sets have published all wills and the watcher has taken them, or for a minute."""
+        def waiting() -> bool:
+            metrics = self.nodes[0].metrics()
+            made, done, dropped = (metrics[f'causeway_self_items_total{{outcome="{outcome}"}}']
+                                   for outcome in ("made", "done", "dropped"))
+            return made > done + dropped or self.nodes[0].read("/v1/clients/ops%2Fwills")["inbox_messages"] > 0
+        end, quiet = time.monotonic() + 60, 0
+        while quiet < 3 and time.monotonic() < end:
+            time.sleep(0.3)
+            quiet = 0 if waiting() else quiet + 1
+        watcher.interrupt()
+        seen = watcher.report(may_lose=True)["receive"]
+        return int(seen["received"] + seen["foreign"])
 
     def leave(self) -> tuple[int, int]:
         """Ends the sessions. Returns how many messages they received and how many connections broke."""
-        for load in self.loads:
-            load.interrupt()
-        reports = [load.report(may_lose=True) for load in self.loads]
-        return (sum(one["receive"]["received"] + one["receive"]["foreign"] for one in reports),
-                sum(one["connect"]["broken"] for one in reports))
+        for devices in self.devices:
+            devices.leave()
+        received, broken = zip(*(devices.wait_left() for devices in self.devices))
+        return sum(received), sum(broken)
 
 
 def show_memory(points: list[Json]) -> Json:
@@ -155,26 +278,44 @@ def show_memory(points: list[Json]) -> Json:
     return {"points": points, "bytes_per_session": slope, "intercept_bytes": intercept}
 
 
-def run(options: argparse.Namespace, folder: Path) -> None:
-    options.gateways = options.gateways or -(-options.sessions // PER_GATEWAY)
-    if not 2 <= options.steps <= options.sessions // options.gateways <= PER_GATEWAY_MAX:
+def check_usage(options: argparse.Namespace) -> None:
+    if options.tls_sessions > options.sessions:
+        raise arguments.WrongUsage("--tls-sessions must be at most --sessions")
+    if options.storm and not (options.wills and options.storm <= options.sessions // 2):
+        raise arguments.WrongUsage("--storm needs --wills, and must be at most half of --sessions")
+    shares = shares_of(options.sessions, options)
+    if sum(shares) != options.sessions or not 2 <= options.steps <= min(shares) <= max(shares) <= PER_GATEWAY_MAX:
         raise arguments.WrongUsage("--steps must be 2 or more, and each of --gateways needs between one session a step "
-                                   f"and {PER_GATEWAY_MAX} in all")
-    with contextlib.ExitStack() as stack:
+                                   f"and {PER_GATEWAY_MAX} in all, of one transport")
+
+
+def run(options: argparse.Namespace, folder: Path) -> None:
+    if options.tls:
+        options.tls_sessions = options.sessions
+    check_usage(options)
+    with contextlib.ExitStack() as stack, memory_watched():
         fleet, points = Fleet(options, folder, stack), []
         for step in range(1, options.steps + 1):
             fleet.grow_to(options.sessions * step // options.steps)
+            before, began = fleet.cpu_s(), time.monotonic()
             time.sleep(options.settle)
-            points.append(point := fleet.look())
-            say(f"online {point['online']:,}, resident {point['resident_bytes'] / 2**20:,.0f} MiB")
+            cores = (fleet.cpu_s() - before) / (time.monotonic() - began)
+            points.append(point := fleet.look() | {"settling_cores": cores})
+            say(f"online {point['online']:,}, resident {point['resident_bytes'] / 2**20:,.0f} MiB; with its load "
+                f"the machine uses {point['machine_bytes'] / 2**20:,.0f} MiB more, of which the kernel's tables have "
+                f"{point['kernel_bytes'] / 2**20:,.0f}; the nodes settled on {cores:.2f} cores")
             require(point["online"] == fleet.held, f"{point['online']} of {fleet.held} sessions are online")
         memory = show_memory(points)
         work = fleet.work()
+        storm = fleet.storm() if options.storm else None
         online = fleet.look()["online"]
         received, broken = fleet.leave()
-        ok = online >= fleet.held and broken == 0 and received >= work["commands"]["acknowledged"]
+        commands = sum(one["commands"]["acknowledged"] for one in (work, storm) if one)
+        ok = online >= fleet.held and broken == 0 and received >= commands
+        ok = ok and (not storm or min(storm["back"], storm["wills"]) >= options.storm)
         say(f"{online:,} online at the end, {broken} connections lost, {received:,} commands received of "
-            f"{work['commands']['acknowledged']:,} acknowledged: {'ok' if ok else 'NOT OK'}")
-        arguments.write_json(options, {"sessions": fleet.held, "tls": options.tls, "processes": len(fleet.nodes),
-                                       "replicas": 1, **memory, "work": work, "broken": broken, "received": received})
-        require(ok, "a session or a command was lost")
+            f"{commands:,} acknowledged: {'ok' if ok else 'NOT OK'}")
+        arguments.write_json(options, {"sessions": fleet.held, "tls": options.tls, "tls_sessions": options.tls_sessions,
+                                       "wills": options.wills, "processes": len(fleet.nodes), "replicas": 1, **memory,
+                                       "work": work, "storm": storm, "broken": broken, "received": received})
+        require(ok, "a session, a command or a will was lost")

@@ -17,6 +17,12 @@ def file_system(folder: Path) -> str:
     return first_line("stat", "-f", "-c", "%T", folder)
 
 
+def memory_bytes() -> dict[str, int]:
+    """The sizes of /proc/meminfo by their names."""
+    lines = (line.split() for line in Path("/proc/meminfo").read_text().splitlines())
+    return {words[0].rstrip(":"): int(words[1]) * 1024 for words in lines if words[-1] == "kB"}
+
+
 def surroundings(folder: Path) -> Json:
     cpu = next((line.split(":", 1)[1].strip() for line in Path("/proc/cpuinfo").read_text().splitlines()
                 if line.startswith("model name")), platform.machine())
