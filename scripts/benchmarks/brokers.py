@@ -2,6 +2,7 @@
 
   scripts/bench brokers --mode qos1-durable --rounds 7
   scripts/bench brokers --mode pair-qos1 --against flashmq --peer-path ~/flashmq/build/flashmq
+  scripts/bench brokers --mode qos0 --running emqx=127.0.0.1:1883,4242
 
 Modes:
   qos1-durable  64 closed-loop publishers of 64 B at QoS 1: acknowledged messages per second. Causeway
@@ -26,7 +27,7 @@ from pathlib import Path
 
 from benchmarks import arguments, machine, peer_brokers
 from benchmarks.arguments import count
-from benchmarks.workloads import KINDS, Broker, Workloads, fresh_broker, versions
+from benchmarks.workloads import KINDS, Broker, Workloads, fresh_broker, running_broker, versions
 from rig.process import Failed
 from rig.report import Json, in_turns, ratio, table
 
@@ -52,6 +53,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--brokers", type=arguments.some_of(*KINDS), default="causeway,mosquitto", help="A,B")
     parser.add_argument("--against", dest="brokers", type=peer_brokers.beside_causeway, default=argparse.SUPPRESS,
                         metavar="PEER", help="the same as --brokers causeway,PEER")
+    parser.add_argument("--running", type=running_broker, metavar="NAME=HOST:PORT,PID",
+                        help="B is this broker, which already runs on this machine; not for handshake and memory")
     peer_brokers.add_peer_path(parser)
     arguments.add_generator(parser)
     arguments.add_work_dir(parser)
@@ -63,6 +66,11 @@ def ratio_of(rounds: list[list[Json]], key: str) -> Json:
     if not found:
         raise Failed(f"{key} of the second broker is too small for a ratio: raise --duration or --connections")
     return found._asdict()
+
+
+def started(options: argparse.Namespace) -> list[str]:
+    """The kinds of the brokers that the run starts itself."""
+    return list(options.brokers[:1] if options.running else options.brokers)
 
 
 def rates(loads: Workloads, options: argparse.Namespace, folder: Path) -> Json:
@@ -80,7 +88,7 @@ def rates(loads: Workloads, options: argparse.Namespace, folder: Path) -> Json:
         return {"broker": broker.name, "per_s": rate, **figures}
     with contextlib.ExitStack() as stack:
         both = [stack.enter_context(fresh_broker(kind, peer_brokers.program_of(kind, options), folder))
-                for kind in options.brokers]
+                for kind in started(options)] + ([options.running] if options.running else [])
         rounds = in_turns(both, options.rounds, turn)
     return {"unit": unit, "rounds": rounds, "ratio": ratio_of(rounds, "per_s")}
 
@@ -116,7 +124,11 @@ def run(options: argparse.Namespace, folder: Path) -> None:
         raise arguments.WrongUsage("--steps must be at least 2 and at most --connections")
     if options.output and options.output.suffix not in (".json", ".md"):
         raise arguments.WrongUsage("--output takes a .json or .md file")
-    facts = machine.surroundings(folder) | versions(options.brokers, options)
+    if options.running:
+        if options.mode in ("handshake", "memory"):
+            raise arguments.WrongUsage(f"--mode {options.mode} starts both brokers itself, so it takes no --running")
+        options.brokers = [options.brokers[0], options.running.name]
+    facts = machine.surroundings(folder) | versions(started(options), options)
     machine.show(facts)
     loads = Workloads(arguments.generator(options), options.duration, options.warmup, options.processes)
     result: Json = {"mode": options.mode, "brokers": options.brokers, "surroundings": facts}

@@ -1,7 +1,7 @@
 """Offers one hub twice the load that it can take, and shows whether all devices are treated evenly.
 
   scripts/bench overload
-  scripts/bench overload --greedy 5000 --inflight 20 --rules 50
+  scripts/bench overload --greedy 5000 --inflight 20 --rules=50
 
 Greedy devices publish at QoS 1. Beside them, modest devices publish once a second each, from a generator of their own.
 First the greedy try 1, 4, 16, ... publishes under way each, up to --inflight. Then three loads take turns:

@@ -1,10 +1,18 @@
 """Measures Causeway and other MQTT brokers under seven loads, in turns, and makes one table.
 
   scripts/bench peers --against flashmq,mosquitto --peer-path ~/flashmq/build/flashmq
+  scripts/bench peers --running emqx=127.0.0.1:1883,4242
+  scripts/bench peers --paho
 
 Causeway has each message on disk before it answers, and the others keep it in memory. All have their default
 settings. Each load has new brokers, and the same generator, which shares the machine with them. Messages have 64 bytes.
 The last column is Causeway against the best other broker of each round: above 1 it is ahead, also where less is better.
+
+A broker named with --running must let anybody in. It is neither started nor stopped, so it serves all loads, and its
+memory is the most since its own start. Processor time and memory are those of the one process PID.
+
+With --paho the load comes from Eclipse Paho's C client, for the loads without subscribers. That client is slower than
+`causeway bench` and may well be the limit. At QoS 0 it counts what it has written to its sockets.
 """
 import argparse
 import contextlib
@@ -15,8 +23,8 @@ import time
 from pathlib import Path
 from typing import Callable
 
-from benchmarks import arguments, machine, peer_brokers
-from benchmarks.workloads import Broker, Workloads, fresh_broker, versions
+from benchmarks import arguments, machine, paho, peer_brokers
+from benchmarks.workloads import Broker, Workloads, fresh_broker, running_broker, versions
 from rig.process import resident_bytes
 from rig.report import Json, in_turns, ratio, spread, table
 
@@ -29,6 +37,8 @@ LOADS: dict[str, tuple[str, Callable[[Workloads, Broker], Json]]] = {
     "fanout-qos1": ("one to 1,000 subscribers, QoS 1", lambda loads, to: loads.deliver(to, 1, 1000, 1, drain=DRAIN_S)),
     "pairs": ("500 pairs, QoS 1", lambda loads, to: loads.deliver(to, 500, 500, 1, drain=DRAIN_S)),
     "one": ("one publisher, QoS 1", lambda loads, to: loads.publish(to, 1, 1))}
+PAHO_LOADS = ["qos1", "qos1-20", "qos0", "one"]
+USUAL_PEERS = ["flashmq", "mosquitto"]
 FIGURES = {"per_s": ("messages a second", ",.0f"), "cpu_us": ("CPU µs a message", ",.2f"),
            "p50_us": ("latency p50, µs", ",.0f"), "p99_us": ("latency p99, µs", ",.0f"),
            "peak_mib": ("most resident MiB", ",.1f"), "lost_percent": (f"% not received within {DRAIN_S} s", ".1f")}
@@ -36,10 +46,13 @@ FIGURES = {"per_s": ("messages a second", ",.0f"), "cpu_us": ("CPU µs a message
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     arguments.add_program(parser)
-    parser.add_argument("--against", type=arguments.some_of(*peer_brokers.PEERS), default="flashmq,mosquitto",
-                        help="the other brokers")
+    parser.add_argument("--against", type=arguments.some_of(*peer_brokers.PEERS),
+                        help=f"the other brokers (default: {','.join(USUAL_PEERS)}, or none with --running)")
+    parser.add_argument("--running", type=running_broker, action="append", default=[], metavar="NAME=HOST:PORT,PID",
+                        help="another broker, which already runs on this machine; once for each")
     peer_brokers.add_peer_path(parser)
-    parser.add_argument("--loads", type=arguments.some_of(*LOADS), default=",".join(LOADS), help="some of these")
+    parser.add_argument("--loads", type=arguments.some_of(*LOADS), help=f"some of {','.join(LOADS)} (default: all)")
+    parser.add_argument("--paho", action="store_true", help="the generator is Paho's C client")
     parser.add_argument("--rounds", type=arguments.count, default=3, help="measurements of each broker and load")
     parser.add_argument("--duration", type=float, default=2.5, help="seconds measured")
     parser.add_argument("--warmup", type=float, default=0.5, help="seconds before that")
@@ -79,10 +92,15 @@ def rows_of(title: str, rounds: list[list[Json]]) -> list[list[str]]:
 
 
 def run(options: argparse.Namespace, folder: Path) -> None:
-    kinds = ["causeway", *options.against]
+    names = options.loads or (PAHO_LOADS if options.paho else list(LOADS))
+    if options.paho and (options.generator or options.processes > 1 or not set(names) <= set(PAHO_LOADS)):
+        raise arguments.WrongUsage(f"--paho is a generator of one process for the loads {','.join(PAHO_LOADS)}")
+    kinds = ["causeway", *(options.against or ([] if options.running else USUAL_PEERS))]
     facts = machine.surroundings(folder) | versions(kinds, options) | {"fdatasync_us": fdatasync_us(folder)}
+    facts["generator"] = "Paho's C client" if options.paho else "causeway bench"
     machine.show(facts)
-    loads = Workloads(arguments.generator(options), options.duration, options.warmup, options.processes)
+    loads = (paho.PahoWorkloads(paho.build(folder), options.duration, options.warmup, 1) if options.paho else
+             Workloads(arguments.generator(options), options.duration, options.warmup, options.processes))
 
     def turn(name: str, number: int, broker: Broker) -> Json:
         figures = LOADS[name][1](loads, broker)
@@ -92,13 +110,14 @@ def run(options: argparse.Namespace, folder: Path) -> None:
         print(f"{name}, round {number}, {broker.name}: {figures}", flush=True)
         return {"broker": broker.name, **figures}
     rows, results = [], {}
-    for name in options.loads:
+    for name in names:
         with contextlib.ExitStack() as stack:
             brokers = [stack.enter_context(fresh_broker(kind, peer_brokers.program_of(kind, options), folder))
-                       for kind in kinds]
+                       for kind in kinds] + options.running
             results[name] = in_turns(brokers, options.rounds, functools.partial(turn, name))
         arguments.write_json(options, {"surroundings": facts, "rounds": results})
         rows += rows_of(LOADS[name][0], results[name])
-    print("\n" + table(["load", "median", *kinds, "against the best (least to most)"], rows))
+    columns = [*kinds, *(broker.name for broker in options.running)]
+    print("\n" + table(["load", "median", *columns, "against the best (least to most)"], rows))
     print("Latency is to the PUBACK, or with subscribers from end to end. "
           f"fdatasync alone: {facts['fdatasync_us']} µs.")

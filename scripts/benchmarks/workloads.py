@@ -2,6 +2,8 @@
 import argparse
 import contextlib
 import dataclasses
+import os
+import re
 import shutil
 import statistics
 import tempfile
@@ -26,9 +28,20 @@ class Broker:
     tcp: int
     tls: int
     api: Api | None = None
+    host: str = "127.0.0.1"
 
     def address(self, tls: bool = False) -> Address:
-        return "127.0.0.1", self.tls if tls else self.tcp
+        return self.host, self.tls if tls else self.tcp
+
+
+def running_broker(word: str) -> Broker:
+    """The value of --running. Such a broker has no port for TLS."""
+    found = re.fullmatch(r"([\w.-]+)=([\w.-]+):(\d{1,5}),(\d+)", word)
+    if not found:
+        raise argparse.ArgumentTypeError(f"'{word}' is not NAME=HOST:PORT,PID")
+    if not os.path.exists(f"/proc/{found[4]}"):
+        raise argparse.ArgumentTypeError(f"there is no process {found[4]} on this machine")
+    return Broker(found[1], pid=int(found[4]), tcp=int(found[3]), tls=0, host=found[2])
 
 
 @contextlib.contextmanager

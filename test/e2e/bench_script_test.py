@@ -10,7 +10,7 @@ import time
 from hub import run_tests
 from local_cluster import ROOT, chosen_tests
 from benchmarks import machine, overload, peers
-from rig import load, process, report
+from rig import hub, load, process, report
 
 PROGRAM = sys.argv[1]
 
@@ -75,6 +75,10 @@ def test_wrong_usage_is_refused_before_anything_runs():
     assert "1 or more" in script("bench", "core", "--rounds=0", status=2)
     assert "at least 2" in script("bench", "core", "--steps=1", status=2)
     assert "no folder" in script("bench", "core", "--output=/dev/null/x", status=2)
+    assert "needs --wills" in script("bench", "fleet", "--storm=1", status=2)
+    assert "one transport" in script("bench", "fleet", "--sessions=9", "--tls-sessions=4", "--gateways=1", status=2)
+    assert "NAME=HOST:PORT,PID" in script("bench", "peers", "--running=emqx", status=2)
+    assert "for the loads" in script("bench", "peers", "--paho", "--loads=pairs", status=2)
     assert "must contain" in script("bench", "peers", "--peer-path=/bin/true", status=2)
     assert "--peer-path" in script("bench", "core", "--against=flashmq", "--peer-path=/NONE/flashmq", status=1)
     assert "nor a commit" in script("bench", "rules", "--program", PROGRAM, "--against=NONE", status=1)
@@ -121,6 +125,22 @@ def test_overload_says_that_two_devices_are_none():
                              "--rounds=1", "--duration=0.3", "--warmup=0", "--search=0.3")
     assert "NOT overloaded" in said and "paused no socket" in said and not figures["overloaded"], said
     assert all(one["closed"] == {"greedy": 0, "modest": 0} for one in figures["rounds"][0].values()), figures
+
+
+def test_a_mixed_fleet_has_wills_and_comes_back_from_a_storm():
+    said, figures = measured("fleet", "--sessions=40", "--tls-sessions=8", "--wills", "--storm=10", "--steps=2",
+                             "--sets=1", "--settle=0", "--work=1", "--rate=20", "--commands=5")
+    assert figures["processes"] == 3 and [point["online"] for point in figures["points"]] == [20, 40], said
+    assert figures["storm"]["back"] == figures["storm"]["wills"] == 10, said
+
+
+def test_a_running_broker_is_measured_under_both_generators_and_stays():
+    with tempfile.TemporaryDirectory() as folder, hub.Hub(PROGRAM, folder) as other:
+        words = [f"--running=other=127.0.0.1:{other.tcp},{other.pid}", "--rounds=1", "--warmup=0"]
+        said, figures = measured("peers", *words, "--duration=0.1", "--paho", "--loads=one,qos0")
+        assert "| causeway | other |" in said and list(figures["rounds"]) == ["one", "qos0"], said
+        assert other.metrics()['causeway_publishes_received_total{qos="1"}'] > 0
+        assert measured("brokers", *words, "--duration=1")[1]["brokers"] == ["causeway", "other"]
 
 
 if __name__ == "__main__":
