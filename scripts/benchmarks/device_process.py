@@ -72,7 +72,7 @@ class Devices:
         if self.context:
             self.context.check_hostname = False
             self.context.verify_mode = ssl.CERT_NONE
-            self.context.set_ecdh_curve("X25519")  # a system may prefer P-384, which costs several times as much
+            self.context.set_ecdh_curve("prime256v1")  # a system may prefer P-384, which costs several times more
         self.poll = select.epoll()
         self.all: list[Device] = []
         self.by_socket: dict[int, Device] = {}
