@@ -58,8 +58,9 @@ public:
     // Effect: functions with memory give these results until the next begin_rule(). Without any,
     // their flags are false.
     void recall(const keyed::Recall* recall) { recall_ = recall; }
-    // Like evaluate(), but a comparison with undefined is undefined and not false: a message that
-    // lacks a field says nothing to a function with memory.
+    // Like evaluate(), but a comparison with undefined is undefined and not false, and so is one
+    // with a null that the rule does not name: a missing reading says nothing to a function with
+    // memory.
     Value argument(std::uint32_t node);
     // One of them was asked for more than its flag.
     [[nodiscard]] bool read_kept_value() const { return read_kept_value_; }
@@ -155,6 +156,11 @@ private:
     void note_types(const Value& a, const Value& b);
     Value each(const Node& node);
     Value kept(const Node& node);
+    [[nodiscard]] bool is_unknown(const Value& value) const {
+        return value.undefined() || (in_argument_ && value.absent());
+    }
+    // Whether one of them is the constant NULL.
+    [[nodiscard]] bool names_null(std::span<const std::uint32_t> nodes) const;
     [[nodiscard]] Value compared_with_undefined() const {
         return in_argument_ ? Value{} : Value::boolean(false);
     }

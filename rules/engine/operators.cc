@@ -105,8 +105,14 @@ Value Machine::binary(const Node& node) {
     if (failed_) {
         return {};
     }
-    return node.operation >= Operation::kEqual ? compare(node.operation, a, b)
-                                               : arithmetic(node.operation, a, b);
+    if (node.operation < Operation::kEqual) {
+        return arithmetic(node.operation, a, b);
+    }
+    const bool unknown = is_unknown(a) || is_unknown(b);
+    if (unknown && (a.undefined() || b.undefined() || !names_null(operands(node)))) {
+        return compared_with_undefined();
+    }
+    return compare(node.operation, a, b);
 }
 
 Value Machine::arithmetic(Operation operation, const Value& a, const Value& b) {
@@ -185,10 +191,14 @@ void Machine::note_types(const Value& a, const Value& b) {
     }
 }
 
+bool Machine::names_null(std::span<const std::uint32_t> nodes) const {
+    return std::any_of(nodes.begin(), nodes.end(), [this](std::uint32_t at) {
+        const Node& node = program_->nodes[at];
+        return node.op == Op::kConstant && program_->constants[node.first].is(Type::kNull);
+    });
+}
+
 Value Machine::compare(Operation operation, const Value& a, const Value& b) {
-    if (a.undefined() || b.undefined()) {
-        return compared_with_undefined();
-    }
     if (!charge(comparison_cost(a))) {
         return {};
     }
@@ -221,7 +231,7 @@ Value Machine::compare(Operation operation, const Value& a, const Value& b) {
 Value Machine::in(const Node& node) {
     const auto args = operands(node);
     const Value value = evaluate(args[0]);
-    if (value.undefined()) {
+    if (is_unknown(value) && (value.undefined() || !names_null(args))) {
         return compared_with_undefined();
     }
     const std::uint64_t cost = comparison_cost(value);
@@ -241,7 +251,7 @@ Value Machine::between(const Node& node) {
     const Value value = evaluate(args[0]);
     const Value low = evaluate(args[1]);
     const Value high = evaluate(args[2]);
-    if (value.undefined() || low.undefined() || high.undefined()) {
+    if (is_unknown(value) || is_unknown(low) || is_unknown(high)) {
         return compared_with_undefined();
     }
     note_types(value, low);
@@ -252,7 +262,7 @@ Value Machine::between(const Node& node) {
 Value Machine::like(const Node& node) {
     const Value text = evaluate(operands(node)[0]);
     const Value pattern = evaluate(operands(node)[1]);
-    if (text.undefined() || pattern.undefined()) {
+    if (is_unknown(text) || is_unknown(pattern)) {
         return compared_with_undefined();
     }
     if (!text.text_like() || !pattern.text_like()) {

@@ -77,8 +77,12 @@ int show_rule_state(const StateArguments& arguments) {
     if (state["rules"].empty()) {
         std::cout << "no rule has memory\n";
     } else {
-        display::print_table(state["rules"], {"rule", "by", "keys", "bytes", "timers", "held_back",
-                                              "late", "repeated", "refused", "expired", "dropped"});
+        nlohmann::json totals = state["rules"];
+        for (nlohmann::json& rule : totals) {
+            rule["timers_fired"] = rule["timers"];
+        }
+        display::print_table(totals, {"rule", "by", "keys", "bytes", "timers_fired", "held_back",
+                                      "late", "repeated", "refused", "expired", "dropped"});
     }
     for (const nlohmann::json& key : state.value("keys", nlohmann::json::array())) {
         print_kept_key(key);

@@ -86,8 +86,7 @@ void fill_counter(Machine& machine, const KeptCell& cell, const Value& amount,
 keyed::Input input_of(Machine& machine, const KeptCell& cell) {
     using Function = keyed::Function;
     const Value value = cell.value ? machine.argument(*cell.value) : Value::boolean(true);
-    // For these two, null is a value like another.
-    const bool takes_null = cell.function <= Function::kPrevious;
+    const bool takes_null = cell.function == Function::kChanged;
     keyed::Input input{cell.id, cell.function, cell.period, {}, {}, {}, {}};
     input.given = takes_null ? !value.undefined() : !value.absent();
     if (cell.function == Function::kCounter) {

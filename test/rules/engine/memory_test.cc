@@ -176,6 +176,33 @@ TEST(Memory, AMessageWithoutTheFieldIsNoAllClear) {
     EXPECT_THAT(rule.send(R"({"t": 1})"), ElementsAre(R"({"hot":false})"));
 }
 
+TEST(Memory, AFailedReadingIsNoAllClear) {
+    for (const std::string hot : {"payload.t > 5", "payload.t = 9", "payload.t IN (9)",
+                                  "payload.t BETWEEN 8 AND 10", "payload.s LIKE 'h%'"}) {
+        Remembering rule(rule_with("SELECT " + hot + " AS hot FROM '#' WHERE changed(hot, false)"));
+        EXPECT_THAT(rule.send(R"({"t": 9, "s": "hot"})"), ElementsAre(R"({"hot":true})")) << hot;
+        EXPECT_THAT(rule.send(R"({"t": null, "s": null})"), IsEmpty()) << hot;
+        EXPECT_THAT(rule.send(R"({"t": 1, "s": "cold"})"), ElementsAre(R"({"hot":false})")) << hot;
+    }
+}
+
+TEST(Memory, ARuleThatAsksForNullSeesIt) {
+    for (const std::string failed :
+         {"payload.t IS NULL", "payload.t = NULL", "NULL = payload.t", "payload.t IN (NULL, -1)"}) {
+        Remembering rule(rule_with("SELECT VALUE counter(" + failed + ") FROM '#'"));
+        EXPECT_THAT(rule.send(R"({"t": 9})"), ElementsAre("0")) << failed;
+        EXPECT_THAT(rule.send(R"({"t": null})"), ElementsAre("1")) << failed;
+    }
+}
+
+TEST(Memory, AFailedReadingHidesNoJump) {
+    Remembering rule(
+        rule_with("SELECT previous(payload.kg) AS was FROM '#' WHERE abs(payload.kg - was) > 500"));
+    EXPECT_THAT(rule.send(R"({"kg": 9000})"), IsEmpty());
+    EXPECT_THAT(rule.send(R"({"kg": null})"), IsEmpty());
+    EXPECT_THAT(rule.send(R"({"kg": 7000})"), ElementsAre(R"({"was":9000})"));
+}
+
 TEST(Memory, WhatCanHardlyBeMeantIsWarnedOf) {
     for (const auto& [sql, words] :
          {std::pair("SELECT qos FROM 'a' WHERE held_for(retain, '1m') AND changed(qos)",
