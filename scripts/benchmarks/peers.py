@@ -11,6 +11,9 @@ The last column is Causeway against the best other broker of each round: above 1
 A broker named with --running must let anybody in. It is neither started nor stopped, so it serves all loads, and its
 memory is the most since its own start. Processor time and memory are those of the one process PID.
 
+With --floor a server takes its turns too that only reads, syncs and acknowledges, for the loads at QoS 1 without
+subscribers. It is no broker, so it has a table of its own.
+
 With --paho the load comes from Eclipse Paho's C client, for the loads without subscribers. That client is slower than
 `causeway bench` and may well be the limit. At QoS 0 it counts what it has written to its sockets.
 """
@@ -23,7 +26,7 @@ import time
 from pathlib import Path
 from typing import Callable
 
-from benchmarks import arguments, machine, paho, peer_brokers
+from benchmarks import arguments, floor, machine, paho, peer_brokers
 from benchmarks.workloads import Broker, Workloads, fresh_broker, running_broker, versions
 from rig.process import resident_bytes
 from rig.report import Json, in_turns, ratio, spread, table
@@ -38,6 +41,7 @@ LOADS: dict[str, tuple[str, Callable[[Workloads, Broker], Json]]] = {
     "pairs": ("500 pairs, QoS 1", lambda loads, to: loads.deliver(to, 500, 500, 1, drain=DRAIN_S)),
     "one": ("one publisher, QoS 1", lambda loads, to: loads.publish(to, 1, 1))}
 PAHO_LOADS = ["qos1", "qos1-20", "qos0", "one"]
+FLOOR_LOADS = ["qos1", "qos1-20", "one"]
 USUAL_PEERS = ["flashmq", "mosquitto"]
 FIGURES = {"per_s": ("messages a second", ",.0f"), "cpu_us": ("CPU µs a message", ",.2f"),
            "p50_us": ("latency p50, µs", ",.0f"), "p99_us": ("latency p99, µs", ",.0f"),
@@ -53,6 +57,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     peer_brokers.add_peer_path(parser)
     parser.add_argument("--loads", type=arguments.some_of(*LOADS), help=f"some of {','.join(LOADS)} (default: all)")
     parser.add_argument("--paho", action="store_true", help="the generator is Paho's C client")
+    parser.add_argument("--floor", action="store_true", help="also measure the least that a durable broker must do")
     parser.add_argument("--rounds", type=arguments.count, default=3, help="measurements of each broker and load")
     parser.add_argument("--duration", type=float, default=2.5, help="seconds measured")
     parser.add_argument("--warmup", type=float, default=0.5, help="seconds before that")
@@ -109,15 +114,22 @@ def run(options: argparse.Namespace, folder: Path) -> None:
             figures["lost_percent"] = round(100 * figures["lost"] / max(figures["expected"], 1), 2)
         print(f"{name}, round {number}, {broker.name}: {figures}", flush=True)
         return {"broker": broker.name, **figures}
-    rows, results = [], {}
+    floor_program = floor.build(folder) if options.floor else None
+    columns = [*kinds, *(broker.name for broker in options.running)]
+    rows, floor_rows, results = [], [], {}
     for name in names:
         with contextlib.ExitStack() as stack:
             brokers = [stack.enter_context(fresh_broker(kind, peer_brokers.program_of(kind, options), folder))
                        for kind in kinds] + options.running
+            if floor_program and name in FLOOR_LOADS:
+                brokers.append(stack.enter_context(floor.running(floor_program, folder)))
             results[name] = in_turns(brokers, options.rounds, functools.partial(turn, name))
         arguments.write_json(options, {"surroundings": facts, "rounds": results})
-        rows += rows_of(LOADS[name][0], results[name])
-    columns = [*kinds, *(broker.name for broker in options.running)]
+        rows += rows_of(LOADS[name][0], [one[:len(columns)] for one in results[name]])
+        if len(brokers) > len(columns):
+            floor_rows += rows_of(LOADS[name][0], [[one[0], one[-1]] for one in results[name]])
     print("\n" + table(["load", "median", *columns, "against the best (least to most)"], rows))
+    if floor_rows:
+        print("\n" + table(["load", "median", "causeway", "floor", "against the floor (least to most)"], floor_rows))
     print("Latency is to the PUBACK, or with subscribers from end to end. "
           f"fdatasync alone: {facts['fdatasync_us']} µs.")

@@ -143,5 +143,14 @@ def test_a_running_broker_is_measured_under_both_generators_and_stays():
         assert measured("brokers", *words, "--duration=1")[1]["brokers"] == ["causeway", "other"]
 
 
+def test_the_floor_acknowledges_and_is_no_peer():
+    said, figures = measured("peers", "--against=mosquitto", "--floor", "--loads=qos1-20,qos0", "--rounds=1",
+                             "--warmup=0", "--duration=0.2")
+    assert "| causeway | mosquitto | against the best" in said and "| causeway | floor | against the floor" in said
+    sides = {load: [side["broker"] for side in rounds[0]] for load, rounds in figures["rounds"].items()}
+    assert sides == {"qos1-20": ["causeway", "mosquitto", "floor"], "qos0": ["causeway", "mosquitto"]}, figures
+    assert figures["rounds"]["qos1-20"][0][2]["per_s"] > 0
+
+
 if __name__ == "__main__":
     sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
