@@ -239,6 +239,7 @@ void Connection::resume() {
 std::size_t Connection::take_packets(std::string_view bytes) {
     std::size_t taken = 0;
     wanted_ = 0;
+    const MonoMs now = shared_.loop.now_ms();
     while (open() && taken < bytes.size()) {
         if (!enforce_output_limit()) {
             return taken;
@@ -250,7 +251,7 @@ std::size_t Connection::take_packets(std::string_view bytes) {
         const auto result = mqtt::decode(bytes.substr(taken), session_.decode_options());
         if (const auto* more = std::get_if<mqtt::NeedMore>(&result)) {
             wanted_ = static_cast<std::uint32_t>(more->bytes_min);
-            session_.on_partial(shared_.loop.now_ms(), shared_.effects);
+            session_.on_partial(now, shared_.effects);
             shared_.host.perform(*this);
             return taken;
         }
@@ -274,7 +275,7 @@ std::size_t Connection::take_packets(std::string_view bytes) {
         if (transport::stage::Online* online = channel_.online()) {
             online->bytes_in += decoded.consumed;
         }
-        session_.on_packet(decoded.packet, shared_.loop.now_ms(), available, shared_.effects);
+        session_.on_packet(decoded.packet, now, available, shared_.effects);
         shared_.host.perform(*this);
     }
     return taken;
@@ -306,6 +307,15 @@ transport::Decision::Kind Connection::admit_connect(const mqtt::Connect& connect
         shared_.host.perform(*this);
     }
     return decision.kind;
+}
+
+bool Connection::has_backlog() const {
+    if (!has_packets()) {
+        return false;
+    }
+    const auto result = mqtt::decode(kept_, session_.decode_options());
+    const auto* first = std::get_if<mqtt::Decoded>(&result);
+    return first != nullptr && first->consumed < kept_.size();
 }
 
 mqtt::Connect Connection::queued_connect() const {

@@ -70,6 +70,8 @@ public:
     [[nodiscard]] bool reachable() const { return open() && !gone_; }
     // There are bytes of the client that wait for their turn, and not for more of them.
     [[nodiscard]] bool has_packets() const { return !kept_.empty() && kept_.size() >= wanted_; }
+    // More than one packet waits for its turn.
+    [[nodiscard]] bool has_backlog() const;
     // Set by the host: it is in the list of those that wait for room.
     [[nodiscard]] bool paused() const { return paused_; }
     void set_paused(bool paused) { paused_ = paused; }

@@ -73,6 +73,8 @@ private:
     void release(Connection& connection);
     void arm_timer(Connection& connection);
     void on_timer(std::uint64_t nonce);
+    // Reads on those that may, and leaves the others in `waiting`.
+    void resume_in_order(std::vector<std::uint64_t>& waiting);
     // Reads on if the connection waited for its session alone.
     void resume_if_ready(Connection& connection);
     // While shutting down: ends the connection if nothing is to be done for it any more.
@@ -84,7 +86,11 @@ private:
     io::Task released_;
     io::LoopTimers timers_;
     transport::Slots<Connection> slots_;
-    std::vector<std::uint64_t> paused_;  // connections that wait for room, by nonce
+    // Connections that wait for room, by nonce, the oldest first. on_room() moves those that have a
+    // backlog from the first list to the second.
+    std::vector<std::uint64_t> paused_;
+    std::vector<std::uint64_t> backlogged_;
+    std::uint32_t rooms_ = 0;  // calls of on_room()
     std::uint64_t random_;
 };
 

@@ -1,6 +1,8 @@
 // What a loop does in one turn and what it leaves for the next: the loop runs on the test's own
 // thread, a turn at a time, over a core that is the test's own too.
+#include <algorithm>
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -41,11 +43,18 @@ public:
     bool withdraw(std::string_view, const CommandTag&) override { return false; }
     [[nodiscard]] const std::vector<GroupId>& sets() const override { return sets_; }
     void acknowledge(std::string_view, const AckRange&, bool) override {}
-    bool submit_unlogged(std::string_view, const Publish&) override { return true; }
+    bool submit_unlogged(std::string_view, const Publish& publish) override {
+        if (on_unlogged) {
+            on_unlogged(publish);
+        }
+        return !full_;
+    }
     [[nodiscard]] bool has_room(GroupId) const override { return !full_; }
     [[nodiscard]] bool available(GroupId) const override { return !away_; }
     [[nodiscard]] bool all_available() const override { return !away_; }
     void flush() override {}
+
+    std::function<void(const Publish&)> on_unlogged;
 
 private:
     io::Loop& loop_;
@@ -63,7 +72,9 @@ protected:
         listener.policy.anonymous = true;
         port_ = *shard_.listen(listener);
         shard_.attach([this](io::Loop& loop, SubmitterEvents& events) {
-            return std::make_unique<YesCore>(loop, events, core_full_, core_away_);
+            auto core = std::make_unique<YesCore>(loop, events, core_full_, core_away_);
+            core_ = core.get();
+            return core;
         });
     }
     ~Turns() override {
@@ -107,6 +118,7 @@ protected:
     }
     std::uint64_t sent() { return shard_.status().sessions.deliveries_sent[0]; }
 
+    YesCore* core_ = nullptr;
     bool core_full_ = false;
     bool core_away_ = false;  // some set cannot be reached
     identity::SlowWorkers workers_{1, 1};
@@ -277,6 +289,35 @@ TEST_F(Turns, WhoIsNotReadIsNotSilent) {
     shard_.on_room();
     turn();
     EXPECT_EQ(active->receive(2), kPong);
+}
+
+TEST_F(Turns, OnePacketDoesNotWaitForTheBacklogOfOthersWhichGoOnInTurns) {
+    std::vector<std::unique_ptr<Client>> clients(4);
+    std::generate(clients.begin(), clients.end(), [this] { return connect(); });
+    core_full_ = true;
+    const std::string sent[] = {delivered("a") + delivered("a") + delivered("a"),
+                                delivered("b") + delivered("b") + delivered("b"), delivered("1"),
+                                delivered("2")};
+    for (std::size_t i = 0; i < clients.size(); ++i) {
+        clients[i]->send(sent[i]);
+        while (shard_.status().paused == i) {
+            turn();
+        }
+    }
+    std::string taken;
+    core_->on_unlogged = [&](const Publish& publish) {
+        taken += publish.body.back();
+        core_full_ = true;
+    };
+    for (int room = 0; room < 8; ++room) {
+        shard_.on_room();  // of another set
+        core_full_ = false;
+        shard_.on_room();
+    }
+    EXPECT_EQ(taken, "a12babab");
+    core_->on_unlogged = nullptr;
+    core_full_ = false;
+    shard_.on_room();
 }
 
 // The core does not keep up, so it is not read; then it leaves with bytes unread, which resets the
