@@ -167,17 +167,19 @@ public:
             std::string_view level;
             if (at > topic.size()) {
                 visit_values(node, visit);
-            } else if (level = level_at(topic, at); wildcards && here.plus_child != kNone) {
-                next = here.plus_child;
-                forks += here.has_exact_child() ? 1 : 0;
             } else {
-                next = exact_child(node, level);
+                level = level_at(topic, at);
+                const bool by_plus = wildcards && here.plus_child != kNone;
+                next = by_plus ? here.plus_child : exact_child(node, level);
+                forks += by_plus && here.has_exact_child() ? 1 : 0;
             }
+            // At a dead end: back up level by level, to the last fork's exact child.
             while (next == kNone) {
                 if (forks == 0) {
                     return;
                 }
-                const std::uint32_t left = std::exchange(node, nodes_[node].parent);
+                const std::uint32_t left = node;
+                node = nodes_[left].parent;
                 level = level_before(topic, at);
                 at -= level.size() + 1;
                 if (nodes_[node].plus_child == left && nodes_[node].has_exact_child()) {
@@ -356,7 +358,12 @@ private:
         }
         values_[at].value = std::move(value);
         const std::uint32_t last = std::exchange(nodes_[node].last_value, at);
-        values_[at].next = last == kNone ? at : std::exchange(values_[last].next, at);
+        if (last == kNone) {
+            values_[at].next = at;
+        } else {
+            values_[at].next = values_[last].next;
+            values_[last].next = at;
+        }
     }
     // `previous` stands before `at` in the ring, and is `at` itself if that is the only value.
     void unlink(std::uint32_t node, std::uint32_t previous, std::uint32_t at) {
