@@ -123,9 +123,10 @@ void SetReplica::perform(const Sender& from, wire::Commands& commands) {
     ByteReader in(commands.frames);
     ByteReader unlogged(commands.unlogged);
     std::string_view command;
+    const SetMs arrived = now();
     while (next_frame(in, command)) {
         take_unlogged(unlogged, command);
-        take_command(command, commands.stream);
+        take_command(command, commands.stream, arrived);
     }
     take_unlogged(unlogged, {});
     if (!commands.unlogged.empty()) {
@@ -150,7 +151,7 @@ void SetReplica::take(const Sender& from, wire::ReadRecords& read) {
 
 // --- commands ----------------------------------------------------------------------------------
 
-void SetReplica::take_command(std::string_view command, StreamId stream) {
+void SetReplica::take_command(std::string_view command, StreamId stream, SetMs arrived) {
     ByteReader in(command);
     CommandHeader header;
     // A gateway speaks for its own stream only.
@@ -174,10 +175,10 @@ void SetReplica::take_command(std::string_view command, StreamId stream) {
         }
         scratch_.clear();
         encode(header, refused, scratch_);
-        append_frame(scratch_, replica_.open_entry(now()));
+        append_frame(scratch_, replica_.open_entry(arrived));
         return;
     }
-    std::string& entry = replica_.open_entry(now());
+    std::string& entry = replica_.open_entry(arrived);
     if (!publish) {
         append_frame(command, entry);
         for (const trace::Mark& mark : marks_of(header.kind, in)) {

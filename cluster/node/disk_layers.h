@@ -23,8 +23,9 @@ inline DiskLayers& disk_layers() {
 }
 
 // Effect: as wal::PosixDisk::open(), with the layer above it.
-inline wal::DiskResult<std::shared_ptr<wal::Disk>> open_layered_disk(const std::string& directory) {
-    return wal::PosixDisk::open(directory).map([](const std::shared_ptr<wal::Disk>& real) {
+inline wal::DiskResult<std::shared_ptr<wal::Disk>> open_layered_disk(
+    const std::string& directory, wal::Caching caching = wal::Caching::kCached) {
+    return wal::PosixDisk::open(directory, caching).map([](const std::shared_ptr<wal::Disk>& real) {
         return disk_layers().folder ? disk_layers().folder(real) : real;
     });
 }

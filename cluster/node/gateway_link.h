@@ -8,6 +8,7 @@
 
 #include "cluster/node/news_backlog.h"
 #include "cluster/node/streams.h"
+#include "cluster/node/visitor.h"
 #include "core/io/mailbox.h"
 #include "core/io/timer.h"
 
@@ -15,9 +16,9 @@ namespace causeway::node {
 
 class GatewayLink final : public Streams {
 public:
-    // `caught_up`: what waited for this loop may go on.
-    GatewayLink(io::Loop& loop, const StreamsOptions& options, SubmitterEvents& events, Send send,
-                io::Task caught_up);
+    // `core` is the mailbox of `core_loop`. `caught_up`: what waited for this loop may go on.
+    GatewayLink(io::Loop& loop, const StreamsOptions& options, SubmitterEvents& events,
+                io::Loop& core_loop, io::Mailbox<FromLoop>& core, io::Task caught_up);
 
     void flush() override;
 
@@ -34,9 +35,16 @@ private:
         std::optional<ToLoop> message;  // nullopt: only asks for another turn
         NewsBacklog::Weight weight;     // no bytes: it is no news
     };
+    void send(FromLoop message);
+    void visit_or_wake_core();
     void receive(std::vector<Letter>& letters);
 
     io::Loop& loop_;
+    io::Loop& core_loop_;
+    io::Mailbox<FromLoop>& core_;
+    Visitor visitor_;
+    bool flushing_ = false;
+    bool flushed_some_ = false;
     NewsBacklog backlog_;
     io::Task caught_up_;
     io::Mailbox<Letter> mailbox_;

@@ -104,7 +104,9 @@ Result<> Node::Runtime::open() {
         return opened;
     }
     disk_ = options_.disk;
-    if (auto opened = open_disk(options_.data_dir + "/wal", posix_disk_, disk_); !opened) {
+    // A replica that is behind is sent entries from the log, and the core loop reads those.
+    const auto caching = has_links() ? wal::Caching::kCached : wal::Caching::kDirect;
+    if (auto opened = open_disk(options_.data_dir + "/wal", posix_disk_, disk_, caching); !opened) {
         return opened;
     }
     // The store first: the log takes space for its next segment as soon as it is open.
@@ -171,9 +173,9 @@ Result<> Node::Runtime::open_store() {
 
 // `disk` stays if there is one, else it becomes the directory's, which `own` then holds.
 Result<> Node::Runtime::open_disk(const std::string& directory, std::shared_ptr<wal::Disk>& own,
-                                  wal::Disk*& disk) {
+                                  wal::Disk*& disk, wal::Caching caching) {
     if (disk == nullptr) {
-        auto opened = open_layered_disk(directory);
+        auto opened = open_layered_disk(directory, caching);
         if (!opened) {
             return fail(opened.error().message);
         }
@@ -198,7 +200,8 @@ Result<> Node::Runtime::open_log() {
     // Every set may wait for the disk with all that raft lets it have under way.
     options_.writer.queue_bytes_max =
         std::max(options_.writer.queue_bytes_max, (sets_.size() + 1) * kWaitingBytesOfGroup);
-    writer_ = std::make_unique<wal::Writer>(*disk_, std::move(*log), options_.writer);
+    writer_ = std::make_unique<wal::Writer>(*disk_, std::move(*log), options_.writer,
+                                            [this] { after_log_batch(); });
     return {};
 }
 
@@ -355,6 +358,9 @@ void Node::Runtime::run() {
     tick_ = std::make_unique<io::Timer>(loop_, [this] {
         applied_->drain();
         core_->on_tick();
+        apply_thread_.store_soon();
+        const SetCounters taken = core_->counters();
+        scheduling_.set_busy(load_.is_busy(taken.commands + taken.unlogged, clock_.mono_ms()));
     });
     tick_->start(kTickMs, kTickMs);
     maintenance_ = std::make_unique<io::Timer>(loop_, [this] { on_maintenance(); });
@@ -362,7 +368,7 @@ void Node::Runtime::run() {
     flushed_at_ = clock_.mono_ms();
     hook_ = loop_.at_turn_end([this] { core_->end_turn(); });
     control_->begin();
-    loop_.run();
+    loop_.run_with_visitors();
     drop_loop_parts();
 }
 

@@ -1,7 +1,8 @@
 // The inside of a node on threads: the core loop with its Core, the write-ahead log, the store, the
 // apply thread, and the mailboxes between them. Implements what Core and the applied sides ask for.
 //
-// All members belong to the core loop's thread unless they say otherwise.
+// All members belong to the core loop unless they say otherwise. Its turns are taken by its own
+// thread or by a visitor (visitor.h), one at a time.
 #pragma once
 
 #include <array>
@@ -28,7 +29,9 @@
 #include "cluster/node/node.h"
 #include "cluster/node/peer_gate.h"
 #include "cluster/node/recovery.h"
+#include "cluster/node/visitor.h"
 #include "core/io/mailbox.h"
+#include "core/io/scheduling.h"
 #include "core/io/timer.h"
 #include "core/replica/apply_thread.h"
 #include "core/replica/wal_reader.h"
@@ -117,7 +120,7 @@ public:
     void close_set(GroupId set) override;
     void erase_state(GroupId set, std::function<void(bool)> done) override;
 
-    // SetSink, apply thread.
+    // SetSink, apply side.
     void on_applied(replica::Applied& applied) override;
     void on_opened(GroupId group, const replica::Route& to, StreamId stream, Index index) override;
     void on_welcome(GroupId group, const replica::Route& to, std::uint64_t applied_seq) override;
@@ -151,7 +154,7 @@ private:
         std::unique_ptr<replica::WalReader> reader;
         Index flush_target;
         Index flushed;
-        // Apply thread only.
+        // Apply side only.
         std::unique_ptr<state::SnapshotReader> snapshot;
         std::unique_ptr<state::SnapshotInstaller> installer;
     };
@@ -166,7 +169,7 @@ private:
     };
 
     Result<> open_disk(const std::string& directory, std::shared_ptr<wal::Disk>& own,
-                       wal::Disk*& disk);
+                       wal::Disk*& disk, wal::Caching caching = wal::Caching::kCached);
     Result<> open_store();
     Result<> open_log();
     // Effect: says what kind of fault ends open().
@@ -205,6 +208,9 @@ private:
     void write_image(const std::string& bytes, Index applied, bool replica);
     Result<> append_and_wait(wal::Batch batch);
     void append_part(GroupId group, std::uint64_t seq, wal::Batch batch);
+    // Both on the log writer's thread.
+    void after_log_batch();
+    bool visit_and_stand_in();
     void install(Held& held, replica::SetState& state, GroupId set, const raft::SnapshotMeta& meta);
     void open_mailboxes();
     void run();
@@ -220,7 +226,7 @@ private:
     // Replicas whose log has entries that only others may need, each with the last of them.
     std::vector<std::pair<replica::Replica*, Index>> kept_logs();
     void release_kept_logs();
-    // From the apply thread to a loop of this node or of another.
+    // From the apply side to a loop of this node or of another.
     template <typename Message>
     void answer(const replica::Route& to, const Message& message);
     void read_outbox(GroupId set, std::string sink, std::uint64_t after, std::uint64_t bytes_max,
@@ -245,6 +251,10 @@ private:
     std::shared_ptr<wal::Disk> posix_disk_;
     wal::Disk* disk_ = nullptr;
     DiskWatch disk_watch_;  // core loop
+    struct {
+        bool awaited = false;  // appended_ has something of this batch
+        Visitor visitor;
+    } written_;  // log writer's thread
     std::unique_ptr<wal::Writer> writer_;
     std::unique_ptr<store::Store> store_;
     std::map<GroupId, Held> held_;
@@ -289,6 +299,8 @@ private:
     std::unique_ptr<io::Mailbox<Outgoing>> outgoing_;
     std::string scratch_;
     LossLog loss_log_;
+    io::LoadGauge load_;
+    io::Scheduling scheduling_;
 
     // Gateway loops by id; set once each, read by any thread.
     std::array<std::atomic<GatewayLink*>, kLoopsMax> loops_{};

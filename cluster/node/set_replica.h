@@ -75,7 +75,7 @@ struct SetCounters {
 class SetReplica final : public replica::ReplicaPorts {
 public:
     SetReplica(const replica::ReplicaOptions& options, const raft::Start& start,
-          const raft::LogReader& reader, NodeView& view, const state::Machine& machine);
+               const raft::LogReader& reader, NodeView& view, const state::Machine& machine);
 
     [[nodiscard]] GroupId id() const { return options_.group; }
     replica::Replica& replica() { return replica_; }
@@ -177,7 +177,7 @@ private:
     void note_changed(std::vector<std::string>& keys);
     void refuse(const Sender& from, wire::LoopId loop, wire::Attachment attachment);
     void perform(const Sender& from, wire::Commands& commands);
-    void take_command(std::string_view command, StreamId stream);
+    void take_command(std::string_view command, StreamId stream, SetMs arrived);
     void take_unlogged(ByteReader& unlogged, std::string_view next);
     void route_unlogged(std::string_view command);
     void propose_step();

@@ -79,7 +79,7 @@ public:
 
     // Submitter.
     [[nodiscard]] GroupId home(std::string_view key) const override {
-        return options_.slots.set_of(key);
+        return options_.sets.size() == 1 ? options_.sets.front() : options_.slots.set_of(key);
     }
     bool submit_to(GroupId set, std::string_view command, const CommandTag& tag) override;
     bool withdraw(std::string_view key, const CommandTag& tag) override;

@@ -1,7 +1,10 @@
-// The apply thread: owns the applied side of its sets and is the only thread that may wait for
+// The apply thread: owns the applied side of its sets and is the only thread that writes to
 // RocksDB. Work and questions come in one queue and are taken in order; after each batch the state
 // machines commit and report. A set whose entries have to wait for a gateway loop is parked, with
 // all that follows for it, and the other sets go on. Only run_there() waits for every set.
+//
+// While it sleeps, another thread may stand in for it and apply entries. What that one changes
+// stays in memory until the apply thread next wakes, and is stored before it does anything else.
 //
 // Bounded by what feeds it: committed entries by the raft machine's unapplied_bytes_max, QoS 0
 // publishes by the window of each gateway stream.
@@ -57,6 +60,18 @@ public:
     // The same for what need not come behind the sets: it passes those that are parked.
     void run_apart(Task task);
 
+    // Effect: if the thread sleeps, the caller holds its place, and what is pushed does not wake
+    // it. After true the caller must call apply_and_stand_down(). Thread-safe.
+    [[nodiscard]] bool try_stand_in();
+    // Effect: applies the entries that were pushed meanwhile, up to kStandInBytesMax, which sends
+    // their results, and wakes the thread for all the rest. May wait for a read of RocksDB.
+    void apply_and_stand_down();
+    // Effect: wakes the thread if a stand-in has left it changes to store. Thread-safe.
+    void store_soon();
+
+    // A replay is more, and needs the thread, which stores as it goes.
+    static constexpr std::size_t kStandInBytesMax = 256 << 10;
+
 private:
     struct Item {
         GroupId group;
@@ -64,7 +79,12 @@ private:
         bool apart = false;
     };
 
+    // Who may touch states_, parked_ and ending_.
+    enum class Holder : std::uint8_t { kNobody, kThread, kStandIn };
+
     void push(Item item);
+    std::vector<Item> take_for_stand_in();
+    [[nodiscard]] bool has_work() const { return stopping_ || woken_ || !queue_.empty(); }
     void run();
     void take(Item& item);
     // False: the set has to wait, and `item` holds the rest.
@@ -77,8 +97,10 @@ private:
     absl::flat_hash_map<GroupId, std::unique_ptr<SetState>> states_;
     std::map<GroupId, std::deque<Item>> parked_;
     bool ending_ = false;  // The thread has seen stopping_: no set waits any more.
-    std::mutex mutex_;     // Guards queue_, woken_ and stopping_.
     std::condition_variable wake_;
+    std::mutex mutex_;  // Guards the next five.
+    Holder holder_ = Holder::kThread;
+    bool unstored_ = false;  // by a stand-in
     std::vector<Item> queue_;
     bool woken_ = false;
     bool stopping_ = false;

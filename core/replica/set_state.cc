@@ -83,6 +83,7 @@ void SetState::apply(const raft::Entry& entry) {
     const bool command = entry.kind == raft::EntryKind::kCommand;
     machine_->apply(entry.index, command ? entry.payload : SharedBytes{}, outputs_);
     touched_ = true;
+    unstored_ = true;
     hand_out_steps(entry.index);
     publish(entry.index, entry.payload.view());
 }
@@ -356,6 +357,9 @@ bool SetState::finish() {
     if (slice) {
         perform_unlogged_slice();
     }
+    if (std::exchange(unstored_, false)) {
+        machine_->commit();
+    }
     report();
     return slice && !unlogged_.empty();
 }
@@ -365,7 +369,6 @@ void SetState::report() {
         return;
     }
     touched_ = false;
-    machine_->commit();
     news_.group = group_;
     news_.reign = reign_;
     news_.index = machine_->applied();

@@ -5,8 +5,8 @@
 // ring; a gateway loop that lost its leader attaches to the next one with the index it has received
 // and is given what is behind it. So no delivery or result hangs on the life of one node.
 //
-// Deterministic, without thread or I/O of its own. Used by one thread: the apply thread of the set,
-// or a simulator.
+// Deterministic, without thread or I/O of its own. Used by one thread at a time: the apply thread
+// or who stands in for it, or a simulator.
 #pragma once
 
 #include <cstddef>
@@ -183,12 +183,17 @@ public:
     // Effect: hands out a slice of the QoS 0 publishes that wait, commits what was applied and
     // reports it. Once after each batch of work. True: QoS 0 still waits; call it again soon.
     bool finish();
+    // Effect: tells the core loop what was applied, and leaves storing it to finish().
+    void report();
 
     // Effect: another state takes the place of this one: a snapshot was installed. What was kept is
     // forgotten.
     void replace(std::unique_ptr<state::Machine> machine);
     // Effect: lets go of the state and its table; nothing but replace() may follow.
-    void drop() { machine_.reset(); }
+    void drop() {
+        machine_.reset();
+        unstored_ = false;
+    }
 
     [[nodiscard]] state::Machine& machine() { return *machine_; }
     [[nodiscard]] std::size_t ring_bytes() const { return ring_bytes_; }
@@ -225,7 +230,6 @@ private:
     void end_first_unlogged();
     void hand_out_unlogged();
     void hand_out_steps(Index index);
-    void report();
     void publish(Index index, std::string_view entry);
     void keep(Index index, std::size_t bytes, const std::shared_ptr<const StreamOutputs>& outputs);
     void trim();
@@ -241,7 +245,8 @@ private:
     Applied news_;
     std::deque<Unlogged> unlogged_;
     std::size_t unlogged_slice_;
-    bool touched_ = false;
+    bool touched_ = false;  // since the last report
+    bool unstored_ = false;
     bool serving_ = false;
     std::uint64_t reign_ = 0;
     std::map<StreamId, Route> routes_;  // in order: what is sent must not hang on chance

@@ -62,10 +62,21 @@ bool sync_name(const std::filesystem::path& path) {
     return synced;
 }
 
+bool is_whole_pages(std::uint64_t offset, std::string_view bytes) {
+    constexpr std::uint64_t kPageBytes = 4096;
+    return (offset | bytes.size() | reinterpret_cast<std::uintptr_t>(bytes.data())) % kPageBytes ==
+           0;
+}
+
 class PosixFile final : public DiskFile {
 public:
-    PosixFile(int fd, std::string name) : fd_(fd), name_(std::move(name)) {}
-    ~PosixFile() override { ::close(fd_); }
+    // `direct_fd`: the same file with O_DIRECT, or -1.
+    PosixFile(int fd, int direct_fd, std::string name)
+        : fd_(fd), direct_fd_(direct_fd), name_(std::move(name)) {}
+    ~PosixFile() override {
+        ::close(fd_);
+        close_direct();
+    }
 
     DiskResult<std::size_t> read(std::uint64_t offset, char* out, std::size_t size) override {
         std::size_t done = 0;
@@ -88,8 +99,14 @@ public:
 
     DiskResult<> write(std::uint64_t offset, std::string_view bytes) override {
         while (!bytes.empty()) {
-            const ssize_t n = ::pwrite(fd_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
+            const bool direct = direct_fd_ >= 0 && is_whole_pages(offset, bytes);
+            const ssize_t n = ::pwrite(direct ? direct_fd_ : fd_, bytes.data(), bytes.size(),
+                                       static_cast<off_t>(offset));
             if (n < 0 && errno == EINTR) {
+                continue;
+            }
+            if (n < 0 && errno == EINVAL && direct) {
+                close_direct();  // the device wants larger blocks
                 continue;
             }
             if (n <= 0) {
@@ -129,7 +146,14 @@ public:
     }
 
 private:
+    void close_direct() {
+        if (direct_fd_ >= 0) {
+            ::close(std::exchange(direct_fd_, -1));
+        }
+    }
+
     int fd_;
+    int direct_fd_;
     std::string name_;
 };
 
@@ -161,7 +185,8 @@ DiskResult<> make_directory(const std::string& directory) {
     return {};
 }
 
-DiskResult<std::unique_ptr<PosixDisk>> PosixDisk::open(const std::string& directory) {
+DiskResult<std::unique_ptr<PosixDisk>> PosixDisk::open(const std::string& directory,
+                                                       Caching caching) {
     if (auto made = make_directory(directory); !made) {
         return tl::unexpected(made.error());
     }
@@ -179,7 +204,7 @@ DiskResult<std::unique_ptr<PosixDisk>> PosixDisk::open(const std::string& direct
         auto reason = failed("lock directory", directory, why);
         return reason;
     }
-    return std::unique_ptr<PosixDisk>(new PosixDisk(directory, fd));
+    return std::unique_ptr<PosixDisk>(new PosixDisk(directory, fd, caching));
 }
 
 PosixDisk::~PosixDisk() { ::close(fd_); }
@@ -206,7 +231,10 @@ DiskResult<std::shared_ptr<DiskFile>> PosixDisk::open_file(std::string_view name
     if (fd < 0) {
         return failed("open", path);
     }
-    return std::make_shared<PosixFile>(fd, std::move(path));
+    const int direct_fd = caching_ == Caching::kDirect
+                              ? ::openat(fd_, path.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC)
+                              : -1;
+    return std::make_shared<PosixFile>(fd, direct_fd, std::move(path));
 }
 
 DiskResult<std::shared_ptr<DiskFile>> PosixDisk::open(std::string_view name) {

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/base/seeded_bug.h"
-#include "core/wal/format.h"
 
 namespace causeway::wal {
 
@@ -45,8 +44,9 @@ DiskResult<bool> SegmentTask::fill() {
         return finish(kPrepareName);
     }
     const std::uint64_t size = std::min(job_.slice_bytes, job_.bytes - filled_);
-    auto done =
-        file_->write(filled_, std::string(size, '\0')).and_then([&] { return file_->sync(); });
+    zeros_.truncate(std::min<std::size_t>(zeros_.size(), size));
+    zeros_.extend(size - zeros_.size());
+    auto done = file_->write(filled_, zeros_.view()).and_then([&] { return file_->sync(); });
     if (!done) {
         return tl::unexpected(done.error());
     }

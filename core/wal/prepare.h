@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "core/wal/disk.h"
+#include "core/wal/format.h"
 #include "core/wal/recovery.h"
 
 namespace causeway::wal {
@@ -41,6 +42,7 @@ private:
     Disk& disk_;
     SegmentJob job_;
     std::shared_ptr<DiskFile> file_;
+    RecordBuffer zeros_;  // aligned, as a direct write needs it
     std::uint64_t filled_ = 0;
     bool final_ = false;
 };

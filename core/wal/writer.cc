@@ -23,11 +23,13 @@ std::vector<Batch> in_parts(Batch batch, std::uint64_t bytes_max) {
     return parts;
 }
 
-Writer::Writer(Disk& disk, std::unique_ptr<Log> log, const WriterOptions& options)
+Writer::Writer(Disk& disk, std::unique_ptr<Log> log, const WriterOptions& options,
+               absl::AnyInvocable<void()> after_batch)
     : disk_(disk),
       log_(std::move(log)),
       options_(options),
       batch_bytes_(std::min(options.sync_max_bytes, log_->batch_bytes_max())),
+      after_batch_(std::move(after_batch)),
       helper_([this] { run_helper(); }),
       thread_([this] { run(); }) {}
 
@@ -38,7 +40,7 @@ tl::expected<AppendSeq, AppendRefusal> Writer::append(Batch batch, Completion do
     if (bytes > log_->batch_bytes_max()) {
         return tl::unexpected(AppendRefusal::kTooLarge);
     }
-    const std::lock_guard lock(mutex_);
+    std::unique_lock lock(mutex_);
     if (stopping_) {
         return tl::unexpected(AppendRefusal::kStopped);
     }
@@ -51,8 +53,10 @@ tl::expected<AppendSeq, AppendRefusal> Writer::append(Batch batch, Completion do
     queue_bytes_ += bytes;
     pending_bytes_ += bytes;
     pending_count_ += 1;
+    const AppendSeq seq = last_seq_;
+    lock.unlock();  // or the thread wakes up only to wait for it
     wake_.notify_one();
-    return last_seq_;
+    return seq;
 }
 
 void Writer::stop() {
@@ -194,6 +198,9 @@ void Writer::complete(std::size_t begin, std::size_t end,
     for (std::size_t i = begin; i < end; ++i) {
         Pending& pending = taken_[i];
         pending.done(AppendOutcome{pending.seq, pending.batch.group, pending.epoch, result});
+    }
+    if (after_batch_) {
+        after_batch_();
     }
 }
 

@@ -1,8 +1,10 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 
+#include "core/wal/format.h"
 #include "core/wal/posix_disk.h"
 #include "test/faults/write_behind_disk.h"
 #include "test/sim/disk/sim_disk.h"
@@ -66,6 +68,22 @@ TEST(Disk, PosixKeepsTheContract) {
     auto disk = PosixDisk::open(dir.path() + "/new/folder");
     ASSERT_TRUE(disk.has_value());
     expect_contract(**disk);
+}
+
+TEST(Disk, DirectAndCachedWritesOfOneFileAreReadAlike) {
+    const TempDir dir;
+    auto disk = PosixDisk::open(dir.path(), Caching::kDirect);
+    ASSERT_TRUE(disk.has_value());
+    expect_contract(**disk);
+    const auto file = *(*disk)->create("pages");
+    RecordBuffer pages;
+    std::fill_n(pages.extend(8192), 8192, 'a');
+    ASSERT_TRUE(file->write(0, pages.view()));
+    ASSERT_TRUE(file->write(4095, "bb"));
+    EXPECT_EQ(read_all(**disk, "pages"), std::string(4095, 'a') + "bb" + std::string(4095, 'a'));
+    std::fill_n(pages.data(), 8192, 'c');
+    ASSERT_TRUE(file->write(4096, pages.view()));  // over what the read has cached
+    EXPECT_EQ(read_all(**disk, "pages"), std::string(4095, 'a') + "b" + std::string(8192, 'c'));
 }
 
 TEST(Disk, NewDirectoriesSurviveAPowerCut) {
