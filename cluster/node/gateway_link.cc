@@ -42,6 +42,7 @@ void GatewayLink::visit_or_wake_core() {
 }
 
 // Streams::flush() calls this for each set, and the core gets them all at once when that is done.
+// What is sent outside a flush, such as an attachment or a read, wakes the core at once.
 void GatewayLink::send(FromLoop message) {
     core_.push_quietly(std::move(message));
     if (flushing_) {

@@ -20,6 +20,7 @@ public:
     GatewayLink(io::Loop& loop, const StreamsOptions& options, SubmitterEvents& events,
                 io::Loop& core_loop, io::Mailbox<FromLoop>& core, io::Task caught_up);
 
+    // If the core loop sleeps, this also takes its turn.
     void flush() override;
 
     // Effect: the loop takes the message in its turn. Any thread; messages of one stay in order.

@@ -358,7 +358,7 @@ void Node::Runtime::run() {
     tick_ = std::make_unique<io::Timer>(loop_, [this] {
         applied_->drain();
         core_->on_tick();
-        apply_thread_.store_soon();
+        apply_thread_.store_soon();  // so what a stand-in applied is in memory for one tick only
         const SetCounters taken = core_->counters();
         scheduling_.set_busy(load_.is_busy(taken.commands + taken.unlogged, clock_.mono_ms()));
     });

@@ -54,7 +54,9 @@ void Node::Runtime::after_log_batch() {
 // Tells Raft of the fsync in the core loop's place, and applies what that commits in the apply
 // thread's place, each if its owner sleeps. False: Raft has not been told.
 bool Node::Runtime::visit_and_stand_in() {
-    // Other nodes wait for this thread's fsyncs, their elections too, and an entry may take long.
+    // Apply is claimed first, so that the entries which the visit's Core::end_turn() pushes do not
+    // wake its thread. Not with links: other nodes wait for this thread's fsyncs, their elections
+    // too, and an entry may take long.
     const bool stands_in = !has_links() && apply_thread_.try_stand_in();
     const bool visited = loop_.visit([this] { appended_->drain(); });
     if (stands_in) {

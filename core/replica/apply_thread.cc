@@ -80,7 +80,7 @@ bool ApplyThread::try_stand_in() {
 void ApplyThread::apply_and_stand_down() {
     std::vector<Item> items = take_for_stand_in();
     for (Item& item : items) {
-        take(item);
+        take(item);  // sends the results to the gateway loops
     }
     for (const Item& item : items) {
         states_.at(item.group)->report();  // to the core loop
@@ -144,7 +144,7 @@ void ApplyThread::run() {
             ending_ = stopping_;
         }
         if (unstored) {
-            finish();
+            finish();  // Before any work: a flush or a snapshot needs what a stand-in has applied.
         }
         resume_parked();
         auto finished = std::chrono::steady_clock::now();

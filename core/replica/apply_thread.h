@@ -1,4 +1,4 @@
-// The apply thread: owns the applied side of its sets and is the only thread that writes to
+// The apply thread: owns the applied side of its sets and alone writes their changes to
 // RocksDB. Work and questions come in one queue and are taken in order; after each batch the state
 // machines commit and report. A set whose entries have to wait for a gateway loop is parked, with
 // all that follows for it, and the other sets go on. Only run_there() waits for every set.

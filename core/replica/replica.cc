@@ -155,6 +155,7 @@ void Replica::perform_ready() {
         appended_seq_ = ready_.append_seq;
         append(ready_.append_seq, std::move(batch));
     }
+    // They wait for the fsync. The leader's own acknowledgement is one, and with it every PUBACK.
     for (raft::Message& message : ready_.messages_after_append) {
         held_.push_back(Held{ready_.append_seq, std::move(message)});
     }

@@ -78,7 +78,7 @@ enum class AttachRefusal : std::uint8_t {
     kDead,  // the stream was declared dead, or never was
 };
 
-// Where a SetState puts what it has for others. On its thread.
+// Where a SetState puts what it has for others. On the apply side.
 class SetSink {
 public:
     virtual ~SetSink() = default;

@@ -158,8 +158,8 @@ void Connections::release_if_done(Connection& connection) {
     }
 }
 
-// A device with one packet does not wait for all that others have piled up. The two kinds take
-// turns at being first, so that neither can keep the other out.
+// A device with one packet does not wait for all that others have piled up. Each kind is first
+// half of the time, so that neither can keep the other out.
 void Connections::on_room() {
     std::vector<std::uint64_t> modest;
     for (const std::uint64_t nonce : std::exchange(paused_, {})) {
@@ -175,7 +175,7 @@ void Connections::on_room() {
     const bool modest_first = std::popcount(rooms_++) % 2 == 0;
     resume_in_order(modest_first ? modest : backlogged_);
     resume_in_order(modest_first ? backlogged_ : modest);
-    paused_.insert(paused_.begin(), modest.begin(), modest.end());
+    paused_.insert(paused_.begin(), modest.begin(), modest.end());  // those that found no room
 }
 
 void Connections::resume_in_order(std::vector<std::uint64_t>& waiting) {
