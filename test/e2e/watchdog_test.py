@@ -37,11 +37,15 @@ def halted(thread):
 
 
 def waits_for_events(thread):
-    """Whether it is in a system call on an epoll descriptor."""
+    """Whether it is in a system call on an epoll descriptor. The core loop gives poll() the address of one."""
     try:
         descriptor = int(pathlib.Path(f"/proc/{thread}/syscall").read_text().split()[1], 16)
+        if descriptor >= 1 << 32:
+            with open(f"/proc/{thread}/mem", "rb", buffering=0) as memory:
+                memory.seek(descriptor)
+                descriptor = int.from_bytes(memory.read(4), sys.byteorder)
         return "eventpoll" in os.readlink(f"/proc/{thread}/fd/{descriptor}")
-    except (IndexError, OSError):
+    except (IndexError, OSError, ValueError):
         return False
 
 
