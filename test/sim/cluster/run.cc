@@ -20,7 +20,6 @@ namespace causeway::sim {
 namespace {
 
 constexpr TimeUs kLeaderWithin = 2 * kSecond;  // INV-liveness
-constexpr TimeUs kSnapshotWithin = 10 * kSecond;
 constexpr TimeUs kQuietWithin = 60 * kSecond;
 constexpr TimeUs kLinksWithin = 10 * kSecond;
 constexpr TimeUs kSettledWithin = 60 * kSecond;
@@ -93,7 +92,6 @@ private:
     void expect_settled();
     void make_devices();
     void heal();
-    [[nodiscard]] bool waits_for_a_snapshot(GroupId group) const;
     void expect_leaders();
     void expect_drained();
     void expect_quiet();
@@ -223,37 +221,13 @@ void ClusterRun::heal() {
     });
 }
 
-// A leader is elected and cannot commit, because its majority needs a voter that gets a snapshot.
-bool ClusterRun::waits_for_a_snapshot(GroupId group) const {
-    return std::any_of(nodes_.begin(), nodes_.end(), [group](SimNode* node) {
-        const replica::Replica* replica = node->replica_of(group);
-        if (replica == nullptr) {
-            return false;
-        }
-        const raft::Status status = replica->status();
-        const auto voters_in = [&status](raft::ProgressState state) {
-            return std::count_if(status.peers.begin(), status.peers.end(), [&](const auto& peer) {
-                return peer.state == state && status.configuration.has_voter(peer.id);
-            });
-        };
-        return voters_in(raft::ProgressState::kSnapshot) > 0 &&
-               2 * voters_in(raft::ProgressState::kReplicate) <=
-                   std::ssize(status.configuration.voters);
-    });
-}
-
 // The sets wait for the control group to found the cluster, and for the routers to load its rules.
 void ClusterRun::expect_leaders() {
     const auto expect_leader = [this](std::uint32_t set, TimeUs until) {
         expect("INV-liveness", until - std::min(until, world_.now()), [this, set] {
-            return faults_.leader(GroupId(set)) != nullptr || waits_for_a_snapshot(GroupId(set))
-                       ? ""
-                       : "set " + std::to_string(set) + " has no leader in time";
-        });
-        expect("INV-liveness", kSnapshotWithin, [this, set] {
             return faults_.leader(GroupId(set)) != nullptr
                        ? ""
-                       : "the leader of set " + std::to_string(set) + " does not serve in time";
+                       : "set " + std::to_string(set) + " has no leader in time";
         });
     };
     expect_leader(control::kControlGroup.value(), world_.now() + kLeaderWithin);
