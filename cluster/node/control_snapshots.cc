@@ -28,11 +28,11 @@ void ControlSnapshots::open_snapshot(GroupId) {
 void ControlSnapshots::close_snapshot(GroupId) { reader_.reset(); }
 
 void ControlSnapshots::read_snapshot(GroupId, NodeId to, replica::TransferId transfer,
-                                     const state::SnapshotPosition& at) {
+                                     const replica::SnapshotRead& read) {
     if (reader_) {
         answers_.emplace_back(
-            [to, transfer, piece = replica::read_piece(*reader_, at, kControlPieceBytes)](
-                SnapshotExchange& exchange) { exchange.on_piece(to, transfer, piece); });
+            [to, transfer, pieces = replica::read_pieces(*reader_, read, kControlPieceBytes)](
+                SnapshotExchange& exchange) { exchange.on_pieces(to, transfer, pieces); });
     }
 }
 

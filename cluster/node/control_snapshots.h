@@ -28,7 +28,7 @@ public:
     void open_snapshot(GroupId group) override;
     void close_snapshot(GroupId group) override;
     void read_snapshot(GroupId group, NodeId to, replica::TransferId transfer,
-                       const state::SnapshotPosition& at) override;
+                       const replica::SnapshotRead& read) override;
     void take_snapshot(GroupId group, bool begin) override;
     void add_snapshot(GroupId group, replica::TransferId transfer, std::uint64_t number,
                       const SharedBytes& bytes) override;

@@ -363,10 +363,10 @@ void Core::on_snapshot_opened(GroupId id, Index applied) {
         held->snapshots().on_opened(applied);
     }
 }
-void Core::on_snapshot_piece(GroupId id, NodeId to, replica::TransferId transfer,
-                             const replica::SnapshotPiece& piece) {
+void Core::on_snapshot_pieces(GroupId id, NodeId to, replica::TransferId transfer,
+                              const replica::SnapshotPieces& pieces) {
     if (SetReplica* held = find_set(id)) {
-        held->snapshots().on_piece(to, transfer, piece);
+        held->snapshots().on_pieces(to, transfer, pieces);
     }
 }
 void Core::on_snapshot_added(GroupId id, replica::TransferId transfer, std::uint64_t number,

@@ -107,8 +107,8 @@ public:
 
     // The answers to what Ports was asked about snapshots.
     void on_snapshot_opened(GroupId group, Index applied);
-    void on_snapshot_piece(GroupId group, NodeId to, replica::TransferId transfer,
-                           const replica::SnapshotPiece& piece);
+    void on_snapshot_pieces(GroupId group, NodeId to, replica::TransferId transfer,
+                            const replica::SnapshotPieces& pieces);
     void on_snapshot_added(GroupId group, replica::TransferId transfer, std::uint64_t number,
                            bool added);
     void on_snapshot_installed(GroupId group);

@@ -22,9 +22,9 @@ public:
     // Effect: a reader of the state as it is then; SnapshotExchange::on_opened.
     virtual void open_snapshot(GroupId group) = 0;
     virtual void close_snapshot(GroupId group) = 0;
-    // Effect: reads one chunk; SnapshotExchange::on_piece. Between open and close.
+    // Effect: reads chunks; SnapshotExchange::on_pieces. Between open and close.
     virtual void read_snapshot(GroupId group, NodeId to, replica::TransferId transfer,
-                               const state::SnapshotPosition& at) = 0;
+                               const replica::SnapshotRead& read) = 0;
     // Effect: what was taken so far is dropped; `begin`: another one is taken from now on.
     virtual void take_snapshot(GroupId group, bool begin) = 0;
     // Effect: adds one chunk; SnapshotExchange::on_added.

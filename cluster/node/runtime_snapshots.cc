@@ -31,15 +31,15 @@ void Node::Runtime::close_snapshot(GroupId group) {
 }
 
 void Node::Runtime::read_snapshot(GroupId group, NodeId to, replica::TransferId transfer,
-                                  const state::SnapshotPosition& at) {
+                                  const replica::SnapshotRead& read) {
     apply_thread_.ask(
-        group, [this, group, to, transfer, at, &held = held_.at(group)](replica::SetState&) {
+        group, [this, group, to, transfer, read, &held = held_.at(group)](replica::SetState&) {
             if (!held.snapshot) {
                 return;
             }
             loop_.post([this, group, to, transfer,
-                        piece = replica::read_piece(*held.snapshot, at, kPieceBytes)] {
-                core_->on_snapshot_piece(group, to, transfer, piece);
+                        pieces = replica::read_pieces(*held.snapshot, read, kPieceBytes)] {
+                core_->on_snapshot_pieces(group, to, transfer, pieces);
             });
         });
 }

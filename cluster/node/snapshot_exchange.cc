@@ -111,20 +111,22 @@ Index SnapshotExchange::compaction_limit() const {
 }
 
 void SnapshotExchange::read_next(replica::SnapshotSender& sender) {
-    if (const auto at = sender.next_read()) {
-        store_.read_snapshot(replica_.group(), sender.to(), sender.transfer(), *at);
+    if (const auto read = sender.next_read()) {
+        store_.read_snapshot(replica_.group(), sender.to(), sender.transfer(), *read);
     }
 }
 
-void SnapshotExchange::on_piece(NodeId to, replica::TransferId transfer,
-                                const replica::SnapshotPiece& piece) {
+void SnapshotExchange::on_pieces(NodeId to, replica::TransferId transfer,
+                                 const replica::SnapshotPieces& pieces) {
     const auto found = senders_.find(to);
     if (found == senders_.end() || found->second.transfer() != transfer) {
         return;
     }
-    if (auto chunk = found->second.on_piece(piece); chunk && can_read_(to)) {
-        network_.send(to, wire::SnapshotChunk{replica_.group(), chunk->meta, chunk->transfer,
-                                              chunk->number, chunk->last, chunk->bytes});
+    for (const replica::SnapshotChunk& chunk : found->second.on_pieces(pieces)) {
+        if (can_read_(to)) {
+            network_.send(to, wire::SnapshotChunk{replica_.group(), chunk.meta, chunk.transfer,
+                                                  chunk.number, chunk.last, chunk.bytes});
+        }
     }
     read_next(found->second);
 }

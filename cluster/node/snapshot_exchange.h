@@ -44,7 +44,7 @@ public:
 
     // The answers of the store.
     void on_opened(Index applied);
-    void on_piece(NodeId to, replica::TransferId transfer, const replica::SnapshotPiece& piece);
+    void on_pieces(NodeId to, replica::TransferId transfer, const replica::SnapshotPieces& pieces);
     void on_added(replica::TransferId transfer, std::uint64_t number, bool added);
     // What ReplicaPorts::install asked for is the state now, durably.
     void on_installed();

@@ -7,7 +7,7 @@
 //      {applied(), the log's term there, the configuration in force there}. It must stay the
 //      answer, and the log be compacted no further, until step 4.
 //   2. The message makes a SnapshotSender with transfer_id(its term, count). Each loop turn:
-//      next_read(), read_piece() on a thread that may wait, on_piece(); a chunk goes to the
+//      next_read(), read_pieces() on a thread that may wait, on_pieces(); chunks go to the
 //      follower. Acks go to on_ack(), a new connection to on_reset(), time to tick().
 //   3. kDelivered: install() is sent over the same connection, then Raft::report_snapshot(to,
 //   true).

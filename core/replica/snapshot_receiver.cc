@@ -63,29 +63,21 @@ void SnapshotReceiver::take(SnapshotChunk& chunk, Actions& out) {
     if (waiting_bytes_ + bytes > options_.chunks_bytes_max) {
         return;
     }
-    waiting_.push_back(Waiting{chunk.number, std::move(chunk.bytes)});
+    waiting_.push_back(bytes);
     waiting_bytes_ += bytes;
     ++accepted_;
     if (chunk.last) {
         count_ = accepted_;
     }
-    add_next(out);
-}
-
-void SnapshotReceiver::add_next(Actions& out) {
-    if (!adding_ && !waiting_.empty()) {
-        adding_ = true;
-        out.emplace_back(Add{newest_, waiting_.front().number, waiting_.front().bytes});
-    }
+    out.emplace_back(Add{newest_, chunk.number, std::move(chunk.bytes)});
 }
 
 void SnapshotReceiver::on_added(TransferId transfer, std::uint64_t number, bool added,
                                 Actions& out) {
-    if (transfer != newest_ || !adding_ || number != added_) {
-        return;  // Of what was replaced or abandoned meanwhile.
+    if (transfer != newest_ || waiting_.empty() || number != added_) {
+        return;  // Of what was replaced, abandoned or refused meanwhile.
     }
     idle_ticks_ = 0;
-    adding_ = false;
     if (!added) {
         waiting_.clear();
         waiting_bytes_ = 0;
@@ -94,18 +86,17 @@ void SnapshotReceiver::on_added(TransferId transfer, std::uint64_t number, bool 
         out.emplace_back(SnapshotAck{newest_, added_, true});
         return;
     }
-    waiting_bytes_ -= waiting_.front().bytes.size();
+    waiting_bytes_ -= waiting_.front();
     waiting_.pop_front();
     ++added_;
     if (added_ == count_) {
         state_ = State::kAll;
     }
     out.emplace_back(SnapshotAck{newest_, added_, false});
-    add_next(out);
 }
 
 void SnapshotReceiver::tick(Actions& out) {
-    if (busy() && !adding_ && ++idle_ticks_ >= options_.give_up_ticks) {
+    if (busy() && waiting_.empty() && ++idle_ticks_ >= options_.give_up_ticks) {
         abandon(out);
     }
 }
@@ -123,7 +114,6 @@ void SnapshotReceiver::clear(State state) {
     state_ = state;
     waiting_.clear();
     waiting_bytes_ = 0;
-    adding_ = false;
     added_ = 0;
     accepted_ = 0;
     count_.reset();

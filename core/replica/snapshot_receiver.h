@@ -1,6 +1,7 @@
 // The receiving machine of a snapshot transfer: puts the chunks of the newest transfer in order and
 // says what is to be done with each. It touches no table: adding a chunk waits for the store, and a
-// core loop must not, so the driver has it added where waiting is allowed and reports back.
+// core loop must not, so the driver has it added where waiting is allowed and reports back. A chunk
+// is handed on as it comes, so that those of one window queue there together.
 //
 // Chunks that were received already are ignored, a gap is answered with the number that is wanted,
 // a damaged chunk is refused. A newer transfer replaces an older one. Nothing is remembered across
@@ -52,7 +53,7 @@ public:
 
     // Actions are appended to `out`.
     void on_chunk(SnapshotChunk chunk, Actions& out);
-    // An Add was done; `added`: add() succeeded.
+    // An Add was done; `added`: add() succeeded. Those behind one that failed fail too.
     void on_added(TransferId transfer, std::uint64_t number, bool added, Actions& out);
     void tick(Actions& out);
 
@@ -75,23 +76,17 @@ private:
         kAll,        // Every chunk is added.
         kInstalled,  // The newest transfer was installed.
     };
-    struct Waiting {
-        std::uint64_t number = 0;
-        SharedBytes bytes;
-    };
 
     void begin(const SnapshotChunk& chunk, Actions& out);
     void take(SnapshotChunk& chunk, Actions& out);
-    void add_next(Actions& out);
     void clear(State state);
 
     SnapshotReceiverOptions options_;
     State state_ = State::kNone;
     TransferId newest_ = 0;
     raft::SnapshotMeta meta_;
-    std::deque<Waiting> waiting_;  // The first is being added when adding_.
+    std::deque<std::size_t> waiting_;  // The sizes of the chunks that are being added.
     std::size_t waiting_bytes_ = 0;
-    bool adding_ = false;
     std::uint64_t added_ = 0;
     std::uint64_t accepted_ = 0;          // Added or waiting.
     std::optional<std::uint64_t> count_;  // Of chunks, once the last was accepted.

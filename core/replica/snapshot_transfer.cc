@@ -8,12 +8,18 @@
 
 namespace causeway::replica {
 
-SnapshotPiece read_piece(state::SnapshotReader& reader, const state::SnapshotPosition& at,
-                         std::size_t bytes_max) {
-    reader.seek(at);
-    std::string chunk;
-    const bool more = reader.next(chunk, bytes_max);
-    return SnapshotPiece{at, reader.position(), !more, SharedBytes::take(std::move(chunk))};
+SnapshotPieces read_pieces(state::SnapshotReader& reader, const SnapshotRead& read,
+                           std::size_t bytes_max) {
+    SnapshotPieces pieces;
+    reader.seek(read.from);
+    for (bool more = true; more && pieces.size() < read.count;) {
+        state::SnapshotPosition at = reader.position();
+        std::string chunk;
+        more = reader.next(chunk, bytes_max);
+        pieces.push_back(SnapshotPiece{std::move(at), reader.position(), !more,
+                                       SharedBytes::take(std::move(chunk))});
+    }
+    return pieces;
 }
 
 SnapshotSender::SnapshotSender(const SnapshotSenderOptions& options, TransferId transfer,
@@ -27,30 +33,36 @@ const raft::SnapshotMeta& SnapshotSender::meta() const {
     return std::get<raft::InstallSnapshot>(install_.body).meta;
 }
 
-std::optional<state::SnapshotPosition> SnapshotSender::next_read() {
-    const std::uint64_t window = resyncing_ ? 1 : options_.window_chunks;
+std::uint64_t SnapshotSender::window_end() const {
+    return acked_ + (resyncing_ ? 1 : options_.window_chunks);
+}
+
+std::optional<SnapshotRead> SnapshotSender::next_read() {
     const bool all_sent = cursor_ == count_;
-    if (state_ != TransferState::kSending || reading_ || all_sent || cursor_ >= acked_ + window) {
+    if (state_ != TransferState::kSending || reading_ || all_sent || cursor_ >= window_end()) {
         return std::nullopt;
     }
     reading_ = cursor_;
-    return positions_[cursor_];
+    return SnapshotRead{positions_[cursor_], window_end() - cursor_};
 }
 
-std::optional<SnapshotChunk> SnapshotSender::on_piece(const SnapshotPiece& piece) {
-    const std::uint64_t number = piece.at.number;
-    CW_CHECK(reading_ == number);
+std::vector<SnapshotChunk> SnapshotSender::on_pieces(const SnapshotPieces& pieces) {
+    CW_CHECK(!pieces.empty() && reading_ == pieces.front().at.number);
     reading_.reset();
-    if (piece.last) {
-        count_ = number + 1;
-    } else if (positions_.size() == number + 1) {
-        positions_.push_back(piece.next);
+    std::vector<SnapshotChunk> chunks;
+    for (const SnapshotPiece& piece : pieces) {
+        const std::uint64_t number = piece.at.number;
+        if (piece.last) {
+            count_ = number + 1;
+        } else if (positions_.size() == number + 1) {
+            positions_.push_back(piece.next);
+        }
+        if (state_ == TransferState::kSending && number == cursor_ && number < window_end()) {
+            ++cursor_;
+            chunks.push_back(SnapshotChunk{meta(), transfer_, number, piece.last, piece.bytes});
+        }
     }
-    if (state_ != TransferState::kSending || number != cursor_) {
-        return std::nullopt;
-    }
-    ++cursor_;
-    return SnapshotChunk{meta(), transfer_, number, piece.last, piece.bytes};
+    return chunks;
 }
 
 void SnapshotSender::on_ack(const SnapshotAck& ack) {

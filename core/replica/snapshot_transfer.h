@@ -3,9 +3,10 @@
 // in order: snapshot_install.h.
 //
 // The sender reads nothing itself: reading waits for the store, and a core loop must not. It says
-// which chunk it wants read, the driver has it read where waiting is allowed (read_piece), and
-// gives it back. It keeps no chunk: what is lost is read again. So memory is one position per chunk
-// sent, and one piece while it is on its way.
+// which chunks it wants read, the driver has them read where waiting is allowed (read_pieces), and
+// gives them back. Each such request queues behind the entries that are being applied, so it asks
+// for all that the window has room for. It keeps no chunk: what is lost is read again. So memory is
+// one position per chunk sent, and a window of pieces while they are on their way.
 //
 // Pure: no clock (ticks), no I/O; one loop.
 #pragma once
@@ -55,9 +56,16 @@ struct SnapshotPiece {
     bool last = false;
     SharedBytes bytes;
 };
-// On a thread that may wait for the store.
-SnapshotPiece read_piece(state::SnapshotReader& reader, const state::SnapshotPosition& at,
-                         std::size_t bytes_max = state::kChunkBytesMax);
+using SnapshotPieces = std::vector<SnapshotPiece>;
+
+// So many chunks in a row, or fewer where the snapshot ends.
+struct SnapshotRead {
+    state::SnapshotPosition from;
+    std::uint64_t count = 1;
+};
+// On a thread that may wait for the store. `bytes_max` is that of one piece.
+SnapshotPieces read_pieces(state::SnapshotReader& reader, const SnapshotRead& read,
+                           std::size_t bytes_max = state::kChunkBytesMax);
 
 struct SnapshotSenderOptions {
     std::uint64_t window_chunks = 4;  // Sent and not acknowledged.
@@ -77,10 +85,10 @@ public:
     SnapshotSender(const SnapshotSenderOptions& options, TransferId transfer,
                    raft::Message install);
 
-    // What to read now, if anything. After it nothing more until on_piece().
-    std::optional<state::SnapshotPosition> next_read();
-    // Effect: takes what was read. Returns the chunk to send, unless it is not wanted any more.
-    std::optional<SnapshotChunk> on_piece(const SnapshotPiece& piece);
+    // What to read now, if anything. After it nothing more until on_pieces().
+    std::optional<SnapshotRead> next_read();
+    // Effect: takes what was read. Returns the chunks to send: those that are still wanted.
+    std::vector<SnapshotChunk> on_pieces(const SnapshotPieces& pieces);
 
     // Acks of other transfers are ignored.
     void on_ack(const SnapshotAck& ack);
@@ -99,6 +107,8 @@ public:
 
 private:
     void resync();
+    // The number of the first chunk that may not be sent yet.
+    [[nodiscard]] std::uint64_t window_end() const;
     [[nodiscard]] const raft::SnapshotMeta& meta() const;
 
     SnapshotSenderOptions options_;

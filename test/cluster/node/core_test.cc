@@ -197,7 +197,7 @@ protected:
     void open_snapshot(GroupId) override {}
     void close_snapshot(GroupId) override {}
     void read_snapshot(GroupId, NodeId, replica::TransferId,
-                       const state::SnapshotPosition&) override {}
+                       const replica::SnapshotRead&) override {}
     void take_snapshot(GroupId, bool) override {}
     void add_snapshot(GroupId, replica::TransferId, std::uint64_t, const SharedBytes&) override {}
     void install_snapshot(GroupId, const raft::SnapshotMeta&) override {}

@@ -66,7 +66,7 @@ struct Follower {
         source.commit(kMeta.index);
         sim::MemorySnapshotReader reader(source);
         sim::MemorySnapshotInstaller installer(kv);
-        ASSERT_TRUE(installer.add(read_piece(reader, {}).bytes.view()));
+        ASSERT_TRUE(installer.add(read_pieces(reader, {}).front().bytes.view()));
         ASSERT_TRUE(installer.finish(kMeta.index, encode(kMeta)));
     }
     void power_loss() {

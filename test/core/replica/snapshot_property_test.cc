@@ -169,11 +169,11 @@ private:
             read_ = sender_->next_read();
             return;
         }
-        const auto chunk = sender_->on_piece(read_piece(*reader_, *read_, kChunkBytes));
+        const auto chunks = sender_->on_pieces(read_pieces(*reader_, *read_, kChunkBytes));
         read_.reset();
-        if (chunk) {
-            EXPECT_LT(chunk->number, sender_->acknowledged() + kSender.window_chunks);
-            to_follower_.push_back(*chunk);
+        for (const SnapshotChunk& chunk : chunks) {
+            EXPECT_LT(chunk.number, sender_->acknowledged() + kSender.window_chunks);
+            to_follower_.push_back(chunk);
         }
     }
     template <typename T>
@@ -282,7 +282,7 @@ private:
     std::unique_ptr<sim::MemorySnapshotReader> reader_;
     sim::MemoryKv::Table table_;  // The reader's.
     std::unique_ptr<SnapshotSender> sender_;
-    std::optional<state::SnapshotPosition> read_;
+    std::optional<SnapshotRead> read_;
     std::deque<SnapshotChunk> to_follower_;
     std::deque<SnapshotAck> to_leader_;
     sim::MemoryKv follower_kv_;

@@ -45,22 +45,27 @@ protected:
     // Chunks the sender lets go now, of a table of `count` chunks.
     std::vector<std::uint64_t> sent(std::uint64_t count = 10) {
         std::vector<std::uint64_t> numbers;
-        while (const auto at = sender_->next_read()) {
-            EXPECT_EQ(at->key, at->number == 0 ? "" : "key" + std::to_string(at->number));
-            const auto chunk = sender_->on_piece(piece(*at, count));
-            if (chunk) {
-                numbers.push_back(chunk->number);
-                EXPECT_EQ(chunk->last, chunk->number + 1 == count);
-                EXPECT_EQ(chunk->meta.index, Index(40));
+        while (const auto read = sender_->next_read()) {
+            const state::SnapshotPosition& at = read->from;
+            EXPECT_EQ(at.key, at.number == 0 ? "" : "key" + std::to_string(at.number));
+            for (const SnapshotChunk& chunk : sender_->on_pieces(pieces(*read, count))) {
+                numbers.push_back(chunk.number);
+                EXPECT_EQ(chunk.last, chunk.number + 1 == count);
+                EXPECT_EQ(chunk.meta.index, Index(40));
             }
         }
         return numbers;
     }
-    static SnapshotPiece piece(const state::SnapshotPosition& at, std::uint64_t count) {
-        return SnapshotPiece{at,
-                             {at.number + 1, "key" + std::to_string(at.number + 1)},
-                             at.number + 1 == count,
-                             SharedBytes::take(chunk_bytes(at.number))};
+    static SnapshotPieces pieces(const SnapshotRead& read, std::uint64_t count = 10) {
+        SnapshotPieces out;
+        for (auto at = read.from; at.number < count && out.size() < read.count;
+             at = out.back().next) {
+            out.push_back(SnapshotPiece{at,
+                                        {at.number + 1, "key" + std::to_string(at.number + 1)},
+                                        at.number + 1 == count,
+                                        SharedBytes::take(chunk_bytes(at.number))});
+        }
+        return out;
     }
     void ack(std::uint64_t next, bool refused = false) { sender_->on_ack({8, next, refused}); }
 
@@ -85,12 +90,27 @@ TEST_F(SenderTest, SendsAWindowAndGoesOnWithEachAck) {
     EXPECT_EQ(sender_->install().to, kFollower);
 }
 
-TEST_F(SenderTest, ReadsOneChunkAtATime) {
-    const auto at = sender_->next_read();
-    ASSERT_TRUE(at);
+TEST_F(SenderTest, OneReadAtATimeFillsTheWindow) {
+    const auto first = sender_->next_read().value();
+    EXPECT_EQ(first.count, 4U);
     EXPECT_FALSE(sender_->next_read());
-    EXPECT_TRUE(sender_->on_piece(piece(*at, 10)));
-    EXPECT_TRUE(sender_->next_read());
+    EXPECT_EQ(sender_->on_pieces(pieces(first)).size(), 4U);
+    ack(1);
+    const auto second = sender_->next_read().value();
+    EXPECT_EQ(second.count, 1U);
+    ack(2);
+    ack(3);
+    EXPECT_FALSE(sender_->next_read());
+    EXPECT_EQ(sender_->on_pieces(pieces(second)).size(), 1U);
+    EXPECT_EQ(sender_->next_read().value().count, 2U);
+}
+
+TEST_F(SenderTest, OfAWindowReadBeforeAResetOneChunkGoes) {
+    const auto read = sender_->next_read().value();
+    sender_->on_reset();
+    EXPECT_EQ(sender_->on_pieces(pieces(read)).size(), 1U);
+    ack(1);
+    EXPECT_EQ(sent(), (Numbers{1, 2, 3, 4}));
 }
 
 TEST_F(SenderTest, GoesBackOncePerMissingChunk) {
@@ -167,13 +187,14 @@ TEST_F(SenderTest, ARefusedChunkIsSentAgainAFewTimes) {
 TEST_F(SenderTest, APieceReadBeforeGoingBackIsNotSent) {
     EXPECT_EQ(sent(3), (Numbers{0, 1, 2}));
     restart({});
-    ASSERT_TRUE(sender_->on_piece(piece(*sender_->next_read(), 10)));
-    const auto at = sender_->next_read();
-    ASSERT_EQ(at->number, 1U);
+    EXPECT_EQ(sent(), (Numbers{0, 1, 2, 3}));
+    ack(1);
+    const auto read = sender_->next_read().value();
+    ASSERT_EQ(read.from.number, 4U);
     sender_->on_reset();
     EXPECT_FALSE(sender_->next_read());
-    EXPECT_FALSE(sender_->on_piece(piece(*at, 10)));
-    EXPECT_EQ(sent(), Numbers{0});
+    EXPECT_TRUE(sender_->on_pieces(pieces(read)).empty());
+    EXPECT_EQ(sent(), Numbers{1});
 }
 
 TEST_F(SenderTest, NothingWantedIsDelivered) {
@@ -240,8 +261,8 @@ TEST_F(ReceiverTest, TakesChunksInOrderAndAcknowledgesWhatIsAdded) {
     EXPECT_FALSE(receiver_.busy());
     EXPECT_EQ(on(chunk(0)), (Texts{"begin", "add 0"}));
     EXPECT_TRUE(receiver_.busy());
-    EXPECT_EQ(on(chunk(1)), Texts{});  // Waits.
-    EXPECT_EQ(added(0), (Texts{"ack 1 of 8", "add 1"}));
+    EXPECT_EQ(on(chunk(1)), Texts{"add 1"});  // It does not wait for the answer to the first.
+    EXPECT_EQ(added(0), Texts{"ack 1 of 8"});
     EXPECT_EQ(added(1), Texts{"ack 2 of 8"});
     EXPECT_FALSE(receiver_.holds(meta_at(40)));
     EXPECT_EQ(on(chunk(2, true)), Texts{"add 2"});
@@ -286,7 +307,8 @@ TEST_F(ReceiverTest, RefusesADamagedChunk) {
     EXPECT_EQ(on(chunk(1, false, 8, 2000)), Texts{"refuse 1 of 8"});
     EXPECT_EQ(on(chunk(1)), Texts{"add 1"});
     on(chunk(2, true));
-    EXPECT_EQ(added(1, false), Texts{"refuse 1 of 8"});  // And what waited behind it is dropped.
+    EXPECT_EQ(added(1, false), Texts{"refuse 1 of 8"});
+    EXPECT_EQ(added(2, false), Texts{});  // What was behind it is not refused again.
     EXPECT_EQ(on(chunk(2, true)), Texts{"ack 1 of 8"});
     EXPECT_EQ(on(chunk(1)), Texts{"add 1"});
 }
@@ -301,12 +323,12 @@ TEST_F(ReceiverTest, AMalformedConfigurationIsRefused) {
 TEST_F(ReceiverTest, HoldsBoundedBytes) {
     on(chunk(0));
     for (std::uint64_t number = 1; number < 4; ++number) {
-        EXPECT_EQ(on(chunk(number, false, 8, 280)), Texts{});
+        EXPECT_EQ(on(chunk(number, false, 8, 280)), Texts{"add " + std::to_string(number)});
     }
     EXPECT_EQ(on(chunk(4, false, 8, 280)), Texts{});  // Dropped.
-    EXPECT_EQ(added(0), (Texts{"ack 1 of 8", "add 1"}));
-    EXPECT_EQ(added(1), (Texts{"ack 2 of 8", "add 2"}));
-    EXPECT_EQ(added(2), (Texts{"ack 3 of 8", "add 3"}));
+    EXPECT_EQ(added(0), Texts{"ack 1 of 8"});
+    EXPECT_EQ(added(1), Texts{"ack 2 of 8"});
+    EXPECT_EQ(added(2), Texts{"ack 3 of 8"});
     EXPECT_EQ(added(3), Texts{"ack 4 of 8"});
     EXPECT_EQ(on(chunk(4)), Texts{"add 4"});
 }

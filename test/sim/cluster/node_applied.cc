@@ -133,15 +133,15 @@ void SimNode::close_snapshot(GroupId group) {
 }
 
 void SimNode::read_snapshot(GroupId group, NodeId to, replica::TransferId transfer,
-                            const state::SnapshotPosition& at) {
-    ask(group, [this, group, to, transfer, at] {
+                            const replica::SnapshotRead& read) {
+    ask(group, [this, group, to, transfer, read] {
         const Held& held = process_->held[group];
         if (!held.snapshot) {
             return;
         }
-        auto piece = replica::read_piece(*held.snapshot, at, settings_.piece_bytes);
-        tell_core([this, group, to, transfer, piece = std::move(piece)] {
-            process_->core->on_snapshot_piece(group, to, transfer, piece);
+        auto pieces = replica::read_pieces(*held.snapshot, read, settings_.piece_bytes);
+        tell_core([this, group, to, transfer, pieces = std::move(pieces)] {
+            process_->core->on_snapshot_pieces(group, to, transfer, pieces);
         });
         step(SnapshotStep::kRead);
     });
