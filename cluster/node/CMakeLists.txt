@@ -10,6 +10,6 @@ causeway_library(cluster_node
           gateway_link.h set_replica.h identity.h join.h loss_log.h node.h ports.h queue_declaration.h record_reads.h
           report.h runtime.h steward.h streams.h level_mark.h upgrade.h whole_file.h control_snapshots.h snapshot_exchange.h
           backup_cut.h backup_origin.h backup_parts.h backup_source.h backup_taker.h departures.h news_backlog.h
-          admission.h peer_gate.h recovery.h visitor.h vitals.h
+          admission.h peer_gate.h recovery.h vitals.h
   DEPS core_base core_message core_raft core_state core_wal core_io core_replica core_store cluster_wire cluster_link
        cluster_control cluster_placement absl::any_invocable absl::flat_hash_map Threads::Threads)

@@ -125,7 +125,8 @@ void BackupSource::hold(Share& share, CutAnswered answered) {
         set.since = share.opened.base == mark_.id ? marked(*held) : 0;
         node_.apply.ask(
             id, [this, id = id, own, set, parts = share.parts](replica::SetState& state) mutable {
-                state.finish();  // what was applied in this batch is committed first
+                state.finish();
+                state.store();
                 set.index = state.machine().applied().value();
                 set.content = content_of(state.machine());
                 add_part(std::move(parts), part_of(set),

@@ -159,45 +159,52 @@ void SetReplica::take_command(std::string_view command, StreamId stream, SetMs a
         return;
     }
     ++counters_.commands;
-    const bool publish = header.kind == CommandKind::kPublish;
-    if (view_.disk_low && takes_space(header.kind, in)) {
-        ++counters_.refused_disk;
-        for (const trace::Mark& mark : marks_of(header.kind, in)) {
-            replica_.steps().refused(mark, kDiskNearlyFull);
-        }
-        Refused refused{ResultCode::kQuotaExceeded};
-        Publish fields;
-        if (publish && decode(in, fields)) {
-            refused.publisher = publisher_of(fields);
-            refused.epoch = fields.epoch;
-            refused.packet_id = fields.qos == 2 ? fields.packet_id : std::uint16_t{0};
-            refused.mark = level() >= kLevelOfRefusalOrder ? mark_of(fields) : PublishMark{};
-        }
-        scratch_.clear();
-        encode(header, refused, scratch_);
-        append_frame(scratch_, replica_.open_entry(arrived));
-        return;
-    }
     std::string& entry = replica_.open_entry(arrived);
-    if (!publish) {
+    if (view_.disk_low && takes_space(header.kind, in)) {
+        add_refusal(header, in, entry);
+    } else if (header.kind == CommandKind::kPublish) {
+        add_publish(command, in, entry);
+    } else {
         append_frame(command, entry);
         for (const trace::Mark& mark : marks_of(header.kind, in)) {
             replica_.steps().add(mark);
         }
-        return;
     }
+}
+
+// The publish goes into the entry together with what the rules make of it.
+void SetReplica::add_publish(std::string_view command, ByteReader fields, std::string& entry) {
     ++counters_.publishes;
-    Publish fields;
+    Publish publish;
     outputs_.clear();
-    std::uint64_t version = 0;
-    if (decode(in, fields) && is_for_rules(view_.router, fields)) {
-        version = view_.router.route(fields, now(), outputs_);
+    std::uint64_t rule_version = 0;
+    if (decode(fields, publish) && is_for_rules(view_.router, publish)) {
+        rule_version = view_.router.route(publish, now(), outputs_);
     }
-    frame_in_place(
-        entry, [&](std::string& out) { append_routed_publish(command, outputs_, version, out); });
-    if (const auto mark = trace::mark_in(fields.body)) {
+    frame_in_place(entry, [&](std::string& out) {
+        append_routed_publish(command, outputs_, rule_version, out);
+    });
+    if (const auto mark = trace::mark_in(publish.body)) {
         replica_.steps().add(*mark);
     }
+}
+
+// The refusal is logged in the command's place (docs/decisions/0005).
+void SetReplica::add_refusal(const CommandHeader& header, ByteReader fields, std::string& entry) {
+    ++counters_.refused_disk;
+    for (const trace::Mark& mark : marks_of(header.kind, fields)) {
+        replica_.steps().refused(mark, kDiskNearlyFull);
+    }
+    Refused refused{ResultCode::kQuotaExceeded};
+    if (Publish publish; header.kind == CommandKind::kPublish && decode(fields, publish)) {
+        refused.publisher = publisher_of(publish);
+        refused.epoch = publish.epoch;
+        refused.packet_id = publish.qos == 2 ? publish.packet_id : std::uint16_t{0};
+        refused.mark = level() >= kLevelOfRefusalOrder ? mark_of(publish) : PublishMark{};
+    }
+    scratch_.clear();
+    encode(header, refused, scratch_);
+    append_frame(scratch_, entry);
 }
 
 // Those that a client sent before `next`, or all: what they retain must not undo what comes behind.

@@ -10,12 +10,9 @@ constexpr std::uint64_t kLookMs = 20;
 }  // namespace
 
 GatewayLink::GatewayLink(io::Loop& loop, const StreamsOptions& options, SubmitterEvents& events,
-                         io::Loop& core_loop, io::Mailbox<FromLoop>& core, io::Task caught_up)
-    : Streams(
-          options, events, [this](FromLoop message) { send(std::move(message)); }, loop.now_ms()),
+                         Send send, io::Task caught_up)
+    : Streams(options, events, std::move(send), loop.now_ms()),
       loop_(loop),
-      core_loop_(core_loop),
-      core_(core),
       backlog_(options.sets),
       caught_up_(std::move(caught_up)),
       mailbox_(loop, [this](std::vector<Letter>& letters) { receive(letters); }),
@@ -25,31 +22,7 @@ GatewayLink::GatewayLink(io::Loop& loop, const StreamsOptions& options, Submitte
 
 void GatewayLink::flush() {
     give_up_silent(loop_.now_ms());
-    flushing_ = true;
     Streams::flush();
-    flushing_ = false;
-    if (std::exchange(flushed_some_, false)) {
-        visit_or_wake_core();
-    }
-}
-
-// On a visit this thread runs the rules, proposes, and hands the entry to the log.
-void GatewayLink::visit_or_wake_core() {
-    const auto visit = [this] { return core_loop_.visit([this] { core_.drain(); }); };
-    if (!visitor_.attempt(visit)) {
-        core_.signal();
-    }
-}
-
-// Streams::flush() calls this for each set, and the core gets them all at once when that is done.
-// What is sent outside a flush, such as an attachment or a read, wakes the core at once.
-void GatewayLink::send(FromLoop message) {
-    core_.push_quietly(std::move(message));
-    if (flushing_) {
-        flushed_some_ = true;
-    } else {
-        core_.signal();
-    }
 }
 
 // A backlog is taken in parts, so that sockets are written and read in between.

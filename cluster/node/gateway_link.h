@@ -8,7 +8,6 @@
 
 #include "cluster/node/news_backlog.h"
 #include "cluster/node/streams.h"
-#include "cluster/node/visitor.h"
 #include "core/io/mailbox.h"
 #include "core/io/timer.h"
 
@@ -16,11 +15,10 @@ namespace causeway::node {
 
 class GatewayLink final : public Streams {
 public:
-    // `core` is the mailbox of `core_loop`. `caught_up`: what waited for this loop may go on.
-    GatewayLink(io::Loop& loop, const StreamsOptions& options, SubmitterEvents& events,
-                io::Loop& core_loop, io::Mailbox<FromLoop>& core, io::Task caught_up);
+    // `caught_up`: what waited for this loop may go on.
+    GatewayLink(io::Loop& loop, const StreamsOptions& options, SubmitterEvents& events, Send send,
+                io::Task caught_up);
 
-    // If the core loop sleeps, this also takes its turn.
     void flush() override;
 
     // Effect: the loop takes the message in its turn. Any thread; messages of one stay in order.
@@ -36,16 +34,9 @@ private:
         std::optional<ToLoop> message;  // nullopt: only asks for another turn
         NewsBacklog::Weight weight;     // no bytes: it is no news
     };
-    void send(FromLoop message);
-    void visit_or_wake_core();
     void receive(std::vector<Letter>& letters);
 
     io::Loop& loop_;
-    io::Loop& core_loop_;
-    io::Mailbox<FromLoop>& core_;
-    Visitor visitor_;
-    bool flushing_ = false;
-    bool flushed_some_ = false;
     NewsBacklog backlog_;
     io::Task caught_up_;
     io::Mailbox<Letter> mailbox_;

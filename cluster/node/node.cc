@@ -82,8 +82,9 @@ std::unique_ptr<Submitter> Node::Runtime::make_link(io::Loop& loop, SubmitterEve
     options.boot = identity_.boot;
     options.sets = sets_;
     options.slots = slots_;
-    auto link = std::make_unique<GatewayLink>(loop, options, events, loop_, *from_loops_,
-                                              [this] { apply_thread_.wake(); });
+    auto link = std::make_unique<GatewayLink>(
+        loop, options, events, [this](FromLoop message) { from_loops_->push(std::move(message)); },
+        [this] { apply_thread_.wake(); });
     loops_[options.loop].store(link.get(), std::memory_order_release);
     loops_made_.store(options.loop + 1, std::memory_order_release);
     loop_.post([this, id = options.loop] { core_->on_new_loop(id); });

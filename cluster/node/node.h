@@ -3,7 +3,7 @@
 //
 // Threads: open() on the caller's; then a core loop (raft, routing, proposing), an apply thread
 // (the state machines; may wait for RocksDB) and the log's writer are its own. Public functions say
-// where they may be called. The first two lend their work while they sleep (docs/decisions/0036).
+// where they may be called.
 #pragma once
 
 #include <atomic>

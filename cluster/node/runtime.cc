@@ -200,8 +200,7 @@ Result<> Node::Runtime::open_log() {
     // Every set may wait for the disk with all that raft lets it have under way.
     options_.writer.queue_bytes_max =
         std::max(options_.writer.queue_bytes_max, (sets_.size() + 1) * kWaitingBytesOfGroup);
-    writer_ = std::make_unique<wal::Writer>(*disk_, std::move(*log), options_.writer,
-                                            [this] { after_log_batch(); });
+    writer_ = std::make_unique<wal::Writer>(*disk_, std::move(*log), options_.writer);
     return {};
 }
 
@@ -358,7 +357,6 @@ void Node::Runtime::run() {
     tick_ = std::make_unique<io::Timer>(loop_, [this] {
         applied_->drain();
         core_->on_tick();
-        apply_thread_.store_soon();  // so what a stand-in applied is in memory for one tick only
         const SetCounters taken = core_->counters();
         scheduling_.set_busy(load_.is_busy(taken.commands + taken.unlogged, clock_.mono_ms()));
     });
@@ -368,7 +366,7 @@ void Node::Runtime::run() {
     flushed_at_ = clock_.mono_ms();
     hook_ = loop_.at_turn_end([this] { core_->end_turn(); });
     control_->begin();
-    loop_.run_with_visitors();
+    loop_.run();
     drop_loop_parts();
 }
 

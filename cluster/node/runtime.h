@@ -1,8 +1,7 @@
 // The inside of a node on threads: the core loop with its Core, the write-ahead log, the store, the
 // apply thread, and the mailboxes between them. Implements what Core and the applied sides ask for.
 //
-// All members belong to the core loop unless they say otherwise. Its turns are taken by its own
-// thread or by a visitor (visitor.h), one at a time.
+// All members belong to the core loop's thread unless they say otherwise.
 #pragma once
 
 #include <array>
@@ -29,7 +28,6 @@
 #include "cluster/node/node.h"
 #include "cluster/node/peer_gate.h"
 #include "cluster/node/recovery.h"
-#include "cluster/node/visitor.h"
 #include "core/io/mailbox.h"
 #include "core/io/scheduling.h"
 #include "core/io/timer.h"
@@ -120,7 +118,7 @@ public:
     void close_set(GroupId set) override;
     void erase_state(GroupId set, std::function<void(bool)> done) override;
 
-    // SetSink, apply side.
+    // SetSink, apply thread.
     void on_applied(replica::Applied& applied) override;
     void on_opened(GroupId group, const replica::Route& to, StreamId stream, Index index) override;
     void on_welcome(GroupId group, const replica::Route& to, std::uint64_t applied_seq) override;
@@ -154,7 +152,7 @@ private:
         std::unique_ptr<replica::WalReader> reader;
         Index flush_target;
         Index flushed;
-        // Apply side only.
+        // Apply thread only.
         std::unique_ptr<state::SnapshotReader> snapshot;
         std::unique_ptr<state::SnapshotInstaller> installer;
     };
@@ -208,9 +206,6 @@ private:
     void write_image(const std::string& bytes, Index applied, bool replica);
     Result<> append_and_wait(wal::Batch batch);
     void append_part(GroupId group, std::uint64_t seq, wal::Batch batch);
-    // Both on the log writer's thread.
-    void after_log_batch();
-    bool visit_and_stand_in();
     void install(Held& held, replica::SetState& state, GroupId set, const raft::SnapshotMeta& meta);
     void open_mailboxes();
     void run();
@@ -226,7 +221,7 @@ private:
     // Replicas whose log has entries that only others may need, each with the last of them.
     std::vector<std::pair<replica::Replica*, Index>> kept_logs();
     void release_kept_logs();
-    // From the apply side to a loop of this node or of another.
+    // From the apply thread to a loop of this node or of another.
     template <typename Message>
     void answer(const replica::Route& to, const Message& message);
     void read_outbox(GroupId set, std::string sink, std::uint64_t after, std::uint64_t bytes_max,
@@ -251,10 +246,6 @@ private:
     std::shared_ptr<wal::Disk> posix_disk_;
     wal::Disk* disk_ = nullptr;
     DiskWatch disk_watch_;  // core loop
-    struct {
-        bool awaited = false;  // appended_ has something of this batch
-        Visitor visitor;
-    } written_;  // log writer's thread
     std::unique_ptr<wal::Writer> writer_;
     std::unique_ptr<store::Store> store_;
     std::map<GroupId, Held> held_;

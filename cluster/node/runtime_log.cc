@@ -31,38 +31,13 @@ void Node::Runtime::append_part(GroupId group, std::uint64_t seq, wal::Batch bat
                 return;
             }
             if (seq != 0) {
-                appended_->push_quietly(Appended{group, seq});
-                written_.awaited = true;
+                appended_->push(Appended{group, seq});
             }
         });
     // The queue holds more than raft's windows, and an entry is far below half a segment.
     if (!queued && queued.error() != wal::AppendRefusal::kStopped) {
         fatal_("the write-ahead log refused an append within its limits");
     }
-}
-
-void Node::Runtime::after_log_batch() {
-    if (!std::exchange(written_.awaited, false)) {
-        return;
-    }
-    const bool visited = written_.visitor.attempt([this] { return visit_and_stand_in(); });
-    if (!visited) {
-        appended_->signal();
-    }
-}
-
-// Tells Raft of the fsync in the core loop's place, and applies what that commits in the apply
-// thread's place, each if its owner sleeps. False: Raft has not been told.
-bool Node::Runtime::visit_and_stand_in() {
-    // Apply is claimed first, so that the entries which the visit's Core::end_turn() pushes do not
-    // wake its thread. Not with links: other nodes wait for this thread's fsyncs, their elections
-    // too, and an entry may take long.
-    const bool stands_in = !has_links() && apply_thread_.try_stand_in();
-    const bool visited = loop_.visit([this] { appended_->drain(); });
-    if (stands_in) {
-        apply_thread_.apply_and_stand_down();
-    }
-    return visited;
 }
 
 void Node::Runtime::watch_disk() {
@@ -105,7 +80,7 @@ void Node::Runtime::on_maintenance() {
         for (auto& [set, held] : held_) {
             held.flush_target = core_->find_set(set)->replica().applied();
         }
-        // The apply thread first stores what a stand-in has applied, so the flush has the targets.
+        // On the apply thread, where the store has those targets.
         apply_thread_.run_apart([this] { store_->flush_async(); });
         return;
     }

@@ -181,7 +181,7 @@ void Node::Runtime::role_changed(GroupId set, bool serving) {
     loop_.again();
 }
 
-// --- SetSink, apply side ------------------------------------------------------------------------
+// --- SetSink, apply thread ----------------------------------------------------------------------
 
 void Node::Runtime::on_applied(replica::Applied& applied) {
     // Queues that got something: only if somebody waits for it now. Other nodes hear at the tick.

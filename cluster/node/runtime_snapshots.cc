@@ -17,7 +17,7 @@ constexpr std::size_t kPieceBytes = 256U << 10;
 
 void Node::Runtime::open_snapshot(GroupId group) {
     apply_thread_.ask(group, [this, group, &held = held_.at(group)](replica::SetState& state) {
-        state.finish();  // what was applied in this batch is committed first
+        state.store();
         held.snapshot = store_->snapshot_reader(group);
         loop_.post([this, group, applied = held.snapshot->applied()] {
             core_->on_snapshot_opened(group, applied);
@@ -77,6 +77,7 @@ void Node::Runtime::install(Held& held, replica::SetState& state, GroupId set,
                             const raft::SnapshotMeta& meta) {
     constexpr auto kAgain = std::chrono::milliseconds(100);
     state.finish();
+    state.store();
     while (!held.installer->finish(meta.index, replica::encode(meta))) {
         if (stopping_) {
             return;

@@ -178,6 +178,9 @@ private:
     void refuse(const Sender& from, wire::LoopId loop, wire::Attachment attachment);
     void perform(const Sender& from, wire::Commands& commands);
     void take_command(std::string_view command, StreamId stream, SetMs arrived);
+    // `fields`: the command behind its header.
+    void add_publish(std::string_view command, ByteReader fields, std::string& entry);
+    void add_refusal(const CommandHeader& header, ByteReader fields, std::string& entry);
     void take_unlogged(ByteReader& unlogged, std::string_view next);
     void route_unlogged(std::string_view command);
     void propose_step();

@@ -1,15 +1,12 @@
 // A Loop over libuv. The turn end hangs on uv_prepare: libuv runs it after the timers and right
-// before it blocks in poll, so it comes after every socket callback of the turn. A loop with
-// visitors sleeps outside libuv instead, which thus never runs while a visitor is there.
+// before it blocks in poll, so it comes after every socket callback of the turn.
 #include "core/io/loop.h"
 
-#include <poll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
-#include <limits>
 #include <utility>
 
 #include "core/base/check.h"
@@ -68,24 +65,11 @@ void run_hooks(LoopState& state) {
     std::erase_if(hooks, [](const auto& hook) { return hook->removed; });
 }
 
-void end_turn(LoopState& state) {
+void on_turn_end(uv_prepare_t* handle) {
+    LoopState& state = state_of(handle->data);
     run_hooks(state);
     flush_streams(state);
     resume_handshakes(state);
-}
-
-void on_turn_end(uv_prepare_t* handle) { end_turn(state_of(handle->data)); }
-
-// When libuv has something to do without an event, as for a timer or a socket that it has yet to
-// watch. `timeout_ms` is libuv's: negative for never.
-std::uint64_t due_ms(const LoopState& state, int timeout_ms) {
-    return timeout_ms < 0 ? std::numeric_limits<std::uint64_t>::max()
-                          : uv_now(&state.uv) + static_cast<std::uint64_t>(timeout_ms);
-}
-
-bool is_signalled(LoopState& state) {
-    const std::lock_guard lock(state.mutex);
-    return state.signalled;
 }
 
 // True when the wake-up must be sent: one is enough until the queues are drained.
@@ -189,54 +173,6 @@ Loop::~Loop() {
 void Loop::run() {
     uv_run(&state_->uv, UV_RUN_DEFAULT);
     state_->stop_requested.store(false, std::memory_order_release);
-}
-
-void Loop::run_with_visitors() {
-    LoopState& state = *state_;
-    uv_prepare_stop(&state.turn_end);
-    std::unique_lock turn(state.turn);
-    while (true) {
-        uv_run(&state.uv, UV_RUN_NOWAIT);
-        end_turn(state);
-        if (state.stop_requested.exchange(false, std::memory_order_acq_rel)) {
-            break;
-        }
-        uv_update_time(&state.uv);
-        const int timeout_ms = uv_backend_timeout(&state.uv);
-        if (timeout_ms != 0) {
-            pollfd events{uv_backend_fd(&state.uv), POLLIN, 0};
-            state.sleeps_until_ms = due_ms(state, timeout_ms);
-            state.asleep = true;
-            turn.unlock();
-            ::poll(&events, 1, timeout_ms);  // However it ends, a turn follows.
-            state.asleep = false;
-            turn.lock();
-        }
-    }
-    uv_prepare_start(&state.turn_end, on_turn_end);
-}
-
-bool Loop::visit(absl::FunctionRef<void()> work) {
-    LoopState& state = *state_;
-    if (!state.asleep) {
-        return false;
-    }
-    std::unique_lock turn(state.turn, std::try_to_lock);
-    if (!turn || !state.asleep) {
-        return false;  // Another visitor is there, or the loop has woken since the first look.
-    }
-    if (is_signalled(state)) {
-        return false;  // `work` must not pass what was posted before it.
-    }
-    work();
-    end_turn(state);
-    // The turn may have started a timer, or left libuv other work, that the sleeper does not know.
-    const bool sooner = due_ms(state, uv_backend_timeout(&state.uv)) < state.sleeps_until_ms;
-    turn.unlock();
-    if (sooner) {
-        wake(state);
-    }
-    return true;
 }
 
 void Loop::turn() { uv_run(&state_->uv, UV_RUN_ONCE); }

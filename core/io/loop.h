@@ -1,8 +1,6 @@
 // One libuv loop per thread. Everything a thread owns (streams, timers, listeners, machines) hangs
 // on its loop and is touched by that thread only; other threads reach it through post() or a
-// Mailbox. The exception is a loop that runs with visitors: while it sleeps, another thread may
-// take a turn in its place, which is cheaper than waking it. No two turns are ever taken at once.
-// In this folder, "the loop's thread" means whoever has the turn.
+// Mailbox.
 //
 // One turn: timers, socket callbacks and mailboxes enqueue work; then the turn-end hooks step the
 // machines in the order they were added; then every stream with output is flushed once; then the
@@ -14,7 +12,6 @@
 #include <memory>
 
 #include <absl/functional/any_invocable.h>
-#include <absl/functional/function_ref.h>
 
 #include "core/base/time.h"
 
@@ -63,12 +60,6 @@ public:
 
     // Effect: runs turns on the calling thread until stop(). May be called again afterwards.
     void run();
-    // The same, and visit() may succeed while it sleeps.
-    void run_with_visitors();
-    // Effect: if the loop sleeps and nothing was posted to it, the calling thread is the loop's for
-    // one turn: it runs `work`, the turn-end hooks and the flush. Timers, reading sockets and
-    // posted tasks stay with the loop's own thread. False: nothing was done. Any other thread.
-    [[nodiscard]] bool visit(absl::FunctionRef<void()> work);
     // Effect: one turn; blocks until something happens. For tests and tools that own their loop.
     void turn();
     // Effect: run() returns after the current turn. Any thread; also before run().

@@ -38,12 +38,7 @@ struct LoopState {
     uv_timer_t linger_timer{};
     std::atomic<bool> stop_requested{false};
 
-    // Of a loop with visitors.
-    std::mutex turn;                    // Held by whoever takes a turn.
-    std::atomic<bool> asleep{false};    // False bars visitors, so that they cannot starve the loop.
-    std::uint64_t sleeps_until_ms = 0;  // By libuv's clock.
-
-    std::mutex mutex;  // Guards the next three; everything below belongs to who has the turn.
+    std::mutex mutex;  // Guards the next three; everything below belongs to the loop's thread.
     std::vector<Task> posted;
     std::vector<MailboxBase*> ready;
     bool signalled = false;

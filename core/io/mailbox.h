@@ -42,8 +42,8 @@ public:
             loop_.notify(this);
         }
     }
-    // The same without waking the loop. The item is handed over with the next push(), after
-    // signal(), or at the next drain().
+    // The same for what can wait: it is handed over with the next item that cannot, or at the next
+    // drain().
     void push_quietly(T item) {
         const std::lock_guard lock(mutex_);
         items_.push_back(std::move(item));
@@ -70,24 +70,13 @@ public:
             loop_.notify(this);
         }
     }
-    // Effect: what was pushed quietly is handed over soon. Any thread.
-    void signal() {
-        bool wake = false;
-        {
-            const std::lock_guard lock(mutex_);
-            wake = !items_.empty() && !std::exchange(signalled_, true);
-        }
-        if (wake) {
-            loop_.notify(this);
-        }
-    }
     // Items pushed and not yet handed to the receiver. Any thread.
     [[nodiscard]] std::size_t queued() const {
         const std::lock_guard lock(mutex_);
         return items_.size();
     }
 
-    // Called by the loop when something was pushed; or by whoever has the loop's turn, for what
+    // Called by the loop when something was pushed; or by the owner, on the loop's thread, for what
     // was pushed quietly.
     void drain() override {
         {

@@ -44,9 +44,7 @@ private:
 
 }  // namespace
 
-// An unbuffered BIO over the bytes of the call in progress. The sessions that a thread accepts
-// share one. Each outgoing session has its own, since a visitor of its loop may be the one who
-// makes it.
+// The one BIO under all sessions of a thread: unbuffered, over the bytes of the call in progress.
 struct TlsBio {
     static int read(BIO* bio, char* to, std::size_t size, std::size_t* done) {
         BIO_clear_retry_flags(bio);
@@ -83,21 +81,19 @@ struct TlsBio {
         }();
         return bio_method;
     }
-    // Both give the caller a reference. Null: no memory.
-    static BIO* make() {
-        BIO* const made = BIO_new(method());
-        if (made != nullptr) {
-            BIO_set_init(made, 1);
-        }
-        return made;
-    }
-    // The sessions keep it beyond the thread's end.
+    // Null: no memory. The sessions keep it beyond the thread's end.
     static BIO* of_this_thread() {
         struct Free {
             void operator()(BIO* bio) const { BIO_free(bio); }
         };
-        thread_local const std::unique_ptr<BIO, Free> shared(make());
-        return shared != nullptr && BIO_up_ref(shared.get()) == 1 ? shared.get() : nullptr;
+        thread_local const std::unique_ptr<BIO, Free> shared([] {
+            BIO* const made = BIO_new(method());
+            if (made != nullptr) {
+                BIO_set_init(made, 1);
+            }
+            return made;
+        }());
+        return shared.get();
     }
 };
 
@@ -236,15 +232,15 @@ struct TlsSession::Own {
     bool verified = false;
 };
 
-Result<std::unique_ptr<TlsSession>> TlsSession::make(ssl_ctx_st* context, bool accepted) {
+Result<std::unique_ptr<TlsSession>> TlsSession::make(ssl_ctx_st* context) {
     ERR_clear_error();
     SSL* ssl = SSL_new(context);
     if (ssl == nullptr) {
         return fail("cannot make a TLS session: " + reason_text(ssl, SSL_ERROR_SSL));
     }
     std::unique_ptr<TlsSession> session(new TlsSession(ssl));
-    BIO* bio = accepted ? TlsBio::of_this_thread() : TlsBio::make();
-    if (bio == nullptr) {
+    BIO* bio = TlsBio::of_this_thread();
+    if (bio == nullptr || BIO_up_ref(bio) != 1) {
         return fail("cannot make a TLS session: out of memory");
     }
     SSL_set_bio(ssl, bio, bio);  // takes the one reference
@@ -254,7 +250,7 @@ Result<std::unique_ptr<TlsSession>> TlsSession::make(ssl_ctx_st* context, bool a
 }
 
 Result<std::unique_ptr<TlsSession>> TlsSession::server(ssl_ctx_st* context) {
-    auto session = make(context, true);
+    auto session = make(context);
     if (session) {
         SSL_set_accept_state((*session)->ssl_);
         (*session)->hand_over_ = HandOver::watch((*session)->ssl_);
@@ -264,7 +260,7 @@ Result<std::unique_ptr<TlsSession>> TlsSession::server(ssl_ctx_st* context) {
 
 Result<std::unique_ptr<TlsSession>> TlsSession::client(ssl_ctx_st* context,
                                                        std::string_view server_name) {
-    auto session = make(context, false);
+    auto session = make(context);
     if (!session) {
         return session;
     }

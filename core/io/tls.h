@@ -98,7 +98,7 @@ private:
     friend struct TlsBio;
     struct Own;
     explicit TlsSession(ssl_st* ssl);
-    static Result<std::unique_ptr<TlsSession>> make(ssl_ctx_st* context, bool accepted);
+    static Result<std::unique_ptr<TlsSession>> make(ssl_ctx_st* context);
     friend PskHandshake* psk_handshake_of(const ssl_st* ssl);
     friend PskHandshake& begin_psk_handshake(ssl_st* ssl);
     bool handshake(std::string& out);

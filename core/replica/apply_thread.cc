@@ -1,21 +1,12 @@
 #include "core/replica/apply_thread.h"
 
 #include <chrono>
-#include <iterator>
 #include <utility>
 
 namespace causeway::replica {
 namespace {
 
 constexpr auto kFinishAfter = std::chrono::milliseconds(20);
-
-std::size_t payload_bytes(const ApplyEntries& work) {
-    std::size_t bytes = 0;
-    for (const raft::Entry& entry : work.entries) {
-        bytes += entry.payload.size();
-    }
-    return bytes;
-}
 
 }  // namespace
 
@@ -44,7 +35,7 @@ void ApplyThread::push(Item item) {
     bool first = false;
     {
         const std::lock_guard lock(mutex_);
-        first = queue_.empty() && holder_ == Holder::kNobody;
+        first = queue_.empty();
         queue_.push_back(std::move(item));
     }
     if (first) {
@@ -68,83 +59,21 @@ void ApplyThread::wake() {
     wake_.notify_one();
 }
 
-bool ApplyThread::try_stand_in() {
-    const std::lock_guard lock(mutex_);
-    if (holder_ != Holder::kNobody || has_work()) {
-        return false;
-    }
-    holder_ = Holder::kStandIn;
-    return true;
-}
-
-void ApplyThread::apply_and_stand_down() {
-    std::vector<Item> items = take_for_stand_in();
-    for (Item& item : items) {
-        take(item);  // sends the results to the gateway loops
-    }
-    for (const Item& item : items) {
-        states_.at(item.group)->report();  // to the core loop
-    }
-    std::unique_lock lock(mutex_);
-    holder_ = Holder::kNobody;
-    unstored_ = unstored_ || !items.empty();
-    if (has_work()) {
-        lock.unlock();
-        wake_.notify_one();
-    }
-}
-
-// The entries at the head of the queue. Other work may write or wait, so it stays for the thread,
-// with all that is behind it.
-std::vector<ApplyThread::Item> ApplyThread::take_for_stand_in() {
-    const std::lock_guard lock(mutex_);
-    std::size_t bytes = 0;
-    auto end = queue_.begin();
-    for (; end != queue_.end(); ++end) {
-        const auto* work = std::get_if<Work>(&end->what);
-        if (work == nullptr || !std::holds_alternative<ApplyEntries>(*work)) {
-            break;
-        }
-        bytes += payload_bytes(std::get<ApplyEntries>(*work));
-        if (bytes > kStandInBytesMax) {
-            break;
-        }
-    }
-    std::vector<Item> items(std::make_move_iterator(queue_.begin()), std::make_move_iterator(end));
-    queue_.erase(queue_.begin(), end);
-    return items;
-}
-
-void ApplyThread::store_soon() {
-    std::unique_lock lock(mutex_);
-    if (unstored_) {
-        lock.unlock();
-        wake();
-    }
-}
-
 void ApplyThread::run() {
     std::vector<Item> items;
     bool more = false;
     while (true) {
-        bool unstored = false;
         {
             std::unique_lock lock(mutex_);
             if (!more) {
-                holder_ = Holder::kNobody;
-                wake_.wait(lock, [this] { return holder_ == Holder::kNobody && has_work(); });
-                holder_ = Holder::kThread;
+                wake_.wait(lock, [this] { return stopping_ || woken_ || !queue_.empty(); });
             }
-            unstored = std::exchange(unstored_, false);
-            if (queue_.empty() && parked_.empty() && stopping_ && !unstored) {
-                return;
+            if (queue_.empty() && parked_.empty() && stopping_) {
+                break;
             }
             items.swap(queue_);
             woken_ = false;
             ending_ = stopping_;
-        }
-        if (unstored) {
-            finish();  // Before any work: a flush or a snapshot needs what a stand-in has applied.
         }
         resume_parked();
         auto finished = std::chrono::steady_clock::now();
@@ -160,6 +89,7 @@ void ApplyThread::run() {
         items.clear();
         more = finish();
     }
+    store();
 }
 
 bool ApplyThread::finish() {
@@ -170,11 +100,18 @@ bool ApplyThread::finish() {
     return more;
 }
 
+void ApplyThread::store() {
+    for (auto& [group, state] : states_) {
+        state->store();
+    }
+}
+
 void ApplyThread::take(Item& item) {
     if (auto* task = std::get_if<Task>(&item.what)) {
         if (!item.apart) {
             wait_for_parked();
         }
+        store();
         (*task)();
         return;
     }

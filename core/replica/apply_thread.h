@@ -1,10 +1,7 @@
-// The apply thread: owns the applied side of its sets and alone writes their changes to
+// The apply thread: owns the applied side of its sets and is the only thread that may wait for
 // RocksDB. Work and questions come in one queue and are taken in order; after each batch the state
-// machines commit and report. A set whose entries have to wait for a gateway loop is parked, with
+// machines report. A set whose entries have to wait for a gateway loop is parked, with
 // all that follows for it, and the other sets go on. Only run_there() waits for every set.
-//
-// While it sleeps, another thread may stand in for it and apply entries. What that one changes
-// stays in memory until the apply thread next wakes, and is stored before it does anything else.
 //
 // Bounded by what feeds it: committed entries by the raft machine's unapplied_bytes_max, QoS 0
 // publishes by the window of each gateway stream.
@@ -37,7 +34,7 @@ public:
     // Before start(); the Kv behind the machine must outlive this object.
     void add(GroupId group, std::unique_ptr<SetState> state);
     void start();
-    // Effect: what is queued is still done; then the thread ends.
+    // Effect: what is queued is still done and stored; then the thread ends.
     void stop();
 
     // Thread-safe; items of one thread stay in order.
@@ -54,23 +51,12 @@ public:
     }
     // Effect: every set looks whether it has something to do. Thread-safe.
     void wake();
-    // Runs something that waits and concerns no set. Thread-safe, in order with the rest.
+    // Runs something that waits and concerns no set. The store then has all that was applied.
+    // Thread-safe, in order with the rest.
     using Task = absl::AnyInvocable<void()>;
     void run_there(Task task);
     // The same for what need not come behind the sets: it passes those that are parked.
     void run_apart(Task task);
-
-    // Effect: if the thread sleeps, the caller holds its place, and what is pushed does not wake
-    // it. After true the caller must call apply_and_stand_down(). Thread-safe.
-    [[nodiscard]] bool try_stand_in();
-    // Effect: applies the entries that were pushed meanwhile, up to kStandInBytesMax, which sends
-    // their results, and wakes the thread for all the rest. May wait for a read of RocksDB.
-    void apply_and_stand_down();
-    // Effect: wakes the thread if a stand-in has left it changes to store. Thread-safe.
-    void store_soon();
-
-    // A replay is more, and needs the thread, which stores as it goes.
-    static constexpr std::size_t kStandInBytesMax = 256 << 10;
 
 private:
     struct Item {
@@ -79,12 +65,7 @@ private:
         bool apart = false;
     };
 
-    // Who may touch states_, parked_ and ending_.
-    enum class Holder : std::uint8_t { kNobody, kThread, kStandIn };
-
     void push(Item item);
-    std::vector<Item> take_for_stand_in();
-    [[nodiscard]] bool has_work() const { return stopping_ || woken_ || !queue_.empty(); }
     void run();
     void take(Item& item);
     // False: the set has to wait, and `item` holds the rest.
@@ -93,14 +74,13 @@ private:
     void wait_for_parked();
     // True: some set has more to do at once.
     bool finish();
+    void store();
 
     absl::flat_hash_map<GroupId, std::unique_ptr<SetState>> states_;
     std::map<GroupId, std::deque<Item>> parked_;
     bool ending_ = false;  // The thread has seen stopping_: no set waits any more.
+    std::mutex mutex_;     // Guards queue_, woken_ and stopping_.
     std::condition_variable wake_;
-    std::mutex mutex_;  // Guards the next five.
-    Holder holder_ = Holder::kThread;
-    bool unstored_ = false;  // by a stand-in
     std::vector<Item> queue_;
     bool woken_ = false;
     bool stopping_ = false;

@@ -83,7 +83,6 @@ void SetState::apply(const raft::Entry& entry) {
     const bool command = entry.kind == raft::EntryKind::kCommand;
     machine_->apply(entry.index, command ? entry.payload : SharedBytes{}, outputs_);
     touched_ = true;
-    unstored_ = true;
     hand_out_steps(entry.index);
     publish(entry.index, entry.payload.view());
 }
@@ -357,11 +356,18 @@ bool SetState::finish() {
     if (slice) {
         perform_unlogged_slice();
     }
-    if (std::exchange(unstored_, false)) {
-        machine_->commit();
+    if (touched_ && machine_->time() >= stored_at_ + kStoreEveryMs) {
+        store();
     }
     report();
     return slice && !unlogged_.empty();
+}
+
+void SetState::store() {
+    if (machine_ != nullptr) {
+        machine_->commit();
+        stored_at_ = machine_->time();
+    }
 }
 
 void SetState::report() {

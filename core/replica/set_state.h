@@ -5,8 +5,8 @@
 // ring; a gateway loop that lost its leader attaches to the next one with the index it has received
 // and is given what is behind it. So no delivery or result hangs on the life of one node.
 //
-// Deterministic, without thread or I/O of its own. Used by one thread at a time: the apply thread
-// or who stands in for it, or a simulator.
+// Deterministic, without thread or I/O of its own. Used by one thread: the apply thread of the set,
+// or a simulator.
 #pragma once
 
 #include <cstddef>
@@ -78,7 +78,7 @@ enum class AttachRefusal : std::uint8_t {
     kDead,  // the stream was declared dead, or never was
 };
 
-// Where a SetState puts what it has for others. On the apply side.
+// Where a SetState puts what it has for others. On its thread.
 class SetSink {
 public:
     virtual ~SetSink() = default;
@@ -163,6 +163,10 @@ inline constexpr std::size_t kUnloggedSlice = 4096;
 // And so many bytes of them, here and for other sets: what one loop is sent is one frame.
 inline constexpr std::size_t kUnloggedSliceBytes = 4U << 20;
 
+// A write to the store costs more than applying a small batch, so the batches of this much set time
+// share one.
+inline constexpr SetMs kStoreEveryMs = 10;
+
 class SetState {
 public:
     // `machine` is loaded.
@@ -180,20 +184,19 @@ public:
     // Effect: the same, but stops before an entry when the sink says that entries wait. False: it
     // has, and `work` holds the rest.
     [[nodiscard]] bool try_take(Work& work);
-    // Effect: hands out a slice of the QoS 0 publishes that wait, commits what was applied and
-    // reports it. Once after each batch of work. True: QoS 0 still waits; call it again soon.
+    // Effect: hands out a slice of the QoS 0 publishes that wait, reports what was applied, and
+    // stores it if that is due. Once after each batch of work. True: QoS 0 still waits; call it
+    // again soon.
     bool finish();
-    // Effect: tells the core loop what was applied, and leaves storing it to finish().
-    void report();
+    // Effect: the table has all that was applied. Only who reads it past the machine needs this,
+    // as a flush or a snapshot does. No promise waits for it, because the log has the entries.
+    void store();
 
     // Effect: another state takes the place of this one: a snapshot was installed. What was kept is
     // forgotten.
     void replace(std::unique_ptr<state::Machine> machine);
     // Effect: lets go of the state and its table; nothing but replace() may follow.
-    void drop() {
-        machine_.reset();
-        unstored_ = false;
-    }
+    void drop() { machine_.reset(); }
 
     [[nodiscard]] state::Machine& machine() { return *machine_; }
     [[nodiscard]] std::size_t ring_bytes() const { return ring_bytes_; }
@@ -230,6 +233,7 @@ private:
     void end_first_unlogged();
     void hand_out_unlogged();
     void hand_out_steps(Index index);
+    void report();
     void publish(Index index, std::string_view entry);
     void keep(Index index, std::size_t bytes, const std::shared_ptr<const StreamOutputs>& outputs);
     void trim();
@@ -246,7 +250,7 @@ private:
     std::deque<Unlogged> unlogged_;
     std::size_t unlogged_slice_;
     bool touched_ = false;  // since the last report
-    bool unstored_ = false;
+    SetMs stored_at_ = 0;
     bool serving_ = false;
     std::uint64_t reign_ = 0;
     std::map<StreamId, Route> routes_;  // in order: what is sent must not hang on chance

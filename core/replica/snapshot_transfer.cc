@@ -12,10 +12,12 @@ SnapshotPieces read_pieces(state::SnapshotReader& reader, const SnapshotRead& re
                            std::size_t bytes_max) {
     SnapshotPieces pieces;
     reader.seek(read.from);
-    for (bool more = true; more && pieces.size() < read.count;) {
+    std::uint64_t bytes = 0;
+    for (bool more = true; more && pieces.size() < read.count && bytes < read.bytes;) {
         state::SnapshotPosition at = reader.position();
         std::string chunk;
         more = reader.next(chunk, bytes_max);
+        bytes += chunk.size();
         pieces.push_back(SnapshotPiece{std::move(at), reader.position(), !more,
                                        SharedBytes::take(std::move(chunk))});
     }
@@ -24,9 +26,13 @@ SnapshotPieces read_pieces(state::SnapshotReader& reader, const SnapshotRead& re
 
 SnapshotSender::SnapshotSender(const SnapshotSenderOptions& options, TransferId transfer,
                                raft::Message install)
-    : options_(options), transfer_(transfer), install_(std::move(install)), positions_(1) {
+    : options_(options),
+      transfer_(transfer),
+      install_(std::move(install)),
+      positions_(1),
+      bytes_before_(1) {
     CW_CHECK(std::holds_alternative<raft::InstallSnapshot>(install_.body));
-    CW_CHECK(options_.window_chunks > 0);
+    CW_CHECK(options_.window_chunks > 0 && options_.window_bytes > 0);
 }
 
 const raft::SnapshotMeta& SnapshotSender::meta() const {
@@ -42,8 +48,14 @@ std::optional<SnapshotRead> SnapshotSender::next_read() {
     if (state_ != TransferState::kSending || reading_ || all_sent || cursor_ >= window_end()) {
         return std::nullopt;
     }
+    const std::uint64_t under_way =
+        bytes_before_[cursor_] - bytes_before_[std::min(acked_, cursor_)];
+    if (under_way >= options_.window_bytes) {
+        return std::nullopt;
+    }
     reading_ = cursor_;
-    return SnapshotRead{positions_[cursor_], window_end() - cursor_};
+    return SnapshotRead{positions_[cursor_], window_end() - cursor_,
+                        options_.window_bytes - under_way};
 }
 
 std::vector<SnapshotChunk> SnapshotSender::on_pieces(const SnapshotPieces& pieces) {
@@ -56,6 +68,7 @@ std::vector<SnapshotChunk> SnapshotSender::on_pieces(const SnapshotPieces& piece
             count_ = number + 1;
         } else if (positions_.size() == number + 1) {
             positions_.push_back(piece.next);
+            bytes_before_.push_back(bytes_before_.back() + piece.bytes.size());
         }
         if (state_ == TransferState::kSending && number == cursor_ && number < window_end()) {
             ++cursor_;

@@ -58,17 +58,21 @@ struct SnapshotPiece {
 };
 using SnapshotPieces = std::vector<SnapshotPiece>;
 
-// So many chunks in a row, or fewer where the snapshot ends.
+// So many chunks in a row. They are fewer where the snapshot ends, or once they have `bytes`.
 struct SnapshotRead {
     state::SnapshotPosition from;
     std::uint64_t count = 1;
+    std::uint64_t bytes = 1;
 };
 // On a thread that may wait for the store. `bytes_max` is that of one piece.
 SnapshotPieces read_pieces(state::SnapshotReader& reader, const SnapshotRead& read,
                            std::size_t bytes_max = state::kChunkBytesMax);
 
 struct SnapshotSenderOptions {
-    std::uint64_t window_chunks = 4;  // Sent and not acknowledged.
+    // Sent and not acknowledged: the bytes that a follower may also be sent as entries
+    // (raft::WindowLimits), and one chunk more at most.
+    std::uint64_t window_chunks = 16;
+    std::uint64_t window_bytes = 4U << 20;
     // Without progress for so long: asks again with one chunk; gives up.
     unsigned retry_ticks = 100;
     unsigned give_up_ticks = 3000;
@@ -116,6 +120,7 @@ private:
     raft::Message install_;
     TransferState state_ = TransferState::kSending;
     std::vector<state::SnapshotPosition> positions_;  // Where each chunk begins, from 0.
+    std::vector<std::uint64_t> bytes_before_;         // Each of those.
     std::optional<std::uint64_t> count_;              // Of chunks, once the last was read.
     std::optional<std::uint64_t> reading_;
     std::uint64_t acked_ = 0;                 // Chunks below have arrived.

@@ -7,7 +7,7 @@
 // the next generation beside the one in use, and one atomic write makes it the table; what is left
 // of others is removed when the store is opened (docs/decisions/0008, docs/formats/snapshot.md).
 //
-// Threads: a Kv belongs to the apply side of its set, a reader or installer to one thread at a
+// Threads: a Kv belongs to the apply thread of its set, a reader or installer to one thread at a
 // time; everything else may be called from any thread. Errors: no space is not an error of a
 // commit: it waits until there is space again, and status() says so meanwhile. Any other I/O error
 // or damage calls the fatal handler with one line and ends the process (a replica whose table

@@ -23,13 +23,11 @@ std::vector<Batch> in_parts(Batch batch, std::uint64_t bytes_max) {
     return parts;
 }
 
-Writer::Writer(Disk& disk, std::unique_ptr<Log> log, const WriterOptions& options,
-               absl::AnyInvocable<void()> after_batch)
+Writer::Writer(Disk& disk, std::unique_ptr<Log> log, const WriterOptions& options)
     : disk_(disk),
       log_(std::move(log)),
       options_(options),
       batch_bytes_(std::min(options.sync_max_bytes, log_->batch_bytes_max())),
-      after_batch_(std::move(after_batch)),
       helper_([this] { run_helper(); }),
       thread_([this] { run(); }) {}
 
@@ -198,9 +196,6 @@ void Writer::complete(std::size_t begin, std::size_t end,
     for (std::size_t i = begin; i < end; ++i) {
         Pending& pending = taken_[i];
         pending.done(AppendOutcome{pending.seq, pending.batch.group, pending.epoch, result});
-    }
-    if (after_batch_) {
-        after_batch_();
     }
 }
 

@@ -76,10 +76,7 @@ struct WriterStatus {
 class Writer {
 public:
     // `disk` is the one the log was opened on and must outlive the writer.
-    // `after_batch` is called on the writer's thread after the completions of each batch. It may
-    // append(), and the next sync waits for as long as it takes.
-    Writer(Disk& disk, std::unique_ptr<Log> log, const WriterOptions& options,
-           absl::AnyInvocable<void()> after_batch = nullptr);
+    Writer(Disk& disk, std::unique_ptr<Log> log, const WriterOptions& options);
     ~Writer();
     Writer(const Writer&) = delete;
     Writer& operator=(const Writer&) = delete;
@@ -121,7 +118,6 @@ private:
     const std::unique_ptr<Log> log_;
     const WriterOptions options_;
     const std::uint64_t batch_bytes_;
-    absl::AnyInvocable<void()> after_batch_;
 
     std::vector<Pending> taken_;  // The writer thread's own.
 

@@ -37,16 +37,11 @@ def halted(thread):
 
 
 def waits_for_events(thread):
-    """Whether it is in a system call on an epoll descriptor. The core loop gives poll() the address of one."""
+    """Whether it is in a system call on an epoll descriptor."""
     try:
-        words = pathlib.Path(f"/proc/{thread}/syscall").read_text().split()
-        descriptor, count = int(words[1], 16), int(words[2], 16)
-        if descriptor >= 1 << 32 and count == 1:  # not a futex, whose value may be a descriptor's by chance
-            with open(f"/proc/{thread}/mem", "rb", buffering=0) as memory:
-                memory.seek(descriptor)
-                descriptor = int.from_bytes(memory.read(4), sys.byteorder)
+        descriptor = int(pathlib.Path(f"/proc/{thread}/syscall").read_text().split()[1], 16)
         return "eventpoll" in os.readlink(f"/proc/{thread}/fd/{descriptor}")
-    except (IndexError, OSError, ValueError):
+    except (IndexError, OSError):
         return False
 
 

@@ -1,6 +1,5 @@
 #include "gateway/clients/net/connections.h"
 
-#include <bit>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -140,7 +139,7 @@ void Connections::pause(Connection& connection) {
     connection.set_paused(true);
     connection.channel().stream().pause_reading();
     ++shared_.status.paused;
-    paused_.push_back(connection.nonce());
+    paused_.add(connection.nonce());
 }
 
 bool Connections::available(std::string_view client_id) const {
@@ -158,44 +157,29 @@ void Connections::release_if_done(Connection& connection) {
     }
 }
 
-// A device with one packet does not wait for all that others have piled up. Each kind is first
-// half of the time, so that neither can keep the other out.
 void Connections::on_room() {
-    std::vector<std::uint64_t> modest;
-    for (const std::uint64_t nonce : std::exchange(paused_, {})) {
+    const auto has_backlog = [this](std::uint64_t nonce) {
         const Connection* connection = slots_.find(nonce);
-        if (connection != nullptr && connection->has_backlog()) {
-            backlogged_.push_back(nonce);
-        } else {
-            modest.push_back(nonce);
-        }
-    }
-    // The Thue-Morse sequence has no period, so a set that has room at every second call, or every
-    // third, gets both orders too.
-    const bool modest_first = std::popcount(rooms_++) % 2 == 0;
-    resume_in_order(modest_first ? modest : backlogged_);
-    resume_in_order(modest_first ? backlogged_ : modest);
-    paused_.insert(paused_.begin(), modest.begin(), modest.end());  // those that found no room
+        return connection != nullptr && connection->has_backlog();
+    };
+    paused_.resume(has_backlog, [this](std::uint64_t nonce) { return try_resume(nonce); });
 }
 
-void Connections::resume_in_order(std::vector<std::uint64_t>& waiting) {
-    const MonoMs now = shared_.loop.now_ms();
-    std::erase_if(waiting, [this, now](std::uint64_t nonce) {
-        Connection* connection = slots_.find(nonce);
-        if (connection == nullptr) {
-            return true;
-        }
-        if (connection->open() && !may_read(*connection)) {
-            return false;
-        }
-        connection->set_paused(false);
-        if (connection->open()) {
-            connection->session().on_not_read(now);
-            connection->resume();
-            end_if_done(*connection);
-        }
+bool Connections::try_resume(std::uint64_t nonce) {
+    Connection* connection = slots_.find(nonce);
+    if (connection == nullptr) {
         return true;
-    });
+    }
+    if (connection->open() && !may_read(*connection)) {
+        return false;
+    }
+    connection->set_paused(false);
+    if (connection->open()) {
+        connection->session().on_not_read(shared_.loop.now_ms());
+        connection->resume();
+        end_if_done(*connection);
+    }
+    return true;
 }
 
 void Connections::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {
@@ -219,8 +203,7 @@ void Connections::on_result(const CommandTag& tag, ResultCode code, std::string_
 void Connections::resume_if_ready(Connection& connection) {
     if (connection.open() && connection.paused() && may_read(connection)) {
         connection.set_paused(false);
-        std::erase(paused_, connection.nonce());
-        std::erase(backlogged_, connection.nonce());
+        paused_.remove(connection.nonce());
         connection.session().on_not_read(shared_.loop.now_ms());
         connection.resume();
         end_if_done(connection);

@@ -13,6 +13,7 @@
 #include "core/message/submitter.h"
 #include "gateway/clients/net/connection.h"
 #include "gateway/clients/net/fan_out.h"
+#include "gateway/clients/net/paused_line.h"
 #include "gateway/clients/net/queue_consumers.h"
 #include "gateway/clients/transport/slots.h"
 
@@ -73,8 +74,8 @@ private:
     void release(Connection& connection);
     void arm_timer(Connection& connection);
     void on_timer(std::uint64_t nonce);
-    // Reads on those that may, and leaves the others in `waiting`.
-    void resume_in_order(std::vector<std::uint64_t>& waiting);
+    // False: it has to wait on.
+    bool try_resume(std::uint64_t nonce);
     // Reads on if the connection waited for its session alone.
     void resume_if_ready(Connection& connection);
     // While shutting down: ends the connection if nothing is to be done for it any more.
@@ -86,11 +87,7 @@ private:
     io::Task released_;
     io::LoopTimers timers_;
     transport::Slots<Connection> slots_;
-    // Connections that wait for room, by nonce, the oldest first. on_room() moves those that have a
-    // backlog from the first list to the second.
-    std::vector<std::uint64_t> paused_;
-    std::vector<std::uint64_t> backlogged_;
-    std::uint32_t rooms_ = 0;  // calls of on_room()
+    PausedLine paused_;
     std::uint64_t random_;
 };
 

@@ -1,10 +1,8 @@
-// A set whose entries wait for a gateway loop, beside one that goes on; and a thread that stands
-// in.
+// A set whose entries wait for a gateway loop, beside one that goes on.
 #include "core/replica/apply_thread.h"
 
 #include <atomic>
 #include <future>
-#include <thread>
 
 #include <gtest/gtest.h>
 
@@ -53,12 +51,7 @@ protected:
     [[nodiscard]] bool entries_wait(GroupId set) const override {
         return set == kSlow && slow->applied().value() >= allowed;
     }
-    void on_applied(Applied& applied) override {
-        if (applied.group == kOther) {
-            reported_on = std::this_thread::get_id();
-            reported = applied.index.value();
-        }
-    }
+    void on_applied(Applied&) override {}
     void on_opened(GroupId, const Route&, StreamId, Index) override {}
     void on_welcome(GroupId, const Route&, std::uint64_t) override {}
     void on_refused(GroupId, const Route&, AttachRefusal) override {}
@@ -66,8 +59,6 @@ protected:
     void on_records(GroupId, const Route&, std::uint64_t, RecordsFound) override {}
 
     std::atomic<std::uint64_t> allowed = 2;
-    std::atomic<std::thread::id> reported_on;
-    std::atomic<std::uint64_t> reported = 0;
     sim::MemoryKv slow_kv;
     sim::MemoryKv other_kv;
     state::Machine* slow = nullptr;
@@ -104,88 +95,14 @@ TEST_F(ParkedSet, IsFinishedAtTheEnd) {
     EXPECT_EQ(ask(kOther).get(), Index(2));
     thread.stop();
     EXPECT_EQ(slow->applied(), Index(5));
+    EXPECT_EQ(slow_kv.applied(), Index(5));
 }
 
-class StandIn : public ParkedSet {
-protected:
-    void push_entry(std::size_t bytes = 0) {
-        ApplyEntries work;
-        raft::Entry& entry = work.entries.emplace_back();
-        entry.index = Index(++last);
-        entry.payload = SharedBytes::copy(std::string(bytes, 'x'));
-        thread.push(kOther, std::move(work));
-    }
-    // The apply thread may not sleep yet.
-    void begin() {
-        while (!thread.try_stand_in()) {
-            std::this_thread::yield();
-        }
-    }
-    void stand_in() {
-        begin();
-        push_entry();
-        thread.apply_and_stand_down();
-        EXPECT_EQ(reported, last);
-        EXPECT_EQ(reported_on.load(), std::this_thread::get_id());
-    }
-
-    std::uint64_t last = 5;
-};
-
-TEST_F(StandIn, AppliesAndReportsAndLeavesStoringToTheThread) {
-    stand_in();
-    EXPECT_LT(other_kv.applied(), Index(last));
-    std::promise<Index> committed;
-    thread.run_apart([&] { committed.set_value(other_kv.applied()); });
-    EXPECT_EQ(committed.get_future().get(), Index(last));
-}
-
-TEST_F(StandIn, IsStoredAtTheEnd) {
-    allow(5);
-    stand_in();
-    thread.stop();
-    EXPECT_EQ(other_kv.applied(), Index(last));
-}
-
-TEST_F(StandIn, LeavesOtherWorkAndWhatIsBehindItToTheThread) {
-    stand_in();
-    const std::uint64_t before = last;
-    std::promise<std::pair<Index, std::thread::id>> seen;
-    begin();
-    EXPECT_FALSE(thread.try_stand_in());
-    push_entry();
-    thread.ask(kOther, [&](SetState& state) {
-        seen.set_value({state.machine().applied(), std::this_thread::get_id()});
-    });
-    push_entry();
-    thread.apply_and_stand_down();
-    const auto [applied, asked_on] = seen.get_future().get();
-    EXPECT_EQ(applied, Index(before + 1));
-    EXPECT_NE(asked_on, std::this_thread::get_id());
-    thread.stop();
-    EXPECT_EQ(other_kv.applied(), Index(last));
-}
-
-TEST_F(StandIn, LeavesAReplayToTheThread) {
-    begin();
-    for (int i = 0; i < 4; ++i) {
-        push_entry(ApplyThread::kStandInBytesMax / 2);
-    }
-    thread.apply_and_stand_down();
-    thread.stop();
-    EXPECT_NE(reported_on.load(), std::this_thread::get_id());
-    EXPECT_EQ(other_kv.applied(), Index(last));
-}
-
-TEST_F(StandIn, DoesNotPassWhatIsParked) {
-    begin();
-    ApplyEntries work;
-    work.entries.emplace_back().index = Index(6);
-    thread.push(kSlow, std::move(work));
-    thread.apply_and_stand_down();
-    EXPECT_EQ(ask(kOther).get(), Index(2));
-    allow(6);
-    EXPECT_EQ(ask(kSlow).get(), Index(6));
+// A flush is such a task. It would never reach its target if a parked set were left out.
+TEST_F(ParkedSet, IsStoredBeforeATaskAsFarAsItHasCome) {
+    std::promise<std::pair<Index, Index>> stored;
+    thread.run_apart([&] { stored.set_value({slow_kv.applied(), other_kv.applied()}); });
+    EXPECT_EQ(stored.get_future().get(), std::pair(Index(2), Index(5)));
 }
 
 }  // namespace

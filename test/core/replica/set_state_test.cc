@@ -306,5 +306,29 @@ TEST_F(SlicesTest, WhatWaitsIsDroppedWithTheLeadership) {
     EXPECT_THAT(said(), ElementsAre("1 to 10"));
 }
 
+TEST_F(SlicesTest, TheBatchesOfAFewMillisecondsShareOneWriteToTheStore) {
+    const Index first = state_->machine().applied();
+    const SetMs began = state_->machine().time() + kStoreEveryMs;
+    const auto stored_after = [&](SetMs time) {
+        std::string bytes;
+        begin_entry(time, bytes);
+        ApplyEntries work;
+        raft::Entry& entry = work.entries.emplace_back();
+        entry.index = state_->machine().applied().next();
+        entry.kind = raft::EntryKind::kCommand;
+        entry.payload = SharedBytes::take(std::move(bytes));
+        take(std::move(work));
+        state_->finish();
+        return rig_.kv().applied().value() - first.value();
+    };
+    EXPECT_EQ(stored_after(began), 1U);
+    EXPECT_EQ(stored_after(began + 1), 1U);
+    EXPECT_EQ(stored_after(began + kStoreEveryMs - 1), 1U);
+    EXPECT_EQ(stored_after(began + kStoreEveryMs), 4U);
+    EXPECT_EQ(stored_after(began + kStoreEveryMs), 4U);
+    state_->store();
+    EXPECT_EQ(rig_.kv().applied(), state_->machine().applied());
+}
+
 }  // namespace
 }  // namespace causeway::replica

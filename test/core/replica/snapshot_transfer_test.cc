@@ -38,7 +38,7 @@ SnapshotChunk chunk(std::uint64_t number, bool last = false, TransferId transfer
 
 class SenderTest : public testing::Test {
 protected:
-    SenderTest() { restart({}); }
+    SenderTest() { restart({.window_chunks = 4}); }
     void restart(const SnapshotSenderOptions& options) {
         sender_ = std::make_unique<SnapshotSender>(options, 8, install_of(meta_at(40)));
     }
@@ -103,6 +103,25 @@ TEST_F(SenderTest, OneReadAtATimeFillsTheWindow) {
     EXPECT_FALSE(sender_->next_read());
     EXPECT_EQ(sender_->on_pieces(pieces(second)).size(), 1U);
     EXPECT_EQ(sender_->next_read().value().count, 2U);
+}
+
+TEST(SnapshotWindow, IsBoundedInBytesWhereRecordsAreLarge) {
+    sim::MemoryKv kv;
+    for (char key = 'a'; key <= 'j'; ++key) {
+        kv.put(std::string(1, key), std::string(1000, 'v'));
+    }
+    kv.commit(Index(40));
+    sim::MemorySnapshotReader reader(kv);
+    SnapshotSender sender({.window_bytes = 2500}, 8, install_of(meta_at(40)));
+    const auto send = [&] {
+        const auto read = sender.next_read();
+        return read ? sender.on_pieces(read_pieces(reader, *read, 100)).size() : 0;
+    };
+    EXPECT_EQ(send(), 3U);
+    EXPECT_EQ(send(), 0U);
+    sender.on_ack({8, 2, false});
+    EXPECT_EQ(send(), 2U);
+    EXPECT_EQ(send(), 0U);
 }
 
 TEST_F(SenderTest, OfAWindowReadBeforeAResetOneChunkGoes) {
@@ -186,7 +205,7 @@ TEST_F(SenderTest, ARefusedChunkIsSentAgainAFewTimes) {
 
 TEST_F(SenderTest, APieceReadBeforeGoingBackIsNotSent) {
     EXPECT_EQ(sent(3), (Numbers{0, 1, 2}));
-    restart({});
+    restart({.window_chunks = 4});
     EXPECT_EQ(sent(), (Numbers{0, 1, 2, 3}));
     ack(1);
     const auto read = sender_->next_read().value();

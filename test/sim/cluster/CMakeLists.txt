@@ -52,7 +52,7 @@ add_test(NAME cluster_sim_first COMMAND cluster_sim --seeds 400)
 add_test(NAME cluster_sim_second COMMAND cluster_sim --first 401 --seeds 400)
 add_test(NAME cluster_sim_light COMMAND cluster_sim --light --seeds 2000)
 add_test(NAME cluster_sim_queues COMMAND cluster_sim --queues --seeds 200)
-add_test(NAME cluster_sim_rules COMMAND cluster_sim --rules --seeds 100)
+add_test(NAME cluster_sim_rules COMMAND cluster_sim --rules --seeds 300)
 set_tests_properties(cluster_sim_first cluster_sim_second cluster_sim_light cluster_sim_queues cluster_sim_rules
   PROPERTIES TIMEOUT 900)
 

@@ -203,6 +203,7 @@ void SimNode::maintain() {
         return;
     }
     for (const auto& [set, group] : process_->core->sets()) {
+        process_->states.at(set)->store();
         MemoryKv& kv = kvs_.at(set);
         kv.flush();
         note_table(set);

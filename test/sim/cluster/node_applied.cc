@@ -117,7 +117,7 @@ void SimNode::step(SnapshotStep step) {
 
 void SimNode::open_snapshot(GroupId group) {
     ask(group, [this, group] {
-        process_->states.at(group)->finish();  // what was applied in this batch is committed first
+        process_->states.at(group)->store();
         const MemoryKv& kv = kvs_.at(group);
         note_table(group);
         process_->held[group].snapshot = std::make_unique<MemorySnapshotReader>(kv);
@@ -181,6 +181,7 @@ void SimNode::install(GroupId group, const raft::SnapshotMeta& meta) {
     Held& held = process_->held[group];
     replica::SetState& state = *process_->states.at(group);
     state.finish();
+    state.store();
     CW_CHECK(held.installer->finish(meta.index, replica::encode(meta)));
     held.installer.reset();
     held.snapshot.reset();

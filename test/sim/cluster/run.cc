@@ -310,6 +310,9 @@ void ClusterRun::expect_equal() {
         return converged() ? "" : "the replicas do not reach the same entry";
     });
     for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
+        for (SimNode* node : voters(GroupId(set))) {
+            node->machine(GroupId(set)).commit();
+        }
         const MemoryKv::Table& first = voters(GroupId(set)).front()->kv(GroupId(set)).committed();
         for (const SimNode* node : voters(GroupId(set))) {
             if (node->kv(GroupId(set)).committed() != first) {

@@ -5,3 +5,4 @@ causeway_test(gateway_authentication_test
   SOURCES authentication_test.cc client.cc local_core.cc
   DEPS gateway_net core_state certs OpenSSL::SSL)
 causeway_test(gateway_queue_consumers_test SOURCES queue_consumers_test.cc DEPS gateway_net)
+causeway_test(gateway_paused_line_test SOURCES paused_line_test.cc DEPS gateway_net)
