@@ -39,7 +39,7 @@ public:
 
     // Thread-safe; items of one thread stay in order.
     void push(GroupId group, Work work);
-    // Runs `query` between batches, after what was queued before it.
+    // Runs `query` between batches, after what was queued before it. That may not be stored yet.
     using Query = absl::AnyInvocable<void(SetState& state)>;
     void ask(GroupId group, Query query);
     // Effect: the set is one of this thread's, behind what was queued before and before what is

@@ -164,7 +164,7 @@ inline constexpr std::size_t kUnloggedSlice = 4096;
 inline constexpr std::size_t kUnloggedSliceBytes = 4U << 20;
 
 // A write to the store costs more than applying a small batch, so the batches of this much set time
-// share one.
+// share one. It is no deadline: the last changes of a set that falls idle wait for store().
 inline constexpr SetMs kStoreEveryMs = 10;
 
 class SetState {

@@ -1,5 +1,5 @@
 // What the parts of a set's state machine share while one entry is applied: the table, the set's
-// time and counters, and where outputs go. Owned by Machine; apply side only.
+// time and counters, and where outputs go. Owned by Machine; apply thread only.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // Counts the messages that a full inbox lost, and tells a client that subscribes to
-// $SYS/session/dropped how many. Apply side only.
+// $SYS/session/dropped how many. Apply thread only.
 //
 // Invariants:
 // - Every such message is counted for the operator, whether or not its client wants to know.

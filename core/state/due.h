@@ -4,7 +4,7 @@
 // item would pass all that was acknowledged lately. What is in memory is found again after a start
 // and decides nothing: every replica gives the same answers, whatever it holds.
 //
-// Apply side only.
+// Apply thread only.
 #pragma once
 
 #include <cstddef>

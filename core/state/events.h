@@ -1,4 +1,4 @@
-// The events of sessions and their messages, for the rules (core/message/event.h). Apply side
+// The events of sessions and their messages, for the rules (core/message/event.h). Apply thread
 // only.
 //
 // Invariants:

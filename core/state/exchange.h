@@ -1,7 +1,7 @@
 // What comes from other sets and what they have taken: the commands kSetLayout, kPeerItems and
 // kPeerAcked (INV-qos2-once, INV-peer-stream, INV-suback-last). An item is applied exactly once, in
 // the order of its stream; what arrives is never refused, it is applied or counted under a reason.
-// Apply side only.
+// Apply thread only.
 #pragma once
 
 #include <cstdint>

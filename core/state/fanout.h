@@ -1,5 +1,5 @@
 // Turns one message into its copies: for the sessions that subscribe, for one member of each group,
-// and for other sets. Apply side only.
+// and for other sets. Apply thread only.
 //
 // Invariants:
 // - A session gets one copy for all its plain subscriptions that match, and one more for each group

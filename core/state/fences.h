@@ -1,7 +1,7 @@
 // The fence for publishers whose home is another set (INV-publisher-fence): the highest epoch of
 // each client that published here lately, so that a stopped gateway that wakes cannot overwrite
 // what the client's newer connection published. In memory and in the table; bounded by
-// StateLimits::fences_max, the oldest go first. Apply side only.
+// StateLimits::fences_max, the oldest go first. Apply thread only.
 #pragma once
 
 #include <string>

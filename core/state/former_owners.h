@@ -2,7 +2,7 @@
 // clients. What such a client acknowledged may be on its way still, and would be sent to it again:
 // so the new connection gets nothing out of the inbox before the old one's loop has said its last
 // word, CLOSE, or a second is over (INV-one-owner). In memory and in the table, at most one a
-// session. Apply side only.
+// session. Apply thread only.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // The groups of shared subscriptions (MQTT 5.0 §4.8.2): who belongs to each and whose turn it is. A
 // member is a session of this set, or another set that has members of its own. Members are sorted,
 // and the turn is the last member chosen, so that a replica that was restarted chooses alike. The
-// choice itself is made by Sharing (share.h). Apply side only.
+// choice itself is made by Sharing (share.h). Apply thread only.
 #pragma once
 
 #include <cstdint>

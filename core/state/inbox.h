@@ -1,6 +1,6 @@
 // Sends messages to one session: through its inbox and the window of its connection, or past the
 // inbox for QoS 0 and for a session that has none. Pushing happens inside apply, so every replica
-// knows what was pushed (docs/decisions/0003). Apply side only.
+// knows what was pushed (docs/decisions/0003). Apply thread only.
 //
 // Invariants:
 // - Items are pushed in the order of their numbers, and `cursor` is never beyond `tail`. An item up

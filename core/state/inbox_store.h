@@ -1,5 +1,5 @@
 // The rows of all inboxes: how many there are, what they take, and how much room is left. It sends
-// nothing; inbox.h does. Apply side only.
+// nothing; inbox.h does. Apply thread only.
 //
 // Invariants:
 // - The items of an inbox are numbered from 1 to `tail` in the order of their arrival. A number is

@@ -1,5 +1,5 @@
 // The packet ids of QoS 2 messages that clients have published and not yet released (MQTT 5.0
-// §4.3.3). Apply side only.
+// §4.3.3). Apply thread only.
 //
 // Invariants:
 // - Session::incoming is sorted and holds no id twice.

@@ -3,7 +3,7 @@
 //
 // A set that has applied item n of this set's stream to it has applied the interest that is item n:
 // the acknowledgement of the stream is the answer, and a later withdrawal or renewal is a later
-// item, so that the order of the stream decides. Apply side only.
+// item, so that the order of the stream decides. Apply thread only.
 #pragma once
 
 #include <cstdint>

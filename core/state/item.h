@@ -4,7 +4,7 @@
 //
 // An item holds its message inline, or names a shared body that several inboxes point to: a body
 // is stored once per set whatever the fan-out. Reference counts live in memory and are rebuilt by
-// load(). Apply side only.
+// load(). Apply thread only.
 #pragma once
 
 #include <cstdint>

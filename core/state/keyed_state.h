@@ -2,7 +2,7 @@
 // this keeps the rows and their timers in the table, and hands recalls to the set's stream to
 // itself. Memory holds only the totals of each rule and the nearest timers, however many keys there
 // are. A key belongs to the set of its slot, and an observation from elsewhere travels there.
-// Apply side only.
+// Apply thread only.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Answers that wait for other sets: a SUBSCRIBE until they have applied its interest
 // (INV-suback-last), and an OPEN until they have applied the client's wills. Interests keeps what
-// waits; this part decides how the wait ends. Apply side only.
+// waits; this part decides how the wait ends. Apply thread only.
 //
 // Invariants:
 // - A command that was answered kLater is settled once: when the other sets have applied it, or

@@ -1,6 +1,6 @@
 // Which set this is and which topics are its own; part of the replicated state (command
 // kSetLayout), so that every replica and every replay decides alike. Before the first layout one
-// set owns everything. Apply side only.
+// set owns everything. Apply thread only.
 #pragma once
 
 #include <optional>

@@ -3,9 +3,8 @@
 // each entry.
 //
 // Life: constructed over a Kv whose content is some earlier commit; load() rebuilds what lives in
-// memory; then apply() for each committed entry after kv.applied(), commit() after each batch of
-// them. Called by core/replica on the apply side only, which is the apply thread or, while that
-// sleeps, its stand-in (core/replica/apply_thread.h). The Kv may block there.
+// memory; then apply() for each committed entry after kv.applied(), and commit() now and then.
+// Called by core/replica on the set's apply thread only; the Kv may block there.
 #pragma once
 
 #include <cstdint>

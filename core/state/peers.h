@@ -5,7 +5,7 @@
 // Bounds (StateLimits::peer_*): a message to subscribers evicts the oldest such message when the
 // stream is full; what is owed (publishes) is refused before it is accepted, see has_room(); what
 // keeps sets agreed about interests is always taken, and its makers ask has_room_for_control().
-// Evicted numbers stay holes. Apply side only.
+// Evicted numbers stay holes. Apply thread only.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // A publish inside apply: the fence, the quotas, then everything it does or none of it
 // (INV-publisher-fence, INV-all-or-nothing, INV-qos2-once, INV-peer-stream, INV-self-stream). Apply
-// side only.
+// thread only.
 #pragma once
 
 #include <string_view>

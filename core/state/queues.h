@@ -7,7 +7,7 @@
 // visible, so memory does not grow with the number of messages. An outbox and the self stream are
 // read in order by the leader and taken out when done.
 //
-// Not safe for concurrent use: apply side only.
+// Not safe for concurrent use: apply thread only.
 #pragma once
 
 #include <cstdint>

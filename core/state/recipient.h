@@ -1,4 +1,4 @@
-// Who gets a copy of a message, and how a copy is addressed to a connection. Apply side only.
+// Who gets a copy of a message, and how a copy is addressed to a connection. Apply thread only.
 #pragma once
 
 #include <cstdint>

@@ -5,7 +5,7 @@
 //
 // A refusal is overtaken when it, or a later one of its flow, has `overtaken` set, so that every
 // step writes few rows. It is forgotten when its packet id is used again, or after kKeptMax others.
-// In memory and in the table. Apply side only.
+// In memory and in the table. Apply thread only.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Retained messages of a set (MQTT 5.0 §3.3.1.3), one record a topic in the table; memory holds
 // only their count. A subscription with wildcards reads the topics under its literal prefix in
-// slices. Those that expire are listed by time, and forgotten within a second or so. Apply side
+// slices. Those that expire are listed by time, and forgotten within a second or so. Apply thread
 // only.
 #pragma once
 

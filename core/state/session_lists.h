@@ -1,5 +1,5 @@
 // The sessions of a set in the order of their client ids, so that an operator's page needs no
-// scan. Apply decides nothing by them. SessionTable keeps them; apply side only.
+// scan. Apply decides nothing by them. SessionTable keeps them; apply thread only.
 //
 // Invariants:
 // - `all` holds every session. The other two hold those whose flag Session::in_backlog or

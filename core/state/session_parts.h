@@ -1,6 +1,6 @@
 // The parts that keep the sessions of a set, wired together. Each is given the parts it uses, all
 // of which stand above it in the list, so calls go one way only. Only the machine sees the whole.
-// Apply side only.
+// Apply thread only.
 #pragma once
 
 #include "core/state/drop_notices.h"

@@ -1,5 +1,5 @@
 // The sessions of a set: it holds them in memory, finds them and writes their rows. It decides
-// nothing about them. Apply side only.
+// nothing about them. Apply thread only.
 //
 // Invariants:
 // - A client id has at most one session. Neither a session's id nor an epoch is ever used twice.

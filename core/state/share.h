@@ -1,7 +1,7 @@
 // Shared subscriptions: whose turn it is, and what becomes of messages whose member left (MQTT 5.0
 // §4.8.2). The set of a topic chooses among its own sessions and the other sets with members; a
 // message that another set was chosen for goes there by its stream, and that set chooses among its
-// sessions. Apply side only.
+// sessions. Apply thread only.
 //
 // Invariants:
 // - A message goes to one member of a group: the next in turn among those that are readiest.

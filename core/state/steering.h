@@ -1,5 +1,5 @@
 // Performs what operators ask of sessions and retained messages (core/message/steer.h). It keeps
-// nothing itself. Apply side only.
+// nothing itself. Apply thread only.
 //
 // Invariants:
 // - A read changes nothing that is replicated.

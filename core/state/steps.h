@@ -1,5 +1,5 @@
 // What apply tells of traced messages (docs/trace-steps.md). Each function notes a step in the
-// outputs if the message has a mark. None changes the state. Apply side only.
+// outputs if the message has a mark. None changes the state. Apply thread only.
 #pragma once
 
 #include <string_view>

@@ -1,7 +1,7 @@
 // The numbered streams between gateway loops and this set (INV-once-in-order, INV-apply-decides,
 // INV-dead-gateway): which command of each was applied last, which streams are dead, and the
 // results that were not ok, so that a command sent again is answered as the first time. Apply
-// side only.
+// thread only.
 #pragma once
 
 #include <cstdint>

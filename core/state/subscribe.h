@@ -1,5 +1,5 @@
 // SUBSCRIBE and UNSUBSCRIBE: the subscriptions of each session, and what begins and ends with one.
-// Apply side only.
+// Apply thread only.
 //
 // Invariants:
 // - Session::subscriptions is sorted by filter and holds no filter twice. Each subscription has one

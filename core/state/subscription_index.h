@@ -1,5 +1,5 @@
 // Who wants which topics: the subscriptions of this set's sessions, the groups of shared
-// subscriptions and the interests of other sets, in one trie. Apply side only.
+// subscriptions and the interests of other sets, in one trie. Apply thread only.
 //
 // Invariants:
 // - A plain subscription or interest is one target in the trie. A shared one is a member of its

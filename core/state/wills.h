@@ -1,5 +1,5 @@
 // The wills of sessions (MQTT 5.0 §3.1.2.5). A will that fires becomes an item of the set's stream
-// to itself, where the rules see it. Apply side only.
+// to itself, where the rules see it. Apply thread only.
 //
 // Invariants:
 // - A will fires at most once, and never after a normal DISCONNECT.

@@ -1,6 +1,6 @@
 // Long work of a set, done in slices of bounded size that the leader proposes (kStep): no command
 // does unbounded work. The list is part of the replicated state, so that every replica does the
-// same slices in the same order. Apply side only.
+// same slices in the same order. Apply thread only.
 #pragma once
 
 #include <cstdint>

@@ -3,7 +3,7 @@
 // marks, and lanes say which block comes next. So the table is written some times for each block,
 // and not for each message.
 //
-// The blocks that were used last are in memory; that decides nothing. Apply side only.
+// The blocks that were used last are in memory; that decides nothing. Apply thread only.
 #pragma once
 
 #include <cstdint>

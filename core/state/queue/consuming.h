@@ -1,4 +1,4 @@
-// Receiving messages, and what a consumer then says of them (INV-one-lease). Apply side only.
+// Receiving messages, and what a consumer then says of them (INV-one-lease). Apply thread only.
 #pragma once
 
 #include <cstdint>

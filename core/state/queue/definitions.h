@@ -1,5 +1,5 @@
 // Queues as a whole: how they are defined, purged and deleted. The home decides on a definition,
-// and the streams between sets bring it to the others in its order. Apply side only.
+// and the streams between sets bring it to the others in its order. Apply thread only.
 #pragma once
 
 #include <cstdint>

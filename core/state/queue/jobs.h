@@ -1,5 +1,5 @@
 // Redrives, rewinds and purges by filter. A job is part of the state and goes on in steps, so it
-// outlives its leader, and no message is moved twice. Apply side only.
+// outlives its leader, and no message is moved twice. Apply thread only.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // A lane is a list of (time, number) in the table, by which a queue finds its next block or
-// transaction. The fronts of lanes are in memory too (due.h); that decides nothing. Apply side
+// transaction. The fronts of lanes are in memory too (due.h); that decides nothing. Apply thread
 // only.
 #pragma once
 

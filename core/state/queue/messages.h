@@ -1,5 +1,5 @@
 // The life of a message in its queue. Every change of its standing goes through here, so that the
-// counts and the lines of keys stay right (INV-key-order). Apply side only.
+// counts and the lines of keys stay right (INV-key-order). Apply thread only.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The set's parts of queues by name, and when each has something due. Apply side only.
+// The set's parts of queues by name, and when each has something due. Apply thread only.
 #pragma once
 
 #include <functional>

@@ -1,6 +1,6 @@
 // Ids that are remembered for a fixed time, in the table and not in memory. Behind the table's
 // letter, `i` owner id has the Recollection, `n` number has that key in the order of coming, and
-// nothing has the RecollectionRange. Apply side only.
+// nothing has the RecollectionRange. Apply thread only.
 #pragma once
 
 #include <cstdint>

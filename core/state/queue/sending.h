@@ -3,7 +3,7 @@
 // A message stays in the set whose entry has made it. Only order and deduplication need one place
 // for the whole queue, so such messages go to the home by the stream between the two sets
 // (INV-peer-stream). The home cannot refuse them. It tells the others when it is full, and so
-// exceeds its limits by what those streams hold at most. Apply side only.
+// exceeds its limits by what those streams hold at most. Apply thread only.
 #pragma once
 
 #include <cstdint>

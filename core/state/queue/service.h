@@ -1,5 +1,5 @@
 // Operator queues and their topics from level 3 on, as the rest of the state machine sees them.
-// docs/decisions/0028-queues-in-blocks.md says why they are made as they are. Apply side only.
+// docs/decisions/0028-queues-in-blocks.md says why they are made as they are. Apply thread only.
 #pragma once
 
 #include <cstdint>

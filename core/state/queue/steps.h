@@ -1,4 +1,4 @@
-// The steps of traced messages in queues; see core/state/steps.h. Apply side only.
+// The steps of traced messages in queues; see core/state/steps.h. Apply thread only.
 #pragma once
 
 #include <string_view>

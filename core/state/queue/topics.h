@@ -1,5 +1,5 @@
 // The topics of apps, which fan out to queues. A topic is in the set of its name, and so are the
-// copies of its messages: they come with one entry, and share their body. Apply side only.
+// copies of its messages: they come with one entry, and share their body. Apply thread only.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 // Sending in two phases (INV-one-decision). A prepared transaction has its room in the queue, so a
-// commit is never refused for want of it. Apply side only.
+// commit is never refused for want of it. Apply thread only.
 #pragma once
 
 #include <cstdint>

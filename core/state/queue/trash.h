@@ -1,5 +1,5 @@
 // The rows of purged and deleted queues, which nobody finds any more. Steps erase them. Apply
-// side only.
+// thread only.
 #pragma once
 
 #include <cstdint>

@@ -16,14 +16,14 @@ class PausedLine {
 public:
     using Test = absl::FunctionRef<bool(std::uint64_t nonce)>;
 
-    void add(std::uint64_t nonce) { without_backlog_.push_back(nonce); }
+    void add(std::uint64_t nonce) { unsorted_.push_back(nonce); }
     void remove(std::uint64_t nonce);
     // Effect: calls `try_resume` for each, within a kind the oldest first. Those for which it is
     // false keep their place. It may call add(), and not remove().
     void resume(Test has_backlog, Test try_resume);
 
 private:
-    std::vector<std::uint64_t> without_backlog_;
+    std::vector<std::uint64_t> unsorted_;  // The next round looks whether they have a backlog.
     std::vector<std::uint64_t> with_backlog_;
     std::uint32_t rounds_ = 0;
 };
