@@ -25,10 +25,8 @@ void wake(const LoopState& state) {
     [[maybe_unused]] const auto written = ::write(state.wake_fd, &one, sizeof(one));
 }
 
-void on_wake(uv_poll_t* handle, int /*status*/, int /*events*/) {
-    LoopState& state = state_of(handle->data);
-    std::uint64_t count = 0;
-    [[maybe_unused]] const auto read = ::read(state.wake_fd, &count, sizeof(count));
+void take_mail(LoopState& state) {
+    state.mail_taken_at = boot_ms();
     {
         const std::lock_guard lock(state.mutex);
         state.running.swap(state.posted);
@@ -46,6 +44,13 @@ void on_wake(uv_poll_t* handle, int /*status*/, int /*events*/) {
         }
     }
     state.draining.clear();
+}
+
+void on_wake(uv_poll_t* handle, int /*status*/, int /*events*/) {
+    LoopState& state = state_of(handle->data);
+    std::uint64_t count = 0;
+    [[maybe_unused]] const auto read = ::read(state.wake_fd, &count, sizeof(count));
+    take_mail(state);
     if (state.stop_requested.load(std::memory_order_acquire)) {
         uv_stop(&state.uv);
     }
@@ -76,6 +81,12 @@ void on_turn_end(uv_prepare_t* handle) {
 bool mark_signalled(LoopState& state) { return !std::exchange(state.signalled, true); }
 
 }  // namespace
+
+void take_overdue_mail(LoopState& state) {
+    if (boot_ms() - state.mail_taken_at >= kMailOverdueMs) {
+        take_mail(state);
+    }
+}
 
 // Idle handles run once before each turn end, and while one is active the loop does not block.
 void stay_awake(LoopState& state) {

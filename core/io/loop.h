@@ -51,6 +51,10 @@ public:
 // Life cycle: made anywhere, run() on one thread, destroyed after run() returned and after all that
 // was made on it (streams, listeners, timers, signal watchers, mailboxes) was destroyed. Making the
 // first Loop makes the process ignore SIGPIPE.
+// A turn that reads many sockets takes its tasks and mail between two of them after this long. On a
+// starved machine such a turn takes seconds, and others must not think that the loop stands still.
+inline constexpr MonoMs kMailOverdueMs = 100;
+
 class Loop {
 public:
     Loop();

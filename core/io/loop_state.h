@@ -45,6 +45,7 @@ struct LoopState {
 
     std::vector<Task> running;
     std::vector<MailboxBase*> draining;
+    MonoMs mail_taken_at = 0;
 
     struct Hook {
         std::uint64_t id;
@@ -83,6 +84,9 @@ struct LoopState {
 
 // Effect: the loop does not block before its next turn end. Loop thread (loop.cc).
 void stay_awake(LoopState& state);
+// Effect: runs what was posted and drains the mailboxes, if that was last done kMailOverdueMs ago.
+// Only as the last thing in a callback of libuv (loop.cc).
+void take_overdue_mail(LoopState& state);
 // Effect: the turn's one flush of every stream with output (tcp_write.cc).
 void flush_streams(LoopState& state);
 // Effect: lets as many deferred handshakes go on as a turn may have (tcp_stream.cc).

@@ -82,6 +82,7 @@ void ApplyThread::run() {
             // A replay, or a long backlog, does not keep what it has done to itself.
             if (const auto now = std::chrono::steady_clock::now(); now - finished >= kFinishAfter) {
                 finished = now;
+                take_beats();
                 resume_parked();
                 finish();
             }
@@ -119,10 +120,27 @@ void ApplyThread::take(Item& item) {
         states_[item.group] = std::move(*state);
         return;
     }
-    // A beat says how far the set has come, which is true at any time; gateways give up without.
-    const bool beat = std::get_if<Beat>(std::get_if<Work>(&item.what)) != nullptr;
-    if ((parked_.contains(item.group) && !beat) || !perform(item)) {
+    if ((parked_.contains(item.group) && !item.is_beat()) || !perform(item)) {
         parked_[item.group].push_back(std::move(item));
+    }
+}
+
+void ApplyThread::take_beats() {
+    std::vector<GroupId> groups;
+    {
+        const std::lock_guard lock(mutex_);
+        for (const Item& item : queue_) {
+            if (item.is_beat()) {
+                groups.push_back(item.group);
+            }
+        }
+        std::erase_if(queue_, [](const Item& item) { return item.is_beat(); });
+    }
+    for (const GroupId group : groups) {
+        if (const auto state = states_.find(group); state != states_.end()) {
+            Work beat = Beat{};
+            state->second->take(beat);
+        }
     }
 }
 

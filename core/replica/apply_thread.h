@@ -63,11 +63,18 @@ private:
         GroupId group;
         std::variant<Work, Query, Task, std::unique_ptr<SetState>> what;
         bool apart = false;
+
+        // A beat says how far a set has come, which is true at any time. Gateways give the set up
+        // without, so it passes what is parked, and a long backlog.
+        [[nodiscard]] bool is_beat() const {
+            return std::get_if<Beat>(std::get_if<Work>(&what)) != nullptr;
+        }
     };
 
     void push(Item item);
     void run();
     void take(Item& item);
+    void take_beats();
     // False: the set has to wait, and `item` holds the rest.
     bool perform(Item& item);
     void resume_parked();

@@ -247,7 +247,9 @@ class Fleet:
             metrics = self.nodes[0].metrics()
             made, done, dropped = (metrics[f'causeway_self_items_total{{outcome="{outcome}"}}']
                                    for outcome in ("made", "done", "dropped"))
-            return made > done + dropped or self.nodes[0].read("/v1/clients/ops%2Fwills")["inbox_messages"] > 0
+            arrived = metrics['causeway_inbox_copies_total{outcome="made"}']  # those of other sets travel first
+            return made > done + dropped or arrived < self.options.storm or self.nodes[0].read(
+                "/v1/clients/ops%2Fwills")["inbox_messages"] > 0
         end, quiet = time.monotonic() + 60, 0
         while quiet < 3 and time.monotonic() < end:
             time.sleep(0.3)

@@ -2,7 +2,9 @@
 #include "core/replica/apply_thread.h"
 
 #include <atomic>
+#include <chrono>
 #include <future>
+#include <thread>
 
 #include <gtest/gtest.h>
 
@@ -55,10 +57,13 @@ protected:
     void on_opened(GroupId, const Route&, StreamId, Index) override {}
     void on_welcome(GroupId, const Route&, std::uint64_t) override {}
     void on_refused(GroupId, const Route&, AttachRefusal) override {}
-    void on_news(GroupId, const Route&, Index, std::shared_ptr<const StreamOutputs>) override {}
+    void on_news(GroupId, const Route&, Index, std::shared_ptr<const StreamOutputs>) override {
+        ++news;
+    }
     void on_records(GroupId, const Route&, std::uint64_t, RecordsFound) override {}
 
     std::atomic<std::uint64_t> allowed = 2;
+    int news = 0;
     sim::MemoryKv slow_kv;
     sim::MemoryKv other_kv;
     state::Machine* slow = nullptr;
@@ -96,6 +101,23 @@ TEST_F(ParkedSet, IsFinishedAtTheEnd) {
     thread.stop();
     EXPECT_EQ(slow->applied(), Index(5));
     EXPECT_EQ(slow_kv.applied(), Index(5));
+}
+
+TEST_F(ParkedSet, ABeatPassesALongBacklog) {
+    thread.ask(kOther, [this](SetState& state) {
+        Work route = OpenRoute{Route{{NodeId(1), 0}, 1}, 1};
+        state.take(route);
+    });
+    // The next two are queued while the thread is busy, so they are one batch.
+    std::promise<int> beats;
+    thread.ask(kOther, [&](SetState&) {
+        thread.ask(kOther, [this](SetState&) {
+            thread.push(kOther, Beat{});
+            std::this_thread::sleep_for(std::chrono::milliseconds(21));
+        });
+        thread.ask(kOther, [&](SetState&) { beats.set_value(news); });
+    });
+    EXPECT_EQ(beats.get_future().get(), 1);
 }
 
 // A flush is such a task. It would never reach its target if a parked set were left out.
