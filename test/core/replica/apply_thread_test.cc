@@ -104,7 +104,7 @@ TEST_F(ParkedSet, IsFinishedAtTheEnd) {
 }
 
 TEST_F(ParkedSet, ABeatPassesALongBacklog) {
-    thread.ask(kOther, [this](SetState& state) {
+    thread.ask(kOther, [](SetState& state) {
         Work route = OpenRoute{Route{{NodeId(1), 0}, 1}, 1};
         state.take(route);
     });
