@@ -48,13 +48,13 @@ public:
     virtual void drain() = 0;
 };
 
-// Life cycle: made anywhere, run() on one thread, destroyed after run() returned and after all that
-// was made on it (streams, listeners, timers, signal watchers, mailboxes) was destroyed. Making the
-// first Loop makes the process ignore SIGPIPE.
 // A turn that reads many sockets takes its tasks and mail between two of them after this long. On a
 // starved machine such a turn takes seconds, and others must not think that the loop stands still.
 inline constexpr MonoMs kMailOverdueMs = 100;
 
+// Life cycle: made anywhere, run() on one thread, destroyed after run() returned and after all that
+// was made on it (streams, listeners, timers, signal watchers, mailboxes) was destroyed. Making the
+// first Loop makes the process ignore SIGPIPE.
 class Loop {
 public:
     Loop();
