@@ -38,11 +38,12 @@ void SetReplica::pump(GroupId set) {
 void SetReplica::send_items(replica::PeerRead& read) {
     Exchange& exchange = exchanges_[read.set];
     exchange.reading = false;
-    if (read.batch.last == 0) {
+    exchange.more = exchange.more || read.batch.last != 0;  // there may be more behind a batch
+    // It has nothing, or only what was acknowledged during the read: no answer would follow it.
+    if (read.batch.last <= exchange.acked) {
         pump(read.set);
         return;
     }
-    exchange.more = true;  // there may be more behind this batch
     exchange.sent = read.batch.last;
     exchange.sent_at = view_.clock.mono_ms();
     const auto leader = view_.leaders.find(read.set);

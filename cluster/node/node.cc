@@ -218,6 +218,7 @@ void add(state::Statistics& sum, state::Statistics one) {
     sum.records_bytes += one.records_bytes;
     sum.counters += one.counters;
     sum.memory += one.memory;
+    sum.peers.insert(sum.peers.end(), one.peers.begin(), one.peers.end());
     const auto add_queues = [](std::vector<QueueStatus>& into, std::vector<QueueStatus>& from) {
         into.reserve(into.size() + from.size());  // so that the names stay where they are
         std::unordered_map<std::string_view, QueueStatus*> by_name;

@@ -169,6 +169,23 @@ void add_gateway(const net::ShardStatus& gateway, Families& out) {
              {"publish_rate", s.limit_publish_rate}});
 }
 
+void add_between_sets(const state::Statistics& state, Families& out) {
+    std::uint64_t waiting = 0;
+    for (const state::PeerStatus& peer : state.peers) {
+        waiting += peer.messages;
+    }
+    out.gauge("causeway_between_sets_items", "Items that wait for other sets", waiting);
+    const state::Counters& c = state.counters;
+    out.add(MetricType::Counter, "causeway_between_sets_sent_total",
+            "Items for other sets by what became of them", "outcome",
+            {{"made", c.peer_made},
+             {"acknowledged", c.peer_acknowledged},
+             {"evicted", c.peer_evicted}});
+    out.add(MetricType::Counter, "causeway_between_sets_received_total",
+            "Items from other sets by what became of them", "outcome",
+            {{"done", c.peer_done}, {"expired", c.peer_expired}, {"invalid", c.peer_invalid}});
+}
+
 void add_core(const node::NodeStatus& node, Families& out) {
     out.gauge("causeway_core_serving", "1: this node reaches a leader of every set",
               node.serving ? 1 : 0);
@@ -259,6 +276,7 @@ void add_core(const node::NodeStatus& node, Families& out) {
             {{"made", c.self_made + c.events_dropped},
              {"done", c.self_done},
              {"dropped", c.events_dropped}});
+    add_between_sets(state, out);
     std::vector<Sample> queues;
     for (const QueueStatus& queue : state.queues) {
         queues.push_back(Sample{queue.name, queue.messages});
