@@ -25,12 +25,12 @@ from typing import Iterator
 
 from benchmarks import arguments, machine
 from benchmarks.arguments import count
-from benchmarks.devices import Devices, DevicesWithWills
+from benchmarks.devices import Devices, Kind
 from rig.cluster import own_hosts
 from rig.hub import Hub
 from rig.load import UNTIL_STOPPED_S, Load, run_load
 from rig.process import Failed, cpu_s, output_of, require
-from rig.report import Json, milliseconds, quantile
+from rig.report import Json, milliseconds
 
 # These fit a limit of 20,000 open files for each process.
 PER_GATEWAY = 18_750
@@ -48,7 +48,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     transport = parser.add_mutually_exclusive_group()
     transport.add_argument("--tls", action="store_true", help="the fleet connects over TLS")
     transport.add_argument("--tls-sessions", type=count, default=0, help="only so many do, on gateways of their own")
-    parser.add_argument("--wills", action="store_true", help="each session has a will; the devices are then in Python")
+    parser.add_argument("--wills", action="store_true", help="each session has a will")
     parser.add_argument("--storm", type=count, default=0, help="sessions that come back at once; needs --wills")
     parser.add_argument("--keep-alive", type=int, default=300, help="seconds; a session pings after three quarters")
     parser.add_argument("--settle", type=float, default=30, help="seconds after each step")
@@ -134,9 +134,14 @@ class Fleet:
                          for number in range(2, for_tcp + for_tls + 2)]
         self.nodes = [core, *(gateway.ready() for gateway in self.gateways)]
         self.devices: list[Devices] = []
+        staying = [whole - part for whole, part in zip(shares_of(options.sessions, options),
+                                                       shares_of(options.storm, options))]
+        # The devices with the lowest numbers come first to the first gateway.
+        self.targets = min(options.commands, shares_of(options.sessions // options.steps, options)[0], staying[0])
         for index, gateway in enumerate(self.gateways):
-            self.devices.append((DevicesWithWills if options.wills else Devices)(
-                self.generator, gateway, index >= for_tcp, options.keep_alive, 22 + index))
+            tls = index >= for_tcp
+            self.devices.append(Devices(Kind(self.generator, gateway.tls if tls else gateway.tcp, tls,
+                                             options.keep_alive, options.wills, 22 + index), staying[index]))
             stack.callback(self.devices[-1].kill)
         stack.push(self.kill_nodes_on_failure)
         self.held = 0
@@ -155,7 +160,7 @@ class Fleet:
             devices.add(self.held, share)
             self.held += share
         for devices in self.devices:
-            devices.wait_added()
+            devices.wait_connected()
         took = time.monotonic() - began
         say(f"{size:,} sessions; {more:,} more in {took:.0f} s ({more / took:,.0f}/s)")
 
@@ -189,23 +194,17 @@ class Fleet:
                     filter="pair/p%i/x", client_id="pair/s%i", publisher_client_id="pair/q%i")["receive"]
         say(f"PUBLISH to subscriber, 64 pairs, {rate}/s: {quantiles(pair['end_to_end_us'])}; "
             f"{pair['received']} received, {pair['lost']} lost")
-        targets = min(self.options.commands, self.held)
-        told = load(self.gateways[0], "pub", connections=targets, inflight=10, topic="plant/dev%i/down",
+        told = load(self.gateways[0], "pub", connections=self.targets, inflight=10, topic="plant/dev%i/down",
                     client_id="ops/c%i")["publish"]
-        say(f"commands to {targets} sessions of the fleet, {rate}/s: acknowledged in {quantiles(told['ack_us'])}; "
-            f"{told['acknowledged']} sent")
+        say(f"commands to {self.targets} sessions of the fleet, {rate}/s: "
+            f"acknowledged in {quantiles(told['ack_us'])}; {told['acknowledged']} sent")
         cores = (self.cpu_s() - before) / (time.monotonic() - began)
         say(f"CPU of all nodes meanwhile, keep alive and work: {cores:.2f} cores")
         return {"publish": up, "pair": pair, "commands": told, "cores": cores}
 
     def storm(self) -> Json:
-        """A device is back when it has its SUBACK. Its time counts from the order to close the sockets."""
+        """The time runs from the end of the first sockets until the last device has its SUBACK."""
         size, rate = self.options.storm, self.options.rate
-        fleets = [devices for devices in self.devices if isinstance(devices, DevicesWithWills)]
-        shares = shares_of(size, self.options)
-        # The devices with the lowest numbers came first to the first gateway, and those that came last are the storm.
-        targets = min(self.options.commands, shares_of(self.held // self.options.steps, self.options)[0],
-                      fleets[0].held - shares[0])
         with contextlib.ExitStack() as stack:
             def load(gateway: Hub, command: str, clients: int, **more: object) -> Load:
                 started = stack.enter_context(Load(self.generator, command, gateway.address, warmup=0,
@@ -215,55 +214,44 @@ class Fleet:
             watcher = load(self.gateways[-1], "sub", 1, filter="plant/+/gone", client_id="ops/wills", persistent=True)
             up = load(self.gateways[0], "pub", 64, connections=64, rate=rate, inflight=1000, topic="plant/up%i/up",
                       client_id="plant/up%i")
-            down = load(self.gateways[0], "pub", targets, connections=targets, rate=rate, inflight=10,
+            down = load(self.gateways[0], "pub", self.targets, connections=self.targets, rate=rate, inflight=10,
                         topic="plant/dev%i/down", client_id="ops/c%i")
-            pids = {"sets": [self.nodes[0].pid], "gateways": [gateway.pid for gateway in self.gateways],
-                    "devices": [devices.process.pid for devices in fleets]}
-            before, began = {name: sum(map(cpu_s, some)) for name, some in pids.items()}, time.monotonic()
-            for devices, share in zip(fleets, shares):
-                devices.order("storm", share, began)
-            answers = [devices.answer() for devices in fleets]
-            used_s = {name: round(sum(map(cpu_s, some)) - before[name], 1) for name, some in pids.items()}
+            core_before, all_before, began = cpu_s(self.nodes[0].pid), self.cpu_s(), time.monotonic()
+            for order in (Devices.lose_sockets, Devices.come_back, Devices.wait_connected):
+                for devices in self.devices:
+                    order(devices)
+            back_s, core_s = time.monotonic() - began, cpu_s(self.nodes[0].pid) - core_before
+            used_s = {"sets": round(core_s, 1), "gateways": round(self.cpu_s() - all_before - core_s, 1)}
             for one in (up, down):
                 one.interrupt()
             published, told = (one.report(may_lose=True)["publish"] for one in (up, down))
             wills = self.wills_received(watcher)
-        back_s = sorted(seconds for answer in answers for seconds in answer["back_s"])
-        require(back_s, f"no device came back: {answers[0]}")
-        times = {name: quantile(back_s, share) for name, share in (("p50", 0.5), ("p99", 0.99), ("max", 1))}
-        failures: collections.Counter[str] = collections.Counter()
-        for answer in answers:
-            failures.update(answer["failures"])
-        say(f"storm: {len(back_s):,} of {size:,} back: p50 {times['p50']:.1f} s, p99 {times['p99']:.1f} s, "
-            f"last {times['max']:.1f} s; {wills:,} wills received; failed tries of the whole run {dict(failures)}")
+        say(f"storm: all {size:,} are back after {back_s:.1f} s; {wills:,} wills received")
         say(f"meanwhile PUBLISH to PUBACK {quantiles(published['ack_us'])}; commands {quantiles(told['ack_us'])}")
         say(f"seconds of CPU in the storm: {used_s}")
-        return {"asked": size, "back": len(back_s), "back_s": times, "wills": wills, "tries_failed": failures,
-                "publish": published, "commands": told, "cpu_s": used_s}
+        return {"asked": size, "back": size, "back_s": {"max": back_s}, "wills": wills, "publish": published,
+                "commands": told, "cpu_s": used_s}
 
     def wills_received(self, watcher: Load) -> int:
-        """Waits until the sets have published all wills and the watcher has taken them, or for a minute."""
+        """Waits until the watcher has acknowledged all wills, or for a minute."""
         def waiting() -> bool:
             metrics = self.nodes[0].metrics()
-            made, done, dropped = (metrics[f'causeway_self_items_total{{outcome="{outcome}"}}']
-                                   for outcome in ("made", "done", "dropped"))
-            arrived = metrics['causeway_inbox_copies_total{outcome="made"}']  # those of other sets travel first
-            return made > done + dropped or arrived < self.options.storm or self.nodes[0].read(
-                "/v1/clients/ops%2Fwills")["inbox_messages"] > 0
-        end, quiet = time.monotonic() + 60, 0
-        while quiet < 3 and time.monotonic() < end:
+            return bool(metrics['causeway_inbox_copies_total{outcome="acknowledged"}'] < self.options.storm
+                        or metrics["causeway_inbox_messages"])
+        end = time.monotonic() + 60
+        while waiting() and time.monotonic() < end:
             time.sleep(0.3)
-            quiet = 0 if waiting() else quiet + 1
         watcher.interrupt()
         seen = watcher.report(may_lose=True)["receive"]
         return int(seen["received"] + seen["foreign"])
 
-    def leave(self) -> tuple[int, int]:
-        """Ends the sessions. Returns how many messages they received and how many connections broke."""
+    def leave(self) -> tuple[int, int, Json]:
+        """Ends the sessions. Returns how many messages they received, how many connections broke, and what failed."""
         for devices in self.devices:
             devices.leave()
-        received, broken = zip(*(devices.wait_left() for devices in self.devices))
-        return sum(received), sum(broken)
+        sums, failures = (sum(some, collections.Counter[str]())
+                          for some in zip(*(devices.wait_left() for devices in self.devices)))
+        return sums["received"], sums["broken"], dict(failures)
 
 
 def show_memory(points: list[Json]) -> Json:
@@ -311,13 +299,15 @@ def run(options: argparse.Namespace, folder: Path) -> None:
         work = fleet.work()
         storm = fleet.storm() if options.storm else None
         online = fleet.look()["online"]
-        received, broken = fleet.leave()
+        received, broken, failures = fleet.leave()
+        say(f"tries and connections that failed: {failures or 'none'}")
         commands = sum(one["commands"]["acknowledged"] for one in (work, storm) if one)
         ok = online >= fleet.held and broken == 0 and received >= commands
-        ok = ok and (not storm or min(storm["back"], storm["wills"]) >= options.storm)
+        ok = ok and (not storm or storm["wills"] >= options.storm)
         say(f"{online:,} online at the end, {broken} connections lost, {received:,} commands received of "
             f"{commands:,} acknowledged: {'ok' if ok else 'NOT OK'}")
         arguments.write_json(options, {"sessions": fleet.held, "tls": options.tls, "tls_sessions": options.tls_sessions,
                                        "wills": options.wills, "processes": len(fleet.nodes), "replicas": 1, **memory,
-                                       "work": work, "storm": storm, "broken": broken, "received": received})
+                                       "work": work, "storm": storm, "broken": broken, "received": received,
+                                       "failures": failures})
         require(ok, "a session, a command or a will was lost")

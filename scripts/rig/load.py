@@ -37,7 +37,9 @@ class Load:
                                                         insecure=bool(options.get("tls")), **options)]
         # A pipe that nobody reads would fill up with progress lines and halt the generator.
         self._output, self._progress = tempfile.TemporaryFile(), tempfile.TemporaryFile()
-        self._process = subprocess.Popen(self.words, stdout=self._output, stderr=self._progress, start_new_session=True)
+        # Not a session of its own: Linux may share the processors out by sessions, and then all hubs together would
+        # get no more than each generator.
+        self._process = subprocess.Popen(self.words, stdout=self._output, stderr=self._progress, process_group=0)
 
     def __enter__(self) -> Self:
         return self

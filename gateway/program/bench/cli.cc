@@ -33,6 +33,8 @@ void add_client_options(CLI::App& app, ClientOptions& client) {
         ->capture_default_str();
     app.add_option("--user", client.user_name, "User name");
     app.add_option("--password", client.password, "Password");
+    app.add_option("--will-topic", client.will_topic,
+                   "Leave a will at QoS 1 for this topic; %i is the client's number");
     app.add_option("--source-address", client.source_address,
                    "Connect from these addresses in turn: a.b.c.d, a.b.c.d/len, or several with "
                    "commas (one address has about 28,000 ports)");

@@ -14,6 +14,7 @@ namespace causeway::bench {
 namespace {
 
 constexpr std::uint32_t kDefaultExpiryS = 3600;
+constexpr std::string_view kWillPayload = R"({"online":false})";
 // The shortest forms, the same in both versions («MQTT 5.0 §3.12, §3.14»).
 constexpr std::string_view kPingreq("\xC0\x00", 2);
 constexpr std::string_view kDisconnect("\xE0\x00", 2);
@@ -78,6 +79,10 @@ std::string Client::connect_packet() const {
     }
     if (!options.password.empty()) {
         connect.password = options.password;
+    }
+    const std::string will_topic = expand(options.will_topic, place_.number);
+    if (!will_topic.empty()) {
+        connect.will = mqtt::Will{.topic = will_topic, .payload = kWillPayload, .qos = 1};
     }
     connect.properties.session_expiry_interval_s = session_expiry_of(options);
     std::string packet;

@@ -183,7 +183,8 @@ void Coordinator::poll_once() {
             fds.push_back({child.channel.fd(), POLLIN, 0});
         }
     }
-    poll(fds.data(), fds.size(), kPollMs);
+    const bool holds = phase_ == Phase::kMeasuring && plan_.only_holds();
+    poll(fds.data(), fds.size(), holds ? int{kHoldingTickMs} : kPollMs);
     for (Child& child : children_) {
         if (!child.done) {
             take(child);

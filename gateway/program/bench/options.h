@@ -38,6 +38,7 @@ struct ClientOptions {
     std::uint16_t keep_alive_s = 60;  // 0: none.
     std::string user_name;            // Empty: none.
     std::string password;
+    std::string will_topic;  // Empty: no will.
 };
 
 // How the run goes, whatever it measures.

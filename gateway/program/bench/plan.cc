@@ -38,6 +38,9 @@ Result<> check_client(const ClientOptions& client) {
     if (client.session_expiry_s && client.version != mqtt::Version::k5) {
         return fail("--session-expiry needs --mqtt 5");
     }
+    if (!client.will_topic.empty() && !valid_topic_name(expand(client.will_topic, 0))) {
+        return fail("--will-topic is no topic name: \"" + client.will_topic + "\"");
+    }
     return {};
 }
 

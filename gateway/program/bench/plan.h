@@ -19,6 +19,9 @@ enum class Command : std::uint8_t { kConn, kPub, kSub, kMem };
 
 enum class Role : std::uint8_t { kIdle, kPublisher, kSubscriber };
 
+// How often the processes of a plan that only holds its clients wake up. A fleet has hundreds.
+inline constexpr std::uint32_t kHoldingTickMs = 200;
+
 struct Plan {
     Command command = Command::kConn;
     ClientOptions client;
@@ -36,6 +39,8 @@ struct Plan {
     std::vector<std::uint32_t> deliveries;
 
     [[nodiscard]] std::uint32_t clients() const { return idle + publishers + subscribers; }
+    // Once connected it waits for nothing but its end, and may look for that seldom.
+    [[nodiscard]] bool only_holds() const { return publishers == 0 && subscribe.expected == 0; }
     // Whether a message of this plan's publishers is wide enough for a stamp.
     [[nodiscard]] bool stamped() const;
 };

@@ -13,7 +13,6 @@ namespace {
 
 constexpr std::uint64_t kNsPerSecond = 1'000'000'000;
 constexpr std::uint64_t kTickMs = 10;
-constexpr std::uint32_t kTicksPerProgress = 5;
 // Connections under way at once, in all processes: fewer than the 100 that mosquitto lets wait, for
 // a SYN beyond that is dropped and comes again a second later. A rate asked for is kept all the
 // same.
@@ -244,7 +243,7 @@ void Worker::tick() {
         io::PreciseTimer::now_ns() >= window_.end_ns) {
         end_publishing();
     }
-    if (++ticks_ % kTicksPerProgress == 0) {
+    if (++ticks_ % ticks_per_progress_ == 0) {
         channel_.send(FrameKind::kProgress, encode_counters(outcome_.counters));
     }
 }

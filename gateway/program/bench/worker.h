@@ -80,6 +80,7 @@ private:
     std::uint32_t connecting_ = 0;
     std::uint32_t settled_ = 0;  // Clients that are ready or have failed.
     std::uint32_t ticks_ = 0;
+    std::uint32_t ticks_per_progress_ = 5;
     bool stopped_ = false;
     std::uint64_t random_ = 1;  // For the time between two tries.
 

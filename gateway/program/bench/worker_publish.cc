@@ -17,6 +17,10 @@ std::uint64_t to_ns(double seconds) { return static_cast<std::uint64_t>(seconds 
 void Worker::begin(std::uint64_t start_ns) {
     window_.begin_ns = start_ns + to_ns(plan_.run.warmup_s);
     window_.end_ns = window_.begin_ns + to_ns(plan_.run.duration_s);
+    if (plan_.only_holds()) {
+        ticks_per_progress_ = 1;
+        tick_timer_.start(0, kHoldingTickMs);
+    }
     if (publishers_.empty()) {
         return;
     }

@@ -93,6 +93,7 @@ TEST(Plan, RefusesBadOptionsAndNamesThem) {
         {"--cert", [](SubOptions& o) { o.client.certificate = "only.crt"; }},
         {"--tls", [](SubOptions& o) { o.client.insecure = true; }},
         {"--session-expiry", [](SubOptions& o) { o.client.session_expiry_s = 5; }},
+        {"--will-topic", [](SubOptions& o) { o.client.will_topic = "gone/#"; }},
         {"--source-address", [](SubOptions& o) { o.client.source_address = "here"; }},
         {"--processes", [](SubOptions& o) { o.run.processes = 0; }},
         {"--processes", [](SubOptions& o) { o.run.processes = 6; }},
