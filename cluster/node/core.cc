@@ -428,7 +428,9 @@ void Core::take(NodeId from, wire::Ping& ping) {
     Peer& peer = peers_[from];
     peer.wall_ms = ping.wall_ms;
     peer.pinged_at = view_.clock.mono_ms();
-    compare_clocks();
+    if (view_.wall_at_boot_ms == 0) {
+        compare_clocks();  // else with the next ping of our own: it looks at every node
+    }
     if (control_ != nullptr) {
         control_->on_ping(from, ping);
     }

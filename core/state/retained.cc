@@ -185,9 +185,16 @@ std::uint32_t Retained::peer_replay_slice(WorkItem& item, std::uint32_t budget, 
 
 void Retained::scan(std::string_view filter, std::string_view after, Kv::Visitor visitor) const {
     const std::string prefix = key_of(Table::kRetained, literal_prefix(filter));
+    if (!has_wildcard(filter)) {
+        // Most SUBSCRIBEs come here, and a read costs the store far less than a scan.
+        if (std::string row; after < filter && context_.kv.get(prefix, row)) {
+            visitor(filter, row);
+        }
+        return;
+    }
     const std::string from =
         after.empty() ? prefix : std::max(prefix, key_of(Table::kRetained, after) + '\0');
-    const std::string to = has_wildcard(filter) ? after_prefix(prefix) : prefix + '\0';
+    const std::string to = after_prefix(prefix);
     if (from < to) {
         context_.kv.scan(from, to, [&](std::string_view key, std::string_view value) {
             return visitor(key.substr(1), value);
