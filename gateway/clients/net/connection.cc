@@ -328,8 +328,9 @@ mqtt::Connect Connection::queued_connect() const {
 }
 
 void Connection::refuse_queued() {
-    session_.on_refused(queued_connect(), mqtt::ReasonCode::kServerBusy,
-                        channel_.listener().services.admission.refuse_busy(), shared_.effects);
+    const std::uint32_t away_s = channel_.listener().services.admission.refuse_overdue(
+        shared_.options.limits.connect_timeout_s);
+    session_.on_refused(queued_connect(), mqtt::ReasonCode::kServerBusy, away_s, shared_.effects);
 }
 
 // What is delivered stops at output_bytes_max: only answers and pongs come to half as much again.

@@ -164,8 +164,19 @@ std::uint32_t Admission::refuse_busy() {
     const std::uint64_t all =
         1 + connects_.queue.size() / std::max<std::uint64_t>(connects_.answered_per_s, 1);
     const std::uint64_t wait = std::min<std::uint64_t>(all, kRetryAfterMaxS / 2);
+    return static_cast<std::uint32_t>(wait + random_below(wait + 1));
+}
+
+// No more than a queueful is overdue in each such time, so they may come again as fast. By the
+// rate, one slow second of the core would keep them away for a minute.
+std::uint32_t Admission::refuse_overdue(std::uint32_t waited_s) {
+    ++status_.refused_busy;
+    return 1 + random_below(std::clamp(waited_s, 1U, kRetryAfterMaxS));
+}
+
+std::uint32_t Admission::random_below(std::uint64_t bound) {
     random_ = random_ * 6364136223846793005U + 1442695040888963407U;
-    return static_cast<std::uint32_t>(wait + (random_ >> 33) % (wait + 1));
+    return static_cast<std::uint32_t>((random_ >> 33) % bound);
 }
 
 MonoMs Admission::wait_for_core_ms() {

@@ -77,8 +77,10 @@ public:
     [[nodiscard]] bool connect_may_go() const;
     // False: the queue is full. Else the caller moves the connection to kQueued.
     [[nodiscard]] bool queue_connect(std::uint64_t nonce, std::size_t bytes);
-    // Effect: counts a CONNECT that is refused for the crowd. Returns the seconds it should wait.
+    // Effect: counts a CONNECT that is refused because the queue is full, or because it has waited
+    // there so long. Both return the seconds it should stay away.
     [[nodiscard]] std::uint32_t refuse_busy();
+    [[nodiscard]] std::uint32_t refuse_overdue(std::uint32_t waited_s);
 
     [[nodiscard]] bool anybody_waits() const {
         return !handshakes_.queue.empty() || !connects_.queue.empty();
@@ -106,6 +108,7 @@ private:
     }
     void free_handshakes();
     void count_answered();
+    std::uint32_t random_below(std::uint64_t bound);
     void pace_accepts();
     // How long the first clients are still to wait for the core; 0: no more.
     [[nodiscard]] MonoMs wait_for_core_ms();

@@ -403,6 +403,7 @@ TEST_F(GatewayTest, AConnectThatWaitedTooLongIsRefused) {
         const std::string answer = client->receive_rest();
         ASSERT_GE(answer.size(), 4U);
         EXPECT_EQ(answer[3], '\x89');
+        EXPECT_THAT(answer, testing::HasSubstr("retry-after\0\1"s + "1"));
     }
     EXPECT_EQ(status().connects_in_flight, 1U);
     core_held = false;

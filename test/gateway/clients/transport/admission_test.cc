@@ -179,6 +179,23 @@ TEST(Admission, TheRefusedWaitAsLongAsTheQueueWillTake) {
     EXPECT_EQ(crowd.retries(), std::pair(5U, 10U)) << "40 wait, and 10 go in a second";
 }
 
+TEST(Admission, TheOverdueStayAwayNoLongerThanTheyWaited) {
+    Crowd crowd({.connects_in_flight_max = 10});
+    for (std::uint64_t nonce = 1; nonce <= 60; ++nonce) {
+        crowd.queue(nonce);
+    }
+    crowd.turn();
+    for (const auto& [waited_s, most_s] : {std::pair(10U, 10U), std::pair(3'600U, 60U)}) {
+        std::set<unsigned> all;
+        for (int i = 0; i < 1'000; ++i) {
+            all.insert(crowd.admission.refuse_overdue(waited_s));
+        }
+        EXPECT_EQ(*all.begin(), 1U);
+        EXPECT_EQ(*all.rbegin(), most_s);
+    }
+    EXPECT_EQ(crowd.admission.status().refused_busy, 2'000U);
+}
+
 TEST(Admission, EarlyBytesCountOnceForEachConnection) {
     Crowd crowd;
     EXPECT_TRUE(crowd.admission.keep_early(1, 10 * kMiB));
