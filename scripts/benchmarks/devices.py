@@ -15,6 +15,7 @@ class Kind:
     keep_alive_s: int
     wills: bool
     network: int
+    nice: int
 
 
 @dataclasses.dataclass
@@ -36,11 +37,13 @@ class Devices:
 
     def start(self, first: int, count: int, at_once: bool = False) -> Load:
         kind = self.kind
-        return self.stack.enter_context(Load(
+        load = self.stack.enter_context(Load(
             kind.generator, "sub", ("127.0.0.1", kind.port), tls=kind.tls, mqtt=5, subscribers=count, first=first,
             client_id="plant/dev%i", filter="plant/dev%i/down", sub_qos=1, keep_alive=kind.keep_alive_s,
             will_topic=kind.wills and "plant/dev%i/gone", duration=UNTIL_STOPPED_S, retries=20, at_once=at_once,
             source_address=f"127.{kind.network}.0.0/16"))
+        load.be_nicer(kind.nice)
+        return load
 
     def add(self, first: int, count: int) -> None:
         stay = min(count, self.staying - sum(run.count for run in self.runs if not run.in_storm))

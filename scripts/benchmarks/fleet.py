@@ -50,6 +50,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     transport.add_argument("--tls-sessions", type=count, default=0, help="only so many do, on gateways of their own")
     parser.add_argument("--wills", action="store_true", help="each session has a will")
     parser.add_argument("--storm", type=count, default=0, help="sessions that come back at once; needs --wills")
+    parser.add_argument("--nice", type=int, choices=range(20), default=0, metavar="N",
+                        help="of the fleet's devices: with it they yield the cores to the hubs")
     parser.add_argument("--keep-alive", type=int, default=300, help="seconds; a session pings after three quarters")
     parser.add_argument("--settle", type=float, default=30, help="seconds after each step")
     parser.add_argument("--rate", type=int, default=500, help="messages a second of each kind of work")
@@ -140,8 +142,9 @@ class Fleet:
         self.targets = min(options.commands, shares_of(options.sessions // options.steps, options)[0], staying[0])
         for index, gateway in enumerate(self.gateways):
             tls = index >= for_tcp
-            self.devices.append(Devices(Kind(self.generator, gateway.tls if tls else gateway.tcp, tls,
-                                             options.keep_alive, options.wills, 22 + index), staying[index]))
+            kind = Kind(self.generator, gateway.tls if tls else gateway.tcp, tls, options.keep_alive, options.wills,
+                        22 + index, options.nice)
+            self.devices.append(Devices(kind, staying[index]))
             stack.callback(self.devices[-1].kill)
         stack.push(self.kill_nodes_on_failure)
         self.held = 0

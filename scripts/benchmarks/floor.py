@@ -5,8 +5,9 @@ import subprocess
 from pathlib import Path
 from typing import Iterator
 
+from benchmarks.peer_brokers import listening
 from benchmarks.workloads import Broker
-from rig.process import output_of, require, wait_until
+from rig.process import output_of
 
 
 def build(folder: Path) -> str:
@@ -21,14 +22,5 @@ def running(program: str, folder: Path) -> Iterator[Broker]:
     with socket.create_server(("127.0.0.1", 0)) as unused:
         port = unused.getsockname()[1]
     process = subprocess.Popen([program, str(port), folder / "floor.log"])
-
-    def listens() -> bool:
-        require(process.poll() is None, "the floor does not start")
-        with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", port)) == 0
-    try:
-        wait_until("the floor listens", listens)
+    with listening("the floor", process, [port]):
         yield Broker("floor", process.pid, port, tls=0)
-    finally:
-        process.kill()
-        process.wait()

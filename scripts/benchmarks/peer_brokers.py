@@ -16,6 +16,7 @@ class Peer(NamedTuple):
     usual_path: str
     version_flag: str
     config: str  # its defaults, but for what the loads need
+    start: tuple[str, ...] = ("-c",)  # the words before the file of that configuration
 
 
 PEERS = {
@@ -26,7 +27,11 @@ PEERS = {
                     "allow_anonymous true\nlog_level warning\n"
                     "listen {{\n protocol mqtt\n inet_protocol ip4\n inet4_bind_address 127.0.0.1\n port {tcp}\n}}\n"
                     "listen {{\n protocol mqtt\n inet_protocol ip4\n inet4_bind_address 127.0.0.1\n port {tls}\n"
-                    " fullchain {folder}/server.crt\n privkey {folder}/server.key\n}}\n")}
+                    " fullchain {folder}/server.crt\n privkey {folder}/server.key\n}}\n"),
+    # Its usual build has no TLS.
+    "nanomq": Peer("/usr/local/bin/nanomq", "--version",
+                   'listeners.tcp {{\n bind = "127.0.0.1:{tcp}"\n}}\nauth {{\n allow_anonymous = true\n}}\n'
+                   "log {{\n to = [console]\n level = warn\n}}\n", ("start", "--conf"))}
 
 
 def _peer_of(path: str) -> str | None:
@@ -59,23 +64,30 @@ def program_of(kind: str, options: argparse.Namespace) -> str:
 
 @contextlib.contextmanager
 def running(kind: str, program: str, folder: Path) -> Iterator[tuple[int, int, int]]:
-    """Its process, and its ports for TCP and TLS."""
+    """Its process, and its ports for TCP and TLS. The last is 0 if it has none."""
     output_of("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout",
               folder / "server.key", "-out", folder / "server.crt", "-days", 2, "-subj", "/CN=localhost")
     with socket.create_server(("127.0.0.1", 0)) as one, socket.create_server(("127.0.0.1", 0)) as other:
         tcp, tls = one.getsockname()[1], other.getsockname()[1]
+    tls = tls if "{tls}" in PEERS[kind].config else 0
     config = folder / f"{kind}.conf"
     config.write_text(PEERS[kind].config.format(user=getpass.getuser(), tcp=tcp, tls=tls, folder=folder))
     with open(folder / "log", "w") as log:
-        process = subprocess.Popen([program, "-c", config], stdout=log, stderr=log, cwd=folder)
+        process = subprocess.Popen([program, *PEERS[kind].start, config], stdout=log, stderr=log, cwd=folder)
+    with listening(kind, process, [port for port in (tcp, tls) if port]):
+        yield process.pid, tcp, tls
 
+
+@contextlib.contextmanager
+def listening(name: str, process: subprocess.Popen[bytes], ports: list[int]) -> Iterator[None]:
+    """Begins when the process takes connections on these ports, and kills it at the end."""
     def listens(port: int) -> bool:
-        require(process.poll() is None, f"{kind} does not start")
+        require(process.poll() is None, f"{name} does not start")
         with socket.socket() as probe:
             return probe.connect_ex(("127.0.0.1", port)) == 0
     try:
-        wait_until(f"{kind} listens", lambda: listens(tcp) and listens(tls))
-        yield process.pid, tcp, tls
+        wait_until(f"{name} listens", lambda: all(map(listens, ports)))
+        yield
     finally:
         process.kill()
         process.wait()

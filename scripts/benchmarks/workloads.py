@@ -31,6 +31,7 @@ class Broker:
     host: str = "127.0.0.1"
 
     def address(self, tls: bool = False) -> Address:
+        require(self.tls or not tls, f"{self.name} has no port for TLS: choose loads without it")
         return self.host, self.tls if tls else self.tcp
 
 

@@ -70,6 +70,9 @@ class Load:
         require(text and (code == 0 or (code == 1 and may_lose)), f"the generator ended with {code}: {self._said()}")
         return dict(json.loads(text))
 
+    def be_nicer(self, by: int) -> None:
+        os.setpriority(os.PRIO_PGRP, self._process.pid, os.nice(0) + by)
+
     def interrupt(self) -> None:
         """Makes it end now, with a report."""
         self._process.terminate()
