@@ -28,7 +28,7 @@ class Run:
 
 
 class Devices:
-    """The first `staying` take no part in a storm. An order returns at once, so that all gateways work together."""
+    """The first `staying` take no part in a storm. Those that connect do so while the caller goes on."""
 
     def __init__(self, kind: Kind, staying: int) -> None:
         self.kind, self.staying = kind, staying
@@ -66,12 +66,10 @@ class Devices:
         for run in self.in_storm():
             run.load = self.start(run.first, run.count, at_once=True)
 
-    def leave(self) -> None:
+    def leave(self) -> tuple[collections.Counter[str], collections.Counter[str]]:
+        """Returns the messages "received" and the connections "broken", and why tries or connections failed."""
         for run in self.runs:
             run.load.interrupt()
-
-    def wait_left(self) -> tuple[collections.Counter[str], collections.Counter[str]]:
-        """The messages "received" and the connections "broken", and why tries or connections failed."""
         sums: collections.Counter[str] = collections.Counter()
         failures: collections.Counter[str] = collections.Counter()
         for report in (run.load.report(may_lose=True) for run in self.runs):

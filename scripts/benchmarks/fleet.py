@@ -249,11 +249,12 @@ class Fleet:
         return int(seen["received"] + seen["foreign"])
 
     def leave(self) -> tuple[int, int, Json]:
-        """Ends the sessions. Returns how many messages they received, how many connections broke, and what failed."""
-        for devices in self.devices:
-            devices.leave()
+        """Ends the sessions, a gateway at a time, or it would be a larger storm than the one that was asked for.
+
+        Returns how many messages they received, how many connections broke, and what failed.
+        """
         sums, failures = (sum(some, collections.Counter[str]())
-                          for some in zip(*(devices.wait_left() for devices in self.devices)))
+                          for some in zip(*(devices.leave() for devices in self.devices)))
         return sums["received"], sums["broken"], dict(failures)
 
 

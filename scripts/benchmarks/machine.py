@@ -9,7 +9,6 @@ from rig.report import Json
 
 
 def first_line(*command: str | Path) -> str:
-    """Whatever the exit status is: that of `mosquitto -h` is 3."""
     return subprocess.run(command, capture_output=True, text=True).stdout.partition("\n")[0].strip()
 
 

@@ -6,12 +6,12 @@ import os
 import re
 import shutil
 import statistics
+import subprocess
 import tempfile
 import time
 from pathlib import Path
 from typing import Iterator
 
-from benchmarks.machine import first_line
 from benchmarks.peer_brokers import PEERS, program_of, running
 from rig.hub import Api, Hub
 from rig.load import MANY_SOURCES, UNTIL_STOPPED_S, Address, Load, run_load
@@ -63,7 +63,10 @@ def fresh_broker(kind: str, program: str, parent: Path, config: Json | None = No
 
 
 def version_of(kind: str, program: str) -> str:
-    return first_line(program, PEERS[kind].version_flag if kind in PEERS else "--version")
+    """The first line that has a version number. Whatever the exit status is: that of `mosquitto -h` is 3."""
+    flag = PEERS[kind].version_flag if kind in PEERS else "--version"
+    found = re.search(r".*\d\.\d.*", subprocess.run([program, flag], capture_output=True, text=True).stdout)
+    return found[0].strip() if found else "unknown"
 
 
 def versions(kinds: list[str], options: argparse.Namespace) -> Json:

@@ -79,6 +79,9 @@ def test_publish_anywhere_subscribe_anywhere():
                 assert order == [f"{n}/{qos}" for n in (1, 2, 3)], order
     for client in subscribers + publishers:
         client.disconnect()
+    between = lambda name: sum(one.metrics()["causeway_between_sets_" + name] for one in cluster.nodes)
+    wait_until("the sets owe each other nothing", lambda: between("items") == 0 < between('sent_total{outcome="made"}')
+               == between('sent_total{outcome="acknowledged"}') == between('received_total{outcome="done"}'))
 
 
 def test_wildcards_and_unsubscribe_over_sets():

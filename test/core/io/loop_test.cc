@@ -1,8 +1,13 @@
 #include "core/io/loop.h"
 
 #include <gtest/gtest.h>
+#include <netinet/in.h>
 #include <signal.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
+#include <array>
+#include <chrono>
 #include <memory>
 #include <thread>
 #include <vector>
@@ -16,6 +21,47 @@
 
 namespace causeway::io {
 namespace {
+
+TEST(Loop, ALongTurnTakesItsMailBetweenTwoSockets) {
+    struct Slow final : StreamOwner {
+        Slow(Loop& on, std::string& to) : loop(on), events(to) {}
+        void on_bytes(TcpStream&, std::string_view) override {
+            events += "read ";
+            loop.post([this] { events += "mail "; });
+            std::this_thread::sleep_for(std::chrono::milliseconds(kMailOverdueMs + 1));
+        }
+        void on_open(TcpStream&) override {}
+        void on_writable(TcpStream&) override {}
+        void on_end(TcpStream&, StreamEnd, std::string_view) override {}
+        Loop& loop;
+        std::string& events;
+    };
+    Loop loop;
+    std::string events;
+    Slow slow(loop, events);
+    std::vector<StreamPtr> accepted;
+    const auto listener = TcpListener::listen(loop, {.host = "127.0.0.1"}, [&](StreamPtr stream) {
+                              accepted.push_back(std::move(stream));
+                          }).value();
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_port = htons(listener->port());
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    const std::array sockets{::socket(AF_INET, SOCK_STREAM, 0), ::socket(AF_INET, SOCK_STREAM, 0)};
+    for (const int socket : sockets) {
+        ASSERT_EQ(::connect(socket, reinterpret_cast<sockaddr*>(&address), sizeof(address)), 0);
+        ASSERT_EQ(::send(socket, "x", 1, 0), 1);
+    }
+    ASSERT_TRUE(run_until(loop, [&] { return accepted.size() == 2; }));
+    for (const StreamPtr& stream : accepted) {
+        stream->start(slow, nullptr);
+    }
+    EXPECT_TRUE(run_until(loop, [&] { return events.size() == 20; }));
+    EXPECT_EQ(events, "read mail read mail ");
+    for (const int socket : sockets) {
+        ::close(socket);
+    }
+}
 
 TEST(Loop, StopBeforeRunReturnsAtOnceAndRunWorksAgain) {
     Loop loop;

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <thread>
 #include <utility>
@@ -38,47 +37,6 @@ TEST(TcpStream, ConnectsAndNamesThePeer) {
     EXPECT_TRUE(pair.server.stream->peer_address().starts_with("127.0.0.1:"));
     EXPECT_FALSE(pair.server.opened);  // No news for an accepted stream in the clear.
     EXPECT_EQ(pair.client.stream->tls(), nullptr);
-}
-
-TEST(TcpStream, ALongTurnTakesItsMailBetweenTwoSockets) {
-    struct Slow final : StreamOwner {
-        Slow(Loop& on, std::string& to) : loop(on), events(to) {}
-        void on_bytes(TcpStream&, std::string_view) override {
-            events += "read ";
-            loop.post([this] { events += "mail "; });
-            std::this_thread::sleep_for(std::chrono::milliseconds(kMailOverdueMs + 1));
-        }
-        void on_open(TcpStream&) override {}
-        void on_writable(TcpStream&) override {}
-        void on_end(TcpStream&, StreamEnd, std::string_view) override {}
-        Loop& loop;
-        std::string& events;
-    };
-    Loop loop;
-    std::string events;
-    Slow slow(loop, events);
-    std::vector<StreamPtr> accepted;
-    const auto listener = TcpListener::listen(loop, {.host = "127.0.0.1"}, [&](StreamPtr stream) {
-                              accepted.push_back(std::move(stream));
-                          }).value();
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_port = htons(listener->port());
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    const std::array sockets{::socket(AF_INET, SOCK_STREAM, 0), ::socket(AF_INET, SOCK_STREAM, 0)};
-    for (const int socket : sockets) {
-        ASSERT_EQ(::connect(socket, reinterpret_cast<sockaddr*>(&address), sizeof(address)), 0);
-        ASSERT_EQ(::send(socket, "x", 1, 0), 1);
-    }
-    ASSERT_TRUE(run_until(loop, [&] { return accepted.size() == 2; }));
-    for (const StreamPtr& stream : accepted) {
-        stream->start(slow, nullptr);
-    }
-    EXPECT_TRUE(run_until(loop, [&] { return events.size() == 20; }));
-    EXPECT_EQ(events, "read mail read mail ");
-    for (const int socket : sockets) {
-        ::close(socket);
-    }
 }
 
 TEST(TcpStream, HeadsAndBodiesArriveInOrder) {  // [MQTT-4.2-1]
