@@ -38,6 +38,7 @@ struct StreamCallbacks {
         } else if (size < 0) {
             stream.on_read_end(static_cast<int>(size));
         }
+        // Only in a turn that has grown long. It comes last, because a task may end this stream.
         take_overdue_mail(*static_cast<LoopState*>(handle->loop->data));
     }
     static void closed(uv_handle_t* handle) {

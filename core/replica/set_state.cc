@@ -84,7 +84,7 @@ void SetState::apply(const raft::Entry& entry) {
     machine_->apply(entry.index, command ? entry.payload : SharedBytes{}, outputs_);
     touched_ = true;
     hand_out_steps(entry.index);
-    publish(entry.index, entry.payload.view());
+    hand_out_outputs(entry.index, entry.payload.view());
 }
 
 void SetState::hand_out_steps(Index index) {
@@ -106,7 +106,7 @@ void SetState::hand_out_steps(Index index) {
 }
 
 // Hands out and keeps what one entry gave.
-void SetState::publish(Index index, std::string_view entry) {
+void SetState::hand_out_outputs(Index index, std::string_view entry) {
     move_to_end(outputs_.leader, news_.leader);
     move_to_end(outputs_.ready_queues, news_.ready_queues);
     move_to_end(outputs_.ready_sinks, news_.ready_sinks);
@@ -356,11 +356,15 @@ bool SetState::finish() {
     if (slice) {
         perform_unlogged_slice();
     }
-    if (touched_ && machine_->time() >= stored_at_ + kStoreEveryMs) {
+    if (store_is_due()) {
         store();
     }
     report();
     return slice && !unlogged_.empty();
+}
+
+bool SetState::store_is_due() const {
+    return machine_ != nullptr && machine_->time() >= stored_at_ + kStoreEveryMs;
 }
 
 void SetState::store() {

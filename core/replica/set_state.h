@@ -233,8 +233,9 @@ private:
     void end_first_unlogged();
     void hand_out_unlogged();
     void hand_out_steps(Index index);
+    void hand_out_outputs(Index index, std::string_view entry);
     void report();
-    void publish(Index index, std::string_view entry);
+    [[nodiscard]] bool store_is_due() const;
     void keep(Index index, std::size_t bytes, const std::shared_ptr<const StreamOutputs>& outputs);
     void trim();
     void forget(const StreamOutputs& outputs, Index index);

@@ -330,5 +330,15 @@ TEST_F(SlicesTest, TheBatchesOfAFewMillisecondsShareOneWriteToTheStore) {
     EXPECT_EQ(rig_.kv().applied(), state_->machine().applied());
 }
 
+// An entry with a will is reported at once, before the batch is finished.
+TEST_F(SlicesTest, WhatWasReportedEarlyIsStoredWithItsBatch) {
+    const std::uint64_t epoch = open_with_will(1);
+    begin();
+    rig_.pass_ms(kStoreEveryMs);
+    lose(epoch);
+    state_->finish();
+    EXPECT_EQ(rig_.kv().applied(), state_->machine().applied());
+}
+
 }  // namespace
 }  // namespace causeway::replica
