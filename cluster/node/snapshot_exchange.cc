@@ -26,9 +26,11 @@ void SnapshotExchange::send(raft::Message install) {
 }
 
 void SnapshotExchange::tick(MonoMs now) {
-    replica::SnapshotReceiver::Actions actions;
-    receiver_.tick(actions);
-    perform(actions);
+    if (!stepped_) {  // else the replica is about to install what a tick might give up
+        replica::SnapshotReceiver::Actions actions;
+        receiver_.tick(actions);
+        perform(actions);
+    }
     if (!replica_.raft().leads()) {
         if (offer_.state != Offer::State::kNone) {
             close_offer();
@@ -148,6 +150,9 @@ void SnapshotExchange::on_peer_reset(NodeId peer) {
 // --- the follower ------------------------------------------------------------------------------
 
 void SnapshotExchange::take(NodeId from, wire::SnapshotChunk& chunk) {
+    if (stepped_) {
+        return;  // it might replace what the replica is about to install, and is sent again
+    }
     receiving_from_ = from;
     replica::SnapshotReceiver::Actions actions;
     receiver_.on_chunk(replica::SnapshotChunk{std::move(chunk.meta), chunk.transfer, chunk.number,
