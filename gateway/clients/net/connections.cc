@@ -127,7 +127,7 @@ void Connections::release(Connection& connection) {
     }
     --shared_.status.connections;
     connection.channel().retire();
-    // Its stream's callback may still be on the stack: the memory goes at the end of the turn.
+    // Its stream's callback may still be on the stack: the memory goes when that has ended.
     shared_.loop.post([gone = slots_.remove(connection.nonce())] {});
     released_();
 }

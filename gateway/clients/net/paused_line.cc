@@ -15,7 +15,7 @@ void resume_each(std::vector<std::uint64_t>& line, PausedLine::Test try_resume) 
     }
 }
 
-// True in half of the rounds, without any period. If the kinds simply took turns, a set that has
+// The Thue-Morse sequence, which has no period. If the kinds simply took turns, a set that has
 // room at every second round would always serve the same kind first.
 bool singles_go_first(std::uint32_t round) { return std::popcount(round) % 2 == 0; }
 
