@@ -168,7 +168,13 @@ void ClusterChecker::durable(NodeId node, const wal::Batch& batch) {
 // What was confirmed is there; what was handed over and not confirmed may be.
 void ClusterChecker::recovered(NodeId node, GroupId group, const wal::Log& log) {
     Shadow& shadow = this->shadow(node, group);
-    for (const wal::GroupSummary& summary : log.groups()) {
+    const auto summaries = log.groups();
+    const bool gone = std::none_of(summaries.begin(), summaries.end(),
+                                   [group](const auto& one) { return one.group == group; });
+    if (gone && !shadow.durable.empty() && shadow.erased == 0) {
+        fail("INV-whole-recovery", node, group, "lost all of its entries");
+    }
+    for (const wal::GroupSummary& summary : summaries) {
         if (summary.group != group) {
             continue;
         }
