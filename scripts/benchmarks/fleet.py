@@ -2,7 +2,7 @@
 
   scripts/bench fleet --sessions 300000
   scripts/bench fleet --sessions 60000 --tls --output fleet.json
-  scripts/bench fleet --sessions 1000000 --tls-sessions 100000 --wills --storm 100000
+  scripts/bench fleet --sessions 1000000 --tls-sessions 100000 --wills --storm 100000 --nice 10
 
 Each session has one subscription and keeps alive, and each set has one replica. The fleet grows in steps on the same
 processes. After each step, when the store has flushed, GET /v1/memory of every node is added up. At the last size,
