@@ -9,10 +9,7 @@
 namespace causeway::node {
 namespace {
 
-constexpr std::uint64_t kBatchBytes = 256U << 10;
 constexpr MonoMs kRetryMs = 300;
-// QoS 0 of other sets that apply has not handed out: nothing holds those sets back.
-constexpr std::size_t kFromPeersBytesMax = 16U << 20;
 
 }  // namespace
 
@@ -32,7 +29,7 @@ void SetReplica::pump(GroupId set) {
     }
     exchange.reading = true;
     exchange.more = false;
-    view_.ports.apply(id(), replica::ReadPeer{set, exchange.acked, kBatchBytes});
+    view_.ports.apply(id(), replica::ReadPeer{set, exchange.acked, view_.exchange.batch_bytes});
 }
 
 void SetReplica::send_items(replica::PeerRead& read) {
@@ -92,7 +89,7 @@ void SetReplica::take(const Sender& from, wire::PeerItems& items) {
         if (leader != view_.leaders.end() && items.term < leader->second.term) {
             return;
         }
-        if (from_peers_bytes_ >= kFromPeersBytesMax) {
+        if (from_peers_bytes_ >= view_.exchange.from_peers_bytes_max) {
             ByteReader in(items.items);
             std::string_view command;
             while (next_frame(in, command)) {
@@ -116,8 +113,8 @@ void SetReplica::take(const Sender& from, wire::PeerItems& items) {
     propose(command);
 }
 
-// In frames of about kBatchBytes. What a link has no room for is dropped: a full one is
-// reset, with everything on it.
+// In frames of about ExchangeLimits::batch_bytes. What a link has no room for is dropped: a full
+// one is reset, with everything on it.
 void SetReplica::send_unlogged(std::vector<state::UnloggedPeers>& all) {
     struct Batch {
         std::string frames;
@@ -144,7 +141,7 @@ void SetReplica::send_unlogged(std::vector<state::UnloggedPeers>& all) {
             Batch& batch = batches[set];
             append_frame(one.frame, batch.frames);
             ++batch.publishes;
-            if (batch.frames.size() >= kBatchBytes) {
+            if (batch.frames.size() >= view_.exchange.batch_bytes) {
                 send_to(set, batch);
             }
         }

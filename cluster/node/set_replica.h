@@ -29,6 +29,13 @@
 
 namespace causeway::node {
 
+// Of the streams between sets.
+struct ExchangeLimits {
+    std::uint64_t batch_bytes = 256U << 10;  // of one frame; a single item may exceed it
+    // QoS 0 of other sets that apply has not handed out: nothing holds those sets back.
+    std::size_t from_peers_bytes_max = 16U << 20;
+};
+
 // What all groups of a node share. Belongs to Core, which keeps it true.
 struct NodeView {
     Clock& clock;
@@ -53,6 +60,7 @@ struct NodeView {
     std::map<GroupId, Changed> changed_records{};
     std::map<NodeId, std::uint32_t> levels{};  // the highest that each peer that is there knows
     std::uint32_t level = kLevel;              // in force in the cluster: sets rise to it
+    ExchangeLimits exchange{};
 };
 
 // Who speaks: a gateway loop, of the node whose random number and boot these are.

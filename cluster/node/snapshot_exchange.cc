@@ -21,7 +21,7 @@ void SnapshotExchange::send(raft::Message install) {
     const replica::TransferId transfer = replica::transfer_id(install.term, ++transfers_);
     const NodeId to = install.to;
     senders_.erase(to);
-    senders_.emplace(to, replica::SnapshotSender(replica::SnapshotSenderOptions{}, transfer,
+    senders_.emplace(to, replica::SnapshotSender(replica_.options().snapshots, transfer,
                                                  std::move(install)));
 }
 

@@ -16,8 +16,6 @@ constexpr MonoMs kLaterMaxMs = 10'000;
 constexpr MonoMs kUnloggedSlowMs = 200;  // halves the window
 constexpr MonoMs kUnloggedFastMs = 100;  // doubles it, up to the configured one
 constexpr std::size_t kUnloggedWindowMin = 4096;
-// Commands of one frame; more go into the next.
-constexpr std::size_t kFrameBytes = 1U << 20;
 
 // An encoded command as it waits: kind and fields, without stream and number.
 std::string kept_bytes(std::string_view command) {
@@ -237,7 +235,7 @@ std::string Streams::take_unlogged(Stream& stream) {
 
 void Streams::encode_unsent(Stream& stream, std::string& frames) {
     std::size_t at = stream.waiting.size() - stream.unsent;
-    while (at < stream.waiting.size() && frames.size() < kFrameBytes) {
+    while (at < stream.waiting.size() && frames.size() < options_.frame_bytes) {
         const Waiting& waiting = stream.waiting[at];
         const auto kind = static_cast<CommandKind>(waiting.command.front());
         frame_in_place(frames, [&](std::string& out) {

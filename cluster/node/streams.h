@@ -65,6 +65,8 @@ struct StreamsOptions {
     std::vector<GroupId> sets;
     std::size_t window_commands = 4096;
     std::size_t window_bytes = 4U << 20;
+    // Of the commands in one frame; more go into the next.
+    std::size_t frame_bytes = 1U << 20;
     MonoMs retry_ms = 250;          // an attach without an answer is tried again
     MonoMs unavailable_ms = 2'000;  // promise 8
     MonoMs give_up_ms = 5'000;      // promise 8 and INV-dead-gateway

@@ -22,6 +22,7 @@
 #include "core/raft/log_reader.h"
 #include "core/raft/raft.h"
 #include "core/replica/entry_steps.h"
+#include "core/replica/snapshot_transfer.h"
 #include "core/wal/types.h"
 
 namespace causeway::replica {
@@ -60,6 +61,7 @@ struct ReplicaOptions {
     // Appends under way before further commands wait for the next entry.
     std::uint32_t appends_max = 1;
     unsigned stalled_ticks = 100;
+    SnapshotSenderOptions snapshots{};
     // Where the log ended that this node erased when the replica was moved away. What it
     // acknowledged then still binds it: it votes for no shorter log, not even for its own.
     LogEnd erased{};
@@ -129,6 +131,7 @@ public:
     // The log has finished nothing for a second, with appends under way. Who leads then had better
     // hand over: its followers' logs may be well.
     [[nodiscard]] bool log_stalls() const { return stalled_ticks_ >= options_.stalled_ticks; }
+    [[nodiscard]] const ReplicaOptions& options() const { return options_; }
     [[nodiscard]] GroupId group() const { return options_.group; }
     bool transfer_leadership(NodeId to) { return raft_.transfer_leadership(to); }
     // Effect: hands leadership to the voter that has most of the log; false: it does not lead, or

@@ -16,7 +16,7 @@ SnapshotPieces read_pieces(state::SnapshotReader& reader, const SnapshotRead& re
     for (bool more = true; more && pieces.size() < read.count && bytes < read.bytes;) {
         state::SnapshotPosition at = reader.position();
         std::string chunk;
-        more = reader.next(chunk, bytes_max);
+        more = reader.next(chunk, std::min(bytes_max, read.piece_bytes_max));
         bytes += chunk.size();
         pieces.push_back(SnapshotPiece{std::move(at), reader.position(), !more,
                                        SharedBytes::take(std::move(chunk))});
@@ -55,7 +55,7 @@ std::optional<SnapshotRead> SnapshotSender::next_read() {
     }
     reading_ = cursor_;
     return SnapshotRead{positions_[cursor_], window_end() - cursor_,
-                        options_.window_bytes - under_way};
+                        options_.window_bytes - under_way, options_.piece_bytes_max};
 }
 
 std::vector<SnapshotChunk> SnapshotSender::on_pieces(const SnapshotPieces& pieces) {

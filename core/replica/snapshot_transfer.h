@@ -63,8 +63,9 @@ struct SnapshotRead {
     state::SnapshotPosition from;
     std::uint64_t count = 1;
     std::uint64_t bytes = 1;
+    std::size_t piece_bytes_max = state::kChunkBytesMax;
 };
-// On a thread that may wait for the store. `bytes_max` is that of one piece.
+// On a thread that may wait for the store. `bytes_max` is the store's own bound of one piece.
 SnapshotPieces read_pieces(state::SnapshotReader& reader, const SnapshotRead& read,
                            std::size_t bytes_max = state::kChunkBytesMax);
 
@@ -73,6 +74,7 @@ struct SnapshotSenderOptions {
     // (raft::WindowLimits), and one chunk more at most.
     std::uint64_t window_chunks = 16;
     std::uint64_t window_bytes = 4U << 20;
+    std::size_t piece_bytes_max = state::kChunkBytesMax;
     // Without progress for so long: asks again with one chunk; gives up.
     unsigned retry_ticks = 100;
     unsigned give_up_ticks = 3000;
