@@ -262,7 +262,10 @@ class Publisher(Device):
             body += bytes([len(properties)]) + properties
         # After the properties, since whoever chooses them may read the history from another thread.
         self.history.write("sent", self.name, topic=topic, qos=self.qos, id=number, connection=self.connection)
-        return packet(PUBLISH << 4 | self.qos << 1 | (8 if again else 0), body + str(number).encode())
+        return packet(PUBLISH << 4 | self.qos << 1 | (8 if again else 0), body + self.payload_of(number))
+
+    def payload_of(self, number):
+        return str(number).encode()
 
     def take(self, kind, body):
         if kind not in (PUBACK, PUBREC, PUBCOMP):
@@ -318,16 +321,21 @@ class Subscriber(Device):
         elif kind == PUBLISH:
             self._take_publish(body)
 
+    def number_of(self, properties, payload):
+        return int(payload)
+
     def _take_publish(self, body):
         qos, dup, retain = self.flags >> 1 & 3, bool(self.flags & 8), bool(self.flags & 1)
         size = struct.unpack(">H", body[:2])[0]
         topic, at = body[2:2 + size].decode(), 2 + size + (2 if qos else 0)
         packet_id = struct.unpack(">H", body[2 + size:4 + size])[0] if qos else 0
+        properties = b""
         if self.version == 5:
             assert body[at] < 128, "properties this long are not ours"
+            properties = body[at + 1:at + 1 + body[at]]
             at += 1 + body[at]
         if qos < 2 or packet_id not in self.open:
-            number = int(body[at:])
+            number = self.number_of(properties, body[at:])
             self.delivered[number] = self.delivered.get(number, 0) + 1
             self.history.write("delivered", self.name, topic=topic, qos=qos, id=number, dup=dup, retain=retain,
                                connection=self.connection)

@@ -1,0 +1,10 @@
+"""The heavy form of scripts/nemesis: default limits, a load near the most that the cluster takes, and long faults.
+
+nodes     the processes and volumes of the cluster; it notices every process that ends unasked
+bulk      the load of `causeway bench`, which is counted and not judged
+devices   the devices and apps whose history is judged
+recovery  what the cluster must have done within 30 s after a fault
+damage    flips bits in the files of a node
+faults    the faults, the rolling restart and the upgrade
+run       puts them together and reports
+"""

@@ -1,0 +1,128 @@
+"""The devices and apps whose history is judged, with payloads from 0 bytes to the largest that a packet holds.
+
+A payload follows from the id of its message, so a subscriber compares every byte. An empty payload cannot hold an id,
+so the id travels as the Correlation Data of MQTT 5.0.
+"""
+import random
+import struct
+from typing import Callable, Sequence
+
+from fleet import History, Publisher, Subscriber, names_in_each_set
+from heavy.bulk import PAYLOAD_BYTES_MAX, TOPIC
+from heavy.nodes import Nodes
+from queue_workload import QueueApps
+
+CORRELATION = struct.Struct(">BHQ")
+NOISE = random.Random(0).randbytes(2 << 20)
+# The share of messages, and the least and the most bytes of their payloads. The mean is about 5 KB.
+SIZES = {(0, 0): 50, (1, 200): 550, (200, 5000): 345, (5000, 70_000): 51, (70_000, PAYLOAD_BYTES_MAX): 3,
+         (PAYLOAD_BYTES_MAX, PAYLOAD_BYTES_MAX): 1}
+SILENCE_S = 6.0
+QUIET_S = 20
+
+
+def payload_of(number: int) -> bytes:
+    chance = random.Random(number)
+    size = chance.randint(*chance.choices(list(SIZES), list(SIZES.values()))[0])
+    begin = chance.randrange(1 << 20)
+    return NOISE[begin:begin + size]
+
+
+class SizedPublisher(Publisher):
+    def __init__(self, number: int, nodes: Nodes, history: History, qos: int, rate: float) -> None:
+        topics = names_in_each_set(f"sized/{qos}-{{}}/x", nodes.cluster.sets)
+        super().__init__(f"sized-p{number}", nodes.cluster.addresses(number), history, topics, qos, number, rate,
+                         silence_s=SILENCE_S)
+        self.properties = lambda number, again: CORRELATION.pack(0x09, 8, number)
+
+    def payload_of(self, number: int) -> bytes:
+        return payload_of(number)
+
+
+class SizedSubscriber(Subscriber):
+    def number_of(self, properties: bytes, payload: bytes) -> int:
+        number: int = CORRELATION.unpack(properties)[2]
+        assert payload == payload_of(number), f"message {number} arrives with another payload, of {len(payload)} bytes"
+        return number
+
+
+class Devices:
+    def __init__(self, nodes: Nodes, rate: float, seed: int) -> None:
+        self.nodes, self.history = nodes, History()
+        addresses, sets = nodes.cluster.addresses, nodes.cluster.sets
+        sized = [SizedPublisher(number, nodes, self.history, qos, rate / 4) for number, qos in enumerate((1, 2), 1)]
+        plain = [Publisher(f"plain-p{qos}", addresses(2 + qos), self.history,
+                           names_in_each_set(f"plain/{qos}-{{}}/x", sets), qos, 2 + qos, rate / 4, version=4,
+                           silence_s=SILENCE_S) for qos in (1, 2)]
+        self.publishers: list[Publisher] = [*sized, *plain]
+        # The sleeper is away until the end, so what it is owed must pass through every snapshot and repair.
+        self.sleeper = self._subscriber(Subscriber, "sleeper", 1, "plain/#", 1)
+        self.owed: dict[Subscriber, Sequence[Publisher]] = {
+            self._subscriber(SizedSubscriber, "sized-s1", 2, "sized/#", 1): sized,
+            self._subscriber(SizedSubscriber, "sized-s2", 3, "sized/#", 2): sized,
+            self._subscriber(Subscriber, "plain-s2", 1, "plain/#", 2): plain}
+        self.owed_to_sleeper = plain
+        # The hoarder never returns. Its inbox fills up to the limit, which gives snapshots a real size. Its id puts it
+        # into the set of its topic, because a flood between two sets would evict judged messages there.
+        topic = TOPIC.replace("%i", "0")
+        self.hoarder = Subscriber(f"{topic}/hoarder", addresses(1), History(), topic, 1)
+        self.apps = QueueApps(nodes.all, self.history, seed)
+
+    def _subscriber(self, kind: type[Subscriber], name: str, first: int, topics: str, qos: int) -> Subscriber:
+        return kind(name, self.nodes.cluster.addresses(first), self.history, topics, qos, silence_s=SILENCE_S)
+
+    def start(self) -> None:
+        self.apps.define()
+        subscribers = [one.start() for one in (*self.owed, self.sleeper, self.hoarder)]
+        self.nodes.wait("the subscribers are in", lambda: all(one.subscribed for one in subscribers), 30)
+        self.sleeper.finish()
+        self.hoarder.finish()
+        for publisher in self.publishers:
+            publisher.start()
+        self.apps.start()
+
+    def problem(self) -> str | None:
+        problems = [f"{one.name}: {one.problem}" for one in (*self.publishers, *self.owed) if one.problem]
+        return problems[0] if problems else self.apps.problem
+
+    def acknowledged(self) -> int:
+        return sum(len(one.acked) for one in self.publishers)
+
+    def acknowledged_bytes(self) -> int:
+        return sum(len(one.payload_of(number)) for one in self.publishers for number in list(one.acked))
+
+    def watch_answers(self) -> Callable[[], list[str]]:
+        """The function names the topics on which nothing that was sent after this call has been acknowledged.
+
+        Each publisher has a topic in every set."""
+        first = {one: one.base + one.sent for one in self.publishers}
+
+        def unanswered() -> list[str]:
+            return sorted(topic for one, begin in first.items() for topic in set(one.topics) - {
+                one.topic_of(number) for number in range(begin, one.base + one.sent) if number in one.acked})
+        return unanswered
+
+    def finish(self) -> None:
+        """Lets everybody collect what is owed. If something does not come, the checker says what."""
+        self.apps.running = False
+        for publisher in self.publishers:
+            publisher.finish(90)
+        woken = self._subscriber(Subscriber, self.sleeper.name, 2, self.sleeper.filter, self.sleeper.qos)
+        woken.began = woken.subscribed = True
+        self.owed[woken.start()] = self.owed_to_sleeper
+        for subscriber, publishers in self.owed.items():
+            self._collect(subscriber, {number for one in publishers for number in one.acked})
+            subscriber.finish()
+        self.apps.finish()
+
+    def _collect(self, subscriber: Subscriber, owed: set[int]) -> None:
+        while missing := owed - set(subscriber.delivered):
+            count = len(subscriber.delivered)
+            if not self.nodes.within(QUIET_S, lambda: len(subscriber.delivered) > count):
+                return
+            owed = missing
+
+    def abandon(self) -> None:
+        self.apps.running = False
+        for device in (*self.publishers, *self.owed):
+            device.running = False

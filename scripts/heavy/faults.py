@@ -1,0 +1,257 @@
+"""The faults of the heavy nemesis, its rolling restart and its upgrade. Each leaves all nodes running."""
+import collections
+import contextlib
+import random
+import signal
+from typing import Callable, Iterator
+
+from heavy import damage
+from heavy.devices import Devices
+from heavy.nodes import Nodes, serves
+from heavy.recovery import LIMIT_S, Recovery, sets_of
+from network_namespaces import Network
+from rig.cluster import Node
+from rig.process import require
+
+# How often each kind is in the deck. The deck is shuffled and played to its end, so that a long run has every kind.
+DECK = {"short_outage": 4, "long_outage": 2, "outage_beyond_log": 1, "broken_refill": 1, "rolling_restart": 1,
+        "kill_all": 1, "full_disk": 2, "flip_last_batch": 2, "flip_log": 1, "flip_table": 1, "missing_volume": 1,
+        "missing_majority": 1, "lost_volume": 1}
+BEYOND_LOG_LIMIT_S = 180
+
+
+class Faults:
+    def __init__(self, nodes: Nodes, network: Network, devices: Devices, seed: int, say: Callable[[str], None]) -> None:
+        self.nodes, self.network, self.devices, self.say = nodes, network, devices, say
+        self.random = random.Random(seed)
+        self.recovery = Recovery(nodes, devices)
+        self.counts: collections.Counter[str] = collections.Counter()
+
+    def deal(self, kinds: list[str]) -> Iterator[str]:
+        deck = [kind for kind in kinds for _ in range(DECK[kind])]
+        while True:
+            yield from self.random.sample(deck, len(deck))
+
+    def play(self, kind: str, *arguments: object) -> None:
+        """A fault that finds nothing to damage returns False, and does not count."""
+        self.say(kind)
+        if getattr(self, kind)(*arguments) is not False:
+            self.counts[kind] += 1
+        self._recover()
+
+    def _recover(self) -> None:
+        self.say(f"  recovered after {self.recovery.demand():.1f} s")
+
+    def _pause(self, least_s: float, most_s: float) -> None:
+        self.nodes.sleep(self.random.uniform(least_s, most_s))
+
+    def _victim(self) -> Node:
+        """Half of the time it is the leader of a set."""
+        leaders = self._leaders()
+        return self.random.choice(leaders if leaders and self.random.random() < 0.5 else self.nodes.all)
+
+    def _leaders(self) -> list[Node]:
+        """A node that was repaired has another number, so leaders are found by their names."""
+        view = self.nodes.well()[0].get("/v1/cluster")[1]
+        leading = {one["leader"] for one in view.get("sets", []) if one["set"] != 0}
+        names = {one["name"] for one in view.get("nodes", []) if one["id"] in leading}
+        return [node for node in self.nodes.all if f"n{node.number}" in names]
+
+    def _others_go_on(self) -> None:
+        unanswered = self.devices.watch_answers()
+        require(self.nodes.within(LIMIT_S, lambda: not unanswered()),
+                f"a majority is well, but for {LIMIT_S} s nothing was acknowledged on {unanswered()}")
+
+    @contextlib.contextmanager
+    def _away(self, node: Node, how: str | None = None) -> Iterator[None]:
+        how = how or self.random.choice(["kill", "stop", "freeze", "cut"])
+        self.say(f"  {how} node {node.number}")
+        with self.nodes.trouble(node):
+            if how == "freeze":
+                node.signal(signal.SIGSTOP)
+                yield
+                node.signal(signal.SIGCONT)
+            elif how == "cut":
+                self.network.isolate(node.number)
+                yield
+                self.network.heal()
+            else:
+                (self.nodes.kill if how == "kill" else self.nodes.stop)(node)
+                yield
+                self.nodes.start(node)
+        self.say(f"  node {node.number} is back")
+
+    def short_outage(self) -> None:
+        with self._away(self._victim()):
+            self._pause(1, 8)
+
+    def long_outage(self) -> None:
+        with self._away(self._victim()):
+            self._pause(8, 30)
+            self._others_go_on()
+
+    def _outrun(self, node: Node) -> bool:
+        """Keeps the node away until the others have dropped entries that it lacks. False: they never did."""
+        with self._away(node):
+            self._others_go_on()
+            # The others have committed something without it, so its log ends before the longest of theirs.
+            theirs = [sets_of(other) for other in self.nodes.well()]
+            ends = {number: max(one.get(number, {}).get("last_index", 0) for one in theirs)
+                    for number in self._held(node)}
+            outrun: list[int] = []
+
+            def is_outrun() -> bool:
+                self.nodes.sleep(1)
+                outrun[:] = [number for number, at in self._compacted().items() if at > ends.get(number, at)]
+                return bool(outrun)
+            self.nodes.within(BEYOND_LOG_LIMIT_S, is_outrun)
+            self.say(f"  the leaders no longer have what it lacks of the sets {outrun}")
+            self.recovery.note_snapshots(node, outrun)
+        return bool(outrun)
+
+    def _held(self, node: Node) -> list[int]:
+        view = self.nodes.well()[0].read("/v1/cluster")
+        ids = [one["id"] for one in view["nodes"] if one["name"] == f"n{node.number}"]
+        return [one["set"] for one in view["sets"] if any(each["node"] in ids for each in one["replicas"])]
+
+    def _compacted(self) -> dict[int, float]:
+        """For each set, the index up to which its leader has dropped the log."""
+        return {number: metrics[f'causeway_core_compacted_index{{set="{number}"}}']
+                for metrics in (node.metrics() for node in self.nodes.well())
+                for number in range(1, self.nodes.cluster.sets + 1)
+                if metrics.get(f'causeway_core_leading{{set="{number}"}}')}
+
+    def outage_beyond_log(self) -> bool:
+        return self._outrun(self._victim())
+
+    def broken_refill(self) -> bool:
+        """A second fault strikes while a snapshot is on its way."""
+        node = self._victim()
+        if not self._outrun(node):
+            return False
+        caught = self.nodes.within(10, lambda: any(one["receives_snapshot"] for one in sets_of(node).values()))
+        how = self.random.choice(["receiver", "sender", "disk"])
+        if how == "disk":
+            self._fill(node)
+        else:
+            with self._away(node if how == "receiver" else self.random.choice(self._leaders() or [node]), "kill"):
+                self._pause(0.2, 2)
+        return caught
+
+    def rolling_restart(self, away_s: float = 1) -> None:
+        for node in self.nodes.all:
+            self.nodes.command(node, "upgrade", "plan", f"n{node.number}", "--api", node.api, "--wait", LIMIT_S)
+            with self._away(node, "stop"):
+                self.nodes.sleep(away_s)
+                self._others_go_on()
+            self._recover()
+
+    def upgrade(self, program: str) -> None:
+        """The steps of "From 1.3.2 or earlier" in docs/operating.md. No older leader sees a node return."""
+        first = self.nodes.all[0]
+        for node in self.nodes.all:
+            self.say(f"  stop node {node.number}")
+            self.nodes.stop(node)
+            self._pause(0, 2)  # An operator goes from machine to machine.
+        self.nodes.program = program
+        for node in self.nodes.all:
+            self.say(f"  start node {node.number} with the newer program")
+            self.nodes.start(node)
+            self._pause(0, 2)
+        self._recover()
+        self.nodes.command(first, "upgrade", "finish", "--api", first.api, "--wait", LIMIT_S)
+
+    def kill_all(self) -> None:
+        for node in self.nodes.all:
+            self.nodes.kill(node)
+        for node in self.nodes.all:
+            self.nodes.start(node)
+
+    def full_disk(self) -> None:
+        self._fill(self._victim())
+
+    def _fill(self, node: Node) -> None:
+        self.say(f"  fill the disk of node {node.number}")
+        disk = self.nodes.disks[node]
+        with self.nodes.trouble(node):
+            # The hub frees files of its own, and the disk is to stay full.
+            self.nodes.within(self.random.uniform(3, 15), disk.fill)
+            self._others_go_on()
+            disk.free()
+
+    def flip_last_batch(self) -> bool:
+        """This passes for a torn write, so the node may start without an entry that it has confirmed."""
+        return self._damage(lambda node: damage.flip_in_log(node.folder / "data", True, self.random), "may")
+
+    def flip_log(self) -> bool:
+        return self._damage(lambda node: damage.flip_in_log(node.folder / "data", False, self.random), "must")
+
+    def flip_table(self) -> bool:
+        """The store notices this only when it reads the block, so the node is repaired in any case."""
+        return self._damage(lambda node: damage.flip_in_table(node.folder / "data", self.random), "late")
+
+    def _damage(self, flip: Callable[[Node], str | None], ends: str) -> bool:
+        """`ends` says whether the start "may" or "must" end with status 3, or whether that can come "late"."""
+        node = self._victim()
+        with self.nodes.trouble(node), self.nodes.damage(node):
+            with self._away(node, "kill"):
+                # The damage is the only fault: a majority without this node has all that was acknowledged.
+                self._others_go_on()
+                place = flip(node)
+            if not place:
+                return False
+            self.say(f"  a bit is flipped in {place}")
+            self.nodes.wait(f"node {node.number} serves or ends",
+                            lambda: node not in self.nodes.processes or serves(node), LIMIT_S)
+            if ends == "late":
+                self.nodes.within(10, lambda: node not in self.nodes.processes)
+            runs = node in self.nodes.processes
+            require(not (runs and ends == "must"), f"node {node.number} serves with a flipped bit in {place}")
+            self.say(f"  node {node.number} {'runs' if runs else 'has ended with status 3'}")
+            if not runs or ends == "late":
+                self._repair(node)
+        return True
+
+    def _repair(self, node: Node) -> None:
+        """The steps of "A lost or damaged disk" in docs/cluster.md."""
+        self.nodes.stop(node)
+        self.say(f"  repair node {node.number}")
+        healthy = self.random.choice(self.nodes.well())
+        self.nodes.command(healthy, "repair", f"n{node.number}", "--api", healthy.api, "--wait", 120)
+        self.nodes.disks[node].erase()
+        self.nodes.command(node, "join", "--config", node.folder / "config.json")
+        self.nodes.start(node)
+
+    def _stay_out(self, empty: list[Node]) -> None:
+        for node in empty:
+            self.nodes.start(node)
+        require(not self.nodes.within(self.random.uniform(5, 12), lambda: any(map(serves, empty))),
+                "a node serves from an empty data directory, although the cluster exists")
+
+    def _without_volumes(self, chosen: list[Node]) -> None:
+        self.say(f"  start the nodes {[node.number for node in chosen]} without their volumes")
+        with self.nodes.trouble(*chosen):
+            for node in chosen:
+                self.nodes.kill(node)
+                self.nodes.disks[node].detach()
+            self._stay_out(chosen)
+            for node in chosen:
+                self.nodes.stop(node)
+            for node in chosen:
+                self.nodes.disks[node].attach()
+                self.nodes.start(node)
+
+    def missing_volume(self) -> None:
+        self._without_volumes([self._victim()])
+
+    def missing_majority(self) -> None:
+        self._without_volumes(self.random.sample(self.nodes.all, len(self.nodes.all) // 2 + 1))
+
+    def lost_volume(self) -> None:
+        node = self._victim()
+        self.say(f"  erase the volume of node {node.number}")
+        with self.nodes.trouble(node):
+            self.nodes.kill(node)
+            self.nodes.disks[node].erase()
+            self._stay_out([node])
+            self._repair(node)

@@ -1,0 +1,138 @@
+"""One run of the heavy nemesis, from its options to its summary. scripts/nemesis calls it inside its network."""
+import argparse
+import subprocess
+import time
+import traceback
+from pathlib import Path
+
+from heavy.bulk import Bulk
+from heavy.devices import Devices
+from heavy.faults import DECK, Faults
+from heavy.nodes import Nodes
+from network_namespaces import Network, Unsupported
+from rig.process import Failed, require
+from rig.report import Json
+
+FLOORS_FROM_S = 900  # A run of this length must have played every kind of fault.
+WARM_UP_S = 15  # of load before a rolling restart or an upgrade, and after it
+
+
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    group = parser.add_argument_group("the heavy form")
+    group.add_argument("--heavy", action="store_true", help="default limits, much load and long faults")
+    group.add_argument("--load", type=float, default=0.7, metavar="SHARE",
+                       help="the bulk load, as a share of what the cluster took at the start; default: 0.7")
+    instead = group.add_mutually_exclusive_group()
+    instead.add_argument("--faults", nargs="+", choices=DECK, metavar="KIND", help=f"only these of: {', '.join(DECK)}")
+    instead.add_argument("--rolling", type=float, metavar="SECONDS",
+                         help="instead of faults, one rolling restart with each node away for so long")
+    instead.add_argument("--upgrade-from", type=lambda path: str(Path(path).resolve()), metavar="OLDER",
+                         help="instead of faults, begin with this program and upgrade to --program")
+
+
+class Run:
+    def __init__(self, options: argparse.Namespace, folder: Path, network: Network) -> None:
+        self.options, self.folder, self.began = options, folder, time.monotonic()
+        self.nodes = Nodes(folder, network, options.sets, options.upgrade_from or options.program)
+        self.devices = Devices(self.nodes, options.rate, options.seed)
+        self.bulk = Bulk(self.nodes, options.program, options.seed)
+        self.faults = Faults(self.nodes, network, self.devices, options.seed, self.say)
+        self.seconds = 0.0
+
+    def say(self, text: str) -> None:
+        """The time of day is there to find the place in the logs of the nodes."""
+        line = f"{time.strftime('%H:%M:%S', time.gmtime())} {time.monotonic() - self.began:6.1f}  {text}"
+        with open(self.folder / "faults.txt", "a") as log:
+            print(line, file=log)
+        if self.options.verbose or not text.startswith(" "):
+            print(line, flush=True)
+
+    def perform(self) -> None:
+        self.nodes.create()
+        self.devices.start()
+        self.bulk.measure()
+        self.say("the cluster takes, in messages a second: "
+                 + ", ".join(f"{rate:.0f} of {size} bytes" for size, rate in self.bulk.capacity.items()))
+        self.bulk.start(self.options.load)
+        self.began = time.monotonic()
+        try:
+            if self.options.rolling:
+                self._between_calms("rolling_restart", self.options.rolling)
+            elif self.options.upgrade_from:
+                self._between_calms("upgrade", self.options.program)
+            else:
+                self._torment()
+        finally:
+            self.seconds = time.monotonic() - self.began
+        self.bulk.stop()
+        self.devices.finish()
+        for node in self.nodes.all:
+            self.nodes.stop(node)
+
+    def _between_calms(self, kind: str, argument: object) -> None:
+        self.nodes.sleep(WARM_UP_S)
+        self.faults.play(kind, argument)
+        self.nodes.sleep(WARM_UP_S)
+
+    def _torment(self) -> None:
+        kinds = self.options.faults or list(DECK)
+        deck = self.faults.deal(kinds)
+        while time.monotonic() < self.began + self.options.duration:
+            self.faults.play(next(deck))
+            if self.devices.problem() or self.bulk.problem:
+                return
+        if self.options.duration >= FLOORS_FROM_S:
+            # How many faults fit into the time depends on the machine, so what is missing is played now.
+            for kind in 3 * kinds:
+                if not self.faults.counts[kind]:
+                    self.faults.play(kind)
+            missing = [kind for kind in kinds if not self.faults.counts[kind]]
+            require(not missing, f"floor: these faults never struck: {', '.join(missing)}")
+
+    def judge(self, finished: bool) -> tuple[list[str], list[str]]:
+        """The checker's verdict and its failure. After a run that broke off, subscribers have not collected."""
+        history = self.folder / "history.jsonl"
+        self.devices.history.save(history)
+        if not finished:
+            return ["the run broke off, so its history is not judged"], []
+        done = subprocess.run([self.options.checker, history, "--owed", str(self.devices.acknowledged())],
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        (self.folder / "verdict.txt").write_text(done.stdout)
+        failure = f"history_check ended with {done.returncode}: see {self.folder}/verdict.txt"
+        return done.stdout.splitlines(), [failure] if done.returncode else []
+
+
+def run(options: argparse.Namespace, folder: Path, network: Network) -> Json:
+    one, failures = Run(options, folder, network), []
+    try:
+        one.perform()
+    except Unsupported:
+        if not one.seconds:
+            raise
+        failures.append(traceback.format_exc())
+    except Exception as problem:
+        failures.append(str(problem) if isinstance(problem, Failed) else traceback.format_exc())
+        for node in one.nodes.all:
+            one.say(f"  node {node.number}: {node.health()}")
+    finally:
+        one.devices.abandon()
+        one.bulk.stop()
+        one.nodes.close()
+    verdict, broken = one.judge(finished=not failures)
+    failures += [problem for problem in (one.devices.problem(), one.bulk.problem) if problem]
+    failures += broken + one.nodes.findings()[:20]
+    return {"seed": options.seed, "seconds": round(one.seconds), "faults": dict(sorted(one.faults.counts.items())),
+            "snapshots": one.faults.recovery.snapshots, "slowest_recovery_s": round(one.faults.recovery.slowest_s, 1),
+            "acknowledged": one.devices.acknowledged(), "acknowledged_bytes": one.devices.acknowledged_bytes(),
+            "bulk_acknowledged": one.bulk.acknowledged, "bulk_bytes": one.bulk.acknowledged_bytes,
+            "capacity": one.bulk.capacity, "resident_bytes_max": one.nodes.resident_bytes_max,
+            "failures": failures, "verdict": verdict, "dir": str(folder)}
+
+
+def show(summary: Json) -> None:
+    print(f"faults in {summary['seconds']} s: "
+          + (", ".join(f"{kind} {count}" for kind, count in summary["faults"].items()) or "none"))
+    print(f"replicas refilled by a snapshot: at least {summary['snapshots']}; the slowest recovery took "
+          f"{summary['slowest_recovery_s']} s; the largest node had {summary['resident_bytes_max'] >> 20} MiB")
+    print(f"acknowledged: {summary['acknowledged']} judged messages with {summary['acknowledged_bytes'] >> 20} MiB, "
+          f"and {summary['bulk_acknowledged']} others with {summary['bulk_bytes'] >> 20} MiB")
