@@ -38,6 +38,9 @@ enum class SeededBug : std::uint8_t {
     kCommandsBeforeOwnTerm,      // core/raft: commands before the empty entry is applied.
     kWillAfterTheRules,          // core/state: a will is published when the rules have seen it.
     kRiseBeforeTheCluster,       // cluster/node: a set rises as soon as its replicas know a level.
+    kWindowCountsPayloads,       // core/raft: entries read from the disk overfill the send window.
+    kMatchNeverLowered,          // core/raft: a follower that lost its last batch is not refilled.
+    kVoteDespiteLoss,            // core/replica: a follower that knows of its loss votes as before.
     // In the control group, for the same simulation.
     kAnswerWithoutCommit,  // A leader that steps down says that what it proposed is done.
     kNodeNumberUsedAgain,  // A node that joins gets the number of one that was removed.
@@ -48,6 +51,7 @@ enum class SeededBug : std::uint8_t {
     kStandWithOldRules,    // A node that does not evaluate the active rules stands for election.
     kLevelBeforeMarks,     // A level comes into force before every data directory requires it.
     kStateOnlyFromLeader,  // A node that does not know the leader asks nobody else.
+    kFoundBesideCluster,   // Empty founders found a cluster though another founder is in one.
     // In core/state/queue, for the same simulation.
     kAnyLeaseAcknowledges,  // A receipt counts after its message was received again.
     kForgetDeduplication,   // Deduplication ids are forgotten before their window ends.

@@ -150,6 +150,9 @@ bool Raft::hears_quorum(Leader& leader) const {
 void Raft::tick_leader(Leader& leader) {
     announce_due_ = std::exchange(unannounced_, false);
     replicate_due_ = replicate_due_ || announce_due_;
+    for (Peer& peer : leader.peers) {
+        peer.progress.tick(log_.commit());
+    }
     if (leader.transferee && ++leader.transfer_elapsed >= options_.election_ticks_min) {
         leader.transferee = NodeId(0);
     }

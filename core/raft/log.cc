@@ -119,24 +119,25 @@ void Log::read(Index from, std::size_t bytes_max, bool first_always,
                std::vector<Entry>& out) const {
     CW_CHECK(from > compacted() && from <= last());
     const std::size_t start = out.size();
+    std::size_t bytes = 0;
+    const auto fits = [&](const Entry& entry) {
+        bytes += bytes_of(entry);
+        return bytes <= bytes_max || (first_always && entry.index == from);
+    };
     if (from < cache_first()) {
         reader_.entries(from, bytes_max, out);
         CW_CHECK(out.size() == start || out[start].index == from, "LogReader::entries");
         // The disk may still show entries that were cut: those from the cache on are the cache's.
-        while (out.size() > start && out.back().index >= cache_first()) {
-            out.pop_back();
+        std::size_t end = start;
+        while (end < out.size() && out[end].index < cache_first() &&
+               (fits(out[end]) || (CAUSEWAY_BUG(kWindowCountsPayloads) && end > start))) {
+            ++end;
         }
-        if (!first_always && out.size() > start && bytes_of(out[start]) > bytes_max) {
-            out.resize(start);
-        }
+        out.resize(end);
         return;
     }
-    std::size_t bytes = 0;
-    for (std::size_t i = from.value() - cache_first().value(); i < cache_.size(); ++i) {
-        bytes += bytes_of(cache_[i]);
-        if (bytes > bytes_max && !(first_always && out.size() == start)) {
-            return;
-        }
+    for (std::size_t i = from.value() - cache_first().value(); i < cache_.size() && fits(cache_[i]);
+         ++i) {
         out.push_back(cache_[i]);
     }
 }

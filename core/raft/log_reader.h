@@ -27,9 +27,9 @@ public:
     // The term at first_index() - 1 ... last_index(); 0 at index 0. Asked only when a machine
     // starts, a few times per term the log holds.
     [[nodiscard]] virtual Term term_at(Index index) const = 0;
-    // Effect: appends to `out` the entries from `from` on, at least one and then while they are
-    // within `bytes_max` (bytes_of); it may stop earlier. Appends nothing to say "not now": the
-    // machine asks again at a later input, so a slow read can be done in the background.
+    // Effect: appends to `out` the entries from `from` on, at least one and about `bytes_max` of
+    // them. The machine counts them itself and drops what is too much. Appends nothing to say "not
+    // now": the machine asks again at a later input, so a slow read can be done in the background.
     virtual void entries(Index from, std::size_t bytes_max, std::vector<Entry>& out) const = 0;
     // The newest snapshot that can be sent to a peer, or nullopt to say "not now".
     [[nodiscard]] virtual std::optional<SnapshotMeta> snapshot() const = 0;

@@ -24,10 +24,9 @@ struct Options {
     bool announce_commit_at_tick = false;
     unsigned hurried_ticks_min = 5;  // The same after report_disconnected(leader).
     unsigned hurried_ticks_max = 20;
-    // Bytes. A payload; the entries of one append (a single entry may exceed it); the entries
-    // proposed and not yet applied (a follower takes twice that); the committed entries of one
-    // Ready; the applied entries kept in memory for followers.
-    std::size_t entry_bytes_max = 1U << 20;
+    // Bytes, by bytes_of(). The entries of one append; the entries proposed and not yet applied (a
+    // follower takes twice that); the committed entries of one Ready; the applied entries kept in
+    // memory for followers. An entry that alone exceeds one of them goes alone.
     std::size_t message_bytes_max = 1U << 20;
     std::size_t unapplied_bytes_max = 16U << 20;
     std::size_t committed_bytes_max = 1U << 20;

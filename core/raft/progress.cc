@@ -2,6 +2,7 @@
 #include "core/raft/progress.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/check.h"
 #include "core/base/seeded_bug.h"
@@ -37,7 +38,6 @@ void Progress::on_sent(std::size_t count, std::size_t bytes, Index commit) {
         return;
     }
     if (count > 0) {
-        CW_CHECK(!window_full());
         next_ = after(next_, count);
         window_.push_back(Sent{.last = before(next_), .bytes = bytes});
         window_bytes_ += bytes;
@@ -46,7 +46,8 @@ void Progress::on_sent(std::size_t count, std::size_t bytes, Index commit) {
 }
 
 bool Progress::on_accepted(Index index) {
-    const bool news = index > match_;
+    const bool news = index > match_ || (in_doubt_ && index == match_);
+    in_doubt_ = in_doubt_ && !news;
     match_ = std::max(match_, index);
     next_ = std::max(next_, match_.next());
     free_window(match_);
@@ -85,7 +86,7 @@ bool Progress::on_rejected(Index rejected, Index hint) {
 void Progress::on_heartbeat_response(Index commit, Index last) {
     recently_active = true;
     probe_sent_ = false;
-    nudged_ = nudged_ || match_ < last;
+    nudged_ = nudged_ || in_doubt_ || match_ < last;
     // It cannot know more than it was told, and may have forgotten in a crash.
     commit_sent_ = std::min(commit_sent_, commit);
 }
@@ -126,6 +127,29 @@ void Progress::become_probe() {
     check();
 }
 
+void Progress::on_restarted() {
+    in_doubt_ = match_ != Index(0);
+    nudged_ = true;
+    become_probe();
+}
+
+void Progress::forget_match(Index prev) {
+    in_doubt_ = false;
+    match_ = Index(0);
+    become_probe();
+    next_ = prev.next();
+    nudged_ = true;
+}
+
+void Progress::tick(Index commit) {
+    if (match_ < awaited_) {
+        ++waiting_ticks_;
+        return;
+    }
+    waited_ticks_ = std::exchange(waiting_ticks_, 0);
+    awaited_ = commit;
+}
+
 void Progress::clear_window() {
     window_.clear();
     window_bytes_ = 0;
@@ -138,10 +162,7 @@ void Progress::free_window(Index upto) {
     }
 }
 
-void Progress::check() const {
-    CW_CHECK(next_ > match_, "INV-send-window");
-    CW_CHECK(window_.size() <= limits_.count_max, "INV-send-window");
-    CW_CHECK(window_bytes_ <= limits_.bytes_max || window_.size() == 1, "INV-send-window");
-}
+// The window is only a pace. One that is too full sends nothing until it has room again.
+void Progress::check() const { CW_CHECK(next_ > match_, "INV-send-window"); }
 
 }  // namespace causeway::raft

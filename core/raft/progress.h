@@ -6,10 +6,11 @@
 //   reported.
 //
 // Invariants: next > match (INV-send-window); the window holds at most `count_max` messages and
-// `bytes_max` bytes, except that a single message may exceed the bytes. Lives inside the leader's
-// role; same thread.
+// `bytes_max` bytes, except that a single message may exceed the bytes. The match falls only by
+// forget_match(). Lives inside the leader's role; same thread.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -37,6 +38,11 @@ public:
     [[nodiscard]] Index pending_snapshot() const { return pending_snapshot_; }
     [[nodiscard]] std::size_t window_count() const { return window_.size(); }
     [[nodiscard]] std::size_t window_bytes() const { return window_bytes_; }
+    // The peer has restarted, and has not confirmed its match since.
+    [[nodiscard]] bool in_doubt() const { return in_doubt_; }
+    // How long the peer takes to get an entry that is committed: the longer of the last such wait
+    // and the present one.
+    [[nodiscard]] unsigned behind_ticks() const { return std::max(waited_ticks_, waiting_ticks_); }
 
     // Whether any append may leave, and whether one with entries may.
     [[nodiscard]] bool may_send() const;
@@ -50,7 +56,8 @@ public:
     // Effect: an append with `count` entries from next() on, worth `bytes`, that announced `commit`
     // was sent. Precondition: may_send(), and not window_full() if count > 0.
     void on_sent(std::size_t count, std::size_t bytes, Index commit);
-    // Effect: the peer holds the leader's log up to `index`. Returns whether that is news.
+    // Effect: the peer holds the leader's log up to `index`. Returns whether that is news, or ends
+    // a doubt.
     bool on_accepted(Index index);
     // Effect: the peer refused an append after `rejected` and may match up to `hint`: probe from
     // there. A refusal that a later answer has overtaken changes nothing; returns whether it
@@ -66,6 +73,17 @@ public:
     // Effect: what was sent and not answered may be lost: probes from match + 1, or, while match is
     // not known yet, from the old place.
     void become_probe();
+    // Effect: the match is in doubt, and a probe asks for it.
+    void on_restarted();
+    // Whether the refusal of an append after `rejected` shows that a restarted peer has lost what
+    // it confirmed. Any other refusal at or below the match is only late.
+    [[nodiscard]] bool shows_loss(Index rejected) const {
+        return in_doubt_ && rejected && rejected <= match_;
+    }
+    // Effect: nothing is known of the peer's log, since it may have lost a truncation too. The next
+    // probe follows `prev`.
+    void forget_match(Index prev);
+    void tick(Index commit);
 
     // Heard from since the last check of the quorum.
     bool recently_active = false;
@@ -83,6 +101,10 @@ private:
     ProgressState state_ = ProgressState::kProbe;
     bool probe_sent_ = false;
     bool nudged_ = false;
+    bool in_doubt_ = false;
+    Index awaited_;  // The commit index of `waiting_ticks_` ago.
+    unsigned waiting_ticks_ = 0;
+    unsigned waited_ticks_ = 0;
     Index match_;
     Index next_;
     Index commit_sent_;

@@ -28,8 +28,7 @@ Result<> check_start(const Options& options, const Start& start, const LogReader
                       options.heartbeat_ticks < options.election_ticks_min &&
                       options.election_ticks_min < options.election_ticks_max &&
                       options.hurried_ticks_min < options.hurried_ticks_max &&
-                      options.window.count_max > 0 && options.window.bytes_max > 0 &&
-                      options.entry_bytes_max + kEntryOverhead <= options.unapplied_bytes_max;
+                      options.window.count_max > 0 && options.window.bytes_max > 0;
     if (!sane) {
         return fail("raft options contradict each other");
     }
@@ -123,12 +122,10 @@ tl::expected<Index, ProposeError> Raft::propose(absl::Span<SharedBytes> payloads
     }
     std::size_t bytes = log_.unapplied_bytes();
     for (const SharedBytes& payload : payloads) {
-        if (payload.size() > options_.entry_bytes_max) {
-            return tl::unexpected(ProposeError::kTooLarge);
-        }
         bytes += payload.size() + kEntryOverhead;
     }
-    if (bytes > options_.unapplied_bytes_max) {
+    const bool alone = payloads.size() == 1 && log_.unapplied_bytes() == 0;
+    if (bytes > options_.unapplied_bytes_max && !alone) {
         return tl::unexpected(ProposeError::kWindowFull);
     }
     const Index first = log_.last().next();
@@ -268,7 +265,10 @@ Status Raft::status() const {
             status.peers.push_back({.id = peer.id,
                                     .state = peer.progress.state(),
                                     .match = peer.progress.match(),
-                                    .next = peer.progress.next()});
+                                    .next = peer.progress.next(),
+                                    .window_count = peer.progress.window_count(),
+                                    .window_bytes = peer.progress.window_bytes(),
+                                    .behind_ticks = peer.progress.behind_ticks()});
         }
     }
     return status;

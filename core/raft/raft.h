@@ -36,7 +36,6 @@ enum class ProposeError : std::uint8_t {
     kNotLeader,
     kTermNotApplied,  // Leader, but the empty entry of its term is not applied yet: ask again soon.
     kTransferring,    // Leadership is being handed over.
-    kTooLarge,        // A payload above entry_bytes_max. Asking again is of no use.
     kWindowFull,      // unapplied_bytes_max is reached: ask again when something was applied.
     kConfigurationPending,  // An earlier change, or the leader's term, is not committed yet.
     kConfigurationRefused,  // Not a change of one server, or not well formed.
@@ -51,6 +50,7 @@ struct Counters {
     std::uint64_t entries_refused = 0;  // Appends not taken because too much is unapplied.
     std::uint64_t truncations = 0;
     std::uint64_t snapshots_sent = 0;
+    std::uint64_t losses_found = 0;  // Followers that came back without entries they had confirmed.
 };
 
 struct PeerStatus {
@@ -58,6 +58,9 @@ struct PeerStatus {
     ProgressState state = ProgressState::kProbe;
     Index match;
     Index next;
+    std::size_t window_count = 0;  // Appends that are sent and not answered, and their bytes.
+    std::size_t window_bytes = 0;
+    unsigned behind_ticks = 0;  // Progress::behind_ticks()
 };
 
 struct Status {
@@ -117,6 +120,10 @@ public:
     // The connection to a node was closed: what was in flight is lost, and if it led here, its
     // lease has ended and this node stands for election soon (pre-vote makes that harmless).
     void report_disconnected(NodeId peer);
+
+    // The peer is another process than before. What it confirmed counts for no new commit until it
+    // has confirmed it again, and if it refuses it instead, it is refilled (INV-true-match).
+    void report_restarted(NodeId peer);
 
     // While held this node votes but does not stand: its disk stalls, or a snapshot is half here.
     void hold_elections(bool held) { held_ = held; }

@@ -91,11 +91,11 @@ bool Raft::send_append(Peer& peer) {
 bool Raft::send_snapshot(Peer& peer) {
     auto meta = log_.snapshot();
     // Waiting for a sign of life keeps a dead peer from costing a stream.
-    if (!meta || !peer.progress.recently_active) {
+    // One that the log has been compacted past would lead nowhere.
+    if (!meta || !peer.progress.recently_active || meta->index < log_.compacted()) {
         return false;
     }
-    CW_CHECK(meta->index >= log_.compacted() && meta->index <= log_.applied(),
-             "INV-whole-snapshot");
+    CW_CHECK(meta->index <= log_.applied(), "INV-whole-snapshot");
     peer.progress.on_snapshot_sent(meta->index);
     ++counters_.snapshots_sent;
     send(peer.id, InstallSnapshot{std::move(*meta)});
@@ -107,7 +107,7 @@ void Raft::maybe_commit(Leader& leader) {
         Matches matches;
         for (const Peer& peer : leader.peers) {
             if (configuration().has_voter(peer.id)) {
-                matches.push_back(peer.progress.match());
+                matches.push_back(peer.progress.in_doubt() ? Index(0) : peer.progress.match());
             }
         }
         const Index index = quorum_index(std::move(matches));
@@ -124,7 +124,8 @@ void Raft::maybe_commit(Leader& leader) {
 }
 
 void Raft::maybe_finish_transfer(const Leader& leader, const Peer& peer) {
-    if (leader.transferee && peer.id == leader.transferee && peer.progress.match() == log_.last()) {
+    if (leader.transferee && peer.id == leader.transferee && !peer.progress.in_doubt() &&
+        peer.progress.match() == log_.last()) {
         send(peer.id, TimeoutNow{});
     }
 }
@@ -152,6 +153,13 @@ void Raft::on(const Message& message, const AppendResponse& response) {
     Progress& progress = peer->progress;
     progress.recently_active = true;
     replicate_due_ = true;
+    if (response.rejected && progress.shows_loss(response.index) &&
+        !CAUSEWAY_BUG(kMatchNeverLowered)) {
+        // A probe behind a committed entry tells the follower which votes it must not give.
+        ++counters_.losses_found;
+        progress.forget_match(std::min(progress.match(), log_.commit()));
+        return;
+    }
     if (response.rejected) {
         // Skip at once what cannot match: our last place that is not of a higher term than its own.
         const Index reached = std::min(response.hint_index, log_.last());
@@ -187,6 +195,13 @@ void Raft::on(const Message& message, const HeartbeatResponse& response) {
 void Raft::report_snapshot(NodeId to, bool delivered) {
     if (Peer* peer = find_peer(to)) {
         peer->progress.on_snapshot_reported(delivered);
+    }
+}
+
+void Raft::report_restarted(NodeId peer) {
+    if (Peer* known = find_peer(peer)) {
+        known->progress.on_restarted();
+        replicate_due_ = true;
     }
 }
 
@@ -242,9 +257,10 @@ void Raft::on(const Message& message, AppendRequest& request) {
         return;
     }
     if (!request.entries.empty() && log_.unapplied_bytes() > 2 * options_.unapplied_bytes_max) {
-        ++counters_
-              .entries_refused;  // As if none had come; the leader's next heartbeat sees to it.
-        request.entries.clear();
+        // Any answer would bring the same entries again at once. The next heartbeat is soon enough.
+        ++counters_.entries_refused;
+        commit_to(std::min(request.commit, request.prev_index));
+        return;
     }
     for (const Entry& entry : request.entries) {
         const auto ours = log_.term_at(entry.index);

@@ -36,7 +36,7 @@ Replica::Replica(const ReplicaOptions& options, const raft::Start& start,
       applied_(start.applied) {}
 
 void Replica::campaign() {
-    if (!held_back_ && !lacks_erased()) {
+    if (!held_back_ && !lacks_owed()) {
         raft_.campaign();
     }
 }
@@ -45,22 +45,30 @@ void Replica::tick() {
     const bool waits = appended_seq_ > durable_seq_ && durable_seq_ == ticked_seq_ && !installing_;
     stalled_ticks_ = waits ? stalled_ticks_ + 1 : 0;
     ticked_seq_ = durable_seq_;
+    const bool has_work = leader() && raft_.log().applied() < raft_.log().last() && !installing_;
+    stuck_ticks_ = has_work ? stuck_ticks_ + 1 : 0;
     const bool behind = raft_.log().commit().value() > applied_.value() + kStandBehindMax;
-    raft_.hold_elections(held_back_ || behind || log_stalls() || lacks_erased());
+    raft_.hold_elections(held_back_ || behind || log_stalls() || lacks_owed());
     raft_.tick();
 }
 
-bool Replica::lacks_erased() const {
-    return LogEnd{raft_.log().last_term(), raft_.log().last()} < options_.erased;
+bool Replica::lacks_owed() const {
+    return LogEnd{raft_.log().last_term(), raft_.log().last()} < owed_;
 }
 
 void Replica::step(raft::Message message) {
     const auto* vote = std::get_if<raft::VoteRequest>(&message.body);
-    if (vote != nullptr && LogEnd{vote->last_term, vote->last_index} < options_.erased) {
+    if (vote != nullptr && lacks_owed() && LogEnd{vote->last_term, vote->last_index} < owed_) {
         return;
     }
-    if (std::holds_alternative<raft::TimeoutNow>(message.body) && lacks_erased()) {
+    if (std::holds_alternative<raft::TimeoutNow>(message.body) && lacks_owed()) {
         return;
+    }
+    // Whoever may be elected holds every committed entry, so this costs no rightful election.
+    const auto* append = std::get_if<raft::AppendRequest>(&message.body);
+    if (append != nullptr && append->prev_index <= append->commit &&
+        append->prev_term <= message.term && !CAUSEWAY_BUG(kVoteDespiteLoss)) {
+        owed_ = std::max(owed_, LogEnd{append->prev_term, append->prev_index});
     }
     raft_.step(std::move(message));
 }
@@ -110,8 +118,6 @@ void Replica::propose_waiting() {
     while (proposed < closed_.size()) {
         const auto index = raft_.propose(closed_[proposed]);
         if (!index) {
-            // The configuration bounds an entry far below raft's limit.
-            CW_CHECK(index.error() != raft::ProposeError::kTooLarge);
             break;  // the window is full: again when something was applied
         }
         steps_.proposed(*index, closed_[proposed].view());
@@ -205,6 +211,7 @@ void Replica::release_messages() {
 }
 
 void Replica::on_applied(Index index) {
+    stuck_ticks_ = index > applied_ ? 0 : stuck_ticks_;
     applied_ = index;
     raft_.on_apply_done(index);
 }

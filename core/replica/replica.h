@@ -119,6 +119,7 @@ public:
     [[nodiscard]] NodeId leader() const { return raft_.soft_state().leader; }
     [[nodiscard]] Term term() const { return raft_.term(); }
     void report_disconnected(NodeId peer) { raft_.report_disconnected(peer); }
+    void report_restarted(NodeId peer) { raft_.report_restarted(peer); }
     // While held this replica votes and does not stand for election. Nor does it while it has much
     // to apply, as after a restart: it would be elected and serve nobody until that is done. Nor
     // while its log stalls.
@@ -132,6 +133,8 @@ public:
     // hand over: its followers' logs may be well.
     [[nodiscard]] bool log_stalls() const { return stalled_ticks_ >= options_.stalled_ticks; }
     [[nodiscard]] const ReplicaOptions& options() const { return options_; }
+    // For so long it has had a leader and entries to commit or apply, and has applied none.
+    [[nodiscard]] unsigned stuck_ticks() const { return stuck_ticks_; }
     [[nodiscard]] GroupId group() const { return options_.group; }
     bool transfer_leadership(NodeId to) { return raft_.transfer_leadership(to); }
     // Effect: hands leadership to the voter that has most of the log; false: it does not lead, or
@@ -180,7 +183,7 @@ private:
         mutable bool wished = false;
     };
     void append(std::uint64_t seq, wal::Batch batch);
-    [[nodiscard]] bool lacks_erased() const;
+    [[nodiscard]] bool lacks_owed() const;
     void close_entry();
     void propose_waiting();
     void perform_ready();
@@ -210,12 +213,16 @@ private:
     // A snapshot is being put in the state's place; appends wait behind it.
     std::optional<raft::SnapshotMeta> installing_;
     std::vector<std::pair<std::uint64_t, wal::Batch>> deferred_;
+    // It votes for no log that ends before this (INV-erased-vote): the end of what it erased, or an
+    // entry that a leader has named as committed. It may have confirmed that one and lost it.
+    LogEnd owed_ = options_.erased;
     bool serving_ = false;
     Term serving_term_;
     bool held_back_ = false;
     bool time_known_ = true;
     std::uint64_t ticked_seq_ = 0;  // durable_seq_ at the last tick
     unsigned stalled_ticks_ = 0;
+    unsigned stuck_ticks_ = 0;
 };
 
 // The hard state as the write-ahead log keeps it.

@@ -23,8 +23,9 @@ void MemoryLog::entries(Index from, std::size_t bytes_max, std::vector<Entry>& o
     }
     std::size_t bytes = 0;
     for (std::size_t i = from.value() - compacted_.value() - 1; i < entries_.size(); ++i) {
-        bytes += bytes_of(entries_[i]);
-        if (bytes > bytes_max && bytes > bytes_of(entries_[i])) {
+        const std::size_t size = bytes_of(entries_[i]) - (counts_payloads ? kEntryOverhead : 0);
+        bytes += size;
+        if (bytes > bytes_max && bytes > size) {
             return;
         }
         out.push_back(entries_[i]);

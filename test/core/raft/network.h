@@ -33,6 +33,8 @@ public:
     const std::vector<Entry>& all() const { return entries_; }
     // Reads answer "not now" while set.
     bool busy = false;
+    // Reads count payloads only while set, as those of the write-ahead log do.
+    bool counts_payloads = false;
 
 private:
     Index compacted_{};

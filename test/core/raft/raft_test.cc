@@ -16,7 +16,6 @@ Options base_options() {
     options.heartbeat_ticks = 1;
     options.election_ticks_min = 10;
     options.election_ticks_max = 20;
-    options.entry_bytes_max = 100;
     options.unapplied_bytes_max = 400;
     return options;
 }
@@ -115,19 +114,160 @@ protected:
     Message from_leader(decltype(Message::body) body, std::uint64_t term = 1) {
         return {.from = NodeId(1), .to = NodeId(2), .term = Term(term), .body = std::move(body)};
     }
+    void commit(const std::string& command) {
+        ASSERT_TRUE(leader().propose(bytes(command)).has_value());
+        ASSERT_TRUE(network_.settle());
+    }
+    void beat() {
+        leader().tick();
+        ASSERT_TRUE(network_.settle());
+    }
+    // Node 2 comes back without the last entry that it has confirmed.
+    void lose_last_entry() {
+        Node& node = network_.node(NodeId(2));
+        network_.crash(NodeId(2));
+        node.log.truncate_from(node.log.last_index());
+        node.hard_state.commit = std::min(node.hard_state.commit, node.log.last_index());
+        network_.start(NodeId(2));
+    }
+    PeerStatus peer(std::uint64_t id) { return leader().status().peers.at(id - 1); }
     Network network_;
 };
 
+TEST_F(RaftGroup, AFollowerThatLostItsLastEntryIsRefilledAlsoWhenNothingFollows) {
+    commit("a");
+    commit("b");
+    lose_last_entry();
+    leader().report_restarted(NodeId(2));
+    beat();
+    EXPECT_EQ(network_.node(NodeId(2)).applied_commands, (std::vector<std::string>{"a", "b"}));
+    EXPECT_EQ(leader().counters().losses_found, 1U);
+    network_.crash(NodeId(3));
+    commit("c");
+    EXPECT_EQ(leader().log().commit(), Index(4));
+}
+
+TEST_F(RaftGroup, OnlyARefusalOfANewerBootLowersTheMatch) {
+    commit("a");
+    const Message late{.from = NodeId(2),
+                       .to = NodeId(1),
+                       .term = Term(1),
+                       .body = AppendResponse{.index = Index(2), .rejected = true}};
+    leader().step(late);
+    EXPECT_EQ(peer(2).match, Index(2));
+    leader().report_restarted(NodeId(2));
+    beat();
+    leader().step(late);
+    EXPECT_EQ(peer(2).match, Index(2)) << "the new process has confirmed it";
+    EXPECT_EQ(leader().counters().losses_found, 0U);
+}
+
+TEST_F(RaftGroup, WhatARestartedFollowerConfirmedBeforeCommitsNothing) {
+    network_.crash(NodeId(3));
+    ASSERT_TRUE(leader().propose(bytes("a")).has_value());
+    network_.drain(NodeId(1));
+    network_.deliver(0);
+    ASSERT_TRUE(network_.fsync(NodeId(2)));
+    network_.deliver(network_.in_flight().size() - 1);
+    ASSERT_EQ(peer(2).match, Index(2));
+    lose_last_entry();
+    leader().report_restarted(NodeId(2));
+    ASSERT_TRUE(network_.fsync(NodeId(1)));
+    EXPECT_EQ(leader().log().commit(), Index(1)) << "only one disk has it";
+    beat();
+    EXPECT_EQ(leader().log().commit(), Index(2));
+}
+
+TEST_F(RaftGroup, TheLeaderKnowsHowLongAFollowerHasBeenBehind) {
+    network_.crash(NodeId(2));
+    commit("a");
+    for (int i = 0; i < 50; ++i) {
+        beat();
+    }
+    EXPECT_EQ(peer(2).behind_ticks, 49U);
+    EXPECT_EQ(peer(3).behind_ticks, 0U);
+    network_.start(NodeId(2));
+    for (int i = 0; i < 3; ++i) {
+        beat();
+    }
+    EXPECT_EQ(peer(2).behind_ticks, 0U);
+}
+
+TEST_F(RaftGroup, EntriesFromTheDiskKeepToTheWindowHoweverTheDiskCounts) {
+    Options options = base_options();
+    options.window.bytes_max = 200;
+    options.message_bytes_max = 90;
+    options.cache_bytes_max = 0;
+    Network network(options);
+    network.apply_at_once = true;
+    for (std::uint64_t id = 1; id <= 3; ++id) {
+        network.add_node(NodeId(id), voters(3));
+    }
+    network.node(NodeId(1)).log.counts_payloads = true;
+    Raft& first = network.raft(NodeId(1));
+    first.campaign();
+    ASSERT_TRUE(network.settle());
+    network.crash(NodeId(2));
+    for (int i = 0; i < 60; ++i) {
+        ASSERT_TRUE(first.propose(bytes("0123456789")).has_value());
+        ASSERT_TRUE(network.settle());
+    }
+    network.start(NodeId(2));
+    first.tick();
+    network.drain(NodeId(1));
+    while (!network.in_flight().empty()) {
+        network.deliver(0);
+        while (network.fsync(NodeId(2))) {
+        }
+        ASSERT_LE(first.status().peers[1].window_bytes, 200U);
+    }
+    EXPECT_EQ(network.raft(NodeId(2)).log().last(), Index(61));
+}
+
+TEST_F(RaftGroup, AnEntryAboveEveryBoundGoesAlone) {
+    ASSERT_TRUE(leader().propose(bytes("x")).has_value());
+    const std::string large(5'000, 'x');
+    EXPECT_EQ(leader().propose(bytes(large)).error(), ProposeError::kWindowFull);
+    ASSERT_TRUE(network_.settle());
+    commit(large);
+    EXPECT_EQ(network_.node(NodeId(2)).applied_commands.back(), large);
+}
+
+TEST_F(RaftGroup, AFollowerWithMuchToApplyIsNotSentTheSameEntriesWithoutAPause) {
+    network_.apply_at_once = false;
+    const auto exchange = [this] {
+        for (int i = 0; i < 1000 && (i < 10 || !network_.in_flight().empty()); ++i) {
+            for (std::uint64_t id = 1; id <= 3; ++id) {
+                network_.fsync(NodeId(id));
+            }
+            network_.apply(NodeId(1));
+            network_.apply(NodeId(3));
+            network_.drain(NodeId(1));
+            if (!network_.in_flight().empty()) {
+                network_.deliver(0);
+            }
+        }
+    };
+    for (int i = 0; i < 12; ++i) {
+        ASSERT_TRUE(leader().propose(bytes(std::string(100, 'x'))).has_value());
+        exchange();
+    }
+    EXPECT_GT(follower().counters().entries_refused, 0U);
+    EXPECT_LT(follower().counters().entries_refused, 12U);
+    beat();
+    beat();
+    EXPECT_EQ(follower().log().last(), leader().log().last());
+}
+
 TEST_F(RaftGroup, ProposalsAreRefusedByReason) {
     EXPECT_EQ(follower().propose(bytes("x")).error(), ProposeError::kNotLeader);
-    EXPECT_EQ(leader().propose(bytes(std::string(101, 'x'))).error(), ProposeError::kTooLarge);
     for (int i = 0; i < 3; ++i) {
         EXPECT_TRUE(leader().propose(bytes(std::string(100, 'x'))).has_value());
     }
     EXPECT_EQ(leader().propose(bytes("xx")).error(), ProposeError::kWindowFull);
     const Index last = leader().log().last();
     std::vector<SharedBytes> batch{bytes("ok"), bytes(std::string(101, 'x'))};
-    EXPECT_EQ(leader().propose(absl::MakeSpan(batch)).error(), ProposeError::kTooLarge);
+    EXPECT_EQ(leader().propose(absl::MakeSpan(batch)).error(), ProposeError::kWindowFull);
     EXPECT_EQ(batch[0].view(), "ok") << "all or none";
     EXPECT_EQ(leader().log().last(), last);
     network_.drain(NodeId(1));

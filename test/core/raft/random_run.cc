@@ -22,7 +22,6 @@ Options small_limits(Random& random, std::uint64_t seed) {
     options.seed = seed;
     options.window = {.count_max = 1 + random.below(4), .bytes_max = 60 + random.below(400)};
     options.message_bytes_max = 40 + random.below(200);
-    options.entry_bytes_max = 100;
     options.unapplied_bytes_max = 500 + random.below(2000);
     options.committed_bytes_max = 40 + random.below(200);
     options.cache_bytes_max = random.below(200);

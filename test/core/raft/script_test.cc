@@ -92,8 +92,6 @@ const char* name_of(ProposeError error) {
             return "term not applied";
         case ProposeError::kTransferring:
             return "transferring";
-        case ProposeError::kTooLarge:
-            return "too large";
         case ProposeError::kWindowFull:
             return "window full";
         case ProposeError::kConfigurationPending:
@@ -147,8 +145,7 @@ private:
         for (const auto& [name, field] :
              {std::pair("message_bytes_max", &options_.message_bytes_max),
               std::pair("window_count", &options_.window.count_max),
-              std::pair("unapplied_bytes_max", &options_.unapplied_bytes_max),
-              std::pair("entry_bytes_max", &options_.entry_bytes_max)}) {
+              std::pair("unapplied_bytes_max", &options_.unapplied_bytes_max)}) {
             if (const std::string value = option(words, name); !value.empty()) {
                 *field = std::stoull(value);
             }

@@ -52,6 +52,9 @@ protected:
         if (const auto* vote = std::get_if<raft::VoteRequest>(&message.body)) {
             ++(vote->pre ? pre_votes_ : votes_);
         }
+        if (const auto* vote = std::get_if<raft::VoteResponse>(&message.body)) {
+            granted_ += vote->granted ? 1 : 0;
+        }
     }
     void send_snapshot(GroupId, raft::Message) override {}
     void install(GroupId, const raft::SnapshotMeta&) override {}
@@ -92,6 +95,7 @@ protected:
     Index appended_index_;
     int pre_votes_ = 0;
     int votes_ = 0;
+    int granted_ = 0;
 };
 
 TEST_F(ReplicaTest, AFollowerTellsOfATracedMessageOnlyAfterItsFsync) {
@@ -113,6 +117,54 @@ TEST_F(ReplicaTest, AFollowerTellsOfATracedMessageOnlyAfterItsFsync) {
     ASSERT_EQ(trace::lines_of(kept_.all), trace::Lines{"durable"});
     EXPECT_EQ(kept_.all[0].mark.message, 7U);
     EXPECT_EQ(kept_.all[0].index, kEntries + 1);
+}
+
+TEST_F(ReplicaTest, WhoLearnsThatItLacksACommittedEntryVotesForNoLogWithoutIt) {
+    replica_->drain();
+    replica_->on_applied(given_);
+    const Index lost(kEntries + 1);
+    const raft::AppendRequest probe{.prev_index = lost, .prev_term = Term(1), .commit = lost};
+    replica_->step({.from = NodeId(2), .to = NodeId(1), .term = Term(1), .body = probe});
+    wait();
+    EXPECT_EQ(pre_votes_, 0) << "not even for its own";
+    const auto ask = [this](Index last) {
+        const raft::VoteRequest request{.last_index = last, .last_term = Term(1)};
+        replica_->step({.from = NodeId(3), .to = NodeId(1), .term = Term(2), .body = request});
+        replica_->drain();
+        sync();
+    };
+    ask(Index(kEntries));
+    EXPECT_EQ(granted_, 0);
+    ask(lost);
+    EXPECT_EQ(granted_, 1);
+}
+
+TEST_F(ReplicaTest, AnEntryThatIsNotCommittedBindsNoVote) {
+    replica_->drain();
+    replica_->on_applied(given_);
+    const raft::AppendRequest probe{
+        .prev_index = Index(kEntries + 1), .prev_term = Term(1), .commit = Index(kEntries)};
+    replica_->step({.from = NodeId(2), .to = NodeId(1), .term = Term(1), .body = probe});
+    wait();
+    EXPECT_GT(pre_votes_, 0);
+}
+
+TEST_F(ReplicaTest, ALeaderKnowsHowLongItsEntriesHaveWaited) {
+    replica_->drain();
+    lead();
+    sync();
+    const auto from_follower = [this](auto body) {
+        replica_->step({.from = NodeId(2), .to = NodeId(1), .term = Term(2), .body = body});
+        wait(1);
+    };
+    for (int i = 0; i < 300; ++i) {
+        from_follower(raft::HeartbeatResponse{});
+    }
+    EXPECT_EQ(replica_->stuck_ticks(), 300U);
+    from_follower(raft::AppendResponse{.index = appended_index_});
+    replica_->on_applied(given_);
+    wait(5);
+    EXPECT_EQ(replica_->stuck_ticks(), 0U);
 }
 
 TEST_F(ReplicaTest, WhoHasMuchToApplyDoesNotStand) {
