@@ -18,6 +18,7 @@ struct ClusterView {
     NodeId control_leader;  // 0: not known
     control::Model model;   // as far as this node knows; not created: cluster_id is empty
     Reports reports;        // of the nodes that answered within a second
+    std::string founding;   // Founding::problem()
     // Placement's next steps, with what is in the way left out.
     std::vector<placement::Step> under_way;
 };

@@ -42,6 +42,7 @@ Control::Control(const ControlOptions& options, Core& core, Clock& clock, Ports&
       control_(control),
       group_(options.self, clock, ports, control),
       calls_(ports, clock),
+      founding_(options.founders, core, calls_, group_),
       balance_(options.balance_ms) {
     if (split_address(options.address).second != 0) {
         said_[options.self] = Said{options.address, options.boot};
@@ -85,6 +86,8 @@ bool Control::belongs(NodeId id, std::uint64_t uuid) const {
 // --- the turn ----------------------------------------------------------------------------------
 
 void Control::on_tick() {
+    founding_.tick();
+    group_.hold_elections(founding_.waits());
     group_.tick();
     calls_.on_tick();
     nudge();
@@ -107,7 +110,9 @@ void Control::end_turn() {
 
 void Control::step(GroupId group, raft::Message message) {
     if (group == control::kControlGroup && group_.replica() != nullptr) {
-        group_.step(std::move(message));
+        if (!founding_.waits() || !std::holds_alternative<raft::VoteRequest>(message.body)) {
+            group_.step(std::move(message));
+        }
         return;
     }
     // Only a leader calls a replica to life: it knows who belongs to the group.
@@ -305,7 +310,11 @@ void Control::lead() {
             propose(members, [](const Answer&) {});
         }
     }
+    std::vector<Order> orders = off_full_disks(model(), reports);
     for (const Order& step : steps(model(), reports)) {
+        orders.push_back(step);
+    }
+    for (const Order& step : orders) {
         if (!waits_for_record(step.step, model()) &&
             now() - ordered_[step.step.group] >= 2 * options_.round_ms) {
             ordered_[step.step.group] = now();
@@ -343,9 +352,9 @@ void Control::create() {
     command.voters_per_set = options_.voters_per_set;
     command.level = options_.level;
     std::uint64_t id = 0;
-    for (const ControlOptions::Founder& founder : options_.founders) {
+    for (const Founder& founder : options_.founders) {
         const std::uint64_t uuid = core_.uuid_of(NodeId(++id));
-        if (uuid == 0 || !core_.hears(NodeId(id))) {
+        if (uuid == 0 || !core_.hears(NodeId(id)) || founding_.waits()) {
             return;
         }
         command.level = std::min(command.level, level_of(NodeId(id)));

@@ -21,6 +21,7 @@
 #include "cluster/node/cluster_view.h"
 #include "cluster/node/control_group.h"
 #include "cluster/node/core.h"
+#include "cluster/node/founding.h"
 
 namespace causeway::node {
 
@@ -34,11 +35,6 @@ struct ControlOptions {
     std::string version;  // of the program
     std::string cluster;
     // Those the cluster begins with, in order of their ids 1, 2, 3 …; empty on a node that joined.
-    struct Founder {
-        std::string name;
-        std::string address;
-        control::Roles roles;
-    };
     std::vector<Founder> founders;
     std::uint32_t sets = 1;
     std::uint32_t voters_per_set = 3;
@@ -63,6 +59,7 @@ public:
 
     [[nodiscard]] ControlGroup& group() { return group_; }
     [[nodiscard]] Calls& calls() { return calls_; }
+    [[nodiscard]] Founding& founding() { return founding_; }
     [[nodiscard]] const control::Model& model() const { return group_.model(); }
     // Effect: what the disk held is known, and who may lead is settled. Once, before any event.
     void begin();
@@ -71,6 +68,7 @@ public:
     [[nodiscard]] bool belongs(NodeId id, std::uint64_t uuid) const;
     // Of the control group; 0: none is known.
     [[nodiscard]] NodeId leader() const;
+    [[nodiscard]] NodeReport own_report() const;
     // Effect: asks that node for the control state, and takes it if it is newer.
     void fetch(NodeId from);
 
@@ -86,6 +84,7 @@ public:
     void on_connected(NodeId peer) override;
     void on_disconnected(NodeId peer) override;
     void on_peer_down(NodeId peer) override { group_.on_peer_down(peer); }
+    void on_peer_restarted(NodeId peer) override { group_.on_peer_restarted(peer); }
 
     // --- from ControlPorts and the links -------------------------------------------------------
     void on_saved(Index applied, bool replica) { group_.on_saved(applied, replica); }
@@ -133,7 +132,6 @@ private:
     };
 
     [[nodiscard]] MonoMs now() const { return clock_.mono_ms(); }
-    [[nodiscard]] NodeReport own_report() const;
     [[nodiscard]] std::uint32_t level_of(NodeId node) const;
     [[nodiscard]] std::optional<NodeReport> report_from(NodeId node, std::string_view body) const;
     void lead();
@@ -167,6 +165,7 @@ private:
     ControlPorts& control_;
     ControlGroup group_;
     Calls calls_;
+    Founding founding_;
     Balance balance_;
     LeaderIs led_;  // the control group, as its leader says itself
     std::uint64_t rules_active_ = 0;

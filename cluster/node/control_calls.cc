@@ -52,6 +52,10 @@ Answer answer_of(const control::Outcome& outcome) {
 // --- commands ----------------------------------------------------------------------------------
 
 void Control::propose(const control::Command& command, Answered answered) {
+    if (founding_.is_too_late()) {
+        answered(refuse(founding_.problem()));
+        return;
+    }
     if (proposals_.size() >= kForwardedMax) {
         answered(refuse("too many requests wait for the control group"));
         return;
@@ -216,6 +220,7 @@ void Control::view(absl::AnyInvocable<void(ClusterView)> take) {
         ClusterView& view = all->view;
         view.model = model();
         view.control_leader = leader();
+        view.founding = founding_.problem();
         for (const Order& order : steps(view.model, view.reports)) {
             view.under_way.push_back(order.step);
         }
@@ -294,6 +299,9 @@ void Control::on_call(std::uint64_t connection, NodeId from, std::string_view na
         control_.reply(connection, wire::Reply{call.id, true, encode(own_report())});
     } else if (call.method == "state") {
         control_.reply(connection, wire::Reply{call.id, true, group_.newest().snapshot()});
+    } else if (call.method == kExistsMethod) {
+        founding_.on_exists(from);
+        control_.reply(connection, wire::Reply{call.id, true, ""});
     } else if (call.method == "await") {
         on_await(connection, from, call);
     } else if (call.method == "order") {
@@ -329,8 +337,7 @@ void Control::on_join(std::uint64_t connection, std::string_view name, std::uint
         return;
     }
     if (model().cluster_id.empty()) {  // the answer must say how many sets there are
-        reply(connection, call.id,
-              refuse(std::string(control::text_of(control::Code::kNotCreated))));
+        reply(connection, call.id, refuse(founding_.problem()));
         return;
     }
     propose(*command, [this, connection, id = call.id](const Answer& answer) {

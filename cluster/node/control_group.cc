@@ -272,6 +272,18 @@ void ControlGroup::on_peer_down(NodeId peer) {
     }
 }
 
+void ControlGroup::on_peer_restarted(NodeId peer) {
+    if (replica_) {
+        replica_->report_restarted(peer);
+    }
+}
+
+void ControlGroup::hold_elections(bool held) {
+    if (snapshots_) {
+        snapshots_->hold_elections(held);
+    }
+}
+
 void ControlGroup::send_snapshot(GroupId, raft::Message message) {
     snapshots_->send(std::move(message));
 }

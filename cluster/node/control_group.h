@@ -77,6 +77,9 @@ public:
     void take(NodeId from, const wire::SnapshotAck& ack);
     void on_peer_reset(NodeId peer);
     void on_peer_down(NodeId peer);
+    void on_peer_restarted(NodeId peer);
+    // Effect: while held the replica does not stand for election.
+    void hold_elections(bool held);
     void on_saved(Index applied, bool replica);
 
     // ReplicaPorts.

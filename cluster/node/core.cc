@@ -45,6 +45,11 @@ SetReplica& Core::add_set(const replica::ReplicaOptions& options, const raft::St
     replica::ReplicaOptions with = options;
     // Followers' outputs reach nobody: a message and two wake-ups less per entry.
     with.raft.announce_commit_at_tick = true;
+    // The sets share one link to each node, and a link whose queue overflows is reset.
+    constexpr std::size_t kAllWindowsBytes = 32U << 20;
+    with.raft.window.bytes_max =
+        std::min(with.raft.window.bytes_max,
+                 kAllWindowsBytes / std::max<std::size_t>(options_.sets.size(), 1));
     auto& held = sets_[options.group];
     held = std::make_unique<SetReplica>(with, start, reader, view_, machine);
     return *held;
@@ -260,9 +265,18 @@ void Core::on_peer_up(NodeId id, std::uint64_t uuid, std::uint64_t boot, std::ui
     view_.levels[id] = level;
     Peer& peer = peers_[id];
     peer.uuid = uuid;
-    peer.boot = boot;
     peer.up = true;
     peer.heard_at = view_.clock.mono_ms();
+    if (std::exchange(peer.boot, boot) == boot) {
+        return;
+    }
+    // All that the peer says from here on comes from its new process.
+    for (auto& [set, held] : sets_) {
+        held->replica().report_restarted(id);
+    }
+    if (control_ != nullptr) {
+        control_->on_peer_restarted(id);
+    }
 }
 
 bool Core::leaves_behind(NodeId peer) const {

@@ -39,6 +39,7 @@ public:
     virtual void on_connected(NodeId peer) = 0;
     virtual void on_disconnected(NodeId peer) = 0;
     virtual void on_peer_down(NodeId peer) = 0;
+    virtual void on_peer_restarted(NodeId peer) = 0;
 };
 
 struct CoreOptions {

@@ -252,6 +252,7 @@ void Node::Runtime::status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> 
         auto all = std::make_shared<Collecting>();
         NodeStatus& status = all->status;
         status.disk_low = core_->view().disk_low;
+        status.founding = control_->founding().problem();
         status.log = writer_->status();
         status.store = store_->status();
         status.serving = true;
@@ -272,6 +273,8 @@ void Node::Runtime::status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> 
             set.last_index = raft.last.value();
             set.lacks_time = held->replica().lacks_time();
             set.receives_snapshot = held->receives_snapshot();
+            set.stuck =
+                !set.receives_snapshot && held->replica().stuck_ticks() * kTickMs >= kTroubleMs;
             status.serving = status.serving && set.leader.value() != 0;
             status.sets.push_back(set);
         }

@@ -112,6 +112,7 @@ struct SetStatus {
     std::uint64_t last_index = 0;
     bool lacks_time = false;         // leads, and waits until a majority of clocks agrees
     bool receives_snapshot = false;  // it is so far behind that the whole state comes over
+    bool stuck = false;              // entries have waited for kTroubleMs, and none was applied
 };
 
 // The queues of a set as the replica here has them: as they are if it leads, else a little behind.
@@ -134,6 +135,7 @@ struct PeerLink {
 struct NodeStatus {
     bool serving = false;  // every set has a leader
     bool disk_low = false;
+    std::string founding;  // Founding::problem()
     std::vector<SetStatus> sets;
     std::vector<PeerLink> peers;
     std::uint64_t links_refused = 0;  // wrong, expired or unknown certificates, other clusters

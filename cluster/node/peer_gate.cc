@@ -9,8 +9,11 @@ namespace causeway::node {
 void PeerGate::on_connected(NodeId peer, std::uint64_t uuid) {
     if (control_.belongs(peer, uuid)) {
         core_.on_connected(peer);
-    } else {
-        strangers_.insert(peer);
+        return;
+    }
+    strangers_.insert(peer);
+    if (control_.model().nodes.contains(peer)) {
+        control_.founding().tell_exists(peer);
     }
 }
 
@@ -46,7 +49,8 @@ std::vector<NodeId> PeerGate::forget_newcomers() {
 std::optional<std::string> PeerGate::why_refused(const Greeting& peer) const {
     if (!control_.belongs(peer.id, peer.uuid)) {
         return peer.name +
-               " has another data directory than the one it had in this cluster; if that is lost: "
+               " has another data directory than the one it had in this cluster; mount its volume, "
+               "or if that is lost: "
                "causeway cluster repair " +
                peer.name;
     }

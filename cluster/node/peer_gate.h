@@ -34,8 +34,9 @@ public:
     void on_connected(NodeId peer, std::uint64_t uuid);
     void on_disconnected(NodeId peer);
     [[nodiscard]] bool speaks_to(NodeId peer, const wire::Frame& frame) const {
+        const auto* call = std::get_if<wire::Call>(&frame);
         return !strangers_.contains(peer) ||
-               (newcomers_.contains(peer) && std::holds_alternative<wire::Call>(frame));
+               (call != nullptr && (newcomers_.contains(peer) || call->method == kExistsMethod));
     }
 
     // A newcomer says that it joined after all that this node knows. It is not heard. But while

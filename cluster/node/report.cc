@@ -1,5 +1,7 @@
 #include "cluster/node/report.h"
 
+#include <algorithm>
+
 #include "cluster/control/fields.h"
 
 namespace causeway::node {
@@ -38,6 +40,7 @@ enum GroupTag : std::uint64_t {
     kLearner = 11,
     kMember = 12,
     kGroupLevel = 13,
+    kStuck = 14,
 };
 enum MemberTag : std::uint64_t {
     kMemberId = 1,
@@ -45,6 +48,7 @@ enum MemberTag : std::uint64_t {
     kCaughtUp = 3,
     kRefilled = 4,
     kHeard = 5,
+    kBehind = 6,
 };
 
 // Of one node: far more than placement ever makes.
@@ -62,6 +66,7 @@ std::string encode(const MemberReport& member) {
     out.number(kCaughtUp, member.caught_up);
     out.number(kRefilled, member.refilled);
     out.number(kHeard, member.heard);
+    out.number(kBehind, member.behind_ms);
     return out.take();
 }
 
@@ -78,6 +83,8 @@ bool decode(std::string_view bytes, MemberReport& out) {
                 return took(field.flag(out.refilled));
             case kHeard:
                 return took(field.flag(out.heard));
+            case kBehind:
+                return took(field.number(out.behind_ms));
             default:
                 return Took::kUnknown;
         }
@@ -96,6 +103,7 @@ std::string encode(const GroupReport& group) {
     out.number(kConfigurationAt, group.configuration_at.value());
     out.number(kSettled, group.settled);
     out.number(kGroupLevel, group.level);
+    out.number(kStuck, group.stuck_ms);
     for (const NodeId id : group.voters) {
         out.number(kVoter, id.value());
     }
@@ -149,6 +157,8 @@ bool decode(std::string_view bytes, GroupReport& out) {
                 return took(field.flag(out.settled));
             case kGroupLevel:
                 return took(field.integer(out.level));
+            case kStuck:
+                return took(field.number(out.stuck_ms));
             default:
                 return take_list(field, out);
         }
@@ -175,6 +185,11 @@ std::string encode(const NodeReport& report) {
         out.text(kGroup, encode(group));
     }
     return out.take();
+}
+
+bool stays_behind(const GroupReport& leader, const MemberReport& member) {
+    const bool learns = std::count(leader.learners.begin(), leader.learners.end(), member.id) != 0;
+    return member.behind_ms >= kTroubleMs && !(learns && member.refilled);
 }
 
 std::optional<NodeReport> decode_report(std::string_view bytes) {

@@ -22,6 +22,7 @@ struct MemberReport {
     bool caught_up = false;  // close to the leader's end
     bool refilled = false;   // by a snapshot that is under way
     bool heard = false;      // the leader's node hears it
+    MonoMs behind_ms = 0;    // raft::Progress::behind_ticks()
     bool operator==(const MemberReport&) const = default;
 };
 
@@ -39,6 +40,7 @@ struct GroupReport {
     std::vector<NodeId> learners;
     std::vector<MemberReport> members;  // on the leader only
     std::uint32_t level = 0;            // at which this replica performs entries
+    MonoMs stuck_ms = 0;                // replica::Replica::stuck_ticks()
     bool operator==(const GroupReport&) const = default;
 };
 
@@ -66,6 +68,14 @@ std::optional<NodeReport> decode_report(std::string_view bytes);
 // was there when it came, and no more entries than this are missing.
 inline constexpr std::uint64_t kCaughtUpEntries = 256;
 
+// A replica that is behind or stuck for so long needs a person. Elections, a busy disk and a refill
+// after a short absence take less.
+inline constexpr MonoMs kTroubleMs = 10'000;
+inline constexpr MonoMs kTickMs = 10;
+
+// A learner that is sent a snapshot is expected to take long, and nothing depends on it yet.
+[[nodiscard]] bool stays_behind(const GroupReport& leader, const MemberReport& member);
+
 // `hears(NodeId)` says of a member whether this node hears it.
 template <typename Hears>
 GroupReport report_of(GroupId group, const replica::Replica& replica, Hears hears) {
@@ -78,6 +88,7 @@ GroupReport report_of(GroupId group, const replica::Replica& replica, Hears hear
     report.commit = raft.commit;
     report.applied = raft.applied;
     report.last = raft.last;
+    report.stuck_ms = replica.stuck_ticks() * kTickMs;
     report.configuration_at = replica.raft().configuration_index();
     report.settled = replica.raft().configuration_settled();
     report.voters.assign(raft.configuration.voters.begin(), raft.configuration.voters.end());
@@ -93,7 +104,7 @@ GroupReport report_of(GroupId group, const replica::Replica& replica, Hears hear
             (peer.match >= report.configuration_at || CAUSEWAY_BUG(kPromoteEmptyLearner));
         report.members.push_back(MemberReport{peer.id, self ? raft.last : peer.match,
                                               self || (!refilled && close), refilled,
-                                              self || hears(peer.id)});
+                                              self || hears(peer.id), peer.behind_ticks * kTickMs});
     }
     return report;
 }

@@ -13,11 +13,7 @@
 namespace causeway::node {
 namespace {
 
-constexpr std::uint64_t kTickMs = 10;
 constexpr std::uint64_t kMaintenanceMs = 200;
-// Above what a follower takes before it has applied it (raft::Options::unapplied_bytes_max, twice
-// and a message), with the log's own headers. The entries are in raft's memory in any case.
-constexpr std::uint64_t kWaitingBytesOfGroup = 64U << 20;
 // The store reserves 4 MiB for its manifest and writes a few small files.
 constexpr std::uint64_t kStartBytes = 8U << 20;
 
@@ -197,9 +193,9 @@ Result<> Node::Runtime::open_log() {
         }
         return refuse(fault_of(log.error().fault), std::move(line));
     }
-    // Every set may wait for the disk with all that raft lets it have under way.
-    options_.writer.queue_bytes_max =
-        std::max(options_.writer.queue_bytes_max, (sets_.size() + 1) * kWaitingBytesOfGroup);
+    // Raft bounds what each group has under way (raft::Options::unapplied_bytes_max), and cannot
+    // take an append back. A second bound that counts otherwise could only end the process.
+    options_.writer.queue_bytes_max = UINT64_MAX;
     writer_ = std::make_unique<wal::Writer>(*disk_, std::move(*log), options_.writer);
     return {};
 }
@@ -336,7 +332,6 @@ replica::ReplicaOptions Node::Runtime::replica_options(GroupId group) const {
     options.erased = departures_->erased_end(group);
     options.raft.id = options_.self;
     options.raft.seed = options_.random + group.value();
-    options.raft.entry_bytes_max = 8U << 20;
     return options;
 }
 

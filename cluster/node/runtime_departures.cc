@@ -15,7 +15,8 @@ void Node::Runtime::watch_departures() {
 }
 
 void Node::Runtime::record(wal::Batch batch, std::function<void()> done) {
-    const auto queued = writer_->append(
+    // Only a writer that has stopped refuses so small a batch.
+    (void)writer_->append(
         std::move(batch), [this, done = std::move(done)](const wal::AppendOutcome& outcome) {
             if (outcome.result) {
                 loop_.post(done);
@@ -23,9 +24,6 @@ void Node::Runtime::record(wal::Batch batch, std::function<void()> done) {
                 fatal_("the write-ahead log failed: " + outcome.result.error().text());
             }
         });
-    if (!queued && queued.error() != wal::AppendRefusal::kStopped) {
-        fatal_("the write-ahead log refused an append within its limits");
-    }
 }
 
 // What is queued for the apply thread refers to the Held, so that ends there, behind it.

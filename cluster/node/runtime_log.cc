@@ -34,9 +34,12 @@ void Node::Runtime::append_part(GroupId group, std::uint64_t seq, wal::Batch bat
                 appended_->push(Appended{group, seq});
             }
         });
-    // The queue holds more than raft's windows, and an entry is far below half a segment.
-    if (!queued && queued.error() != wal::AppendRefusal::kStopped) {
-        fatal_("the write-ahead log refused an append within its limits");
+    // What this node's own limits let in is far below half a segment.
+    if (!queued && queued.error() == wal::AppendRefusal::kTooLarge) {
+        fatal_(
+            "a message that another node let in does not fit into half a segment of this "
+            "node's log. Nothing is damaged: give this node the largest "
+            "limits.packet_bytes_max of the cluster and a wal.segment_bytes to match");
     }
 }
 
@@ -62,6 +65,9 @@ void Node::Runtime::note_losses(const replica::Applied& applied) {
 void Node::Runtime::on_maintenance() {
     watch_disk();
     watch_links();
+    if (const auto line = control_->founding().line(); line && options_.note) {
+        options_.note(*line);
+    }
     watch_loops();
     watch_departures();
     backup_source_->on_tick();

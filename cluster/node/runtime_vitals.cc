@@ -27,10 +27,7 @@ Vitals Node::Runtime::vitals() const {
     for (const auto& [id, members] : model.groups) {
         vitals.groups[id].voters = members.voters;
     }
-    for (const auto& [id, held] : core_->sets()) {
-        vitals.replicas.push_back(
-            report_of(id, held->replica(), [this](NodeId peer) { return core_->hears(peer); }));
-    }
+    vitals.replicas = control_->own_report().groups;
     vitals.disk_low = disk_watch_.low();
     vitals.disk_free_bytes = disk_watch_.free_bytes();
     vitals.disk_reserve_bytes = options_.disk_reserve_bytes;

@@ -21,8 +21,8 @@ void SnapshotExchange::send(raft::Message install) {
     const replica::TransferId transfer = replica::transfer_id(install.term, ++transfers_);
     const NodeId to = install.to;
     senders_.erase(to);
-    senders_.emplace(to, replica::SnapshotSender(replica_.options().snapshots, transfer,
-                                                 std::move(install)));
+    senders_.emplace(
+        to, replica::SnapshotSender(replica_.options().snapshots, transfer, std::move(install)));
 }
 
 void SnapshotExchange::tick(MonoMs now) {
@@ -113,6 +113,9 @@ Index SnapshotExchange::compaction_limit() const {
 }
 
 void SnapshotExchange::read_next(replica::SnapshotSender& sender) {
+    if (!network_.link_has_room(sender.to())) {
+        return;  // the transfers of many sets together would overflow it
+    }
     if (const auto read = sender.next_read()) {
         store_.read_snapshot(replica_.group(), sender.to(), sender.transfer(), *read);
     }
@@ -125,7 +128,7 @@ void SnapshotExchange::on_pieces(NodeId to, replica::TransferId transfer,
         return;
     }
     for (const replica::SnapshotChunk& chunk : found->second.on_pieces(pieces)) {
-        if (can_read_(to)) {
+        if (can_read_(to) && network_.link_has_room(to)) {
             network_.send(to, wire::SnapshotChunk{replica_.group(), chunk.meta, chunk.transfer,
                                                   chunk.number, chunk.last, chunk.bytes});
         }

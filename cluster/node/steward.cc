@@ -214,7 +214,53 @@ bool is_calm(const control::Model& model, const Reports& reports) {
            });
 }
 
+bool has_room(const Reports& reports, NodeId id) {
+    const auto found = reports.find(id);
+    return found != reports.end() && !found->second.disk_low;
+}
+
+Order transfer_to(NodeId to, const GroupReport& report) {
+    return Order{report.leader,
+                 report.term,
+                 report.configuration_at,
+                 {report.group, placement::StepKind::kTransfer, to}};
+}
+
 }  // namespace
+
+std::vector<Order> off_full_disks(const control::Model& model, const Reports& reports) {
+    std::map<NodeId, std::size_t> led;
+    std::vector<const GroupReport*> without_room;
+    for (const auto& [group, members] : model.groups) {
+        if (const GroupReport* report = leading(reports, group)) {
+            ++led[report->leader];
+            if (!has_room(reports, report->leader)) {
+                without_room.push_back(report);
+            }
+        }
+    }
+    std::vector<Order> out;
+    for (const GroupReport* report : without_room) {
+        std::size_t with_room = 0;
+        NodeId best;
+        for (const NodeId id : report->voters) {
+            if (!has_room(reports, id)) {
+                continue;
+            }
+            ++with_room;
+            const auto node = model.nodes.find(id);
+            const bool stays = node != model.nodes.end() && !node->second.draining;
+            if (stays && is_fit(*report, id) && (!best || led[id] < led[best])) {
+                best = id;
+            }
+        }
+        if (best && raft::is_majority(with_room, report->voters.size())) {
+            ++led[best];
+            out.push_back(transfer_to(best, *report));
+        }
+    }
+    return out;
+}
 
 std::optional<Order> Balance::next(const control::Model& model, const Reports& reports,
                                    MonoMs now) {
@@ -250,14 +296,12 @@ std::optional<Order> Balance::next(const control::Model& model, const Reports& r
         const GroupReport* report = leading(reports, group);
         for (const NodeId to : report->voters) {
             const auto target = led.find(to);
-            if (target == led.end() || led.at(leader.first) <= target->second + best_difference) {
+            if (target == led.end() || !has_room(reports, to) ||
+                led.at(leader.first) <= target->second + best_difference) {
                 continue;
             }
             best_difference = led.at(leader.first) - target->second;
-            best = Order{leader.first,
-                         leader.second,
-                         report->configuration_at,
-                         {group, placement::StepKind::kTransfer, to}};
+            best = transfer_to(to, *report);
         }
     }
     if (best) {

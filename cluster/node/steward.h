@@ -55,6 +55,10 @@ std::vector<control::SetMembers> to_record(const control::Model& model, const Re
 // Replicas towards placement. At most two groups take new ones at a time: they cost a copy.
 std::vector<Order> steps(const control::Model& model, const Reports& reports);
 
+// A leader without room refuses the publishes of all nodes. So each group that has one, and a
+// majority of voters with room, goes to the one of those that leads least.
+std::vector<Order> off_full_disks(const control::Model& model, const Reports& reports);
+
 // How leaderships are spread. A transfer costs its set some tens of milliseconds, so nothing is
 // done for a difference of one, and nothing before all has been calm for a while.
 class Balance {

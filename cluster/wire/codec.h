@@ -44,8 +44,8 @@ enum class FrameType : std::uint8_t {
     kRecordsChanged = 20,
 };
 
-// Effect: appends the whole frame. Preconditions: it stays within kFrameBytesMax; configurations
-// are well formed (raft::well_formed), since nothing else can be decoded.
+// Effect: appends the whole frame. One above kFrameBytesMax resets the link that it is given to.
+// Precondition: configurations are well formed (raft::well_formed), or they cannot be decoded.
 void append(const RaftFrame& frame, std::string& out);
 void append(const SnapshotChunk& frame, std::string& out);
 void append(const SnapshotAck& frame, std::string& out);

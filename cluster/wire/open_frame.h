@@ -6,7 +6,6 @@
 #include <string>
 
 #include "cluster/wire/codec.h"
-#include "core/base/check.h"
 #include "core/base/encoding.h"
 
 namespace causeway::wire {
@@ -21,7 +20,6 @@ public:
     }
     ~OpenFrame() {
         const std::size_t size = out_.size() - start_ - sizeof(std::uint32_t);
-        CW_CHECK(size <= kFrameBytesMax);
         const auto size32 = static_cast<std::uint32_t>(size);
         std::memcpy(out_.data() + start_, &size32, sizeof(size32));
     }

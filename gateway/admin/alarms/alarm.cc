@@ -17,7 +17,9 @@ struct Meaning {
 
 // In the order of Kind.
 constexpr std::array<Meaning, kKinds> kMeanings{{
-    {"disk", "Without room, the sets that this node leads refuse publishes and sends to queues.",
+    {"disk",
+     "Without room, a node hands its sets to others. Those that stay refuse publishes and sends "
+     "to queues.",
      "Enlarge the file system of the data directory, or have backlogs consumed. Never delete "
      "files in the data directory."},
     {"fsync_slow", "Acknowledgements wait for the disk, so publishers slow down or time out.",
@@ -43,6 +45,9 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "Such a set answers no publish and lets none of its clients in. Without the control group, "
      "rules, products and tokens cannot be changed.",
      "Bring a majority of the voters back. `causeway cluster status` shows which are missing."},
+    {"set_stuck", "Such a set answers no publish and lets none of its clients in.",
+     "`causeway cluster status` shows which replicas are behind. Look at the disks of their nodes "
+     "and of the leader."},
     {"set_weak", "Messages have fewer copies, and the loss of another node may stop these sets.",
      "Bring the missing nodes back, and stop no other until then. `causeway cluster status` "
      "shows the voters."},

@@ -22,6 +22,7 @@ enum class Kind : std::uint8_t {
     kNodeAway,
     kClocks,
     kSetLeaderless,
+    kSetStuck,
     kSetWeak,
     kLag,
     kQueueOld,

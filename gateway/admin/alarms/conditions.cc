@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include <absl/strings/str_cat.h>
@@ -200,27 +201,45 @@ struct Examination {
         }
     }
 
-    // A leader knows how far the voters' logs are, and each replica what it has applied.
-    void lag() {
-        std::map<NodeId, std::pair<std::uint64_t, GroupId>> worst;
+    void stuck() {
+        std::vector<std::uint64_t> groups;
         for (const node::GroupReport& replica : facts.vitals.replicas) {
-            const auto note = [&](NodeId id, Index has, Index should) {
-                const std::uint64_t behind = should.value() - std::min(has, should).value();
-                worst[id] = std::max(worst[id], std::pair(behind, replica.group));
+            if (replica.leads && replica.stuck_ms >= node::kTroubleMs) {
+                groups.push_back(replica.group.value());
+            }
+        }
+        if (!groups.empty()) {
+            add(Severity::kCritical, Kind::kSetStuck, {}, {},
+                StrCat("Entries wait in ", groups_text(groups), ", and none is completed."));
+        }
+    }
+
+    // A leader knows how far the voters' logs are, and each replica what it has applied. Few
+    // entries are too many if they stay missing.
+    void lag() {
+        std::map<NodeId, std::tuple<Grade, std::uint64_t, GroupId>> worst;
+        for (const node::GroupReport& replica : facts.vitals.replicas) {
+            const auto note = [&](NodeId id, Index has, MonoMs for_ms) {
+                const std::uint64_t behind =
+                    replica.commit.value() - std::min(has, replica.commit).value();
+                const Grade lasting = behind == 0 ? Grade() : grade(for_ms, node::kTroubleMs);
+                const Grade how = std::max(grade(behind, options.lag_entries), lasting);
+                worst[id] = std::max(worst[id], std::tuple(how, behind, replica.group));
             };
-            note(facts.vitals.self, replica.applied, replica.commit);
+            note(facts.vitals.self, replica.applied, replica.stuck_ms);
             for (const node::MemberReport& member : replica.members) {
-                if (std::count(replica.voters.begin(), replica.voters.end(), member.id) != 0) {
-                    note(member.id, member.match, replica.commit);
+                if (std::count(replica.voters.begin(), replica.voters.end(), member.id) != 0 ||
+                    node::stays_behind(replica, member)) {
+                    note(member.id, member.match, member.behind_ms);
                 }
             }
         }
-        for (const auto& [id, behind] : worst) {
-            if (hears(id)) {
+        for (const auto& [id, most] : worst) {
+            if (const auto& [how, behind, group] = most; hears(id)) {
                 const std::string& name = facts.vitals.members.at(id).name;
-                add(grade(behind.first, options.lag_entries), Kind::kLag, name, {},
-                    StrCat(name, " is ", behind.first, " entries behind in set ",
-                           behind.second.value(), "."));
+                add(how, Kind::kLag, name, {},
+                    StrCat(name, " is ", behind, " entries behind in ",
+                           groups_text({group.value()}), "."));
             }
         }
     }
@@ -240,6 +259,7 @@ std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
     }
     examine.members();
     examine.groups();
+    examine.stuck();
     examine.lag();
     return std::move(examine.found);
 }

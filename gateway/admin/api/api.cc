@@ -25,6 +25,23 @@ namespace {
 
 using access::below;
 
+std::vector<std::string> problems_of(const node::NodeStatus& status) {
+    std::vector<std::string> lines;
+    if (status.disk_low) {
+        lines.emplace_back("disk: there is no room, publishes are refused");
+    }
+    if (!status.founding.empty()) {
+        lines.push_back("cluster: " + status.founding);
+    }
+    for (const node::SetStatus& set : status.sets) {
+        if (set.stuck) {
+            lines.push_back("set " + std::to_string(set.set.value()) +
+                            ": entries wait, and none is applied; see causeway cluster status");
+        }
+    }
+    return lines;
+}
+
 Json sets_of(const node::NodeStatus& status) {
     Json sets = Json::array();
     for (const node::SetStatus& set : status.sets) {
@@ -300,11 +317,10 @@ void Api::health(io::HttpResponder responder) {
                 return;
             }
             const bool serving = serves(status, shards);
-            const bool healthy = serving && !status.disk_low;
+            const std::vector<std::string> of_node = problems_of(status);
+            const bool healthy = serving && of_node.empty();
             auto problems = problems_ ? problems_() : std::vector<std::string>{};
-            if (status.disk_low) {
-                problems.emplace_back("disk: there is no room, publishes are refused");
-            }
+            problems.insert(problems.end(), of_node.begin(), of_node.end());
             responder.respond(ok(Json{{"status", healthy ? "ok" : "degraded"},
                                       {"serving", serving},
                                       {"disk_low", status.disk_low},

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/node/address.h"
+#include "cluster/node/problems.h"
 #include "cluster/node/upgrade.h"
 #include "gateway/admin/api/json_body.h"
 
@@ -15,16 +16,7 @@ namespace {
 
 constexpr int kConflict = 409;
 
-std::string name_of(const node::ClusterView& view, NodeId id) {
-    const auto found = view.model.nodes.find(id);
-    return found == view.model.nodes.end() ? "node " + std::to_string(id.value())
-                                           : found->second.name;
-}
-
-std::string group_text(GroupId group) {
-    return group == control::kControlGroup ? "the control group"
-                                           : "set " + std::to_string(group.value());
-}
+using node::group_text;
 
 // By name, or by number.
 NodeId find(const node::ClusterView& view, const std::string& text) {
@@ -150,39 +142,6 @@ Json under_way(const node::ClusterView& view) {
     return lines;
 }
 
-Json problems(const node::ClusterView& view) {
-    Json lines = Json::array();
-    if (view.model.cluster_id.empty()) {
-        lines.push_back(
-            "the cluster is not created yet: every node of the configuration has to be "
-            "there once");
-    }
-    for (const auto& [id, node] : view.model.nodes) {
-        const auto report = view.reports.find(id);
-        if (report == view.reports.end()) {
-            lines.push_back(node.name + " does not answer; it is looked for at " + node.address);
-        } else if (report->second.disk_low) {
-            lines.push_back(node.name +
-                            " is low on disk space, so the sets it leads refuse publishes: free "
-                            "space on the file system of its node.data_dir");
-        }
-    }
-    for (const auto& [group, members] : view.model.groups) {
-        const node::GroupReport* leading = node::leading(view.reports, group);
-        if (leading == nullptr) {
-            lines.push_back(group_text(group) + " has no leader that answers");
-            continue;
-        }
-        for (const node::MemberReport& member : leading->members) {
-            if (!member.heard) {
-                lines.push_back(group_text(group) + ": the replica of " + name_of(view, member.id) +
-                                " is not there");
-            }
-        }
-    }
-    return lines;
-}
-
 // Null: none is under way.
 Json upgrade_json(const node::Upgrade& upgrade) {
     if (upgrade.stage == node::UpgradeStage::kNone) {
@@ -264,7 +223,7 @@ void ClusterApi::show(io::HttpResponder responder) {
         for (const auto& [group, members] : view.model.groups) {
             sets.push_back(set_json(view, group, members));
         }
-        const Json wrong = problems(view);
+        const Json wrong = node::problems_of(view);
         const node::Upgrade upgrade = node::upgrade_of(view.model, view.reports);
         responder.respond(ok(Json{{"cluster", view.name},
                                   {"asked", view.self.value()},

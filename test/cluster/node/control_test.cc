@@ -43,8 +43,10 @@ TEST(Control, IsCreatedWhenAllFoundersHaveMet) {
     world.node(1).start();
     world.node(2).start();
     world.run(5'000);
-    ASSERT_NE(world.leader(), nullptr);
-    EXPECT_TRUE(world.leader()->control->model().cluster_id.empty());
+    EXPECT_EQ(world.leader(), nullptr);
+    EXPECT_TRUE(world.node(1).control->model().cluster_id.empty());
+    EXPECT_NE(world.node(1).control->founding().problem().find("waits for n3 at host:3:"),
+              std::string::npos);
     world.node(3).start();
     EXPECT_TRUE(world.until([&] { return world.agreed(); }));
     const control::Model& model = world.node(3).control->model();
@@ -342,6 +344,39 @@ TEST(Control, AWipedDiskIsNotTheOldNode) {
     world.run(10'000);
     EXPECT_TRUE(world.node(2).control->model().cluster_id.empty());
     EXPECT_TRUE(world.node(3).control->model().cluster_id.empty());
+}
+
+TEST(Control, EmptyFoundersFoundNothingBesideAMemberThatTheyHear) {
+    Created world;
+    for (const std::uint64_t id : {2U, 3U}) {
+        world.node(id).stop();
+        world.node(id).wipe();
+        world.node(id).start();
+    }
+    // The member refuses their links, but they accept its own.
+    const TestNode& member = world.node(1);
+    for (int i = 0; i < 100; ++i) {
+        world.node(2).core->on_peer_up(member.id, member.uuid, member.boot);
+        world.node(3).core->on_peer_up(member.id, member.uuid, member.boot);
+        world.run(100);
+    }
+    for (const std::uint64_t id : {2U, 3U}) {
+        EXPECT_TRUE(world.node(id).control->model().cluster_id.empty());
+        EXPECT_EQ(world.node(id).control->group().replica()->term(), Term(0));
+    }
+    Founding& founding = world.node(2).control->founding();
+    founding.on_exists(member.id);
+    EXPECT_TRUE(founding.line().value_or("").starts_with(
+        "this directory is empty, but the cluster exists: mount the volume, or repair"));
+    EXPECT_EQ(founding.line(), std::nullopt) << "not again within a minute";
+    EXPECT_EQ(world.ask(2, control::RemoveNode{NodeId(2)}).message, founding.problem());
+
+    // An operator who empties the last one too means to begin anew.
+    world.node(1).stop();
+    world.node(1).wipe();
+    world.node(1).start();
+    EXPECT_TRUE(world.until([&] { return world.agreed(); }));
+    EXPECT_EQ(founding.problem(), "");
 }
 
 TEST(Control, LeadershipIsHandedOver) {

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "cluster/node/problems.h"
 #include "core/base/random.h"
 
 namespace causeway::node {
@@ -14,6 +15,7 @@ namespace {
 using placement::Step;
 using placement::StepKind;
 using testing::ElementsAre;
+using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::SizeIs;
 
@@ -304,6 +306,86 @@ TEST(Balance, NeverDuringTrouble) {
     }
 }
 
+TEST(Balance, GivesNothingToANodeWithoutRoom) {
+    Balanced cluster;
+    cluster.reports[NodeId(2)].disk_low = true;
+    cluster.at(10);
+    cluster.at(20);
+    EXPECT_EQ(cluster.at(1'020).value().step.node, NodeId(3));
+}
+
+TEST(FullDisks, TheirGroupsAreSpreadOverTheVotersWithRoom) {
+    Balanced cluster;
+    EXPECT_THAT(off_full_disks(cluster.model, cluster.reports), IsEmpty());
+    cluster.reports[NodeId(1)].disk_low = true;
+    std::map<NodeId, int> given;
+    for (const Order& order : off_full_disks(cluster.model, cluster.reports)) {
+        EXPECT_EQ(order.leader, NodeId(1));
+        EXPECT_EQ(order.step.kind, StepKind::kTransfer);
+        ++given[order.step.node];
+    }
+    EXPECT_EQ(given, (std::map<NodeId, int>{{NodeId(2), 3}, {NodeId(3), 2}}));
+}
+
+TEST(FullDisks, NothingMovesUnlessAMajorityHasRoom) {
+    Balanced full;
+    full.reports[NodeId(2)].disk_low = true;
+    Balanced dead;
+    dead.dead(2);
+    for (Balanced* cluster : {&full, &dead}) {
+        cluster->reports[NodeId(1)].disk_low = true;
+        EXPECT_THAT(off_full_disks(cluster->model, cluster->reports), IsEmpty());
+    }
+}
+
+std::vector<std::string> problems(const Cluster& cluster) {
+    ClusterView view;
+    view.model = cluster.model;
+    view.reports = cluster.reports;
+    return problems_of(view);
+}
+
+TEST(Problems, AReplicaThatStaysBehindIsOneHoweverLittleItLacks) {
+    Cluster cluster(4, 1);
+    GroupReport& set = cluster.led(1, 1, {1, 2, 3});
+    set.members[1].match = Index(99);
+    set.members[1].behind_ms = kTroubleMs - 1;
+    add_learner(set, 4, false);
+    set.members.back().refilled = true;
+    set.members.back().behind_ms = 10 * kTroubleMs;
+    EXPECT_THAT(problems(cluster), IsEmpty());
+    set.members[1].behind_ms = kTroubleMs;
+    EXPECT_THAT(problems(cluster), ElementsAre(HasSubstr("n2 has been behind for 10 s")));
+}
+
+TEST(Problems, ASetThatCompletesNothingNamesWhoDoesNotConfirm) {
+    Cluster cluster(3, 1);
+    GroupReport& set = cluster.led(1, 1, {1, 2, 3});
+    set.last = set.members[0].match = Index(101);
+    set.stuck_ms = kTroubleMs;
+    EXPECT_THAT(problems(cluster),
+                ElementsAre(HasSubstr("set 1 has completed nothing for 10 s"),
+                            HasSubstr("n2 confirms none"), HasSubstr("n3 confirms none")));
+}
+
+TEST(Problems, AFollowerThatAppliesNothingIsOne) {
+    Cluster cluster(3, 1);
+    GroupReport own = cluster.led(1, 1, {1, 2, 3});
+    own.leads = false;
+    own.applied = Index(99);
+    own.stuck_ms = kTroubleMs;
+    cluster.reports[NodeId(3)].groups.push_back(own);
+    EXPECT_THAT(problems(cluster), ElementsAre(HasSubstr("n3 has applied nothing for 10 s")));
+}
+
+TEST(Problems, OnlyALostMajorityNamesTheWayOnFromOneSurvivor) {
+    Cluster cluster(3, 1);
+    cluster.dead(2);
+    EXPECT_THAT(problems(cluster), Not(Contains(HasSubstr("causeway cluster recover"))));
+    cluster.dead(1);
+    EXPECT_THAT(problems(cluster), Contains(HasSubstr("causeway cluster recover")));
+}
+
 TEST(Balance, ZeroMeansNever) {
     Balanced cluster;
     cluster.balance = Balance(0);
@@ -325,6 +407,8 @@ TEST(Report, SurvivesItsBytes) {
     report.rules_active = 4;
     add_learner(report.groups.front(), 4, false);
     report.groups.front().members.back().refilled = true;
+    report.groups.front().members.back().behind_ms = 12'000;
+    report.groups.front().stuck_ms = 11'000;
     const std::string bytes = encode(report);
     const auto back = decode_report(bytes);
     ASSERT_TRUE(back.has_value());

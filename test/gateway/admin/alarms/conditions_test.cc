@@ -135,6 +135,28 @@ TEST_F(Conditions, NodesAndSets) {
     EXPECT_EQ(cause(2), "Fewer than 3 voters are there for the control group and sets 1, 2.");
 }
 
+TEST_F(Conditions, OneEntryIsLagIfItStaysMissing) {
+    node::GroupReport& set = vitals.replicas.emplace_back();
+    set.commit = set.applied = Index(100);
+    set.voters = {NodeId(1), NodeId(2)};
+    set.members = {{NodeId(2), Index(99)}};
+    EXPECT_EQ(with(set.members[0].behind_ms, 7'000), "");
+    EXPECT_EQ(with(set.members[0].behind_ms, 10'000), "lag/n2");
+    EXPECT_EQ(cause(), "n2 is 1 entries behind in the control group.");
+    set.members.clear();
+    set.applied = Index(99);
+    EXPECT_EQ(with(set.stuck_ms, 10'000), "lag/n1");
+}
+
+TEST_F(Conditions, ALeaderSaysThatItsSetIsStuck) {
+    node::GroupReport& set = vitals.replicas.emplace_back();
+    set.group = GroupId(2);
+    EXPECT_EQ(with(set.stuck_ms, 10'000), "");
+    set.leads = true;
+    EXPECT_EQ(found(), "set_stuck!");
+    EXPECT_EQ(with(set.stuck_ms, 9'999), "");
+}
+
 TEST_F(Conditions, LagIsOfVotersThatAreHeard) {
     node::GroupReport& set = vitals.replicas.emplace_back();
     set.group = GroupId(2);
