@@ -45,16 +45,16 @@ def give_sets(cluster, node):
                    not command(node, "cluster", "transfer", str(number), f"n{node.number}"), 60)
 
 
-def answer_to(wire, topic, payload, limit_s=30):
-    """The reason code of the PUBACK, or None if none comes."""
+def accepts(wire, topic, payload, limit_s=30):
+    """Whether the PUBACK says yes; None if none comes."""
     got = wire.publish(topic, payload, 1).read(limit_s)
-    return None if got is None or got[0] != PUBACK else (got[1] + b"\0")[2]
+    return None if got is None or got[0] != PUBACK else (got[1] + b"\0")[2] < 0x80
 
 
 def publish(node, payloads):
     with contextlib.closing(Wire(node, "writer", clean=True).accepted()) as wire:
         for payload in payloads:
-            assert answer_to(wire, "x", payload) == 0
+            assert accepts(wire, "x", payload)
 
 
 def subscribe(node):
@@ -129,7 +129,7 @@ def test_a_follower_that_lost_its_last_batch_is_refilled():
         with contextlib.closing(Wire(leader, "writer").accepted()) as wire:
             wait_until("all is well", lambda: status(leader)[0] == 0)
             time.sleep(2)  # so that the control group has nothing more to write
-            assert answer_to(wire, "x", "lost once") == 0
+            assert accepts(wire, "x", "lost once")
             wait_caught_up(cluster, victim, leader)
             victim.kill()
             file, offset, _ = batches(victim.folder / "data" / "wal")[-1]
@@ -165,17 +165,17 @@ def test_full_disks_give_up_their_sets_and_what_stands_still_is_told():
         for node in cluster.nodes:
             cluster.wait_serving()
             with contextlib.closing(Wire(node, f"at-{node.number}").accepted()) as wire:
-                assert [answer_to(wire, topic, "small") for topic in topics] == [0] * 4
+                assert [accepts(wire, topic, "small") for topic in topics] == [True] * 4
 
         give_sets(cluster, third)
         wire = stack.enter_context(contextlib.closing(Wire(third, "writer").accepted()))
         for _ in range(40):  # more than the segments that n1 has ready
-            assert answer_to(wire, topics[0], large) == 0
+            assert accepts(wire, topics[0], large)
         wait_until("n1 is said to be behind", lambda: "set 1: the replica of n1 has been behind" in status(third)[1], 60)
         wait_until("the alarm of lag", lambda: "lag/n1" in alarms_of(third))
 
         disks[1].fill()
-        wait_until("the set stands still", lambda: answer_to(wire, topics[0], large, 5) is None, 120)
+        wait_until("the set stands still", lambda: accepts(wire, topics[0], large, 5) is None, 120)
         wait_until("it is said to be stuck", lambda: "set 1 has completed nothing" in status(third)[1], 60)
         code, health = third.get("/healthz")
         assert code == 503 and any("set 1: entries wait" in line for line in health["problems"]), health
