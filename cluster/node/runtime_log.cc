@@ -46,7 +46,7 @@ void Node::Runtime::append_part(GroupId group, std::uint64_t seq, wal::Batch bat
 void Node::Runtime::watch_disk() {
     const auto free_bytes = disk_->free_bytes();
     const auto line = disk_watch_.look(free_bytes ? std::optional(*free_bytes) : std::nullopt,
-                                       writer_->status(), clock_.mono_ms());
+                                       writer_->status(), clock_.mono_ms(), store_->commits_wait());
     core_->view().disk_low = disk_watch_.low();
     if (line && options_.note) {
         options_.note(*line);

@@ -49,6 +49,7 @@ public:
         auto change = pending_.lower_bound(from);
         while (true) {
             impl_.require(stored->status(), "a scan");
+            impl_.beats.fetch_add(1, std::memory_order_relaxed);
             const std::string_view key =
                 stored->Valid() ? stored->key().ToStringView().substr(prefix_.size()) : to;
             for (; change != pending_.end() && change->first < key; ++change) {

@@ -6,6 +6,7 @@
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/options.h>
+#include <rocksdb/sst_file_reader.h>
 #include <rocksdb/table.h>
 
 #include <algorithm>
@@ -14,10 +15,12 @@
 #include <cstdarg>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <thread>
 #include <utility>
 
 #include "core/base/encoding.h"
+#include "core/base/shortage.h"
 #include "core/store/private_file_system.h"
 #include "core/store/queue_files.h"
 #include "core/store/store_impl.h"
@@ -28,9 +31,13 @@ namespace {
 constexpr auto kSpaceRetry = std::chrono::milliseconds(50);
 constexpr auto kFlushRetry = std::chrono::milliseconds(5);
 constexpr int kFlushAttempts = 2000;
+// RocksDB looks for space every 5 s. If it has not for so long, it will not recover.
+constexpr auto kRecoveryPauseMax = std::chrono::seconds(15);
 
+// A write that is stalled behind a compaction without space has only the words of that error.
 bool is_no_space(const rocksdb::Status& status) {
-    return status.IsNoSpace() || status.subcode() == rocksdb::Status::kSpaceLimit;
+    return status.IsNoSpace() || status.subcode() == rocksdb::Status::kSpaceLimit ||
+           (status.IsIncomplete() && shortage_in(status.ToString()) == Shortage::kSpace);
 }
 
 // RocksDB's own log would be the one file that is written when not a byte is left, and its writer
@@ -54,10 +61,14 @@ public:
             impl_.die("a background job", *error);
         }
         impl_.out_of_space = true;
+        if (error->severity() >= rocksdb::Status::kHardError) {
+            impl_.commits_wait = true;
+        }
     }
     void OnErrorRecoveryEnd(const rocksdb::BackgroundErrorRecoveryInfo& info) override {
         if (info.new_bg_error.ok()) {
             impl_.out_of_space = false;
+            impl_.commits_wait = false;
         }
     }
     void OnFlushCompleted(rocksdb::DB* /*db*/, const rocksdb::FlushJobInfo& info) override {
@@ -83,11 +94,12 @@ int shard_bits(const StoreOptions& options) {
 rocksdb::Options rocks_options(Store::Impl& impl) {
     rocksdb::Options options;
     options.create_if_missing = true;
-    options.atomic_flush = true;
+    // One column family is flushed in the order of its writes without atomic_flush. With that
+    // option, RocksDB before 8.7 never recovers from a flush that failed (its pull request 11872).
     options.write_buffer_size = impl.options.write_buffer_bytes;
     options.max_write_buffer_number = 3;
     options.max_open_files = impl.options.open_files_max;
-    options.max_background_jobs = 2;
+    options.max_background_jobs = 2;  // One flush at a time, and one compaction.
     options.target_file_size_base = impl.options.file_bytes;
     options.max_bytes_for_level_base = 4 * impl.options.file_bytes;
     arrange_queue_files(options);
@@ -112,9 +124,24 @@ rocksdb::Options rocks_options(Store::Impl& impl) {
     if (impl.options.layer) {
         files = impl.options.layer(std::move(files));
     }
-    impl.env = rocksdb::NewCompositeEnv(files);
+    impl.files.wait_for_descriptor = std::bind_front(&Store::Impl::wait_for_descriptor, &impl);
+    impl.env = rocksdb::NewCompositeEnv(make_patient_file_system(files, impl.files));
     options.env = impl.env.get();
     return options;
+}
+
+// When a table file cannot be opened, RocksDB may name only the manifest that lists it. Returns a
+// remark on the first such file, or nothing.
+std::string unreadable_table(const std::string& directory) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator it(directory, error);
+         !error && it != std::filesystem::directory_iterator(); it.increment(error)) {
+        if (it->path().extension() == ".sst" &&
+            rocksdb::SstFileReader({}).Open(it->path()).IsCorruption()) {
+            return "; the table file " + it->path().string() + " is damaged";
+        }
+    }
+    return {};
 }
 
 std::uint64_t property(rocksdb::DB& db, const rocksdb::Slice& name) {
@@ -146,20 +173,48 @@ bool Store::Impl::write(rocksdb::WriteBatch& batch) {
     while (true) {
         const rocksdb::Status status = db->Write(how, &batch);
         if (status.ok()) {
+            commits_wait.store(false, std::memory_order_relaxed);
             return true;
         }
         if (!is_no_space(status)) {
             die("a write", status);
         }
         out_of_space = true;
+        commits_wait = true;
         if (stopping) {
             return false;
         }
         std::this_thread::sleep_for(kSpaceRetry);
-        if (db->Resume().ok()) {
-            out_of_space = false;
+        resume();
+    }
+}
+
+// The flag is set first: RocksDB's own recovery may end at any moment, and clears it.
+bool Store::Impl::resume() {
+    out_of_space = true;
+    if (!db->Resume().ok()) {
+        return false;
+    }
+    out_of_space = false;
+    return true;
+}
+
+// A start does not wait, because nothing else of the process would give a descriptor back.
+bool Store::Impl::wait_for_descriptor(const std::string& error) {
+    if (!opened || stopping) {
+        return false;
+    }
+    const auto now = FileActivity::Clock::now();
+    if (std::unique_lock lock(mutex); !noted_at || now - *noted_at >= std::chrono::minutes(1)) {
+        noted_at = now;
+        lock.unlock();
+        if (options.note) {
+            options.note("the store waits for a file descriptor (" + error +
+                         "); raise the limit of open files (ulimit -n, or fs.file-max)");
         }
     }
+    std::this_thread::sleep_for(kSpaceRetry);
+    return true;
 }
 
 tl::expected<std::unique_ptr<Store>, StoreError> Store::open(const std::string& directory,
@@ -173,17 +228,23 @@ tl::expected<std::unique_ptr<Store>, StoreError> Store::open(const std::string& 
         status = impl->remove_remains();
     }
     if (!status.ok()) {
+        // RocksDB calls it corruption when it cannot open a file that its manifest lists.
+        const std::string why = status.ToString();
+        const bool damaged = status.IsCorruption() && shortage_in(why) == Shortage::kNone;
+        const bool names_table = why.find(".sst") != std::string::npos;
         return tl::unexpected(
-            StoreError{{"cannot open the store in " + directory + ": " + status.ToString()},
-                       status.IsCorruption()});
+            StoreError{{"cannot open the store in " + directory + ": " + why +
+                        (damaged && !names_table ? unreadable_table(directory) : "")},
+                       damaged});
     }
+    impl->opened = true;
     impl->reclaimer = std::make_unique<Reclaimer>(*impl);
     return std::unique_ptr<Store>(new Store(std::move(impl)));
 }
 
 Store::Store(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
-Store::~Store() = default;
+Store::~Store() { stop_waiting(); }
 
 std::unique_ptr<state::Kv> Store::kv(GroupId group) { return make_kv(*impl_, group); }
 
@@ -245,8 +306,7 @@ Result<> Store::Impl::flush() {
     for (int attempt = 0; attempt < kFlushAttempts; ++attempt) {
         const rocksdb::Status status = db->Flush(rocksdb::FlushOptions());
         if (is_no_space(status)) {
-            out_of_space = !db->Resume().ok();
-            if (out_of_space) {
+            if (!resume()) {
                 return fail("the store has no space to flush: " + status.ToString());
             }
             continue;
@@ -277,6 +337,16 @@ Index Store::flushed_applied(GroupId group) const {
     rocksdb::ReadOptions persisted;
     persisted.read_tier = rocksdb::kPersistedTier;
     return Index(impl_->number(persisted, applied_key(group)));
+}
+
+bool Store::commits_wait() const { return impl_->commits_wait; }
+
+std::uint64_t Store::pulse() {
+    if ((impl_->out_of_space || impl_->commits_wait) &&
+        FileActivity::Clock::now() - impl_->files.last_at.load() < kRecoveryPauseMax) {
+        ++impl_->beats;
+    }
+    return impl_->beats + impl_->files.operations;
 }
 
 StoreStatus Store::status() const {

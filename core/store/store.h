@@ -9,9 +9,10 @@
 //
 // Threads: a Kv belongs to the apply thread of its set, a reader or installer to one thread at a
 // time; everything else may be called from any thread. Errors: no space is not an error of a
-// commit: it waits until there is space again, and status() says so meanwhile. Any other I/O error
-// or damage calls the fatal handler with one line and ends the process (a replica whose table
-// cannot be trusted must not serve).
+// commit: it waits until there is space again, and status() says so meanwhile. A used-up quota is
+// no space. Whatever has to open a file waits for a descriptor. Any other I/O error or damage
+// calls the fatal handler with one line and ends the process (a replica whose table cannot be
+// trusted must not serve).
 #pragma once
 
 #include <atomic>
@@ -47,6 +48,8 @@ struct StoreOptions {
     // Called at most once, from any thread, with one line for a person; must not return. If empty
     // or if it returns, the line goes to stderr and the process aborts.
     std::function<void(const std::string& line)> fatal = nullptr;
+    // Called from any thread, at most once a minute, while the store waits for a descriptor.
+    std::function<void(const std::string& line)> note = nullptr;
     FileSystemLayer layer = nullptr;
 };
 
@@ -104,10 +107,16 @@ public:
 
     // Effect: the process is leaving: from now on nothing waits for space. A commit that finds none
     // returns without having happened (its writes stay in the batch of its Kv, applied() does not
-    // move; the log has them all), an installer's add() and finish() and flush() fail.
+    // move; the log has them all), an installer's add() and finish() and flush() fail. A
+    // lack of descriptors is fatal from now on.
     void stop_waiting();
 
     [[nodiscard]] StoreStatus status() const;
+    // Whether commits wait for space, or the next one would. It takes no lock.
+    [[nodiscard]] bool commits_wait() const;
+    // Returns another number than the call before if the store has worked since: it has scanned
+    // rows, opened or written files, or is still looking for space. It takes no lock.
+    [[nodiscard]] std::uint64_t pulse();
 
     struct Impl;  // In store.cc.
 

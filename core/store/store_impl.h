@@ -1,5 +1,5 @@
 // The inside of a Store, shared by store.cc and rocks_kv.cc. Not part of the module's interface:
-// the only headers that see RocksDB are this one, queue_files.h and those of the two file systems.
+// the only headers that see RocksDB are this one, queue_files.h and those of the file systems.
 #pragma once
 
 #include <rocksdb/db.h>
@@ -10,8 +10,10 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
+#include "core/store/patient_file_system.h"
 #include "core/store/reclaimer.h"
 #include "core/store/store.h"
 
@@ -42,6 +44,10 @@ struct Store::Impl {
     [[noreturn]] void die(std::string_view operation, const rocksdb::Status& status);
     // Repeats a write until there is space for it. False: stop_waiting(), nothing was written.
     [[nodiscard]] bool write(rocksdb::WriteBatch& batch);
+    // Notes that an operation found no space, and has RocksDB try again. True: there is some now.
+    bool resume();
+    // As FileActivity::wait_for_descriptor.
+    bool wait_for_descriptor(const std::string& error);
     // As Store::flush().
     Result<> flush();
     // The value of a u64 of the store's own; 0 if it is absent.
@@ -54,12 +60,17 @@ struct Store::Impl {
 
     StoreOptions options;
     std::atomic<bool> out_of_space = false;
+    std::atomic<bool> commits_wait = false;  // A compaction without space does not stop them.
+    std::atomic<bool> opened = false;
     std::atomic<bool> stopping = false;
     std::atomic<bool> dying = false;
     std::atomic<std::uint64_t> flushes = 0;
     std::atomic<std::uint64_t> flushed_seq = 0;  // RocksDB's number of the last write in a file.
-    std::mutex mutex;                            // Guards last_generation.
+    std::atomic<std::uint64_t> beats = 0;        // What pulse() counts beside operations on files.
+    std::mutex mutex;                            // Guards the next two.
     std::map<GroupId, std::uint64_t> last_generation;
+    std::optional<FileActivity::Clock::time_point> noted_at;
+    FileActivity files;                 // Outlives env.
     std::unique_ptr<rocksdb::Env> env;  // Outlives db.
     std::unique_ptr<rocksdb::DB> db;
     std::unique_ptr<Reclaimer> reclaimer;  // Ends before db.

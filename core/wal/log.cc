@@ -83,7 +83,7 @@ std::uint64_t Log::staged_bytes_of(const Batch& batch) {
 
 tl::expected<Epoch, LogError> Log::stage(const Batch& batch) {
     if (status_.failed) {
-        return tl::unexpected(LogError{LogFault::kIo, {}, 0, "the log has failed before"});
+        return tl::unexpected(failed_before());
     }
     if (staged_bytes() + staged_bytes_of(batch) > batch_bytes_max()) {
         return tl::unexpected(LogError{LogFault::kTooLarge, {}, 0, "the batch is too large"});
@@ -160,12 +160,17 @@ LogError Log::io_error(const DiskError& error, std::uint64_t offset) const {
 LogError Log::fail_with(LogError error) {
     const std::lock_guard lock(mutex_);
     status_.failed = true;
+    failure_ = error.text();
     return error;
+}
+
+LogError Log::failed_before() const {
+    return {LogFault::kIo, {}, 0, "the log has failed before: " + failure_};
 }
 
 tl::expected<void, LogError> Log::commit() {
     if (status_.failed) {
-        return tl::unexpected(LogError{LogFault::kIo, {}, 0, "the log has failed before"});
+        return tl::unexpected(failed_before());
     }
     if (auto moved = collect_moves(); !moved) {
         return tl::unexpected(fail_with(moved.error()));

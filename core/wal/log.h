@@ -113,6 +113,7 @@ private:
     tl::expected<void, LogError> move_entry(const EntryId& id, const Slot& slot,
                                             const Segment& segment);
     void drop_moves();
+    [[nodiscard]] LogError failed_before() const;
     LogError fail_with(LogError error);
     [[nodiscard]] LogError io_error(const DiskError& error, std::uint64_t offset) const;
 
@@ -149,6 +150,7 @@ private:
     std::size_t written_ = 0;   // Leading segments that hold batches; the last of them is current.
     std::uint64_t offset_ = 0;  // In the current segment.
     LogStatus status_;
+    std::string failure_;  // Why status_.failed is set.
 };
 
 }  // namespace causeway::wal

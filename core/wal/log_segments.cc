@@ -137,7 +137,10 @@ void Log::finish_job(const SegmentTask& task, const DiskResult<>& outcome) {
     const SegmentJob& job = task.job();
     if (!outcome) {
         status_.prepare_error = outcome.error().message;
-        status_.failed = status_.failed || task.final();
+        if (task.final() && !status_.failed) {
+            status_.failed = true;
+            failure_ = status_.prepare_error;
+        }
         if (job.source) {
             segments_.push_front(*job.source);
             written_ += 1;

@@ -18,6 +18,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/shortage.h"
 #include "gateway/admin/audit/files.h"
 
 namespace causeway::audit {
@@ -167,6 +168,9 @@ Result<std::uint64_t> Log::Writer::follow(const LogFile& file) {
         head_ = *head;
         return true;
     });
+    if (problem.empty() && shortage_in(read.fault) != Shortage::kNone) {
+        return fail(file.path + ": " + read.fault);
+    }
     if (problem.empty() && !read.fault.empty()) {
         problem = read.fault;
         ++line_number;

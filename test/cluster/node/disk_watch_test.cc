@@ -36,6 +36,12 @@ TEST_F(DiskWatchTest, ALogThatWaitsForItsNextSegmentIsNoLackOfSpace) {
     EXPECT_FALSE(watch.low());
 }
 
+TEST_F(DiskWatchTest, AStoreThatWaitsForSpaceIsALackOfIt) {
+    EXPECT_THAT(watch.look(kPlenty, log, 1'000, true).value_or(""), HasSubstr("quota"));
+    EXPECT_TRUE(watch.low());
+    EXPECT_THAT(look(kPlenty, 1'200), HasSubstr("room on the disk again"));
+}
+
 TEST_F(DiskWatchTest, ALogThatCannotGetOneIs) {
     log = log_with(32 * kMiB, false, "allocate wal-prepare.tmp: Disk quota exceeded");
     EXPECT_EQ(look(kPlenty, 1'000), "");

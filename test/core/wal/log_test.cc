@@ -225,8 +225,13 @@ TEST(Log, AFailedSyncIsFinal) {
     EXPECT_EQ(outcome.error().fault, LogFault::kIo);
     EXPECT_EQ(outcome.error().file, segment_name(1));
     EXPECT_TRUE(bench.log->status().failed);
-    EXPECT_FALSE(bench.log->stage(entries(1, 2, {"b"})).has_value());
-    EXPECT_FALSE(bench.log->commit().has_value());
+    // Whoever learns of it later is told the cause, which may be a full disk.
+    const auto staged = bench.log->stage(entries(1, 2, {"b"}));
+    ASSERT_FALSE(staged.has_value());
+    EXPECT_TRUE(staged.error().message.ends_with("the sync failed"));
+    const auto committed = bench.log->commit();
+    ASSERT_FALSE(committed.has_value());
+    EXPECT_TRUE(committed.error().message.ends_with("the sync failed"));
     EXPECT_EQ(bench.log->groups().front().last, Index(1));
 }
 

@@ -1,0 +1,32 @@
+// A RocksDB file system that keeps shortages from ending the database. RocksDB recovers from ENOSPC
+// and takes every other error for final. So here a used-up quota becomes a full disk, and a file
+// that cannot be opened for lack of descriptors is waited for. It also shows whether RocksDB works.
+#pragma once
+
+#include <rocksdb/file_system.h>
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+namespace causeway::store {
+
+// What the file system and its store share. Any thread may use it.
+struct FileActivity {
+    using Clock = std::chrono::steady_clock;
+
+    // Rises with each try to open or write a file, and with each look at the free space.
+    std::atomic<std::uint64_t> operations = 0;
+    std::atomic<Clock::time_point> last_at{};
+    // Is called with the error after each try that found no descriptor. False: give up.
+    std::function<bool(const std::string& error)> wait_for_descriptor;
+};
+
+// `activity` outlives the result.
+std::shared_ptr<rocksdb::FileSystem> make_patient_file_system(
+    const std::shared_ptr<rocksdb::FileSystem>& below, FileActivity& activity);
+
+}  // namespace causeway::store
