@@ -393,6 +393,8 @@ void Node::watch_queues(io::Loop& loop, std::shared_ptr<const std::atomic<std::s
 
 void Node::ping(io::Task done) { runtime_->ping(std::move(done)); }
 
+std::uint64_t Node::apply_pulse() { return runtime_->apply_pulse(); }
+
 void Node::status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> take) {
     runtime_->status(loop, std::move(take));
 }

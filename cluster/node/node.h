@@ -84,6 +84,7 @@ struct NodeOptions {
     StateLimits limits;
     std::uint64_t store_cache_bytes = 32U << 20;
     std::uint64_t store_write_buffer_bytes = 32U << 20;
+    int store_files_max = 256;  // that are open at once
     // Publishes are refused while less than this is free on the data directory's file system.
     std::uint64_t disk_reserve_bytes = 256U << 20;
     // The log is compacted below what the store has flushed; a flush is due after so much of
@@ -201,6 +202,9 @@ public:
 
     // Effect: `done` runs on the core loop, in its next turn. Any thread.
     void ping(io::Task done);
+    // Returns another number than the call before, unless the apply thread is stuck: it has done
+    // nothing since, and the store neither works nor looks for space. Any thread.
+    std::uint64_t apply_pulse();
     // Effect: `take` is called on `loop` with the status. Any thread.
     void status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> take);
     // Effect: `take` is called on `loop` with the sets that have a replica here. Any thread.

@@ -62,6 +62,7 @@ public:
     void watch_queues(io::Loop& loop, std::shared_ptr<const std::atomic<std::size_t>> waiters,
                       absl::AnyInvocable<void(const std::vector<std::string>&)> ready);
     void ping(io::Task done) { loop_.post(std::move(done)); }
+    std::uint64_t apply_pulse() { return apply_thread_.pulse() + store_->pulse(); }
     void status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> take);
     void queues(io::Loop& loop, absl::AnyInvocable<void(std::vector<SetQueues>)> take);
     [[nodiscard]] std::uint64_t id() const { return identity_.id; }

@@ -59,6 +59,12 @@ void ApplyThread::wake() {
     wake_.notify_one();
 }
 
+std::uint64_t ApplyThread::pulse() {
+    const std::uint64_t steps = steps_;
+    wake();
+    return steps;
+}
+
 void ApplyThread::run() {
     std::vector<Item> items;
     bool more = false;
@@ -94,6 +100,7 @@ void ApplyThread::run() {
 }
 
 bool ApplyThread::finish() {
+    steps_.fetch_add(1, std::memory_order_relaxed);
     bool more = false;
     for (auto& [group, state] : states_) {
         more |= state->finish();
@@ -145,6 +152,7 @@ void ApplyThread::take_beats() {
 }
 
 bool ApplyThread::perform(Item& item) {
+    steps_.fetch_add(1, std::memory_order_relaxed);
     SetState& state = *states_.at(item.group);
     auto* work = std::get_if<Work>(&item.what);
     if (work == nullptr) {

@@ -7,6 +7,7 @@
 // publishes by the window of each gateway stream.
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
@@ -57,6 +58,9 @@ public:
     void run_there(Task task);
     // The same for what need not come behind the sets: it passes those that are parked.
     void run_apart(Task task);
+    // Returns a number that rises while the thread works, and wakes it, so that an idle one has
+    // raised it by the next call. Thread-safe.
+    std::uint64_t pulse();
 
 private:
     struct Item {
@@ -91,6 +95,7 @@ private:
     std::vector<Item> queue_;
     bool woken_ = false;
     bool stopping_ = false;
+    std::atomic<std::uint64_t> steps_ = 0;  // Items, and times that the thread was woken.
     std::thread thread_;
 };
 
