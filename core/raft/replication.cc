@@ -257,10 +257,14 @@ void Raft::on(const Message& message, AppendRequest& request) {
         return;
     }
     if (!request.entries.empty() && log_.unapplied_bytes() > 2 * options_.unapplied_bytes_max) {
-        // Any answer would bring the same entries again at once. The next heartbeat is soon enough.
-        ++counters_.entries_refused;
         commit_to(std::min(request.commit, request.prev_index));
-        return;
+        // Only apply makes room. What is not committed may need these very entries to become so.
+        if (log_.applied() < log_.commit()) {
+            // Any answer would bring the same entries again at once. The next heartbeat is soon
+            // enough.
+            ++counters_.entries_refused;
+            return;
+        }
     }
     for (const Entry& entry : request.entries) {
         const auto ours = log_.term_at(entry.index);

@@ -360,6 +360,26 @@ TEST_F(RaftGroup, AFollowerThatCannotApplyTakesNoMore) {
     EXPECT_EQ(follower().counters().malformed, 0U);
 }
 
+// A new leader commits what it has inherited only by an entry of its own term.
+TEST_F(RaftGroup, AFollowerThatIsFullOfUncommittedEntriesTakesTheOneThatCommitsThem) {
+    const Index commit = follower().log().commit();
+    ASSERT_EQ(follower().log().applied(), commit);
+    const auto append = [&](std::size_t size) {
+        const Index last = follower().log().last();
+        AppendRequest request{
+            .prev_index = last, .prev_term = Term(1), .commit = commit, .entries = {}};
+        request.entries.push_back({.term = Term(1),
+                                   .index = last.next(),
+                                   .kind = EntryKind::kCommand,
+                                   .payload = bytes(std::string(size, 'x'))});
+        follower().step(from_leader(std::move(request)));
+        return follower().log().last() == last.next();
+    };
+    ASSERT_TRUE(append(2000));
+    EXPECT_TRUE(append(0));
+    EXPECT_EQ(follower().counters().entries_refused, 0U);
+}
+
 TEST_F(RaftGroup, ACommitIndexReachesNoFurtherThanWhatWasVerified) {
     follower().step(from_leader(AppendRequest{
         .prev_index = Index(1), .prev_term = Term(1), .commit = Index(50), .entries = {}}));
