@@ -36,7 +36,8 @@ Result<> Hub::listen() {
 }
 
 void Hub::accept(io::StreamPtr stream) {
-    if (incoming_.size() >= options.accepted_max) {
+    if (incoming_.size() >= options.accepted_max ||
+        !io::TcpStream::place(stream, io::SocketUse::kLink)) {
         ++accepted.turned_away;
         return;
     }

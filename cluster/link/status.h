@@ -41,7 +41,7 @@ struct AcceptedStatus {
     std::uint64_t malformed = 0;    // Bytes that are no frames, or frames out of place: closed.
     std::uint64_t replaced = 0;     // The peer has a newer connection.
     std::uint64_t overflows = 0;    // The answers of calls were not read: closed.
-    std::uint64_t turned_away = 0;  // accepted_max connections are open already.
+    std::uint64_t turned_away = 0;  // accepted_max are open already, or descriptors are short.
     std::string last_refusal;
 };
 

@@ -125,6 +125,9 @@ struct HttpServer::State final : HttpHost {
 };
 
 void HttpServer::State::accept(StreamPtr stream) {
+    if (!TcpStream::place(stream, server_options.use)) {
+        return;  // An answer would keep the descriptor until the client has read it.
+    }
     if (slots.size() - free_slots.size() >= server_options.connections_max) {
         if (server_options.tls == nullptr) {
             HttpResponse busy;

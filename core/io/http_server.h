@@ -12,6 +12,7 @@
 #include <absl/functional/any_invocable.h>
 
 #include "core/base/result.h"
+#include "core/io/descriptors.h"
 #include "core/io/http_message.h"
 #include "core/io/http_parser.h"
 #include "core/io/loop.h"
@@ -69,6 +70,7 @@ struct HttpServerOptions {
     std::shared_ptr<ssl_ctx_st> tls;
     HttpLimits limits;
     std::size_t connections_max = 1024;         // One more is answered 503 and closed.
+    SocketUse use = SocketUse::kClient;         // One without a descriptor for this is closed.
     std::uint32_t request_timeout_ms = 30'000;  // From its first byte to its last: 408.
     std::uint32_t idle_timeout_ms = 75'000;     // Between requests, and for a stalled response.
     // Of all requests, from their first byte until they are answered: who brings more gets 503.

@@ -1,6 +1,8 @@
 // TcpStream: life and reading. Writing is in tcp_write.cc, outgoing connections in tcp_connect.cc.
 #include "core/io/tcp_stream.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstring>
 #include <new>
@@ -84,6 +86,24 @@ StreamPtr TcpStream::accept(LoopState& state, uv_stream_s* listener) {
     stream->accepted_ = true;
     uv_tcp_nodelay(reinterpret_cast<uv_tcp_t*>(stream->handle()), 1);
     return stream;
+}
+
+bool TcpStream::place(StreamPtr& stream, SocketUse use) {
+    int socket = -1;
+    CW_CHECK(uv_fileno(reinterpret_cast<uv_handle_t*>(stream->handle()), &socket) == 0);
+    const int placed = place_socket(socket, use);
+    if (placed == socket || placed < 0) {
+        return placed == socket;
+    }
+    StreamPtr moved(new TcpStream(*stream->state_));
+    if (uv_tcp_open(reinterpret_cast<uv_tcp_t*>(moved->handle()), placed) != 0) {
+        ::close(placed);
+        return false;
+    }
+    moved->opened_ = true;
+    moved->accepted_ = true;
+    stream = std::move(moved);
+    return true;
 }
 
 void TcpStream::start(StreamOwner& owner, std::unique_ptr<TlsSession> tls) {

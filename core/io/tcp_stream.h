@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/io/descriptors.h"
 #include "core/io/output_queue.h"
 #include "core/io/tls.h"
 
@@ -92,6 +93,9 @@ public:
     // the failure is known at once. What is written before on_open is sent after it. No time limit
     // of its own beyond the kernel's: drop the stream to give up.
     static StreamPtr connect(Loop& loop, const ConnectOptions& options, StreamOwner& owner);
+    // Effect: an accepted stream that has one of the reserved descriptors is replaced by one in the
+    // band of its use. False: there is no room for it, so drop it at once. Before start().
+    [[nodiscard]] static bool place(StreamPtr& stream, SocketUse use);
     // Effect: an accepted stream gets its owner and begins to read; with `tls` (a server session)
     // the handshake comes first. Called once.
     void start(StreamOwner& owner, std::unique_ptr<TlsSession> tls = nullptr);

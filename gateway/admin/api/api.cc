@@ -129,6 +129,7 @@ Result<std::unique_ptr<Api>> Api::open(io::Loop& loop, const ApiOptions& options
     http.port = options.port;
     http.limits.body_bytes_max = options.body_bytes_max;
     http.connections_max = options.connections_max;
+    http.use = io::SocketUse::kApi;
     http.tls = options.tls;
     auto server = io::HttpServer::listen(
         loop, http,

@@ -52,7 +52,7 @@ constexpr Words kWords[] = {
     {Cause::kUnavailable, "unavailable", "the registry or the login service did not answer",
      "check `causeway cluster status` and auth.http_url"},
     {Cause::kNodeFull, "node_full", "the node has as many connections as it may",
-     "raise limits.connections_max, or add a node"},
+     "raise limits.connections_max or the limit of open files, or add a node"},
     {Cause::kAddressRate, "address_rate", "its address connects too often",
      "let it wait between tries, or raise limits.address_rate_max"},
     {Cause::kProxyHeader, "proxy_header", "it sent no valid PROXY header",

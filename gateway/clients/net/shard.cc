@@ -75,7 +75,8 @@ void Shard::accept(io::StreamPtr stream, const transport::Listener& listener) {
                                  .listener = listener.name,
                                  .time_ms = io::SystemClock().wall_ms()});
     };
-    if (status_.connections >= options_.connections_max || shut_down_.begun) {
+    if (status_.connections >= options_.connections_max || shut_down_.begun ||
+        !io::TcpStream::place(stream, io::SocketUse::kClient)) {
         ++status_.refused_full;
         note_refusal(shut_down_.begun ? history::Cause::kStopping : history::Cause::kNodeFull);
         return;

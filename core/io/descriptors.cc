@@ -1,0 +1,85 @@
+#include "core/io/descriptors.h"
+
+#include <fcntl.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <filesystem>
+#include <limits>
+
+namespace causeway::io {
+namespace {
+
+constexpr int kNoDescriptorLimit = std::numeric_limits<int>::max();
+
+struct DescriptorPlan {
+    struct Band {
+        int begin = 0;
+        int end = 0;
+    };
+    int shared_end = kNoDescriptorLimit;
+    std::array<Band, 4> bands{};  // by SocketUse
+    std::atomic<std::uint64_t> refused = 0;
+};
+
+DescriptorPlan& descriptor_plan() {
+    static DescriptorPlan plan;
+    return plan;
+}
+
+}  // namespace
+
+int raise_descriptor_limit() {
+    rlimit limit{};
+    if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) {
+        return kNoDescriptorLimit;
+    }
+    const rlimit raised{limit.rlim_max, limit.rlim_max};
+    if (limit.rlim_cur < limit.rlim_max && ::setrlimit(RLIMIT_NOFILE, &raised) == 0) {
+        limit = raised;
+    }
+    return static_cast<int>(std::min<rlim_t>(limit.rlim_cur, kNoDescriptorLimit));
+}
+
+void reserve_descriptors(int limit, const DescriptorReserve& reserve) {
+    DescriptorPlan& plan = descriptor_plan();
+    plan.shared_end = limit - reserve.total();
+    const int links = plan.shared_end + reserve.files;
+    const int api = links + reserve.links;
+    const int requests = api + reserve.api;
+    plan.bands = {{{}, {links, api}, {api, requests}, {requests, limit}}};
+}
+
+int place_socket(int socket, SocketUse use) {
+    DescriptorPlan& plan = descriptor_plan();
+    const auto [begin, end] = plan.bands.at(static_cast<std::size_t>(use));
+    if (socket < plan.shared_end || (socket >= begin && socket < end)) {
+        return socket;
+    }
+    const int moved = begin < end ? ::fcntl(socket, F_DUPFD_CLOEXEC, begin) : -1;
+    if (moved >= 0 && moved < end) {
+        return moved;
+    }
+    if (moved >= 0) {
+        ::close(moved);
+    }
+    ++plan.refused;
+    return -1;
+}
+
+std::uint64_t sockets_refused() { return descriptor_plan().refused; }
+
+int open_descriptors() {
+    int count = 0;
+    std::error_code error;
+    for (std::filesystem::directory_iterator it("/proc/self/fd", error);
+         !error && it != std::filesystem::directory_iterator(); it.increment(error)) {
+        ++count;
+    }
+    return std::max(count - 1, 0);  // One was the listing's own.
+}
+
+}  // namespace causeway::io
