@@ -3,7 +3,7 @@ causeway_library(core_state
           inbox_store.cc incoming.cc interests.cc item.cc late_answers.cc layout.cc losses.cc machine.cc
           machine_parts.h machine_reads.cc peers.cc publish.cc queues.cc records.cc retained.cc rows.cc
           session_table.cc sessions.cc share.cc snapshot.cc streams.cc subscribe.cc subscription_index.cc wills.cc
-          work.cc refused_publishes.cc
+          work.cc refused_publishes.cc reconcile.cc
           keyed_state.cc steering.cc steering_reads.cc
           queue/blocks.cc queue/consuming.cc queue/definitions.cc queue/jobs.cc queue/lanes.cc
           queue/messages.cc queue/model.cc queue/parts.cc queue/reads.cc queue/recollections.cc queue/survey.cc
@@ -13,7 +13,7 @@ causeway_library(core_state
           groups.h inbox.h inbox_store.h incoming.h interests.h item.h kv.h late_answers.h layout.h losses.h
           machine.h outgoing.h peers.h publish.h queues.h recipient.h records.h retained.h row_fields.h rows.h
           session.h session_parts.h session_table.h sessions.h share.h snapshot.h streams.h subscribe.h
-          subscription_index.h tables.h wills.h work.h refused_publishes.h
+          subscription_index.h tables.h wills.h work.h refused_publishes.h reconcile.h
           keyed_state.h session_lists.h steering.h
           queue/blocks.h queue/consuming.h queue/definitions.h queue/jobs.h queue/lanes.h
           queue/messages.h queue/model.h queue/parts.h queue/reads.h queue/recollections.h queue/survey.h queue_survey.h

@@ -33,4 +33,11 @@ ResultCode Incoming::release(const Release& command, StreamId stream) {
     return ResultCode::kOk;
 }
 
+void Incoming::release_all(Session& session) {
+    if (!session.incoming.empty()) {
+        session.incoming.clear();
+        table_.mark(session);
+    }
+}
+
 }  // namespace causeway::state

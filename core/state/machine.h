@@ -132,6 +132,7 @@ public:
     void survey_queues(QueueSurvey& survey) const;
 
 private:
+    friend class Reconciler;  // reconcile.cc
     struct Parts;
     std::unique_ptr<Parts> parts_;
 };

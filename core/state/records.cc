@@ -93,6 +93,11 @@ ResultCode Records::erase(const RecordDelete& command) {
     return ResultCode::kOk;
 }
 
+void Records::skip_revisions(std::uint64_t count) {
+    totals_.next_revision += count;
+    dirty_ = true;
+}
+
 RecordsFound Records::read(const RecordQuery& query) const {
     RecordsFound found;
     std::string from = key_of(Table::kRecord, query.key);

@@ -24,6 +24,8 @@ public:
     // of a record. Names the key in Outputs::changed_records.
     ResultCode put(const RecordPut& command, std::string& detail);
     ResultCode erase(const RecordDelete& command);
+    // Effect: so many revisions are never given out.
+    void skip_revisions(std::uint64_t count);
 
     [[nodiscard]] RecordsFound read(const RecordQuery& query) const;
     [[nodiscard]] std::uint64_t count() const { return totals_.count; }

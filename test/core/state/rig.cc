@@ -140,7 +140,7 @@ void Rig::entry(const std::vector<std::string>& commands) {
 void Rig::new_leader() { apply(SharedBytes{}); }
 
 void Rig::apply(const SharedBytes& entry) {
-    index_ = index_.next();
+    index_ = machine_->applied().next();
     out_.clear();
     machine_->apply(index_, entry, out_);
     machine_->commit();
@@ -163,6 +163,13 @@ void Rig::restart() {
     EXPECT_EQ(machine_->has_quiet_work(), quiet_work);
     EXPECT_EQ(machine_->applied(), index_);
     EXPECT_EQ(audit(kv_, *machine_), "");
+}
+
+void Rig::crash() {
+    kv_.crash();
+    machine_ = std::make_unique<Machine>(counted_);
+    ASSERT_TRUE(machine_->load().has_value());
+    seqs_.clear();
 }
 
 CommandResult Rig::last_result(StreamId stream) const {

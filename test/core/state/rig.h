@@ -101,6 +101,8 @@ public:
     std::uint64_t read_bytes() { return counted_.take_read_bytes(); }
     void apply(const SharedBytes& entry);
     void restart();
+    // Effect: the machine is loaded from what was last flushed of kv().
+    void crash();
 
 private:
     Mode mode_;

@@ -191,6 +191,16 @@ void Sets::deliver_any(Random& random) {
 
 void Sets::change_leader(std::uint32_t set) { sets_.at(set)->sent.clear(); }
 
+void Sets::start_anew() {
+    network_.clear();
+    for (auto& [id, set] : sets_) {
+        set->rig->kv().flush();
+        set->rig->crash();
+        set->sent.clear();
+        set->stream = set->rig->hello(set->rig->machine().applied().value());
+    }
+}
+
 void Sets::pump() {
     for (int round = 0; round < 100'000; ++round) {
         bool busy = false;

@@ -70,6 +70,8 @@ public:
     void deliver_any(Random& random);
     // The next leader of the set knows only what is in the state: all of it is sent again.
     void change_leader(std::uint32_t set);
+    // Effect: the network is empty, and every set is loaded again and greeted by a new gateway.
+    void start_anew();
     // Until no stream and no set has anything to do.
     void pump();
     // What `to` wants and has from the streams of `from`, as one text a line; empty: they agree

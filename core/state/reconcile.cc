@@ -1,0 +1,241 @@
+#include "core/state/reconcile.h"
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "core/state/machine_parts.h"
+#include "core/state/queue/parts.h"
+#include "core/state/tables.h"
+
+namespace causeway::state {
+
+class Reconciler {
+public:
+    explicit Reconciler(const std::vector<Machine*>& machines)
+        : slots_(SlotMap::even(GroupId(1), static_cast<std::uint32_t>(machines.size()))) {
+        for (Machine* machine : machines) {
+            sets_.emplace_back(GroupId(static_cast<std::uint32_t>(sets_.size() + 1)), *machine);
+        }
+    }
+
+    std::vector<MissedItems> run(std::uint64_t skipped) {
+        for (Set& set : sets_) {
+            begin(set);
+        }
+        skip_numbers(skipped);
+        for (Set& from : sets_) {
+            for (Set& to : sets_) {
+                if (from.id != to.id) {
+                    join_stream(from, to);
+                }
+            }
+            copy_interests(from);
+        }
+        agree_on_queues();
+        for (Set& set : sets_) {
+            end(set);
+        }
+        return std::move(missed_);
+    }
+
+private:
+    struct Set {
+        Set(GroupId number, Machine& of)
+            : id(number),
+              machine(of),
+              parts(*of.parts_),
+              found_meta(parts.context.meta),
+              found_queues(parts.context) {
+            CW_CHECK(found_queues.load(), "the machine has loaded the same rows");
+        }
+        GroupId id;
+        Machine& machine;
+        Machine::Parts& parts;
+        // These two stay as the set was before its step.
+        Meta found_meta;
+        QueueParts found_queues;
+        Outputs outputs;  // Nobody is there to take them.
+    };
+
+    // A set that ends before its first layout would take every queue for its own.
+    void begin(Set& set) {
+        set.parts.context.begin_entry(no_entry_, set.outputs);
+        if (sets_.size() > 1) {
+            set.parts.exchange.set_layout(SetLayout{set.id, slots_});
+        }
+    }
+
+    static void end(Set& set) {
+        Machine::Parts& parts = set.parts;
+        // A packet id that stayed held would swallow the client's next message with that id.
+        for (const auto& [id, session] : parts.sessions.table.all()) {
+            parts.sessions.incoming.release_all(*session);
+        }
+        // The control group numbers the alarms, and it may be behind this set.
+        parts.context.kv.erase(key_of(Table::kAnnounced));
+        parts.queue_service.end_entry();
+        parts.context.out = nullptr;
+        parts.context.entry = nullptr;
+        parts.context.logged = false;
+        set.machine.commit();
+    }
+
+    // The lost part of a set may have begun an outbox that another set shows. An empty set has
+    // also forgotten the leaps of earlier recoveries, which are in the ids of the others.
+    void skip_numbers(std::uint64_t skipped) {
+        std::set<std::string> sinks;
+        std::uint64_t next_id = 0;
+        for (const Set& set : sets_) {
+            next_id = std::max(next_id, set.found_meta.next_id);
+            for (const QueueStatus& outbox : set.parts.queues.status(QueueKind::kOutbox)) {
+                sinks.insert(outbox.name);
+            }
+        }
+        for (Set& set : sets_) {
+            const std::uint64_t count = skipped + (set.machine.applied() ? 0 : next_id);
+            for (const std::string& sink : sinks) {
+                set.parts.queues.open(QueueKind::kOutbox, sink);
+            }
+            set.machine.skip_numbers(set.machine.applied().next(), count);
+            set.parts.context.meta.next_epoch += count;
+            set.parts.records.skip_revisions(count);
+        }
+    }
+
+    // INV-peer-stream needs acked <= accepted <= tail. Below it the receiver would wait for ever
+    // for items that are deleted, and above it the receiver would drop new items as repeated ones.
+    void join_stream(Set& from, Set& to) {
+        const Peer* sender = from.parts.peers.find(to.id);
+        const Peer* receiver = to.parts.peers.find(from.id);
+        const std::uint64_t accepted = receiver == nullptr ? 0 : receiver->accepted;
+        if (sender != nullptr && accepted < sender->acked) {
+            missed_.push_back({from.id, to.id, sender->acked - accepted});
+            Peer& behind = *to.parts.peers.open(from.id);
+            behind.accepted = sender->acked;
+            to.parts.peers.mark(behind);
+        } else if (accepted > (sender == nullptr ? 0 : sender->tail)) {
+            from.parts.peers.open(to.id)->tail = accepted;
+            std::string answer;
+            from.parts.exchange.acknowledged(PeerAcked{to.id, accepted}, answer);
+        }
+    }
+
+    // The sessions decide. Interests that still wait in a stream lead to the same end, because the
+    // last item about a filter says what its sender asks now.
+    void copy_interests(Set& from) {
+        std::map<GroupId, std::set<std::string>> asked;
+        const std::string prefix = key_of(Table::kAsked);
+        from.parts.context.kv.scan(
+            prefix, after_prefix(prefix), [&](std::string_view key, std::string_view row) {
+                AskedSets told;
+                CW_CHECK(decode(row, told), "the machine has loaded the same rows");
+                for (const Asked& one : told) {
+                    asked[one.set].emplace(key.substr(prefix.size()));
+                }
+                return true;
+            });
+        const std::string held = key_of(Table::kInterest, from.id.value());
+        for (Set& to : sets_) {
+            std::set<std::string>& lacking = asked[to.id];
+            std::vector<std::string> surplus;
+            to.parts.context.kv.scan(held, after_prefix(held),
+                                     [&](std::string_view key, std::string_view) {
+                                         std::string filter(key.substr(held.size()));
+                                         if (lacking.erase(filter) == 0) {
+                                             surplus.push_back(std::move(filter));
+                                         }
+                                         return true;
+                                     });
+            for (const std::string& filter : surplus) {
+                to.parts.sessions.index.drop_interest(from.id, filter);
+            }
+            for (const std::string& filter : lacking) {
+                to.parts.sessions.index.add_interest(from.id, filter);
+            }
+        }
+    }
+
+    static std::uint64_t revision_of(const Part* part) {
+        return part == nullptr ? 0 : part->definition.revision.number;
+    }
+
+    void agree_on_queues() {
+        std::map<std::string_view, const Part*> newest;
+        for (Set& set : sets_) {
+            for (const auto& [name, part] : set.found_queues.all()) {
+                const Part*& known = newest[name];
+                known = known == nullptr || revision_of(&part) > revision_of(known) ? &part : known;
+            }
+        }
+        for (const auto& [name, part] : newest) {
+            agree_on_queue(*part);
+        }
+    }
+
+    // A revision is an id of the home. So one that the home has not reached is of its lost part,
+    // and one that it has passed and does not hold was replaced or deleted there.
+    void agree_on_queue(const Part& newest) {
+        const std::string& name = newest.name;
+        Set& home = sets_[slots_.set_of(name).value() - 1];
+        const Part* decided = home.found_queues.find(name);
+        const bool crowded = decided != nullptr && decided->crowded;
+        if (revision_of(&newest) >= home.found_meta.next_id) {
+            decided = &newest;
+            home.parts.queue_service.take_from_peer(bytes_of({name, newest.definition}));
+        }
+        for (Set& set : sets_) {
+            const Part* part = set.found_queues.find(name);
+            if (set.id == home.id) {
+                continue;
+            }
+            if (revision_of(decided) == 0 && revision_of(part) != 0) {
+                if (has_missed(home, set)) {  // Otherwise the deletion is still in the stream.
+                    set.parts.queue_service.take_from_peer(bytes_of({name, mq::Delete{}}));
+                }
+                continue;
+            }
+            if (revision_of(part) != revision_of(decided)) {
+                tell(home, set, {name, decided->definition});
+            }
+            if ((part != nullptr && part->crowded) != crowded) {
+                tell(home, set, {name, mq::Crowded{crowded}});
+            }
+        }
+    }
+
+    [[nodiscard]] bool has_missed(const Set& from, const Set& to) const {
+        return std::any_of(missed_.begin(), missed_.end(), [&](const MissedItems& missed) {
+            return missed.from == from.id && missed.to == to.id;
+        });
+    }
+
+    static std::string bytes_of(const mq::Command& command) {
+        std::string bytes;
+        mq::encode(command, bytes);
+        return bytes;
+    }
+
+    // It goes by the stream, so that it comes behind the older definitions that wait there.
+    static void tell(Set& home, const Set& to, const mq::Command& command) {
+        const std::string bytes = bytes_of(command);
+        PeerItem item;
+        item.kind = PeerItemKind::kQueue;
+        item.body = bytes;
+        home.parts.peers.append(to.id, item);
+    }
+
+    SlotMap slots_;
+    SharedBytes no_entry_;
+    std::deque<Set> sets_;
+    std::vector<MissedItems> missed_;
+};
+
+std::vector<MissedItems> reconcile(const std::vector<Machine*>& sets, std::uint64_t skipped) {
+    return Reconciler(sets).run(skipped);
+}
+
+}  // namespace causeway::state

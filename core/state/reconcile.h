@@ -1,0 +1,34 @@
+// Makes the sets of one node agree with each other after their cluster is lost
+// (docs/decisions/0037-one-survivor.md). Each of them ends at another moment of that cluster, so a
+// set may have applied more of a stream than its sender knows of, or less than its sender has
+// deleted. `causeway cluster recover` calls this while the node does not run. Pure.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "core/state/machine.h"
+
+namespace causeway::state {
+
+// Set `to` never applied so many items that set `from` has deleted as applied.
+struct MissedItems {
+    GroupId from;
+    GroupId to;
+    std::uint64_t count = 0;
+    friend bool operator==(const MissedItems&, const MissedItems&) = default;
+};
+
+// `sets` are the sets 1, 2, 3 … of a cluster, loaded and committed. One that is lost is empty.
+//
+// Effect: each takes one step in the place of its next entry, and is committed. Afterwards
+// - every stream goes on with a number that its receiver expects, and has the items that it had;
+// - each set holds exactly the interests that the others have asked of it;
+// - the newest definition of each queue is at its home and on its way to the others, and a queue
+//   that its home has deleted is deleted everywhere;
+// - epochs, ids, revisions and the numbers in queues and outboxes are `skipped` higher at least;
+// - no packet id of a client's QoS 2 publish is held, since its PUBREL may have been lost.
+// Returns the items that no set has any more, ordered by sender.
+std::vector<MissedItems> reconcile(const std::vector<Machine*>& sets, std::uint64_t skipped);
+
+}  // namespace causeway::state
