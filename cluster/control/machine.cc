@@ -114,6 +114,14 @@ const RuleVersion* find_rules(const Model& model, std::uint64_t version) {
     return found == model.rules.end() ? nullptr : &*found;
 }
 
+bool was_always_alone(const Model& model) { return model.next_node == NodeId(2); }
+
+// The name with which a cluster is created has no space.
+std::string handshake_id(const Model& model, std::string_view name) {
+    const std::size_t space = model.cluster_id.rfind(' ');
+    return std::string(name) + (space == std::string::npos ? "" : model.cluster_id.substr(space));
+}
+
 Outcome Machine::apply(Index index, std::string_view command) {
     advance(index);
     const auto decoded = decode_command(command);
@@ -137,6 +145,30 @@ void Machine::forget_cluster() {
     model_.nodes.clear();
     model_.removed.clear();
     model_.groups.clear();
+}
+
+void Machine::refound(const Refounding& how) {
+    advance(model_.applied.next());
+    model_.cluster_id = how.cluster + " " + how.node.uuid;
+    model_.voters_per_set = how.voters_per_set;
+    for (const auto& [id, node] : model_.nodes) {
+        note_removed(node);
+    }
+    model_.nodes = {{how.id, make_node(how.id, how.node)}};
+    model_.next_node =
+        NodeId(std::max(model_.next_node, how.id.next()).value() + how.skipped_nodes);
+    for (auto& [group, members] : model_.groups) {
+        members = {};
+    }
+    model_.documents_revision += how.skipped_revisions;
+    on(RaiseLevel{how.level, true});
+}
+
+void Machine::note_removed(const Node& node) {
+    model_.removed.push_back({node.uuid, node.id});
+    if (model_.removed.size() > kRemovedNodesMax) {
+        model_.removed.erase(model_.removed.begin());
+    }
 }
 
 bool Machine::is_created_by(const CreateCluster& command) const {
@@ -259,10 +291,7 @@ Outcome Machine::on(const RemoveNode& command) {
     if (is_member(command.node) && !CAUSEWAY_BUG(kRemoveNodeThatVotes)) {
         return refuse(Code::kStillMember);
     }
-    model_.removed.push_back({found->second.uuid, found->first});
-    if (model_.removed.size() > kRemovedNodesMax) {
-        model_.removed.erase(model_.removed.begin());
-    }
+    note_removed(found->second);
     model_.nodes.erase(found);
     return {};
 }

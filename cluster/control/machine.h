@@ -41,6 +41,18 @@ struct Outcome {
     bool operator==(const Outcome&) const = default;
 };
 
+// How one node becomes a new cluster with what its old one knew.
+struct Refounding {
+    NodeId id;
+    NewNode node;  // It has a new uuid, which also becomes part of the cluster's id.
+    std::string cluster;
+    std::uint32_t voters_per_set = 3;
+    std::uint32_t level = 0;  // It is in force, unless a higher one is.
+    // So many numbers of nodes and revisions of documents are left out.
+    std::uint64_t skipped_nodes = 0;
+    std::uint64_t skipped_revisions = 0;
+};
+
 class Machine {
 public:
     // Effect: applies one command; anything but kOk leaves the model as it is, except for
@@ -60,6 +72,10 @@ public:
     // Effect: the cluster is not created yet, and has no nodes; rules, documents and the
     // level stay. For a new cluster that begins with the backup of another.
     void forget_cluster();
+    // Effect: in the place of the next entry, the cluster gets a new id and the node is its only
+    // member. The data directories of all old members count as removed. Sets, rules and documents
+    // stay. Precondition: the cluster is created.
+    void refound(const Refounding& how);
 
 private:
     Outcome on(const CreateCluster& command);
@@ -75,6 +91,7 @@ private:
     Outcome on(const RaiseLevel& command);
     [[nodiscard]] bool is_member(NodeId node) const;
     [[nodiscard]] bool is_created_by(const CreateCluster& command) const;
+    void note_removed(const Node& node);
     void trim_rules();
 
     Model model_;

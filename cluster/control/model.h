@@ -107,7 +107,9 @@ struct RemovedNode {
 
 struct Model {
     Index applied;
-    std::string cluster_id;  // Empty: not created yet.
+    // Empty: not created yet. It is the cluster's name, and after Machine::refound() a space and a
+    // random word follow.
+    std::string cluster_id;
     std::uint32_t sets = 0;
     std::uint32_t voters_per_set = 0;
     NodeId next_node{1};
@@ -130,5 +132,11 @@ struct Model {
 // nullptr: no such node, no such version.
 const Node* find_node(const Model& model, std::string_view name);
 const RuleVersion* find_rules(const Model& model, std::uint64_t version);
+
+// The cluster was founded by one node, and no other has ever joined it.
+bool was_always_alone(const Model& model);
+// What a node whose configuration calls this cluster `name` says of it in its handshakes. It tells
+// a refounded cluster from the one that it came of.
+std::string handshake_id(const Model& model, std::string_view name);
 
 }  // namespace causeway::control

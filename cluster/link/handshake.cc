@@ -8,6 +8,15 @@ namespace {
 constexpr std::string_view kNodePrefix = "node:";
 constexpr std::size_t kHostBytesMax = 256;
 
+// The refused side logs at most 200 bytes of a reason.
+constexpr const char* kRefounded =
+    " of this name, since `causeway cluster recover` or `grow` has made a new one: other nodes "
+    "come into that by `causeway cluster join`, with an empty data directory";
+
+std::string_view name_in(std::string_view cluster_id) {
+    return cluster_id.substr(0, cluster_id.find(' '));
+}
+
 // No address that another node could dial.
 bool is_any(std::string_view host) { return host.empty() || host == "0.0.0.0" || host == "::"; }
 
@@ -57,7 +66,8 @@ tl::expected<Remote, Refusal> check_hello(const LinkOptions& ours, std::string_v
     }
     const bool joining = hello->cluster_id.empty() && hello->node_id == 0;
     if (!joining && !ours.cluster_id.empty() && hello->cluster_id != ours.cluster_id) {
-        return refuse("it belongs to another cluster");
+        const bool namesake = name_in(hello->cluster_id) == name_in(ours.cluster_id);
+        return refuse(std::string("it belongs to another cluster") + (namesake ? kRefounded : ""));
     }
     return Remote{
         NodeId(hello->node_id),     std::move(hello->name), hello->node_uuid, hello->boot, *version,

@@ -256,6 +256,37 @@ TEST(ControlMachine, DocumentsAreBounded) {
     EXPECT_LT(rig.machine.snapshot().size(), kSnapshotBytesMax);
 }
 
+TEST(ControlMachine, ARefoundedClusterHasOneNodeAndAnotherId) {
+    Rig rig;
+    rig.apply(create(3));
+    rig.apply(members(1, 5, {NodeId(1), NodeId(2), NodeId(3)}));
+    const std::uint64_t revision = rig.apply(PutDocument{"k", "n", 0, "x"}).version;
+    EXPECT_EQ(handshake_id(rig.model(), "renamed"), "renamed");
+    NewNode survivor = node(2);
+    survivor.uuid = uuid(22);
+    rig.machine.refound({NodeId(2), survivor, "plant", 3, 4, 100, 1000});
+    ++rig.last;
+
+    control::Machine stored;
+    ASSERT_TRUE(stored.restore(rig.machine.snapshot()));
+    EXPECT_EQ(handshake_id(stored.model(), "renamed"), "renamed " + uuid(22));
+    EXPECT_EQ(rig.model().nodes.size(), 1U);
+    EXPECT_EQ(rig.model().level, 4U);
+    EXPECT_EQ(rig.code(members(1, 1, {NodeId(2)})), Code::kOk);
+    EXPECT_EQ(rig.code(AddNode{node(3)}), Code::kNodeRemoved);
+    EXPECT_EQ(rig.apply(AddNode{node(4)}).node, NodeId(104));
+    EXPECT_EQ(rig.apply(PutDocument{"k", "n", revision, "y"}).version, revision + 1001);
+}
+
+TEST(ControlMachine, AClusterThatShrankToOneWasNotAlwaysAlone) {
+    Rig rig;
+    EXPECT_FALSE(was_always_alone(rig.model()));
+    rig.apply(create(1));
+    EXPECT_TRUE(was_always_alone(rig.model()));
+    ASSERT_EQ(rig.code(RemoveNode{rig.apply(AddNode{node(2)}).node}), Code::kOk);
+    EXPECT_FALSE(was_always_alone(rig.model()));
+}
+
 TEST(ControlMachine, BytesThatAreNoCommandAreAnOutcome) {
     Rig rig = created();
     EXPECT_EQ(rig.machine.apply(Index(2), "").code, Code::kInvalid);
