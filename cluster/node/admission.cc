@@ -40,4 +40,13 @@ Result<> store_admission(wal::Disk& files, const Admission& admission) {
     return store_membership(files, Membership{admission.id, true});
 }
 
+std::optional<control::Machine> stored_control(wal::Disk& files) {
+    const auto image = load_control(files);
+    control::Machine machine;
+    if (!image || !*image || !machine.restore((*image)->state)) {
+        return std::nullopt;
+    }
+    return machine;
+}
+
 }  // namespace causeway::node

@@ -24,4 +24,7 @@ std::optional<Admission> decode_admission(std::string_view bytes);
 // Effect: the data directory is that of a member from now on.
 Result<> store_admission(wal::Disk& files, const Admission& admission);
 
+// The control state in a data directory. nullopt: there is none, or it cannot be read.
+std::optional<control::Machine> stored_control(wal::Disk& files);
+
 }  // namespace causeway::node

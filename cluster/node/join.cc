@@ -122,6 +122,10 @@ Result<NodeId> join(const JoinOptions& options) {
                     control::Roles{options.gateway, options.core}, ""};
     link::LinkOptions link;
     link.self = NodeId{};
+    // A directory that has joined before may hold replicas, which only its own cluster can use.
+    if (const auto known = stored_control(**files)) {
+        link.cluster_id = control::handshake_id(known->model(), options.cluster);
+    }
     link.name = options.name;
     link.node_uuid = identity->id;
     link.boot = identity->boot;

@@ -19,6 +19,7 @@ namespace causeway::node {
 struct JoinOptions {
     std::uint32_t level = 0;  // the highest that the program knows
     std::string data_dir;
+    std::string cluster;  // its name
     std::string name;     // as the certificate has it
     std::string address;  // ADDRESS:PORT for other nodes
     bool gateway = true;  // roles

@@ -5,6 +5,7 @@
 #include <future>
 #include <utility>
 
+#include "cluster/node/admission.h"
 #include "cluster/node/disk_layers.h"
 #include "cluster/node/level_mark.h"
 #include "cluster/node/upgrade.h"
@@ -26,9 +27,8 @@ OpenFault fault_of(wal::LogFault fault) {
 // Another number of sets looks for sessions and messages where they are not. A log with just the
 // configured sets has been written with that number, whatever the cluster began with.
 Result<> check_set_count(const NodeOptions& options, wal::Disk& files, const wal::Log& log) {
-    const auto image = load_control(files);
-    control::Machine machine;
-    if (!image || !*image || !machine.restore((*image)->state)) {
+    const auto machine = stored_control(files);
+    if (!machine) {
         return {};  // there is no cluster yet, or open_control() says what is wrong
     }
     std::uint32_t logged = 0;
@@ -36,7 +36,7 @@ Result<> check_set_count(const NodeOptions& options, wal::Disk& files, const wal
         const bool moved = replica::knows(log, Departures::record_of(GroupId(set)));
         logged += moved || replica::knows(log, GroupId(set)) ? 1U : 0U;
     }
-    const std::uint32_t stored = machine.model().sets;
+    const std::uint32_t stored = machine->model().sets;
     if (stored == 0 || options.sets == stored || options.sets == logged) {
         return {};
     }
@@ -241,7 +241,7 @@ Result<> Node::Runtime::open_links() {
     }
     link::LinkOptions options;
     options.self = options_.self;
-    options.cluster_id = options_.cluster;
+    options.cluster_id = control::handshake_id(control_->model(), options_.cluster);
     options.node_uuid = identity_.id;
     options.boot = identity_.boot;
     options.server = options_.link_server;

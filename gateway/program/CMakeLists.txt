@@ -14,7 +14,7 @@ add_library(gateway_program STATIC
   cli/queue_call.cc cli/queue_definitions.cc cli/queue_jobs.cc cli/queue_messages.cc cli/display.cc
   cli/rules_commands.cc cli/rules_offline.cc cli/serve_command.cc cli/standard_output.cc cli/terminal.cc
   cli/token_commands.cc cli/completion_names.cc cli/rules_try_command.cc cli/shell_line.cc cli/sink_commands.cc cli/table.cc
-  cli/rules_canary.cc cli/rules_state_commands.cc
+  cli/recover_commands.cc cli/rules_canary.cc cli/rules_state_commands.cc
   cli/rule_files.cc cli/rules_convert_command.cc cli/rules_replay_command.cc cli/saved_lists.cc cli/trace_commands.cc cli/trace_tree.cc cli/upgrade_commands.cc cli/upgrade_plan.cc)
 target_compile_definitions(gateway_program PUBLIC CAUSEWAY_VERSION="${PROJECT_VERSION}")
 target_link_libraries(gateway_program PUBLIC

@@ -1,5 +1,8 @@
 #include "gateway/admin/backup/files.h"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
@@ -79,6 +82,15 @@ Write write_to_standard_output() {
 Result<std::shared_ptr<wal::Disk>> open_folder(const std::string& path) {
     return node::open_layered_disk(path).map_error(
         [](const auto& error) { return error_of(error); });
+}
+
+Result<> check_owner(const std::string& data_dir) {
+    if (struct stat status{};
+        ::stat(data_dir.c_str(), &status) == 0 && ::geteuid() == 0 && status.st_uid != 0) {
+        return fail(data_dir + " belongs to a user who could not read what root writes there: " +
+                    "run this as that user (runuser -u USER -- causeway …)");
+    }
+    return {};
 }
 
 NewFile::NewFile(std::shared_ptr<wal::Disk> folder, std::string name)

@@ -18,6 +18,9 @@ Write write_to_standard_output();
 // A folder, made if it is not there, and locked while this lives. Its files are for their owner.
 Result<std::shared_ptr<wal::Disk>> open_folder(const std::string& path);
 
+// Error: this is root, and the data directory is that of a user who could not read root's files.
+Result<> check_owner(const std::string& data_dir);
+
 inline constexpr std::string_view kPartialSuffix = ".partial";
 
 // A file that has its name only when it is whole and durable. Without finish() it is removed.

@@ -1,8 +1,5 @@
 #include "gateway/admin/backup/restore.h"
 
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <filesystem>
 #include <optional>
@@ -50,10 +47,8 @@ Result<std::vector<fs::path>> content_of(const fs::path& path) {
 }
 
 Result<> check_unused(const fs::path& data) {
-    if (struct stat status{};
-        ::stat(data.c_str(), &status) == 0 && ::geteuid() == 0 && status.st_uid != 0) {
-        return fail(data.string() + " belongs to a user who could not read what root restores: " +
-                    "run this as that user (runuser -u USER -- causeway …)");
+    if (auto owned = check_owner(data); !owned) {
+        return owned;
     }
     const auto is_used = [&data](std::string_view name) {
         const auto content = content_of(data / name);

@@ -8,8 +8,7 @@
 #include <string_view>
 
 #include "cluster/node/backup_cut.h"
-#include "core/state/machine.h"
-#include "core/store/store.h"
+#include "gateway/admin/backup/new_store.h"
 
 namespace causeway::backup {
 
@@ -20,9 +19,9 @@ class SetsRestorer {
 public:
     // `last`: the cut that the sets are brought to; it must outlive this.
     SetsRestorer(std::string directory, const node::Cut& last, std::size_t nodes)
-        : directory_(std::move(directory)), last_(last), nodes_(nodes) {}
+        : store_(std::move(directory), "the backup"), last_(last), nodes_(nodes) {}
 
-    Result<> open(const std::function<void(const std::string& line)>& fatal);
+    Result<> open(const Fatal& fatal) { return store_.open(fatal); }
     // Effect: takes the next piece of the set's state, or of a log that goes on behind what it has.
     Result<> add(const node::CutSet& set, std::string_view piece, bool last);
     // Effect: the sets are ready for a new cluster, and durable. Error: one does not hold what the
@@ -33,15 +32,10 @@ private:
     Result<> add_state(const node::CutSet& set, std::string_view piece, bool last);
     Result<> add_log(std::string_view piece);
     Result<> load(const node::CutSet& set);
-    Result<> commit();
-    Result<> flush();
-    [[nodiscard]] Result<> check_space() const;
-    [[nodiscard]] tl::unexpected<Error> full() const;
 
-    std::string directory_;
+    NewStore store_;
     const node::Cut& last_;
     std::size_t nodes_;
-    std::unique_ptr<store::Store> store_;
     // Of the set whose turn it is.
     std::unique_ptr<state::SnapshotInstaller> installer_;
     std::unique_ptr<state::Kv> kv_;

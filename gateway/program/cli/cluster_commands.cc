@@ -287,6 +287,7 @@ int join(const ClusterArguments& arguments) {
     node::JoinOptions options;
     options.level = program_level();
     options.data_dir = own.data_dir;
+    options.cluster = own.cluster;
     options.name = own.name;
     options.address = Endpoint{own.host, own.port}.text();
     options.gateway = own.gateway;
@@ -382,6 +383,7 @@ void add_cluster_commands(CLI::App& app, int& exit_code) {
                      "Drain a node and take it out of the cluster", remove);
     add_node_command(cluster, arguments, exit_code, "repair",
                      "Give up a dead node's replicas, so that it can join again, empty", repair);
+    add_recover_commands(*cluster, exit_code);
     add_upgrade_commands(*cluster, exit_code);
 }
 

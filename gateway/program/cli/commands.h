@@ -39,6 +39,7 @@ void add_client_commands(CLI::App& app, int& exit_code);
 void add_trace_commands(CLI::App& app, int& exit_code);
 void add_cluster_commands(CLI::App& app, int& exit_code);
 // Under `causeway cluster`.
+void add_recover_commands(CLI::App& cluster, int& exit_code);
 void add_upgrade_commands(CLI::App& cluster, int& exit_code);
 // Last: it knows what was added before it is asked, but `app` must outlive it.
 void add_completion_command(CLI::App& app, int& exit_code);

@@ -1,0 +1,271 @@
+#include "gateway/admin/backup/recover.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+#include <utility>
+
+#include "cluster/node/address.h"
+#include "cluster/node/control.h"
+#include "cluster/node/control_image.h"
+#include "cluster/node/disk_layers.h"
+#include "cluster/node/identity.h"
+#include "cluster/node/level_mark.h"
+#include "core/replica/snapshot_install.h"
+#include "gateway/admin/backup/files.h"
+#include "gateway/admin/backup/replacement.h"
+#include "gateway/admin/backup/survivor.h"
+
+namespace causeway::backup {
+namespace {
+
+// More nodes than can have joined the old cluster without this one hearing of it.
+constexpr std::uint64_t kSkippedNodes = 100;
+
+std::string names_of(const std::vector<NodeId>& ids, const control::Model& model) {
+    std::string names;
+    for (const NodeId id : ids) {
+        if (const auto node = model.nodes.find(id); node != model.nodes.end()) {
+            names += (names.empty() ? "" : ", ") + node->second.name;
+        }
+    }
+    return names;
+}
+
+Result<> check_alone(const control::Model& model, const node::NodeOptions& node) {
+    if (!control::was_always_alone(model)) {
+        return fail(node.data_dir +
+                    " has been in a cluster with other nodes, which grows by `causeway cluster "
+                    "join`; if they are lost for good, see `causeway cluster recover --help`");
+    }
+    if (node.sets != model.sets) {
+        return fail("cluster.sets is " + std::to_string(node.sets) +
+                    ", but the number of sets cannot change: set it to " +
+                    std::to_string(model.sets));
+    }
+    return {};
+}
+
+Result<> check_sets(const Survivor& survivor, const RecoverOptions& options) {
+    const control::Model& model = survivor.control().model();
+    std::string missing;
+    std::uint32_t held = 0;
+    for (const auto& [set, members] : model.groups) {
+        if (set == control::kControlGroup) {
+            continue;
+        }
+        if (survivor.holds(set)) {
+            ++held;
+            continue;
+        }
+        const std::string holders = names_of(members.voters, model);
+        missing += (missing.empty() ? "set " : ", set ") + std::to_string(set.value()) +
+                   (holders.empty() ? "" : " (it was on " + holders + ")");
+    }
+    if (held == 0 || !options.node.core) {
+        return fail(options.node.name + " holds no set: take another node that is left, or " +
+                    "restore a backup");
+    }
+    if (!missing.empty() && !options.empty_missing_sets) {
+        return fail(options.node.name + " has no replica of " + missing +
+                    ": take a node that has every set, or restore a backup; with "
+                    "--empty-missing-sets the cluster goes on without the sessions, messages and "
+                    "devices that were there");
+    }
+    return {};
+}
+
+// Writes the data of the new cluster's only node into an empty folder.
+class Refounder {
+public:
+    Refounder(const Survivor& survivor, const RecoverOptions& options, std::string folder)
+        : survivor_(survivor),
+          options_(options),
+          folder_(std::move(folder)),
+          store_(folder_ + "/store", "a copy of the data") {}
+
+    Result<Findings> run() {
+        const control::Model& old = survivor_.control().model();
+        for (const auto& [id, node] : old.nodes) {
+            if (id != survivor_.id()) {
+                findings_.others.push_back(node.name);
+            }
+        }
+        findings_.control_last = old.applied;
+        findings_.active_rules = old.active_rules;
+        findings_.control_may_have_left = old.nodes.size() > old.voters_per_set;
+        auto done = store_.open(options_.fatal);
+        for (std::uint32_t set = 1; done && set <= old.sets; ++set) {
+            done = take_set(GroupId(set)).map(power_may_fail);
+        }
+        return done.and_then([this] { return finish_sets(); })
+            .and_then([this] { return open_folder(folder_); })
+            .and_then([this](const auto& files) { return write_node(*files); })
+            .map(power_may_fail)
+            .map([this] { return std::move(findings_); });
+    }
+
+private:
+    struct Set {
+        std::unique_ptr<state::Kv> kv;
+        std::unique_ptr<state::Machine> machine;
+    };
+
+    Result<> take_set(GroupId id) {
+        const bool held = survivor_.holds(id);
+        if (auto copied = held ? survivor_.copy_table(id, store_) : Result<>(); !copied) {
+            return copied;
+        }
+        Set& set = sets_.emplace_back();
+        set.kv = store_->kv(id);
+        set.machine = std::make_unique<state::Machine>(*set.kv);
+        auto done = set.machine->load();
+        if (done && held) {
+            done = survivor_.perform_log(id, *set.machine, *set.kv, store_);
+        }
+        const std::vector<NodeId>& voters = survivor_.control().model().groups.at(id).voters;
+        const bool left_out =
+            !voters.empty() && std::count(voters.begin(), voters.end(), survivor_.id()) == 0;
+        findings_.sets.push_back({id, set.machine->applied(), set.machine->time(), left_out});
+        level_ = std::max(level_, set.machine->limits().level);
+        if (done && level_ > options_.node.level) {
+            return fail(node::too_old_for("the data in " + options_.node.data_dir, level_,
+                                          options_.node.level));
+        }
+        return done;
+    }
+
+    // The sets of a hub that was alone are of one moment, and nobody else has given out numbers.
+    Result<> finish_sets() {
+        if (!options_.grow) {
+            std::vector<state::Machine*> machines;
+            machines.reserve(sets_.size());
+            for (const Set& set : sets_) {
+                machines.push_back(set.machine.get());
+            }
+            findings_.missed = state::reconcile(machines, kSkippedNumbers);
+        }
+        for (const Set& set : sets_) {
+            if (auto committed = store_.commit(*set.machine, *set.kv); !committed) {
+                return committed;
+            }
+        }
+        return store_.flush();
+    }
+
+    [[nodiscard]] control::Machine new_control(const node::Identity& identity) const {
+        const node::NodeOptions& own = options_.node;
+        control::Machine machine = survivor_.control();
+        control::Refounding how;
+        how.id = survivor_.id();
+        how.node = {node::uuid_text(identity.id), own.name, node::address_text(own.host, own.port),
+                    control::Roles{own.gateway, own.core}, ""};
+        how.cluster = own.cluster;
+        how.voters_per_set = options_.grow ? own.voters_per_set : machine.model().voters_per_set;
+        how.level = level_ < kLevelOfClusterLevels ? 0 : level_;
+        how.skipped_nodes = options_.grow ? 0 : kSkippedNodes;
+        how.skipped_revisions = options_.grow ? 0 : kSkippedNumbers;
+        machine.refound(how);
+        return machine;
+    }
+
+    // The node counts as one that joined: it founds nothing, whatever cluster.nodes lists.
+    Result<> write_node(wal::Disk& files) const {
+        const auto identity = node::load_identity(files, folder_, options_.node.random);
+        if (!identity) {
+            return tl::unexpected(identity.error());
+        }
+        const control::Machine machine = new_control(*identity);
+        const node::ControlImage image{true, machine.model().applied, "", machine.snapshot()};
+        return node::store_control(files, node::encode(image))
+            .and_then([&] {
+                return node::store_membership(files, {survivor_.id(), true});
+            })
+            .and_then([this] { return open_folder(folder_ + "/wal"); })
+            .and_then([&](const auto& disk) { return write_log(*disk, *identity, image.applied); });
+    }
+
+    // Each group begins behind a snapshot, so that those who join are sent its whole state.
+    Result<> write_log(wal::Disk& disk, const node::Identity& identity, Index control_at) const {
+        wal::LogOptions options = options_.node.log;
+        options.log_id = identity.id;
+        const auto log = wal::Log::open(disk, options);
+        auto done = log.map([](const auto&) {});
+        for (std::uint32_t group = 0; done && group <= sets_.size(); ++group) {
+            raft::SnapshotMeta meta{
+                group == 0 ? control_at : sets_[group - 1].machine->applied(), Term(1), {}};
+            meta.configuration.voters.push_back(survivor_.id());
+            const auto batch =
+                replica::unrecorded_snapshot(GroupId(group), std::nullopt, replica::encode(meta));
+            done = (*log)->stage(**batch).map([](wal::Epoch) {});
+        }
+        return done.and_then([&log] { return (*log)->commit(); })
+            .map_error([this](const wal::LogError& error) {
+                return error.fault == wal::LogFault::kNoSpace
+                           ? store_.full().value()
+                           : Error{folder_ + "/wal cannot be written: " + error.text()};
+            });
+    }
+
+    const Survivor& survivor_;
+    const RecoverOptions& options_;
+    std::string folder_;
+    NewStore store_;
+    std::vector<Set> sets_;
+    std::uint32_t level_ = 0;  // The highest of the sets: the control state may be behind them.
+    Findings findings_;
+};
+
+Result<Findings> build(wal::Disk& files, const RecoverOptions& options, const std::string& folder) {
+    // Opening the old store writes to it, too.
+    const auto survivor = NewStore(folder, "a copy of the data").check_space().and_then([&] {
+        return Survivor::open(files, options.node, options.fatal);
+    });
+    if (!survivor) {
+        return tl::unexpected(survivor.error());
+    }
+    const control::Model& model = (*survivor)->control().model();
+    return (options.grow ? check_alone(model, options.node) : Result<>())
+        .and_then([&] { return check_sets(**survivor, options); })
+        .and_then([&] { return Refounder(**survivor, options, folder).run(); });
+}
+
+Result<std::shared_ptr<wal::Disk>> lock(const std::string& data_dir) {
+    const std::filesystem::path data(data_dir);
+    if (std::error_code unknown;
+        !exists(data / "wal", unknown) && !unknown && !exists(data / kPreviousFolder, unknown)) {
+        return fail(data_dir + " holds no data of a hub: mount its volume, or mend node.data_dir");
+    }
+    if (const auto owned = check_owner(data_dir); !owned) {
+        return tl::unexpected(owned.error());
+    }
+    return node::open_layered_disk(data_dir).map_error([&](const wal::DiskError& error) {
+        return error.fault == wal::DiskFault::kBusy
+                   ? Error{data_dir + " is in use: stop the hub that runs there"}
+                   : error_of(error);
+    });
+}
+
+}  // namespace
+
+Result<Recovered> recover(const RecoverOptions& options) {
+    const auto files = lock(options.node.data_dir);
+    if (!files) {
+        return tl::unexpected(files.error());
+    }
+    Replacement replacement(options.node.data_dir, **files);
+    if (replacement.is_committed()) {
+        return replacement.finish().map([] { return Recovered::kResumed; });
+    }
+    const auto findings = replacement.begin().and_then(
+        [&](const std::string& folder) { return build(**files, options, folder); });
+    if (!findings || !options.agrees(*findings)) {
+        replacement.abandon();
+        return findings.map([](const Findings&) { return Recovered::kDeclined; });
+    }
+    return replacement.commit().and_then([&] { return replacement.finish(); }).map([] {
+        return Recovered::kDone;
+    });
+}
+
+}  // namespace causeway::backup

@@ -1,0 +1,56 @@
+// Makes a new cluster of one node out of the data directory of a node that does not run: of the
+// only one that is left of its cluster, or of a hub that has run alone
+// (docs/decisions/0037-one-survivor.md). Other nodes can join it. It waits, and is for a command.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "cluster/node/node.h"
+#include "core/state/reconcile.h"
+#include "gateway/admin/backup/new_store.h"
+
+namespace causeway::backup {
+
+// What the new cluster would begin with.
+struct Findings {
+    struct Set {
+        GroupId id;
+        Index last;  // 0: the node lacks the set, and it begins empty.
+        SetMs time = 0;
+        bool moved_away = false;  // The node holds a copy that the cluster had given up.
+    };
+    std::vector<std::string> others;  // The names of the old members.
+    Index control_last;
+    std::uint64_t active_rules = 0;
+    // There were more nodes than replicas. A node that the control group has left keeps the control
+    // state of that moment on its disk, and cannot always tell.
+    bool control_may_have_left = false;
+    std::vector<Set> sets;
+    std::vector<state::MissedItems> missed;
+};
+
+struct RecoverOptions {
+    node::NodeOptions node;  // As it will serve, with `version`, `level` and `random`.
+    // Nothing can be lost, because the hub has never had another node. Any other hub is refused.
+    bool grow = false;
+    bool empty_missing_sets = false;
+    // It is asked when the new data is ready, and before anything is replaced.
+    std::function<bool(const Findings&)> agrees;
+    Fatal fatal;
+};
+
+enum class Recovered : std::uint8_t {
+    kDone,
+    kResumed,   // An earlier call was broken off behind its `agrees`, and is finished now.
+    kDeclined,  // The directory holds what it held.
+};
+
+// Errors: the directory is in use, is another user's, is damaged or lacks a set; the disk is full.
+// After an error or a crash it holds what it held, or no hub starts there until this is called
+// again. The old data ends up in its folder kPreviousFolder.
+Result<Recovered> recover(const RecoverOptions& options);
+
+}  // namespace causeway::backup

@@ -1,0 +1,165 @@
+// `causeway cluster recover` and `causeway cluster grow`: both make a cluster of one out of the
+// data directory of a node that does not run (docs/cluster.md).
+#include <unistd.h>
+
+#include <cstdlib>
+#include <iostream>
+#include <memory>
+
+#include <CLI/CLI.hpp>
+
+#include "gateway/admin/api/time_text.h"
+#include "gateway/admin/backup/recover.h"
+#include "gateway/admin/backup/replacement.h"
+#include "gateway/program/cli/commands.h"
+#include "gateway/program/config/config_paths.h"
+#include "gateway/program/serve/program.h"
+#include "gateway/program/serve/random_number.h"
+
+namespace causeway::root {
+namespace {
+
+struct RecoverArguments {
+    std::string config;
+    bool yes = false;
+    bool empty_missing_sets = false;
+};
+
+void print_findings(const backup::Findings& findings, const std::string& name) {
+    std::cout << name << " would become a new cluster of one, with this data:\n"
+              << "  the control group (tokens, bans, products, rules) ends with entry "
+              << findings.control_last.value();
+    if (findings.active_rules != 0) {
+        std::cout << " and version " << findings.active_rules << " of the rules";
+    }
+    std::cout << (findings.control_may_have_left
+                      ? "; if the control group was moved off this node, that may be long ago\n"
+                      : "\n");
+    for (const backup::Findings::Set& set : findings.sets) {
+        std::cout << "  set " << set.id.value();
+        if (!set.last) {
+            std::cout << " is MISSING and begins empty: its sessions, messages and devices are "
+                         "lost\n";
+            continue;
+        }
+        std::cout << " ends with entry " << set.last.value()
+                  << (set.time == 0 ? "" : " of " + api::time_text(set.time))
+                  << (set.moved_away ? "; this node was no voter of it, so that may be long ago\n"
+                                     : "\n");
+    }
+    for (const state::MissedItems& missed : findings.missed) {
+        std::cout << "  set " << missed.to.value() << " has lost " << missed.count
+                  << " messages or changes that set " << missed.from.value() << " had sent to it\n";
+    }
+    std::string others;
+    for (const std::string& other : findings.others) {
+        others += (others.empty() ? " (" : ", ") + other;
+    }
+    std::cout << "\nWhatever the old cluster did after that is undone, even if it was "
+                 "acknowledged:\n"
+                 "  - Messages, sessions and subscriptions may be lost, and delivered messages may "
+                 "come again.\n"
+                 "  - Revoked tokens and devices, lifted permissions and old secrets may be valid "
+                 "again. Bans and\n"
+                 "    new rules may be gone. Repeat the latest revocations and changes.\n"
+                 "The other nodes"
+              << (others.empty() ? "" : others + ")")
+              << " are refused from then on, and their data cannot be merged.\n"
+                 "If a majority of the nodes can be started again, do that instead: it loses "
+                 "nothing.\n"
+              << std::endl;
+}
+
+bool operator_agrees(const std::string& name) {
+    if (::isatty(STDIN_FILENO) != 1) {
+        std::cerr << "Add --yes to do it.\n";
+        return false;
+    }
+    std::cerr << "Type the name of this node, " << name << ", to go on: ";
+    std::string answer;
+    std::getline(std::cin, answer);
+    return answer == name;
+}
+
+void print_next_steps(const RecoverArguments& arguments, const node::NodeOptions& own) {
+    std::cout << own.name << " is a cluster of one now. Its old data is in " << own.data_dir << "/"
+              << backup::kPreviousFolder
+              << "; delete that when all is well.\n"
+                 "Start it:\n"
+                 "  causeway serve --config "
+              << arguments.config
+              << "\n"
+                 "Then, on each further node, with an empty data directory:\n"
+                 "  causeway cluster join --config FILE\n"
+                 "  causeway serve --config FILE\n";
+}
+
+int refound(const RecoverArguments& arguments, bool grow) {
+    const auto config = load_config({arguments.config, "", ""});
+    if (!config) {
+        std::cerr << config.error().message << "\n";
+        return 2;
+    }
+    if (grow && config->link_tls.certificate.empty()) {
+        std::cerr << arguments.config
+                  << ": cluster.certificate: first give this node the section `cluster` with its "
+                     "address and its certificate, as in docs/cluster.md\n";
+        return 2;
+    }
+    const auto failed = [grow](const std::string& line) {
+        std::cerr << (grow ? "not grown: " : "not recovered: ") << line << std::endl;
+        return 1;
+    };
+    backup::RecoverOptions options;
+    options.node = config->node;
+    options.node.level = program_level();
+    options.node.random = random_number();
+    options.grow = grow;
+    options.empty_missing_sets = arguments.empty_missing_sets;
+    options.fatal = [failed](const std::string& line) { std::_Exit(failed(line)); };
+    options.agrees = [&](const backup::Findings& findings) {
+        if (!grow) {
+            print_findings(findings, options.node.name);
+        }
+        return grow || arguments.yes || operator_agrees(options.node.name);
+    };
+    const auto outcome = backup::recover(options);
+    if (!outcome) {
+        return failed(outcome.error().message);
+    }
+    if (*outcome == backup::Recovered::kDeclined) {
+        return failed("nothing was changed");
+    }
+    if (*outcome == backup::Recovered::kResumed) {
+        std::cout << "An earlier run was broken off, and is finished now.\n";
+    }
+    print_next_steps(arguments, options.node);
+    return 0;
+}
+
+}  // namespace
+
+void add_recover_commands(CLI::App& cluster, int& exit_code) {
+    auto arguments = std::make_shared<RecoverArguments>();
+    const auto add = [&](const char* name, const char* help, bool grow) {
+        CLI::App* command = cluster.add_subcommand(name, help);
+        command->add_option("--config", arguments->config, "The configuration it will serve with")
+            ->required();
+        command->callback([arguments, &exit_code, grow] { exit_code = refound(*arguments, grow); });
+        return command;
+    };
+    add("grow", "Make a stopped hub that has run alone the first node of a cluster", true)
+        ->footer("It keeps all data. The other nodes then come by `causeway cluster join`.");
+    CLI::App* recovering =
+        add("recover", "Make a new cluster of the only node that is left; may lose data", false);
+    recovering->add_flag("-y,--yes", arguments->yes, "Do not ask");
+    recovering->add_flag("--empty-missing-sets", arguments->empty_missing_sets,
+                         "Let sets that this node has no replica of begin empty");
+    recovering->footer(
+        "Only for a cluster whose majority is lost for good. Stop the node, and run this on its "
+        "machine as the hub's user. It shows what the node has and what may be lost, and asks "
+        "before it changes anything. The old members are refused afterwards, and new ones come by "
+        "`causeway cluster join`.");
+}
+
+}  // namespace causeway::root
