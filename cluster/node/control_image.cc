@@ -125,7 +125,7 @@ bool StateReader::next(std::string& chunk, std::size_t bytes_max) {
     while (at_ < state_.size()) {
         std::string key;
         ByteWriter(key).key_u64(at_);
-        const std::size_t size = std::min(kRecordBytes, state_.size() - at_);
+        const std::size_t size = std::min({kRecordBytes, bytes_max, state_.size() - at_});
         if (!writer.add(key, std::string_view(state_).substr(at_, size))) {
             break;
         }
