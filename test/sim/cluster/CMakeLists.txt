@@ -2,7 +2,7 @@
 set(simulator app.cc checker.cc device.cc device_packets.cc faults.cc gateway.cc network.cc node.cc
     node_applied.cc population.cc rule_state.cc run.cc totals.cc upgrade.cc ../disk/sim_disk.cc
     control_check.cc node_control.cc node_start.cc operator.cc settled.cc world.cc
-    ../history/delivery_check.cc ../history/register_check.cc)
+    bounds.cc node_volume.cc slow_ways.cc ../history/delivery_check.cc ../history/register_check.cc)
 # One compilation: most of its time goes into headers.
 set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
 set(apps queue_apps.cc queue_requests.cc)
@@ -79,12 +79,12 @@ add_test(NAME cluster_sim_sanitized_queues COMMAND cluster_sim_sanitized --queue
 foreach(bug acknowledge_before_fsync vote_before_durable applied_index_not_atomic missed_directory_fsync
         deduplicate_by_packet_id pubrel_before_pubrec_applied pubcomp_before_release
         suback_before_interest accept_behind_refused commands_before_own_term will_after_the_rules
-        rise_before_the_cluster)
+        rise_before_the_cluster window_counts_payloads match_never_lowered vote_despite_loss)
   add_test(NAME cluster_sim_${bug} COMMAND cluster_sim --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug answer_without_commit node_number_used_again remove_node_that_votes
         leave_before_arrival promote_empty_learner hear_emptied_disk
-        stand_with_old_rules level_before_marks state_only_from_leader)
+        stand_with_old_rules level_before_marks state_only_from_leader found_beside_cluster)
   add_test(NAME cluster_sim_${bug} COMMAND cluster_sim --light --bug ${bug} --seeds 2000)
 endforeach()
 foreach(bug any_lease_acknowledges forget_deduplication key_freed_by_retry sends_without_receipt

@@ -13,8 +13,9 @@ namespace {
 
 constexpr std::size_t kIdDigits = 10;
 constexpr std::size_t kReadBytes = 1U << 20;
-
-std::uint64_t hash_of(std::string_view payload, std::uint8_t kind) { return hash64(payload, kind); }
+// The first refusal after a loss tells a leader of it. Those that were under way do not count
+// twice.
+constexpr std::uint32_t kRefusalsMax = 4;
 
 }  // namespace
 
@@ -34,7 +35,8 @@ std::uint64_t id_of(std::string_view payload) {
     return id;
 }
 
-ClusterChecker::ClusterChecker(World& world, std::size_t founders) : world_(world) {
+ClusterChecker::ClusterChecker(World& world, std::size_t founders, const raft::Options& limits)
+    : world_(world), limits_(limits) {
     for (std::uint64_t id = 1; id <= founders; ++id) {
         founders_.voters.push_back(NodeId(id));
     }
@@ -61,10 +63,74 @@ void ClusterChecker::note_ids(GroupId group, std::uint64_t index, Term term,
     }
 }
 
+ClusterChecker::Fact ClusterChecker::fact_of(Term term, std::string_view payload,
+                                             std::uint8_t kind) {
+    return Fact{term, hash64(payload, kind), payload.size()};
+}
+
+void ClusterChecker::cut_durable(Shadow& shadow, std::size_t size) {
+    for (; shadow.durable.size() > size; shadow.durable.pop_back()) {
+        shadow.cut_off.emplace(shadow.durable.size(), shadow.durable.back().term);
+    }
+}
+
+void ClusterChecker::replace_durable(Shadow& shadow, std::vector<Fact> log) {
+    const auto common = std::ranges::mismatch(shadow.durable, log).in2 - log.begin();
+    cut_durable(shadow, static_cast<std::size_t>(common));
+    shadow.durable = std::move(log);
+}
+
+void ClusterChecker::erase_durable(Shadow& shadow) {
+    shadow.formers.push_back(Former{std::exchange(shadow.durable, {}), shadow.term});
+    shadow.erasing = false;
+    shadow.lost = {};
+}
+
+void ClusterChecker::lost(NodeId node, GroupId group, Index last) {
+    Shadow& shadow = this->shadow(node, group);
+    shadow.formers.push_back(Former{shadow.durable, shadow.term});
+    shadow.lost = {shadow.durable.back().term, Index(shadow.durable.size())};
+    shadow.refusals = 0;
+    shadow.durable.resize(last.value());
+}
+
+replica::LogEnd ClusterChecker::lacks(NodeId node, GroupId group) {
+    const Shadow& own = shadow(node, group);
+    const replica::LogEnd end{own.durable.empty() ? Term{} : own.durable.back().term,
+                              Index(own.durable.size())};
+    return end < own.lost ? own.lost : replica::LogEnd{};
+}
+
+bool ClusterChecker::lacks_anything(NodeId node) {
+    return std::any_of(applied_.begin(), applied_.end(), [&](const auto& group) {
+        return lacks(node, group.first) != replica::LogEnd{};
+    });
+}
+
+bool ClusterChecker::holds(NodeId node, GroupId group, replica::LogEnd entry) {
+    const auto& durable = shadow(node, group).durable;
+    return entry.index.value() <= durable.size() &&
+           durable[entry.index.value() - 1].term == entry.term;
+}
+
+bool ClusterChecker::ends_at(NodeId node, GroupId group, replica::LogEnd entry) {
+    return shadow(node, group).durable.size() == entry.index.value() && holds(node, group, entry);
+}
+
+// The disk holds the entry, or did until it was erased or damaged in term `since` or later.
+bool ClusterChecker::confirmed(NodeId node, const Place& place, Term since) {
+    const auto& formers = shadow(node, place.group).formers;
+    return holds(node, place.group, {place.term, Index(place.index)}) ||
+           std::any_of(formers.begin(), formers.end(), [&](const Former& former) {
+               return former.term >= since && place.index <= former.log.size() &&
+                      former.log[place.index - 1].term == place.term;
+           });
+}
+
 void ClusterChecker::appending(NodeId node, const wal::Batch& batch) {
     Shadow& shadow = this->shadow(node, batch.group);
     if (batch.remove) {
-        shadow.erased = std::max(shadow.erased, shadow.log.size());
+        shadow.erasing = true;
         shadow.log.clear();
         return;
     }
@@ -92,7 +158,7 @@ void ClusterChecker::appending(NodeId node, const wal::Batch& batch) {
                      std::to_string(shadow.log.size()));
             return;
         }
-        const Fact fact{entry.term, hash_of(entry.payload.view(), entry.flags)};
+        const Fact fact = fact_of(entry.term, entry.payload.view(), entry.flags);
         const Term before = shadow.log.empty() ? Term{} : shadow.log.back().term;
         const auto [known, first] =
             entries_.try_emplace({batch.group, {index, entry.term}}, std::pair(fact.hash, before));
@@ -136,23 +202,22 @@ void ClusterChecker::replacing(NodeId node, const wal::Batch& batch) {
 void ClusterChecker::durable(NodeId node, const wal::Batch& batch) {
     Shadow& shadow = this->shadow(node, batch.group);
     if (batch.remove) {
-        shadow.durable.clear();
+        erase_durable(shadow);
         return;
     }
-    if (batch.truncate_from && batch.truncate_from->value() <= shadow.durable.size()) {
-        shadow.durable.resize(batch.truncate_from->value() - 1);
+    if (batch.truncate_from) {
+        cut_durable(shadow, batch.truncate_from->value() - 1);
     }
     if (batch.replaces_log) {
         const auto& applied = applied_[batch.group];
-        shadow.durable.assign(
-            applied.begin(),
-            applied.begin() + static_cast<std::ptrdiff_t>(batch.compaction->index.value()));
+        const auto index = static_cast<std::ptrdiff_t>(batch.compaction->index.value());
+        replace_durable(shadow, {applied.begin(), applied.begin() + index});
     }
     for (int cut = (batch.truncate_from ? 1 : 0) + (batch.replaces_log ? 1 : 0); cut > 0; --cut) {
         shadow.cuts.pop_front();
     }
     for (const wal::Entry& entry : batch.entries) {
-        shadow.durable.push_back(Fact{entry.term, hash_of(entry.payload.view(), entry.flags)});
+        shadow.durable.push_back(fact_of(entry.term, entry.payload.view(), entry.flags));
     }
     raft::HardState state;
     if (batch.hard_state && replica::decode_hard_state(batch.hard_state->view(), state)) {
@@ -171,9 +236,12 @@ void ClusterChecker::recovered(NodeId node, GroupId group, const wal::Log& log) 
     const auto summaries = log.groups();
     const bool gone = std::none_of(summaries.begin(), summaries.end(),
                                    [group](const auto& one) { return one.group == group; });
-    if (gone && !shadow.durable.empty() && shadow.erased == 0) {
+    if (gone && shadow.erasing) {
+        erase_durable(shadow);
+    } else if (gone && !shadow.durable.empty()) {
         fail("INV-whole-recovery", node, group, "lost all of its entries");
     }
+    shadow.erasing = false;
     for (const wal::GroupSummary& summary : summaries) {
         if (summary.group != group) {
             continue;
@@ -194,7 +262,7 @@ void ClusterChecker::recovered(NodeId node, GroupId group, const wal::Log& log) 
                 return;
             }
             for (const wal::Entry& entry : *read) {
-                found.push_back(Fact{entry.term, hash_of(entry.payload.view(), entry.flags)});
+                found.push_back(fact_of(entry.term, entry.payload.view(), entry.flags));
             }
             at = read->back().index.next();
         }
@@ -217,7 +285,7 @@ void ClusterChecker::recovered(NodeId node, GroupId group, const wal::Log& log) 
             shadow.term = state.term;
             shadow.vote = state.vote;
         }
-        shadow.durable = found;
+        replace_durable(shadow, found);
         shadow.log = std::move(found);
         shadow.cuts.clear();
     }
@@ -267,16 +335,70 @@ void ClusterChecker::status(NodeId node, GroupId group, const raft::Status& stat
     const Shadow& own = shadow(node, group);
     for (const raft::PeerStatus& peer : status.peers) {
         const std::uint64_t match = peer.match.value();
-        const Shadow& theirs = shadow(peer.id, group);
-        // A leader of a later term may have replaced what this one has not committed.
-        if (match <= theirs.erased || (theirs.term > status.term && peer.match > status.commit)) {
+        check_window(node, group, peer);
+        if (match == 0) {
             continue;
         }
-        if (match > theirs.durable.size() || match > own.log.size() ||
-            theirs.durable[match - 1] != own.log[match - 1]) {
+        const Term term = match <= own.log.size() ? own.log[match - 1].term : Term{};
+        // A leader of a later term may have replaced what this one has not committed.
+        const Shadow& theirs = shadow(peer.id, group);
+        const bool replaced = theirs.term > status.term && peer.match > status.commit &&
+                              theirs.cut_off.contains({match, term});
+        if (!replaced && !confirmed(peer.id, {group, match, term}, status.term)) {
             fail("INV-true-match", node, group,
                  "believes node " + std::to_string(peer.id.value()) + " has " +
                      std::to_string(match));
+        }
+    }
+}
+
+void ClusterChecker::check_window(NodeId node, GroupId group, const raft::PeerStatus& peer) {
+    const auto& log = shadow(node, group).log;
+    const std::uint64_t sent = std::min<std::uint64_t>(peer.next.value() - 1, log.size());
+    if (peer.state != raft::ProgressState::kReplicate || sent <= peer.match.value() + 1) {
+        return;
+    }
+    std::size_t bytes = 0;
+    for (std::uint64_t i = peer.match.value(); i < sent; ++i) {
+        bytes += log[i].bytes + raft::kEntryOverhead;
+    }
+    if (bytes > limits_.window.bytes_max || peer.window_count > limits_.window.count_max) {
+        fail("INV-send-window", node, group,
+             std::to_string(bytes) + " bytes are under way to node " +
+                 std::to_string(peer.id.value()));
+    }
+}
+
+void ClusterChecker::check_append(NodeId node, GroupId group, const raft::AppendRequest& request) {
+    std::size_t bytes = 0;
+    for (const raft::Entry& entry : request.entries) {
+        bytes += bytes_of(entry);
+    }
+    if (request.entries.size() > 1 &&
+        bytes > std::min(limits_.message_bytes_max, limits_.window.bytes_max)) {
+        fail("INV-send-window", node, group,
+             "sends an append of " + std::to_string(bytes) + " bytes");
+    }
+}
+
+// A leader cannot know that a follower has lost entries, until that one refuses what follows them.
+void ClusterChecker::receiving(const raft::Raft& raft, GroupId group,
+                               const raft::Message& message) {
+    const auto* response = std::get_if<raft::AppendResponse>(&message.body);
+    if (response == nullptr || !response->rejected || message.term != raft.term() ||
+        lacks(message.from, group) == replica::LogEnd{}) {
+        return;
+    }
+    Shadow& theirs = shadow(message.from, group);
+    for (const raft::PeerStatus& peer : raft.status().peers) {
+        if (peer.id != message.from || peer.match.value() <= theirs.durable.size()) {
+            continue;
+        }
+        ++totals.refusals_after_loss;
+        if (++theirs.refusals > kRefusalsMax) {
+            fail("INV-true-match", raft.id(), group,
+                 "still believes node " + std::to_string(peer.id.value()) + " has " +
+                     std::to_string(peer.match.value()) + ", whatever it refuses");
         }
     }
 }
@@ -293,8 +415,8 @@ Term ClusterChecker::newest_term(GroupId group) const {
 void ClusterChecker::applying(NodeId node, GroupId group, const raft::Entry& entry) {
     auto& applied = applied_[group];
     const std::size_t place = entry.index.value() - 1;
-    const Fact fact{entry.term,
-                    hash_of(entry.payload.view(), static_cast<std::uint8_t>(entry.kind))};
+    const Fact fact =
+        fact_of(entry.term, entry.payload.view(), static_cast<std::uint8_t>(entry.kind));
     const Shadow& own = shadow(node, group);
     if (place >= own.durable.size() || own.durable[place] != fact) {
         fail("INV-index-order", node, group,
@@ -311,6 +433,10 @@ void ClusterChecker::applying(NodeId node, GroupId group, const raft::Entry& ent
         fail("INV-same-state", node, group,
              "leaves out entries before " + std::to_string(place + 1));
         return;
+    }
+    if (!on_majority(Place{group, place + 1, entry.term})) {
+        fail("INV-durable-ack", node, group,
+             "applies " + std::to_string(place + 1) + ", which is not on a majority of disks");
     }
     ++totals.applied;
     applied.push_back(fact);
@@ -342,7 +468,9 @@ void ClusterChecker::snapshot_installed(NodeId node, GroupId group, Index applie
 
 void ClusterChecker::sending(NodeId node, GroupId group, const raft::Message& message) {
     const Shadow& own = shadow(node, group);
-    if (const auto* vote = std::get_if<raft::VoteResponse>(&message.body)) {
+    if (const auto* request = std::get_if<raft::AppendRequest>(&message.body)) {
+        check_append(node, group, *request);
+    } else if (const auto* vote = std::get_if<raft::VoteResponse>(&message.body)) {
         const bool kept =
             own.term > message.term || (own.term == message.term && own.vote == message.to);
         if (vote->granted && !vote->pre && !kept) {
@@ -350,26 +478,29 @@ void ClusterChecker::sending(NodeId node, GroupId group, const raft::Message& me
         }
     } else if (const auto* response = std::get_if<raft::AppendResponse>(&message.body)) {
         // One sync may have made it durable, and cut it off again for the leader of a later term.
-        if (!response->rejected && own.term <= message.term &&
-            response->index.value() > own.durable.size()) {
+        const std::uint64_t index = response->index.value();
+        const auto cut = own.cut_off.lower_bound({index, Term{}});
+        const bool replaced =
+            own.term > message.term && cut != own.cut_off.end() && cut->first == index;
+        if (!response->rejected && !replaced && index > own.durable.size()) {
             fail("INV-sync-first", node, group, "acknowledges what its disk does not have");
         }
     }
 }
 
 // A configuration acts once it is committed, so the one before it may have committed entries behind
-// it too.
+// it too. A later one cannot have.
 bool ClusterChecker::on_majority(const Place& place) {
-    const auto holds = [&](NodeId node) {
-        const auto& durable = shadow(node, place.group).durable;
-        return place.index <= durable.size() && durable[place.index - 1].term == place.term;
-    };
     const Configurations& all = configurations(place.group);
     const auto own = std::prev(all.upper_bound(Index(place.index)));
-    return std::any_of(own == all.begin() ? own : std::prev(own), all.end(), [&](const auto& one) {
-        const auto& voters = one.second.voters;
-        return std::count_if(voters.begin(), voters.end(), holds) * 2 > std::ssize(voters);
-    });
+    return std::any_of(
+        own == all.begin() ? own : std::prev(own), std::next(own), [&](const auto& one) {
+            const auto& voters = one.second.voters;
+            const auto holders = std::count_if(voters.begin(), voters.end(), [&](NodeId node) {
+                return confirmed(node, place, place.term);
+            });
+            return holders * 2 > std::ssize(voters);
+        });
 }
 
 void ClusterChecker::acknowledged(std::uint64_t id) {

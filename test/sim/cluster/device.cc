@@ -251,7 +251,7 @@ void SimDevice::connect() {
     if (options_.will) {
         ++totals_.wills;
         wills_.push_back(WillRecord{fleet_.next_id++});
-        will_payload = payload_of(wills_.back().id);
+        will_payload = fleet_.payloads.payload(wills_.back().id);
         packet.will = mqtt::Will{};
         packet.will->topic = will_topic;
         packet.will->payload = will_payload;
@@ -429,7 +429,7 @@ void SimDevice::greet() {
 }
 
 void SimDevice::send_publish(Outgoing& out) {
-    const std::string payload = payload_of(out.id);
+    const std::string payload = fleet_.payloads.payload(out.id);
     mqtt::Publish packet;
     packet.topic = out.topic;
     packet.qos = out.qos;

@@ -14,6 +14,7 @@
 
 #include "gateway/clients/mqtt/encode.h"
 #include "gateway/clients/mqtt/packet.h"
+#include "test/sim/cluster/bounds.h"
 #include "test/sim/cluster/checker.h"
 #include "test/sim/cluster/gateway.h"
 #include "test/sim/cluster/world.h"
@@ -36,6 +37,7 @@ public:
     // Whether every set performs entries at level 1 or above: before that wills have no place.
     [[nodiscard]] virtual bool risen() = 0;
     History history;
+    PayloadSizes payloads;
     // A will, or the first word of a connection: whose, on which connection, and when that began.
     struct Presence {
         Name who;

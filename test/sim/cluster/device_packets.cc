@@ -123,6 +123,10 @@ void SimDevice::read_retained(std::uint64_t id) {
 
 void SimDevice::take(const mqtt::Publish& packet) {
     const std::uint64_t id = id_of(packet.payload);
+    if (packet.payload != fleet_.payloads.payload(id)) {
+        world_.fail(options_.name + " got another payload than message " + std::to_string(id) +
+                    " had");
+    }
     if (packet.topic.starts_with("w/")) {
         fleet_.will_delivered(id);
         hear_presence(id);

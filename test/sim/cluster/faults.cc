@@ -5,8 +5,12 @@
 
 namespace causeway::sim {
 
-Faults::Faults(World& world, Network& network, Nodes& nodes, const NodeSettings& settings)
-    : world_(world), network_(network), nodes_(nodes), settings_(settings) {}
+Faults::Faults(const Surroundings& around, Nodes& nodes)
+    : world_(around.world),
+      network_(around.network),
+      checker_(around.checker),
+      nodes_(nodes),
+      settings_(around.settings) {}
 
 void Faults::add(SimNode& node) {
     nodes_.push_back(&node);
@@ -17,7 +21,7 @@ void Faults::add(SimNode& node) {
 
 void Faults::start() {
     // Now and then before the founders have met.
-    world_.after(world_.random.chance(1, 8) ? 600 * kMs : 2 * kSecond, [this] { next(); });
+    world_.after(world_.random.chance(1, 8) ? 600 * kMs : 1 * kSecond, [this] { next(); });
 }
 
 SimNode* Faults::leader(GroupId set) const {
@@ -39,6 +43,7 @@ void Faults::heal() {
         node->slow_disk(0);
         node->fill_disk(false);
         node->repair();
+        node->mount();
         node->start();
     }
 }
@@ -49,7 +54,7 @@ void Faults::next() {
     }
     world_.after(world_.delay(50 * kMs, 2500 * kMs), [this] { next(); });
     ++totals.faults;
-    switch (world_.random.below(14)) {
+    switch (world_.random.below(18)) {
         case 0:
         case 1:
         case 2:
@@ -73,6 +78,13 @@ void Faults::next() {
             return world_.random.chance(1, 2) ? fill_disk() : flicker_disk();
         case 12:
             return damage();
+        case 13:
+            return long_outage();
+        case 14:
+            return world_.random.chance(1, 2) ? unmount_founders() : long_outage();
+        case 15:
+        case 16:
+            return lose_last_batch();
         default:
             return crash_all();
     }
@@ -82,6 +94,10 @@ void Faults::restart_later(SimNode& node) {
     // Sometimes long enough that its gateway is declared dead.
     const TimeUs down = world_.random.chance(1, 5) ? world_.delay(3 * kSecond, 11 * kSecond)
                                                    : world_.delay(20 * kMs, 4 * kSecond);
+    restart_after(node, down);
+}
+
+void Faults::restart_after(SimNode& node, TimeUs down) {
     world_.after(down, [&node] {
         if (!node.alive() && !node.damaged()) {
             node.start();
@@ -208,7 +224,7 @@ void Faults::damage() {
     const bool none = std::none_of(nodes_.begin(), nodes_.end(),
                                    [](const auto& node) { return node->damaged(); });
     SimNode& node = any_node();
-    if (!none || nodes_.size() < 3 || !node.alive()) {
+    if (!none || nodes_.size() < 3 || !node.alive() || node.unmounted()) {
         return crash_one();
     }
     if (node.crash_damaged()) {
@@ -220,6 +236,80 @@ void Faults::damage() {
     } else {
         restart_later(node);
     }
+}
+
+// The others go on until the node is behind their caches, and perhaps behind what their logs keep.
+void Faults::long_outage() {
+    const bool all_run = std::all_of(nodes_.begin(), nodes_.end(),
+                                     [](const SimNode* node) { return node->alive(); });
+    if (!all_run || nodes_.size() < 3) {
+        return;
+    }
+    SimNode& node = any_node();
+    ++totals.long_outages;
+    node.crash(world_.random.chance(1, 2));
+    restart_after(node, world_.random.between(5 * kSecond, 14 * kSecond));
+}
+
+bool Faults::volumes_whole() const {
+    return std::none_of(nodes_.begin(), nodes_.end(), [this](const SimNode* node) {
+        return node->unmounted() || checker_.lacks_anything(node->id());
+    });
+}
+
+// Two of three founders start without their volumes, and get them back later. The third may be
+// running or not, but it knows of the cluster.
+void Faults::unmount_founders() {
+    Nodes founders = nodes_;
+    std::erase_if(founders,
+                  [this](const SimNode* node) { return node->id().value() > settings_.founders; });
+    const bool known = std::all_of(nodes_.begin(), nodes_.end(), [](const SimNode* node) {
+        return node->remembers_cluster() && !node->damaged();
+    });
+    if (founders.size() != 3 || !known) {
+        return;
+    }
+    ++totals.majorities_unmounted;
+    founders.erase(founders.begin() + static_cast<std::ptrdiff_t>(world_.random.below(3)));
+    const TimeUs away = world_.delay(1 * kSecond, 5 * kSecond);
+    for (SimNode* node : founders) {
+        node->unmount();
+        world_.after(world_.delay(20 * kMs, 500 * kMs), [node] {
+            if (node->unmounted()) {
+                node->start();
+            }
+        });
+        world_.after(away + world_.random.below(500 * kMs), [node] {
+            if (node->unmounted()) {
+                node->mount();
+                node->start();
+            }
+        });
+    }
+}
+
+// A follower loses entries that it has confirmed and that its leader has. Two such losses at once
+// could take both copies of an entry.
+void Faults::lose_last_batch() {
+    const GroupId set = any_set();
+    Nodes followers = nodes_;
+    std::erase_if(followers, [set](SimNode* node) {
+        const replica::Replica* replica = node->replica_of(set);
+        return replica == nullptr || replica->raft().leads();
+    });
+    if (followers.empty() || leader(set) == nullptr || !volumes_whole()) {
+        return;
+    }
+    SimNode& node = *followers[world_.random.below(followers.size())];
+    node.crash(world_.random.chance(1, 2));
+    const bool lost = node.lose_last_batch([this](GroupId group, replica::LogEnd end) {
+        const SimNode* led = leader(group);
+        return led != nullptr && checker_.holds(led->id(), group, end);
+    });
+    totals.batches_lost += lost ? 1 : 0;
+    // Mostly soon, so that it meets the leader that counts on it.
+    restart_after(node,
+                  world_.delay(20 * kMs, world_.random.chance(1, 4) ? 4 * kSecond : 300 * kMs));
 }
 
 void Faults::put_clocks_right() {

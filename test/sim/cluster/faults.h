@@ -1,5 +1,6 @@
 // What goes wrong in the first phase of a run: crashes, cuts, freezes, slow and full disks, damage,
-// clocks that jump. Drawn from the world's chance; everything it began is ended by heal().
+// missing volumes, clocks that jump. Drawn from the world's chance; everything it began is ended by
+// heal().
 #pragma once
 
 #include <cstdint>
@@ -23,13 +24,16 @@ struct FaultTotals {
     std::uint64_t crashes_in_install = 0;   // between the new table and the log that knows of it
     std::uint64_t crashes_in_erasure = 0;
     std::uint64_t programs_put_back = 0;
+    std::uint64_t long_outages = 0;
+    std::uint64_t majorities_unmounted = 0;  // of the founders
+    std::uint64_t batches_lost = 0;          // the last one of a log
 };
 
 class Faults {
 public:
     // Those that have a number and are not given up.
     using Nodes = std::vector<SimNode*>;
-    Faults(World& world, Network& network, Nodes& nodes, const NodeSettings& settings);
+    Faults(const Surroundings& around, Nodes& nodes);
 
     // Effect: the node is on the network, and faults befall it too.
     void add(SimNode& node);
@@ -40,6 +44,8 @@ public:
     void put_clocks_right();
     // The node that serves the set; null: none.
     [[nodiscard]] SimNode* leader(GroupId set) const;
+    // No volume is missing, and no log lacks entries that it had confirmed.
+    [[nodiscard]] bool volumes_whole() const;
 
     FaultTotals totals;
 
@@ -55,9 +61,13 @@ private:
     void fill_disk();
     void flicker_disk();
     void damage();
+    void long_outage();
+    void unmount_founders();
+    void lose_last_batch();
     void jump_clock();
     void on_snapshot_step(SimNode& node, SnapshotStep step);
     void restart_later(SimNode& node);
+    void restart_after(SimNode& node, TimeUs down);
     [[nodiscard]] SimNode& any_node() { return *nodes_[world_.random.below(nodes_.size())]; }
     // Or the control group.
     [[nodiscard]] GroupId any_set() {
@@ -66,6 +76,7 @@ private:
 
     World& world_;
     Network& network_;
+    ClusterChecker& checker_;
     Nodes& nodes_;
     const NodeSettings& settings_;
     bool healed_ = false;

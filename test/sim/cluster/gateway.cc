@@ -9,7 +9,10 @@ namespace {
 
 constexpr TimeUs kTick = 20 * kMs;
 constexpr std::uint32_t kApplications = ~0U;  // the slot in the tags of their commands
-constexpr std::size_t kOutputBytesMax = 64U << 10;
+// limits.output_bytes_max. It must have room for what an inbox sends at once, or a client with a
+// backlog is closed each time it returns. A slow reader is closed early, until the faults end.
+constexpr std::size_t kOutputBytesMax = 8U << 20;
+constexpr std::size_t kSlowOutputBytesMax = 64U << 10;
 
 constexpr std::uint64_t nonce_of(std::uint32_t slot, std::uint32_t generation) {
     return std::uint64_t{slot} << 32 | generation;
@@ -345,7 +348,9 @@ void SimGateway::on_outputs(const StreamOutputs& outputs) {
         if (delivery.release) {
             connection->session.on_release(delivery, effects_);
         } else {
-            const bool full = connection->socket->queued > kOutputBytesMax;
+            const Socket& socket = *connection->socket;
+            const bool full =
+                socket.queued > (socket.read_delay != 0 ? kSlowOutputBytesMax : kOutputBytesMax);
             const session::Arrival arrival{outputs.time, host_.now_ms(), full};
             connection->session.on_delivery(delivery, outputs.messages[delivery.message], arrival,
                                             effects_);
@@ -356,6 +361,7 @@ void SimGateway::on_outputs(const StreamOutputs& outputs) {
 }
 
 void SimGateway::on_room() {
+    ++windows_reopened_;
     calls_.on_room();
     for (const std::uint64_t nonce : std::exchange(paused_, {})) {
         Connection* connection = find(nonce);

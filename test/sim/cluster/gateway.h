@@ -83,6 +83,8 @@ public:
     [[nodiscard]] const session::Counters& counters() const { return counters_; }
     [[nodiscard]] const node::Streams& streams() const { return streams_; }
     [[nodiscard]] std::size_t connections() const { return connections_; }
+    // How often a stream's window was full, and has had room again.
+    [[nodiscard]] std::uint64_t windows_reopened() const { return windows_reopened_; }
 
     // SubmitterEvents.
     void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) override;
@@ -136,6 +138,7 @@ private:
     std::size_t connections_ = 0;
     std::map<std::uint64_t, Answer> asked_;
     std::uint64_t questions_ = 0;
+    std::uint64_t windows_reopened_ = 0;
 };
 
 }  // namespace causeway::sim

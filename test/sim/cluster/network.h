@@ -72,6 +72,8 @@ public:
     void slow(NodeId from, NodeId to, TimeUs extra);
     void reset(NodeId from, NodeId to);
     void heal();
+    // Effect: no frame takes longer from now on.
+    void shorten(TimeUs delay_max) { options_.delay_max = delay_max; }
     [[nodiscard]] bool is_open(NodeId from, NodeId to) { return way(from, to).open; }
 
 private:

@@ -136,9 +136,12 @@ void SimNode::crash_in_commit() {
 void SimNode::count_process() {
     for (const auto& [set, group] : process_->core->sets()) {
         totals.gateways_down += group->counters().gateways_down;
+        totals.slow_ways.count(SlowWay::kAppendRefused,
+                               group->replica().raft().counters().entries_refused);
     }
     if (process_->gateway) {
         totals.streams_lost += process_->gateway->streams().streams_lost();
+        totals.slow_ways.count(SlowWay::kStreamWindowFull, process_->gateway->windows_reopened());
     }
 }
 
@@ -167,6 +170,9 @@ void SimNode::observe(const replica::Replica& replica) {
     if (!replica.raft().leads()) {
         return;
     }
+    if (is_stranger()) {
+        return;  // append() has reported it
+    }
     const GroupId group = replica.group();
     const Term term = replica.term();
     if (std::exchange(process_->led[group], term) != term) {
@@ -177,13 +183,16 @@ void SimNode::observe(const replica::Replica& replica) {
         checker_.serves(id_, group, term, replica.status().applied);
     }
     if (world_.random.chance(1, 8)) {
-        checker_.status(id_, group, replica.status());
+        const raft::Status status = replica.status();
+        checker_.status(id_, group, status);
+        totals.slow_ways.leading(replica, status);
     }
 }
 
 void SimNode::tick() {
     later(kNodeTick * 1000 / rate_, [this] {
         process_->ticked_with_old_rules = rules_active() != model().active_rules;
+        ++process_->ticks;
         process_->core->on_tick();
         if (!process_->turn_pending) {
             end_turn();
@@ -199,25 +208,28 @@ void SimNode::maintain() {
     watch_disk();
     keep_level_mark();
     watch_departures();
-    if (!world_.random.chance(kMaintenance, settings_.flush_every)) {
+    const bool over_limit = process_->log->status().over_limit;
+    totals.slow_ways.count_if(over_limit, SlowWay::kLogOverLimit);
+    if (!over_limit && !world_.random.chance(kMaintenance, settings_.flush_every)) {
         return;
     }
+    const std::uint64_t kept = over_limit ? 0 : settings_.bounds.kept_entries;
     for (const auto& [set, group] : process_->core->sets()) {
         process_->states.at(set)->store();
         MemoryKv& kv = kvs_.at(set);
         kv.flush();
         note_table(set);
-        compact(group->replica(), std::min(kv.flushed_applied(), group->compaction_limit()));
+        compact(group->replica(), std::min(kv.flushed_applied(), group->compaction_limit()), kept);
     }
     if (node::ControlGroup& control = process_->control->group(); control.replica() != nullptr) {
-        compact(*control.replica(), control.compaction_limit());
+        compact(*control.replica(), control.compaction_limit(), kept);
     }
     turn();
 }
 
-void SimNode::compact(replica::Replica& replica, Index limit) {
+void SimNode::compact(replica::Replica& replica, Index limit, std::uint64_t kept) {
     const std::uint64_t upto = std::min(limit, replica.applied()).value();
-    if (auto batch = replica.compact(Index(upto - std::min(upto, settings_.kept_entries)))) {
+    if (auto batch = replica.compact(Index(upto - std::min(upto, kept)))) {
         ++totals.compactions;
         append(replica.group(), 0, std::move(*batch));
     }
@@ -243,46 +255,6 @@ void SimNode::set_capacity() {
     }
 }
 
-bool SimNode::crash_damaged() {
-    if (!process_) {
-        return false;
-    }
-    crash(true);
-    const auto names = disk_->list();
-    for (int tries = 0; tries < 20 && !names->empty(); ++tries) {
-        Damage damage;
-        damage.file = (*names)[world_.random.below(names->size())];
-        const std::string& content = disk_->content(damage.file);
-        if (content.empty()) {
-            continue;
-        }
-        damage.offset = world_.random.below(content.size());
-        damage.bit = static_cast<unsigned>(world_.random.below(8));
-        if (content[damage.offset] != 0 && refuses(damage)) {
-            disk_->flip_bit(damage.file, damage.offset, damage.bit);
-            damage_ = damage;
-            return true;
-        }
-    }
-    return false;
-}
-
-// What is behind the last whole batch, or free, may be anything: only damage that the log must
-// notice is done to a node. That it notices all it must is shown by test/core/wal.
-bool SimNode::refuses(const Damage& damage) const {
-    const std::unique_ptr<SimDisk> copy = disk_->kill();
-    copy->flip_bit(damage.file, damage.offset, damage.bit);
-    const auto log = wal::Log::open(*copy, log_options());
-    return !log && log.error().fault == wal::LogFault::kCorrupt;
-}
-
-void SimNode::repair() {
-    if (damage_) {
-        disk_->flip_bit(damage_->file, damage_->offset, damage_->bit);
-        damage_.reset();
-    }
-}
-
 void SimNode::transfer(GroupId set, NodeId to) {
     if (process_ && !life_.frozen) {
         replica_of(set)->transfer_leadership(to);
@@ -293,11 +265,18 @@ void SimNode::transfer(GroupId set, NodeId to) {
 // --- the log -----------------------------------------------------------------------------------
 
 void SimNode::append(GroupId group, std::uint64_t seq, wal::Batch batch) {
+    if (is_stranger()) {
+        // A replica writes nothing before it votes or follows.
+        world_.fail(absl::StrCat("INV-one-cluster: node ", id_.value(), " takes part in set ",
+                                 group.value(), " with an empty data directory"));
+        return;
+    }
     checker_.appending(id_, batch);
     const std::uint64_t bytes_max = process_->log->batch_bytes_max();
     if (wal::Log::staged_bytes_of(batch) <= bytes_max) {
         process_->to_append.push_back(Append{group, seq, std::move(batch)});
     } else {
+        totals.slow_ways.count(SlowWay::kBatchInParts);
         for (wal::Batch& part : wal::in_parts(std::move(batch), bytes_max)) {
             process_->to_append.push_back(Append{group, 0, std::move(part)});
         }
@@ -358,7 +337,9 @@ SimNode::Commit SimNode::commit_staged() {
 }
 
 void SimNode::finish_commit() {
+    const std::uint64_t moved = process_->log->status().bytes_moved;
     const Commit outcome = commit_staged();
+    totals.slow_ways.count_if(process_->log->status().bytes_moved > moved, SlowWay::kEntriesMoved);
     process_->stalled = outcome == Commit::kNoSpace;
     if (process_->stalled) {
         later(kStalled, [this] { finish_commit(); });
@@ -392,14 +373,29 @@ void SimNode::finish_commit() {
 
 // --- frames and messages -----------------------------------------------------------------------
 
+void SimNode::watch_sending(const wire::RaftFrame& frame) {
+    if (!is_stranger()) {
+        checker_.sending(id_, frame.group, frame.message);
+    }
+    check_standing(frame);
+    check_own_vote(frame);
+    const auto* request = std::get_if<raft::AppendRequest>(&frame.message.body);
+    if (request != nullptr && frame.group != control::kControlGroup) {
+        process_->counted.at(frame.group)->sending(*request);
+    }
+}
+
 void SimNode::send(NodeId to, const wire::Frame& frame) {
     if (to == id_) {
         from_loop(node::FromLoop{to, frame});
         return;
     }
+    totals.slow_ways.sending(frame, settings_.bounds);
     if (const auto* raft = std::get_if<wire::RaftFrame>(&frame)) {
-        checker_.sending(id_, raft->group, raft->message);
-        check_standing(*raft);
+        watch_sending(*raft);
+        if (is_in_blind_vote(*raft)) {
+            return;
+        }
     }
     if (!process_->gate->speaks_to(to, frame) || !network_.is_open(id_, to)) {
         return;

@@ -25,6 +25,7 @@
 #include "test/sim/cluster/control_check.h"
 #include "test/sim/cluster/gateway.h"
 #include "test/sim/cluster/network.h"
+#include "test/sim/cluster/slow_ways.h"
 #include "test/sim/cluster/world.h"
 #include "test/sim/disk/sim_disk.h"
 #include "test/sim/kv/memory_kv.h"
@@ -35,22 +36,13 @@ namespace causeway::sim {
 struct NodeSettings {
     std::size_t founders = 3;
     std::uint32_t sets = 1;
-    std::uint64_t segment_bytes = 1U << 20;
-    std::uint64_t block_bytes = 4096;
-    std::size_t entry_bytes_max = 4U << 10;
-    std::size_t unapplied_bytes_max = 384U << 10;
-    std::size_t message_bytes_max = 16U << 10;
-    std::uint32_t appends_max = 1;
-    replica::RingLimits ring;
-    std::size_t window_commands = 4096;
+    Bounds bounds;
     TimeUs sync_min = 100;
     TimeUs sync_max = 3 * kMs;
     TimeUs apply_max = 1 * kMs;
     TimeUs apply_stall_max = 400 * kMs;
     std::uint32_t apply_turns_per_stall = 200;
     TimeUs flush_every = 2 * kSecond;
-    std::uint64_t kept_entries = 0;  // in the log, behind what is flushed
-    std::size_t piece_bytes = 1024;  // of a snapshot
     session::Limits limits;
     MonoMs round_ms = 500;  // as in ControlOptions, and the next two
     MonoMs balance_ms = 0;
@@ -82,6 +74,7 @@ struct NodeTotals {
     std::uint64_t stalls = 0;                   // commits that waited for space
     std::uint64_t damaged_stops = 0;            // starts refused: a record is damaged
     std::uint64_t strangers_refused = 0;
+    SlowWays slow_ways;
 };
 
 // What the nodes of a run live in.
@@ -117,6 +110,14 @@ public:
     bool crash_damaged();
     void repair();
     [[nodiscard]] bool damaged() const { return damage_.has_value(); }
+    // Precondition: it is stopped. Effect: a bit of the last fsynced batch flips, so that the log
+    // takes that batch for a torn write. False: the batch holds more than entries, or `may_lose`
+    // refuses one of the ends that would be lost; then nothing happened.
+    bool lose_last_batch(absl::FunctionRef<bool(GroupId, replica::LogEnd)> may_lose);
+    // Effect: the process ends. Until mount() the node has an empty data directory.
+    void unmount();
+    void mount();
+    [[nodiscard]] bool unmounted() const { return unmounted_.has_value(); }
     // Effect: another one fills the disk, or makes room again.
     void fill_disk(bool full);
     // SIGSTOP and SIGCONT.
@@ -244,9 +245,15 @@ private:
         std::unique_ptr<state::SnapshotReader> snapshot;
         std::unique_ptr<state::SnapshotInstaller> installer;
     };
+    // The last entry that a leader has named as committed, and after how many ticks.
+    struct Told {
+        replica::LogEnd end;
+        std::uint64_t tick = 0;
+    };
     struct Process {
         std::unique_ptr<wal::Log> log;
         std::map<GroupId, std::unique_ptr<replica::WalReader>> readers;
+        std::map<GroupId, std::unique_ptr<CountedReader>> counted;  // those of the sets
         std::map<GroupId, std::unique_ptr<replica::SetState>> states;
         std::map<GroupId, Held> held;
         std::unique_ptr<node::Core> core;
@@ -259,6 +266,8 @@ private:
         std::uint64_t rules_told = 0;    // the version that the router is to load
         std::uint64_t rules_active = 0;  // and the one that it has loaded
         Lane rules;
+        std::uint64_t ticks = 0;
+        std::map<GroupId, Told> told_of;
         bool ticked_with_old_rules = false;  // it is at a tick that a replica stands
         std::map<GroupId, Term> led;         // as the checker was told
         std::map<GroupId, Term> served;
@@ -285,8 +294,29 @@ private:
         std::uint64_t offset = 0;
         unsigned bit = 0;
     };
+    struct Volume {
+        std::unique_ptr<SimDisk> disk;
+        std::unique_ptr<SimDisk> files;
+        std::map<GroupId, MemoryKv> kvs;
+        std::uint64_t uuid = 0;
+        std::uint64_t boot = 0;
+        std::uint32_t level_marked = 0;
+        bool remembers_cluster = false;
+    };
     enum class Commit : std::uint8_t { kDone, kNoSpace, kFailed };
 
+    // If it runs, then on an empty data directory and under the number of a member.
+    [[nodiscard]] bool is_stranger() const { return given_up_ || unmounted_; }
+    // Effect: an empty one takes its place.
+    Volume take_volume();
+    // The last entry that the stored state of the group holds.
+    [[nodiscard]] Index stored_end(GroupId group) const;
+    [[nodiscard]] bool is_in_blind_vote(const wire::RaftFrame& frame);
+    [[nodiscard]] bool is_member(const node::Greeting& peer) const;
+    void hear_of_commit(const wire::RaftFrame& frame);
+    void check_own_vote(const wire::RaftFrame& frame);
+    void watch_sending(const wire::RaftFrame& frame);
+    void take_raft(NodeId from, wire::Frame& frame);
     void begin_process();
     bool open_log();
     [[nodiscard]] wal::LogOptions log_options() const;
@@ -304,7 +334,7 @@ private:
     void check_standing(const wire::RaftFrame& frame);
     void on_frame(NodeId from, const Link& over, wire::Frame& frame);
     void on_call(const node::Greeting& from, const wire::Call& call, Replied replied);
-    void compact(replica::Replica& replica, Index limit);
+    void compact(replica::Replica& replica, Index limit, std::uint64_t kept);
     void watch_departures();
     void end_turn();
     void turn();
@@ -359,6 +389,7 @@ private:
     TimeUs disk_extra_ = 0;
     bool disk_full_ = false;
     std::optional<Damage> damage_;
+    std::optional<Volume> unmounted_;
     std::function<void(SimNode&, SnapshotStep)> snapshot_step_;
 };
 

@@ -139,7 +139,8 @@ void SimNode::read_snapshot(GroupId group, NodeId to, replica::TransferId transf
         if (!held.snapshot) {
             return;
         }
-        auto pieces = replica::read_pieces(*held.snapshot, read, settings_.piece_bytes);
+        auto pieces = replica::read_pieces(*held.snapshot, read);
+        totals.slow_ways.count_if(!pieces.back().last, SlowWay::kSnapshotWindowFull);
         tell_core([this, group, to, transfer, pieces = std::move(pieces)] {
             process_->core->on_snapshot_pieces(group, to, transfer, pieces);
         });
@@ -226,6 +227,7 @@ void SimNode::on_welcome(GroupId group, const replica::Route& to, std::uint64_t 
 
 void SimNode::on_refused(GroupId group, const replica::Route& to, replica::AttachRefusal why) {
     using Reason = wire::StreamRefused::Reason;
+    totals.slow_ways.count_if(why == replica::AttachRefusal::kGap, SlowWay::kRingGap);
     answer(to, wire::StreamRefused{
                    group, to.address.loop, to.attachment,
                    why == replica::AttachRefusal::kGap ? Reason::kGap : Reason::kDead, NodeId{}});

@@ -92,6 +92,7 @@ void SimNode::record(wal::Batch batch, std::function<void()> done) {
 
 void SimNode::close_set(GroupId set) {
     control_check_.erases(id_, set);
+    process_->told_of.erase(set);
     ask(set, [this, set] {
         process_->held.erase(set);
         process_->states.erase(set);
@@ -214,10 +215,7 @@ void SimNode::on_peer_up(const node::Greeting& peer) {
         network_.reset(peer.id, id_);
         return;
     }
-    const auto& members = control_check_.truth().nodes;
-    if (const auto member = members.find(peer.id);
-        !given_up_ && member != members.end() &&
-        member->second.uuid != node::uuid_text(peer.uuid)) {
+    if (!is_stranger() && control_check_.truth().nodes.contains(peer.id) && !is_member(peer)) {
         world_.fail(absl::StrCat("INV-no-strangers: node ", id_.value(), " hears node ",
                                  peer.id.value(), ", whose disk was emptied"));
     }
@@ -255,9 +253,8 @@ void SimNode::on_bytes(NodeId from, const Link& over, const std::string& bytes) 
 }
 
 void SimNode::on_frame(NodeId from, const Link& over, wire::Frame& frame) {
-    if (given_up_ && std::holds_alternative<wire::RaftFrame>(frame)) {
-        world_.fail(absl::StrCat("INV-no-strangers: node ", from.value(), " counts on node ",
-                                 id_.value(), ", whose disk was emptied"));
+    if (std::holds_alternative<wire::RaftFrame>(frame)) {
+        take_raft(from, frame);
     } else if (const auto* answer = std::get_if<wire::Reply>(&frame)) {
         process_->control->on_reply(from, *answer);
     } else if (const auto* call = std::get_if<wire::Call>(&frame)) {
@@ -267,8 +264,36 @@ void SimNode::on_frame(NodeId from, const Link& over, wire::Frame& frame) {
             network_.reply(id_, over, std::move(bytes));
         });
     } else if (process_->gate->admitted().contains(from)) {
+        const bool items = std::holds_alternative<wire::PeerItems>(frame);
+        const std::uint64_t dropped = items ? process_->core->counters().unlogged_dropped : 0;
         process_->core->on_frame(from, frame);
+        totals.slow_ways.count_if(items && process_->core->counters().unlogged_dropped > dropped,
+                                  SlowWay::kUnloggedFromPeerDropped);
     }
+}
+
+void SimNode::take_raft(NodeId from, wire::Frame& frame) {
+    const auto& raft = std::get<wire::RaftFrame>(frame);
+    if (is_stranger() && is_member(process_->greetings.at(from))) {
+        world_.fail(absl::StrCat("INV-no-strangers: node ", from.value(), " counts on node ",
+                                 id_.value(), ", whose disk was emptied"));
+    }
+    if (!process_->gate->admitted().contains(from) || is_in_blind_vote(raft)) {
+        return;
+    }
+    const node::SetReplica* set = process_->core->find_set(raft.group);
+    const replica::Replica* replica = replica_of(raft.group);
+    if (replica != nullptr && !is_stranger() && (set == nullptr || set->performs_alike(from))) {
+        hear_of_commit(raft);
+        checker_.receiving(replica->raft(), raft.group, raft.message);
+    }
+    process_->core->on_frame(from, frame);
+}
+
+bool SimNode::is_member(const node::Greeting& peer) const {
+    const auto& members = control_check_.truth().nodes;
+    const auto member = members.find(peer.id);
+    return member != members.end() && member->second.uuid == node::uuid_text(peer.uuid);
 }
 
 void SimNode::on_call(const node::Greeting& from, const wire::Call& call, Replied replied) {

@@ -7,26 +7,17 @@
 namespace causeway::sim {
 
 wal::LogOptions SimNode::log_options() const {
-    wal::LogOptions options;
-    options.segment_bytes = settings_.segment_bytes;
-    options.block_bytes = settings_.block_bytes;
-    options.rewrite_bytes = settings_.segment_bytes / 4;
-    options.fill_slice_bytes = 64U << 10;
+    wal::LogOptions options = settings_.bounds.log;
     options.log_id = uuid_;
     return options;
 }
 
 replica::ReplicaOptions SimNode::replica_options(GroupId group) {
-    replica::ReplicaOptions options;
+    replica::ReplicaOptions options = settings_.bounds.replica;
     options.group = group;
     options.erased = process_->departures->erased_end(group);
     options.raft.id = id_;
     options.raft.seed = world_.random.next();
-    options.raft.entry_bytes_max = 320U << 10;
-    options.raft.unapplied_bytes_max = settings_.unapplied_bytes_max;
-    options.raft.message_bytes_max = settings_.message_bytes_max;
-    options.entry_bytes_max = settings_.entry_bytes_max;
-    options.appends_max = settings_.appends_max;
     return options;
 }
 
@@ -81,9 +72,11 @@ bool SimNode::add_set(GroupId set, const raft::Start& start) {
         world_.fail("a table is damaged: " + loaded.error().message);
         return false;
     }
-    process_->core->add_set(replica_options(set), start, *process_->readers.at(set), *machine);
-    process_->states[set] =
-        std::make_unique<replica::SetState>(set, std::move(machine), *this, settings_.ring, 3);
+    auto& reader = process_->counted[set];
+    reader = std::make_unique<CountedReader>(*process_->readers.at(set), totals.slow_ways);
+    process_->core->add_set(replica_options(set), start, *reader, *machine);
+    process_->states[set] = std::make_unique<replica::SetState>(set, std::move(machine), *this,
+                                                                settings_.bounds.ring, 3);
     control_check_.starts(id_, set, replica_of(set)->raft());
     return true;
 }
@@ -138,9 +131,10 @@ bool SimNode::open_groups() {
     options.slots = SlotMap::even(GroupId(1), settings_.sets);
     process_->core = std::make_unique<node::Core>(options, *this, router_, *this);
     process_->core->view().limits.inbox_messages_max = 100'000;
+    process_->core->view().exchange = settings_.bounds.exchange;
     process_->departures = std::make_unique<node::Departures>(*process_->core, *this);
     CW_CHECK(process_->departures->recover(process_->log->groups()).has_value());
-    for (std::uint32_t group = 0; group <= settings_.sets && !given_up_; ++group) {
+    for (std::uint32_t group = 0; group <= settings_.sets && !is_stranger(); ++group) {
         checker_.recovered(id_, GroupId(group), *process_->log);
     }
     node::Recovery recovery(*process_->log,
@@ -166,18 +160,18 @@ void SimNode::begin_process() {
     ++totals.starts;
     boot_ += 1 + world_.random.below(3);
     process_ = std::make_unique<Process>();
-    process_->disk_watch.emplace(settings_.segment_bytes, settings_.segment_bytes);
+    process_->disk_watch.emplace(settings_.bounds.log.segment_bytes,
+                                 settings_.bounds.log.segment_bytes);
     world_.note("node " + std::to_string(id_.value()) + " starts");
     read_level_mark();
     if (!open_log() || !open_groups()) {
         process_.reset();
         return;
     }
-    node::StreamsOptions streams;
+    node::StreamsOptions streams = settings_.bounds.streams;
     streams.boot = boot_;
     streams.sets = process_->core->options().sets;
     streams.slots = process_->core->options().slots;
-    streams.window_commands = settings_.window_commands;
     process_->gateway = std::make_unique<SimGateway>(world_, *this, streams, settings_.limits,
                                                      world_.random.next());
     later(0, [this] {
@@ -195,18 +189,6 @@ void SimNode::give_up() {
     crash(true);
     given_up_ = true;
     world_.note(absl::StrCat("node ", id_.value(), " is given up"));
-}
-
-void SimNode::start_emptied() {
-    disk_ = std::make_unique<SimDisk>();
-    files_ = std::make_unique<SimDisk>();
-    for (auto& [set, kv] : kvs_) {
-        kv.replace({}, Index{}, "");
-    }
-    damage_.reset();
-    uuid_ = world_.random.next() | 1U;
-    boot_ = 0;
-    begin_process();
 }
 
 }  // namespace causeway::sim

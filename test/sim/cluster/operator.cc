@@ -74,7 +74,8 @@ void Operator::begin_job() {
 void Operator::propose(const control::Command& command, Action done) {
     auto hear = [this, command, since = truth().applied,
                  done = std::move(done)](const node::Answer& answer) mutable {
-        if (answer.known) {
+        // A node may refuse by itself, and then names no outcome.
+        if (answer.known && (answer.ok || answer.outcome.code != control::Code::kOk)) {
             ++totals.answers;
             around_.control_check.answered(command, since, answer.outcome);
         }
@@ -121,11 +122,12 @@ void Operator::ask_to_join(SimNode& applicant) {
 
 // Each group keeps a majority, and each node can tell an empty disk from the one before it.
 bool Operator::survives_lost_disk() const {
-    return !thinned_ && std::all_of(nodes_.begin(), nodes_.end(), [](const SimNode* node) {
-        return node->remembers_cluster();
-    }) && std::all_of(truth().groups.begin(), truth().groups.end(), [this](const auto& group) {
-        return around_.checker.members(group.first).voters.size() >= 3;
-    });
+    return !thinned_ && faults_.volumes_whole() &&
+           std::all_of(nodes_.begin(), nodes_.end(),
+                       [](const SimNode* node) { return node->remembers_cluster(); }) &&
+           std::all_of(truth().groups.begin(), truth().groups.end(), [this](const auto& group) {
+               return around_.checker.members(group.first).voters.size() >= 3;
+           });
 }
 
 void Operator::begin_drain() {

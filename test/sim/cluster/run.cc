@@ -21,7 +21,7 @@ namespace {
 
 constexpr TimeUs kLeaderWithin = 2 * kSecond;  // INV-liveness
 constexpr TimeUs kQuietWithin = 60 * kSecond;
-constexpr TimeUs kLinksWithin = 10 * kSecond;
+constexpr TimeUs kLinksWithin = 5 * kSecond;
 constexpr TimeUs kSettledWithin = 60 * kSecond;
 constexpr std::uint64_t kConfigurationsMax = 100'000;  // of a register; then nothing is said of it
 
@@ -47,22 +47,12 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     NodeSettings settings;
     settings.founders = random.chance(1, 8) ? 1 : 3;
     settings.sets = static_cast<std::uint32_t>(1 + random.below(light ? 2 : 3));
-    // Small segments are quickly filled with zeroes, and are often used again.
-    settings.block_bytes = !light && random.chance(1, 8) ? 4096 : 512;
-    settings.segment_bytes = settings.block_bytes * (light ? 64 : 256);
-    settings.entry_bytes_max = random.chance(1, 2) ? 256 : 4096;
-    settings.appends_max = static_cast<std::uint32_t>(1 + random.below(3));
-    settings.ring.bytes_max = random.chance(1, 3) ? 32U << 10 : 16U << 20;
-    settings.window_commands = random.chance(1, 3) ? 8 : 4096;
+    settings.bounds = draw_bounds(random, light || options.workload == Workload::kQueues);
     settings.sync_max = random.chance(1, 4) ? 30 * kMs : 3 * kMs;
     settings.apply_max = random.chance(1, 4) ? 20 * kMs : 1 * kMs;
     settings.apply_turns_per_stall = random.chance(1, 2) ? 100 : 1000;
     settings.flush_every = random.between(1, 6) * kSecond;
-    settings.kept_entries = random.chance(1, 2) ? 0 : random.below(light ? 20 : 200);
-    settings.piece_bytes = random.chance(1, 2) ? 400 : 4096;
     settings.limits.inflight_max = static_cast<std::uint16_t>(random.chance(1, 2) ? 4 : 1024);
-    // Short appends end between any two entries.
-    settings.message_bytes_max = light && random.chance(1, 4) ? 200 : 16U << 10;
     // Mostly quicker than in the product, so that whole moves fit between the faults.
     settings.round_ms = random.chance(1, 4) ? node::ControlOptions{}.round_ms : 150;
     settings.balance_ms = random.chance(1, 2) ? 0 : 1'000;
@@ -111,12 +101,12 @@ private:
     RulesWithMemory with_memory_{queue_rule_};
     Router& rules_ =
         options_.workload == Workload::kRules ? static_cast<Router&>(with_memory_) : queue_rule_;
-    ClusterChecker checker_{world_, settings_.founders};
+    ClusterChecker checker_{world_, settings_.founders, settings_.bounds.replica.raft};
     ControlCheck control_check_{world_, checker_};
     Network network_{world_, NetworkOptions{}};
     Surroundings around_{world_, network_, checker_, control_check_, rules_, settings_};
     Faults::Nodes nodes_;
-    Faults faults_{world_, network_, nodes_, settings_};
+    Faults faults_{around_, nodes_};
     Operator operator_{around_, faults_, nodes_};
     std::unique_ptr<RollingUpgrade> upgrade_;  // null: one program all the time
     std::vector<std::unique_ptr<SimDevice>> devices_;
@@ -130,6 +120,7 @@ private:
 ClusterRun::ClusterRun(const RunOptions& options)
     : options_(options), world_(options.seed), settings_(draw_settings(world_.random, options)) {
     world_.trace_lines = options.trace_lines;
+    payloads = settings_.bounds.payloads;
     if (settings_.first_level < kLevel) {
         upgrade_ =
             std::make_unique<RollingUpgrade>(world_, nodes_, faults_.totals, settings_.first_level);
@@ -194,7 +185,7 @@ void ClusterRun::expect(const char* invariant, TimeUs within,
         if (world_.now() >= until) {
             world_.fail(invariant + (": " + missing()) + describe_replicas(around_, nodes_));
         }
-        world_.run_until(world_.now() + 50 * kMs);
+        world_.run_until(world_.now() + 20 * kMs);
     }
 }
 
@@ -212,6 +203,12 @@ void ClusterRun::heal() {
         upgrade_->stop();
     }
     faults_.heal();
+    // The deadlines are the product's. Where its windows are a thousandth of their size, catching
+    // up takes a thousand times as many round trips, so each must be short.
+    if (settings_.bounds.narrow) {
+        settings_.sync_max = settings_.apply_max = settings_.apply_stall_max = 200;
+        network_.shorten(100);
+    }
     if (!operator_.can_outvote_a_clock()) {
         faults_.put_clocks_right();
     }
@@ -221,19 +218,15 @@ void ClusterRun::heal() {
     });
 }
 
-// The sets wait for the control group to found the cluster, and for the routers to load its rules.
+// The control group and the sets have the same time, in which a cluster may have to be founded too.
 void ClusterRun::expect_leaders() {
-    const auto expect_leader = [this](std::uint32_t set, TimeUs until) {
+    const TimeUs until = world_.now() + kLeaderWithin;
+    for (std::uint32_t set = 0; set <= settings_.sets; ++set) {
         expect("INV-liveness", until - std::min(until, world_.now()), [this, set] {
             return faults_.leader(GroupId(set)) != nullptr
                        ? ""
                        : "set " + std::to_string(set) + " has no leader in time";
         });
-    };
-    expect_leader(control::kControlGroup.value(), world_.now() + kLeaderWithin);
-    const TimeUs until = world_.now() + kLeaderWithin;
-    for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
-        expect_leader(set, until);
     }
 }
 
@@ -482,8 +475,7 @@ RunResult ClusterRun::run() {
     result.totals = totals_;
     std::ostringstream text;
     text << settings_.founders << " founders, " << settings_.sets << " sets, " << devices_.size()
-         << " devices, window " << settings_.window_commands << ", ring "
-         << settings_.ring.bytes_max << ", sync <= " << settings_.sync_max / kMs << " ms";
+         << " devices, " << settings_.bounds.text();
     result.settings = text.str();
     result.trace.assign(world_.trace.begin(), world_.trace.end());
     return result;

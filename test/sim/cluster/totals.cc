@@ -33,6 +33,9 @@ std::string RunTotals::text() const {
         << faults.clock_jumps << " clock jumps, " << faults.full_disks << " full disks ("
         << nodes.stalls << " stalls), " << faults.damages << " damaged logs, "
         << faults.programs_put_back << " programs put back\n"
+        << faults.long_outages << " long outages, " << faults.majorities_unmounted
+        << " majorities without volumes, " << faults.batches_lost << " last batches lost ("
+        << log.refusals_after_loss << " refusals told a leader)\n"
         << log.leaders << " leaders, " << log.entries << " entries, " << log.applied << " applied, "
         << log.truncations << " truncations, " << nodes.compactions << " compactions, "
         << nodes.syncs << " syncs, " << nodes.frames << " frames\n"
@@ -61,6 +64,11 @@ std::string RunTotals::text() const {
         << control.voters_removed << " removed, " << control.replicas_erased << " replicas erased ("
         << faults.crashes_in_erasure << " crashes in it), " << control.rule_versions
         << " rule versions, " << control.level_rises << " level rises\n";
+    for (std::size_t i = 0; i < kSlowWayNames.size(); ++i) {
+        out << (i == 0 ? "slow ways: " : ", ") << nodes.slow_ways.taken[i] << " "
+            << kSlowWayNames[i];
+    }
+    out << "\n";
     if (requests.outcomes != RequestTotals{}.outcomes) {
         const char* before = "apps: ";
         each_count(requests, [&](std::string_view what, std::uint64_t count, std::uint64_t) {
@@ -79,6 +87,14 @@ std::string RunTotals::too_few(Workload workload) const {
             out << "too few " << what << ": " << is << " of " << runs * wanted / 100 << "\n";
         }
     };
+    // Two slow devices do not fill every buffer.
+    if (runs >= 100 && (workload == Workload::kFull || workload == Workload::kRules)) {
+        for (std::size_t i = 0; i < kSlowWayNames.size(); ++i) {
+            if (nodes.slow_ways.taken[i] == 0) {
+                out << "a slow way was never taken: " << kSlowWayNames[i] << "\n";
+            }
+        }
+    }
     if (workload == Workload::kQueues) {
         if (runs >= 100) {
             each_count(requests, at_least);
@@ -99,7 +115,11 @@ std::string RunTotals::too_few(Workload workload) const {
         at_least("voters removed", control.voters_removed, 40);
         at_least("replicas erased", control.replicas_erased, 5);
         at_least("rule versions", control.rule_versions, 50);
-        at_least("level rises", control.level_rises, 1);
+        at_least("level rises", control.level_rises, 5);
+        at_least("long outages", faults.long_outages, 10);
+        at_least("majorities without volumes", faults.majorities_unmounted, 10);
+        at_least("last batches lost", faults.batches_lost, 5);
+        at_least("refusals after a lost batch", log.refusals_after_loss, 2);
         at_least("deliveries", delivered, 500);
     }
     if (workload == Workload::kLight) {
@@ -117,6 +137,7 @@ std::string RunTotals::too_few(Workload workload) const {
     }
     at_least("gateway deaths", nodes.gateways_down, 20);
     at_least("takeovers with QoS 2 under way", devices.takeovers_qos2, 100);
+    at_least("truncations", log.truncations, 20);
     at_least("crashes in a commit", nodes.crashes_in_commit, 20);
     at_least("wills", devices.wills_due, 100);
     at_least("first words", devices.greetings, 100);
@@ -124,7 +145,6 @@ std::string RunTotals::too_few(Workload workload) const {
     if (runs < 100) {
         return out.str();
     }
-    at_least("truncations", log.truncations, 20);
     at_least("programs put back", faults.programs_put_back, 5);
     at_least("crashes in a transfer", faults.crashes_in_transfer, 5);
     at_least("crashes around an install", faults.crashes_in_install, 5);
