@@ -1,17 +1,29 @@
 #include "core/curl/client.h"
 
 #include <algorithm>
+#include <deque>
 
 #include <absl/container/flat_hash_map.h>
 
 #include "core/base/check.h"
+#include "core/curl/authorities.h"
 #include "core/curl/exchange.h"
 #include "core/curl/multi.h"
+#include "core/io/http_message.h"
 
 namespace causeway::curl {
 namespace {
 
 constexpr std::size_t kIdleHandlesMax = 64;
+constexpr std::uint64_t kHeldPollMs = 5;
+
+// Null: no file of CAs is used.
+std::shared_ptr<AuthorityFile> authority_file_of(const Options& options) {
+    const std::string path = options.ca_file.empty() ? system_ca_file() : options.ca_file;
+    return options.verify_tls && !path.empty() ? AuthorityFile::of(path) : nullptr;
+}
+
+bool is_https(std::string_view url) { return io::equals_ignoring_case(url.substr(0, 6), "https:"); }
 
 }  // namespace
 
@@ -20,21 +32,53 @@ struct Client::Impl {
         std::unique_ptr<Exchange> exchange;
         Done done;
     };
+    // A request that waits for the file of CAs.
+    struct Held {
+        CURL* easy = nullptr;
+        MonoMs until = 0;
+    };
 
-    Impl(io::Loop& loop, Options with, std::size_t max)
-        : options(std::move(with)),
+    Impl(io::Loop& on, Options with, std::size_t max)
+        : loop(on),
+          options(std::move(with)),
           connections_max(max),
-          multi(loop, max, [this](CURL* easy, CURLcode code) { ended(easy, code); }) {}
+          ca_file(authority_file_of(options)),
+          multi(on, max, [this](CURL* easy, CURLcode code) { ended(easy, code); }),
+          held_timer(on, [this] { release_held(); }) {}
 
+    void release_held();
     void ended(CURL* easy, CURLcode code);
     void give_back(Handle handle);
 
+    io::Loop& loop;
     Options options;
     std::size_t connections_max;
+    std::shared_ptr<AuthorityFile> ca_file;
     Multi multi;
     absl::flat_hash_map<CURL*, Request> requests;
+    std::deque<Held> held;  // They are among `requests`.
+    io::Timer held_timer;
     std::vector<Handle> idle;
 };
+
+// Whoever is told of an end may start other requests, or close the client.
+void Client::Impl::release_held() {
+    const std::shared_ptr<const Authorities> authorities = ca_file->current();
+    for (std::size_t left = held.size(); left > 0 && !held.empty(); --left) {
+        const Held one = held.front();
+        held.pop_front();
+        if (loop.now_ms() >= one.until) {
+            ended(one.easy, CURLE_OPERATION_TIMEDOUT);
+        } else if (authorities == nullptr) {
+            held.push_back(one);
+        } else if (!requests.at(one.easy).exchange->trust(authorities) || !multi.add(one.easy)) {
+            ended(one.easy, CURLE_FAILED_INIT);
+        }
+    }
+    if (held.empty()) {
+        held_timer.stop();
+    }
+}
 
 void Client::Impl::ended(CURL* easy, CURLcode code) {
     const auto at = requests.find(easy);
@@ -77,9 +121,20 @@ bool Client::start(const Call& call, std::string_view body, Done done) {
     }
     auto exchange = std::make_unique<Exchange>(std::move(handle), impl_->options);
     CURL* easy = exchange->easy();
-    if (!exchange->set_up(call, body) || !impl_->multi.add(easy)) {
+    const bool verifies = impl_->ca_file != nullptr && is_https(call.url);
+    const auto authorities = verifies ? impl_->ca_file->current() : nullptr;
+    const bool waits = verifies && authorities == nullptr;
+    if (!exchange->set_up(call, body) || (authorities && !exchange->trust(authorities)) ||
+        (!waits && !impl_->multi.add(easy))) {
         impl_->give_back(exchange->take_handle());
         return false;
+    }
+    if (waits) {
+        if (impl_->held.empty()) {
+            impl_->held_timer.start(kHeldPollMs, kHeldPollMs);
+        }
+        const MonoMs limit = call.timeout_ms != 0 ? call.timeout_ms : impl_->options.timeout_ms;
+        impl_->held.push_back({easy, impl_->loop.now_ms() + limit});
     }
     impl_->requests.emplace(easy, Impl::Request{std::move(exchange), std::move(done)});
     return true;
@@ -90,6 +145,8 @@ void Client::close() {
         impl_->multi.remove(easy);
     }
     impl_->requests.clear();
+    impl_->held.clear();
+    impl_->held_timer.stop();
 }
 
 struct BlockingClient::Impl {

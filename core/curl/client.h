@@ -74,7 +74,8 @@ public:
     // Effect: the request begins with the loop's next turn, and its time with it. `done` is called
     // once, later, never from within start(); it may start others and close(), and must not destroy
     // the client. `body` stays where it is until `done` is destroyed. False: there is no room, or
-    // libcurl refuses the request; `done` is not called.
+    // libcurl refuses the request; `done` is not called. A request over TLS first waits while
+    // another thread reads a file of CAs that is new or has changed.
     [[nodiscard]] bool start(const Call& call, std::string_view body, Done done);
     // Effect: cuts what is under way; it is not reported.
     void close();

@@ -1,8 +1,12 @@
 #include "core/curl/exchange.h"
 
+#include <sys/socket.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <utility>
 
+#include "core/io/descriptors.h"
 #include "core/io/http_message.h"
 
 namespace causeway::curl {
@@ -44,6 +48,18 @@ bool refuses_ours(std::string_view error) {
             error.find("handshake failure", alert) != std::string_view::npos);
 }
 
+curl_socket_t open_socket(void*, curlsocktype, curl_sockaddr* address) {
+    const int made = ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+    if (made < 0) {
+        return CURL_SOCKET_BAD;
+    }
+    const int placed = io::place_socket(made, io::SocketUse::kRequest);
+    if (placed != made) {
+        ::close(made);
+    }
+    return placed < 0 ? CURL_SOCKET_BAD : placed;
+}
+
 }  // namespace
 
 Handle make_handle() {
@@ -64,6 +80,7 @@ bool Exchange::set_up(const Call& call, std::string_view body) {
     set(CURLOPT_TIMEOUT_MS, timeout_ms);
     set(CURLOPT_CONNECTTIMEOUT_MS, timeout_ms);
     set(CURLOPT_TCP_KEEPALIVE, 1L);
+    set(CURLOPT_OPENSOCKETFUNCTION, &open_socket);
     set(CURLOPT_USERAGENT, options_.user_agent.c_str());
     set(CURLOPT_WRITEFUNCTION, &Exchange::on_body);
     set(CURLOPT_WRITEDATA, this);
@@ -95,6 +112,21 @@ void Exchange::set_tls() {
         set(CURLOPT_SSLCERT, options_.cert_file.c_str());
         set(CURLOPT_SSLKEY, options_.key_file.c_str());
     }
+}
+
+bool Exchange::trust(std::shared_ptr<const Authorities> authorities) {
+    authorities_ = std::move(authorities);
+    set(CURLOPT_CAINFO, nullptr);
+    set(CURLOPT_CA_CACHE_TIMEOUT, 0L);  // A cached store would replace the one that is filled here.
+    set(CURLOPT_SSL_CTX_FUNCTION, &Exchange::on_tls_context);
+    set(CURLOPT_SSL_CTX_DATA, this);
+    return good_;
+}
+
+CURLcode Exchange::on_tls_context(CURL*, void* context, void* exchange) {
+    const Authorities& authorities = *static_cast<Exchange*>(exchange)->authorities_;
+    return authorities.add_to(*static_cast<ssl_ctx_st*>(context)) ? CURLE_OK
+                                                                  : CURLE_SSL_CACERT_BADFILE;
 }
 
 void Exchange::set_body(const std::string& method, std::string_view body) {
@@ -162,6 +194,9 @@ Reply Exchange::finish(CURLcode code) {
     if (code != CURLE_OK) {
         reply_.error = error_[0] != '\0' ? error_ : curl_easy_strerror(code);
         reply_.fault = refuses_ours(reply_.error) ? Fault::kOwnCertificate : reply_.fault;
+    }
+    if (code == CURLE_SSL_CACERT_BADFILE && authorities_ && !authorities_->error().empty()) {
+        reply_.error = authorities_->error();
     }
     return std::move(reply_);
 }

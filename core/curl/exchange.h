@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/curl/authorities.h"
 #include "core/curl/client.h"
 
 namespace causeway::curl {
@@ -30,6 +31,9 @@ public:
 
     // Effect: everything is set. False: libcurl refuses some of it.
     [[nodiscard]] bool set_up(const Call& call, std::string_view body);
+    // Effect: a new connection trusts these in the place of the file of CAs, which libcurl then
+    // does not read. The system's folder counts as before. After set_up(); false as there.
+    [[nodiscard]] bool trust(std::shared_ptr<const Authorities> authorities);
     [[nodiscard]] CURL* easy() const { return easy_.get(); }
     // Effect: takes out what has come of the body of a 200; it no longer counts for the limit.
     [[nodiscard]] std::string take_body();
@@ -45,6 +49,7 @@ private:
 
     static std::size_t on_body(char* data, std::size_t, std::size_t bytes, void* exchange);
     static std::size_t on_header(char* data, std::size_t, std::size_t bytes, void* exchange);
+    static CURLcode on_tls_context(CURL*, void* context, void* exchange);
     template <typename Value>
     void set(CURLoption option, Value value) {
         good_ = good_ && curl_easy_setopt(easy_.get(), option, value) == CURLE_OK;
@@ -56,6 +61,7 @@ private:
     Handle easy_;
     const Options& options_;
     bool good_ = true;
+    std::shared_ptr<const Authorities> authorities_;
     std::unique_ptr<curl_slist, FreeList> headers_;
     std::size_t head_bytes_ = 0;
     std::size_t body_bytes_ = 0;

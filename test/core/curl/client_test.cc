@@ -1,15 +1,20 @@
 // Client against a server that behaves as some do: it answers before it has read, and resets.
+// And against one with TLS, while the file of CAs changes.
 #include "core/curl/client.h"
 
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <thread>
 
+#include "core/io/http_server.h"
 #include "test/core/io/support.h"
 
 namespace causeway::curl {
@@ -117,6 +122,89 @@ TEST_F(ClientTest, WhatIsCutIsNotReported) {
     client.close();
     EXPECT_TRUE(client.has_room());
     EXPECT_TRUE(io::run_until(loop, [&] { return silent.ends == 1; }));
+}
+
+// Each request has a connection of its own, so each verifies the server.
+struct TrustTest : ClientTest {
+    TrustTest() {
+        io::HttpServerOptions served;
+        served.tls = certs.server();
+        server = io::HttpServer::listen(loop, served, [](auto, io::HttpResponder responder, auto) {
+                     responder.respond({});
+                 }).value();
+        call = {"https://127.0.0.1:" + std::to_string(server->port()),
+                "GET",
+                {{"Connection", "close"}}};
+        options.ca_file =
+            certs.dir + "/" + testing::UnitTest::GetInstance()->current_test_info()->name();
+    }
+    void trust(const std::string& ca) const {
+        std::filesystem::copy_file(certs.dir + ca, options.ca_file,
+                                   std::filesystem::copy_options::overwrite_existing);
+    }
+    void start(Client& client, const Call& what) {
+        EXPECT_TRUE(
+            client.start(what, "", [this](Reply reply) { replies.push_back(std::move(reply)); }));
+    }
+    Reply get(Client& client) {
+        server->set_tls(certs.server());  // A resumed TLS session would not be verified again.
+        replies.clear();
+        start(client, call);
+        EXPECT_TRUE(io::run_until(loop, [&] { return !replies.empty(); }));
+        return replies.empty() ? Reply{} : replies.front();
+    }
+
+    io::TestCerts& certs = io::TestCerts::get();
+    std::unique_ptr<io::HttpServer> server;
+    Call call;
+    Options options;
+    std::vector<Reply> replies;
+};
+
+TEST_F(TrustTest, EveryChangeOfTheFileCountsForTheNextConnection) {
+    Client client(loop, options, 1);
+    const Reply missing = get(client);
+    EXPECT_EQ(missing.fault, Fault::kTls);
+    EXPECT_EQ(missing.error, "error setting certificate file: " + options.ca_file);
+    for (int i = 0; i < 3; ++i) {
+        trust("/ca.crt");
+        EXPECT_EQ(get(client).status, 200U);
+        trust("/other/ca.crt");
+        EXPECT_EQ(get(client).fault, Fault::kTls);
+    }
+    trust("/server.crt");  // An anchor need not be a root.
+    EXPECT_EQ(get(client).status, 200U);
+    trust("/server.key");
+    EXPECT_EQ(get(client).error, missing.error);
+}
+
+// The file is a pipe, so whoever reads it stands still until the test lets go.
+TEST_F(TrustTest, TheLoopTurnsWhileTheFileIsRead) {
+    ASSERT_EQ(::mkfifo(options.ca_file.c_str(), 0600), 0);
+    const int pipe = ::open(options.ca_file.c_str(), O_RDWR | O_CLOEXEC);
+    Client client(loop, options, 2);
+    Call hurried = call;
+    hurried.timeout_ms = 100;
+    call.timeout_ms = 60'000;
+    start(client, call);
+    start(client, hurried);
+    EXPECT_FALSE(client.has_room());
+    EXPECT_TRUE(io::run_until(loop, [&] { return replies.size() == 1; }));
+    EXPECT_EQ(replies.at(0).fault, Fault::kTimeout);
+
+    std::filesystem::remove(options.ca_file);
+    trust("/ca.crt");
+    ::close(pipe);
+    EXPECT_TRUE(io::run_until(loop, [&] { return replies.size() == 2; }));
+    EXPECT_EQ(replies.at(1).status, 200U) << replies.at(1).error;
+}
+
+TEST_F(TrustTest, WhatIsCutWhileTheFileIsReadIsNotReported) {
+    trust("/ca.crt");
+    Client client(loop, options, 1);
+    EXPECT_TRUE(client.start(call, "", [](const Reply&) { ADD_FAILURE(); }));
+    client.close();
+    EXPECT_EQ(get(client).status, 200U);
 }
 
 TEST(BlockingClientTest, AsksAndKeepsToTheSame) {
