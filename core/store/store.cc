@@ -229,7 +229,11 @@ tl::expected<std::unique_ptr<Store>, StoreError> Store::open(const std::string& 
     }
     if (!status.ok()) {
         // RocksDB calls it corruption when it cannot open a file that its manifest lists.
-        const std::string why = status.ToString();
+        // Of a table file that is missing, it gives the name that LevelDB would have used.
+        std::string why = status.ToString();
+        if (const std::size_t at = why.find(".ldb:"); at != std::string::npos) {
+            why.replace(at, 4, ".sst");
+        }
         const bool damaged = status.IsCorruption() && shortage_in(why) == Shortage::kNone;
         const bool names_table = why.find(".sst") != std::string::npos;
         return tl::unexpected(
