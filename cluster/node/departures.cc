@@ -55,9 +55,8 @@ Result<> Departures::recover(const std::vector<wal::GroupSummary>& log) {
         departure.end.term = Term(in.u64());
         departure.end.index = Index(in.u64());
         if (in.failed()) {
-            return fail(
-                "the log's record that set " + std::to_string(set.value()) +
-                " was moved away is damaged; refill this node: causeway cluster repair --help");
+            return fail("the log's record that set " + std::to_string(set.value()) +
+                        " was moved away is damaged");
         }
     }
     return {};

@@ -152,7 +152,9 @@ Result<> Node::Runtime::open_store() {
     store::StoreOptions store_options;
     store_options.write_buffer_bytes = options_.store_write_buffer_bytes;
     store_options.block_cache_bytes = options_.store_cache_bytes;
+    store_options.open_files_max = options_.store_files_max;
     store_options.fatal = fatal_;
+    store_options.note = options_.note;
     store_options.layer = disk_layers().store;
     const std::string directory = options_.data_dir + "/store";
     if (auto made = wal::make_directory(directory); !made) {
@@ -185,13 +187,9 @@ Result<> Node::Runtime::open_log() {
     options_.log.log_id = identity_.id;
     auto log = wal::Log::open(*disk_, options_.log);
     if (!log) {
-        const bool corrupt = log.error().fault == wal::LogFault::kCorrupt;
-        std::string line = "the write-ahead log in " + options_.data_dir + "/wal" +
-                           " cannot be used: " + log.error().text();
-        if (corrupt && has_links()) {
-            line += "; refill this node: causeway cluster repair --help";
-        }
-        return refuse(fault_of(log.error().fault), std::move(line));
+        return refuse(fault_of(log.error().fault),
+                      "the write-ahead log in " + options_.data_dir +
+                          "/wal cannot be used: " + log.error().text());
     }
     // Raft bounds what each group has under way (raft::Options::unapplied_bytes_max), and cannot
     // take an append back. A second bound that counts otherwise could only end the process.

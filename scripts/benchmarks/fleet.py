@@ -34,7 +34,7 @@ from rig.report import Json, milliseconds
 
 # These fit a limit of 20,000 open files for each process.
 PER_GATEWAY = 18_750
-PER_GATEWAY_MAX = 19_500
+PER_GATEWAY_MAX = 19_000
 AVAILABLE_SHARE_MIN = 0.03
 WORK_SOURCES = "127.21.0.0/16"
 

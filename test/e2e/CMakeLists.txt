@@ -48,7 +48,7 @@ if(CAUSEWAY_FAULTS)
   causeway_e2e_crash(no-sync --kills 1)
 endif()
 add_test(NAME direct_http COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/direct_http_test.py)
-foreach(name alarms auth backup backup_faults bench_script canary client_history cluster cluster_faults commands device_cli http live membership moving outage queue_api queue_cli queue_examples recover registry rule_state rules sessions start tls_identity topics trace trace_steps volume watchdog)
+foreach(name alarms auth backup backup_faults bench_script canary client_history cluster cluster_faults commands device_cli http live membership moving outage queue_api queue_cli queue_examples recover registry resources rule_state rules sessions start tls_identity topics trace trace_steps volume watchdog)
   add_test(NAME e2e_${name}
            COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py $<TARGET_FILE:causeway>)
   set_tests_properties(e2e_${name} PROPERTIES TIMEOUT 600 LABELS e2e)

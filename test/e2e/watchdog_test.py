@@ -1,6 +1,8 @@
-"""The hub feeds the service manager's watchdog only while all its loops turn: each is halted, as by a debugger.
+"""The hub feeds the service manager's watchdog only while its loops and its apply thread turn.
 
-Usage: watchdog_test.py PATH_OF_CAUSEWAY
+Each is halted, as by a debugger.
+
+Usage: watchdog_test.py PATH_OF_CAUSEWAY [TEST...]
 """
 import contextlib
 import ctypes
@@ -11,14 +13,17 @@ import select
 import socket
 import sys
 
+from faults_test import fill, small_disk
 from hub import Hub, run_tests, wait_until
+from local_cluster import chosen_tests
+from wire import Wire, come_in
 
 PROGRAM = sys.argv[1]
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT, WAIT_FOR_THREADS = 17, 0x4206, 0x4207, 0x40000000
 
 
 @contextlib.contextmanager
-def halted(thread):
+def halted(thread, between_turns):
     def ptrace(request):
         failed = ctypes.CDLL(None, use_errno=True).ptrace(request, thread, None, None)
         assert not failed, os.strerror(ctypes.get_errno())
@@ -28,7 +33,7 @@ def halted(thread):
         ptrace(PTRACE_SEIZE)
         ptrace(PTRACE_INTERRUPT)
         os.waitpid(thread, WAIT_FOR_THREADS)
-        return waits_for_events(thread) or ptrace(PTRACE_DETACH)
+        return between_turns(thread) or ptrace(PTRACE_DETACH)
     wait_until("the loop is halted", halt_between_turns, 60)
     try:
         yield
@@ -43,6 +48,12 @@ def waits_for_events(thread):
         return "eventpoll" in os.readlink(f"/proc/{thread}/fd/{descriptor}")
     except (IndexError, OSError):
         return False
+
+
+def sleeps(thread):
+    """Whether it waits for a condition. glibc does that by FUTEX_WAIT_BITSET, and waits for a lock in another way."""
+    words = pathlib.Path(f"/proc/{thread}/syscall").read_text().split()
+    return len(words) > 2 and int(words[2], 16) & ~0x180 == 9
 
 
 def heard(manager):
@@ -61,12 +72,18 @@ def silent_loops(hub, lines):
     return named()[before:]
 
 
-def test_no_loop_hangs_unnoticed():
+@contextlib.contextmanager
+def manager_of(hub):
     name = f"causeway-e2e-{os.getpid()}"
-    hub = Hub(PROGRAM, config={"limits": {"loops": 2}},
-              environment={"NOTIFY_SOCKET": "@" + name, "WATCHDOG_USEC": "500000"})
+    hub.environment.update({"NOTIFY_SOCKET": "@" + name, "WATCHDOG_USEC": "500000"})
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
         manager.bind("\0" + name)
+        yield manager
+
+
+def test_no_loop_hangs_unnoticed():
+    hub = Hub(PROGRAM, config={"limits": {"loops": 2}})
+    with manager_of(hub) as manager:
         with hub:
             loops, named = set(), set()
 
@@ -76,7 +93,7 @@ def test_no_loop_hangs_unnoticed():
                 return len(loops) >= 4
             wait_until("the core loop, the sink loop and two gateway loops", all_are_found, 60)
             for thread in loops:
-                with halted(thread):
+                with halted(thread, waits_for_events):
                     heard(manager)
                     named.update(silent_loops(hub, 8))
                     assert heard(manager).count(b"WATCHDOG=1") <= 1, "fed beyond the round that was under way"
@@ -87,5 +104,46 @@ def test_no_loop_hangs_unnoticed():
             assert hub.process.wait(60) == 0
 
 
+def test_a_stuck_apply_thread_is_noticed():
+    hub = Hub(PROGRAM)
+    with manager_of(hub) as manager, hub:
+        # Nothing tells the apply thread from the others that are no loops, so all of them are halted.
+        threads = [int(thread) for thread in os.listdir(f"/proc/{hub.pid}/task")]
+        sleepers = set()
+
+        def fed_no_more():
+            for thread in set(filter(sleeps, threads)) - sleepers:
+                sleepers.add(thread)
+                halts.enter_context(halted(thread, sleeps))
+            heard(manager)
+            return not select.select([manager], [], [], 1)[0] and len(sleepers) > 3
+        with contextlib.ExitStack() as halts:
+            wait_until("the watchdog is not fed", fed_no_more, 20)
+        wait_until("the log names it", lambda: "the apply thread has not turned" in hub.log_text(), 60)
+        wait_until("fed again", lambda: b"WATCHDOG=1" in heard(manager), 60)
+
+
+def test_an_apply_thread_that_waits_for_space_is_not_stuck():
+    with small_disk("160m") as disk:
+        if disk is None:
+            return
+        hub = Hub(PROGRAM, config={"store": {"flush_interval_s": 1, "disk_reserve_bytes": 1 << 20}})
+        hub.data = disk / "data"
+        hub.config["node"]["data_dir"] = str(hub.data)
+        with manager_of(hub) as manager, hub:
+            filler = fill(disk, 0)
+            wires = []
+
+            def apply_waits():
+                heard(manager)
+                wires.append(Wire(hub, f"c{len(wires)}"))
+                return wires[-1].read(1) is None and "lack of disk space" in hub.log_text()
+            wait_until("a CONNECT is not answered", apply_waits, 60)
+            for _ in range(20):
+                wait_until("fed", lambda: b"WATCHDOG=1" in heard(manager), 60)
+            filler.unlink()
+            wait_until("it serves again", lambda: heard(manager) and come_in(hub, "late"), 60)
+
+
 if __name__ == "__main__":
-    sys.exit(run_tests([test_no_loop_hangs_unnoticed]))
+    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))

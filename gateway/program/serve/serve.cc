@@ -38,6 +38,8 @@
 #include "gateway/program/serve/auth_setup.h"
 #include "gateway/program/serve/config_watch.h"
 #include "gateway/program/serve/data_folder.h"
+#include "gateway/program/serve/descriptor_budget.h"
+#include "gateway/program/serve/disk_trouble.h"
 #include "gateway/program/serve/kept_files.h"
 #include "gateway/program/serve/link_tls.h"
 #include "gateway/program/serve/listeners_tls.h"
@@ -64,10 +66,16 @@ constexpr std::uint64_t kAuthPollMs = 1'000;
 constexpr std::uint64_t kFilesPollMs = 2'000;
 constexpr std::uint64_t kTlsWarnMs = 12ULL * 3600 * 1000;
 
-[[noreturn]] void end_process(const std::string& line) {
-    spdlog::critical("{}; stopping: what cannot be trusted must not serve", line);
+[[noreturn]] void end_process(const std::string& damage_remedy, const std::string& line) {
+    const std::string shortage = remedy_for_shortage(line);
+    if (shortage.empty()) {
+        spdlog::critical("{}; stopping: what cannot be trusted must not serve; {}", line,
+                         damage_remedy);
+    } else {
+        spdlog::critical("{}; stopping: {}", line, shortage);
+    }
     end_log();
-    std::_Exit(kExitDisk);
+    std::_Exit(shortage.empty() ? kExitDisk : kExitNotNow);
 }
 
 int exit_status_of(node::OpenFault fault) {
@@ -98,6 +106,7 @@ class Hub {
 public:
     Hub(const Config& config, ConfigOptions options)
         : config_(config),
+          descriptors_(config),
           config_watch_(std::move(options)),
           seed_(random_number()),
           router_(config.node.name, seed_),
@@ -142,6 +151,7 @@ private:
         tls_.refresh(*gateway_, now_s(), always);
         sinks_.refresh(always);
         config_watch_.refresh();
+        descriptors_.tell_refusals(admin_.now_ms());
         tell_lost_lines();
     }
     [[nodiscard]] std::vector<Standing> standings() const;
@@ -160,6 +170,7 @@ private:
     void stop();
 
     Config config_;
+    DescriptorBudget descriptors_;
     ConfigWatch config_watch_;
     int exit_status_ = kExitConfiguration;
     std::uint64_t seed_;
@@ -302,6 +313,7 @@ Result<> Hub::open_api() {
 Result<> Hub::open_node(const std::string& restored_from) {
     node::NodeOptions options = config_.node;
     options.restored_from = restored_from;
+    options.store_files_max = descriptors_.store_files();
     options.random = seed_;
     options.recorder = &ring_;
     router_.set_recorder(&ring_);
@@ -319,10 +331,14 @@ Result<> Hub::open_node(const std::string& restored_from) {
     if (auto opened = link_tls_.open(config_.link_tls, options, kept_); !opened) {
         return opened;
     }
-    auto node = node::Node::open(std::move(options), clock_, router_, end_process);
+    const std::string remedy = remedy_for_damage(options.data_dir, options.link_server != nullptr);
+    auto node =
+        node::Node::open(std::move(options), clock_, router_, std::bind_front(end_process, remedy));
     if (!node) {
         exit_status_ = exit_status_of(node.error().fault);
-        return fail(node.error().message);
+        const std::string& line = node.error().message;
+        const bool damage = exit_status_ == kExitDisk && remedy_for_shortage(line).empty();
+        return fail(damage ? line + "; " + remedy : line);
     }
     node_ = std::move(*node);
     sinks_.attach(*node_, seed_, &ring_);
@@ -475,8 +491,9 @@ std::vector<Standing> Hub::standings() const {
     return all;
 }
 
-// Threads that wait for the disk are not watched: a restart does not help a slow or full one.
+// The threads that only write files are not watched: a restart does not help a slow or full disk.
 void Hub::start_watchdog() {
+    watchdog_.watch_pulse("the apply thread", [this] { return node_->apply_pulse(); });
     watchdog_.watch("the core loop", [this](io::Task done) { node_->ping(std::move(done)); });
     watchdog_.watch("the sink loop", [this](io::Task done) { sinks_.ping(std::move(done)); });
     watchdog_.watch("a gateway loop", [this](io::Task done) {
@@ -496,6 +513,7 @@ void Hub::run() {
         rules_timer_.start(kRulesPollMs, kRulesPollMs);
     }
     auth_timer_.start(kAuthPollMs, kAuthPollMs);
+    descriptors_.tell_cap();
     sinks_.start();
     gateway_->start();
     files_timer_.start(kFilesPollMs, kFilesPollMs);
@@ -541,8 +559,11 @@ int serve(const Config& config, const ConfigOptions& options) {
         end_log();
         std::string line = opened.error().message;
         int status = hub.exit_status();
-        if (const std::string rights = missing_rights(config);
-            status != kExitConfiguration && !rights.empty()) {
+        if (const std::string remedy = remedy_for_shortage(line); !remedy.empty()) {
+            status = kExitNotNow;
+            line += "; " + remedy;
+        } else if (const std::string rights = missing_rights(config);
+                   status != kExitConfiguration && !rights.empty()) {
             status = kExitConfiguration;
             line += "; " + rights;
         } else if (line.ends_with("address already in use")) {

@@ -12,7 +12,11 @@ namespace causeway::root {
 Watchdog::Watchdog(io::Loop& admin) : admin_(admin), timer_(admin, [this] { tick(); }) {}
 
 void Watchdog::watch(std::string name, Ping ping) {
-    watched_.push_back({std::move(name), std::move(ping)});
+    watched_.push_back({std::move(name), std::move(ping), nullptr});
+}
+
+void Watchdog::watch_pulse(std::string name, Pulse pulse) {
+    watched_.push_back({std::move(name), nullptr, std::move(pulse)});
 }
 
 void Watchdog::start(std::uint64_t limit_ms) {
@@ -29,6 +33,12 @@ bool Watchdog::waits() const {
 }
 
 void Watchdog::tick() {
+    for (Watched& one : watched_) {
+        if (one.pulse) {
+            const std::uint64_t pulse = one.pulse();
+            one.silent = std::exchange(one.last_pulse, pulse) == pulse;
+        }
+    }
     if (waits()) {
         for (const Watched& one : watched_) {
             if (one.silent) {
@@ -40,6 +50,9 @@ void Watchdog::tick() {
     }
     asked_at_ = admin_.now_ms();
     for (Watched& one : watched_) {
+        if (!one.ping) {
+            continue;
+        }
         one.silent = true;
         one.ping([this, &one] {
             admin_.post([this, &one] {
