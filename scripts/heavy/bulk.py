@@ -23,6 +23,7 @@ class Bulk:
         self.nodes, self.program, self.random = nodes, program, random.Random(f"{seed}/bulk")
         self.capacity: dict[int, float] = {}  # messages a second, by the size of their payload
         self.acknowledged = self.acknowledged_bytes = 0
+        self.hurried = False  # It sends only the size of payload that fills the log fastest.
         self.problem: str | None = None
         self._over = threading.Event()
         self._thread: threading.Thread | None = None
@@ -47,6 +48,7 @@ class Bulk:
             while not self._over.is_set():
                 for size in self.random.sample(list(IN_FLIGHT), len(IN_FLIGHT)):
                     if not self._over.wait(0.05):
+                        size = max(IN_FLIGHT, key=lambda one: one * self.capacity[one]) if self.hurried else size
                         self._round(size, share * self.capacity[size])
         except Exception as problem:  # The main thread reports it.
             self.problem = f"the bulk load: {problem!r}"

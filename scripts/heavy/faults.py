@@ -6,6 +6,7 @@ import signal
 from typing import Callable, Iterator
 
 from heavy import damage
+from heavy.bulk import Bulk
 from heavy.devices import Devices
 from heavy.nodes import Nodes, serves
 from heavy.recovery import LIMIT_S, Recovery, sets_of
@@ -17,12 +18,13 @@ from rig.process import require
 DECK = {"short_outage": 4, "long_outage": 2, "outage_beyond_log": 1, "broken_refill": 1, "rolling_restart": 1,
         "kill_all": 1, "full_disk": 2, "flip_last_batch": 2, "flip_log": 1, "flip_table": 1, "missing_volume": 1,
         "missing_majority": 1, "lost_volume": 1}
-BEYOND_LOG_LIMIT_S = 180
+BEYOND_LOG_LIMIT_S = 400
 
 
 class Faults:
-    def __init__(self, nodes: Nodes, network: Network, devices: Devices, seed: int, say: Callable[[str], None]) -> None:
-        self.nodes, self.network, self.devices, self.say = nodes, network, devices, say
+    def __init__(self, nodes: Nodes, network: Network, devices: Devices, bulk: Bulk, seed: int,
+                 say: Callable[[str], None]) -> None:
+        self.nodes, self.network, self.devices, self.bulk, self.say = nodes, network, devices, bulk, say
         self.random = random.Random(seed)
         self.recovery = Recovery(nodes, devices)
         self.counts: collections.Counter[str] = collections.Counter()
@@ -104,7 +106,9 @@ class Faults:
                 self.nodes.sleep(1)
                 outrun[:] = [number for number, at in self._compacted().items() if at > ends.get(number, at)]
                 return bool(outrun)
+            self.bulk.hurried = True
             self.nodes.within(BEYOND_LOG_LIMIT_S, is_outrun)
+            self.bulk.hurried = False
             self.say(f"  the leaders no longer have what it lacks of the sets {outrun}")
             self.recovery.note_snapshots(node, outrun)
         return bool(outrun)

@@ -36,7 +36,7 @@ class Run:
         self.nodes = Nodes(folder, network, options.sets, options.upgrade_from or options.program)
         self.devices = Devices(self.nodes, options.rate, options.seed)
         self.bulk = Bulk(self.nodes, options.program, options.seed)
-        self.faults = Faults(self.nodes, network, self.devices, options.seed, self.say)
+        self.faults = Faults(self.nodes, network, self.devices, self.bulk, options.seed, self.say)
         self.seconds = 0.0
 
     def say(self, text: str) -> None:
