@@ -35,7 +35,7 @@ struct Lack {
         ++refusals;
         const std::string why = std::generic_category().message(error_number);
         return error_number == ENOSPC ? IOStatus::NoSpace(name, why) : IOStatus::IOError(name, why);
-    }
+    }  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the IOStatus owns its message.
 };
 
 class LackingFile final : public rocksdb::FSWritableFileOwnerWrapper {
