@@ -75,6 +75,38 @@ protected:
         append_route_output({.kind = kind, .target = target, .key = "k", .body = "m"}, outputs);
         return sets.rig(set).publish(0, Publish{.topic = sets.key_in(set), .outputs = outputs}, "");
     }
+    // Random traffic, in which each set is frozen at a moment of its own.
+    void live_and_freeze_each_set(Random& random) {
+        const std::vector<std::string> filters = {"a/#", "+/b", "c/+", sets.key_in(3, 2) + "/#"};
+        constexpr std::uint64_t kActions = 60;
+        std::map<std::uint32_t, std::pair<std::uint64_t, std::uint64_t>> epochs_and_ends;
+        for (std::uint32_t set = 1; set <= sets.count(); ++set) {
+            epochs_and_ends[set] = {connect(set), random.below(kActions)};
+        }
+        for (std::uint64_t action = 0; action < kActions; ++action) {
+            for (const auto& [set, known] : epochs_and_ends) {
+                if (known.second == action) {
+                    freeze(set);
+                }
+            }
+            const auto set = static_cast<std::uint32_t>(1 + random.below(sets.count()));
+            const std::string& filter = filters[random.below(filters.size())];
+            if (random.chance(1, 3)) {
+                sets.subscribe(sets.key_in(set), epochs_and_ends[set].first, filter);
+            } else if (random.chance(1, 2)) {
+                sets.unsubscribe(sets.key_in(set), epochs_and_ends[set].first, filter);
+            } else if (random.chance(1, 4)) {
+                queue_in(1).define({.rewind_s = static_cast<std::uint32_t>(action)});
+            } else {
+                publish_in(set, "old");
+            }
+            if (random.chance(1, 6)) {
+                sets.pump();
+            }
+            sets.send();
+            sets.deliver_any(random);
+        }
+    }
     QueueApp queue_in(std::uint32_t set) { return {sets.rig(set), queue}; }
 
     Sets sets{4, Rig::Mode::kLive};
@@ -243,41 +275,13 @@ TEST_F(Reconcile, AQueueThatHasRoomAgainIsNotFullForEver) {
 
 // Each round is another cluster's life, which begins with what the last recovery left.
 TEST_F(Reconcile, FourSetsAgreeWhereverEachOfThemEnds) {
-    const std::vector<std::string> filters = {"a/#", "+/b", "c/+", sets.key_in(3, 2) + "/#"};
     Random random(1);
     for (std::uint32_t set = 1; set <= sets.count(); ++set) {
         listen(set, "p/+/t");
     }
     for (int round = 0; round < 12 && !HasFailure(); ++round) {
         SCOPED_TRACE(round);
-        constexpr std::uint64_t kActions = 60;
-        std::map<std::uint32_t, std::pair<std::uint64_t, std::uint64_t>> epochs_and_ends;
-        for (std::uint32_t set = 1; set <= sets.count(); ++set) {
-            epochs_and_ends[set] = {connect(set), random.below(kActions)};
-        }
-        for (std::uint64_t action = 0; action < kActions; ++action) {
-            for (const auto& [set, known] : epochs_and_ends) {
-                if (known.second == action) {
-                    freeze(set);
-                }
-            }
-            const auto set = static_cast<std::uint32_t>(1 + random.below(sets.count()));
-            const std::string& filter = filters[random.below(filters.size())];
-            if (random.chance(1, 3)) {
-                sets.subscribe(sets.key_in(set), epochs_and_ends[set].first, filter);
-            } else if (random.chance(1, 2)) {
-                sets.unsubscribe(sets.key_in(set), epochs_and_ends[set].first, filter);
-            } else if (random.chance(1, 4)) {
-                queue_in(1).define({.rewind_s = static_cast<std::uint32_t>(action)});
-            } else {
-                publish_in(set, "old");
-            }
-            if (random.chance(1, 6)) {
-                sets.pump();
-            }
-            sets.send();
-            sets.deliver_any(random);
-        }
+        live_and_freeze_each_set(random);
         recover();
         sets.pump();
         EXPECT_EQ(sets.interests_differ(), "");
