@@ -41,6 +41,13 @@ def started_by(hub, *words):
     return hub
 
 
+def without_vptr_check(hub):
+    """UBSan probes memory through a new pipe, and takes every object for invalid while it gets no descriptors."""
+    (hub.folder / "ubsan").write_text("vptr:*\n")
+    hub.environment["UBSAN_OPTIONS"] = f"{os.environ.get('UBSAN_OPTIONS', '')}:suppressions={hub.folder}/ubsan"
+    return hub
+
+
 def tables(hub):
     return sorted((hub.folder / "data/store").glob("*.sst"))
 
@@ -118,7 +125,7 @@ def test_the_soft_limit_is_raised():
 
 
 def test_the_store_waits_while_there_is_no_descriptor():
-    with Hub(PROGRAM, TO_QUEUE, FLUSHES) as hub:
+    with without_vptr_check(Hub(PROGRAM, TO_QUEUE, FLUSHES)) as hub:
         wire = Wire(hub, "device").accepted()
         flush(hub, wire)
         flush(hub, wire)
@@ -133,7 +140,7 @@ def test_the_store_waits_while_there_is_no_descriptor():
 
 
 def test_a_start_with_too_few_descriptors_finds_no_damage():
-    with Hub(PROGRAM, config=FLUSHES) as hub:
+    with without_vptr_check(Hub(PROGRAM, config=FLUSHES)) as hub:
         flush(hub, Wire(hub, "device").accepted())
         assert hub.stop()[0] == 0
         named = 0
