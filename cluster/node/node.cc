@@ -298,9 +298,15 @@ void Node::Runtime::status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> 
         std::sort(status.sets.begin(), status.sets.end(),
                   [](const SetStatus& a, const SetStatus& b) { return a.set < b.set; });
         // What a set has counted is the same on every replica: the one that leads tells it.
+        // An apply thread that stands still is not asked, because that is when /healthz matters.
+        const bool apply_waits =
+            store_->commits_wait() ||
+            std::any_of(status.sets.begin(), status.sets.end(), [](const SetStatus& set) {
+                return set.stuck && set.applied_index < set.commit_index;
+            });
         std::vector<GroupId> led;
         for (const SetStatus& set : status.sets) {
-            if (set.serving) {
+            if (set.serving && !apply_waits) {
                 led.push_back(set.set);
             }
         }

@@ -141,6 +141,8 @@ def test_an_apply_thread_that_waits_for_space_is_not_stuck():
             wait_until("a CONNECT is not answered", apply_waits, 60)
             for _ in range(20):
                 wait_until("fed", lambda: b"WATCHDOG=1" in heard(manager), 60)
+            code, health = hub.get("/healthz")
+            assert code == 503 and health["disk_low"], (code, health)
             filler.unlink()
             wait_until("it serves again", lambda: heard(manager) and come_in(hub, "late"), 60)
 
