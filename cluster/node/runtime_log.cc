@@ -36,10 +36,10 @@ void Node::Runtime::append_part(GroupId group, std::uint64_t seq, wal::Batch bat
         });
     // What this node's own limits let in is far below half a segment.
     if (!queued && queued.error() == wal::AppendRefusal::kTooLarge) {
-        fatal_(
-            "a message that another node let in does not fit into half a segment of this "
-            "node's log. Nothing is damaged: give this node the largest "
-            "limits.packet_bytes_max of the cluster and a wal.segment_bytes to match");
+        const Fatal& end = options_.too_old ? options_.too_old : fatal_;  // nothing is damaged
+        end("a message that another node let in does not fit into half a segment of this node's "
+            "log: give this node the largest limits.packet_bytes_max of the cluster, and a "
+            "wal.segment_bytes to match");
     }
 }
 
