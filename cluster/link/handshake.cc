@@ -8,13 +8,19 @@ namespace {
 constexpr std::string_view kNodePrefix = "node:";
 constexpr std::size_t kHostBytesMax = 256;
 
-// The refused side logs at most 200 bytes of a reason.
-constexpr const char* kRefounded =
-    " of this name, since `causeway cluster recover` or `grow` has made a new one: other nodes "
-    "come into that by `causeway cluster join`, with an empty data directory";
-
 std::string_view name_in(std::string_view cluster_id) {
     return cluster_id.substr(0, cluster_id.find(' '));
+}
+
+// Both sides log this, the refused one at most 200 bytes of it. A node that starts without its
+// volume knows only the cluster's name, and so looks like a member of the cluster before.
+std::string of_namesake(const LinkOptions& ours, const wire::Hello& theirs) {
+    const auto is_refounded = [](std::string_view id) { return name_in(id) != id; };
+    const std::string outsider = !is_refounded(ours.cluster_id)     ? ours.name
+                                 : !is_refounded(theirs.cluster_id) ? theirs.name
+                                                                    : "the older side";
+    return " of this name, since one was recovered or grown: mount the volume of " + outsider +
+           ", or else let it `causeway cluster join` with an empty data directory";
 }
 
 // No address that another node could dial.
@@ -67,7 +73,8 @@ tl::expected<Remote, Refusal> check_hello(const LinkOptions& ours, std::string_v
     const bool joining = hello->cluster_id.empty() && hello->node_id == 0;
     if (!joining && !ours.cluster_id.empty() && hello->cluster_id != ours.cluster_id) {
         const bool namesake = name_in(hello->cluster_id) == name_in(ours.cluster_id);
-        return refuse(std::string("it belongs to another cluster") + (namesake ? kRefounded : ""));
+        return refuse("it belongs to another cluster" +
+                      (namesake ? of_namesake(ours, *hello) : ""));
     }
     return Remote{
         NodeId(hello->node_id),     std::move(hello->name), hello->node_uuid, hello->boot, *version,

@@ -96,7 +96,8 @@ std::vector<std::string> problems_of(const ClusterView& view) {
     }
     if (majority_lost) {
         lines.emplace_back(
-            "a majority of the voters does not answer: bring those nodes back; only if they are "
+            "a majority of the voters does not answer: bring those nodes back with their volumes; "
+            "only if those are "
             "gone for good, go on from one survivor with `causeway cluster recover`");
     }
     return lines;

@@ -211,7 +211,7 @@ def test_the_only_survivor_becomes_a_cluster_again():
                        for line in said.splitlines()), said
         answer_at_a_terminal(survivor, "yes", code=1, says="nothing was changed")
         recover_with_power_cuts(survivor)
-        offline("recover", survivor, "--yes", code=1, says="was recovered or grown before")
+        offline("recover", survivor, "--yes", code=1, says="an earlier `recover` or `grow`")
 
         start(cluster, survivor)
         publish(survivor, "late", LATE_TOPICS)
@@ -226,7 +226,7 @@ def test_the_only_survivor_becomes_a_cluster_again():
         start(cluster, *lost)
         publish(lost[0], "old cluster")
         for node in lost:
-            wait_until("it is told why", lambda: "`causeway cluster recover`" in node.log_text().rpartition(
+            wait_until("it is told why", lambda: "was recovered or grown" in node.log_text().rpartition(
                 "it refused us")[2].partition("\n")[0], 60)
         publish(survivor, "beside")
         assert expect_in_inbox(survivor, APPS[0], messages(["beside"])).isdisjoint(messages(["old cluster"]))
@@ -296,6 +296,15 @@ def test_a_hub_that_ran_alone_grows_into_a_cluster():
         start(cluster, hub)
         join_anew(cluster, hub, others)
         assert [one["name"] for one in view(hub)["nodes"]] == ["n2", "n1", "n3"]
+        others[0].kill()
+        data = (others[0].folder / "data").rename(others[0].folder / "volume")
+        others[0].start(PROGRAM)
+        for node in (hub, others[0]):
+            wait_until("both name the node without its volume", lambda: "mount the volume of n1," in node.log_text())
+        others[0].kill()
+        shutil.rmtree(others[0].folder / "data")
+        data.rename(others[0].folder / "data")
+        start(cluster, others[0])
         hub.kill()
         wait_until("another node leads", lambda: view(others[0])["sets"][1]["leader"] > 1, 60)
         expect_in_inbox(others[0], "app", messages(["alone"]))

@@ -42,8 +42,8 @@ Result<> Replacement::check_movable(std::string_view name) const {
 Result<std::string> Replacement::begin() {
     if (const fs::path previous = data_ / kPreviousFolder; is_there(previous)) {
         return fail(previous.string() +
-                    " is there, so this node was recovered or grown before: to do it once more, "
-                    "move that folder away or delete it");
+                    " is there, with the old data of an earlier `recover` or `grow`: move that "
+                    "folder away or delete it, and run this command again");
     }
     for (const std::string_view name : kReplaced) {
         if (const auto movable = check_movable(name); !movable) {
