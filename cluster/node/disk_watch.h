@@ -26,7 +26,8 @@ public:
     // while there is none, and when it is back; nullopt: nothing. What comes again within a minute
     // is not told again. `store_waits`: the store takes no commit until it finds space.
     std::optional<std::string> look(std::optional<std::uint64_t> free_bytes,
-                                    const wal::WriterStatus& log, MonoMs now, bool store_waits = false);
+                                    const wal::WriterStatus& log, MonoMs now,
+                                    bool store_waits = false);
 
     [[nodiscard]] bool low() const { return low_; }
     [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }

@@ -102,7 +102,8 @@ def test_two_empty_disks_found_no_second_cluster():
         for node in others:
             (node.folder / "data").rename(node.folder / "volume")
             node.start(PROGRAM)
-        wait_until("it names the missing founder", lambda: f"waits for n1 at {first.host}:7000:" in status(others[0])[1])
+        wait_until("it names the missing founder",
+                   lambda: f"waits for n1 at {first.host}:7000:" in status(others[0])[1])
         first.start(PROGRAM)
         for node in others:
             wait_until("its log says why", lambda: EMPTY in node.log_text())
@@ -171,7 +172,7 @@ def test_full_disks_give_up_their_sets_and_what_stands_still_is_told():
         wire = stack.enter_context(contextlib.closing(Wire(third, "writer").accepted()))
         for _ in range(40):  # more than the segments that n1 has ready
             assert accepts(wire, topics[0], large)
-        wait_until("n1 is said to be behind", lambda: "set 1: the replica of n1 has been behind" in status(third)[1], 60)
+        wait_until("n1 is called behind", lambda: "set 1: the replica of n1 has been behind" in status(third)[1], 60)
         wait_until("the alarm of lag", lambda: "lag/n1" in alarms_of(third))
 
         disks[1].fill()
