@@ -142,7 +142,19 @@ tl::expected<Index, ProposeError> Raft::propose(SharedBytes payload) {
 
 void Raft::on_append_done(std::uint64_t append_seq) { log_.on_append_done(append_seq); }
 
-void Raft::on_apply_done(Index index) { log_.on_apply_done(index); }
+// A follower that was too full to take entries says so as soon as it takes some again. To the
+// leader, that is the answer to a heartbeat.
+void Raft::on_apply_done(Index index) {
+    const auto is_full = [this] {
+        return log_.unapplied_bytes() > 2 * options_.unapplied_bytes_max &&
+               log_.applied() < log_.commit();
+    };
+    const bool was_full = is_full();
+    log_.on_apply_done(index);
+    if (was_full && !is_full() && !leads() && leader()) {
+        send(leader(), HeartbeatResponse{.commit = log_.commit()});
+    }
+}
 
 void Raft::compact(Index upto) { log_.compact(upto); }
 

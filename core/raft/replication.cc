@@ -260,8 +260,8 @@ void Raft::on(const Message& message, AppendRequest& request) {
         commit_to(std::min(request.commit, request.prev_index));
         // Only apply makes room. What is not committed may need these very entries to become so.
         if (log_.applied() < log_.commit()) {
-            // Any answer would bring the same entries again at once. The next heartbeat is soon
-            // enough.
+            // Any answer would bring the same entries again at once. on_apply_done() asks for
+            // them.
             ++counters_.entries_refused;
             return;
         }

@@ -254,9 +254,8 @@ TEST_F(RaftGroup, AFollowerWithMuchToApplyIsNotSentTheSameEntriesWithoutAPause) 
     }
     EXPECT_GT(follower().counters().entries_refused, 0U);
     EXPECT_LT(follower().counters().entries_refused, 12U);
-    beat();
-    beat();
-    EXPECT_EQ(follower().log().last(), leader().log().last());
+    ASSERT_TRUE(network_.settle());
+    EXPECT_EQ(follower().log().last(), leader().log().last()) << "without waiting for a heartbeat";
 }
 
 TEST_F(RaftGroup, ProposalsAreRefusedByReason) {
