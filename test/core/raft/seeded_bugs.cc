@@ -20,6 +20,8 @@ namespace causeway::raft::test {
 namespace {
 
 constexpr std::uint64_t kSeedsMax = 300;
+// A hunt ends at its first finding. A refusal that is overtaken during a probe is rare.
+constexpr std::uint64_t kHuntSeedsMax = 3000;
 
 struct Named {
     SeededBug bug;
@@ -111,8 +113,8 @@ Found hunt(SeededBug bug, std::uint64_t seeds) {
 class SeededBugs : public testing::TestWithParam<Named> {};
 
 TEST_P(SeededBugs, IsFound) {
-    const Found found = hunt(GetParam().bug, kSeedsMax);
-    ASSERT_TRUE(found.found) << GetParam().name << " was not found in " << kSeedsMax << " seeds";
+    const Found found = hunt(GetParam().bug, kHuntSeedsMax);
+    ASSERT_TRUE(found.found) << GetParam().name << " was not found";
     // A violation of an invariant, by a checker or by the machine's own check: not any crash.
     EXPECT_THAT(found.text, testing::ContainsRegex("INV-[a-z]+"));
     const std::string line = found.text.substr(0, found.text.find('\n'));
