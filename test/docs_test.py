@@ -1,10 +1,10 @@
-"""scripts/check_docs on a small tree: it takes references that lead somewhere, and names each one that does not."""
+"""scripts/checks/docs on a small tree: it takes references that lead somewhere, and names each one that does not."""
 import pathlib
 import subprocess
 import tempfile
 import unittest
 
-CHECK = pathlib.Path(__file__).resolve().parents[1] / "scripts/check_docs"
+CHECK = pathlib.Path(__file__).resolve().parents[1] / "scripts/checks/docs"
 GOOD = {
     "docs/invariants.md": "### INV-order\n- Check: `Log::add` in core/log.\n- Test: `Log.Adds`,\n  `sim_late`.\n",
     "docs/use.md": "# Use\n## Who `may`?\n## Use\n```\n# Shell\n[a](nowhere)\n```\n[a](#use-1) [b](../core/log)\n",

@@ -12,9 +12,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 class Lint(unittest.TestCase):
     def setUp(self):
         self.tree = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.write("scripts/lint_exempt.txt", "scripts/lint\nscripts/lint_tidy.py\ncore/old.h\nold.py\n")
+        self.write("scripts/checks/lint_exempt.txt", "scripts/lint\nscripts/checks/lint_tidy.py\ncore/old.h\nold.py\n")
         self.write("build/dev/compile_commands.json", "[]")
-        for name in (".clang-format", ".clang-tidy", "scripts/lint", "scripts/lint_tidy.py"):
+        for name in (".clang-format", ".clang-tidy", "scripts/lint", "scripts/checks/lint_tidy.py"):
             shutil.copy(ROOT / name, self.tree / name)
 
     def write(self, name, text):

@@ -1,11 +1,11 @@
-"""scripts/check_sizes refuses what is too large, and nothing else."""
+"""scripts/checks/sizes refuses what is too large, and nothing else."""
 import pathlib
 import subprocess
 import sys
 import tempfile
 import unittest
 
-SCRIPT = pathlib.Path(__file__).resolve().parent.parent / "scripts/check_sizes"
+SCRIPT = pathlib.Path(__file__).resolve().parent.parent / "scripts/checks/sizes"
 
 TRICKY = r"""
 template <class T>

@@ -18,8 +18,8 @@ from pathlib import Path
 from threading import Event
 
 from benchmarks import arguments, machine
-from direct_http import open_url
 from rig.cluster import Cluster, Node, own_hosts
+from rig.direct_http import open_url
 from rig.process import cpu_s, require, wait_until
 
 VIEWS = ("overview/samples", "clients", "queues", "rules/metrics", "sinks")

@@ -8,7 +8,7 @@ else()
   install(PROGRAMS ${CAUSEWAY_PROGRAM} DESTINATION bin RENAME causeway)
 endif()
 
-install(FILES ${causeway_root}/scripts/causeway.sysusers DESTINATION lib/sysusers.d RENAME causeway.conf)
+install(FILES ${causeway_root}/scripts/packaging/causeway.sysusers DESTINATION lib/sysusers.d RENAME causeway.conf)
 install(PROGRAMS ${causeway_root}/scripts/packaging/setup DESTINATION share/causeway)
 install(FILES ${causeway_root}/scripts/packaging/causeway.json DESTINATION share/causeway)
 install(DIRECTORY ${causeway_root}/docs/examples DESTINATION share/causeway)

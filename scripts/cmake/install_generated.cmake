@@ -15,7 +15,7 @@ else()
   set(zsh_folder site-functions)
 endif()
 
-file(READ "${causeway_root}/scripts/causeway.service" unit)
+file(READ "${causeway_root}/scripts/packaging/causeway.service" unit)
 string(REPLACE " " "\\x20" escaped "${prefix}")
 string(REPLACE "/usr/local/" "${escaped}/" unit "${unit}")
 file(WRITE "${made}/causeway.service" "${unit}")

@@ -10,8 +10,8 @@ from heavy.bulk import Bulk
 from heavy.devices import Devices
 from heavy.nodes import Nodes, serves
 from heavy.recovery import LIMIT_S, Recovery, sets_of
-from network_namespaces import Network
 from rig.cluster import Node
+from rig.network_namespaces import Network
 from rig.process import require
 
 # How often each kind is in the deck. The deck is shuffled and played to its end, so that a long run has every kind.

@@ -6,14 +6,14 @@ import time
 from pathlib import Path
 from typing import Any, Callable, Iterator
 
-from network_namespaces import Network
 from rig.cluster import Cluster, Node
+from rig.network_namespaces import Network
 from rig.process import Failed, require, resident_bytes
-from small_disk import SmallDisk
+from rig.small_disk import SmallDisk
 
 # This holds the log of 1 GiB, a full inbox, a snapshot beside it, and twice the store's reserve.
 DISK_MB = 3584
-STOP_LIMIT_S = 30  # TimeoutStopSec of scripts/causeway.service
+STOP_LIMIT_S = 30  # TimeoutStopSec of scripts/packaging/causeway.service
 DAMAGED = 3  # the exit status
 
 

@@ -9,7 +9,7 @@ from heavy.bulk import Bulk
 from heavy.devices import Devices
 from heavy.faults import DECK, Faults
 from heavy.nodes import Nodes
-from network_namespaces import Network, Unsupported
+from rig.network_namespaces import Network, Unsupported
 from rig.process import Failed, require
 from rig.report import Json
 

@@ -9,7 +9,7 @@ import urllib.error
 from pathlib import Path
 from typing import Iterator, Self, Sequence
 
-from direct_http import open_url
+from rig.direct_http import open_url
 from rig.hub import Api, findings
 from rig.process import Failed, output_of, wait_until
 from rig.report import Json

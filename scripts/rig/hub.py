@@ -9,7 +9,7 @@ import urllib.request
 from pathlib import Path
 from typing import Any, Self
 
-from direct_http import open_url
+from rig.direct_http import open_url
 from rig.process import Failed, output_of, require, wait_until
 from rig.report import Json
 

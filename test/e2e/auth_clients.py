@@ -1,5 +1,5 @@
 """Credentials of devices as their SDKs make them, and a client on a bare socket that shows them: the
-CONNACK code is read off the wire. For auth_test.py and scripts/hostile.
+CONNACK code is read off the wire. For auth_test.py and scripts/checks/hostile.
 """
 import base64
 import hashlib

@@ -19,8 +19,8 @@ from fleet import History, Publisher, QueuePlan, Subscriber, names_in_each_set
 from hub import wait_until
 from local_cluster import LocalCluster, chosen_tests, run_tests
 from log_files import term_of
-from network_namespaces import Unsupported, network
 from raw_client import DISCONNECT, PUBACK, PUBREC
+from rig.network_namespaces import Unsupported, network
 from wire import Wire, come_in
 
 SETS = 4

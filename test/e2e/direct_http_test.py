@@ -24,8 +24,8 @@ def test_there_is_one_way_to_ask():
     others = [str(path) for folder in ("scripts", "test") for path in (ROOT / folder).rglob("*")
               if path.is_file() and path.suffix in ("", ".py") and path.resolve() != pathlib.Path(__file__).resolve()
               and "urlopen(" in path.read_text(errors="replace")]
-    assert others == [str(ROOT / "scripts/direct_http.py")], \
-        f"open_url() of scripts/direct_http.py, not urlopen(): {others}"
+    assert others == [str(ROOT / "scripts/rig/direct_http.py")], \
+        f"open_url() of scripts/rig/direct_http.py, not urlopen(): {others}"
 
 
 if __name__ == "__main__":

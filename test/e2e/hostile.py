@@ -1,7 +1,7 @@
 """Attempts to get in, by the thousand: credentials in CONNECT, client certificates, and the HTTP API with tokens of too
 few rights. Each is a function that makes one attempt and says what was wrong with the answer: None if it was turned away.
 
-For auth_test.py (test_hostile) and scripts/hostile.
+For auth_test.py (test_hostile) and scripts/checks/hostile.
 """
 import http.client
 import json

@@ -12,8 +12,8 @@ import time
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "scripts"))
 import rig.hub  # noqa: E402
-from direct_http import open_url  # noqa: E402
 from ports import reserved_port  # noqa: E402
+from rig.direct_http import open_url  # noqa: E402
 from rig.hub import Api, Certificates, findings  # noqa: E402
 from rig.process import wait_until  # noqa: E402
 

@@ -16,7 +16,7 @@ from hub import wait_until
 from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests
 from log_files import batches, flip
 from raw_client import PUBACK
-from small_disk import SmallDisk
+from rig.small_disk import SmallDisk
 from wire import Wire
 
 OVERRIDES = STEADY_LEADERS | {

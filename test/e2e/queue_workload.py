@@ -12,7 +12,7 @@ import traceback
 import urllib.error
 import urllib.request
 
-from direct_http import open_url
+from rig.direct_http import open_url
 
 RETRIED = {"max_receive_count": 3, "dead_letter": "dead", "max_messages": 50}
 QUEUES = {"dead": {}, "work": RETRIED, "ordered": {**RETRIED, "ordered": True}, "keeping": {"rewind_s": 86400},

@@ -1,4 +1,4 @@
-// The pure hot paths on fixed input, for scripts/check_instructions to count under callgrind.
+// The pure hot paths on fixed input, for scripts/checks/instructions to count under callgrind.
 // Without an argument the program lists the paths. With a name it runs that path and prints the
 // number of operations that were counted. Each path checks that it has done its work.
 //

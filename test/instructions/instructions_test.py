@@ -1,4 +1,4 @@
-"""What scripts/check_instructions makes of given counts. Nothing is built or counted here."""
+"""What scripts/checks/instructions makes of given counts. Nothing is built or counted here."""
 import contextlib
 import io
 import tempfile
@@ -9,7 +9,7 @@ from types import ModuleType
 from unittest import mock
 
 script = ModuleType("check_instructions")
-script.__file__ = str(Path(__file__).resolve().parents[2] / "scripts/check_instructions")
+script.__file__ = str(Path(__file__).resolve().parents[2] / "scripts/checks/instructions")
 SourceFileLoader(script.__name__, script.__file__).exec_module(script)
 
 

@@ -1,5 +1,5 @@
 add_test(NAME config_documented
-         COMMAND ${PROJECT_SOURCE_DIR}/scripts/check_config_documented ${PROJECT_SOURCE_DIR})
+         COMMAND ${PROJECT_SOURCE_DIR}/scripts/checks/config_documented ${PROJECT_SOURCE_DIR})
 add_test(NAME service_unit
          COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/service_unit_test.py ${PROJECT_SOURCE_DIR})
 

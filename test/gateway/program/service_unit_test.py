@@ -1,4 +1,4 @@
-"""scripts/causeway.service against what it stands on: its user is made by the file beside it, and the exit statuses
+"""The systemd unit against what it stands on: its user is made by the file beside it, and the exit statuses
 after which it does not start the hub again are those that the manual says do not pass.
 
 Usage: service_unit_test.py ROOT_OF_SOURCES
@@ -8,8 +8,8 @@ import re
 import sys
 
 ROOT = pathlib.Path(sys.argv[1])
-unit = (ROOT / "scripts/causeway.service").read_text()
-users = (ROOT / "scripts/causeway.sysusers").read_text()
+unit = (ROOT / "scripts/packaging/causeway.service").read_text()
+users = (ROOT / "scripts/packaging/causeway.sysusers").read_text()
 manual = (ROOT / "docs/configuration.md").read_text()
 
 

@@ -4,7 +4,7 @@ import os
 import shutil
 from pathlib import Path
 
-from network_namespaces import run
+from rig.network_namespaces import run
 
 
 class SmallDisk:
