@@ -2,5 +2,5 @@
 
 A mode's docstring is its help. It has add_arguments(parser), and run(options, folder), which is given an empty folder,
 prints its figures, and may raise Failed or WrongUsage. `arguments`, `commits`, `machine`, `peer_brokers` and
-`workloads` are what modes share.
+`workloads` are what modes share. The mode `figures` runs others, as `figure_list` says, and reads their JSON.
 """

@@ -1,6 +1,6 @@
 """Backs up a large cluster of three while messages arrive, and restores it into one node and into five.
 
-All nodes run on this machine. Prints a line of JSON for each step (docs/bench/backup.md has the method). Exit status
+All nodes run on this machine. Prints a line of JSON for each step (docs/bench/cluster.md has the method). Exit status
 0: the backups hold all that was acknowledged before them, and each restored cluster holds what the backup does.
 """
 import argparse
@@ -28,11 +28,6 @@ SESSIONS_AT_ONCE = 10_000
 LIMIT_S = 600
 
 
-def tell(step: str, began: float, **facts: Any) -> None:
-    print(json.dumps({"step": step, "seconds": round(time.monotonic() - began, 1), **facts,
-                      "load_average": round(os.getloadavg()[0], 1)}), flush=True)
-
-
 def queued(node: Node) -> int:
     return sum(queue["messages"] for queue in node.read("/v1/queues")["queues"])
 
@@ -44,6 +39,12 @@ def totals(backup: Any) -> dict[str, int]:
 class Bench:
     def __init__(self, options: argparse.Namespace, folder: pathlib.Path) -> None:
         self.options, self.folder = options, folder
+        self.steps: list[dict[str, Any]] = []
+
+    def tell(self, step: str, began: float, **facts: Any) -> None:
+        self.steps.append({"step": step, "seconds": round(time.monotonic() - began, 2), **facts,
+                           "load_average": round(os.getloadavg()[0], 1)})
+        print(json.dumps(self.steps[-1]), flush=True)
 
     def run(self, *words: Any) -> str:
         return output_of(self.options.program, *words)
@@ -89,20 +90,20 @@ class Bench:
                      filter="away/%i/down", source_address=MANY_SOURCES, retries=5, warmup=0, duration=0.1)
         with self.load(node, 0):
             wait_until("the queue fills", lambda: queued(node) >= int(self.options.items), LIMIT_S, every_s=0.2)
-        tell("fill", began)
+        self.tell("fill", began)
 
     def back_up_under_load(self, node: Node, step: str) -> Any:
         with self.load(node, self.options.rate) as seen:
             began = time.monotonic()
             time.sleep(self.options.between)
-        tell("load alone", began, **seen)
+        self.tell("load alone", began, **seen)
         with self.load(node, self.options.rate) as seen:
             before, began = queued(node), time.monotonic()
             backup = self.back_up(node, "backups", "--incremental")
             has = totals(backup)
-            tell(step, began, mib=round(backup["bytes"] / 2**20, 1), held_ms=backup["cut"]["held_ms"],
-                 sets_by_log=sum(one["since"] != 0 for one in backup["cut"]["sets"]), **has)
-        tell("load meanwhile", began, **seen)
+            self.tell(step, began, mib=round(backup["bytes"] / 2**20, 1), held_ms=backup["cut"]["held_ms"],
+                      sets_by_log=sum(one["since"] != 0 for one in backup["cut"]["sets"]), **has)
+        self.tell("load meanwhile", began, **seen)
         require(has["queue_messages"] >= before and has["devices"] == self.options.devices
                 and has["subscriptions"] == self.options.sessions, f"the backup lacks something: {has}, {before}")
         return backup
@@ -112,10 +113,10 @@ class Bench:
             began = time.monotonic()
             list(pool.map(lambda node: self.run("backup", "restore", backup["path"], "--config",
                                                 node.folder / "config.json"), new.nodes))
-            tell(f"restore into {nodes}", began)
+            self.tell(f"restore into {nodes}", began)
             began = time.monotonic()
             new.heal(LIMIT_S)
-            tell(f"start {nodes}", began)
+            self.tell(f"start {nodes}", began)
             found, wanted = totals(self.back_up(new.nodes[0], "again", "--rate", "0")), totals(backup)
             # The sessions of the publishers end when the old gateways are found dead.
             require(found.pop("sessions") >= self.options.sessions and found.items() <= wanted.items(),
@@ -127,7 +128,8 @@ class Bench:
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     arguments.add_program(parser)
     arguments.add_work_dir(parser, default=None)
-    parser.add_argument("--sessions", type=int, default=100_000, help="lasting ones, with a subscription each")
+    arguments.add_output(parser)
+    parser.add_argument("--sessions", type=int, default=100_000, help="persistent ones, with a subscription each")
     parser.add_argument("--items", type=int, default=1_000_000, help="in a queue, at least")
     parser.add_argument("--devices", type=int, default=1_000_000, help="in the registry")
     parser.add_argument("--rate", type=int, default=5_000, help="messages a second during the backups")
@@ -147,6 +149,7 @@ def run(options: argparse.Namespace, folder: pathlib.Path) -> None:
         backup = bench.back_up_under_load(old.nodes[0], "incremental backup")
     began = time.monotonic()
     bench.run("backup", "verify", backup["path"])
-    tell("verify", began)
+    bench.tell("verify", began)
     for nodes in options.into:
         bench.restore(backup, nodes)
+    arguments.write_json(options, {"steps": bench.steps})

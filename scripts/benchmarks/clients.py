@@ -2,7 +2,7 @@
 
   scripts/bench clients --sessions 300000 --sets 16
 
-All sessions last and have one subscription. Messages wait for a tenth of them, and a hundredth has dropped some.
+All sessions are persistent and have one subscription. Messages wait for a tenth, and a hundredth has dropped some.
 Pages of 100 rows are fetched while publishers run as fast as they can. Then the publish rate is measured in
 alternating turns with and without a view, which fetches a page of each kind in turn.
 """

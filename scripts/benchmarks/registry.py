@@ -21,6 +21,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--devices", type=arguments.count, default=1_000_000, help="to import")
     parser.add_argument("--sets", type=arguments.count, default=1, help="of the hub")
     arguments.add_work_dir(parser, default=None)
+    arguments.add_output(parser)
 
 
 def lookup_ms(hub: Hub, number: int) -> float:
@@ -51,8 +52,9 @@ def run(options: argparse.Namespace, folder: Path) -> None:
         times = [lookup_ms(hub, chance.randrange(options.devices)) for _ in range(1_000)]
     # The hub has flushed its store as it stopped.
     stored = sum(path.stat().st_size for path in (hub.data / "store").rglob("*") if path.is_file())
-    print(json.dumps({"devices": summary["done"], "refused": summary["failed"], "seconds": round(seconds, 1),
-                      "devices_per_s": round(summary["done"] / seconds), "rss_before_mib": before >> 20,
-                      "rss_after_mib": after >> 20, "store_mib": stored >> 20,
-                      "lookup_p50_ms": round(quantile(times, 0.5), 2),
-                      "lookup_p99_ms": round(quantile(times, 0.99), 2)}, indent=2))
+    figures = {"devices": summary["done"], "refused": summary["failed"], "seconds": round(seconds, 1),
+               "devices_per_s": round(summary["done"] / seconds), "rss_before_mib": before >> 20,
+               "rss_after_mib": after >> 20, "store_mib": stored >> 20,
+               "lookup_p50_ms": round(quantile(times, 0.5), 3), "lookup_p99_ms": round(quantile(times, 0.99), 3)}
+    print(json.dumps(figures, indent=2))
+    arguments.write_json(options, figures)

@@ -1,7 +1,7 @@
 """Measures what rules cost: evaluations on one core, and the hub's throughput with rules as a share of that without.
 
   scripts/bench rules --program build/release/causeway --micro build/bench/test/bench/rules/bench_rules
-  scripts/bench rules --program build/release/causeway --against ffd4354
+  scripts/bench rules --program build/release/causeway --against /usr/bin/causeway
 
 Hubs take turns under 64 publishers of 200 bytes of JSON at QoS 1, one hub for each of --ways:
   none      no rules
@@ -55,7 +55,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--duration", type=float, default=2, help="seconds measured")
     parser.add_argument("--warmup", type=float, default=0.3, help="seconds before that")
     arguments.add_work_dir(parser)
-    arguments.add_output(parser, form="Markdown")
+    arguments.add_output(parser, form="Markdown, or the rounds of --program as FILE.json")
 
 
 def measure(hub: Hub, options: argparse.Namespace) -> Json:
@@ -73,7 +73,8 @@ def require_work(hub: Hub, way: str) -> None:
     require(count[wanted] and not count["failed"], f"the rule of '{way}' does not do its work: {count}")
 
 
-def throughput(options: argparse.Namespace, against: str | None, folder: Path) -> str:
+def throughput(options: argparse.Namespace, against: str | None, folder: Path) -> tuple[str, list[Json]]:
+    """The tables, and the figures of --program in each round by way."""
     # The two builds of a way are neighbours in time.
     sides = [(build, way) for way in WAYS if way == "none" or way in options.ways
              for build in ("AB" if against and way in COMPARED else "A")]
@@ -100,7 +101,7 @@ def throughput(options: argparse.Namespace, against: str | None, folder: Path) -
         text += "\n" + table(["rules", "acknowledged a second, A", f"B: {options.against}", "A / B", "CPU, A / B"],
                              [(way, *cells(("A", way), ("B", way), "per_s"), cells(("A", way), ("B", way), "cpu_us")[2])
                               for build, way in sides if build == "B"])
-    return text
+    return text, [{way: figures for (build, way), figures in one.items() if build == "A"} for one in rounds]
 
 
 def evaluations(report: Json) -> str:
@@ -131,8 +132,12 @@ def run(options: argparse.Namespace, folder: Path) -> None:
         parts.append(evaluations(json.loads(output_of(
             options.micro, "--benchmark_format=json", f"--benchmark_repetitions={options.rounds}",
             "--benchmark_report_aggregates_only=true"))))
+    rounds: list[Json] = []
     if options.program:
-        parts.append(throughput(options, against, folder))
+        tables, rounds = throughput(options, against, folder)
+        parts.append(tables)
     print(text := "\n".join(parts))
-    if options.output:
+    if options.output and options.output.suffix == ".json":
+        arguments.write_json(options, {"rounds": rounds})
+    elif options.output:
         options.output.write_text(text)

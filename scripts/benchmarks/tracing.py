@@ -3,7 +3,7 @@
   scripts/bench trace --program build/release/causeway
 
 One hub serves both sides in short turns, between which the trace is started and stopped. The ratios are taken within
-each round. For what tracing costs while nothing is traced, compare with version 1.1.0 in the mode `publish`.
+each round.
 """
 import argparse
 from pathlib import Path

@@ -1,7 +1,9 @@
 """scripts/bench and its library. The loads are small, and no case asserts a time or a rate."""
+import argparse
 import json
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -9,7 +11,8 @@ import time
 
 from hub import run_tests
 from local_cluster import ROOT, chosen_tests
-from benchmarks import machine, overload, peers
+from benchmarks import figure_list, figure_page, machine, overload, peers
+from benchmarks.figures import results_folder
 from rig import hub, load, process, report
 
 PROGRAM = sys.argv[1]
@@ -150,6 +153,60 @@ def test_the_floor_acknowledges_and_is_no_peer():
     sides = {load: [side["broker"] for side in rounds[0]] for load, rounds in figures["rounds"].items()}
     assert sides == {"qos1-20": ["causeway", "mosquitto", "floor"], "qos0": ["causeway", "mosquitto"]}, figures
     assert figures["rounds"]["qos1-20"][0][2]["per_s"] > 0
+
+
+def test_a_figure_has_three_digits():
+    assert [figure_page.number(value) for value in (69_449.5, 999.7, 14.26, 0.5, 8, 0.0)] == [
+        "69,400", "1,000", "14.3", "0.500", "8", "0"]
+
+
+def test_the_pages_are_rewritten_from_the_kept_results_of_one_program():
+    def memory(*rounds):
+        sides = [[{"bytes_per_connection": size} for size in one] for one in rounds]
+        return {"command": "scripts/bench memory", "peers": {"mosquitto": "9.9"},
+                "runs": [{"rounds": {"memory": sides}}]}
+    canned = {"memory": memory((1000, 500), (2000, 4000), (9000, 3000)), "memory-tls": memory((7000, 1), (7000, 0)),
+              "registry": {"command": "scripts/bench registry", "peers": {},
+                           "runs": [{"devices_per_s": rate, "lookup_p50_ms": 1} for rate in (30, 10, 20)]}}
+    with tempfile.TemporaryDirectory() as name:
+        folder = pathlib.Path(name)
+        program, readme, page = folder / "program", folder / "README.md", folder / "docs/bench/README.md"
+        page.parent.mkdir(parents=True)
+        for path in (readme, page):
+            path.write_text(f"before\n{figure_page.BEGIN}stale\n{figure_page.END}after\n")
+        program.write_text("#!/bin/sh\necho causeway 0.0.1\n")
+        program.chmod(0o700)
+        kept = results_folder(argparse.Namespace(program=program, results=folder, work_dir=folder))
+        kept.mkdir()
+        for measurement, result in canned.items():
+            (kept / f"{measurement}.json").write_text(json.dumps(result))
+
+        def write(*words):
+            return script("bench", "figures", "--pages-only", "--program", program, "--results", folder,
+                          "--pages", folder, "--work-dir", folder, *words, status=1)
+        assert "--only messages,handshake," in write("--commit=abc123")
+        text = page.read_text()
+        for wanted in ("causeway 0.0.1, from commit abc123", "only peer is mosquitto 9.9", "no result: `messages`",
+                       "    scripts/bench memory\n", "| devices imported a second | 20 (10 to 30) |",
+                       "| 2,000 (1,000 to 9,000) | 3,000 (500 to 4,000) | 2.00 (0.500 to 3.00) |", "| none |"):
+            assert wanted in text, (wanted, text)
+        assert text.startswith("before\n") and text.endswith("after\n") and "stale" not in text, text
+        assert "2,000 bytes of memory, and 7,000 under TLS" in readme.read_text()
+        write()
+        assert page.read_text() == text
+        program.write_text("#!/bin/sh\necho causeway 0.0.2\n")
+        assert "no result for this program" in write() and page.read_text() == text
+        readme.write_text("no markers\n")
+        assert "README.md needs the lines" in write()
+
+
+def test_the_real_pages_have_their_markers_and_the_anchors_of_the_methods():
+    for page in ("README.md", "docs/bench/README.md"):
+        figure_page.rewritten((ROOT / page).read_text(), "", page)
+    for measurement in figure_list.MEASUREMENTS.values():
+        for page, anchor in re.findall(r"\((\w+\.md)#([\w-]+)\)", measurement.about):
+            text = (ROOT / "docs/bench" / page).read_text()
+            assert f"##-{anchor}\n" in text.lower().replace(",", "").replace(" ", "-"), (page, anchor)
 
 
 if __name__ == "__main__":
