@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(causeway VERSION 1.4.0 LANGUAGES CXX)
+project(causeway VERSION 1.4.1 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -10,7 +10,7 @@ set(CMAKE_VERIFY_INTERFACE_HEADER_SETS ON)
 set(CAUSEWAY_SANITIZE "" CACHE STRING "Sanitizers to build with, e.g. address,undefined")
 option(CAUSEWAY_FUZZ "Build the fuzz targets with libFuzzer (clang)" OFF)
 option(CAUSEWAY_TESTS "Build the tests" ON)
-option(CAUSEWAY_UNITY "Compile the files of a module together: a first build takes half the time" ON)
+option(CAUSEWAY_UNITY "Compile many files together: a first build takes a fraction of the time" ON)
 # Test builds carry fault injection (a write-behind disk, a seeded fault) that a release must not have.
 # Known bugs planted on purpose, one of them chosen by a test at run time: never in a release.
 option(CAUSEWAY_SEEDED_BUGS "Compile the bugs of core/base/seeded_bug.h into every module" OFF)
@@ -18,8 +18,9 @@ option(CAUSEWAY_FAULTS "Link the disks of test/faults into the program, for the 
 
 find_program(CCACHE ccache)
 if(CCACHE)
-  # Without this ccache keeps nothing that was compiled with a precompiled header.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+  # Without this ccache keeps nothing that was compiled with a precompiled header. Its depend mode saves a run of the
+  # preprocessor before each compilation.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${CCACHE})
 endif()
 find_program(MOLD mold)
 if(MOLD)
@@ -28,6 +29,8 @@ endif()
 
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual
                     -fno-omit-frame-pointer)
+# Replicas on different processors must add to the same bits (core/keyed).
+add_compile_options(-ffp-contract=off)
 if(NOT DEFINED CMAKE_COMPILE_WARNING_AS_ERROR)  # -D...=OFF for a compiler that warns of more
   set(CMAKE_COMPILE_WARNING_AS_ERROR ON)
 endif()
@@ -56,6 +59,7 @@ endif()
 include(scripts/cmake/causeway.cmake)
 include(scripts/cmake/packages.cmake)
 include(scripts/cmake/precompiled.cmake)
+include(scripts/cmake/units.cmake)
 
 foreach(module
     core/base core/message core/keyed core/raft core/state core/tlsrecord
@@ -78,5 +82,6 @@ include(scripts/cmake/install.cmake)
 
 if(CAUSEWAY_TESTS)
   enable_testing()
+  include(scripts/cmake/tests.cmake)
   add_subdirectory(test)
 endif()

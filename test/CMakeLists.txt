@@ -1,19 +1,19 @@
+# Debian's python3, which has python3-paho-mqtt.
+find_program(DEBIAN_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
+set(checks ${PROJECT_SOURCE_DIR}/scripts/checks)
+
 # Each numbered statement of MQTT 3.1.1 and 5.0 has its line of code and its test.
-add_test(NAME spec_coverage COMMAND ${PROJECT_SOURCE_DIR}/scripts/checks/spec_coverage --missing)
-add_test(NAME layers COMMAND ${PROJECT_SOURCE_DIR}/scripts/checks/layers ${PROJECT_SOURCE_DIR})
-add_test(NAME docs COMMAND ${PROJECT_SOURCE_DIR}/scripts/checks/docs)
-add_test(NAME docs_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/docs_test.py)
-add_test(NAME lint COMMAND ${PROJECT_SOURCE_DIR}/scripts/lint --build ${PROJECT_BINARY_DIR})
-add_test(NAME lint_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
-set_tests_properties(lint lint_test PROPERTIES LABELS lint)
+causeway_add_test(spec_coverage COMMAND ${checks}/spec_coverage --missing)
+causeway_add_test(layers COMMAND ${checks}/layers ${PROJECT_SOURCE_DIR})
+causeway_add_test(docs COMMAND ${checks}/docs)
+causeway_add_test(docs_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/docs_test.py)
+causeway_add_test(sizes COMMAND ${checks}/sizes ${PROJECT_SOURCE_DIR})
+causeway_add_test(sizes_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sizes_test.py)
+causeway_add_test(runs_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/runs_test.py ${PROJECT_BINARY_DIR})
+causeway_add_test(lint_test LONG tools SECONDS 10 LABELS lint
+                  COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
 
-add_test(NAME gcc COMMAND ${PROJECT_SOURCE_DIR}/scripts/checks/gcc ${PROJECT_BINARY_DIR}/gcc)
-set_tests_properties(gcc lint PROPERTIES TIMEOUT 2400 COST 1000)  # the longest begin first
-
-add_test(NAME sizes COMMAND ${PROJECT_SOURCE_DIR}/scripts/checks/sizes ${PROJECT_SOURCE_DIR})
-add_test(NAME sizes_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/sizes_test.py)
-
-add_library(fuzz_replay_main OBJECT fuzz/replay_main.cc)
+add_library(fuzz_replay_main OBJECT EXCLUDE_FROM_ALL fuzz/replay_main.cc)
 
 # Each folder under test/ mirrors a module and lists its own test programs.
 file(GLOB_RECURSE test_lists CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)

@@ -61,6 +61,22 @@ class Lint(unittest.TestCase):
         self.assertRegex(said, "scripts/tool:2:.*no-untyped-def")
         self.assertNotIn("test/a.py:4", said)
 
+    def test_changed_means_since_the_version_before_this_one(self):
+        def git(*arguments):
+            subprocess.run(["git", "-c", "user.name=t", "-c", "user.email=t@example.com", *arguments], cwd=self.tree,
+                           check=True, capture_output=True)
+        self.write("v1.py", "import os\n")
+        self.assertIn("v1.py", self.lint(1, "--changed"), "without a history, everything")
+        git("init")
+        for version in (1, 2, 3):
+            self.write("CMakeLists.txt", f"project(causeway VERSION {version})\n")
+            self.write(f"v{version}.py", "import os\n")
+            git("add", "--all")
+            git("commit", "--message", "release")
+        self.write("untracked.py", "import os\n")
+        said = self.lint(1, "--changed")
+        self.assertEqual([name for name in ("v1", "v2", "v3", "untracked") if f"{name}.py" in said], ["v3", "untracked"])
+
     def test_what_cannot_be_checked_does_not_pass(self):
         self.write("gateway/a.ts", "export const a = 1;\n")
         self.assertIn("no package.json", self.lint(1))

@@ -1,4 +1,4 @@
-// The runtime's part in levels of behaviour: the mark in the data directory, and what becomes of a
+// The runtime's part in format levels: the mark in the data directory, and what becomes of a
 // program that is too old (docs/formats/levels.md).
 #include <utility>
 

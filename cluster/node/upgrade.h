@@ -1,4 +1,4 @@
-// Where a cluster stands between two levels of behaviour, and what its control group's leader does
+// Where a cluster stands between two format levels, and what its control group's leader does
 // next (docs/formats/levels.md). Nothing is remembered: any node comes to the same from the same
 // reports. Pure.
 #pragma once

@@ -8,12 +8,13 @@ add_custom_command(
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
   DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/hello.proto
   VERBATIM)
-set_source_files_properties(${generated}/cluster/wire/hello.pb.cc PROPERTIES COMPILE_OPTIONS "-w")
+add_library(cluster_wire_hello STATIC ${generated}/cluster/wire/hello.pb.cc)
+target_compile_options(cluster_wire_hello PRIVATE -w)
+target_include_directories(cluster_wire_hello SYSTEM PUBLIC ${generated})
+target_link_libraries(cluster_wire_hello PUBLIC protobuf::libprotobuf)
 
 causeway_library(cluster_wire
   SOURCES codec.cc frame_fields.h frame_reader.cc hello.cc open_frame.h
-          ${generated}/cluster/wire/hello.pb.cc
   HEADERS codec.h frame_reader.h frames.h hello.h
   DEPS core_base core_message core_raft absl::function_ref
-  PRIVATE_DEPS protobuf::libprotobuf)
-target_include_directories(cluster_wire SYSTEM PRIVATE ${generated})
+  PRIVATE_DEPS cluster_wire_hello)

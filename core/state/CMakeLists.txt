@@ -20,5 +20,9 @@ causeway_library(core_state
           queue/sending.h queue/service.h queue/topics.h queue/transactions.h queue/trash.h queue/fields.h
           steps.h queue/steps.h
   DEPS core_base core_keyed core_message absl::btree absl::flat_hash_map absl::inlined_vector absl::function_ref)
-# One compilation, so that calls between the parts on the way of a message can be inlined.
-set_target_properties(core_state PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
+# The parts on the way of a message are one compilation, so that calls between them can be inlined. Queues are another.
+get_target_property(sources core_state causeway_sources)
+set_source_files_properties(${sources} PROPERTIES UNITY_GROUP messages)
+list(FILTER sources INCLUDE REGEX "/state/queue/")
+set_source_files_properties(${sources} PROPERTIES UNITY_GROUP queues)
+set_target_properties(core_state PROPERTIES UNITY_BUILD_MODE GROUP)

@@ -8,7 +8,7 @@ add_library(gateway_program STATIC
   serve/program_log.cc serve/readiness.cc serve/serve.cc serve/serve_check.cc serve/served_tls.cc
   serve/service_manager.cc serve/sinks.cc serve/standing.cc serve/watchdog.cc
   cli/api_json.cc cli/api_url.cc cli/audit_commands.cc cli/backup_commands.cc cli/cert_commands.cc
-  cli/client_call.cc cli/client_commands.cc
+  bench/cli.cc cli/command_line.cc cli/client_call.cc cli/client_commands.cc
   cli/cluster_commands.cc cli/completion.cc cli/device_commands.cc cli/device_import.cc cli/http_client.cc
   cli/event_stream.cc cli/live_commands.cc cli/screen.cc cli/top_text.cc
   cli/password.cc cli/product_commands.cc cli/queue_commands.cc cli/rotate.cc cli/rules_cluster_commands.cc
@@ -34,17 +34,15 @@ foreach(source ${sources})
   endif()
 endforeach()
 set_target_properties(gateway_program PROPERTIES UNITY_BUILD ${CAUSEWAY_UNITY} UNITY_BUILD_MODE GROUP)
-target_compile_options(gateway_program PRIVATE ${CAUSEWAY_COLD})
+causeway_compile_as(gateway_program cold)
 
-add_library(gateway_program_main OBJECT cli/main.cc)
-target_link_libraries(gateway_program_main PUBLIC gateway_program)
-target_compile_options(gateway_program_main PRIVATE ${CAUSEWAY_COLD})
-
-add_executable(causeway serve/program.cc)
+add_executable(causeway cli/main.cc serve/program.cc)
 # The same with one level more, to try upgrades with. It is never installed.
-add_executable(causeway_next serve/program.cc)
+add_executable(causeway_next cli/main.cc serve/program.cc)
 target_compile_definitions(causeway_next PRIVATE CAUSEWAY_NEXT)
 foreach(program causeway causeway_next)
-  target_link_libraries(${program} PRIVATE gateway_program_main)
+  # Of the copies of an inline function the linker keeps the first, so the optimized modules come first.
+  target_link_libraries(${program} PRIVATE core_message core_state core_io cluster_node gateway_net rules_engine
+                        gateway_router gateway_queues gateway_program)
   set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endforeach()

@@ -1,4 +1,4 @@
-causeway_library(rules_sink COLD
+causeway_library(rules_sink
   SOURCES batcher.cc console_sink.cc file_sink.cc http_body.cc http_request.cc
           http_response.cc http_secrets.cc http_sink.cc http_target.cc real_path.cc secret.cc
   HEADERS batcher.h console_sink.h file_sink.h http_body.h http_request.h

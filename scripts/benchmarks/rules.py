@@ -1,6 +1,6 @@
 """Measures what rules cost: evaluations on one core, and the hub's throughput with rules as a share of that without.
 
-  scripts/bench rules --program build/release/causeway --micro build/bench/test/bench/rules/bench_rules
+  scripts/bench rules --program build/release/causeway --micro build/release/test/bench/rules/bench_rules
   scripts/bench rules --program build/release/causeway --against /usr/bin/causeway
 
 Hubs take turns under 64 publishers of 200 bytes of JSON at QoS 1, one hub for each of --ways:

@@ -1,40 +1,56 @@
-# Precompiled headers, of other people's code only: a change of ours never makes them stale.
-# -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON builds without.
-if(NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
-  add_compile_options(-pthread "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
-endif()
-
-# Under sanitizers, optimizing takes three times as long as compiling. Code that runs once goes without.
+# How far each kind of code is optimized, and with which precompiled header it is compiled.
+#
+#   kind            what                                 release   with sanitizers
+#   hot             the way of a message                 -O2       -O1
+#   warm            busy in a hub, but in no test        -O2       -O0
+#   cold            operating, and the command line      -O1       -O0
+#   test                                                 -O1       -O0
+#   optimized_test  runs longer than it compiles         -O2       -O1
+#
+# Under sanitizers, optimizing takes three times as long as compiling.
 if(CAUSEWAY_SANITIZE)
-  set(CAUSEWAY_COLD -O0)
-else()
-  set(CAUSEWAY_COLD "")
+  set(causeway_options_warm -O0)
+  set(causeway_options_cold -O0)
+elseif(NOT CMAKE_BUILD_TYPE STREQUAL Debug)
+  set(causeway_options_cold -O1)
 endif()
+set(causeway_options_test ${causeway_options_cold})
 
-function(causeway_precompiled_header name)
-  cmake_parse_arguments(A "" "" "HEADERS;OPTIONS;DEPS" ${ARGN})
+# The headers are other people's only, so a change of ours never makes them stale. GCC gains too little by them, and
+# so it is the compiler that finds a missing include. -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON builds without.
+if(NOT CMAKE_CXX_COMPILER_ID STREQUAL Clang OR NOT CAUSEWAY_SANITIZE)
+  set(CMAKE_DISABLE_PRECOMPILE_HEADERS ON)
+endif()
+add_compile_options(-pthread)
+
+function(causeway_precompiled_header kind)
+  cmake_parse_arguments(A "" "" "HEADERS;DEPS" ${ARGN})
   file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/precompiled.cc CONTENT "\n")
-  add_library(precompiled_${name} OBJECT EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/precompiled.cc)
-  target_compile_options(precompiled_${name} PUBLIC ${A_OPTIONS})
-  target_link_libraries(precompiled_${name} PRIVATE ${A_DEPS})
-  target_precompile_headers(precompiled_${name} PRIVATE
+  add_library(precompiled_${kind} OBJECT EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/precompiled.cc)
+  target_compile_options(precompiled_${kind} PRIVATE ${causeway_options_${kind}})
+  target_link_libraries(precompiled_${kind} PRIVATE ${A_DEPS})
+  target_precompile_headers(precompiled_${kind} PRIVATE
     <algorithm> <array> <atomic> <charconv> <chrono> <deque> <filesystem> <functional> <map> <memory> <mutex>
     <optional> <set> <span> <string> <thread> <variant> <vector> <tl/expected.hpp> <absl/container/btree_map.h>
     <absl/container/flat_hash_map.h> <absl/container/inlined_vector.h> <absl/functional/any_invocable.h>
     ${A_HEADERS})
 endfunction()
 
-causeway_precompiled_header(product)
-causeway_precompiled_header(cold OPTIONS ${CAUSEWAY_COLD})
-if(CAUSEWAY_TESTS)
-  causeway_precompiled_header(test HEADERS <gmock/gmock.h> OPTIONS ${CAUSEWAY_COLD} DEPS GTest::gmock)
-  causeway_precompiled_header(optimized_test HEADERS <gmock/gmock.h> DEPS GTest::gmock)
+if(NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
+  add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
+  causeway_precompiled_header(hot)
+  causeway_precompiled_header(cold)
+  if(CAUSEWAY_TESTS)
+    causeway_precompiled_header(test HEADERS <gmock/gmock.h> DEPS GTest::gmock)
+    causeway_precompiled_header(optimized_test HEADERS <gmock/gmock.h> DEPS GTest::gmock)
+  endif()
 endif()
 
-# causeway_precompile(<target> product|cold|test|optimized_test): with the options that header was made with.
-function(causeway_precompile target name)
-  target_compile_options(${target} PRIVATE $<TARGET_PROPERTY:precompiled_${name},INTERFACE_COMPILE_OPTIONS>)
+# causeway_compile_as(<target> KIND)
+function(causeway_compile_as target kind)
+  target_compile_options(${target} PRIVATE ${causeway_options_${kind}})
   if(NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
-    target_precompile_headers(${target} REUSE_FROM precompiled_${name})
+    string(REPLACE warm cold header ${kind})
+    target_precompile_headers(${target} REUSE_FROM precompiled_${header})
   endif()
 endfunction()

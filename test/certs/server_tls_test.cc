@@ -11,7 +11,7 @@
 #include "test/certs/support.h"
 
 namespace causeway::certs {
-namespace {
+namespace server_tls_test {
 
 using testing::ElementsAre;
 using testing::HasSubstr;
@@ -368,5 +368,5 @@ TEST_F(Listener, CiphersAreChecked) {
     EXPECT_THAT(make_server_context(config_).error().message, HasSubstr("NONSENSE"));
 }
 
-}  // namespace
+}  // namespace server_tls_test
 }  // namespace causeway::certs

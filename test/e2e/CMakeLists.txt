@@ -1,67 +1,93 @@
-# End-to-end tests: the real program, real clients. Debian's python3, which has python3-paho-mqtt.
-find_program(DEBIAN_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
+# End-to-end tests: the real program, real clients.
 
-function(causeway_e2e_crash name)
-  add_test(NAME e2e_crash_${name}
-           COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/crash_test.py $<TARGET_FILE:causeway>
-                   --disk ${name} ${ARGN})
-  set_tests_properties(e2e_crash_${name} PROPERTIES TIMEOUT 600 LABELS e2e)
+# causeway_e2e(<name> quick|AREA SECONDS QUARTERS [THREADS] [SCRIPT name] [ARGUMENT...]): the test e2e_NAME, which gives
+# the program and the arguments to NAME_test.py. scripts/cmake/tests.cmake explains the rest.
+function(causeway_e2e name area seconds quarters)
+  cmake_parse_arguments(A "THREADS" "SCRIPT" "" ${ARGN})
+  if(NOT A_SCRIPT)
+    set(A_SCRIPT ${name})
+  endif()
+  string(REGEX REPLACE "^quick$" "" area ${area})
+  set(labels e2e)
+  if(A_THREADS)
+    list(APPEND labels long_threads)
+  endif()
+  causeway_add_test(e2e_${name} LONG "${area}" SECONDS ${seconds} QUARTERS ${quarters} LABELS ${labels}
+    COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${A_SCRIPT}_test.py $<TARGET_FILE:causeway>
+            ${A_UNPARSED_ARGUMENTS})
 endfunction()
 
-add_test(NAME e2e_clients
-         COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/clients_test.py $<TARGET_FILE:causeway>)
-set_tests_properties(e2e_clients PROPERTIES TIMEOUT 600 LABELS e2e)
-add_test(NAME e2e_public_clients
-         COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/public_clients_test.py $<TARGET_FILE:causeway>)
-set_tests_properties(e2e_public_clients PROPERTIES TIMEOUT 600 LABELS e2e)
-# `npm ci` into the build folder when it has not been done; 77 where the npm registry cannot be reached, except in CI.
-add_test(NAME e2e_node_clients
-         COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/node_clients_test.py $<TARGET_FILE:causeway>
-                 ${CMAKE_CURRENT_BINARY_DIR}/node)
-set_tests_properties(e2e_node_clients PROPERTIES TIMEOUT 600 LABELS e2e SKIP_RETURN_CODE 77)
-add_test(NAME e2e_console
-         COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/console_test.py $<TARGET_FILE:causeway>
-                 ${CMAKE_CURRENT_BINARY_DIR}/browser)
-set_tests_properties(e2e_console PROPERTIES TIMEOUT 1500 LABELS e2e SKIP_RETURN_CODE 77)
-add_test(NAME console_bundle
-         COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/console_bundle_test.py ${CMAKE_CURRENT_BINARY_DIR}/web)
-set_tests_properties(console_bundle PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
-add_test(NAME e2e_sqs
-         COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sqs_test.py $<TARGET_FILE:causeway>
-                 ${CMAKE_CURRENT_BINARY_DIR}/sqs)
-set_tests_properties(e2e_sqs PROPERTIES TIMEOUT 900 LABELS e2e SKIP_RETURN_CODE 77)
-add_test(NAME e2e_rule_watch
-         COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/rule_watch_test.py $<TARGET_FILE:causeway>)
-set_tests_properties(e2e_rule_watch PROPERTIES TIMEOUT 600 LABELS e2e)
-add_test(NAME e2e_spec
-         COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/spec_test.py $<TARGET_FILE:causeway>)
-set_tests_properties(e2e_spec PROPERTIES TIMEOUT 600 LABELS e2e)
-add_test(NAME e2e_transports
-         COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/transports_test.py $<TARGET_FILE:causeway>)
-set_tests_properties(e2e_transports PROPERTIES TIMEOUT 600 LABELS e2e)
-add_test(NAME e2e_faults
-         COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/faults_test.py $<TARGET_FILE:causeway>)
-set_tests_properties(e2e_faults PROPERTIES TIMEOUT 600 LABELS e2e)
-causeway_e2e_crash(page-cache --kills 20)
+# Where tests install the clients of npm, pip and Maven.
+set(downloads ${CMAKE_CURRENT_BINARY_DIR})
+
+# One for each capability.
+causeway_e2e(clients quick 40 2 THREADS)
+causeway_e2e(transports quick 40 2 THREADS)
+causeway_e2e(auth quick 50 2 THREADS)
+causeway_e2e(http quick 25 2 THREADS)
+causeway_e2e(rule_state quick 40 2)
+causeway_e2e(queue_api quick 40 2 THREADS)
+causeway_e2e(topics quick 40 2)
+causeway_e2e(sqs quick 40 3 ${downloads}/sqs hub)
+causeway_e2e(cluster quick 70 3 THREADS)
+causeway_e2e(backup quick 70 3 THREADS)
+causeway_e2e(trace quick 40 2 THREADS)
+causeway_e2e(alarms quick 50 2)
+causeway_e2e(live quick 50 2 THREADS)
+causeway_e2e(sessions quick 40 2 THREADS)
+causeway_e2e(device_cli quick 40 3)
+causeway_e2e(console_first quick 40 4 SCRIPT console ${downloads}/browser-first signing_in publish_and_subscribe)
+causeway_add_test(console_bundle SECONDS 20
+                  COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/console_bundle_test.py ${downloads}/web)
+causeway_add_test(direct_http COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/direct_http_test.py)
 if(CAUSEWAY_FAULTS)
-  causeway_e2e_crash(write-behind --kills 20)
-  causeway_e2e_crash(no-sync --kills 1)
+  causeway_e2e(crash_write-behind quick 40 3 SCRIPT crash --disk write-behind --kills 20)
+  causeway_e2e(crash_no-sync faults 10 3 SCRIPT crash --disk no-sync --kills 1)
 endif()
-add_test(NAME direct_http COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/direct_http_test.py)
-foreach(name alarms auth backup backup_faults bench_script canary client_history cluster cluster_faults commands device_cli http live membership moving outage queue_api queue_cli queue_examples recover registry resources rule_state rules sessions start tls_identity topics trace trace_steps volume watchdog)
-  add_test(NAME e2e_${name}
-           COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py $<TARGET_FILE:causeway>)
-  set_tests_properties(e2e_${name} PROPERTIES TIMEOUT 600 LABELS e2e)
-endforeach()
-add_test(NAME e2e_upgrade
-         COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/upgrade_test.py $<TARGET_FILE:causeway>
-                 $<TARGET_FILE:causeway_next> --checker $<TARGET_FILE:history_check>)
-set_tests_properties(e2e_upgrade PROPERTIES TIMEOUT 600 LABELS e2e)
-# Needs root for network namespaces and mounts; says so and is skipped where it may not.
-add_test(NAME e2e_nemesis
-         COMMAND ${DEBIAN_PYTHON} ${PROJECT_SOURCE_DIR}/scripts/nemesis --program $<TARGET_FILE:causeway>
-                 --checker $<TARGET_FILE:history_check> --duration 90 --seed 1)
-set_tests_properties(e2e_nemesis PROPERTIES TIMEOUT 600 LABELS e2e SKIP_RETURN_CODE 77)
-set_tests_properties(e2e_rules e2e_backup_faults e2e_upgrade PROPERTIES COST 400)
-# On a new machine, Go first compiles its library.
-set_tests_properties(e2e_queue_examples PROPERTIES TIMEOUT 900)
+
+causeway_e2e(crash_page-cache faults 40 3 SCRIPT crash --disk page-cache --kills 20)
+causeway_e2e(faults faults 110 2)
+causeway_e2e(backup_faults faults 150 3)
+causeway_e2e(resources faults 80 2)
+causeway_e2e(watchdog faults 20 1)
+causeway_e2e(start faults 60 2)
+
+causeway_e2e(cluster_faults cluster 80 3 THREADS)
+causeway_e2e(membership cluster 120 3)
+causeway_e2e(moving cluster 60 3)
+causeway_e2e(outage cluster 130 3)
+causeway_e2e(recover cluster 115 3)
+causeway_e2e(volume cluster 45 1)
+causeway_e2e(upgrade cluster 150 4 $<TARGET_FILE:causeway_next> --checker $<TARGET_FILE:history_check>)
+causeway_built_for(cluster causeway_next)
+
+causeway_e2e(public_clients clients 40 2)
+causeway_e2e(node_clients clients 40 2 ${downloads}/node)
+causeway_e2e(spec clients 40 2)
+causeway_e2e(tls_identity clients 40 2 THREADS)
+causeway_e2e(sqs_cluster clients 100 4 SCRIPT sqs ${downloads}/sqs-cluster cluster)
+causeway_e2e(queue_cli clients 60 3)
+causeway_e2e(queue_examples clients 100 4)
+
+causeway_e2e(rules rules 120 3 THREADS)
+causeway_e2e(canary rules 60 3)
+causeway_e2e(rule_watch rules 60 3)
+
+causeway_e2e(commands operating 60 3)
+causeway_e2e(registry operating 60 3)
+causeway_e2e(client_history operating 60 2)
+causeway_e2e(trace_steps operating 40 2)
+causeway_e2e(console operating 200 5 ${downloads}/browser)
+
+causeway_e2e(bench_script tools 60 6)
+
+# These need root for network namespaces and mounts; they say so and are skipped where they may not.
+set(nemesis ${DEBIAN_PYTHON} ${PROJECT_SOURCE_DIR}/scripts/nemesis --program $<TARGET_FILE:causeway>
+            --checker $<TARGET_FILE:history_check> --seed 1)
+causeway_add_test(e2e_nemesis LONG nemesis SECONDS 140 QUARTERS 8 LABELS e2e COMMAND ${nemesis} --duration 90)
+causeway_add_test(heavy_one_set LONG heavy SECONDS 310 QUARTERS 8
+                  COMMAND ${nemesis} --heavy --nodes 3 --sets 1 --duration 180)
+causeway_add_test(heavy_four_sets LONG heavy SECONDS 310 QUARTERS 8
+                  COMMAND ${nemesis} --heavy --nodes 5 --sets 4 --duration 180)
+# They first measure what the machine takes.
+set_tests_properties(heavy_one_set heavy_four_sets PROPERTIES RUN_SERIAL ON)

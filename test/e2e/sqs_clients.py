@@ -38,18 +38,20 @@ def install_pinned(folder, pins, *command):
 def install(folder):
     if not QUERY_MODEL.exists():
         raise node_clients.NotInstalled("awscli is missing: run scripts/deps")
+    install_pinned(folder / "python", "requirements.txt", sys.executable, "-m", "pip", "install", "--quiet",
+                   "--no-compile", "--no-deps", "--only-binary=:all:", "--target=.", "--requirement=requirements.txt")
+    shutil.copytree(QUERY_MODEL, folder / "query/sqs", dirs_exist_ok=True,
+                    ignore=shutil.ignore_patterns("endpoint-rule-set*"))
+
+
+def install_other_languages(folder):
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        for job in [pool.submit(install_pinned, folder / "python", "requirements.txt", sys.executable, "-m", "pip",
-                                "install", "--quiet", "--no-compile", "--no-deps", "--only-binary=:all:", "--target=.",
-                                "--requirement=requirements.txt"),
-                    pool.submit(install_pinned, folder / "java", "pom.xml", "mvn", "--batch-mode", "--quiet",
+        for job in [pool.submit(install_pinned, folder / "java", "pom.xml", "mvn", "--batch-mode", "--quiet",
                                 "dependency:copy-dependencies"),
                     pool.submit(node_clients.install, folder / "node", EXAMPLES)]:
             job.result()
     shutil.copy(EXAMPLES / "orders.mjs", folder / "node")
     shutil.copy(RELAYS / "relay.mjs", folder / "node")
-    shutil.copytree(QUERY_MODEL, folder / "query/sqs", dirs_exist_ok=True,
-                    ignore=shutil.ignore_patterns("endpoint-rule-set*"))
 
 
 class OtherProcess:
@@ -132,6 +134,9 @@ class Clients:
         older = botocore.session.Session()
         older.set_config_variable("data_path", str(self.folder / "query"))
         self.sessions = {"json": boto3.Session(), "query": boto3.Session(botocore_session=older)}
+
+    def add_other_languages(self):
+        node_clients.install_or_skip(self.folder, install_other_languages, "the SDKs for Java and JavaScript")
 
     def boto3(self, hub, keys=("dummy", "dummy"), form="json", attempts=1):
         import botocore.config

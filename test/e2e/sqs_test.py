@@ -2,7 +2,7 @@
 
 The clients are installed into FOLDER. Without their registries the test is skipped, but under CI=true it fails.
 
-Usage: sqs_test.py PATH_OF_CAUSEWAY FOLDER [TEST…]
+Usage: sqs_test.py PATH_OF_CAUSEWAY FOLDER [hub | cluster | TEST…]
 """
 import base64
 import concurrent.futures
@@ -490,14 +490,19 @@ def test_cluster_loses_the_leader_of_a_fifo_queue():
 
 
 def chosen(of_cluster):
+    everything = sys.argv[3:] in ([], ["cluster" if of_cluster else "hub"])
     return [test for name, test in globals().items() if name.startswith("test_")
-            and name.startswith("test_cluster") == of_cluster and name in (sys.argv[3:] or [name])]
+            and name.startswith("test_cluster") == of_cluster and (everything or name in sys.argv[3:])]
 
 
 if __name__ == "__main__":
-    with Hub(PROGRAM, rules=RULES) as HUB:
-        status = run_tests(chosen(False))
+    assert chosen(False) or chosen(True), "no test has such a name"
+    status = 0
+    if chosen(False):
+        with Hub(PROGRAM, rules=RULES) as HUB:
+            status |= run_tests(chosen(False))
     if chosen(True):
+        CLIENTS.add_other_languages()
         with LocalCluster.fresh(PROGRAM, overrides=STEADY_LEADERS) as CLUSTER:
             status |= run_tests(chosen(True))
     sys.exit(status)

@@ -7,7 +7,7 @@ causeway_library(fault_disks
 if(CAUSEWAY_FAULTS)
   add_library(power_cut OBJECT power_cut.cc)
   target_link_libraries(power_cut PUBLIC fault_disks)
-  causeway_precompile(power_cut cold)
+  causeway_compile_as(power_cut cold)
   target_link_libraries(causeway PRIVATE power_cut)
   target_link_libraries(causeway_next PRIVATE power_cut)
 endif()

@@ -1,10 +1,11 @@
 # What holds for the records of all modules: their bytes, and their tables in docs/formats.
 add_library(format_samples STATIC samples.cc keyed_samples.cc trace_samples.cc)
+set_target_properties(format_samples PROPERTIES UNITY_BUILD ${CAUSEWAY_UNITY})
+causeway_compile_as(format_samples warm)
 target_link_libraries(format_samples PUBLIC cluster_control cluster_wire core_replica)
 causeway_test(formats_test SOURCES archives_test.cc golden_test.cc DEPS format_samples)
 
 add_executable(format_tables format_tables.cc)
 target_link_libraries(format_tables PRIVATE cluster_control cluster_wire core_state core_wal)
-# It runs for milliseconds: optimizing it would only make the build longer.
-target_compile_options(format_tables PRIVATE -O0)
-add_test(NAME formats_documented COMMAND format_tables ${PROJECT_SOURCE_DIR}/docs/formats)
+causeway_compile_as(format_tables cold)
+causeway_add_test(formats_documented COMMAND format_tables ${PROJECT_SOURCE_DIR}/docs/formats)

@@ -1,8 +1,7 @@
-# The test builds this program as a release, in a folder of its own.
-add_executable(hot_paths EXCLUDE_FROM_ALL hot_paths.cc)
-causeway_precompile(hot_paths product)
+add_executable(hot_paths hot_paths.cc)
+causeway_compile_as(hot_paths hot)
 target_link_libraries(hot_paths PRIVATE core_state gateway_session rules_engine)
+causeway_built_for(instructions hot_paths)
 
-add_test(NAME instructions COMMAND ${PROJECT_SOURCE_DIR}/scripts/checks/instructions --build ${PROJECT_BINARY_DIR}/instructions)
-set_tests_properties(instructions PROPERTIES TIMEOUT 1200 COST 900 SKIP_RETURN_CODE 77)
-add_test(NAME instructions_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/instructions_test.py)
+causeway_add_test(instructions LONG instructions SECONDS 20 COMMAND ${checks}/instructions)
+causeway_add_test(instructions_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/instructions_test.py)

@@ -1,11 +1,11 @@
 # Data that released programs have stored (README.md): one test for each archive.
 function(causeway_released name script)
-  add_test(NAME released_${name} COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
-  set_tests_properties(released_${name} PROPERTIES TIMEOUT 900 LABELS e2e
+  causeway_add_test(released_${name} LONG released SECONDS 40 QUARTERS 3 LABELS e2e
+                    COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
+  set_tests_properties(released_${name} PROPERTIES
                        ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/scripts:${PROJECT_SOURCE_DIR}/test/e2e)
 endfunction()
 
-find_program(DEBIAN_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 causeway_released(folders folders_test.py)
 causeway_released(checker checker_test.py $<TARGET_FILE:causeway>)
 

@@ -11,7 +11,7 @@ causeway_test(rules_memory_test SOURCES engine/memory_model_test.cc engine/memor
 causeway_test(rules_cases_test SOURCES engine/cases_test.cc DEPS rules_engine)
 # It replaces operator new, which the sanitizers have replaced already.
 if(NOT CAUSEWAY_SANITIZE)
-  causeway_test(rules_allocation_test SOURCES engine/allocation_test.cc DEPS rules_engine)
+  causeway_test(rules_allocation_test LONG instructions SOURCES engine/allocation_test.cc DEPS rules_engine)
 endif()
 causeway_fuzz(rule_parser SOURCE rule_parser_fuzz.cc DEPS rules_engine)
 causeway_fuzz(rule_evaluator SOURCE rule_evaluator_fuzz.cc DEPS rules_engine)

@@ -24,7 +24,7 @@ io::HttpResponse not_signed() {
 }
 
 // "ProductId" and "DeviceName", as devices of others send them.
-std::string text_of(const Json& json, const char* key) {
+std::string string_at(const Json& json, const char* key) {
     const auto found = json.find(key);
     return found != json.end() && found->is_string() ? found->get<std::string>() : "";
 }
@@ -100,8 +100,8 @@ void RegisterApi::handle(io::HttpRequest request, io::HttpResponder responder,
     asked.nonce = request.header("X-TC-Nonce").value_or("");
     asked.signature = request.header("X-TC-Signature").value_or("");
     asked.body = request.body;
-    const auto product = directory_.catalogue()->product(text_of(json, "ProductId"));
-    const std::string name = text_of(json, "DeviceName");
+    const auto product = directory_.catalogue()->product(string_at(json, "ProductId"));
+    const std::string name = string_at(json, "DeviceName");
     if (!product || !product->enabled || !product->registration.enabled ||
         !access::signed_by(asked, *product, now_s())) {
         ++counters_.refused;

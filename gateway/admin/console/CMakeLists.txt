@@ -5,10 +5,11 @@ set(embedded ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc)
 add_custom_command(OUTPUT ${embedded}
   COMMAND ${CMAKE_COMMAND} "-DFILES=${files}" -DOUTPUT=${embedded} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
   DEPENDS ${files} embed.cmake VERBATIM)
-set_source_files_properties(${embedded} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
+add_library(gateway_console_files STATIC ${embedded})
+target_include_directories(gateway_console_files PRIVATE ${PROJECT_SOURCE_DIR})
 
 causeway_library(gateway_console COLD
-  SOURCES console.cc ${embedded}
+  SOURCES console.cc
   HEADERS console.h embedded.h
   DEPS gateway_api
-  PRIVATE_DEPS PkgConfig::json)
+  PRIVATE_DEPS gateway_console_files PkgConfig::json)

@@ -1,4 +1,4 @@
-causeway_library(gateway_callout COLD
+causeway_library(gateway_callout WARM
   SOURCES http_callout.cc outage_log.cc
   HEADERS http_callout.h outage_log.h
   DEPS core_base core_io gateway_auth

@@ -1,5 +1,6 @@
-causeway_library(gateway_bench COLD
-  SOURCES bench.cc channel.cc cli.cc client.cc coordinator.cc memory.cc outcome.cc plan.cc progress.cc
+# cli.cc is compiled with the other commands, by the folder above.
+causeway_library(gateway_bench WARM
+  SOURCES bench.cc channel.cc client.cc coordinator.cc memory.cc outcome.cc plan.cc progress.cc
           publisher.cc report.cc source_address.cc subscriber.cc worker.cc worker_publish.cc
   HEADERS bench.h channel.h cli.h client.h coordinator.h histogram.h memory.h options.h outcome.h plan.h
           progress.h publisher.h report.h schedule.h sequence.h source_address.h stamp.h

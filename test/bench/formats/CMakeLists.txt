@@ -1,2 +1,1 @@
-add_executable(bench_formats formats_bench.cc)
-target_link_libraries(bench_formats PRIVATE format_samples benchmark::benchmark)
+causeway_microbenchmark(bench_formats SOURCE formats_bench.cc DEPS format_samples benchmark::benchmark)

@@ -1,4 +1,1 @@
-add_executable(bench_message_trie trie_bench.cc)
-causeway_precompile(bench_message_trie test)
-target_include_directories(bench_message_trie PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(bench_message_trie PRIVATE core_message benchmark::benchmark)
+causeway_microbenchmark(bench_message_trie SOURCE trie_bench.cc DEPS core_message benchmark::benchmark)

@@ -1,4 +1,1 @@
-add_executable(wal_bench wal_bench.cc)
-causeway_precompile(wal_bench test)
-target_include_directories(wal_bench PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(wal_bench PRIVATE core_wal benchmark::benchmark_main)
+causeway_microbenchmark(wal_bench SOURCE wal_bench.cc DEPS core_wal benchmark::benchmark_main)

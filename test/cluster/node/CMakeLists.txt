@@ -6,5 +6,5 @@ causeway_test(cluster_core_test
   SOURCES core_test.cc departures_test.cc exchange_test.cc news_backlog_test.cc snapshot_exchange_test.cc
   DEPS cluster_node)
 causeway_test(cluster_disk_watch_test SOURCES disk_watch_test.cc DEPS cluster_node)
-causeway_test(cluster_node_test SOURCES node_test.cc DEPS cluster_node)
-causeway_test(cluster_pressure_test SOURCES pressure_test.cc DEPS cluster_node core_io certs)
+causeway_test(cluster_node_test THREADS SOURCES node_test.cc DEPS cluster_node)
+causeway_test(cluster_pressure_test THREADS SOURCES pressure_test.cc DEPS cluster_node core_io certs)

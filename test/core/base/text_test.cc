@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 namespace causeway {
-namespace {
+namespace text_test {
 
 using namespace std::string_literals;
 
@@ -64,5 +64,5 @@ TEST(Lines, OfAValueInAFile) {
     EXPECT_EQ(first_line("password"), "password");
 }
 
-}  // namespace
+}  // namespace text_test
 }  // namespace causeway

@@ -5,7 +5,7 @@
 #include "core/base/random.h"
 
 namespace causeway::io {
-namespace {
+namespace http_parser_test {
 
 using Status = HttpParser::Status;
 
@@ -195,5 +195,5 @@ TEST(HttpMessage, ResponseHeads) {
               "HTTP/1.1 204 No Content\r\nConnection: close\r\nX-Good: 1\r\n\r\n");
 }
 
-}  // namespace
+}  // namespace http_parser_test
 }  // namespace causeway::io

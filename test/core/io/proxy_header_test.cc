@@ -8,7 +8,7 @@
 #include "core/io/proxy_header.h"
 
 namespace causeway::io {
-namespace {
+namespace proxy_header_test {
 
 using Status = ProxyHeader::Status;
 using namespace std::string_literals;
@@ -88,5 +88,5 @@ TEST(ProxyHeader, RandomBytesAreReadSafely) {
     }
 }
 
-}  // namespace
+}  // namespace proxy_header_test
 }  // namespace causeway::io

@@ -9,7 +9,7 @@
 #include "core/io/websocket.h"
 
 namespace causeway::io {
-namespace {
+namespace websocket_test {
 
 using ::testing::EndsWith;
 using ::testing::HasSubstr;
@@ -225,5 +225,5 @@ TEST(WebSocketProperty, ItDoesNotMatterHowBytesAreCut) {
     }
 }
 
-}  // namespace
+}  // namespace websocket_test
 }  // namespace causeway::io

@@ -10,7 +10,7 @@
 #include "core/base/random.h"
 
 namespace causeway {
-namespace {
+namespace peer_test {
 
 // Kept: what is decoded are views.
 template <typename Command>
@@ -194,5 +194,5 @@ TEST(PeerItem, RandomBytesAreReadSafely) {
     }
 }
 
-}  // namespace
+}  // namespace peer_test
 }  // namespace causeway

@@ -7,7 +7,7 @@
 #include "test/sim/kv/memory_snapshot.h"
 
 namespace causeway::replica {
-namespace {
+namespace snapshot_transfer_test {
 
 constexpr NodeId kLeader{1};
 constexpr NodeId kFollower{2};
@@ -393,5 +393,5 @@ TEST_F(ReceiverTest, WhatRaftDidNotWantIsAbandoned) {
     EXPECT_EQ(texts(actions), Texts{"abandon"});
 }
 
-}  // namespace
+}  // namespace snapshot_transfer_test
 }  // namespace causeway::replica

@@ -1,6 +1,7 @@
 # The machine under test, a table in memory, and what audits both.
 add_library(state_rig STATIC audit.cc queue_audit.cc queue_dice.cc rig.cc sets.cc workload.cc)
-causeway_precompile(state_rig optimized_test)
+set_target_properties(state_rig PROPERTIES UNITY_BUILD ${CAUSEWAY_UNITY})
+causeway_compile_as(state_rig optimized_test)
 target_include_directories(state_rig PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(state_rig PUBLIC core_state GTest::gmock)
 

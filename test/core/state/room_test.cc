@@ -9,7 +9,7 @@
 #include "test/core/state/rig.h"
 
 namespace causeway::state {
-namespace {
+namespace room_test {
 
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
@@ -375,5 +375,5 @@ TEST(Bodies, BeyondABoundEachItemHoldsItsOwn) {
     EXPECT_NE(items.put_body(message, 2), 0U);
 }
 
-}  // namespace
+}  // namespace room_test
 }  // namespace causeway::state

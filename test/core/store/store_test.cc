@@ -13,7 +13,7 @@
 #include "test/faults/write_behind_file_system.h"
 
 namespace causeway::store {
-namespace {
+namespace store_test {
 
 StoreOptions crash_options() {
     StoreOptions options;
@@ -385,5 +385,5 @@ TEST(Store, StopWaitingEndsACommitThatWaitsForSpace) {
     EXPECT_FALSE(kv->get("b", value));
 }
 
-}  // namespace
+}  // namespace store_test
 }  // namespace causeway::store

@@ -12,7 +12,7 @@
 #include "test/core/wal/model.h"
 
 namespace causeway::wal {
-namespace {
+namespace enumeration_test {
 
 using Step = std::vector<Batch>;  // One commit.
 
@@ -376,5 +376,5 @@ TEST(Enumeration, RandomTraces) {
     EXPECT_GT(totals.recycled, 0U);
 }
 
-}  // namespace
+}  // namespace enumeration_test
 }  // namespace causeway::wal

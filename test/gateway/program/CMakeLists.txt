@@ -1,11 +1,10 @@
-add_test(NAME config_documented
-         COMMAND ${PROJECT_SOURCE_DIR}/scripts/checks/config_documented ${PROJECT_SOURCE_DIR})
-add_test(NAME service_unit
-         COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/service_unit_test.py ${PROJECT_SOURCE_DIR})
+causeway_add_test(config_documented
+  COMMAND ${checks}/config_documented ${PROJECT_SOURCE_DIR})
+causeway_add_test(service_unit
+  COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/service_unit_test.py ${PROJECT_SOURCE_DIR})
 
-add_test(NAME rules_cli_test
-         COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/rules_cli_test.py
-                 $<TARGET_FILE:causeway> ${PROJECT_SOURCE_DIR})
+causeway_add_test(rules_cli_test
+  COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/cli/rules_cli_test.py $<TARGET_FILE:causeway> ${PROJECT_SOURCE_DIR})
 causeway_test(causeway_root_test
   SOURCES cli/api_url_test.cc serve/auth_setup_test.cc config/config_paths_test.cc config/config_test.cc serve/config_watch_test.cc serve/data_folder_test.cc
           serve/kept_files_test.cc serve/missing_rights_test.cc serve/program_log_test.cc config/rules_directory_test.cc

@@ -7,7 +7,7 @@
 #include "test/rules/engine/fixture.h"
 
 namespace causeway::rules {
-namespace {
+namespace events_test {
 
 using Lines = std::vector<std::string>;
 
@@ -188,5 +188,5 @@ TEST(TagsTest, AreTemplatesOfAQueueAction) {
     EXPECT_EQ(fault(many + "]"), "more than 32 tags");
 }
 
-}  // namespace
+}  // namespace events_test
 }  // namespace causeway::rules

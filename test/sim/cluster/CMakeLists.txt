@@ -11,31 +11,29 @@ set(judge ../history/queue_check.cc ../history/queue_lease_check.cc ../history/q
 set_source_files_properties(${judge} PROPERTIES UNITY_GROUP judge)
 
 # The product once more, optimized and without sanitizers (docs/decisions/0014). Only what the
-# simulation needs: neither sockets, threads, RocksDB nor protobuf. A module is one compilation.
+# simulation needs: neither sockets, threads, RocksDB nor protobuf.
 # The planted bugs are in it, switched off.
-set(permissions acl.cc crypto.cc device_key.cc topic_template.cc)
 set(product)
-foreach(module core_base core_message core_keyed core_raft core_state core_wal core_replica cluster_wire
-        cluster_control cluster_placement cluster_node gateway_mqtt gateway_queues gateway_session)
-  get_target_property(sources ${module} SOURCES)
-  get_target_property(folder ${module} SOURCE_DIR)
-  list(FILTER sources INCLUDE REGEX "^(queue/)?[a-z_0-9]+\\.cc$")
-  list(FILTER sources EXCLUDE REGEX
-       "^(posix_disk|write_behind_disk|apply_thread|hello|gateway_link|identity|node|runtime[a-z_]*|backup_[a-z]*|join)\\.cc$")
-  if(module STREQUAL gateway_queues)
-    set(sources calls.cc older_level.cc polls.cc)
-  endif()
-  list(TRANSFORM sources PREPEND ${folder}/)
-  set_source_files_properties(${sources} PROPERTIES UNITY_GROUP ${module})
-  list(APPEND product ${sources})
-  list(FILTER sources INCLUDE REGEX "/state/queue/")
-  if(sources)
-    set_source_files_properties(${sources} PROPERTIES UNITY_GROUP core_state_queue)
-  endif()
-endforeach()
-# What a session may, and its base64; the rest of gateway/clients/auth is of no use here.
-list(TRANSFORM permissions PREPEND ${PROJECT_SOURCE_DIR}/gateway/clients/auth/)
-add_library(sim_fast STATIC ${product} ${permissions} ${simulator} ${apps} ${judge})
+function(simulate group)
+  foreach(module ${ARGN})
+    get_target_property(sources ${module} causeway_sources)
+    list(FILTER sources EXCLUDE REGEX
+         "/(posix_disk|apply_thread|hello|gateway_link|identity|node|runtime[a-z_]*|backup_[a-z]*|join)\\.cc$")
+    if(module STREQUAL gateway_queues)
+      list(FILTER sources INCLUDE REGEX "/(calls|older_level|polls)\\.cc$")
+    elseif(module STREQUAL gateway_auth)  # what a session may, and its base64
+      list(FILTER sources INCLUDE REGEX "/(acl|crypto|device_key|topic_template)\\.cc$")
+    endif()
+    set_source_files_properties(${sources} PROPERTIES UNITY_GROUP ${group})
+    list(APPEND product ${sources})
+  endforeach()
+  set(product ${product} PARENT_SCOPE)
+endfunction()
+simulate(core core_base core_message core_keyed core_wal core_raft)
+simulate(state core_state)
+simulate(cluster core_replica cluster_wire cluster_control cluster_placement cluster_node)
+simulate(clients gateway_mqtt gateway_auth gateway_queues gateway_session)
+add_library(sim_fast STATIC EXCLUDE_FROM_ALL ${product} ${simulator} ${apps} ${judge})
 set_target_properties(sim_fast PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 target_include_directories(sim_fast PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_definitions(sim_fast PUBLIC CAUSEWAY_SEEDED_BUGS=1)
@@ -47,32 +45,28 @@ target_link_libraries(sim_fast PUBLIC PkgConfig::xxhash absl::any_invocable absl
 
 add_executable(cluster_sim cluster_sim.cc)
 target_link_libraries(cluster_sim PRIVATE sim_fast)
+causeway_built_for(simulation cluster_sim)
+causeway_built_for(planted cluster_sim)
 # Two processes for two cores.
-add_test(NAME cluster_sim_first COMMAND cluster_sim --seeds 400)
-add_test(NAME cluster_sim_second COMMAND cluster_sim --first 401 --seeds 400)
-add_test(NAME cluster_sim_light COMMAND cluster_sim --light --seeds 2000)
-add_test(NAME cluster_sim_queues COMMAND cluster_sim --queues --seeds 200)
-add_test(NAME cluster_sim_rules COMMAND cluster_sim --rules --seeds 300)
-set_tests_properties(cluster_sim_first cluster_sim_second cluster_sim_light cluster_sim_queues cluster_sim_rules
-  PROPERTIES TIMEOUT 900)
+causeway_add_test(cluster_sim_first LONG simulation SECONDS 60 COMMAND cluster_sim --seeds 400)
+causeway_add_test(cluster_sim_second LONG simulation SECONDS 60 COMMAND cluster_sim --first 401 --seeds 400)
+causeway_add_test(cluster_sim_light LONG simulation SECONDS 30 COMMAND cluster_sim --light --seeds 2000)
+causeway_add_test(cluster_sim_queues LONG simulation SECONDS 20 COMMAND cluster_sim --queues --seeds 200)
+causeway_add_test(cluster_sim_rules LONG simulation SECONDS 50 COMMAND cluster_sim --rules --seeds 300)
 
 # A seed is the whole run: its trace is the same each time.
-add_test(NAME cluster_sim_replays COMMAND bash -c
-  "trace() { $0 --seed $* --trace | grep -v ' runs, '; }; \
-   for seed in 3 9 27 '5 --queues'; do \
-     once=$(trace $seed); \
-     [ $(wc -l <<< \"$once\") -gt 500 ] && [ \"$once\" = \"$(trace $seed)\" ] || exit 1; \
-   done"
-  $<TARGET_FILE:cluster_sim>)
+causeway_add_test(cluster_sim_replays LONG simulation
+                  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/replays_test.sh $<TARGET_FILE:cluster_sim>)
 
-# The same under the sanitizers, a few.
+# The same under the sanitizers, a few. They are the short simulation of the quick run.
 add_executable(cluster_sim_sanitized cluster_sim.cc ${simulator} ${apps} ${judge})
 set_target_properties(cluster_sim_sanitized PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
+causeway_compile_as(cluster_sim_sanitized hot)
 target_include_directories(cluster_sim_sanitized PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(cluster_sim_sanitized PRIVATE cluster_node gateway_session gateway_mqtt gateway_queues
   absl::strings)
-add_test(NAME cluster_sim_sanitized COMMAND cluster_sim_sanitized --seeds 20)
-add_test(NAME cluster_sim_sanitized_queues COMMAND cluster_sim_sanitized --queues --seeds 4)
+causeway_add_test(cluster_sim_sanitized SECONDS 30 COMMAND cluster_sim_sanitized --seeds 20)
+causeway_add_test(cluster_sim_sanitized_queues COMMAND cluster_sim_sanitized --queues --seeds 4)
 
 # The test of the tests: each bug of core/base/seeded_bug.h that is planted for it must be found, and by
 # the check that is there for it.
@@ -80,17 +74,17 @@ foreach(bug acknowledge_before_fsync vote_before_durable applied_index_not_atomi
         deduplicate_by_packet_id pubrel_before_pubrec_applied pubcomp_before_release
         suback_before_interest accept_behind_refused commands_before_own_term will_after_the_rules
         rise_before_the_cluster window_counts_payloads match_never_lowered vote_despite_loss)
-  add_test(NAME cluster_sim_${bug} COMMAND cluster_sim --bug ${bug} --seeds 300)
+  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug answer_without_commit node_number_used_again remove_node_that_votes
         leave_before_arrival promote_empty_learner hear_emptied_disk
         stand_with_old_rules level_before_marks state_only_from_leader found_beside_cluster)
-  add_test(NAME cluster_sim_${bug} COMMAND cluster_sim --light --bug ${bug} --seeds 2000)
+  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --light --bug ${bug} --seeds 2000)
 endforeach()
 foreach(bug any_lease_acknowledges forget_deduplication key_freed_by_retry sends_without_receipt
         forget_decision fan_out_in_part redrive_into_full rewind_for_everybody)
-  add_test(NAME cluster_sim_${bug} COMMAND cluster_sim --queues --bug ${bug} --seeds 300)
+  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --queues --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug timer_not_set_again observe_what_is_repeated)
-  add_test(NAME cluster_sim_${bug} COMMAND cluster_sim --rules --bug ${bug} --seeds 300)
+  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --rules --bug ${bug} --seeds 300)
 endforeach()

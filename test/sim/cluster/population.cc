@@ -61,6 +61,8 @@ DeviceOptions draw_subscriber(Random& random, std::size_t i) {
             break;
     }
     if (i == 0) {
+        // A device follows each filter by itself, so one twin would unsubscribe the other.
+        std::erase_if(options.filters, [](const auto& one) { return one.filter == "w/#"; });
         options.filters.push_back({"w/#", 2});
     }
     return options;

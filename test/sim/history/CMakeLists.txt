@@ -9,6 +9,9 @@ causeway_library(sim_history
 
 add_executable(history_check history_check.cc)
 target_link_libraries(history_check PRIVATE sim_history)
+foreach(area cluster nemesis heavy)
+  causeway_needed_by(${area} history_check)
+endforeach()
 
 causeway_test(sim_history_test
   SOURCES availability_test.cc delivery_check_test.cc json_lines_test.cc register_check_test.cc
@@ -16,8 +19,8 @@ causeway_test(sim_history_test
   DEPS sim_history)
 
 foreach(history good deleted)
-  add_test(NAME history_check_${history}
-           COMMAND history_check ${CMAKE_CURRENT_SOURCE_DIR}/data/${history}.jsonl --owed 2)
+  causeway_add_test(history_check_${history}
+                    COMMAND history_check ${CMAKE_CURRENT_SOURCE_DIR}/data/${history}.jsonl --owed 2)
 endforeach()
 set_tests_properties(history_check_good PROPERTIES FAIL_REGULAR_EXPRESSION "FAIL")
 set_tests_properties(history_check_deleted PROPERTIES

@@ -6,7 +6,7 @@
 #include "gateway/admin/access/token.h"
 
 namespace causeway::access {
-namespace {
+namespace token_test {
 
 const std::string kId = "0a1b2c3d4e5f";
 const std::string kSecret(kTokenSecretBytes, 's');
@@ -107,5 +107,5 @@ TEST(Tokens, OnlyTheTextThatWasToldIsTaken) {
     EXPECT_EQ(tokens.find(token.sha256, 0), nullptr) << "what is stored is no token";
 }
 
-}  // namespace
+}  // namespace token_test
 }  // namespace causeway::access

@@ -15,7 +15,7 @@
 #include "gateway/admin/api/queues_api.h"
 
 namespace causeway::api {
-namespace {
+namespace messages_test {
 
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
@@ -196,5 +196,5 @@ TEST_P(MessagesTest, WhoWaitsHearsThatTheLeaderIsGone) {
     EXPECT_THAT(set.taken, IsEmpty());
 }
 
-}  // namespace
+}  // namespace messages_test
 }  // namespace causeway::api

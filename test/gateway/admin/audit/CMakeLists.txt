@@ -1,1 +1,1 @@
-causeway_test(gateway_audit_test SOURCES log_test.cc DEPS gateway_audit)
+causeway_test(gateway_audit_test THREADS SOURCES log_test.cc DEPS gateway_audit)

@@ -15,7 +15,7 @@
 #include "gateway/clients/auth/jwt.h"
 
 namespace causeway::auth {
-namespace {
+namespace jwt_test {
 
 constexpr std::uint64_t kNow = 1'700'000'000;
 const std::string kSecret(32, 's');
@@ -310,5 +310,5 @@ TEST(Jwks, Refused) {
     EXPECT_EQ(leaked.error().message.find("c2hvcnQ"), std::string::npos);
 }
 
-}  // namespace
+}  // namespace jwt_test
 }  // namespace causeway::auth

@@ -7,7 +7,7 @@
 #include "gateway/clients/auth/topic_template.h"
 
 namespace causeway::auth {
-namespace {
+namespace product_test {
 
 Product sample() {
     Product product;
@@ -104,5 +104,5 @@ TEST(TopicTemplate, Checks) {
     EXPECT_NE(check_topic_template(std::string(513, 'a')), "");
 }
 
-}  // namespace
+}  // namespace product_test
 }  // namespace causeway::auth

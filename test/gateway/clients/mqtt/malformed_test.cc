@@ -14,11 +14,6 @@
 namespace causeway::mqtt {
 namespace {
 
-constexpr Version k31 = Version::k31;
-constexpr Version k311 = Version::k311;
-constexpr Version k5 = Version::k5;
-constexpr Sender kClient = Sender::kClient;
-constexpr Sender kServer = Sender::kServer;
 constexpr ReasonCode kMalformed = ReasonCode::kMalformedPacket;
 constexpr ReasonCode kProtocol = ReasonCode::kProtocolError;
 

@@ -12,8 +12,16 @@
 #include <string_view>
 
 #include "core/base/check.h"
+#include "gateway/clients/mqtt/decode.h"
 
 namespace causeway::mqtt {
+
+// Short names for the tables of cases.
+inline constexpr Version k31 = Version::k31;
+inline constexpr Version k311 = Version::k311;
+inline constexpr Version k5 = Version::k5;
+inline constexpr Sender kClient = Sender::kClient;
+inline constexpr Sender kServer = Sender::kServer;
 
 namespace notation {
 

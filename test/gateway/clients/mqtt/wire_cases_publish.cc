@@ -4,12 +4,6 @@
 namespace causeway::mqtt {
 namespace {
 
-constexpr Version k31 = Version::k31;
-constexpr Version k311 = Version::k311;
-constexpr Version k5 = Version::k5;
-constexpr Sender kClient = Sender::kClient;
-constexpr Sender kServer = Sender::kServer;
-
 Publish publish5(const PublishProperties& properties) {
     return Publish{.topic = "t", .properties = properties, .payload = "p"};
 }

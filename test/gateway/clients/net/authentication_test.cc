@@ -17,7 +17,7 @@
 #include "test/gateway/clients/net/scram_client.h"
 
 namespace causeway::net {
-namespace {
+namespace authentication_test {
 
 using namespace std::string_literals;
 
@@ -596,5 +596,5 @@ TEST_F(AuthenticationTest, WhoCameWithATokenGoesWithItsKey) {
     EXPECT_EQ(come(token("d1", 'b')), 0);
 }
 
-}  // namespace
+}  // namespace authentication_test
 }  // namespace causeway::net

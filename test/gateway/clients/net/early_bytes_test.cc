@@ -10,7 +10,7 @@
 #include "test/gateway/clients/net/running_gateway.h"
 
 namespace causeway::net {
-namespace {
+namespace early_bytes_test {
 
 using namespace std::string_literals;
 
@@ -44,5 +44,5 @@ TEST_F(EarlyBytes, ConnectsThatDoNotEndHoldLittleMemory) {
     EXPECT_EQ(refused(), 1U);
 }
 
-}  // namespace
+}  // namespace early_bytes_test
 }  // namespace causeway::net

@@ -16,7 +16,7 @@
 #include "test/gateway/clients/net/running_gateway.h"
 
 namespace causeway::net {
-namespace {
+namespace gateway_test {
 
 using namespace std::string_literals;
 
@@ -577,5 +577,5 @@ TEST_F(GatewayTest, TooMuchBeforeTheHandshakeIsNoTls) {
     EXPECT_EQ(status().tls_failed, 1U);
 }
 
-}  // namespace
+}  // namespace gateway_test
 }  // namespace causeway::net

@@ -8,7 +8,7 @@
 #include "test/gateway/clients/net/running_gateway.h"
 
 namespace causeway::net {
-namespace {
+namespace leave_test {
 
 using namespace std::string_literals;
 
@@ -93,5 +93,5 @@ INSTANTIATE_TEST_SUITE_P(Each, Leaves,
                                          Way{"ws", false, true}, Way{"wss", true, true}),
                          [](const auto& way) { return std::string(way.param.name); });
 
-}  // namespace
+}  // namespace leave_test
 }  // namespace causeway::net

@@ -19,7 +19,7 @@
 #include "test/gateway/clients/net/running_gateway.h"
 
 namespace causeway::net {
-namespace {
+namespace tls_test {
 
 using namespace std::string_literals;
 
@@ -270,5 +270,5 @@ TEST_F(GatewayTls, AHandshakeThatBeganBeforeTheChangeIsLookedAtToo) {
     until(&ShardStatus::connections, 0);
 }
 
-}  // namespace
+}  // namespace tls_test
 }  // namespace causeway::net

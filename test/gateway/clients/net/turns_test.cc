@@ -15,7 +15,7 @@
 #include "test/gateway/clients/net/client.h"
 
 namespace causeway::net {
-namespace {
+namespace turns_test {
 
 using namespace std::string_literals;
 
@@ -406,5 +406,5 @@ TEST_F(StartingInVain, AndAreToldWhenItDoesNotCome) {
     EXPECT_EQ(first.receive(4), "\x20\2\0\3"s);
 }
 
-}  // namespace
+}  // namespace turns_test
 }  // namespace causeway::net

@@ -1,0 +1,69 @@
+// The program: one binary, a subcommand for each thing it does. See commands.h.
+#include "gateway/program/cli/command_line.h"
+
+#include <exception>
+#include <iostream>
+
+#include <CLI/CLI.hpp>
+
+#include "core/base/one_line.h"
+#include "core/io/heap.h"
+#include "gateway/program/bench/cli.h"
+#include "gateway/program/cli/commands.h"
+#include "gateway/program/cli/http_client.h"
+#include "gateway/program/cli/standard_output.h"
+#include "gateway/program/serve/program.h"
+
+namespace causeway::root {
+
+int run_command_line(int argc, char** argv) {
+    hold_standard_streams();
+    io::count_tls_heap();
+    CLI::App app{"Causeway: an MQTT device-access hub whose PUBACK means durable.", "causeway"};
+    app.require_subcommand(1);
+    app.set_version_flag("--version", "causeway " + program_version());
+    app.footer(
+        "Examples:\n"
+        "  causeway serve                         a complete hub on this machine, data in ./data\n"
+        "  causeway serve --config causeway.json  as the file says (docs/configuration.md)\n"
+        "  causeway rules test docs/examples/rules\n"
+        "  causeway queue receive alarms\n"
+        "  causeway bench pub --port 1883 --connections 64 --qos 1 --duration 10\n"
+        "Each subcommand has its own --help.");
+    app.fallthrough();  // what says who asks may stand behind any subcommand
+    add_access_options(app);
+    int exit_code = 0;
+    add_serve_command(app, exit_code);
+    add_live_commands(app, exit_code);
+    add_cert_commands(app, exit_code);
+    add_rules_commands(app, exit_code);
+    add_sink_commands(app, exit_code);
+    add_product_commands(app, exit_code);
+    add_device_commands(app, exit_code);
+    add_token_commands(app, exit_code);
+    add_audit_commands(app, exit_code);
+    add_queue_commands(app, exit_code);
+    add_client_commands(app, exit_code);
+    add_trace_commands(app, exit_code);
+    add_cluster_commands(app, exit_code);
+    add_alarm_commands(app, exit_code);
+    add_backup_commands(app, exit_code);
+    bench::add_bench_commands(app, exit_code, fetch);
+    add_completion_command(app, exit_code);
+    try {
+        app.parse(argc, argv);
+    } catch (const CLI::ParseError& error) {
+        exit_code = app.exit(error) == 0 ? 0 : 2;
+    } catch (const std::exception& error) {  // that a subcommand did not expect
+        std::cerr << "causeway: " << one_line(error.what()) << "\n";
+        exit_code = 2;
+    }
+    // A hub's own output is its log, whose disk may have been full for a while.
+    if (exit_code == 2 || app.got_subcommand("serve")) {
+        return exit_code;
+    }
+    const int told = end_output();
+    return told == 0 ? exit_code : told;
+}
+
+}  // namespace causeway::root

@@ -1,0 +1,28 @@
+# Modules that are compiled together, as one translation unit. Reading our headers and instantiating their templates
+# takes a compiler longer than the code of most modules, and a unit pays for that once (docs/decisions/0038).
+# A module that no unit names is compiled by itself. -DCAUSEWAY_UNITY=OFF compiles every file alone.
+
+# causeway_unit(<name> hot|warm|cold MODULE...)
+function(causeway_unit name heat)
+  if(NOT CAUSEWAY_UNITY)
+    return()
+  endif()
+  add_library(${name} STATIC)
+  set_target_properties(${name} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
+  causeway_compile_as(${name} ${heat})
+  foreach(module ${ARGN})
+    set_property(GLOBAL PROPERTY unit_of_${module} ${name})
+  endforeach()
+endfunction()
+
+# From the bottom up: a unit needs none that stands below it here, so a test links only what it is near to.
+causeway_unit(unit_core hot core_base core_message core_keyed core_wal)
+causeway_unit(unit_io hot core_tlsrecord core_io core_curl)
+causeway_unit(unit_cluster hot core_store core_replica cluster_wire cluster_control cluster_placement cluster_link
+              cluster_node)
+causeway_unit(unit_clients hot gateway_mqtt gateway_auth gateway_history gateway_session gateway_identity
+              gateway_transport gateway_net)
+causeway_unit(unit_routing hot rules_sink rules_runner gateway_router)
+causeway_unit(unit_apps warm gateway_queues gateway_push gateway_sqs gateway_callout)
+causeway_unit(unit_admin cold gateway_access gateway_audit gateway_registry gateway_backup gateway_api
+              gateway_rulewatch gateway_sessions gateway_tracing gateway_alarms gateway_live gateway_console)

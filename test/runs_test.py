@@ -1,0 +1,36 @@
+"""Every test is in the quick run or in an area, and the share that .ci/run draws reaches the long ones.
+
+Usage: runs_test.py BUILD_FOLDER
+"""
+import sys
+import unittest
+from importlib.machinery import SourceFileLoader
+from pathlib import Path
+from types import ModuleType
+
+share = sys.modules["share"] = ModuleType("share")
+share.__file__ = str(Path(__file__).resolve().parents[1] / "scripts/checks/share")
+SourceFileLoader(share.__name__, share.__file__).exec_module(share)
+TESTS, SETUPS = share.declared_tests(sys.argv.pop(1)), share.area_setups()
+
+
+class Runs(unittest.TestCase):
+    def test_the_areas_of_the_tests_are_those_that_scripts_test_knows(self):
+        named = {label.removeprefix("long_") for test in TESTS for label in test.labels if label.startswith("long_")}
+        self.assertEqual(named, set(SETUPS))
+
+    def test_a_commit_decides_its_share(self):
+        self.assertEqual(share.draw("a", SETUPS, TESTS), share.draw("a", SETUPS, TESTS))
+
+    def test_shares_reach_every_long_test_but_the_heavy_nemesis(self):
+        drawn = {name for commit in range(2000) for name in share.draw(str(commit), SETUPS, TESTS)[1]}
+        never = [test.name for test in TESTS if "long" in test.labels and test.name not in drawn]
+        self.assertEqual([name for name in never if not name.startswith("heavy_")], [])
+
+    def test_a_share_keeps_to_its_time(self):
+        tests = [share.Test(str(number), 100, 4, ["long_a"]) for number in range(20)]
+        self.assertEqual(len(share.draw("a", {"a": 100}, tests)[1]), 4)
+
+
+if __name__ == "__main__":
+    unittest.main()
