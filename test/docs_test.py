@@ -12,7 +12,7 @@ GOOD = {
     "core/log/log.h": '// INV-order; docs/decisions/0001; docs/use.md, "Who\n// may"; core/log/log.{h,cc}\n',
     "core/log/log.cc": 'void Log::add() { send("http://core/x", "rule 7"); }  // not Log::cut()\n',
     "test/log_test.cc": "TEST_F(Log, Adds) {}\n",
-    "test/CMakeLists.txt": "foreach(bug early late)\n  add_test(NAME sim_${bug} COMMAND sim)\nendforeach()\n",
+    "test/CMakeLists.txt": "foreach(bug early late)\n  causeway_add_test(sim_${bug} COMMAND sim)\nendforeach()\n",
 }
 # A file, its text, and the beginning of what is said of it.
 BAD = [

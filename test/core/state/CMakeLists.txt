@@ -5,14 +5,14 @@ causeway_compile_as(state_rig optimized_test)
 target_include_directories(state_rig PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(state_rig PUBLIC core_state GTest::gmock)
 
-causeway_test(core_state_test
+causeway_test(core_state_test SECONDS 45
   SOURCES bytes_test.cc events_test.cc front_test.cc inbox_test.cc publish_test.cc queues_test.cc records_test.cc room_test.cc sessions_test.cc streams_test.cc
           share_test.cc steering_test.cc steps_test.cc subscribe_test.cc
   DEPS core_state state_rig)
-causeway_test(core_state_random_test OPTIMIZED
+causeway_test(core_state_random_test OPTIMIZED SECONDS 15
   SOURCES decode_test.cc model_test.cc older_log_test.cc restart_test.cc
   DEPS core_state state_rig)
-causeway_test(core_state_peers_test
+causeway_test(core_state_peers_test SECONDS 15
   SOURCES interests_test.cc keyed_state_test.cc peers_test.cc reconcile_test.cc routing_test.cc world_test.cc
   DEPS core_state state_rig)
 causeway_test(core_state_queue_test

@@ -1,4 +1,4 @@
-causeway_test(rules_dispatcher_test
+causeway_test(rules_dispatcher_test SECONDS 20
   SOURCES dispatcher_property_test.cc dispatcher_test.cc
   DEPS rules_runner)
 causeway_test(rules_runner_test THREADS

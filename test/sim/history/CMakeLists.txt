@@ -13,7 +13,7 @@ foreach(area cluster nemesis heavy)
   causeway_needed_by(${area} history_check)
 endforeach()
 
-causeway_test(sim_history_test
+causeway_test(sim_history_test SECONDS 10
   SOURCES availability_test.cc delivery_check_test.cc json_lines_test.cc register_check_test.cc
           queue_check_test.cc
   DEPS sim_history)

@@ -1,1 +1,1 @@
-causeway_test(gateway_backup_test SOURCES backup_test.cc DEPS gateway_backup)
+causeway_test(gateway_backup_test SECONDS 15 SOURCES backup_test.cc DEPS gateway_backup)

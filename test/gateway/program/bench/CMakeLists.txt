@@ -1,4 +1,4 @@
-causeway_test(gateway_bench_test
+causeway_test(gateway_bench_test SECONDS 10
   SOURCES histogram_test.cc memory_test.cc outcome_test.cc plan_test.cc schedule_test.cc sequence_test.cc
   DEPS gateway_bench)
 
