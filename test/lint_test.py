@@ -75,7 +75,8 @@ class Lint(unittest.TestCase):
             git("commit", "--message", "release")
         self.write("untracked.py", "import os\n")
         said = self.lint(1, "--changed")
-        self.assertEqual([name for name in ("v1", "v2", "v3", "untracked") if f"{name}.py" in said], ["v3", "untracked"])
+        found = [name for name in ("v1", "v2", "v3", "untracked") if f"{name}.py" in said]
+        self.assertEqual(found, ["v3", "untracked"])
 
     def test_what_cannot_be_checked_does_not_pass(self):
         self.write("gateway/a.ts", "export const a = 1;\n")

@@ -1,0 +1,1 @@
+"""Checks of the repository. Tests and scripts/lint run them."""
