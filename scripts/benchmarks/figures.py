@@ -41,7 +41,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     which.add_argument("--only", type=arguments.some_of(*MEASUREMENTS), metavar="NAME",
                        help=f"measure only these again, with commas between them: {', '.join(MEASUREMENTS)}")
     which.add_argument("--pages-only", action="store_true", help="measure nothing, and write the results that are kept")
-    parser.add_argument("--budget", type=arguments.count, default=530, help="seconds, after which measuring stops")
+    parser.add_argument("--budget", type=arguments.count, default=900, help="seconds, after which measuring stops")
     parser.add_argument("--results", type=Path, default=arguments.ROOT / "build/figures", help="where results are kept")
     parser.add_argument("--pages", type=arguments.folder, default=arguments.ROOT, help="the checkout that is written")
     peer_brokers.add_peer_path(parser)
