@@ -20,8 +20,11 @@ causeway_unit(unit_core hot core_base core_message core_keyed core_wal)
 causeway_unit(unit_io hot core_tlsrecord core_io core_curl)
 causeway_unit(unit_cluster hot core_store core_replica cluster_wire cluster_control cluster_placement cluster_link
               cluster_node)
-causeway_unit(unit_clients hot gateway_mqtt gateway_auth gateway_history gateway_session gateway_identity
-              gateway_transport gateway_net)
+# GCC inlines less in a large unit, and the codec and the session then take up to a sixth more instructions.
+if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  set(protocol gateway_mqtt gateway_session)
+endif()
+causeway_unit(unit_clients hot ${protocol} gateway_auth gateway_history gateway_identity gateway_transport gateway_net)
 causeway_unit(unit_routing hot rules_sink rules_runner gateway_router)
 causeway_unit(unit_apps warm gateway_queues gateway_push gateway_sqs gateway_callout)
 causeway_unit(unit_admin cold gateway_access gateway_audit gateway_registry gateway_backup gateway_api
