@@ -77,7 +77,7 @@ def headlines(facts: Json, results: dict[str, Json]) -> str:
                      f"that each wait for their PUBACK.{peers}")
     if "memory" in results and "memory-tls" in results:
         lines.append(f"An idle session takes {median('memory', 'bytes')} bytes of memory, and "
-                     f"{median('memory-tls', 'bytes')} under TLS.")
+                     f"{median('memory-tls', 'bytes')} under TLS without a client certificate.")
     if "cluster" in results:
         lines.append(f"Three nodes on that one machine acknowledge {median('cluster', 'rate')} messages a second.")
     if "failover" in results:
