@@ -3,5 +3,5 @@ causeway_compile_as(hot_paths hot)
 target_link_libraries(hot_paths PRIVATE core_state gateway_session rules_engine)
 causeway_built_for(instructions hot_paths)
 
-causeway_add_test(instructions LONG instructions SECONDS 20 COMMAND ${checks}/instructions)
+causeway_add_test(instructions LONG instructions SECONDS 15 COMMAND ${checks}/instructions)
 causeway_add_test(instructions_test COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/instructions_test.py)

@@ -1,6 +1,10 @@
 # Data that released programs have stored (README.md): one test for each archive.
 function(causeway_released name script)
-  causeway_add_test(released_${name} LONG released SECONDS 40 QUARTERS 3 LABELS e2e
+  set(cost SECONDS 30 QUARTERS 3)
+  if(name MATCHES three_nodes)
+    set(cost SECONDS 65 QUARTERS 6)
+  endif()
+  causeway_add_test(released_${name} LONG released ${cost} LABELS e2e
                     COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
   set_tests_properties(released_${name} PROPERTIES
                        ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/scripts:${PROJECT_SOURCE_DIR}/test/e2e)
