@@ -170,8 +170,8 @@ MEASUREMENTS = {
         "failover --kills 8", failover),
     "rules": Measurement(
         "Rules",
-        "64 publishers send 200 bytes of JSON at QoS 1. A share is of the rate of a hub without rules in the same "
-        "round ([method](throughput.md#rules)).",
+        "Each of 64 publishers sends 200 bytes of JSON at QoS 1. A share is of the rate of a hub without rules in the "
+        "same round ([method](throughput.md#rules)).",
         "rules --program build/release/causeway --ways silent,queue,previous --rounds 5 --duration 0.6 --warmup 0.2",
         rules),
     "queues": Measurement(
