@@ -16,11 +16,13 @@ option(CAUSEWAY_UNITY "Compile many files together: a first build takes a fracti
 option(CAUSEWAY_SEEDED_BUGS "Compile the bugs of core/base/seeded_bug.h into every module" OFF)
 option(CAUSEWAY_FAULTS "Link the disks of test/faults into the program, for the crash tests" OFF)
 
+# With huge pages for their heaps, the compilers take about a tenth less time.
+set(CMAKE_CXX_COMPILER_LAUNCHER env GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
 find_program(CCACHE ccache)
 if(CCACHE)
   # Without this ccache keeps nothing that was compiled with a precompiled header. Its depend mode saves a run of the
   # preprocessor before each compilation.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${CCACHE})
+  list(APPEND CMAKE_CXX_COMPILER_LAUNCHER CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${CCACHE})
 endif()
 find_program(MOLD mold)
 if(MOLD)
@@ -44,6 +46,8 @@ if(CAUSEWAY_SANITIZE)
 endif()
 if(CAUSEWAY_SANITIZE MATCHES address)
   add_compile_definitions(CAUSEWAY_ASAN=1)
+  # The sanitizers' tables hold a million addresses, which each start of a program would have to relocate.
+  add_link_options(-no-pie)
 endif()
 if(CAUSEWAY_FUZZ)
   # Everything reports its coverage, or the fuzzer would see the few lines of its target alone.

@@ -23,6 +23,12 @@ causeway_library(core_state
 # The parts on the way of a message are one compilation, so that calls between them can be inlined. Queues are another.
 get_target_property(sources core_state causeway_sources)
 set_source_files_properties(${sources} PROPERTIES UNITY_GROUP messages)
-list(FILTER sources INCLUDE REGEX "/state/queue/")
-set_source_files_properties(${sources} PROPERTIES UNITY_GROUP queues)
+set(queues ${sources})
+list(FILTER queues INCLUDE REGEX "/state/queue/")
+set_source_files_properties(${queues} PROPERTIES UNITY_GROUP queues)
+# With sanitizers the first would take nearly two minutes after each change, so it is halved.
+if(CAUSEWAY_SANITIZE)
+  list(FILTER sources INCLUDE REGEX "/state/[a-m][a-z_]*\\.cc$")
+  set_source_files_properties(${sources} PROPERTIES UNITY_GROUP messages_a_to_m)
+endif()
 set_target_properties(core_state PROPERTIES UNITY_BUILD_MODE GROUP)
