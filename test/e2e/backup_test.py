@@ -1,6 +1,6 @@
 """A cluster of three is backed up under load, and restored into one node and into five.
 
-Usage: backup_test.py PATH_OF_CAUSEWAY
+Usage: backup_test.py PATH_OF_CAUSEWAY [one-node]
 """
 import collections
 import itertools
@@ -191,6 +191,8 @@ def main(folder):
         again = create(hub, folder / "goes-on", "--incremental", says="copied whole: 1, 2, 3, 4")
         assert again["base"] == "" and levels_of(again) == levels_of(backup)
     print("ok      restored into one node", flush=True)
+    if sys.argv[2:] == ["one-node"]:
+        return
 
     new = cluster_of(5, 2, sets=1)
     odd = new.nodes[4]

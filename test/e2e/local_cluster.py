@@ -78,5 +78,5 @@ def run_tests(cluster, tests):
 
 def chosen_tests(module):
     """The test functions of a test program; those named on its command line, if any."""
-    return [function for name, function in list(vars(module).items())
-            if name.startswith("test_") and (not sys.argv[2:] or name in sys.argv[2:])]
+    tests = {name: function for name, function in vars(module).items() if name.startswith("test_")}
+    return [tests[name] for name in sys.argv[2:] or tests]

@@ -65,7 +65,9 @@ causeway_compile_as(cluster_sim_sanitized hot)
 target_include_directories(cluster_sim_sanitized PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(cluster_sim_sanitized PRIVATE cluster_node gateway_session gateway_mqtt gateway_queues
   absl::strings)
-causeway_add_test(cluster_sim_sanitized SECONDS 30 COMMAND cluster_sim_sanitized --first 21 --seeds 20)
+causeway_add_test(cluster_sim_sanitized_first SECONDS 15 COMMAND cluster_sim_sanitized --seeds 9)
+causeway_add_test(cluster_sim_sanitized LONG simulation SECONDS 70 COMMAND cluster_sim_sanitized --first 10 --seeds 50)
+causeway_needed_by(simulation cluster_sim_sanitized)
 causeway_add_test(cluster_sim_sanitized_queues COMMAND cluster_sim_sanitized --queues --seeds 4)
 
 # The test of the tests: each bug of core/base/seeded_bug.h that is planted for it must be found, and by
