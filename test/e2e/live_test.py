@@ -259,6 +259,26 @@ def test_watchers_outlive_their_node():
         assert top.process.wait(LIMIT_S) == 0 and termios.tcgetattr(top.terminal) == top.before
 
 
+def test_a_log_is_followed_if_its_node_leaves_right_after_the_first_page():
+    with socket.create_server(("127.0.0.1", 0)) as front:
+        front.settimeout(LIMIT_S)
+        follower = subprocess.Popen(
+            [PROGRAM, "log", "--follow", "--api", f"http://127.0.0.1:{front.getsockname()[1]}"],
+            stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
+        try:
+            page = json.dumps(ONE.read("/v1/log"))
+            with front.accept()[0] as first:
+                assert b"GET /v1/log?" in first.recv(65536)
+                first.sendall(f"HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{page}".encode())
+            front.accept()[0].close()
+            assert "Trying again" in follower.stderr.readline()
+            with front.accept()[0] as again:
+                assert b"GET /v1/stream?" in again.recv(65536)
+        finally:
+            follower.kill()
+            follower.wait()
+
+
 def test_loopback_and_tls():
     with tempfile.TemporaryDirectory() as folder:
         certificates = Certificates(PROGRAM, folder)

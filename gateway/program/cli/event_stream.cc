@@ -14,7 +14,6 @@ public:
 
     // False: the connection is to end.
     bool take(std::string_view bytes) {
-        constexpr int kSilentCallsMax = 150;  // 15 s in which this process ran
         constexpr std::size_t kLineBytesMax = std::size_t{16} << 20;
         silent_calls_ = bytes.empty() ? silent_calls_ + 1 : 0;
         for (auto end = bytes.find('\n'); end != std::string_view::npos && goes_on();
@@ -25,13 +24,16 @@ public:
             line_.clear();
         }
         line_.append(bytes);
-        return goes_on() && silent_calls_ < kSilentCallsMax && line_.size() < kLineBytesMax;
+        return goes_on() && !silent() && line_.size() < kLineBytesMax;
     }
 
     [[nodiscard]] bool heard() const { return !name_.empty(); }
+    [[nodiscard]] bool silent() const { return silent_calls_ >= kSilentCallsMax; }
     [[nodiscard]] const std::optional<HttpAnswer>& refusal() const { return refusal_; }
 
 private:
+    static constexpr int kSilentCallsMax = 150;  // 15 s in which this process ran
+
     [[nodiscard]] bool goes_on() const { return !refusal_ && follower_.goes_on(); }
 
     void on_line() {
@@ -71,7 +73,9 @@ std::optional<HttpAnswer> follow_events(const std::string& api, const StreamFoll
             return reader.refusal();
         }
         refusals = answer.status / 100 == 4 ? refusals + 1 : 0;
-        if (reader.heard()) {
+        const bool just_left =
+            first && follower.node_has_answered && !reader.silent() && answer.status / 100 != 4;
+        if (reader.heard() || just_left) {
             follower.on_event("lost", nlohmann::json::object());
         } else if (first || refusals == kRefusalsMax) {
             if (answer.error.empty() && answer.status < 300) {

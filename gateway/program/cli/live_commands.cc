@@ -137,7 +137,9 @@ int run_log(const LiveArguments& arguments) {
         }
     };
     const auto goes_on = [&] { return arguments.follow && std::cout.flush().good(); };
-    return exit_code_of_stream(follow_events(arguments.api, {query, on_event, goes_on}));
+    return exit_code_of_stream(follow_events(
+        arguments.api,
+        {.query = query, .on_event = on_event, .goes_on = goes_on, .node_has_answered = true}));
 }
 
 void print_live_message(const Json& message, bool json) {
