@@ -20,8 +20,14 @@ inline constexpr std::uint32_t kLevelOfQueues = 3;
 inline constexpr std::uint32_t kLevelOfInsight = 4;
 // From this level on rules keep state by key, and a version of rules can be tried as a canary.
 inline constexpr std::uint32_t kLevelOfRuleState = 5;
+// From this level on sets pace retained messages and share subscriptions as one broker does.
+inline constexpr std::uint32_t kLevelOfOneBroker = 6;
+// From this level on a queue takes the receipts of earlier receives from clients of SQS.
+inline constexpr std::uint32_t kLevelOfEarlierReceipts = 6;
+// From this level on rules remember births, report late messages and hold by a device's time.
+inline constexpr std::uint32_t kLevelOfDeviceTime = 6;
 
 // The highest level of these sources. They perform every level below it, too.
-inline constexpr std::uint32_t kLevel = 5;
+inline constexpr std::uint32_t kLevel = 6;
 
 }  // namespace causeway
