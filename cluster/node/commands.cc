@@ -2,6 +2,7 @@
 // they come by, routes publishes through the rules, refuses what the disk has no room for, and adds
 // commands of its own.
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "cluster/node/set_replica.h"
@@ -37,6 +38,22 @@ std::vector<trace::Mark> marks_of(CommandKind kind, ByteReader in) {
 // A traced message is also told of the rules that are disabled.
 bool is_for_rules(const Router& router, const Publish& publish) {
     return router.interested(publish.topic) || is_marked(publish.body);
+}
+
+// Of the commands besides a publish that must keep their place among their client's QoS 0. Each of
+// them begins with the client's id or the session's epoch.
+std::optional<UnloggedOrder::Key> client_of(CommandKind kind, ByteReader fields) {
+    switch (kind) {
+        case CommandKind::kOpen:
+        case CommandKind::kBarrier:
+            return UnloggedOrder::key_of(fields.string());
+        case CommandKind::kSubscribe:
+        case CommandKind::kUnsubscribe:
+        case CommandKind::kClose:
+            return fields.varint();
+        default:
+            return std::nullopt;
+    }
 }
 
 }  // namespace
@@ -124,17 +141,13 @@ void SetReplica::perform(const Sender& from, wire::Commands& commands) {
     ByteReader unlogged(commands.unlogged);
     std::string_view command;
     const SetMs arrived = now();
+    order_.begin(commands.stream);
     while (next_frame(in, command)) {
         take_unlogged(unlogged, command);
         take_command(command, commands.stream, arrived);
     }
     take_unlogged(unlogged, {});
-    if (!commands.unlogged.empty()) {
-        view_.ports.apply(
-            id(),
-            replica::ApplyUnlogged{commands.stream, SharedBytes::take(std::move(commands.unlogged)),
-                                   replica_.term()});
-    }
+    order_.end(commands.unlogged);
 }
 
 void SetReplica::take(const Sender& from, wire::ReadRecords& read) {
@@ -159,13 +172,14 @@ void SetReplica::take_command(std::string_view command, StreamId stream, SetMs a
         return;
     }
     ++counters_.commands;
-    std::string& entry = replica_.open_entry(arrived);
     if (view_.disk_low && takes_space(header.kind, in)) {
-        add_refusal(header, in, entry);
+        add_refusal(header, in, replica_.open_entry(arrived));
     } else if (header.kind == CommandKind::kPublish) {
-        add_publish(command, in, entry);
+        add_publish(command, in, arrived);
     } else {
-        append_frame(command, entry);
+        const auto client = client_of(header.kind, in);
+        append_frame(command,
+                     client ? order_.open_entry(*client, arrived) : replica_.open_entry(arrived));
         for (const trace::Mark& mark : marks_of(header.kind, in)) {
             replica_.steps().add(mark);
         }
@@ -173,7 +187,7 @@ void SetReplica::take_command(std::string_view command, StreamId stream, SetMs a
 }
 
 // The publish goes into the entry together with what the rules make of it.
-void SetReplica::add_publish(std::string_view command, ByteReader fields, std::string& entry) {
+void SetReplica::add_publish(std::string_view command, ByteReader fields, SetMs arrived) {
     ++counters_.publishes;
     Publish publish;
     outputs_.clear();
@@ -181,6 +195,7 @@ void SetReplica::add_publish(std::string_view command, ByteReader fields, std::s
     if (decode(fields, publish) && is_for_rules(view_.router, publish)) {
         rule_version = view_.router.route(publish, now(), outputs_);
     }
+    std::string& entry = order_.open_entry(UnloggedOrder::key_of(publish.client_id), arrived);
     frame_in_place(entry, [&](std::string& out) {
         append_routed_publish(command, outputs_, rule_version, out);
     });
@@ -226,7 +241,8 @@ void SetReplica::take_unlogged(ByteReader& unlogged, std::string_view next) {
     }
 }
 
-// What is retained or owed to a queue or sink is logged; subscribers do not wait for that.
+// What is owed to a queue or sink is logged, and subscribers do not wait for that. What is retained
+// they get from the log, unless that has no room for it.
 void SetReplica::route_unlogged(std::string_view command) {
     ByteReader fields(command);
     CommandHeader header;
@@ -237,6 +253,12 @@ void SetReplica::route_unlogged(std::string_view command) {
     outputs_.clear();
     if (is_for_rules(view_.router, publish)) {
         publish.rule_version = view_.router.route(publish, now(), outputs_);
+    }
+    const UnloggedOrder::Keys client{UnloggedOrder::key_of(publish.client_id), publish.epoch};
+    publish.live = publish.retain && !view_.disk_low && level() >= kLevelOfOneBroker &&
+                   !CAUSEWAY_BUG(kRetainBehindDelivery);
+    if (!publish.live) {
+        order_.place(client, command);
     }
     if (outputs_.empty() && !publish.retain) {
         return;
@@ -251,12 +273,15 @@ void SetReplica::route_unlogged(std::string_view command) {
     }
     publish.outputs = outputs_;
     publish.outputs_only = true;
-    publish.epoch = 0;
+    publish.epoch = publish.live ? publish.epoch : 0;
     publish.username = {};
     publish.peer_host = {};
     publish.device = {};
-    frame_in_place(replica_.open_entry(now()),
+    frame_in_place(publish.live ? order_.open_entry(client[0], now()) : replica_.open_entry(now()),
                    [&](std::string& out) { encode(CommandHeader{}, publish, out); });
+    if (publish.live) {
+        order_.was_logged(command);
+    }
     if (mark) {
         replica_.steps().add(*mark);
     }

@@ -89,7 +89,8 @@ void SetReplica::take(const Sender& from, wire::PeerItems& items) {
         if (leader != view_.leaders.end() && items.term < leader->second.term) {
             return;
         }
-        if (from_peers_bytes_ >= view_.exchange.from_peers_bytes_max) {
+        if (from_peers_bytes_ + order_.peer_bytes() + arrivals_.waiting_bytes() >=
+            view_.exchange.from_peers_bytes_max) {
             ByteReader in(items.items);
             std::string_view command;
             while (next_frame(in, command)) {
@@ -97,20 +98,15 @@ void SetReplica::take(const Sender& from, wire::PeerItems& items) {
             }
             return;
         }
-        from_peers_bytes_ += items.items.size();
-        view_.ports.apply(id(),
-                          replica::UnloggedFromPeer{SharedBytes::take(std::move(items.items))});
+        counters_.unlogged_dropped += arrivals_.take_unlogged(items);
         return;
     }
     const std::uint64_t seq = next_seq_++;
-    std::string command;
-    encode(CommandHeader{CommandKind::kPeerItems, 0, seq},
-           PeerItems{items.from, items.first, items.items}, command);
     waiting_[seq] = [this, node = from.node, set = items.from](const CommandResult& result) {
         const std::uint64_t accepted = ByteReader(result.detail).varint();
         view_.ports.send(node, wire::PeerItemsAck{set, id(), accepted});
     };
-    propose(command);
+    arrivals_.take_items(items, seq, now());
 }
 
 // In frames of about ExchangeLimits::batch_bytes. What a link has no room for is dropped: a full

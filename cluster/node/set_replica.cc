@@ -93,8 +93,15 @@ void SetReplica::append(GroupId group, std::uint64_t seq, wal::Batch batch) {
     view_.ports.append(group, seq, std::move(batch));
 }
 
-void SetReplica::apply(GroupId group, std::vector<raft::Entry> entries) {
-    view_.ports.apply(group, replica::ApplyEntries{std::move(entries)});
+void SetReplica::apply(GroupId, std::vector<raft::Entry> entries) {
+    order_.committed(std::move(entries));
+}
+
+void SetReplica::give_to_apply(replica::Work work) {
+    if (const auto* from_peer = std::get_if<replica::UnloggedFromPeer>(&work)) {
+        from_peers_bytes_ += from_peer->frames.size();
+    }
+    view_.ports.apply(id(), std::move(work));
 }
 
 void SetReplica::send(GroupId group, const raft::Message& message) {
@@ -115,6 +122,8 @@ void SetReplica::on_role(GroupId group, bool serving) {
     attached_.clear();
     waiting_.clear();
     exchanges_.clear();
+    order_.reset();
+    arrivals_.reset();
     in_order_.clear();  // who leads next reads the items anew, and is sent the commands
     step_under_way_ = false;
     step_at_ = 0;
@@ -157,6 +166,9 @@ void SetReplica::on_applied(replica::Applied& applied) {
     if (applied.reign == reign_) {
         std::move(applied.self_items.begin(), applied.self_items.end(),
                   std::back_inserter(in_order_));
+        if (applied.accepted) {
+            arrivals_.begin(*applied.accepted);
+        }
     }
     if (!applied.ready_queues.empty()) {
         view_.ready_queues.insert(applied.ready_queues.begin(), applied.ready_queues.end());
@@ -165,6 +177,7 @@ void SetReplica::on_applied(replica::Applied& applied) {
     if (!applied.ready_sinks.empty()) {
         view_.ports.sinks_ready(id(), std::move(applied.ready_sinks));
     }
+    send_unlogged(applied.unlogged_peers);  // in front of the items that came behind it
     for (replica::PeerRead& read : applied.peer_reads) {
         send_items(read);
     }
@@ -172,7 +185,6 @@ void SetReplica::on_applied(replica::Applied& applied) {
         exchanges_[set].more = true;
         pump(set);
     }
-    send_unlogged(applied.unlogged_peers);
     note_changed(applied.changed_records);
     step_at_ = applied.next_timer;
     if (!applied.has_work) {

@@ -21,9 +21,11 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/functional/any_invocable.h>
 
+#include "cluster/node/peer_arrivals.h"
 #include "cluster/node/ports.h"
 #include "cluster/node/queue_declaration.h"
 #include "cluster/node/snapshot_exchange.h"
+#include "cluster/node/unlogged_order.h"
 #include "core/message/router.h"
 #include "core/replica/replica.h"
 
@@ -182,12 +184,13 @@ private:
     void retry_exchanges(MonoMs now);
     void propose_layout();
 
+    void give_to_apply(replica::Work work);
     void note_changed(std::vector<std::string>& keys);
     void refuse(const Sender& from, wire::LoopId loop, wire::Attachment attachment);
     void perform(const Sender& from, wire::Commands& commands);
     void take_command(std::string_view command, StreamId stream, SetMs arrived);
     // `fields`: the command behind its header.
-    void add_publish(std::string_view command, ByteReader fields, std::string& entry);
+    void add_publish(std::string_view command, ByteReader fields, SetMs arrived);
     void add_refusal(const CommandHeader& header, ByteReader fields, std::string& entry);
     void take_unlogged(ByteReader& unlogged, std::string_view next);
     void route_unlogged(std::string_view command);
@@ -207,6 +210,8 @@ private:
     NodeView& view_;
     replica::Replica replica_;
     SnapshotExchange snapshots_;
+    UnloggedOrder order_{replica_, [this](replica::Work work) { give_to_apply(std::move(work)); }};
+    PeerArrivals arrivals_{replica_, order_};
     bool serving_ = false;
     bool held_ = false;
     std::uint64_t messages_heard_ = 0;

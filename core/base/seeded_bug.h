@@ -64,6 +64,16 @@ enum class SeededBug : std::uint8_t {
     // In the state of rules, for the same simulation.
     kTimerNotSetAgain,       // A timer that a message has put off is not set for its new time.
     kObserveWhatIsRepeated,  // A QoS 2 publish that is sent again is observed again.
+    // In what makes a cluster one broker, for the same simulation.
+    kPublishPassesSubscribe,  // gateway: a publish does not wait for the SUBSCRIBE before it.
+    kNoBarrier,               // gateway: a packet passes what is under way between two sets.
+    kUnloggedPassesLog,       // cluster/node: QoS 0 does not wait for its client's entry.
+    kLogPassesUnlogged,       // core/replica: an entry does not wait for its client's QoS 0.
+    kCopyPassesStream,        // core/state: QoS 0 for another set does not name its place.
+    kRetainBehindDelivery,    // cluster/node: retained QoS 0 is delivered before it is retained.
+    kWillOnlyToItsSet,        // core/state: the next connection waits only for the will's own set.
+    kReplayUnpaced,           // core/state: retained messages do not wait for their receiver.
+    kFeedAbsentMembers,       // core/state: another set counts as ready, whoever is there.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)

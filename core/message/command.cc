@@ -99,6 +99,16 @@ void encode(const CommandHeader& header, const Received& command, std::string& o
 }
 bool decode(ByteReader& in, Received& out) { return read_command(in, out); }
 
+void encode(const CommandHeader& header, const NextPage& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, NextPage& out) { return read_command(in, out); }
+
+void encode(const CommandHeader& header, const Barrier& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, Barrier& out) { return read_command(in, out); }
+
 void encode(const CommandHeader& header, const SelfPublish& command, std::string& out) {
     write_command(header, command, out);
 }

@@ -20,6 +20,7 @@
 #include <absl/container/inlined_vector.h>
 
 #include "core/base/encoding.h"
+#include "core/base/tagged.h"
 #include "core/base/time.h"
 #include "core/message/event.h"
 #include "core/message/level.h"
@@ -57,6 +58,8 @@ enum class CommandKind : std::uint8_t {
     kSteer,     // an operator changes a session or retained messages, from level 4 on (steer.h)
     kAnnounce,  // an alarm was raised or cleared; from level 4 on
     kForget,    // an operator clears the state of a rule; from level 5 on
+    kNextPage,  // a client has taken a page of retained messages; from level 6 on
+    kBarrier,   // a client waits for what it has under way to other sets; from level 6 on
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.
@@ -149,6 +152,10 @@ struct Publish {
     bool resent = false;  // tagged: a 5.0 client has set DUP
 
     std::string_view device{};  // device_facts.h; for the router only, like `username`
+
+    // With `outputs_only`, from level 6 on: subscribers get it with this command, even if the rest
+    // is refused.
+    bool live = false;
 };
 
 // Who publishes on which connection, as a hash that every node computes alike; 0: no device.
@@ -207,6 +214,18 @@ struct Ack {
 struct Received {
     std::uint64_t epoch = 0;
     std::uint64_t n = 0;
+};
+
+// The answer to Delivery::ends_page.
+struct NextPage {
+    std::uint64_t epoch = 0;
+};
+
+// It is settled when these sets have applied all that this one had for them of this client, or
+// after 5 s. Below level 6 it is kInvalid and changes nothing, in every program.
+struct Barrier {
+    std::string_view client_id;
+    absl::InlinedVector<GroupId, 2> sets;
 };
 
 struct QueueDeclare {
@@ -343,6 +362,8 @@ void encode(const CommandHeader& header, const Subscribe& command, std::string& 
 void encode(const CommandHeader& header, const Unsubscribe& command, std::string& out);
 void encode(const CommandHeader& header, const Ack& command, std::string& out);
 void encode(const CommandHeader& header, const Received& command, std::string& out);
+void encode(const CommandHeader& header, const NextPage& command, std::string& out);
+void encode(const CommandHeader& header, const Barrier& command, std::string& out);
 // `seq` comes back in the leader's results. `quiet`: of long work only what sends gateways nothing.
 void encode_step(std::uint64_t seq, std::string& out, bool quiet = false);
 void encode(const CommandHeader& header, const QueueDeclare& command, std::string& out);
@@ -371,6 +392,8 @@ bool decode(ByteReader& in, Subscribe& out);
 bool decode(ByteReader& in, Unsubscribe& out);
 bool decode(ByteReader& in, Ack& out);
 bool decode(ByteReader& in, Received& out);
+bool decode(ByteReader& in, NextPage& out);
+bool decode(ByteReader& in, Barrier& out);
 bool decode(ByteReader& in, QueueDeclare& out);
 bool decode(ByteReader& in, QueueSend& out);
 bool decode(ByteReader& in, QueueReceive& out);

@@ -157,6 +157,8 @@ void fields(auto& a, flat::Is<Received> auto& v) {
     a.varint("n", v.n);
 }
 
+void fields(auto& a, flat::Is<NextPage> auto& v) { a.varint("epoch", v.epoch); }
+
 // --- publishing ---------------------------------------------------------------------------------
 
 // Always the last tag, so that the leader can cut it off.
@@ -172,7 +174,8 @@ void routed_tags(auto& a, auto& v, const auto&... more) {
 
 void fields_before_tags(auto& a, flat::Is<Publish> auto& v) {
     a.packed(flat::bits<0x03>("QoS", v.qos), flat::bits<0x04>("retain", v.retain),
-             flat::bits<0x08>("outputs only", v.outputs_only));
+             flat::bits<0x08>("outputs only", v.outputs_only),
+             flat::bits<0x10>("subscribers get it all the same, from level 6", v.live));
     a.check("QoS ≤ 2", v.qos <= 2);
     a.varint("epoch (0: no device)", v.epoch);
     a.fixed("packet id", v.packet_id);
@@ -317,6 +320,11 @@ void fields(auto& a, flat::Is<PeerAcked> auto& v) {
     a.varint("upto", v.upto);
 }
 
+void fields(auto& a, flat::Is<Barrier> auto& v) {
+    a.string("client id", v.client_id);
+    a.list("sets", v.sets, kSlots, [&](auto& set) { set_field(a, "set", set); });
+}
+
 inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<Hello>(CommandKind::kHello, "hello"),
     flat::Kind<GatewayDown>(CommandKind::kGatewayDown, "gateway down"),
@@ -344,6 +352,8 @@ inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<RecordDelete>(CommandKind::kRecordDelete, "record delete"),
     flat::Kind<Announce>(CommandKind::kAnnounce, "announce"),
     flat::Kind<Forget>(CommandKind::kForget, "forget"),
+    flat::Kind<NextPage>(CommandKind::kNextPage, "next page"),
+    flat::Kind<Barrier>(CommandKind::kBarrier, "barrier"),
 };
 
 }  // namespace causeway

@@ -53,6 +53,11 @@ bool decode(std::string_view in, PeerItem& out) {
     return flat::read<flat::Refuse::kOverflow>(in, out);
 }
 
+void encode(const Presence& presence, std::string& out) { flat::write(presence, out); }
+bool decode(std::string_view in, Presence& out) {
+    return flat::read<flat::Refuse::kOverflow>(in, out);
+}
+
 void append_peer_item(std::uint64_t n, std::string_view item, std::string& out) {
     flat::write(NumberedPeerItem{n, item}, out);
 }

@@ -90,10 +90,37 @@ void fields(auto& a, flat::Is<NumberedPeerItem> auto& v) {
     a.string("item", v.item);
 }
 
+void fields(auto& a, flat::Is<Presence> auto& v) {
+    a.varint("members that are connected and have no backlog", v.ready);
+    a.varint("members that are connected", v.connected);
+    a.varint("members that are away and keep messages", v.keeping);
+}
+
+void fields_from_level_6(auto& a, flat::Is<PeerItem> auto& v) {
+    using Kind = PeerItemKind;
+    a.when("kind 10", v.kind == Kind::kMark, [&] { a.string("client id", v.client_id); });
+    a.when("kind 10 or 11", v.kind == Kind::kMark || v.kind == Kind::kMarkPassed,
+           [&] { a.varint("id of what waits (0: nothing)", v.session); });
+    a.when("kind 12 to 14", v.kind >= Kind::kPageAsk, [&] {
+        a.string("filter", v.filter);
+        a.check("a valid filter", [&] { return valid_topic_filter(v.filter); });
+    });
+    a.when("kind 12 or 13", v.kind == Kind::kPageAsk || v.kind == Kind::kPage, [&] {
+        a.varint("session", v.session);
+        a.string("after which topic", v.after);
+    });
+    a.when("kind 12", v.kind == Kind::kPageAsk, [&] { a.boolean("resumed", v.resumed); });
+    a.when("kind 13", v.kind == Kind::kPage, [&] {
+        a.string("up to which topic (empty: the end)", v.upto);
+        a.string("messages (a string each, of kind 1)", v.page);
+    });
+    a.when("kind 14", v.kind == Kind::kPresence, [&] { fields(a, v.presence); });
+}
+
 void fields(auto& a, flat::Is<PeerItem> auto& v) {
     using Kind = PeerItemKind;
     a.fixed("kind", v.kind);
-    a.check("1 to 9", v.kind >= Kind::kMessage && v.kind <= Kind::kObservation);
+    a.check("1 to 14", v.kind >= Kind::kMessage && v.kind <= Kind::kPresence);
     a.when("kind 8", v.kind == Kind::kQueue, [&] { a.string("queue command", v.body); });
     a.when("kind 9", v.kind == Kind::kObservation, [&] {
         a.constant("mark", std::uint8_t{0x40});
@@ -120,6 +147,7 @@ void fields(auto& a, flat::Is<PeerItem> auto& v) {
         a.check("a valid topic", [&] { return valid_topic_name(v.topic); });
         a.string("body", v.body);
     });
+    fields_from_level_6(a, v);
 }
 
 }  // namespace causeway

@@ -39,6 +39,9 @@ struct Delivery {
     bool dup = false;
     bool release = false;  // send PUBREL for n: the PUBREC was applied in an earlier connection
     absl::InlinedVector<std::uint32_t, 2> subscription_ids;
+    // It is of a page: the core bounds these, so none is dropped for a client that is slow.
+    bool paced = false;
+    bool ends_page = false;  // no more of them come until NextPage
 };
 
 // Another connection took the session over: DISCONNECT 0x8E and close («MQTT 5.0 §3.1.4» 3).

@@ -53,6 +53,21 @@ enum class PeerItemKind : std::uint8_t {
     kGroup,         // a message for one member of the shared subscription `filter`
     kQueue,         // `body` is a command of queue_command.h, without a header
     kObservation,   // `body` is one of core/keyed/model.h, for a key of the receiving set
+    // Sets make these from level 6 on, and every set performs them.
+    kMark,        // behind all of `client_id`; with a `session`, kMarkPassed is wanted
+    kMarkPassed,  // the wills of that client have reached the sets of their subscribers
+    kPageAsk,     // as kRetainedAsk, but only one page of the topics behind `after`
+    kPage,        // the answer
+    kPresence,    // the members of the shared subscription `filter` in the sending set
+};
+
+// How many members of a shared subscription one set has.
+struct Presence {
+    std::uint32_t ready = 0;      // connected, and nothing waits in their inboxes
+    std::uint32_t connected = 0;  // those too
+    std::uint32_t keeping = 0;    // away, with an inbox that takes the group's messages
+
+    friend bool operator==(const Presence&, const Presence&) = default;
 };
 
 struct PeerItem {
@@ -70,7 +85,13 @@ struct PeerItem {
     bool will = false;         // the will of `client_id`
     // Interests, asks, retained, groups.
     std::string_view filter;
-    std::uint64_t session = 0;  // asks, retained: of the set that asked
+    std::uint64_t session = 0;  // asks, retained, pages: of the set that asked; marks: a waiting id
+    // Pages and the asks for them.
+    std::string_view after{};
+    std::string_view upto{};  // the last topic that was looked at; empty: there are no more
+    std::string_view page{};  // { string }, each an item of kind kMessage
+    bool resumed = false;     // the ask is answered even if nothing is found
+    Presence presence{};
 };
 
 void encode(const CommandHeader& header, const SetLayout& command, std::string& out);
@@ -83,6 +104,8 @@ bool decode(ByteReader& in, PeerAcked& out);
 void encode(const PeerItem& item, std::string& out);
 // False: no such item. Bytes behind its fields are skipped.
 bool decode(std::string_view in, PeerItem& out);
+void encode(const Presence& presence, std::string& out);
+bool decode(std::string_view in, Presence& out);
 // More than encode() gives for a message, a publish or a retained message.
 constexpr std::uint64_t peer_item_bytes_max(std::uint64_t topic, std::uint64_t body,
                                             std::uint64_t client_id, std::uint64_t filter = 0) {

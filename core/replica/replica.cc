@@ -74,6 +74,9 @@ void Replica::step(raft::Message message) {
 }
 
 void Replica::close_entry() {
+    if (entry_.empty()) {
+        return;
+    }
     steps_.close(entry_);
     closed_.push_back(SharedBytes::take(std::exchange(entry_, {})));
 }
@@ -84,8 +87,19 @@ std::string& Replica::open_entry(SetMs now) {
     }
     if (entry_.empty()) {
         begin_entry(now, entry_);
+        ++last_entry_;
     }
     return entry_;
+}
+
+std::uint64_t Replica::take_number(const raft::Entry& committed) {
+    if (numbers_.empty() || numbers_.front().first != committed.index ||
+        committed.term != serving_term_) {
+        return 0;
+    }
+    const std::uint64_t number = numbers_.front().second;
+    numbers_.pop_front();
+    return number;
 }
 
 SetMs Replica::stamp(MonoMs mono_ms, std::uint64_t wall_ms) {
@@ -111,9 +125,7 @@ void Replica::propose_waiting() {
     if (!serving_ || !has_waiting() || appended_seq_ - durable_seq_ >= options_.appends_max) {
         return;
     }
-    if (!entry_.empty()) {
-        close_entry();
-    }
+    close_entry();
     std::size_t proposed = 0;
     while (proposed < closed_.size()) {
         const auto index = raft_.propose(closed_[proposed]);
@@ -122,6 +134,7 @@ void Replica::propose_waiting() {
         }
         steps_.proposed(*index, closed_[proposed].view());
         ++proposed;
+        numbers_.emplace_back(*index, last_entry_ - closed_.size() + proposed);
     }
     closed_.erase(closed_.begin(), closed_.begin() + static_cast<std::ptrdiff_t>(proposed));
 }
@@ -228,6 +241,7 @@ void Replica::update_role() {
         entry_.clear();
         steps_.abandon();
         closed_.clear();
+        numbers_.clear();
         stamp_base_ = 0;
         ports_.on_role(options_.group, false);
     }

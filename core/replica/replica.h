@@ -8,6 +8,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -94,6 +95,13 @@ public:
     // serving().
     std::string& open_entry(SetMs now);
     EntrySteps& steps() { return steps_; }
+    // The entries of open_entry() are numbered from 1 as they are begun. This is the newest.
+    [[nodiscard]] std::uint64_t last_entry() const { return last_entry_; }
+    // Effect: the next command begins another entry.
+    void close_entry();
+    // The number of a committed entry; 0: it is not one of this leader's. Ask once for each, in
+    // order.
+    [[nodiscard]] std::uint64_t take_number(const raft::Entry& committed);
 
     // Effect: proposes what waits if the window allows, then performs what raft asks for. Call once
     // at the end of each loop turn in which anything happened.
@@ -184,7 +192,6 @@ private:
     };
     void append(std::uint64_t seq, wal::Batch batch);
     [[nodiscard]] bool lacks_owed() const;
-    void close_entry();
     void propose_waiting();
     void perform_ready();
     void release_messages();
@@ -197,6 +204,8 @@ private:
     raft::Ready ready_;
     std::string entry_;                // being filled
     std::vector<SharedBytes> closed_;  // full ones, oldest first
+    std::uint64_t last_entry_ = 0;
+    std::deque<std::pair<Index, std::uint64_t>> numbers_;  // proposed and not committed
     EntrySteps steps_{options_.recorder, options_.group};
     Index applied_;
     SetMs set_time_ = 0;

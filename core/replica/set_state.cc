@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/seeded_bug.h"
+
 namespace causeway::replica {
 namespace {
 
@@ -57,6 +59,9 @@ void SetState::take(Work& work) {
 }
 
 bool SetState::try_take(Work& work) {
+    if (auto* first = std::get_if<UnloggedFirst>(&work)) {
+        return hand_out_first(*first, true);
+    }
     auto* committed = std::get_if<ApplyEntries>(&work);
     if (committed == nullptr || !serving_) {
         take(work);
@@ -174,11 +179,28 @@ void SetState::trim() {
 }
 
 void SetState::perform(ApplyUnlogged& work) {
-    unlogged_.push_back(Unlogged{work.stream, std::move(work.frames), work.term});
+    unlogged_.push_back(
+        Unlogged{work.stream, std::move(work.frames), work.term, work.batch, work.logged_bytes});
 }
 
 void SetState::perform(UnloggedFromPeer& work) {
-    unlogged_.push_back(Unlogged{0, std::move(work.frames), Term{}});
+    unlogged_.push_back(Unlogged{0, std::move(work.frames), Term{}, work.batch});
+}
+
+void SetState::perform(UnloggedFirst& work) { hand_out_first(work, false); }
+
+bool SetState::hand_out_first(UnloggedFirst& work, bool polite) {
+    const auto is_due = [&work](const Unlogged& one) { return one.batch <= work.batch; };
+    for (; work.slices_left != 0 && std::ranges::any_of(unlogged_, is_due) &&
+           !CAUSEWAY_BUG(kLogPassesUnlogged);
+         --work.slices_left) {
+        if (polite && sink_.unlogged_waits(group_)) {
+            return false;
+        }
+        perform_unlogged_slice();
+        report();
+    }
+    return true;
 }
 
 void SetState::drop_unlogged() {
@@ -217,7 +239,8 @@ void SetState::perform_unlogged_slice() {
         }
         next.done = more ? next.frames.size() - in.rest().size() : next.frames.size();
         if (next.stream != 0) {
-            outputs_.stream(next.stream).unlogged_bytes_done += next.done - done;
+            outputs_.stream(next.stream).unlogged_bytes_done +=
+                next.done - done + std::exchange(next.logged_bytes, 0);
         }
         if (next.done == next.frames.size()) {
             end_first_unlogged();
@@ -291,7 +314,9 @@ void SetState::perform(Serve& work) {
                 news_.ready_sinks.push_back(outbox.name);
             }
         }
+        news_.accepted.emplace();
         for (const state::PeerStatus& peer : machine_->peers()) {
+            news_.accepted->emplace(peer.set, peer.accepted);
             if (peer.messages != 0) {
                 news_.ready_peers.push_back(peer.set);
             }
@@ -387,10 +412,11 @@ void SetState::report() {
     news_.has_work = machine_->has_work();
     news_.has_quiet_work = machine_->has_quiet_work();
     news_.limits = machine_->limits();
-    news_.urgent = serving_ && (news_.has_work || !news_.leader.empty() ||
-                                !news_.self_items.empty() || !news_.ready_sinks.empty() ||
-                                !news_.ready_peers.empty() || !news_.unlogged_peers.empty() ||
-                                !news_.peer_reads.empty() || !news_.changed_records.empty());
+    news_.urgent =
+        serving_ && (news_.has_work || !news_.leader.empty() || !news_.self_items.empty() ||
+                     !news_.ready_sinks.empty() || !news_.ready_peers.empty() ||
+                     !news_.unlogged_peers.empty() || !news_.peer_reads.empty() || news_.accepted ||
+                     !news_.changed_records.empty());
     sink_.on_applied(news_);
     news_ = Applied{};
 }

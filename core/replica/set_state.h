@@ -14,6 +14,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <variant>
@@ -69,6 +70,8 @@ struct Applied {
     std::uint64_t unlogged_dropped = 0;  // QoS 0 for other sets for which there was no room
     std::size_t from_peers_done = 0;     // bytes of UnloggedFromPeer, handed out or dropped
     std::vector<PeerRead> peer_reads;
+    // Once when it begins to lead: how far it has applied the stream of each other set.
+    std::optional<std::map<GroupId, std::uint64_t>> accepted;
     std::vector<std::string> changed_records;  // keys
     state::InboxLosses inbox_losses;
 };
@@ -114,7 +117,15 @@ struct ApplyEntries {
 struct ApplyUnlogged {
     StreamId stream = 0;
     SharedBytes frames;
-    Term term;  // in which the leader took them
+    Term term;                     // in which the leader took them
+    std::uint64_t batch = 0;       // for UnloggedFirst
+    std::size_t logged_bytes = 0;  // of frames that went into the log instead: credited with these
+};
+// The batches of QoS 0 up to this number are handed out before the entries that follow.
+struct UnloggedFirst {
+    std::uint64_t batch = 0;
+    // So many slices at most: under an overload of QoS 0, order gives way and the log goes on.
+    std::uint32_t slices_left = 64;
 };
 // The replica began to lead (again), or ceased to.
 struct Serve {
@@ -146,11 +157,12 @@ struct ReadRecords {
 // QoS 0 publishes another set has for the connections of this one.
 struct UnloggedFromPeer {
     SharedBytes frames;
+    std::uint64_t batch = 0;  // for UnloggedFirst
 };
 // Says to every attached gateway that nothing is missing, so that it knows its leader lives.
 struct Beat {};
 using Work = std::variant<ApplyEntries, ApplyUnlogged, Serve, OpenRoute, AttachRoute, ReadPeer,
-                          ReadRecords, UnloggedFromPeer, Beat>;
+                          ReadRecords, UnloggedFromPeer, UnloggedFirst, Beat>;
 
 struct RingLimits {
     std::size_t bytes_max = 16U << 20;
@@ -181,8 +193,8 @@ public:
     }
 
     void take(Work& work);
-    // Effect: the same, but stops before an entry when the sink says that entries wait. False: it
-    // has, and `work` holds the rest.
+    // Effect: the same, but stops before an entry or a slice when the sink says that those wait.
+    // False: it has, and `work` holds the rest.
     [[nodiscard]] bool try_take(Work& work);
     // Effect: hands out a slice of the QoS 0 publishes that wait, reports what was applied, and
     // stores it if that is due. Once after each batch of work. True: QoS 0 still waits; call it
@@ -218,12 +230,17 @@ private:
     void perform(ReadPeer& work);
     void perform(ReadRecords& work);
     void perform(UnloggedFromPeer& work);
+    void perform(UnloggedFirst& work);
     void perform(Beat&);
+    // False: it has stopped, because it is `polite` and the sink says that QoS 0 waits.
+    bool hand_out_first(UnloggedFirst& work, bool polite);
     // QoS 0 publishes that were taken and not handed out yet, as many as the gateways' windows let.
     struct Unlogged {
         StreamId stream = 0;  // 0: from another set
         SharedBytes frames;
         Term term;
+        std::uint64_t batch = 0;
+        std::size_t logged_bytes = 0;
         std::size_t done = 0;  // bytes
     };
     void perform_unlogged_slice();

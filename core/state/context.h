@@ -13,6 +13,7 @@
 #include "core/base/bytes.h"
 #include "core/message/command.h"
 #include "core/message/output.h"
+#include "core/message/topic.h"
 #include "core/message/trace_notes.h"
 #include "core/state/kv.h"
 #include "core/state/layout.h"
@@ -101,7 +102,8 @@ struct LiveStream {
 };
 
 // A QoS 0 publish that other sets have subscribers of: a kPublish command, not in any log. Their
-// leaders give it to Machine::publish_unlogged_from_peer.
+// leaders give it to Machine::publish_unlogged_from_peer. The `seq` of its header is the item of
+// the stream to them that it must come behind; 0: none.
 struct UnloggedPeers {
     std::vector<GroupId> sets;  // ascending
     std::string frame;
@@ -178,6 +180,12 @@ struct Context {
     // The set performs its entries by this level or a later one (kLevel).
     [[nodiscard]] bool since(std::uint32_t level) const { return meta.limits.level >= level; }
     [[nodiscard]] Counters& counters() { return meta.counters; }
+    // The other sets that are told of the filter. From level 6 on all know of a shared one, so that
+    // each can pass a message straight to a set with a connected member.
+    [[nodiscard]] std::vector<GroupId> reached(std::string_view filter) const {
+        return since(kLevelOfOneBroker) && is_shared_filter(filter) ? layout.others()
+                                                                    : layout.reached(filter);
+    }
     // Whether the rules ask for this event, and it can be made now.
     [[nodiscard]] bool wants(EventKind kind) const {
         return (meta.limits.events & mask_of(kind)) != 0 && logged && !from_event;

@@ -14,12 +14,18 @@ constexpr std::uint32_t kTrimAtOnce = 1024;
 }  // namespace
 
 ResultCode Exchange::set_layout(const SetLayout& command) {
-    if (context_.layout.set(command, context_.kv) && table_.size() != 0) {
-        WorkItem fit;
-        fit.kind = WorkItem::Kind::kFit;
-        work_.add(std::move(fit));
+    if (context_.layout.set(command, context_.kv)) {
+        fit();
     }
     return ResultCode::kOk;
+}
+
+void Exchange::fit() {
+    if (table_.size() != 0) {
+        WorkItem item;
+        item.kind = WorkItem::Kind::kFit;
+        work_.add(std::move(item));
+    }
 }
 
 ResultCode Exchange::accept(const PeerItems& command, std::string& answer) {
@@ -62,15 +68,8 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
     }
     ++counters.peer_done;
     steps::arrived(context_, item.body, from);
-    Outgoing message;
-    message.topic = item.topic;
-    message.body = item.body;
-    message.client_id = item.client_id;
-    message.expires_at = item.expires_at;
-    message.publisher_epoch = item.publisher_epoch;
-    message.qos = item.qos;
-    message.retain = item.retain;
-    message.from_event = item.from_event;
+    Outgoing message = outgoing_of(item);
+    message.will = item.will && context_.since(kLevelOfOneBroker);
     switch (item.kind) {
         case PeerItemKind::kMessage:
             fanout_.deliver_here(message);
@@ -84,15 +83,24 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
         case PeerItemKind::kInterestDrop:
             index_.drop_interest(from, item.filter);
             break;
-        case PeerItemKind::kRetainedAsk: {
-            WorkItem replay;
-            replay.kind = WorkItem::Kind::kPeerReplay;
-            replay.id = item.session;
-            replay.set = from;
-            replay.text = std::string(item.filter);
-            work_.add(std::move(replay));
+        case PeerItemKind::kRetainedAsk:
+        case PeerItemKind::kPageAsk:
+            replays_.take_ask(from, item);
             break;
-        }
+        case PeerItemKind::kPage:
+            replays_.take_page(from, item);
+            break;
+        case PeerItemKind::kMark:
+            late_answers_.take_mark(from, item);
+            break;
+        case PeerItemKind::kMarkPassed:
+            late_answers_.take_passed(from, item);
+            break;
+        case PeerItemKind::kPresence:
+            if (index_.set_presence(from, item.filter, item.presence)) {
+                sharing_.wake_group(item.filter, nullptr);
+            }
+            break;
         case PeerItemKind::kQueue:
             queues_.take_from_peer(item.body);
             break;

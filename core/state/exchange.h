@@ -15,6 +15,7 @@
 #include "core/state/peers.h"
 #include "core/state/publish.h"
 #include "core/state/queue/service.h"
+#include "core/state/replays.h"
 #include "core/state/session_table.h"
 #include "core/state/share.h"
 #include "core/state/subscription_index.h"
@@ -37,6 +38,7 @@ public:
         LateAnswers& late_answers;
         QueueService& queues;
         KeyedState& keys;
+        Replays& replays;
     };
     Exchange(Context& context, const Uses& uses)
         : context_(context),
@@ -50,9 +52,12 @@ public:
           fanout_(uses.fanout),
           late_answers_(uses.late_answers),
           queues_(uses.queues),
-          keys_(uses.keys) {}
+          keys_(uses.keys),
+          replays_(uses.replays) {}
 
     ResultCode set_layout(const SetLayout& command);
+    // Effect: long work tells the other sets what they lack of this set's subscriptions.
+    void fit();
     // `answer`: varint, the last item of that set that was applied.
     ResultCode accept(const PeerItems& command, std::string& answer);
     // `answer`: varint, the last item that set is known to have applied.
@@ -76,6 +81,7 @@ private:
     LateAnswers& late_answers_;
     QueueService& queues_;
     KeyedState& keys_;
+    Replays& replays_;
 };
 
 }  // namespace causeway::state

@@ -41,6 +41,9 @@ void Fanout::collect(const Outgoing& message, ToGroups to_groups) {
     if (!targets_.empty()) {
         merge_targets();
     }
+    if (context_.since(kLevelOfOneBroker)) {  // the index has them in any order
+        std::ranges::sort(chosen_, {}, &Sharing::Chosen::filter);
+    }
     // A copy of their own: it may come back if the member leaves.
     for (const Sharing::Chosen& chosen : chosen_) {
         if (chosen.member.session != nullptr) {

@@ -24,7 +24,7 @@ bool Groups::load() {
                      [&](std::string_view key, std::string_view value) {
                          GroupRow row;
                          ok = decode(value, row);
-                         loaded_[std::string(key.substr(1))] = row.last;
+                         loaded_[std::string(key.substr(1))] = row;
                          return ok;
                      });
     return ok;
@@ -38,7 +38,8 @@ void Groups::flush() {
             continue;
         }
         value.clear();
-        encode(GroupRow{group->last}, value);
+        const Turns& turns = group->logged;
+        encode(GroupRow{turns.all.last, turns.all.repeats, turns.own.last, group->told}, value);
         context_.kv.put(key_of(Table::kGroup, filter), value);
         group->dirty = false;
     }
@@ -62,7 +63,9 @@ bool Groups::join(std::string_view filter, const Member& member) {
         slots_[slot] = std::make_unique<Group>();
         slots_[slot]->filter = std::string(filter);
         if (const auto turn = loaded_.find(filter); turn != loaded_.end()) {
-            slots_[slot]->last = turn->second;
+            const GroupRow& row = turn->second;
+            slots_[slot]->logged = Turns{{row.last, row.repeats}, {row.last_own, 0}};
+            slots_[slot]->told = row.told;
             loaded_.erase(turn);
         }
         by_filter_.emplace(std::string(filter), slot);
@@ -106,12 +109,21 @@ Group* Groups::find(std::string_view filter) {
     return found == by_filter_.end() ? nullptr : slots_[found->second].get();
 }
 
-void Groups::chose(Group& group, const Member& member, bool unlogged) {
-    if (unlogged) {
-        group.last_unlogged = member.order();
-        return;
+Group* Groups::after(std::string_view filter) {
+    const auto next = by_filter_.upper_bound(filter);
+    return next == by_filter_.end() ? nullptr : slots_[next->second].get();
+}
+
+Member* Groups::find_member(std::string_view filter, std::uint64_t order) {
+    Group* group = find(filter);
+    if (group == nullptr) {
+        return nullptr;
     }
-    group.last = member.order();
+    const auto at = member_at(*group, order);
+    return at != group->members.end() && at->order() == order ? &*at : nullptr;
+}
+
+void Groups::mark(Group& group) {
     if (!group.dirty) {
         group.dirty = true;
         dirty_.push_back(group.filter);

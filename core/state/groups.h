@@ -14,6 +14,7 @@
 #include <absl/container/btree_map.h>
 
 #include "core/state/context.h"
+#include "core/state/rows.h"
 #include "core/state/session.h"
 
 namespace causeway::state {
@@ -24,6 +25,7 @@ struct Member {
     std::uint32_t identifier = 0;
     std::uint8_t qos = 0;
     bool retain_as_published = false;
+    std::optional<Presence> presence{};  // of another set; nothing: it has not told
 
     // Sessions by id, then sets by number.
     [[nodiscard]] std::uint64_t order() const {
@@ -31,12 +33,26 @@ struct Member {
     }
 };
 
+// Another set is chosen as often in a row as it has members.
+struct Turn {
+    std::uint64_t last = 0;     // order() of the last one chosen
+    std::uint32_t repeats = 0;  // how often it was chosen again
+};
+
+// If one turn served both kinds of choice, each would make the other skip members.
+struct Turns {
+    Turn all;
+    Turn own;  // among this set's sessions, for what another set has sent; from level 6 on
+};
+
 struct Group {
     std::string filter;  // "$share/name/filter"
     std::vector<Member> members;
-    std::uint64_t last = 0;           // order() of the last one chosen
-    std::uint64_t last_unlogged = 0;  // the same for QoS 0, which is not replicated
+    Turns logged;
+    Turns unlogged;                // QoS 0, which is not replicated
+    std::optional<Presence> told;  // to the other sets; nothing: they are to be told
     bool dirty = false;
+    bool touched = false;  // Sharing looks at its presence when the entry ends
 };
 
 class Groups {
@@ -55,15 +71,19 @@ public:
     [[nodiscard]] std::uint32_t slot_of(std::string_view filter) const;
     [[nodiscard]] Group& at(std::uint32_t slot) { return *slots_[slot]; }
     [[nodiscard]] Group* find(std::string_view filter);
-    // Effect: notes whose turn it was.
-    void chose(Group& group, const Member& member, bool unlogged);
+    // The first group behind this filter; null: there is none.
+    [[nodiscard]] Group* after(std::string_view filter);
+    // Null: it is no member.
+    [[nodiscard]] Member* find_member(std::string_view filter, std::uint64_t order);
+    // Effect: its row is written with the next commit.
+    void mark(Group& group);
 
 private:
     Context& context_;
     absl::btree_map<std::string, std::uint32_t, std::less<>> by_filter_;
     std::vector<std::unique_ptr<Group>> slots_;
     std::vector<std::uint32_t> free_;
-    absl::btree_map<std::string, std::uint64_t, std::less<>> loaded_;  // until they join
+    absl::btree_map<std::string, GroupRow, std::less<>> loaded_;  // until they join
     std::vector<std::string> dirty_;
 };
 

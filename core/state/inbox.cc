@@ -22,6 +22,7 @@ constexpr std::uint64_t kInFlightBytesMax = 2U << 20;
 // closed, and long work pushes them. Half of what a link queues.
 constexpr std::uint64_t kPushedBytesMax = 32U << 20;
 constexpr std::uint64_t kDeliveryBytes = 24;  // on a link, about; a subscription id: 5 at most
+constexpr std::uint64_t kHeldBytes = 160;     // a delivery that waits in a gateway, about
 // Messages that make way for one: a lowered limit leaves thousands, and one command does no
 // unbounded work.
 constexpr std::size_t kEvictedMax = 256;
@@ -108,8 +109,9 @@ void Inboxes::deliver_all(const Outgoing& message, const std::vector<Recipient>&
 }
 
 void Inboxes::deliver_retained(Session& session, const Outgoing& message,
-                               const Subscription& subscription) {
+                               const Subscription& subscription, bool paced) {
     Recipient to;
+    to.paced = paced;
     to.session = &session;
     to.qos = std::min(message.qos, subscription.qos);
     to.retain = true;
@@ -124,7 +126,7 @@ void Inboxes::deliver_retained_from_peer(std::uint64_t session_id, std::string_v
     Session* session = table_.find(session_id);
     const Subscription* held = session == nullptr ? nullptr : subscription_of(*session, filter);
     if (held != nullptr) {
-        deliver_retained(*session, message, *held);
+        deliver_retained(*session, message, *held, false);
     }
 }
 
@@ -140,6 +142,14 @@ void Inboxes::push_direct(Session& session, const Outgoing& message, const Recip
     delivery.retain = to.retain;
     delivery.subscription_ids = to.ids;
     context_.pushed += pushed_bytes(delivery);
+    if (to.paced) {
+        const bool was_full = page_is_full(session);
+        session.page_bytes +=
+            static_cast<std::uint32_t>(kHeldBytes + message.topic.size() + message.body.size());
+        delivery.paced = true;
+        delivery.ends_page = !was_full && page_is_full(session);
+        table_.mark(session);
+    }
     if (to.qos != 0 && !session.direct) {
         session.direct = true;
         table_.mark(session);
@@ -308,6 +318,7 @@ void Inboxes::pump_later(Session& session) {
 
 bool Inboxes::pump(Session& session, std::uint32_t& budget) {
     const Inbox& inbox = *session.inbox;
+    const bool had_backlog = inbox.cursor < inbox.tail;
     while (inbox.cursor < inbox.tail && window_open(session)) {
         if (budget == 0 || context_.replay_left == 0) {
             return true;
@@ -315,6 +326,9 @@ bool Inboxes::pump(Session& session, std::uint32_t& budget) {
         if (!pump_some(session, budget)) {
             return false;
         }
+    }
+    if (had_backlog && inbox.cursor == inbox.tail) {
+        caught_up_.push_back(session.id);
     }
     return false;
 }

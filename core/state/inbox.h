@@ -11,11 +11,13 @@
 //   connection that has too much unread, and would do so each time the client returns.
 // - No item is pushed while the session waits for the last word of its former owner.
 // - An item that was pushed before carries DUP and does not expire.
+// - The paced delivery that fills a page says so, and no other does.
 // - In a full inbox the oldest waiting items make way. Those in flight never do.
 #pragma once
 
 #include <cstdint>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/state/context.h"
@@ -67,8 +69,8 @@ public:
     void deliver_all(const Outgoing& message, const std::vector<Recipient>& recipients);
     // A retained message for one session and subscription.
     void deliver_retained(Session& session, const Outgoing& message,
-                          const Subscription& subscription);
-    // The same from another set, if the session still has the subscription.
+                          const Subscription& subscription, bool paced);
+    // The same from a set below level 6, if the session still has the subscription.
     void deliver_retained_from_peer(std::uint64_t session_id, std::string_view filter,
                                     const Outgoing& message);
 
@@ -85,6 +87,10 @@ public:
     std::uint32_t pump_slice(const WorkItem& item, std::uint32_t budget, bool& more);
     // Whether an item could be pushed now. Precondition: the session has an inbox.
     [[nodiscard]] bool window_open(const Session& session) const;
+    // The sessions for which the last of what waited was pushed since this was last called.
+    [[nodiscard]] std::vector<std::uint64_t> take_caught_up() {
+        return std::exchange(caught_up_, {});
+    }
 
 private:
     // The session that this connection owns, or that waits for its last word: of what its client
@@ -111,6 +117,7 @@ private:
     Events& events_;
     InboxStore& store_;
     DropNotices& notices_;
+    std::vector<std::uint64_t> caught_up_;
 };
 
 }  // namespace causeway::state

@@ -82,6 +82,7 @@ bool InboxStore::load_work() {
 void InboxStore::provide(Session& session) {
     if (!session.inbox) {
         session.inbox = std::make_unique<Inbox>();
+        session.inbox->replay_waits = context_.since(kLevelOfOneBroker);  // one may, for a page
         table_.mark(session);
     }
 }
@@ -238,21 +239,24 @@ InboxStore::Room InboxStore::room(const Session& session) const {
             bytes_max - std::min(bytes_max, inbox.bytes)};
 }
 
-bool InboxStore::replay_waits(std::uint64_t session_id, std::string_view filter) {
-    Session* session = table_.find(session_id);
-    if (session == nullptr || !session->inbox || subscription_of(*session, filter) == nullptr) {
-        return false;
+bool InboxStore::crowded(const Session& session) const {
+    const Room left = room(session);
+    return session.inbox && (left.messages == 0 || left.bytes < session.inbox->bytes);
+}
+
+bool InboxStore::replay_waits(Session& session, bool durable) const {
+    const bool waits = page_is_full(session) || (durable && crowded(session));
+    if (session.inbox) {
+        session.inbox->replay_waits |= waits;  // others of its replays may wait already
     }
-    const Room left = room(*session);
-    const bool full = left.messages == 0 || left.bytes < session->inbox->bytes;
-    session->inbox->replay_waits |= full;  // others of its replays may wait already
-    return full;
+    return waits;
 }
 
 void InboxStore::wake_replay(const Session& session) {
     Inbox& inbox = *session.inbox;
     const Room left = room(session);
-    if (left.messages >= inbox.messages && left.bytes / 2 >= inbox.bytes) {
+    if (left.messages >= inbox.messages && left.bytes / 2 >= inbox.bytes &&
+        !page_is_full(session)) {
         inbox.replay_waits = false;
         work_.wake_replay(session.id);
     }

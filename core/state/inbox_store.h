@@ -8,7 +8,7 @@
 //   over all inboxes.
 // - A row that names a shared body holds one reference to it. The rows of a session that has ended
 //   leave the totals at once, but keep their references until they are purged.
-// - While a replay of retained messages is parked for want of room, `replay_waits` is set.
+// - While a replay of retained messages is parked, `replay_waits` is set.
 #pragma once
 
 #include <cstdint>
@@ -60,10 +60,11 @@ public:
     };
     // What its inbox takes without dropping anything.
     [[nodiscard]] Room room(const Session& session) const;
-    // Whether its inbox is too full for more retained messages. If so the work item that asks is to
-    // be parked; it is woken when half of what waits is gone. False, too, if it is over: the
-    // session has ended, or has no such subscription any more.
-    [[nodiscard]] bool replay_waits(std::uint64_t session_id, std::string_view filter);
+    // Whether its inbox is too full for more retained messages.
+    [[nodiscard]] bool crowded(const Session& session) const;
+    // Whether they must wait for that, if they are `durable`, or for the next page. If so the work
+    // item that asks is to be parked. It is woken when half of what waits in the inbox is gone.
+    [[nodiscard]] bool replay_waits(Session& session, bool durable) const;
 
     [[nodiscard]] std::uint64_t total_messages() const { return inboxes_messages_; }
     [[nodiscard]] std::uint64_t total_bytes() const { return inboxes_bytes_; }

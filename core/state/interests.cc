@@ -15,6 +15,10 @@ AskedSets::const_iterator at_set(const AskedSets& asked, GroupId set) {
                         [&](const Asked& one) { return one.set == set; });
 }
 
+bool is_subscribe(const WaitingSubscribe& waiting) {
+    return !waiting.filters.empty() && !waiting.filters.front().filter.empty();
+}
+
 }  // namespace
 
 bool Interests::load() {
@@ -39,7 +43,7 @@ bool Interests::load() {
 }
 
 bool Interests::has_room(std::string_view filter) const {
-    const std::vector<GroupId> reached = context_.layout.reached(filter);
+    const std::vector<GroupId> reached = context_.reached(filter);
     return std::all_of(reached.begin(), reached.end(),
                        [&](GroupId set) { return peers_.has_room_for_control(set); });
 }
@@ -68,7 +72,7 @@ void Interests::keep(std::string_view filter, AskedSets told) {
 }
 
 void Interests::fit(std::string_view filter) {
-    const std::vector<GroupId> reached = context_.layout.reached(filter);
+    const std::vector<GroupId> reached = context_.reached(filter);
     const auto found = asked_.find(filter);
     const AskedSets old = found == asked_.end() ? AskedSets{} : found->second;
     AskedSets told;
@@ -117,6 +121,13 @@ AskedSets Interests::outstanding(std::string_view filter) const {
     return left;
 }
 
+bool Interests::may_wait(bool subscribe) const {
+    const std::size_t alike =
+        subscribe ? waiting_subscribes_ : waiting_.size() - waiting_subscribes_;
+    return (context_.since(kLevelOfOneBroker) ? alike : waiting_.size()) <
+           context_.meta.limits.waiting_subscribes_max;
+}
+
 void Interests::wait(WaitingSubscribe waiting) {
     std::string value;
     encode(waiting, value);
@@ -135,31 +146,12 @@ void Interests::remember(WaitingSubscribe waiting) {
             }
         }
     }
+    waiting_subscribes_ += is_subscribe(waiting) ? 1 : 0;
     kept.subscribe = std::move(waiting);
 }
 
-std::vector<WaitingSubscribe> Interests::acknowledged(GroupId set, std::uint64_t upto) {
-    std::vector<WaitingSubscribe> done;
-    auto at = waiting_on_.lower_bound(std::tuple(set, std::uint64_t{0}, std::uint64_t{0}));
-    while (at != waiting_on_.end() && std::get<0>(*at) == set && std::get<1>(*at) <= upto) {
-        const auto found = waiting_.find(std::get<2>(*at));
-        at = waiting_on_.erase(at);
-        if (--found->second.left == 0) {
-            WaitingSubscribe& subscribe = found->second.subscribe;
-            context_.timers.erase(Timer{subscribe.deadline, Timer::Kind::kSubscribe, subscribe.id});
-            context_.kv.erase(key_of(Table::kWaiting, subscribe.id));
-            done.push_back(std::move(subscribe));
-            waiting_.erase(found);
-        }
-    }
-    return done;
-}
-
-std::optional<WaitingSubscribe> Interests::expired(std::uint64_t id) {
+WaitingSubscribe Interests::take(std::uint64_t id) {
     const auto found = waiting_.find(id);
-    if (found == waiting_.end()) {
-        return std::nullopt;
-    }
     WaitingSubscribe subscribe = std::move(found->second.subscribe);
     waiting_.erase(found);
     for (const WaitingFilter& filter : subscribe.filters) {
@@ -167,8 +159,44 @@ std::optional<WaitingSubscribe> Interests::expired(std::uint64_t id) {
             waiting_on_.erase(std::tuple(on.set, on.n, id));
         }
     }
+    waiting_subscribes_ -= is_subscribe(subscribe) ? 1 : 0;
+    context_.timers.erase(Timer{subscribe.deadline, Timer::Kind::kSubscribe, id});
     context_.kv.erase(key_of(Table::kWaiting, id));
     return subscribe;
+}
+
+std::vector<WaitingSubscribe> Interests::acknowledged(GroupId set, std::uint64_t upto) {
+    std::vector<WaitingSubscribe> done;
+    while (true) {
+        const auto at =
+            waiting_on_.lower_bound(std::tuple(set, std::uint64_t{0}, std::uint64_t{0}));
+        if (at == waiting_on_.end() || std::get<0>(*at) != set || std::get<1>(*at) > upto) {
+            return done;
+        }
+        const std::uint64_t id = std::get<2>(*at);
+        waiting_on_.erase(at);
+        if (--waiting_.at(id).left == 0) {
+            done.push_back(take(id));
+        }
+    }
+}
+
+std::optional<WaitingSubscribe> Interests::passed(GroupId set, std::uint64_t id) {
+    if (!waiting_on_.contains(std::tuple(set, kUntilPassed, id))) {
+        return std::nullopt;
+    }
+    WaitingSubscribe open = take(id);
+    AskedSets& on = open.filters.front().on;
+    on.erase(at_set(on, set));
+    if (on.empty()) {
+        return open;
+    }
+    wait(std::move(open));
+    return std::nullopt;
+}
+
+std::optional<WaitingSubscribe> Interests::expired(std::uint64_t id) {
+    return waiting_.contains(id) ? std::optional(take(id)) : std::nullopt;
 }
 
 bool Interests::applied(const WaitingFilter& filter) const {

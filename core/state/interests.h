@@ -29,7 +29,11 @@ struct WaitingFilter {
     AskedSets on;
 };
 
-// A SUBSCRIBE that was answered kLater; or an OPEN, whose only filter is empty: it waits for wills.
+// In the place of an item's number: not its acknowledgement is waited for, but kMarkPassed.
+inline constexpr std::uint64_t kUntilPassed = ~std::uint64_t{0};
+
+// A SUBSCRIBE that was answered kLater. With one filter that is empty it is an OPEN that waits for
+// wills, or if its epoch is 0 a barrier or the mark of another set (late_answers.h).
 struct WaitingSubscribe {
     std::uint64_t id = 0;
     std::uint64_t session = 0;
@@ -57,15 +61,16 @@ public:
     // Those that have not applied it yet.
     [[nodiscard]] AskedSets outstanding(std::string_view filter) const;
 
-    [[nodiscard]] bool may_wait() const {
-        return waiting_.size() < context_.meta.limits.waiting_subscribes_max;
-    }
+    // From level 6 on SUBSCRIBEs have their room, and the rest as much again.
+    [[nodiscard]] bool may_wait(bool subscribe) const;
     // Effect: keeps it, sets its timer. `waiting.id` must come from next_id().
     void wait(WaitingSubscribe waiting);
     [[nodiscard]] std::uint64_t next_id() { return context_.meta.next_id++; }
     // Effect: takes out those that waited for items up to `upto` of this set and wait for nothing
     // else.
     std::vector<WaitingSubscribe> acknowledged(GroupId set, std::uint64_t upto);
+    // Effect: the set has answered the mark of this one; takes it out if that was the last.
+    std::optional<WaitingSubscribe> passed(GroupId set, std::uint64_t id);
     // Effect: takes one out whose time is over.
     std::optional<WaitingSubscribe> expired(std::uint64_t id);
     [[nodiscard]] bool applied(const WaitingFilter& filter) const;
@@ -77,6 +82,7 @@ private:
     void keep(std::string_view filter, AskedSets told);
     // Into memory: the record is written or was read.
     void remember(WaitingSubscribe waiting);
+    WaitingSubscribe take(std::uint64_t id);
 
     struct Waiting {
         WaitingSubscribe subscribe;
@@ -87,6 +93,7 @@ private:
     absl::btree_map<std::string, AskedSets, std::less<>> asked_;
     absl::btree_map<std::uint64_t, Waiting> waiting_;
     absl::btree_set<std::tuple<GroupId, std::uint64_t, std::uint64_t>> waiting_on_;  // set, n, id
+    std::size_t waiting_subscribes_ = 0;
 };
 
 }  // namespace causeway::state

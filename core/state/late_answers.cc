@@ -1,7 +1,10 @@
 #include "core/state/late_answers.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
+
+#include "core/base/seeded_bug.h"
 
 namespace causeway::state {
 namespace {
@@ -13,7 +16,7 @@ constexpr char kUnspecifiedError = '\x80';
 ResultCode LateAnswers::await_wills(const Open& command, const CommandHeader& header,
                                     const std::string& answer) {
     AskedSets on = peers_.wills_of(command.client_id);
-    if (on.empty() || !interests_.may_wait()) {
+    if (on.empty() || !interests_.may_wait(false)) {
         return ResultCode::kOk;
     }
     const Session& session = *table_.of_client(command.client_id);
@@ -23,11 +26,92 @@ ResultCode LateAnswers::await_wills(const Open& command, const CommandHeader& he
     waiting.nonce = session.nonce;
     waiting.epoch = session.epoch;
     waiting.seq = header.seq;
-    waiting.deadline = context_.now() + kSubscribeWaitMs;
     waiting.detail = answer;
+    if (context_.since(kLevelOfOneBroker) && !CAUSEWAY_BUG(kWillOnlyToItsSet)) {
+        const auto same_set = [](const Asked& a, const Asked& b) { return a.set == b.set; };
+        std::reverse(on.begin(), on.end());  // the last will to each set stays
+        on.erase(std::unique(on.begin(), on.end(), same_set), on.end());
+        for (Asked& will : on) {
+            will.n = mark(will.set, command.client_id, waiting.id) != 0 ? kUntilPassed : will.n;
+        }
+    }
+    wait(std::move(waiting), std::move(on));
+    return ResultCode::kLater;
+}
+
+ResultCode LateAnswers::barrier(const Barrier& command, const CommandHeader& header) {
+    if (!context_.since(kLevelOfOneBroker)) {
+        return ResultCode::kInvalid;
+    }
+    AskedSets on;
+    for (const GroupId set : command.sets) {
+        if (interests_.may_wait(false) &&
+            std::ranges::binary_search(context_.layout.others(), set)) {
+            if (const std::uint64_t n = mark(set, command.client_id, 0); n != 0) {
+                on.push_back(Asked{set, n});
+            }
+        }
+    }
+    if (on.empty()) {
+        return ResultCode::kOk;
+    }
+    WaitingSubscribe waiting;
+    waiting.session = header.stream;
+    waiting.seq = header.seq;
+    wait(std::move(waiting), std::move(on));
+    return ResultCode::kLater;
+}
+
+std::uint64_t LateAnswers::mark(GroupId set, std::string_view client_id, std::uint64_t waiting_id) {
+    PeerItem item;
+    item.kind = PeerItemKind::kMark;
+    item.client_id = client_id;
+    item.session = waiting_id;
+    return peers_.has_room_for_control(set) ? peers_.append(set, item) : 0;
+}
+
+void LateAnswers::wait(WaitingSubscribe waiting, AskedSets on) {
+    waiting.id = waiting.id == 0 ? interests_.next_id() : waiting.id;
+    waiting.deadline = context_.now() + kSubscribeWaitMs;
+    if (waiting.detail.empty()) {
+        waiting.detail.push_back('\0');  // the row has a byte of it for each filter
+    }
     waiting.filters.push_back(WaitingFilter{0, {}, std::move(on)});
     interests_.wait(std::move(waiting));
-    return ResultCode::kLater;
+}
+
+void LateAnswers::take_mark(GroupId from, const PeerItem& mark) {
+    if (mark.session == 0) {
+        return;
+    }
+    // What is in the stream back to that set comes before the answer in any case.
+    AskedSets on = peers_.wills_of(mark.client_id);
+    on.erase(
+        std::remove_if(on.begin(), on.end(), [&](const Asked& one) { return one.set == from; }),
+        on.end());
+    if (on.empty() || !interests_.may_wait(false)) {
+        tell_passed(from, mark.session);
+        return;
+    }
+    WaitingSubscribe waiting;
+    waiting.session = mark.session;
+    waiting.nonce = from.value();
+    wait(std::move(waiting), std::move(on));
+}
+
+void LateAnswers::tell_passed(GroupId set, std::uint64_t waiting_id) {
+    PeerItem item;
+    item.kind = PeerItemKind::kMarkPassed;
+    item.session = waiting_id;
+    if (peers_.has_room_for_control(set)) {
+        peers_.append(set, item);
+    }
+}
+
+void LateAnswers::take_passed(GroupId from, const PeerItem& passed) {
+    if (const auto open = interests_.passed(from, passed.session)) {
+        settle(*open);
+    }
 }
 
 void LateAnswers::peer_applied(GroupId set, std::uint64_t upto) {
@@ -41,6 +125,15 @@ bool LateAnswers::still_asks(const WaitingSubscribe& waiting, const Session& ses
 }
 
 void LateAnswers::settle(const WaitingSubscribe& waiting) {
+    if (waiting.epoch == 0) {
+        const auto stream = static_cast<StreamId>(waiting.session);
+        if (waiting.nonce != 0) {
+            tell_passed(GroupId(static_cast<std::uint32_t>(waiting.nonce)), waiting.session);
+        } else if (streams_.alive(stream)) {
+            context_.out->stream(stream).settled.push_back(Settled{0, 0, waiting.seq, {}});
+        }
+        return;
+    }
     Session* session = table_.find(waiting.session);
     if (session == nullptr) {
         return;

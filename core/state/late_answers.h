@@ -1,6 +1,8 @@
 // Answers that wait for other sets: a SUBSCRIBE until they have applied its interest
-// (INV-suback-last), and an OPEN until they have applied the client's wills. Interests keeps what
-// waits; this part decides how the wait ends. Apply thread only.
+// (INV-suback-last), an OPEN until they have applied the client's wills, and a barrier until they
+// have applied its marks (INV-in-turn). From level 6 on an OPEN sends a mark behind each will, and
+// the will's set answers that when the sets of its subscribers have it. Interests keeps what waits;
+// this part decides how the wait ends. Apply thread only.
 //
 // Invariants:
 // - A command that was answered kLater is settled once: when the other sets have applied it, or
@@ -12,6 +14,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "core/state/context.h"
 #include "core/state/interests.h"
@@ -44,6 +47,11 @@ public:
     // sets. What it does next waits for them, or 5 s; then comes StreamOutputs::settled.
     ResultCode await_wills(const Open& command, const CommandHeader& header,
                            const std::string& answer);
+    // kLater, unless there is nothing to wait for or no room to do so.
+    ResultCode barrier(const Barrier& command, const CommandHeader& header);
+    // Items of another set: a kMark, and a kMarkPassed.
+    void take_mark(GroupId from, const PeerItem& mark);
+    void take_passed(GroupId from, const PeerItem& passed);
     // Effect: another set has applied this set's items up to `upto`: what waited for that is
     // answered.
     void peer_applied(GroupId set, std::uint64_t upto);
@@ -53,7 +61,12 @@ public:
 private:
     // The connection that asked still owns the session.
     [[nodiscard]] bool still_asks(const WaitingSubscribe& waiting, const Session& session) const;
+    // Returns the number of the item; 0: the stream has no room for it.
+    std::uint64_t mark(GroupId set, std::string_view client_id, std::uint64_t waiting_id);
+    // Effect: it waits, with what it has been told so far. `waiting.id` may be 0.
+    void wait(WaitingSubscribe waiting, AskedSets on);
     void settle(const WaitingSubscribe& waiting);
+    void tell_passed(GroupId set, std::uint64_t waiting_id);
 
     Context& context_;
     SessionTable& table_;

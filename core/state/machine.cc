@@ -60,6 +60,7 @@ void Machine::apply(Index index, const SharedBytes& entry, Outputs& out) {
         }
         p.queue_service.end_entry();
         p.keys.end_entry();
+        p.sessions.sharing.end_entry();
     }
     for (StreamOutputs& stream : out.streams) {
         stream.time = p.context.now();
@@ -226,7 +227,11 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
 // An item of another set may have raised the level since the leader proposed these.
 ResultCode Machine::Parts::set_limits(const StateLimits& limits) {
     const bool risen = context.since(kLevelOfQueues);
+    const bool one_broker = context.since(kLevelOfOneBroker);
     context.meta.limits = limits;
+    if (!one_broker && sessions.presences.wanted()) {
+        exchange.fit();  // shared subscriptions reach all sets from now on
+    }
     if (risen || context.since(kLevelOfQueues)) {
         queue_service.rise();
     }
@@ -245,26 +250,17 @@ ResultCode Machine::Parts::perform_session(const CommandHeader& header, ByteRead
     const StreamId stream = header.stream;
     switch (header.kind) {
         case CommandKind::kOpen:
-            return with<Open>(in, [&](const Open& c) {
-                const ResultCode code = sessions.life.open(c, stream, detail);
-                publish_wills();
-                return code == ResultCode::kOk
-                           ? sessions.late_answers.await_wills(c, header, detail)
-                           : code;
-            });
+            return with<Open>(in, [&](const Open& c) { return open(c, header, detail); });
         case CommandKind::kClose:
             return with<Close>(in, [&](const Close& c) { return sessions.life.close(c, stream); });
         case CommandKind::kSubscribe:
-            return with<Subscribe>(in, [&](const Subscribe& c) {
-                const bool idle = work.empty();
-                const ResultCode code = sessions.subscriptions.subscribe(c, header, detail);
-                // Retained messages of the usual subscription come with its own entry.
-                std::uint32_t left = idle ? kStepBudget : 0;
-                while (left != 0 && !work.empty() && context.replay_left != 0) {
-                    left -= std::min(left, work_slice(work.front(), left));
-                }
-                return code;
-            });
+            return with<Subscribe>(
+                in, [&](const Subscribe& c) { return subscribe(c, header, detail); });
+        case CommandKind::kNextPage:
+            return with<NextPage>(in, [&](const NextPage& c) { return next_page(c, stream); });
+        case CommandKind::kBarrier:
+            return with<Barrier>(
+                in, [&](const Barrier& c) { return sessions.late_answers.barrier(c, header); });
         case CommandKind::kUnsubscribe:
             return with<Unsubscribe>(in, [&](const Unsubscribe& c) {
                 return sessions.subscriptions.unsubscribe(c, stream, detail);
@@ -284,6 +280,45 @@ ResultCode Machine::Parts::perform_session(const CommandHeader& header, ByteRead
         default:
             return ResultCode::kInvalid;
     }
+}
+
+ResultCode Machine::Parts::open(const Open& command, const CommandHeader& header,
+                                std::string& detail) {
+    const ResultCode code = sessions.life.open(command, header.stream, detail);
+    publish_wills();
+    if (code != ResultCode::kOk) {
+        return code;
+    }
+    replays.turn_page(*sessions.table.of_client(command.client_id));
+    return sessions.late_answers.await_wills(command, header, detail);
+}
+
+// Retained messages of the usual subscription come with its own entry.
+ResultCode Machine::Parts::subscribe(const Subscribe& command, const CommandHeader& header,
+                                     std::string& detail) {
+    const bool idle = work.empty();
+    const ResultCode code = sessions.subscriptions.subscribe(command, header, detail);
+    std::uint32_t left = kStepBudget;
+    for (WorkItem& replay : sessions.subscriptions.take_replays()) {
+        left -= std::min(left, replays.go_on(std::move(replay), left));
+    }
+    while (idle && left != 0 && !work.empty() && context.replay_left != 0) {
+        left -= std::min(left, work_slice(work.front(), left));
+    }
+    return code;
+}
+
+ResultCode Machine::Parts::next_page(const NextPage& command, StreamId stream) {
+    if (!context.since(kLevelOfOneBroker)) {
+        return ResultCode::kInvalid;
+    }
+    Session* session = sessions.table.owner(command.epoch, stream);
+    if (session == nullptr) {
+        return ResultCode::kStale;
+    }
+    replays.turn_page(*session);
+    sessions.sharing.attached(*session);
+    return ResultCode::kOk;
 }
 
 ResultCode Machine::Parts::perform_queue(const CommandHeader& header, ByteReader& in,
@@ -386,22 +421,14 @@ std::uint32_t Machine::Parts::work_slice(WorkItem item, std::uint32_t budget) {
             done = sessions.inboxes.pump_slice(item, budget, more);
             break;
         case WorkItem::Kind::kReplay:
-            if (item.options != 0 && context.since(1) &&
-                sessions.store.replay_waits(item.id, item.text)) {
-                work.park(std::move(item));
-                return 1;
-            }
-            done = retained.replay_slice(item, budget, more);
-            break;
+        case WorkItem::Kind::kPeerReplay:
+            work.pop(item);
+            return replays.go_on(std::move(item), budget);
         case WorkItem::Kind::kPurge:
             done = sessions.sharing.purge_slice(item, budget, more);
             break;
-        case WorkItem::Kind::kPeerReplay:
-            if (peers.crowded(item.set)) {
-                work.park(std::move(item));
-                return 1;
-            }
-            done = retained.peer_replay_slice(item, budget, more);
+        case WorkItem::Kind::kRetell:
+            done = sessions.presences.retell_slice(item, budget, more);
             break;
         case WorkItem::Kind::kTrim:
             done = exchange.trim_slice(item, budget, more);
@@ -413,10 +440,11 @@ std::uint32_t Machine::Parts::work_slice(WorkItem item, std::uint32_t budget) {
             done = sessions.sharing.regroup_slice(item, budget, more);
             break;
     }
-    if (more) {
-        work.again(std::move(item));
-    } else {
-        work.pop(item);
+    work.pop(item);
+    if (more && item.kind == WorkItem::Kind::kRegroup && item.set.value() != 0) {
+        work.park(std::move(item));
+    } else if (more) {
+        work.add(std::move(item));
     }
     return std::max<std::uint32_t>(done, 1);
 }

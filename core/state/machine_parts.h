@@ -15,6 +15,7 @@
 #include "core/state/queue/service.h"
 #include "core/state/records.h"
 #include "core/state/refused_publishes.h"
+#include "core/state/replays.h"
 #include "core/state/retained.h"
 #include "core/state/session_parts.h"
 #include "core/state/steering.h"
@@ -36,14 +37,16 @@ struct Machine::Parts {
           fences(context),
           refusals(context),
           sessions(context, {items, queues, streams, work, peers, interests}),
-          retained(context, peers, sessions.table, sessions.store, sessions.inboxes),
+          retained(context),
+          replays(context,
+                  {sessions.table, work, peers, retained, sessions.store, sessions.inboxes}),
           records(context),
           keys(context, queues, peers),
           publisher(context, {queues, peers, fences, retained, sessions.table, sessions.incoming,
                               sessions.sharing, sessions.fanout, keys}),
           exchange(context, {peers, work, publisher, sessions.table, sessions.index,
                              sessions.inboxes, sessions.sharing, sessions.fanout,
-                             sessions.late_answers, queue_service, keys}) {}
+                             sessions.late_answers, queue_service, keys, replays}) {}
 
     Context context;
     Items items;
@@ -57,6 +60,7 @@ struct Machine::Parts {
     RefusedPublishes refusals;
     SessionParts sessions;
     Retained retained;
+    Replays replays;
     Records records;
     KeyedState keys;
     Publisher publisher;
@@ -71,6 +75,10 @@ struct Machine::Parts {
                                 const Stream& stream, std::uint64_t& refused_of);
     CommandResult perform(const CommandHeader& header, ByteReader& in);
     ResultCode perform_session(const CommandHeader& header, ByteReader& in, std::string& detail);
+    ResultCode open(const Open& command, const CommandHeader& header, std::string& detail);
+    ResultCode subscribe(const Subscribe& command, const CommandHeader& header,
+                         std::string& detail);
+    ResultCode next_page(const NextPage& command, StreamId stream);
     ResultCode perform_queue(const CommandHeader& header, ByteReader& in, std::string& detail);
     ResultCode perform_by_key(const CommandHeader& header, ByteReader& in, std::string& detail);
     ResultCode perform_peer(const CommandHeader& header, ByteReader& in, std::string& detail);

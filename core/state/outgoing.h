@@ -18,6 +18,7 @@ struct Outgoing {
     std::uint8_t qos = 0;
     bool retain = false;
     bool from_event = false;  // made by a rule of an event: makes no event itself
+    bool will = false;        // the next connection of `client_id` waits for its copies
 };
 
 // The same as an item for another set.
@@ -32,7 +33,22 @@ inline PeerItem peer_item_of(const Outgoing& message, PeerItemKind kind) {
     item.qos = message.qos;
     item.retain = message.retain;
     item.from_event = message.from_event;
+    item.will = message.will && kind == PeerItemKind::kMessage;
     return item;
+}
+
+// And back.
+inline Outgoing outgoing_of(const PeerItem& item) {
+    Outgoing message;
+    message.topic = item.topic;
+    message.body = item.body;
+    message.client_id = item.client_id;
+    message.expires_at = item.expires_at;
+    message.publisher_epoch = item.publisher_epoch;
+    message.qos = item.qos;
+    message.retain = item.retain;
+    message.from_event = item.from_event;
+    return message;
 }
 
 }  // namespace causeway::state

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/hash.h"
 #include "core/state/rows.h"
 #include "core/state/steps.h"
 #include "core/state/tables.h"
@@ -11,6 +12,7 @@ namespace causeway::state {
 namespace {
 
 constexpr std::uint64_t kBatchItemsMax = 1024;
+constexpr std::size_t kClientHashes = 2048;
 
 bool evictable(std::string_view item) {
     const auto kind = static_cast<PeerItemKind>(ByteReader(item).u8());
@@ -20,7 +22,8 @@ bool evictable(std::string_view item) {
 
 bool control(PeerItemKind kind) {
     return kind == PeerItemKind::kInterestAdd || kind == PeerItemKind::kInterestDrop ||
-           kind == PeerItemKind::kRetainedAsk || kind == PeerItemKind::kQueue;
+           kind == PeerItemKind::kRetainedAsk || kind == PeerItemKind::kQueue ||
+           kind >= PeerItemKind::kMark;
 }
 
 // As it counts against the limit, given the size of the encoded item.
@@ -36,6 +39,7 @@ bool Peers::load() {
             Peer peer;
             peer.set = GroupId(static_cast<std::uint32_t>(ByteReader(key.substr(1)).key_u64()));
             ok = decode(value, peer);
+            peer.loaded = peer.tail;
             peers_.emplace(peer.set, peer);
             return ok;
         });
@@ -75,13 +79,28 @@ AskedSets Peers::wills_of(std::string_view client_id) const {
 void Peers::acknowledge(Peer& peer, std::uint64_t upto) {
     peer.acked = upto;
     mark(peer);
-    auto at = wills_.lower_bound(std::pair(peer.set, std::uint64_t{0}));
-    while (at != wills_.end() && at->first.first == peer.set && at->first.second <= upto) {
+    forget_wills(peer.set, 0, upto);
+}
+
+std::uint64_t Peers::under_way(GroupId set, std::string_view client_id) const {
+    const Peer* peer = find(set);
+    if (peer == nullptr || peer->acked == peer->tail) {
+        return 0;
+    }
+    const auto& last = peer->last_by_client;
+    const std::uint64_t n =
+        std::max(peer->loaded, last.empty() ? 0 : last[hash64(client_id) % kClientHashes]);
+    return n > peer->acked ? n : 0;
+}
+
+void Peers::forget_wills(GroupId set, std::uint64_t first, std::uint64_t last) {
+    auto at = wills_.lower_bound(std::pair(set, first));
+    while (at != wills_.end() && at->first.first == set && at->first.second <= last) {
         const auto by_client = wills_by_client_.find(at->second);
         AskedSets& left = by_client->second;  // of this will, and perhaps of the next one here
         left.erase(std::remove_if(left.begin(), left.end(),
                                   [&](const Asked& one) {
-                                      return one.set == peer.set && one.n == at->first.second;
+                                      return one.set == set && one.n == at->first.second;
                                   }),
                    left.end());
         if (left.empty()) {
@@ -177,6 +196,10 @@ std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
     ++peer->messages;
     peer->bytes += stored.bytes();
     peer->evictable += evictable(scratch_) ? 1 : 0;
+    if (!item.topic.empty() && item.kind != PeerItemKind::kRetained) {
+        peer->last_by_client.resize(kClientHashes);
+        peer->last_by_client[hash64(item.client_id) % kClientHashes] = n;
+    }
     if (item.will) {
         note_will(set, n, item.client_id);
     }
@@ -213,6 +236,7 @@ bool Peers::make_room(Peer& peer, std::uint64_t bytes) {
         }
         steps::evicted_on_the_way(context_, item.message.body, peer.set);
         remove(peer, oldest, item);
+        forget_wills(peer.set, oldest, oldest);
         ++context_.counters().peer_evicted;
     }
     return true;

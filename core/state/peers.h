@@ -37,6 +37,10 @@ struct Peer {
     std::uint64_t trimmed = 0;    // no item at all up to here
     std::uint64_t accepted = 0;   // the last item of its stream that was applied here
     bool dirty = false;
+    // In memory only, so they differ between replicas: the tail when it was loaded, and since then
+    // the last message of the clients whose ids have each hash.
+    std::uint64_t loaded = 0;
+    std::vector<std::uint64_t> last_by_client{};
 };
 
 // Items behind `after` as the other set's leader proposes them.
@@ -87,11 +91,15 @@ public:
         const Peer* peer = find(set);
         return peer != nullptr && n <= peer->acked;
     }
+    // A number at or behind the client's last message for that set; 0: it has applied them all.
+    // For QoS 0 only: nothing that is replicated may depend on it.
+    [[nodiscard]] std::uint64_t under_way(GroupId set, std::string_view client_id) const;
     // The wills of a client that other sets have not applied yet.
     [[nodiscard]] AskedSets wills_of(std::string_view client_id) const;
 
 private:
     void note_will(GroupId set, std::uint64_t n, std::string_view client_id);
+    void forget_wills(GroupId set, std::uint64_t first, std::uint64_t last);
     void load_wills(const Peer& peer);
     bool make_room(Peer& peer, std::uint64_t bytes);
     void remove(Peer& peer, std::uint64_t n, const Item& item);

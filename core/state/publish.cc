@@ -22,6 +22,17 @@ trace::Copy copy_for(const RouteOutput& output) {
                                            : steps::queue(output.target);
 }
 
+Outgoing qos0_message_of(const Publish& command, SetMs now) {
+    Outgoing message;
+    message.topic = command.topic;
+    message.body = command.body;
+    message.client_id = command.client_id;
+    message.publisher_epoch = command.epoch;
+    message.retain = command.retain;
+    message.expires_at = command.expiry_s == 0 ? 0 : now + std::uint64_t{command.expiry_s} * 1000;
+    return message;
+}
+
 // What a publish and its outputs take, summed up by where it goes.
 class Needs {
 public:
@@ -228,6 +239,22 @@ ResultCode Publisher::refuse(const Refused& command, StreamId stream) {
 }
 
 ResultCode Publisher::publish(const Publish& command, StreamId stream) {
+    if (!command.live) {
+        return publish_logged(command, stream);
+    }
+    // QoS 0 that is retained: no SUBSCRIBE can fall between the table and the subscribers.
+    Publish logged = command;
+    logged.epoch = 0;
+    const ResultCode code = publish_logged(logged, stream);
+    Outgoing message = qos0_message_of(command, context_.now());
+    message.from_event = true;  // like all QoS 0 of a client, it makes no event
+    if (fanout_.deliver(message) == 0 && command.outputs.empty()) {
+        steps::unwanted(context_, message.body);
+    }
+    return code;
+}
+
+ResultCode Publisher::publish_logged(const Publish& command, StreamId stream) {
     Session* session = nullptr;
     if (command.epoch != 0) {
         const bool at_home = context_.layout.owns(command.client_id);
@@ -298,14 +325,7 @@ ResultCode Publisher::publish(const Publish& command, StreamId stream) {
 }
 
 void Publisher::publish_unlogged(const Publish& command, bool from_peer) {
-    Outgoing message;
-    message.topic = command.topic;
-    message.body = command.body;
-    message.client_id = command.client_id;
-    message.publisher_epoch = command.epoch;
-    message.retain = command.retain;
-    message.expires_at =
-        command.expiry_s == 0 ? 0 : context_.now() + std::uint64_t{command.expiry_s} * 1000;
+    const Outgoing message = qos0_message_of(command, context_.now());
     steps::note(context_, command.body, steps::Kind::kApplied, {}, "at QoS 0, without the log");
     if (from_peer) {
         ByteReader filters(command.groups);
@@ -323,21 +343,29 @@ void Publisher::publish_unlogged(const Publish& command, bool from_peer) {
     bare.username = {};
     bare.peer_host = {};
     bare.device = {};
-    const auto name = [&](std::vector<GroupId> sets) {
-        UnloggedPeers& named = context_.out->unlogged_peers.emplace_back();
-        named.sets = std::move(sets);
-        for (const GroupId set : named.sets) {
-            steps::forwarded(context_, command.body, set);
-        }
-        encode(CommandHeader{}, bare, named.frame);
-    };
-    Fanout::Elsewhere elsewhere = fanout_.deliver_unlogged(message);
-    if (!elsewhere.sets.empty()) {
-        name(std::move(elsewhere.sets));
-    }
+    const Fanout::Elsewhere elsewhere = fanout_.deliver_unlogged(message);
+    name_unlogged(bare, elsewhere.sets);
     for (const auto& [set, filters] : elsewhere.groups) {
         bare.groups = filters;
-        name({set});
+        name_unlogged(bare, {set});
+    }
+}
+
+// Sets that need no place share one frame.
+void Publisher::name_unlogged(const Publish& bare, const std::vector<GroupId>& sets) {
+    std::vector<UnloggedPeers>& all = context_.out->unlogged_peers;
+    std::optional<std::size_t> unplaced;
+    for (const GroupId set : sets) {
+        steps::forwarded(context_, bare.body, set);
+        CommandHeader place;
+        place.seq = CAUSEWAY_BUG(kCopyPassesStream) ? 0 : peers_.under_way(set, bare.client_id);
+        if (place.seq == 0 && unplaced) {
+            all[*unplaced].sets.push_back(set);
+            continue;
+        }
+        unplaced = place.seq == 0 ? std::optional(all.size()) : unplaced;
+        all.emplace_back().sets.push_back(set);
+        encode(place, bare, all.back().frame);
     }
 }
 
@@ -374,7 +402,8 @@ void Publisher::publish_will(std::uint64_t n) {
     }
     const SharedBytes shared = SharedBytes::take(std::move(record));
     decode(shared.view(), item);
-    const Outgoing message = outgoing_of(item);
+    Outgoing message = outgoing_of(item);
+    message.will = context_.since(kLevelOfOneBroker);
     const SharedBytes* entry = std::exchange(context_.entry, &shared);
     if (context_.layout.owns(message.topic)) {
         peer_publish(message, false);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <string_view>
+#include <vector>
 
 #include "core/state/context.h"
 #include "core/state/fanout.h"
@@ -73,6 +74,9 @@ private:
     // kOk, kQuotaExceeded or kInvalid (bytes that are no outputs). The message, unless it goes to
     // subscribers only, and all outputs must fit together, before anything is done.
     [[nodiscard]] ResultCode check(const Publish& command, const Origin& origin) const;
+    ResultCode publish_logged(const Publish& command, StreamId stream);
+    // Effect: the sets get the frame of this publish, each with its place in the stream to it.
+    void name_unlogged(const Publish& bare, const std::vector<GroupId>& sets);
     // To the set that owns its topic.
     void forward(const Outgoing& message, bool retain_only);
     // Keeps a retained message, or counts that it did not fit.

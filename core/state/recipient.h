@@ -17,6 +17,7 @@ struct Recipient {
     bool retain = false;
     absl::InlinedVector<std::uint32_t, 2> ids;  // subscription identifiers
     std::string_view group;                     // the shared subscription it comes by; empty: none
+    bool paced = false;                         // past the inbox it counts towards the page
 
     // Whether the copy goes through the inbox.
     [[nodiscard]] bool durable() const { return qos != 0 && session->inbox; }

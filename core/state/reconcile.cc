@@ -75,6 +75,7 @@ private:
         for (const auto& [id, session] : parts.sessions.table.all()) {
             parts.sessions.incoming.release_all(*session);
         }
+        parts.sessions.presences.retell();  // another set may have lost who is present here
         // The control group numbers the alarms, and it may be behind this set.
         parts.context.kv.erase(key_of(Table::kAnnounced));
         parts.queue_service.end_entry();

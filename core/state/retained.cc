@@ -17,11 +17,6 @@ std::uint64_t size_of(std::string_view topic, std::string_view body) {
     return topic.size() + unmarked(body).size() + 32;
 }
 
-bool subscribed(const Session& session, std::string_view filter) {
-    return std::any_of(session.subscriptions.begin(), session.subscriptions.end(),
-                       [&](const Subscription& held) { return held.filter == filter; });
-}
-
 // When it is looked for, up to a second later: many expire together, and none takes a step of its
 // own.
 SetMs due_at(SetMs expires_at) { return expires_at | 0x3FF; }
@@ -148,39 +143,6 @@ void Retained::put(const Outgoing& message) {
             arm(at);
         }
     }
-}
-
-std::uint32_t Retained::replay_slice(WorkItem& item, std::uint32_t budget, bool& more) {
-    more = false;
-    Session* session = table_.find(item.id);
-    if (session == nullptr || !subscribed(*session, item.text)) {
-        return 1;
-    }
-    Subscription subscription;
-    subscription.identifier = item.identifier;
-    subscription.qos = item.options;
-    const auto deliver = [&](const Outgoing& message) {
-        inboxes_.deliver_retained(*session, message, subscription);
-    };
-    if (subscription.qos == 0 || !context_.since(1)) {
-        return visit_slice(item, budget, more, deliver);
-    }
-    const InboxStore::Room room = store_.room(*session);
-    const std::uint64_t beyond = context_.replay_left - std::min(context_.replay_left, room.bytes);
-    context_.replay_left -= beyond;
-    budget = static_cast<std::uint32_t>(std::min<std::uint64_t>(budget, room.messages));
-    const std::uint32_t done = visit_slice(item, budget, more, deliver);
-    context_.replay_left += beyond;
-    return done;
-}
-
-std::uint32_t Retained::peer_replay_slice(WorkItem& item, std::uint32_t budget, bool& more) {
-    return visit_slice(item, budget, more, [&](const Outgoing& message) {
-        PeerItem found = peer_item_of(message, PeerItemKind::kRetained);
-        found.session = item.id;
-        found.filter = item.text;
-        peers_.append(item.set, found);
-    });
 }
 
 void Retained::scan(std::string_view filter, std::string_view after, Kv::Visitor visitor) const {

@@ -11,10 +11,8 @@
 #include <absl/functional/function_ref.h>
 
 #include "core/state/context.h"
-#include "core/state/inbox.h"
-#include "core/state/inbox_store.h"
-#include "core/state/peers.h"
-#include "core/state/session_table.h"
+#include "core/state/outgoing.h"
+#include "core/state/work.h"
 
 namespace causeway::state {
 
@@ -26,9 +24,7 @@ struct RetainedNeed {
 
 class Retained {
 public:
-    Retained(Context& context, Peers& peers, SessionTable& table, const InboxStore& store,
-             Inboxes& inboxes)
-        : context_(context), peers_(peers), table_(table), store_(store), inboxes_(inboxes) {}
+    explicit Retained(Context& context) : context_(context) {}
 
     void load();
     // Adds what keeping this body under the topic takes; forgetting (an empty payload) is free.
@@ -42,25 +38,15 @@ public:
     void scan(std::string_view filter, std::string_view after, Kv::Visitor visitor) const;
     // Effect: the timer is due: forgets up to `budget` messages that are over.
     void expire(std::uint32_t budget);
-    // Effect: delivers up to `budget` looked-at topics behind item.after_text to the session, as
-    // long as it is subscribed [MQTT-3.10.4-2]; into its inbox also while it is away.
-    std::uint32_t replay_slice(WorkItem& item, std::uint32_t budget, bool& more);
-    // Effect: the same for a session of another set, as items of the stream to it. Precondition:
-    // the stream is not crowded.
-    std::uint32_t peer_replay_slice(WorkItem& item, std::uint32_t budget, bool& more);
-
-private:
     // Calls `visit` for up to `budget` looked-at topics behind item.after_text that match; forgets
     // those that are over. Returns how many were looked at.
     std::uint32_t visit_slice(WorkItem& item, std::uint32_t budget, bool& more,
                               absl::FunctionRef<void(const Outgoing& message)> visit);
+
+private:
     // Effect: expire() is due then; 0: not at all.
     void arm(SetMs at);
     Context& context_;
-    Peers& peers_;
-    SessionTable& table_;
-    const InboxStore& store_;
-    Inboxes& inboxes_;
     SetMs timer_at_ = 0;  // no message in the list is due before
     std::string scratch_;
 };

@@ -4,6 +4,7 @@
 
 #include "core/base/flat.h"
 #include "core/keyed/fields.h"
+#include "core/message/content_fields.h"
 #include "core/state/interests.h"
 #include "core/state/keyed_state.h"
 #include "core/state/queues.h"
@@ -125,11 +126,13 @@ void fields(auto& a, flat::Is<Inbox> auto& v) {
 void fields(auto& a, flat::Is<Session> auto& v) {
     bool has_will = v.will != nullptr;
     bool has_inbox = v.inbox != nullptr;
+    bool has_page = v.page_bytes != 0;
     a.packed(flat::bits<0x01>("attached", v.attached),
              flat::bits<0x02>("present was answered", v.present),
              flat::bits<0x04>("has will", has_will), flat::bits<0x08>("has inbox", has_inbox),
              flat::bits<0x10>("was sent QoS 1 or 2 past an inbox", v.direct),
-             flat::bits<0x20>("has a login row, from level 4", v.has_login));
+             flat::bits<0x20>("has a login row, from level 4", v.has_login),
+             flat::bits<0x40>("has begun a page, from level 6", has_page));
     a.string("client id", v.client_id);
     a.varint("epoch", v.epoch);
     a.varint("stream", v.stream);
@@ -142,6 +145,7 @@ void fields(auto& a, flat::Is<Session> auto& v) {
     a.optional("has inbox", has_inbox, v.inbox);
     a.list("QoS 2 packet ids received and not released", v.incoming, flat::kAnyCount,
            [&](auto& id) { a.fixed("", id); });
+    a.when("has begun a page", has_page, [&] { a.varint("bytes of the page", v.page_bytes); });
     a.when("has inbox", has_inbox, [&] {
         a.trailing("any were dropped", v.inbox->dropped != 0, [&] {
             a.varint("messages dropped for want of room", v.inbox->dropped);
@@ -172,6 +176,13 @@ void fields(auto& a, flat::Is<FormerOwnerRow> auto& v) {
 
 void fields(auto& a, flat::Is<GroupRow> auto& v) {
     a.varint("last member chosen (a session id, or another set with bit 63 set)", v.last);
+    a.trailing("any of it is set, from level 6", v.repeats != 0 || v.last_own != 0 || v.told, [&] {
+        a.varint("how often in a row that set was chosen again", v.repeats);
+        a.varint("last session chosen for a message from another set", v.last_own);
+        bool told = v.told.has_value();
+        a.boolean("other sets were told", told);
+        a.optional("other sets were told", told, v.told);
+    });
 }
 
 // --- messages -----------------------------------------------------------------------------------
@@ -293,9 +304,9 @@ void fields(auto& a, flat::Is<Asked> auto& v) {
 void fields(auto& a, flat::Is<AskedSets> auto& v) { a.list("sets asked", v, kRowListMax); }
 
 void fields(auto& a, flat::Is<WaitingSubscribe> auto& v) {
-    a.varint("session", v.session);
-    a.fixed("nonce", v.nonce);
-    a.varint("epoch", v.epoch);
+    a.varint("session (of a barrier its stream, of a mark the id in its set)", v.session);
+    a.fixed("nonce (of a barrier 0, of a mark its set)", v.nonce);
+    a.varint("epoch (0: a barrier or a mark, from level 6)", v.epoch);
     a.varint("seq of the command", v.seq);
     a.varint("deadline", v.deadline);
     a.string("detail", v.detail);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -43,6 +44,9 @@ struct RefusedRow {
 };
 struct GroupRow {
     std::uint64_t last = 0;
+    std::uint32_t repeats = 0;
+    std::uint64_t last_own = 0;
+    std::optional<Presence> told{};
 };
 struct RecordRow {
     std::uint64_t revision = 0;

@@ -11,6 +11,7 @@
 //   Subscriptions  subscriptions
 //   Incoming       incoming
 //   InboxStore     inbox, and in it tail, messages, bytes, gap, gap_end, replay_waits
+//   Replays        page_bytes, to which Inboxes adds
 //   Inboxes        direct, and in the inbox cursor, pushed, in_flight, in_flight_bytes, pumping
 //   DropNotices    in the inbox dropped, told, told_before
 #pragma once
@@ -72,6 +73,7 @@ struct Will {
     bool retain = false;
 };
 
+// Large because it is one record for all parts, as the head of this file explains.
 struct Session {
     std::uint64_t id = 0;  // never used again: a session begun anew has another
     std::string client_id;
@@ -87,6 +89,7 @@ struct Session {
     bool present = false;  // what the last OPEN was answered
     bool direct = false;   // it was sent something at QoS 1 or 2 past an inbox
     bool dirty = false;
+    std::uint32_t page_bytes = 0;  // of paced deliveries since its client last asked for more
     SetMs expires_at = 0;  // when detached; 0: not at all
     SetMs will_at = 0;     // 0: no will waits
     std::unique_ptr<Will> will;
@@ -109,6 +112,12 @@ inline Subscription* subscription_of(Session& session, std::string_view filter) 
     // [MQTT-3.10.4-1]
     return at == session.subscriptions.end() || at->filter != filter ? nullptr : &*at;
 }
+
+// Retained messages and backlogs that pass the inbox go in pages of about this size.
+inline constexpr std::uint32_t kPageBytes = 256U << 10;
+
+// The gateway has been told that the page is at its end, and has not asked for the next.
+inline bool page_is_full(const Session& session) { return session.page_bytes >= kPageBytes; }
 
 // What a string of this text holds on the heap: nothing up to 15 bytes.
 inline std::size_t heap_bytes(std::string_view text) {

@@ -12,6 +12,7 @@
 #include "core/state/inbox_store.h"
 #include "core/state/incoming.h"
 #include "core/state/late_answers.h"
+#include "core/state/presences.h"
 #include "core/state/session_table.h"
 #include "core/state/sessions.h"
 #include "core/state/share.h"
@@ -43,8 +44,9 @@ struct SessionParts {
           inboxes(context, {table, uses.items, uses.work, uses.streams, former_owners, events,
                             store, notices}),
           index(context, groups),
-          sharing(context,
-                  {table, uses.items, uses.work, uses.streams, uses.peers, groups, store, inboxes}),
+          presences(context, groups, uses.peers, uses.work, uses.streams),
+          sharing(context, {table, uses.items, uses.work, uses.streams, uses.peers, groups, store,
+                            inboxes, presences}),
           fanout(context, uses.peers, index, inboxes, sharing),
           subscriptions(context, {table, uses.work, uses.peers, uses.interests, events, store,
                                   notices, index, sharing}),
@@ -85,6 +87,7 @@ struct SessionParts {
     DropNotices notices;
     Inboxes inboxes;
     SubscriptionIndex index;
+    Presences presences;
     Sharing sharing;
     Fanout fanout;
     Subscriptions subscriptions;

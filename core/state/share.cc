@@ -6,13 +6,14 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/seeded_bug.h"
 #include "core/message/topic.h"
 #include "core/state/steps.h"
 
 namespace causeway::state {
 namespace {
 
-// Members whose waiting messages a new connection asks for.
+// Members whose waiting messages a new connection asks for, unless it is the only one.
 constexpr std::size_t kWakeMax = 64;
 constexpr std::string_view kHandedOver = "handed to another member of the shared subscription";
 
@@ -21,43 +22,109 @@ bool in_group(const Session& session) {
                        [](const Subscription& held) { return is_shared_filter(held.filter); });
 }
 
+bool is_connected(const Member& member) {
+    return member.session != nullptr ? member.session->attached
+                                     : member.presence && member.presence->connected != 0;
+}
+
+// Of its sessions and other sets, up to `count_max`.
+std::size_t connected_count(const Group& group, std::size_t count_max) {
+    std::size_t count = 0;
+    for (auto at = group.members.begin(); at != group.members.end() && count < count_max; ++at) {
+        count += is_connected(*at) ? 1 : 0;
+    }
+    return count;
+}
+
+// Precondition: the member is a session.
+bool waits_for_page(const Member& member) {
+    return (member.qos == 0 || !member.session->inbox) && page_is_full(*member.session);
+}
+
 }  // namespace
 
 // 3: takes it at once. 2: when its window opens. 1: when it comes back. 0: not at all.
-int Sharing::readiness(const Member& member, bool keep) const {
+Sharing::Standing Sharing::standing(const Member& member, const GroupChoice& choice) const {
     if (member.session == nullptr) {
-        return 3;
+        if (!member.presence || CAUSEWAY_BUG(kFeedAbsentMembers)) {
+            return {choice.own_sessions_only ? 0 : 3};
+        }
+        const Presence& there = *member.presence;
+        const bool crowded = peers_.crowded(member.set);
+        if (choice.own_sessions_only || (choice.paced && crowded)) {
+            return {};
+        }
+        if (there.connected != 0) {
+            return there.ready != 0 && !crowded ? Standing{3, there.ready}
+                                                : Standing{2, there.connected};
+        }
+        return {choice.keep && there.keeping != 0 ? 1 : 0, there.keeping};
     }
     const Session& session = *member.session;
-    if (session.attached && streams_.alive(session.stream)) {
-        return !session.inbox || inboxes_.window_open(session) ? 3 : 2;
+    if (&session == choice.except || (choice.paced && waits_for_page(member))) {
+        return {};
     }
-    return keep && session.inbox && member.qos != 0 ? 1 : 0;
+    if (session.attached && streams_.alive(session.stream)) {
+        return {!session.inbox || inboxes_.window_open(session) ? 3 : 2};
+    }
+    return {choice.keep && session.inbox && member.qos != 0 ? 1 : 0};
 }
 
 const Member* Sharing::choose(Group& group, const GroupChoice& choice) {
-    const std::uint64_t last = choice.unlogged ? group.last_unlogged : group.last;
+    Turns& turns = choice.unlogged ? group.unlogged : group.logged;
+    Turn& turn =
+        choice.own_sessions_only && context_.since(kLevelOfOneBroker) ? turns.own : turns.all;
     const auto& members = group.members;
-    const auto after = std::upper_bound(
-        members.begin(), members.end(), last,
-        [](std::uint64_t order, const Member& member) { return order < member.order(); });
-    const auto first = static_cast<std::size_t>(after - members.begin());
+    const auto after = std::ranges::upper_bound(members, turn.last, {}, &Member::order);
+    auto first = static_cast<std::size_t>(after - members.begin());
+    const Member* again = first == 0 ? nullptr : &members[first - 1];
+    if (again != nullptr && again->presence && again->order() == turn.last &&
+        turn.repeats + 1 < standing(*again, choice).members) {
+        --first;
+    } else {
+        again = nullptr;
+    }
     const Member* best = nullptr;
     int best_readiness = choice.readiness_min - 1;
     for (std::size_t i = 0; i < members.size() && best_readiness < 3; ++i) {
         const Member& member = members[(first + i) % members.size()];
-        const bool allowed =
-            member.session == nullptr ? !choice.own_sessions_only : member.session != choice.except;
-        const int ready = allowed ? readiness(member, choice.keep) : 0;
-        if (ready > best_readiness && ready > 0) {
+        if (const int ready = standing(member, choice).readiness; ready > best_readiness) {
             best = &member;
             best_readiness = ready;
         }
     }
-    if (best != nullptr) {
-        groups_.chose(group, *best, choice.unlogged);
+    if (best == nullptr) {
+        return nullptr;
+    }
+    turn = Turn{best->order(), best == again ? turn.repeats + 1 : 0};
+    if (!choice.unlogged) {
+        groups_.mark(group);
+        if (best->session != nullptr) {
+            presences_.touch(group);  // it may have a backlog from now on
+        }
     }
     return best;
+}
+
+// The sender has chosen this set by what it was told, and that may be old.
+const Member* Sharing::choose_on_arrival(Group& group, const Outgoing& message) {
+    GroupChoice choice;
+    choice.keep = message.qos != 0;
+    if (!context_.since(kLevelOfOneBroker) || CAUSEWAY_BUG(kFeedAbsentMembers)) {
+        choice.own_sessions_only = !context_.layout.owns(message.topic);
+        return choose(group, choice);
+    }
+    for (const int readiness_min : {2, 1}) {
+        choice.readiness_min = readiness_min;
+        for (const bool own : {true, false}) {
+            choice.own_sessions_only = own;
+            if (const Member* member = choose(group, choice)) {
+                return member;
+            }
+            presences_.tell(group);
+        }
+    }
+    return nullptr;
 }
 
 std::optional<Sharing::Chosen> Sharing::choose_for(std::uint32_t slot, const Outgoing& message,
@@ -91,7 +158,8 @@ void Sharing::send_to_group_of(GroupId set, std::string_view filter, const Outgo
     peers_.append(set, item);
 }
 
-void Sharing::hand_to(const Member& member, std::string_view filter, const Outgoing& message) {
+void Sharing::hand_to(const Member& member, std::string_view filter, const Outgoing& message,
+                      bool paced) {
     if (member.session == nullptr) {
         send_to_group_of(member.set, filter, message);
         return;
@@ -99,16 +167,14 @@ void Sharing::hand_to(const Member& member, std::string_view filter, const Outgo
     Recipient to = recipient_of(member, filter);
     to.qos = std::min(to.qos, message.qos);
     to.retain = to.retain && message.retain;
+    to.paced = paced;
     inboxes_.deliver(message, to);
 }
 
 void Sharing::deliver_to_group(std::string_view filter, const Outgoing& message) {
     const bool here = context_.layout.owns(message.topic);
-    GroupChoice choice;
-    choice.own_sessions_only = !here;
-    choice.keep = message.qos != 0;
     Group* group = groups_.find(filter);
-    const Member* member = group == nullptr ? nullptr : choose(*group, choice);
+    const Member* member = group == nullptr ? nullptr : choose_on_arrival(*group, message);
     if (member != nullptr) {
         hand_to(*member, filter, message);
     } else if (!here) {
@@ -144,28 +210,55 @@ void Sharing::regroup(const Session& session) {
 
 void Sharing::detached(const Session& session) {
     if (in_group(session)) {
+        presences_.touch(session);
         regroup(session);
     }
 }
 
-void Sharing::wake_group(const Session& session, std::string_view filter) {
+void Sharing::wake_group(std::string_view filter, const Session* session) {
     const Group* group = groups_.find(filter);
-    std::size_t left = kWakeMax;
-    for (std::size_t i = 0; group != nullptr && i < group->members.size() && left != 0; ++i) {
+    if (group == nullptr) {
+        return;
+    }
+    const bool exact = context_.since(kLevelOfOneBroker);
+    std::size_t left = exact && connected_count(*group, 2) < 2 ? group->members.size() : kWakeMax;
+    for (std::size_t i = 0; i < group->members.size() && left != 0; ++i) {
         const Session* other = group->members[i].session;
-        if (other != nullptr && other != &session && !other->attached) {
+        if (other != nullptr && other != session && !other->attached) {
             regroup(*other);
-            --left;
+            left -= exact && (!other->inbox || other->inbox->messages == 0) ? 0 : 1;
         }
     }
 }
 
 void Sharing::attached(const Session& session) {
+    presences_.touch(session);
     for (const Subscription& held : session.subscriptions) {
         if (is_shared_filter(held.filter)) {
-            wake_group(session, held.filter);
+            wake_group(held.filter, &session);
         }
     }
+}
+
+void Sharing::end_entry() {
+    for (const std::uint64_t id : inboxes_.take_caught_up()) {
+        if (const Session* session = presences_.wanted() ? table_.find(id) : nullptr) {
+            presences_.touch(*session);
+        }
+    }
+    presences_.end_entry();
+}
+
+const Member* Sharing::awaited(std::string_view filter) {
+    const Group* group = context_.since(kLevelOfOneBroker) ? groups_.find(filter) : nullptr;
+    if (group == nullptr) {
+        return nullptr;
+    }
+    const auto found = std::ranges::find_if(group->members, [this](const Member& member) {
+        return is_connected(member) &&
+               (member.session != nullptr ? waits_for_page(member) : peers_.crowded(member.set));
+    });
+    return found == group->members.end() ? nullptr : &*found;
 }
 
 // `from` keeps what nobody else can take at once; null: the session has ended.
@@ -179,15 +272,17 @@ bool Sharing::hand_over(const Item& item, const ItemMessage& message, const Sess
     outgoing.retain = item.retain;
     outgoing.from_event = item.from_event;
     const bool here = context_.layout.owns(message.topic);
+    const bool one_broker = context_.since(kLevelOfOneBroker);
     GroupChoice choice;
-    choice.own_sessions_only = !here;
+    choice.own_sessions_only = !here && !one_broker;
+    choice.paced = one_broker && from != nullptr;
     choice.keep = from == nullptr;
     choice.readiness_min = from == nullptr ? 1 : 2;
     choice.except = from;
     Group* group = groups_.find(item.group);
     const Member* member = group == nullptr ? nullptr : choose(*group, choice);
     if (member != nullptr) {
-        hand_to(*member, item.group, outgoing);
+        hand_to(*member, item.group, outgoing, choice.paced);
         return true;
     }
     if (from == nullptr && !here) {
@@ -200,6 +295,7 @@ bool Sharing::hand_over(const Item& item, const ItemMessage& message, const Sess
 std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool& more) {
     Session* session = table_.find(work.id);
     more = false;
+    work.set = GroupId();
     if (session == nullptr || !session->inbox) {
         return 1;
     }
@@ -227,9 +323,19 @@ std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool&
         std::string body;
         decode(record, item);
         const bool stays = session->attached && subscription_of(*session, item.group) != nullptr;
-        if (stays || !items_.message_of(item, body, message) ||
-            !hand_over(item, message, session)) {
+        if (stays || !items_.message_of(item, body, message)) {
             continue;
+        }
+        if (!hand_over(item, message, session)) {
+            const Member* slow = awaited(item.group);
+            if (slow == nullptr) {
+                continue;
+            }
+            // A session wakes its groups when it asks for the next page.
+            work.after = n - 1;
+            work.set = slow->set;
+            more = slow->session == nullptr;
+            break;
         }
         steps::spared(context_, message.body, steps::subscriber(session->client_id), kHandedOver);
         inboxes_.withdraw(*session, n, item.body_id, held_bytes(item, record));

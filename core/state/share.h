@@ -1,10 +1,13 @@
 // Shared subscriptions: whose turn it is, and what becomes of messages whose member left (MQTT 5.0
 // §4.8.2). The set of a topic chooses among its own sessions and the other sets with members; a
 // message that another set was chosen for goes there by its stream, and that set chooses among its
-// sessions. Apply thread only.
+// sessions. From level 6 on every set knows how ready the members of the others are (presences.h),
+// and passes on what it has no connected member for. Apply thread only.
 //
 // Invariants:
 // - A message goes to one member of a group: the next in turn among those that are readiest.
+// - A set tells its presence before it passes on what it was sent, so nothing goes round in
+// circles.
 // - Messages that are not in the log have a turn of their own, so they change nothing that is
 //   replicated.
 // - Regrouping takes a message out of an inbox only after it has handed it to another member.
@@ -22,6 +25,7 @@
 #include "core/state/inbox_store.h"
 #include "core/state/item.h"
 #include "core/state/peers.h"
+#include "core/state/presences.h"
 #include "core/state/session_table.h"
 #include "core/state/streams.h"
 #include "core/state/work.h"
@@ -40,6 +44,7 @@ public:
         Groups& groups;
         InboxStore& store;
         Inboxes& inboxes;
+        Presences& presences;
     };
     Sharing(Context& context, const Uses& uses)
         : context_(context),
@@ -50,7 +55,8 @@ public:
           peers_(uses.peers),
           groups_(uses.groups),
           store_(uses.store),
-          inboxes_(uses.inboxes) {}
+          inboxes_(uses.inboxes),
+          presences_(uses.presences) {}
 
     struct Chosen {
         Member member;
@@ -66,9 +72,11 @@ public:
     void deliver_to_group(std::string_view filter, const Outgoing& message);
     void deliver_unlogged_to_group(std::string_view filter, const Outgoing& message);
 
+    // A session has joined the group or left it.
+    void members_changed(std::string_view filter) { presences_.members_changed(filter); }
     // Effect: what waits for members that are away is offered to the others, now that the session
-    // is among them.
-    void wake_group(const Session& session, std::string_view filter);
+    // is among them. Null: one of another set is.
+    void wake_group(std::string_view filter, const Session* session);
     // The same for all its groups.
     void attached(const Session& session);
     // Effect: what waits in the session's inbox is offered to the other members.
@@ -76,7 +84,10 @@ public:
     // The same, if it is a member of any group.
     void detached(const Session& session);
 
-    // Slices of long work; each returns the units done and sets `more`.
+    void end_entry();
+
+    // Slices of long work; each returns the units done and sets `more`. With `work.set` set
+    // afterwards, the rest is to be parked until the stream to that set has room.
     std::uint32_t regroup_slice(WorkItem& work, std::uint32_t budget, bool& more);
     // Purges the inbox of a session that has ended. What it had from groups goes to other members.
     std::uint32_t purge_slice(WorkItem& work, std::uint32_t budget, bool& more);
@@ -86,14 +97,23 @@ private:
         bool own_sessions_only = false;  // another set has chosen this one
         bool unlogged = false;
         bool keep = false;      // who is away may get it when it comes back
-        int readiness_min = 1;  // see readiness()
+        int readiness_min = 1;  // see standing()
         const Session* except = nullptr;
+        bool paced = false;  // of a backlog that can wait: nobody gets it who would have to drop it
     };
-    [[nodiscard]] int readiness(const Member& member, bool keep) const;
+    struct Standing {
+        int readiness = 0;
+        std::uint32_t members = 1;  // that are so ready
+    };
+    [[nodiscard]] Standing standing(const Member& member, const GroupChoice& choice) const;
     // The member whose turn it is, of those that are readiest; null: nobody.
     const Member* choose(Group& group, const GroupChoice& choice);
-    void hand_to(const Member& member, std::string_view filter, const Outgoing& message);
+    const Member* choose_on_arrival(Group& group, const Outgoing& message);
+    void hand_to(const Member& member, std::string_view filter, const Outgoing& message,
+                 bool paced = false);
     bool hand_over(const Item& item, const ItemMessage& message, const Session* from);
+    // A connected member that must be waited for before it takes more of a backlog; null: none.
+    [[nodiscard]] const Member* awaited(std::string_view filter);
 
     Context& context_;
     SessionTable& table_;
@@ -104,6 +124,7 @@ private:
     Groups& groups_;
     InboxStore& store_;
     Inboxes& inboxes_;
+    Presences& presences_;
 };
 
 }  // namespace causeway::state

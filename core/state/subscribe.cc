@@ -104,8 +104,8 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
         is_new && (held.size() >= context_.meta.limits.subscriptions_per_session_max ||
                    (queue && queues_of(session).queues.size() >= kSessionQueuesMax));
     const bool across =
-        !queue && context_.layout.shared() && !context_.layout.reached(request.filter).empty();
-    if (full || (across && (!interests_.has_room(request.filter) || !interests_.may_wait()))) {
+        !queue && context_.layout.shared() && !context_.reached(request.filter).empty();
+    if (full || (across && (!interests_.has_room(request.filter) || !interests_.may_wait(true)))) {
         return kQuotaExceededCode;
     }
     if (!is_new) {  // [MQTT-3.8.4-3]
@@ -148,7 +148,8 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
         ask_retained(session, request);
     }
     if (shared) {
-        sharing_.wake_group(session, request.filter);
+        sharing_.members_changed(request.filter);
+        sharing_.wake_group(request.filter, &session);
     }
     notices_.subscribed(session, request.filter);
     events_.subscription(EventKind::kSessionSubscribed, session, request.filter, request.qos);
@@ -171,12 +172,17 @@ void Subscriptions::ask_retained(const Session& session, const SubscriptionReque
     replay.text = std::string(request.filter);
     replay.identifier = request.identifier;
     replay.options = request.qos;
-    work_.add(std::move(replay));
+    const bool in_pages = context_.since(kLevelOfOneBroker);
+    if (in_pages) {
+        replays_.push_back(std::move(replay));
+    } else {
+        work_.add(std::move(replay));
+    }
     if (!context_.layout.shared()) {
         return;
     }
     PeerItem ask;
-    ask.kind = PeerItemKind::kRetainedAsk;
+    ask.kind = in_pages ? PeerItemKind::kPageAsk : PeerItemKind::kRetainedAsk;
     ask.session = session.id;
     ask.filter = request.filter;
     for (const GroupId set : context_.layout.reached(request.filter)) {
@@ -190,8 +196,11 @@ void Subscriptions::unsubscribe_one(Session& session, std::vector<Subscription>:
     index_.unlink(session, filter);
     context_.kv.erase(key_of(Table::kSubscription, session.id, filter));
     work_.forget_replay(session.id, filter);
-    if (is_shared_filter(filter) && session.attached) {
-        sharing_.regroup(session);
+    if (is_shared_filter(filter)) {
+        sharing_.members_changed(filter);
+        if (session.attached) {
+            sharing_.regroup(session);
+        }
     }
     if (interests_.asked() != 0 && !index_.has_own_subscription(filter)) {
         interests_.drop(filter);
@@ -249,6 +258,9 @@ std::uint32_t Subscriptions::fit_slice(WorkItem& item, std::uint32_t budget, boo
         for (const Subscription& held : next->second->subscriptions) {
             if (!names_queue(held.filter)) {
                 interests_.fit(held.filter);
+            }
+            if (is_shared_filter(held.filter)) {
+                sharing_.members_changed(held.filter);
             }
             ++looked_at;
         }

@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/state/context.h"
@@ -64,6 +65,8 @@ public:
     // waits for other sets (late_answers.h), and `answer` is what it would be now.
     ResultCode subscribe(const Subscribe& command, const CommandHeader& header,
                          std::string& answer);
+    // From level 6 on: the replays of this set's retained messages that subscribe() has asked for.
+    [[nodiscard]] std::vector<WorkItem> take_replays() { return std::exchange(replays_, {}); }
     ResultCode unsubscribe(const Unsubscribe& command, StreamId stream, std::string& answer);
     // The same for one filter, whoever asks. False: the session has no such subscription.
     bool remove(Session& session, std::string_view filter);
@@ -99,6 +102,7 @@ private:
     DropNotices& notices_;
     SubscriptionIndex& index_;
     Sharing& sharing_;
+    std::vector<WorkItem> replays_;
 };
 
 }  // namespace causeway::state

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "core/message/topic.h"
 #include "core/state/tables.h"
@@ -24,9 +25,13 @@ Member member_of(Session& session, const Subscription& subscription) {
 
 void SubscriptionIndex::load_interests() {
     const std::string prefix = key_of(Table::kInterest);
-    context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view) {
-        link_set(GroupId(static_cast<std::uint32_t>(ByteReader(key.substr(1)).key_u64())),
-                 key.substr(9));
+    context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view row) {
+        const GroupId set(static_cast<std::uint32_t>(ByteReader(key.substr(1)).key_u64()));
+        link_set(set, key.substr(9));
+        Member* member = groups_.find_member(key.substr(9), Member{nullptr, set}.order());
+        if (Presence presence; member != nullptr && !row.empty() && decode(row, presence)) {
+            member->presence = presence;
+        }
         return true;
     });
 }
@@ -119,6 +124,19 @@ void SubscriptionIndex::add_interest(GroupId set, std::string_view filter) {
         return;
     }
     context_.kv.put(key_of(Table::kInterest, set.value(), filter), {});
+}
+
+bool SubscriptionIndex::set_presence(GroupId set, std::string_view filter,
+                                     const Presence& presence) {
+    Member* member = groups_.find_member(filter, Member{nullptr, set}.order());
+    if (member == nullptr) {
+        return false;
+    }
+    std::string row;
+    encode(presence, row);
+    context_.kv.put(key_of(Table::kInterest, set.value(), filter), row);
+    const Presence before = std::exchange(member->presence, presence).value_or(Presence{});
+    return presence.connected != 0 && before.connected == 0;
 }
 
 void SubscriptionIndex::drop_interest(GroupId set, std::string_view filter) {

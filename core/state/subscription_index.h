@@ -43,6 +43,9 @@ public:
     // Another set has subscriptions to the filter, or none any more.
     void add_interest(GroupId set, std::string_view filter);
     void drop_interest(GroupId set, std::string_view filter);
+    // Effect: the row of the interest keeps it. True: that set has connected members now, and was
+    // not known to have any.
+    bool set_presence(GroupId set, std::string_view filter, const Presence& presence);
 
     // Calls `visit` with each Target whose filter matches. It must not change the index.
     template <typename Visit>

@@ -12,7 +12,7 @@ namespace {
 
 // What it waits for: a set or a session.
 std::uint64_t owner_of(const WorkItem& item) {
-    return item.kind == WorkItem::Kind::kPeerReplay ? item.set.value() : item.id;
+    return item.kind == WorkItem::Kind::kReplay ? item.id : item.set.value();
 }
 
 std::string_view filter_of(const WorkItem& item) {
@@ -23,10 +23,10 @@ std::string_view filter_of(const WorkItem& item) {
 WorkItem first_of(WorkItem::Kind kind, std::uint64_t owner, std::string_view filter) {
     WorkItem item;
     item.kind = kind;
-    if (kind == WorkItem::Kind::kPeerReplay) {
-        item.set = GroupId(static_cast<std::uint32_t>(owner));
-    } else {
+    if (kind == WorkItem::Kind::kReplay) {
         item.id = owner;
+    } else {
+        item.set = GroupId(static_cast<std::uint32_t>(owner));
     }
     item.text = std::string(filter);
     return item;
@@ -60,7 +60,7 @@ bool WorkList::load() {
 
 std::deque<WorkItem>& WorkList::list_of(WorkItem::Kind kind) {
     const bool quiet = kind == WorkItem::Kind::kDetach || kind == WorkItem::Kind::kTrim ||
-                       kind == WorkItem::Kind::kFit;
+                       kind == WorkItem::Kind::kFit || kind == WorkItem::Kind::kRetell;
     return quiet ? quiet_ : sending_;
 }
 
@@ -82,22 +82,18 @@ void WorkList::add(WorkItem item) {
     list_of(item.kind).push_back(std::move(item));
 }
 
-void WorkList::again(WorkItem item) {
-    pop(item);
-    add(std::move(item));
-}
-
 void WorkList::park(WorkItem item) {
-    pop(item);
     item.seq = context_.meta.next_work++;
-    if (item.kind == WorkItem::Kind::kReplay) {
-        auto at = parked_.lower_bound(first_of(item.kind, item.id, item.text));
-        while (at != parked_.end() && at->kind == item.kind && at->id == item.id &&
+    if (item.kind != WorkItem::Kind::kPeerReplay) {
+        auto at = parked_.lower_bound(first_of(item.kind, owner_of(item), item.text));
+        while (at != parked_.end() && at->kind == item.kind && owner_of(*at) == owner_of(item) &&
                at->text == item.text) {
-            if (at->identifier != item.identifier || at->options != item.options) {
+            if (std::tie(at->id, at->set, at->identifier, at->options) !=
+                std::tie(item.id, item.set, item.identifier, item.options)) {
                 ++at;
                 continue;
             }
+            item.after = std::min(item.after, at->after);
             item.after_text = std::min(item.after_text, at->after_text);
             context_.kv.erase(key_of(Table::kWork, at->seq));
             at = parked_.erase(at);
@@ -107,13 +103,23 @@ void WorkList::park(WorkItem item) {
     parked_.insert(std::move(item));
 }
 
-void WorkList::wake(GroupId set) { wake(WorkItem::Kind::kPeerReplay, set.value()); }
+void WorkList::wake(GroupId set) {
+    using Kind = WorkItem::Kind;
+    for (const Kind kind : {Kind::kRetell, Kind::kPeerReplay, Kind::kRegroup}) {
+        wake(kind, set.value());
+    }
+}
 
 void WorkList::wake_replay(std::uint64_t session) { wake(WorkItem::Kind::kReplay, session); }
 
-void WorkList::wake(WorkItem::Kind kind, std::uint64_t owner) {
+void WorkList::wake_next_replay(std::uint64_t session) {
+    wake(WorkItem::Kind::kReplay, session, 1);
+}
+
+void WorkList::wake(WorkItem::Kind kind, std::uint64_t owner, std::size_t count_max) {
     auto at = parked_.lower_bound(first_of(kind, owner, {}));
-    while (at != parked_.end() && at->kind == kind && owner_of(*at) == owner) {
+    for (; count_max != 0 && at != parked_.end() && at->kind == kind && owner_of(*at) == owner;
+         --count_max) {
         const auto woken = at++;
         context_.kv.erase(key_of(Table::kWork, woken->seq));
         add(std::move(parked_.extract(woken).value()));

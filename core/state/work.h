@@ -3,6 +3,7 @@
 // same slices in the same order. Apply thread only.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <set>
@@ -17,14 +18,19 @@ struct WorkItem {
     enum class Kind : std::uint8_t {
         kDetach = 1,  // id: a dead stream; after: the last session id looked at
         kPump,        // id: a session with more to push
-        kReplay,  // id: a session; text: a filter; options; after_text: the last topic looked at
+        kReplay,  // id: a session; text: a filter; options; after_text: the last topic looked at;
+                  // set: the other set that has the topics, if it is not this one
         kPurge,   // id: the inbox of a session that ended; text: varint, the last number pushed,
                   // and from level 4 on the client id
-        kPeerReplay,  // set; id: a session of it; text: a filter; after_text: as for kReplay
+        kPeerReplay,  // set; id: a session of it; text: a filter; after_text: as for kReplay;
+                      // options: a PeerReplay
         kTrim,        // set: items of the stream to it that were acknowledged
         kFit,         // after: the last session whose interests were fitted to a new layout
-        kRegroup,  // id: a session whose messages others of its groups may take; after: the last n
+        kRegroup,  // id: a session whose messages others of its groups may take; after: the last n;
+                   // set: while it is parked, the one that has no room for them
+        kRetell,   // set: it missed who is present in groups; after_text: the last group told
     };
+    enum PeerReplay : std::uint8_t { kAll, kPage, kResumedPage };
     std::uint64_t seq = 0;
     Kind kind{};
     std::uint64_t id = 0;
@@ -48,18 +54,18 @@ public:
     [[nodiscard]] const WorkItem& front() const;
     [[nodiscard]] const WorkItem& front_quiet() const { return quiet_.front(); }
     [[nodiscard]] const std::deque<WorkItem>& sending() const { return sending_; }
-    // Effect: a front goes to the back with its cursor moved on.
-    void again(WorkItem item);
-    // Effect: a front is done.
+    // Effect: a front is taken out.
     void pop(const WorkItem& item);
-    // Effect: a front waits, moved on, until its set or session is woken: it is no work before
-    // that. Of replays that differ in nothing but how far they are one is left, the one with more
-    // to do.
+    // Effect: an item that is not in the list waits until its set or session is woken: it is no
+    // work before that. Of those that differ in nothing but how far they are one is left, the one
+    // with more to do.
     void park(WorkItem item);
     // Effect: what waits for this set goes to the back.
     void wake(GroupId set);
     // The same for retained messages that wait for this session.
     void wake_replay(std::uint64_t session);
+    // The same for only one of their replays.
+    void wake_next_replay(std::uint64_t session);
     // Effect: what waits to replay the filter to the session is gone.
     void forget_replay(std::uint64_t session, std::string_view filter);
 
@@ -72,7 +78,7 @@ public:
 
 private:
     void write(const WorkItem& item, bool parked);
-    void wake(WorkItem::Kind kind, std::uint64_t owner);
+    void wake(WorkItem::Kind kind, std::uint64_t owner, std::size_t count_max = ~std::size_t{0});
     std::deque<WorkItem>& list_of(WorkItem::Kind kind);
     Context& context_;
     std::deque<WorkItem> quiet_;  // both by seq

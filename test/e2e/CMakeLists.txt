@@ -23,6 +23,8 @@ set(downloads ${CMAKE_CURRENT_BINARY_DIR})
 # One for each capability. A name that ends in _first is the main case of a long test below.
 causeway_e2e(clients quick 60 2 THREADS)
 causeway_e2e(transports quick 45 2 THREADS)
+causeway_e2e(order quick 10 3)
+causeway_e2e(many_retained quick 10 4 1200 12000)
 causeway_e2e(auth_first quick 15 2 SCRIPT auth --only credentials)
 causeway_e2e(http quick 10 3 THREADS)
 causeway_e2e(rule_state quick 20 2)
@@ -97,6 +99,7 @@ causeway_e2e(bench_script tools 60 6)
 set(nemesis ${DEBIAN_PYTHON} ${PROJECT_SOURCE_DIR}/scripts/nemesis --program $<TARGET_FILE:causeway>
             --checker $<TARGET_FILE:history_check> --seed 1)
 causeway_add_test(e2e_nemesis LONG nemesis SECONDS 140 QUARTERS 8 LABELS e2e COMMAND ${nemesis} --duration 90)
+causeway_e2e(million_retained heavy 240 8 SCRIPT many_retained 1000000 20)
 causeway_add_test(heavy_one_set LONG heavy SECONDS 310 QUARTERS 8
                   COMMAND ${nemesis} --heavy --nodes 3 --sets 1 --duration 180)
 causeway_add_test(heavy_four_sets LONG heavy SECONDS 310 QUARTERS 8

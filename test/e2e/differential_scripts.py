@@ -317,7 +317,8 @@ class Author:
 
         def jobs(members):
             topic = f"{self.slot() if shared.filter[0] == '+' else slot}/job/{len(self.rounds)}"
-            self.rounds.append([Burst(boss, [Publish(topic, self.payload("job"), self.qos())
+            kinds = (1, 2) if self.qos() else (0,)  # QoS 0 has a turn of its own.
+            self.rounds.append([Burst(boss, [Publish(topic, self.payload("job"), self.random.choice(kinds))
                                              for _ in range(2 * members)])])
         self.rounds.append([Burst(boss, [Connect(self.node())]),
                             *(Burst(worker, [connect(worker), shared]) for worker in workers)])

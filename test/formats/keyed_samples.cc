@@ -13,26 +13,7 @@ namespace {
 
 template <typename Record>
 Sample keyed_sample(const std::string& name, const Record& record) {
-    return {"keyed/" + name, [record](std::string& out) { encode(record, out); },
-            [](const SharedBytes& bytes, std::string* again) {
-                Record read;
-                const bool sound = decode(bytes.view(), read);
-                if (sound && again != nullptr) {
-                    encode(read, *again);
-                }
-                return sound;
-            }};
-}
-
-bool read_forget(const SharedBytes& bytes, std::string* again) {
-    ByteReader in(bytes.view());
-    CommandHeader header;
-    Forget command;
-    const bool sound = decode_header(in, header) && decode(in, command);
-    if (sound && again != nullptr) {
-        encode(header, command, *again);
-    }
-    return sound;
+    return record_sample("keyed/" + name, record);
 }
 
 }  // namespace
@@ -65,11 +46,7 @@ void add_keyed_samples(std::vector<Sample>& all) {
     all.push_back(keyed_sample("rule", state::KeptRuleRow{300, {"r", 1}, totals}));
     all.push_back(keyed_sample("key", state::KeptKeyRow{300, 2, "row"}));
     all.push_back(keyed_sample("peer_item", item));
-    all.push_back({"keyed/forget",
-                   [](std::string& out) {
-                       encode(CommandHeader{}, Forget{"r", "k"}, out);
-                   },
-                   read_forget});
+    all.push_back(command_sample("keyed/forget", Forget{"r", "k"}));
 }
 
 }  // namespace causeway::formats

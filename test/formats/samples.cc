@@ -550,6 +550,7 @@ std::vector<Sample> samples() {
     add_queues(all);
     add_trace_samples(all);
     add_keyed_samples(all);
+    add_one_broker_samples(all);
     return all;
 }
 

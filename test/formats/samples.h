@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/message/command.h"
 
 namespace causeway::formats {
 
@@ -19,10 +20,40 @@ struct Sample {
     std::function<bool(const SharedBytes& bytes, std::string* again)> read;
 };
 
+template <typename Record>
+Sample record_sample(const std::string& name, const Record& record) {
+    return {name, [record](std::string& out) { encode(record, out); },
+            [](const SharedBytes& bytes, std::string* again) {
+                Record read;
+                const bool sound = decode(bytes.view(), read);
+                if (sound && again != nullptr) {
+                    encode(read, *again);
+                }
+                return sound;
+            }};
+}
+
+template <typename Command>
+Sample command_sample(const std::string& name, const Command& command) {
+    return {name, [command](std::string& out) { encode(CommandHeader{}, command, out); },
+            [](const SharedBytes& bytes, std::string* again) {
+                ByteReader in(bytes.view());
+                CommandHeader header;
+                Command read;
+                const bool sound = decode_header(in, header) && decode(in, read);
+                if (sound && again != nullptr) {
+                    encode(header, read, *again);
+                }
+                return sound;
+            }};
+}
+
 std::vector<Sample> samples();
 // Those of them that are in trace_samples.cc.
 void add_trace_samples(std::vector<Sample>& all);
 // And in keyed_samples.cc.
 void add_keyed_samples(std::vector<Sample>& all);
+// And in one_broker_samples.cc.
+void add_one_broker_samples(std::vector<Sample>& all);
 
 }  // namespace causeway::formats

@@ -103,6 +103,9 @@ void Taps::on_outputs(const StreamOutputs& outputs) {
             submitter_.acknowledge(found->second.client_id,
                                    {delivery.epoch, delivery.n, delivery.n}, false);
         }
+        if (delivery.ends_page) {  // a stream drops what it cannot take, and says so
+            submit(0, found->second, NextPage{delivery.epoch});
+        }
         events_.on_message(found->second.owner, outputs.messages[delivery.message],
                            delivery.retain);
     }

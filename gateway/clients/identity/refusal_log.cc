@@ -12,16 +12,16 @@ constexpr std::size_t kWhoBytesMax = 128;
 
 }  // namespace
 
-void RefusalLog::refused(std::string_view host, std::string_view who, std::string_view cause,
-                         std::string_view remedy, MonoMs now) {
+void RefusalLog::tell(const Line& what, MonoMs now) {
+    const auto [verb, host, who, cause, remedy] = what;
     Slot& slot = slots_[hash64(cause) % slots_.size()];
     MonoMs until = slot.quiet_until.load(std::memory_order_relaxed);
     if (now < until || !slot.quiet_until.compare_exchange_strong(until, now + every_ms_)) {
         slot.unsaid.fetch_add(1, std::memory_order_relaxed);
         return;
     }
-    std::string line = "refused a client at ";
-    line += host;
+    std::string line(verb);
+    line.append(" a client at ").append(host);
     if (!who.empty()) {
         line += " (" + first_words(who, kWhoBytesMax) + ")";
     }

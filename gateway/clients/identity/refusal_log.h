@@ -1,6 +1,6 @@
-// What the program's log says of clients that are refused: from where, why and what to do. Of each
-// cause one line, then at most one a minute with the number of those between, for all loops
-// together. Any thread.
+// What the program's log says of clients that are refused or too slow: from where, why and what to
+// do. Of each cause one line, then at most one a minute with the number of those between, for all
+// loops together. Any thread.
 #pragma once
 
 #include <array>
@@ -24,9 +24,25 @@ public:
     // Effect: counts it, and writes it unless there was a line for this cause lately. `who`: the
     // device, or what the client calls itself; empty: not known. `remedy`: may be empty.
     void refused(std::string_view host, std::string_view who, std::string_view cause,
-                 std::string_view remedy, MonoMs now);
+                 std::string_view remedy, MonoMs now) {
+        tell({"refused", host, who, cause, remedy}, now);
+    }
+    // The same for one that was connected.
+    void closed(std::string_view host, std::string_view who, std::string_view cause,
+                std::string_view remedy, MonoMs now) {
+        tell({"closed", host, who, cause, remedy}, now);
+    }
 
 private:
+    struct Line {
+        std::string_view verb;
+        std::string_view host;
+        std::string_view who;
+        std::string_view cause;
+        std::string_view remedy;
+    };
+    void tell(const Line& what, MonoMs now);
+
     // Of the causes that fall on it. Two at once are rare, and one of them then waits a minute.
     struct Slot {
         std::atomic<MonoMs> quiet_until{0};

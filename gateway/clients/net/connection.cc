@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/io/clock.h"
+#include "gateway/clients/identity/refusal_log.h"
 #include "gateway/clients/net/device_scram.h"
 
 namespace causeway::net {
@@ -66,6 +67,15 @@ history::Note completed(history::Note note, Connection& connection) {
     return note;
 }
 
+// Nothing else would tell the operator why a client is closed again and again.
+void log_if_slow(const history::Note& note, RefusalLog* log, MonoMs now) {
+    if (log != nullptr &&
+        (note.cause == Cause::kNotReading || note.cause == Cause::kNotAcknowledging)) {
+        log->closed(note.address, note.client_id, history::reason(note.cause, {}),
+                    history::remedy(note.cause, {}), now);
+    }
+}
+
 }  // namespace
 
 // An idle connection costs little more than this, and a node has a million of them.
@@ -116,6 +126,7 @@ void Connection::note_end(history::Note note) {
         shared_.roster.remove(*this);
         note.kind = history::Kind::kDisconnected;
         shared_.history.add(note);
+        log_if_slow(note, shared_.options.auth.refusals.get(), shared_.loop.now_ms());
         return;
     }
     std::string certificate;
@@ -261,6 +272,12 @@ std::size_t Connection::take_packets(std::string_view bytes) {
             return bytes.size();
         }
         const auto& decoded = std::get<mqtt::Decoded>(result);
+        if (shared_.several_sets != nullptr &&
+            !session_.has_its_turn(decoded.packet, *shared_.several_sets, shared_.effects)) {
+            shared_.host.perform(*this);
+            shared_.host.pause(*this);
+            return taken;
+        }
         const auto* connect = std::get_if<mqtt::Connect>(&decoded.packet);
         if (connect != nullptr && session_.half_open()) {
             const auto decision = admit_connect(*connect, bytes.size() - taken);
@@ -348,6 +365,9 @@ bool Connection::enforce_output_limit() {
 }
 
 void Connection::on_writable() {
+    if (session_.awaits_room()) {
+        shared_.host.perform(*this);
+    }
     if (!unread_ || channel_.stream().queued_bytes() > shared_.options.output_bytes_max) {
         return;
     }

@@ -41,6 +41,7 @@ public:
         history::History history{options.history_events_max, options.random};
         Roster roster{};
         session::Effects effects{};  // of the step that is being made
+        const Submitter* several_sets = nullptr;  // null: there is one
         bool reads = true;           // false: the gateway shuts down
     };
 

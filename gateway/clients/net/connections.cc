@@ -62,9 +62,8 @@ bool Connections::submit(Connection& connection) {
     for (const auto& submission : effects.submissions) {
         CommandTag own = tag;
         own.token = submission.token;
-        full |=
-            !submitter_->submit(submission.topic.empty() ? session.client_id() : submission.topic,
-                                commands.substr(submission.begin, submission.size), own);
+        full |= !submitter_->submit_to(submission.set_of(session.client_id(), *submitter_),
+                                       commands.substr(submission.begin, submission.size), own);
     }
     if (effects.has_unlogged) {
         full |= !submitter_->submit_unlogged(effects.unlogged.topic, effects.unlogged);
@@ -109,6 +108,11 @@ void Connections::perform(Connection& connection) {
         connection.close(end);
     } else if (full && connection.open()) {
         pause(connection);
+    }
+    if (connection.session().awaits_room() && connection.reachable() &&
+        connection.session().ask_next_page(connection.channel().stream().queued_bytes(), effects)) {
+        submit(connection);
+        effects.clear();
     }
 }
 
@@ -212,7 +216,10 @@ void Connections::resume_if_ready(Connection& connection) {
 
 void Connections::on_result_lost(const CommandTag& tag, bool sent) {
     if (Connection* connection = slots_.find(transport::nonce_of(tag.slot, tag.generation))) {
-        step(*connection, [&](auto& session, auto& out) { session.on_result_lost(sent, out); });
+        connection->session().on_result_lost(tag.token, sent, shared_.effects);
+        perform(*connection);
+        resume_if_ready(*connection);
+        release_if_done(*connection);
     }
 }
 
@@ -250,8 +257,8 @@ void Connections::hand_out(const Delivery& delivery, const std::vector<Message>&
     if (delivery.release) {
         session.on_release(delivery, shared_.effects);
     } else {
-        const bool full =
-            connection->channel().stream().queued_bytes() > shared_.options.output_bytes_max;
+        const bool full = !delivery.paced && connection->channel().stream().queued_bytes() >
+                                                 shared_.options.output_bytes_max;
         const session::Arrival arrival{set_now, shared_.loop.now_ms(), full};
         session.on_delivery(delivery, messages[delivery.message], arrival, shared_.effects);
     }

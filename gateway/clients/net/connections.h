@@ -25,7 +25,10 @@ public:
     Connections(io::Loop& loop, const ShardOptions& options, ShardStatus& status,
                 QueueConsumers& queues, io::Task released);
     // Once, before the first connection.
-    void attach(Submitter& submitter) { submitter_ = &submitter; }
+    void attach(Submitter& submitter) {
+        submitter_ = &submitter;
+        shared_.several_sets = submitter.sets().size() > 1 ? &submitter : nullptr;
+    }
 
     // `host`: the peer's address without port.
     void add(io::StreamPtr stream, std::string host, const transport::Listener& listener);

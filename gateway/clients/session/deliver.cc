@@ -35,6 +35,7 @@ void Session::on_delivery(const Delivery& delivery, const Message& message, cons
         }
         return;
     }
+    page_ended_ = page_ended_ || delivery.ends_page;
     // A subscription outlives the connection that made it, and the permission it was made under.
     if (access() != nullptr && !access()->may_receive(message.topic.view(), delivery.qos)) {
         ++counters_->deliveries_denied;
@@ -68,8 +69,8 @@ void Session::on_delivery(const Delivery& delivery, const Message& message, cons
     }
     // only deliveries wait [MQTT-3.3.4-10] [MQTT-4.9.0-3]
     hold(Held{delivery, message, arrival.set_now, arrival.now, nullptr});
-    // The core bounds what it pushes from an inbox.
-    if (delivery.n == 0 && extras_->held->bytes > limits_->waiting_bytes_max) {
+    // The core bounds what it pushes from an inbox, and a page.
+    if (delivery.n == 0 && !delivery.paced && extras_->held->bytes > limits_->waiting_bytes_max) {
         ++counters_->slow_closed;
         fail(ReasonCode::kQuotaExceeded, "the client does not acknowledge what it is sent", out,
              Cause::kNotAcknowledging);

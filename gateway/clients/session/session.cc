@@ -157,7 +157,12 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
         return;
     }
     --results_due_;
+    out_of_turn_ = false;
     crowded_ = crowded_ && results_due_ > commands_max() / 2;
+    if (ticket_of(token) == Ticket::kBarrier) {  // whatever became of it, the client goes on
+        --barriers_due_;
+        return;
+    }
     if (ticket_of(token) == Ticket::kOpen) {
         if (!behind_will_) {
             opened(code, detail, out);
@@ -198,6 +203,8 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
             break;
         case Ticket::kOpen:
         case Ticket::kClose:
+        case Ticket::kBarrier:
+        case Ticket::kNextPage:
             break;
     }
 }
@@ -363,7 +370,11 @@ void Session::on_stream_lost(Effects& out) {
     }
 }
 
-void Session::on_result_lost(bool sent, Effects& out) {
+void Session::on_result_lost(std::uint64_t token, bool sent, Effects& out) {
+    if (ticket_of(token) == Ticket::kBarrier) {
+        on_result(token, ResultCode::kDead, {}, out);
+        return;
+    }
     results_due_ -= results_due_ == 0 ? 0 : 1;
     if (phase_ == Phase::kOpening && !sent) {
         refuse_connect(ReasonCode::kServerUnavailable, out, Cause::kNoLeader);

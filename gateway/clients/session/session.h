@@ -9,7 +9,7 @@
 //
 // connect.cc the beginning and the end · publish.cc what the client sends · deliver.cc what it is
 // sent · subscribe.cc its subscriptions · permissions.cc what it may no more · authenticate.cc
-// AUTH. Sources: MQTT 5.0 §3, §4; MQTT 3.1.1 §3, §4.
+// AUTH · turn.cc what waits for earlier packets. Sources: MQTT 5.0 §3, §4; MQTT 3.1.1 §3, §4.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +24,7 @@
 
 #include "core/message/output.h"
 #include "core/message/session_queues.h"
+#include "core/message/submitter.h"
 #include "gateway/clients/auth/acl.h"
 #include "gateway/clients/mqtt/decode.h"
 #include "gateway/clients/mqtt/encode.h"
@@ -31,6 +32,7 @@
 #include "gateway/clients/session/authentication.h"
 #include "gateway/clients/session/queue_flight.h"
 #include "gateway/clients/session/types.h"
+#include "gateway/clients/session/under_way.h"
 
 namespace causeway::session {
 
@@ -133,8 +135,9 @@ public:
     // The core lost this loop's stream: what was submitted has no result.
     void on_stream_lost(Effects& out);
     // The result of one submission will never be known: nothing of it may be answered, so the
-    // connection ends; the session at home goes on. Not `sent`: it was not performed.
-    void on_result_lost(bool sent, Effects& out);
+    // connection ends; the session at home goes on. Not `sent`: it was not performed. Only a
+    // barrier has nothing to answer, and is over.
+    void on_result_lost(std::uint64_t token, bool sent, Effects& out);
     // A message of a queue, leased for this client; never more of them than queue_room().
     void on_queue_message(const LeasedMessage& leased, MonoMs now, Effects& out);
     // What became of Effects::withdraw. `never`: the OPEN will not be performed and has no result.
@@ -146,12 +149,22 @@ public:
     // When on_timer() is wanted; 0: never.
     [[nodiscard]] MonoMs deadline() const;
     // False between CONNECT and its answer («MQTT 5.0 §3.1.4»), while the client is above its
-    // publish rate, while too much of what it asked has no result, and while the will of its last
-    // connection is on its way: keep further packets until then.
+    // publish rate, while too much of what it asked has no result, while the will of its last
+    // connection is on its way, and after has_its_turn() said no: keep further packets until then.
     [[nodiscard]] bool takes_packets() const {
         return phase_ == Phase::kNew || phase_ == Phase::kAuthenticating ||
-               (phase_ == Phase::kOnline && held_until_ == 0 && !crowded_ && !behind_will_);
+               (phase_ == Phase::kOnline && held_until_ == 0 && !crowded_ && !behind_will_ &&
+                !out_of_turn_ && barriers_due_ == 0);
     }
+    // With several sets, before on_packet(). False: the packet could take effect before an earlier
+    // one of this client. Perform the effects, keep it, and offer it again when takes_packets().
+    [[nodiscard]] bool has_its_turn(const mqtt::Packet& packet, const Submitter& core,
+                                    Effects& out);
+    // The core sends no more retained messages until the client has taken those that it was sent.
+    [[nodiscard]] bool awaits_room() const { return page_ended_ && online(); }
+    // While it does, after each step and whenever the socket has taken something. True: it has
+    // asked, and there are effects.
+    bool ask_next_page(std::size_t unsent_bytes, Effects& out);
     // The queues it consumes, and how many messages of them it can be sent now.
     [[nodiscard]] std::span<const QueueSubscription> queues() const;
     [[nodiscard]] std::uint32_t queue_room() const;
@@ -349,6 +362,13 @@ private:
     // With a reason text where there is something the client can do.
     void send_suback(mqtt::Suback& packet, Effects& out);
 
+    // turn.cc
+    // By its alias, if that is known.
+    [[nodiscard]] std::string_view topic_of(const mqtt::Publish& packet) const;
+    // False: it would pass what is under way, and nothing was noted.
+    bool note_under_way(const mqtt::Packet& packet, const Submitter& core);
+    void submit_barriers(const Submitter& core, Effects& out);
+
     // permissions.cc
     // By a publish or a will.
     [[nodiscard]] bool may_publish(std::string_view topic, std::uint8_t qos, bool retain) const;
@@ -440,6 +460,7 @@ private:
     std::size_t outstanding_head_ = 0;
     std::unique_ptr<Extras> extras_;
     Tally tally_;
+    UnderWay under_way_;
     std::uint32_t client_packet_bytes_max_ = 0;  // 0: no limit
     std::uint32_t results_due_ = 0;
     std::uint32_t asked_expiry_s_ = 0;
@@ -451,12 +472,15 @@ private:
     std::uint32_t unanswered_ = 0;  // its publishes without PUBACK or PUBREC
     std::uint16_t client_receive_maximum_ = 65'535;
     std::uint16_t unflushed_acks_ = 0;
+    std::uint16_t barriers_due_ = 0;
     Phase phase_ = Phase::kNew;
     mqtt::Version version_ = mqtt::Version::k311;
     QueueUse queue_use_ : 3 = QueueUse::kUndecided;
     bool stale_ : 1 = false;                   // the core has detached it already: no CLOSE
     bool crowded_ : 1 = false;                 // too many commands have no result
     bool behind_will_ : 1 = false;             // OPEN was answered kLater, and not again yet
+    bool out_of_turn_ : 1 = false;             // a packet is kept until the next result
+    bool page_ended_ : 1 = false;              // and the next one was not asked for yet
     bool no_problem_information_ : 1 = false;  // it wants no reason texts
 };
 

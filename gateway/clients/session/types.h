@@ -12,6 +12,7 @@
 #include "core/base/time.h"
 #include "core/message/command.h"
 #include "core/message/output.h"
+#include "core/message/submitter.h"
 #include "core/message/trace_marker.h"
 #include "gateway/clients/history/cause.h"
 #include "gateway/clients/mqtt/reason_code.h"
@@ -54,7 +55,9 @@ enum class Ticket : std::uint8_t {
     kRelease,
     kSubscribe,
     kUnsubscribe,
-    kReceived
+    kReceived,
+    kBarrier,
+    kNextPage
 };
 
 constexpr std::uint64_t make_token(Ticket ticket, std::uint64_t what) {
@@ -123,6 +126,11 @@ struct Effects {
         std::size_t begin = 0;
         std::size_t size = 0;
         std::string_view topic;  // a view that lives until the next event
+        GroupId set{};           // instead of a key; 0: none
+
+        [[nodiscard]] GroupId set_of(std::string_view client_id, const Submitter& core) const {
+            return set.value() != 0 ? set : core.home(topic.empty() ? client_id : topic);
+        }
     };
     std::string commands;
     std::vector<Submission> submissions;

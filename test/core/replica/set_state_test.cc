@@ -252,6 +252,15 @@ TEST_F(SlicesTest, WhatOfAnotherSetIsHandedOutOrDroppedIsTold) {
     EXPECT_EQ(from_peers_done_, one.size() + two.size());
 }
 
+TEST_F(SlicesTest, AnEntryWaitsForTheBatchesItNamesButNotForEver) {
+    take(UnloggedFromPeer{SharedBytes::copy(frames({"1", "2", "3"})), 1});
+    take(UnloggedFromPeer{SharedBytes::copy(frames({"4"})), 2});
+    take(UnloggedFirst{1, 1});
+    EXPECT_THAT(said(), ElementsAre("1 to 10"));
+    take(UnloggedFirst{1});
+    EXPECT_THAT(said(), ElementsAre("2 to 10", "3 to 10"));
+}
+
 // Messages that waited in the table are copies, and weigh what they are.
 TEST_F(SlicesTest, WhatIsKeptCountsWhatIsOutsideTheEntries) {
     constexpr std::size_t kLarge = 100'000;

@@ -13,7 +13,7 @@ causeway_test(core_state_random_test OPTIMIZED SECONDS 15
   SOURCES decode_test.cc model_test.cc older_log_test.cc restart_test.cc
   DEPS core_state state_rig)
 causeway_test(core_state_peers_test SECONDS 15
-  SOURCES interests_test.cc keyed_state_test.cc peers_test.cc reconcile_test.cc routing_test.cc world_test.cc
+  SOURCES interests_test.cc keyed_state_test.cc one_broker_test.cc peers_test.cc reconcile_test.cc routing_test.cc world_test.cc
   DEPS core_state state_rig)
 causeway_test(core_state_queue_test
   SOURCES queue_model.cc queue_model_test.cc queue_operations_test.cc queue_storage_test.cc

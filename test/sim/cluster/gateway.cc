@@ -44,6 +44,9 @@ void SimGateway::tick() {
         if (connection == nullptr) {
             continue;
         }
+        if (connection->session.awaits_room()) {
+            perform(*connection);
+        }
         const MonoMs due = connection->session.deadline();
         if (due != 0 && due <= now) {
             connection->session.on_timer(now, effects_);
@@ -210,6 +213,12 @@ void SimGateway::take_packets(Connection& connection) {
             return;
         }
         const auto& decoded = std::get<mqtt::Decoded>(result);
+        if (streams_.sets().size() > 1 &&
+            !connection.session.has_its_turn(decoded.packet, streams_, effects_)) {
+            perform(connection);
+            pause(connection);
+            break;
+        }
         taken += decoded.consumed;
         const auto* connect = std::get_if<mqtt::Connect>(&decoded.packet);
         const bool available =
@@ -241,9 +250,8 @@ void SimGateway::perform(Connection& connection) {
     bool full = false;
     for (const auto& submission : effects.submissions) {
         const CommandTag tag = tag_of(submission.token);
-        full |= !streams_.submit(
-            submission.topic.empty() ? connection.session.client_id() : submission.topic,
-            commands.substr(submission.begin, submission.size), tag);
+        full |= !streams_.submit_to(submission.set_of(connection.session.client_id(), streams_),
+                                    commands.substr(submission.begin, submission.size), tag);
     }
     if (effects.has_unlogged) {
         full |= !streams_.submit_unlogged(effects.unlogged.topic, effects.unlogged);
@@ -271,6 +279,9 @@ void SimGateway::perform(Connection& connection) {
         }
     } else if (full && connection.socket) {
         pause(connection);
+    }
+    if (connection.socket && connection.session.ask_next_page(connection.socket->queued, effects)) {
+        perform(connection);
     }
 }
 
@@ -307,13 +318,19 @@ void SimGateway::on_result(const CommandTag& tag, ResultCode code, std::string_v
     const bool waited = !connection->session.takes_packets();
     connection->session.on_result(tag.token, code, detail, effects_);
     perform(*connection);
-    if (waited && connection->socket && connection->paused && may_read(*connection)) {
-        connection->paused = false;
-        std::erase(paused_, connection->nonce);
-        take_packets(*connection);
-        end_if_left(*connection);
+    if (waited) {
+        resume_if_ready(*connection);
     }
     release_if_done(*connection);
+}
+
+void SimGateway::resume_if_ready(Connection& connection) {
+    if (connection.socket && connection.paused && may_read(connection)) {
+        connection.paused = false;
+        std::erase(paused_, connection.nonce);
+        take_packets(connection);
+        end_if_left(connection);
+    }
 }
 
 void SimGateway::on_result_lost(const CommandTag& tag, bool sent) {
@@ -326,8 +343,9 @@ void SimGateway::on_result_lost(const CommandTag& tag, bool sent) {
         return;
     }
     if (Connection* connection = find(nonce_of(tag.slot, tag.generation))) {
-        connection->session.on_result_lost(sent, effects_);
+        connection->session.on_result_lost(tag.token, sent, effects_);
         perform(*connection);
+        resume_if_ready(*connection);
         release_if_done(*connection);
     }
 }
@@ -350,6 +368,7 @@ void SimGateway::on_outputs(const StreamOutputs& outputs) {
         } else {
             const Socket& socket = *connection->socket;
             const bool full =
+                !delivery.paced &&
                 socket.queued > (socket.read_delay != 0 ? kSlowOutputBytesMax : kOutputBytesMax);
             const session::Arrival arrival{outputs.time, host_.now_ms(), full};
             connection->session.on_delivery(delivery, outputs.messages[delivery.message], arrival,

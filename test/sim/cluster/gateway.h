@@ -116,6 +116,7 @@ private:
     void end_if_left(Connection& connection);
     [[nodiscard]] bool may_read(Connection& connection) const;
     void pause(Connection& connection);
+    void resume_if_ready(Connection& connection);
     void write(Connection& connection, std::string bytes);
     void close(Connection& connection, bool flush);
     void release_if_done(Connection& connection);

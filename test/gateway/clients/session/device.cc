@@ -156,8 +156,8 @@ void Device::stream_lost() {
     const auto lost = std::exchange(asked, {});
     session.on_stream_lost(effects_);
     settle();
-    for (std::size_t i = 0; i < lost.size(); ++i) {
-        session.on_result_lost(commands_sent, effects_);
+    for (const Asked& command : lost) {
+        session.on_result_lost(command.token, commands_sent, effects_);
         settle();
     }
 }

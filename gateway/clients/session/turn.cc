@@ -1,0 +1,117 @@
+// Which packets wait for earlier ones when there are several sets (INV-in-turn), and when the next
+// page of retained messages is asked for (INV-paced-replay).
+#include <algorithm>
+
+#include "core/base/seeded_bug.h"
+#include "core/message/queue_name.h"
+#include "core/message/topic.h"
+#include "gateway/clients/session/effects.h"
+
+namespace causeway::session {
+namespace {
+
+// The next page is asked for when no more than this is left of the last, unsent or held back.
+constexpr std::size_t kPageRestBytes = 128U << 10;
+
+// The other sets that have topics of the filter.
+UnderWay::Sets sets_of(std::string_view filter, const Submitter& core, GroupId home) {
+    if (is_queue_filter(filter)) {
+        return 0;
+    }
+    const auto shared = parse_shared_filter(filter);
+    const std::string_view key = device_key(shared ? shared->filter : filter);
+    if (has_wildcard(key)) {
+        return UnderWay::kAllSets;
+    }
+    const GroupId set = core.home(key);
+    return set == home ? 0 : UnderWay::bit_of(set);
+}
+
+}  // namespace
+
+bool Session::has_its_turn(const mqtt::Packet& packet, const Submitter& core, Effects& out) {
+    if (phase_ != Phase::kOnline || CAUSEWAY_BUG(kPublishPassesSubscribe)) {
+        return true;
+    }
+    const auto* publish = std::get_if<mqtt::Publish>(&packet);
+    if (publish != nullptr && extras_ &&
+        !(extras_->subscribes.empty() && extras_->unsubscribes.empty())) {
+        // Its message, or the reply to it, must find the subscriptions as they are to be.
+        out_of_turn_ =
+            under_way_.has_asked() || core.home(topic_of(*publish)) != core.home(client_id_);
+    }
+    while (takes_packets() && !note_under_way(packet, core) && !CAUSEWAY_BUG(kNoBarrier)) {
+        submit_barriers(core, out);
+    }
+    return takes_packets();
+}
+
+bool Session::note_under_way(const mqtt::Packet& packet, const Submitter& core) {
+    if (const auto* publish = std::get_if<mqtt::Publish>(&packet)) {
+        const std::string_view topic = topic_of(*publish);
+        const GroupId set = core.home(topic);
+        return set == core.home(client_id_) ||
+               under_way_.publish(UnderWay::bit_of(set), topic, publish->qos);
+    }
+    if (const auto* subscribe = std::get_if<mqtt::Subscribe>(&packet)) {
+        UnderWay next = under_way_;
+        for (const mqtt::Subscription& one : subscribe->subscriptions) {
+            const UnderWay::Sets sets = sets_of(one.filter, core, core.home(client_id_));
+            if (!under_way_.may_subscribe(sets, one.filter)) {
+                return false;
+            }
+            next.subscribe(sets, one.filter);
+        }
+        under_way_ = next;
+        return true;
+    }
+    const auto* unsubscribe = std::get_if<mqtt::Unsubscribe>(&packet);
+    return unsubscribe == nullptr ||
+           std::ranges::all_of(unsubscribe->filters, [&](std::string_view filter) {
+               return under_way_.may_subscribe(sets_of(filter, core, core.home(client_id_)),
+                                               filter);
+           });
+}
+
+std::string_view Session::topic_of(const mqtt::Publish& packet) const {
+    const std::size_t alias = packet.properties.topic_alias.value_or(0);
+    const bool known = extras_ && alias != 0 && alias <= extras_->aliases.size();
+    return packet.topic.empty() && known ? extras_->aliases[alias - 1] : packet.topic;
+}
+
+void Session::submit_barriers(const Submitter& core, Effects& out) {
+    const GroupId home = core.home(client_id_);
+    const UnderWay::Barriers next = under_way_.take_barriers();
+    Barrier from_home{client_id_, {}};
+    const auto submit_at = [&](GroupId set, const Barrier& barrier) {
+        submit(make_token(Ticket::kBarrier, 0), barrier, {}, out);
+        out.submissions.back().set = set;
+        ++barriers_due_;
+    };
+    for (const GroupId set : core.sets()) {
+        // A set without a leader would keep the client waiting for as long as that lasts.
+        if (set == home || (next.sets & UnderWay::bit_of(set)) == 0 || !core.available(set)) {
+            continue;
+        }
+        if (next.from_home) {
+            from_home.sets.push_back(set);
+        } else {
+            submit_at(set, Barrier{client_id_, {home}});
+        }
+    }
+    if (!from_home.sets.empty()) {
+        submit_at(home, from_home);
+    }
+}
+
+bool Session::ask_next_page(std::size_t unsent_bytes, Effects& out) {
+    const std::size_t held = extras_ && extras_->held ? extras_->held->bytes : 0;
+    if (!awaits_room() || unsent_bytes > kPageRestBytes || held > kPageRestBytes) {
+        return false;
+    }
+    page_ended_ = false;
+    submit(make_token(Ticket::kNextPage, 0), NextPage{epoch_}, {}, out);
+    return true;
+}
+
+}  // namespace causeway::session

@@ -1,0 +1,94 @@
+"""Clients that do not wait for answers: their packets take effect in order, with one set and with four.
+
+Usage: order_test.py PATH_OF_CAUSEWAY [TEST...]
+"""
+import contextlib
+import sys
+
+from fleet import names_in_each_set
+from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
+from raw_client import PUBLISH, SUBSCRIBE, packet, text
+from wire import Wire
+
+SETS = 4
+UNSUBSCRIBE = 10
+
+
+def subscribe(topic):
+    return packet(SUBSCRIBE << 4 | 2, b"\0\1\0" + text(topic) + b"\0")
+
+
+def unsubscribe(topic):
+    return packet(UNSUBSCRIBE << 4 | 2, b"\0\2\0" + text(topic))
+
+
+def publish(topic, payload, qos, retain=False, packet_id=3):
+    return packet(PUBLISH << 4 | qos << 1 | retain, text(topic) + bytes([0, packet_id] * bool(qos) + [0]) + payload)
+
+
+def client(name, node=0):
+    return contextlib.closing(Wire(cluster.nodes[node], name, clean=True, expiry=0).accepted())
+
+
+def next_of(wire, kind):
+    while (got := wire.read()) and got[0] not in (0, kind):
+        pass
+    assert got and got[0] == kind, got
+    return got[1]
+
+
+def cases(stem):
+    """A topic of each set with each QoS."""
+    return [(topic, qos) for qos in (0, 1, 2) for topic in names_in_each_set(f"{stem}{qos}/{{}}", SETS)]
+
+
+def test_a_client_hears_what_it_publishes_behind_its_subscribe():
+    for topic, qos in cases("hall"):
+        with client("caller") as caller:
+            caller.socket.sendall(subscribe(topic) + publish(topic, b"hello", qos))
+            assert next_of(caller, PUBLISH).endswith(b"hello"), (topic, qos)
+
+
+def test_the_reply_to_a_request_behind_the_subscribe_comes():
+    with client("service", -1) as service:
+        service.subscribe("ask/#", 0)
+        for topic, qos in cases("reply"):
+            with client("device") as device:
+                device.socket.sendall(subscribe(topic) + publish("ask/" + topic, b"settings?", qos))
+                next_of(service, PUBLISH)
+                service.socket.sendall(publish(topic, b"settings", 0))
+                assert next_of(device, PUBLISH).endswith(b"settings"), (topic, qos)
+
+
+def test_a_client_does_not_hear_what_it_publishes_behind_its_unsubscribe():
+    for topic, qos in cases("gone"):
+        with client("leaver") as leaver:
+            leaver.subscribe(topic, 0).subscribe(topic + "/end", 0)
+            leaver.socket.sendall(unsubscribe(topic) + publish(topic, b"unwanted", qos) +
+                                  publish(topic + "/end", b"end", qos, packet_id=4))
+            assert next_of(leaver, PUBLISH).endswith(b"end"), (topic, qos)
+
+
+def test_a_subscribe_finds_what_its_client_has_retained_before_it():
+    for topic in names_in_each_set("kept/{}", SETS):
+        with client("keeper") as keeper:
+            keeper.socket.sendall(publish(topic, b"old", 1, True) + publish(topic, b"new", 1, True, 4) +
+                                  subscribe(topic))
+            assert next_of(keeper, PUBLISH).endswith(b"new") and keeper.first & 1, topic
+
+
+def test_a_long_burst_of_mixed_qos_keeps_its_order():
+    kinds = [0] * 1500 + [1, 0] * 100 + [1]
+    with client("watcher", -1) as watcher:
+        watcher.subscribe("mixed/#", 0)
+        for topic in names_in_each_set("mixed/{}", SETS):
+            with client("mixer") as mixer:
+                mixer.socket.sendall(b"".join(
+                    publish(topic, b"%d" % i, qos, packet_id=1 + i % 250) for i, qos in enumerate(kinds)))
+                assert [int(watcher.message()[0]) for _ in kinds] == list(range(len(kinds))), topic
+
+
+if __name__ == "__main__":
+    for nodes, sets in ((1, 1), (3, SETS)):
+        with LocalCluster.fresh(sys.argv[1], nodes, sets, overrides=STEADY_LEADERS) as cluster:
+            run_tests(cluster, chosen_tests(sys.modules[__name__]))
