@@ -5,7 +5,7 @@ set(simulator app.cc checker.cc device.cc device_packets.cc faults.cc gateway.cc
     bounds.cc node_volume.cc slow_ways.cc ../history/delivery_check.cc ../history/register_check.cc)
 # One compilation: most of its time goes into headers.
 set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
-set(apps queue_apps.cc queue_requests.cc)
+set(apps one_broker.cc probe.cc queue_apps.cc queue_requests.cc)
 set_source_files_properties(${apps} PROPERTIES UNITY_GROUP apps)
 set(judge ../history/queue_check.cc ../history/queue_lease_check.cc ../history/queue_ledger.cc)
 set_source_files_properties(${judge} PROPERTIES UNITY_GROUP judge)
@@ -53,6 +53,7 @@ causeway_add_test(cluster_sim_second LONG simulation SECONDS 60 COMMAND cluster_
 causeway_add_test(cluster_sim_light LONG simulation SECONDS 30 COMMAND cluster_sim --light --seeds 2000)
 causeway_add_test(cluster_sim_queues LONG simulation SECONDS 20 COMMAND cluster_sim --queues --seeds 200)
 causeway_add_test(cluster_sim_rules LONG simulation SECONDS 50 COMMAND cluster_sim --rules --seeds 300)
+causeway_add_test(cluster_sim_broker LONG simulation SECONDS 40 COMMAND cluster_sim --broker --seeds 100)
 
 # A seed is the whole run: its trace is the same each time.
 causeway_add_test(cluster_sim_replays LONG simulation
@@ -69,6 +70,7 @@ causeway_add_test(cluster_sim_sanitized_first SECONDS 15 COMMAND cluster_sim_san
 causeway_add_test(cluster_sim_sanitized LONG simulation SECONDS 70 COMMAND cluster_sim_sanitized --first 10 --seeds 50)
 causeway_needed_by(simulation cluster_sim_sanitized)
 causeway_add_test(cluster_sim_sanitized_queues COMMAND cluster_sim_sanitized --queues --seeds 4)
+causeway_add_test(cluster_sim_sanitized_broker COMMAND cluster_sim_sanitized --broker --seeds 1)
 
 # The test of the tests: each bug of core/base/seeded_bug.h that is planted for it must be found, and by
 # the check that is there for it.
@@ -89,4 +91,8 @@ foreach(bug any_lease_acknowledges forget_deduplication key_freed_by_retry sends
 endforeach()
 foreach(bug timer_not_set_again observe_what_is_repeated)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --rules --bug ${bug} --seeds 300)
+endforeach()
+foreach(bug publish_passes_subscribe no_barrier unlogged_passes_log log_passes_unlogged copy_passes_stream
+        retain_behind_delivery will_only_to_its_set replay_unpaced feed_absent_members)
+  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --broker --bug ${bug} --seeds 300)
 endforeach()

@@ -66,13 +66,12 @@ PayloadSizes draw_payloads(Random& random, std::size_t high, const Bounds& bound
 
 // Half a segment must have room for the largest entry, as the product's configuration sees to. It
 // is one that was nearly full before its last command. That is a batch of another set, a publish
-// with the copies that rules make of it, or one of the commands without a payload.
-void draw_log(Random& random, Bounds& bounds) {
-    constexpr std::size_t kOtherCommandBytes = 4096;
+// with the copies that rules make of it, or another command of up to `command_bytes`.
+void draw_log(Random& random, std::size_t command_bytes, Bounds& bounds) {
     const std::size_t entry_bytes =
         bounds.replica.entry_bytes_max +
         std::max<std::size_t>({bounds.exchange.batch_bytes + 512,
-                               2 * bounds.payloads.bytes_max() + 512, kOtherCommandBytes});
+                               2 * bounds.payloads.bytes_max() + 512, command_bytes});
     wal::LogOptions& log = bounds.log;
     const std::uint64_t blocks_min = 2 * entry_bytes / log.block_bytes + 8;
     log.segment_bytes = random.between(blocks_min, 4 * blocks_min) * log.block_bytes;
@@ -116,7 +115,7 @@ std::string Bounds::text() const {
         " in one of ", payloads.long_one_in);
 }
 
-Bounds draw_bounds(Random& random, bool light) {
+Bounds draw_bounds(Random& random, bool light, std::size_t command_bytes) {
     const std::size_t high = light ? 1024 : 4096;
     Bounds bounds;
     bounds.narrow = random.chance(3, 4);
@@ -140,7 +139,7 @@ Bounds draw_bounds(Random& random, bool light) {
     bounds.exchange.batch_bytes = draw_size(random, 64, 2 * high);
     shrink(random, bounds.exchange.from_peers_bytes_max, 32, high);
     bounds.payloads = draw_payloads(random, high, bounds);
-    draw_log(random, bounds);
+    draw_log(random, command_bytes, bounds);
     return bounds;
 }
 

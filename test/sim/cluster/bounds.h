@@ -44,6 +44,6 @@ struct Bounds {
 };
 
 // `light`: for a run with few messages, which needs still smaller limits.
-Bounds draw_bounds(Random& random, bool light);
+Bounds draw_bounds(Random& random, bool light, std::size_t command_bytes);
 
 }  // namespace causeway::sim

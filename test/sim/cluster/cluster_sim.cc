@@ -1,6 +1,7 @@
 // cluster_sim --seeds N [--first S]: N runs; cluster_sim --seed S [--trace]: one, told line by
-// line. --light, --queues and --rules choose other workloads. Every failing seed is listed, also
-// one that ends its process; the first is run again, and the last lines of its trace are printed.
+// line. --light, --queues, --rules and --broker choose other workloads. Every failing seed is
+// listed, also one that ends its process; the first is run again, and the last lines of its trace
+// are printed.
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -83,6 +84,15 @@ constexpr struct {
     {"rewind_for_everybody", SeededBug::kRewindForEverybody, {"queue returned"}},
     {"timer_not_set_again", SeededBug::kTimerNotSetAgain, {"INV-rule-state"}},
     {"observe_what_is_repeated", SeededBug::kObserveWhatIsRepeated, {"INV-rule-state"}},
+    {"publish_passes_subscribe", SeededBug::kPublishPassesSubscribe, {"INV-in-turn"}},
+    {"no_barrier", SeededBug::kNoBarrier, {"INV-in-turn"}},
+    {"unlogged_passes_log", SeededBug::kUnloggedPassesLog, {"INV-in-turn"}},
+    {"log_passes_unlogged", SeededBug::kLogPassesUnlogged, {"INV-in-turn"}},
+    {"copy_passes_stream", SeededBug::kCopyPassesStream, {"INV-in-turn"}},
+    {"retain_behind_delivery", SeededBug::kRetainBehindDelivery, {"INV-in-turn"}},
+    {"will_only_to_its_set", SeededBug::kWillOnlyToItsSet, {"INV-in-turn"}},
+    {"replay_unpaced", SeededBug::kReplayUnpaced, {"INV-paced-replay"}},
+    {"feed_absent_members", SeededBug::kFeedAbsentMembers, {"INV-present-first"}},
 };
 
 bool plant(const std::string& name) {
@@ -134,8 +144,8 @@ bool parse(int argc, char** argv, Arguments& out) {
             out.workload = name == "--light" ? Workload::kLight : Workload::kQueues;
             continue;
         }
-        if (name == "--rules") {
-            out.workload = Workload::kRules;
+        if (name == "--rules" || name == "--broker") {
+            out.workload = name == "--rules" ? Workload::kRules : Workload::kBroker;
             continue;
         }
         if (++i == argc) {
@@ -199,7 +209,7 @@ std::string run_seed(const Arguments& arguments, Progress& progress) {
     if (++progress.failed == 1 && !hunting && !arguments.trace) {
         options.trace_lines = arguments.lines;
         print_trace(run_cluster(options));
-        constexpr std::array kSwitches{"", " --light", " --queues", " --rules"};
+        constexpr std::array kSwitches{"", " --light", " --queues", " --rules", " --broker"};
         std::printf("again: cluster_sim%s --seed %llu --trace\n",
                     kSwitches.at(static_cast<std::size_t>(arguments.workload)), progress.seed);
     }
@@ -268,10 +278,11 @@ int main(int argc, char** argv) {
     Arguments arguments;
     if (!parse(argc, argv, arguments)) {
         std::fputs(
-            "usage: cluster_sim [--light|--queues|--rules] [--bug NAME] [--seeds N] [--first S] "
+            "usage: cluster_sim [--light|--queues|--rules|--broker] [--bug NAME] [--seeds N] "
+            "[--first S] "
             "[--seconds "
             "T]\n"
-            "       cluster_sim [--light|--queues|--rules] --seed S [--trace]\n",
+            "       cluster_sim [--light|--queues|--rules|--broker] --seed S [--trace]\n",
             stderr);
         return 2;
     }

@@ -19,6 +19,45 @@ constexpr std::uint16_t kSubscribeIds = 1000;  // packet ids of SUBSCRIBE and UN
 
 }  // namespace
 
+SocketPtr open_socket_to(World& world, const Fleet::Gateway& to, SocketOwner& owner,
+                         std::uint64_t connection) {
+    auto socket = std::make_shared<Socket>();
+    socket->owner = &owner;
+    socket->connection = connection;
+    socket->gateway = to.gateway;
+    socket->host = to.host;
+    to.gateway->expect(socket);
+    world.after(socket->up.next(world.now(), world.delay(100, 3 * kMs)), [socket] {
+        socket->host->soon(0, [socket] {
+            if (socket->gateway != nullptr) {
+                socket->gateway->accept(socket);
+            }
+        });
+    });
+    return socket;
+}
+
+void write_to(World& world, const SocketPtr& socket, std::string bytes, TimeUs delay) {
+    delay = socket->up.next(world.now(), delay + world.delay(50, 2 * kMs));
+    world.after(delay, [socket, bytes = std::move(bytes)]() mutable {
+        socket->host->soon(0, [socket, bytes = std::move(bytes)] {
+            if (socket->gateway != nullptr) {
+                socket->gateway->on_bytes(socket->nonce, bytes);
+            }
+        });
+    });
+}
+
+void end_socket(World& world, const SocketPtr& socket) {
+    world.after(socket->up.next(world.now(), world.delay(100, 3 * kMs)), [socket] {
+        socket->host->soon(0, [socket] {
+            if (socket->gateway != nullptr) {
+                socket->gateway->on_end(socket->nonce);
+            }
+        });
+    });
+}
+
 SimDevice::SimDevice(World& world, Fleet& fleet, ClusterChecker& checker, DeviceTotals& totals,
                      DeviceOptions options)
     : world_(world),
@@ -168,24 +207,11 @@ bool SimDevice::open_socket() {
         return false;
     }
     ++connection_;
-    socket_ = std::make_shared<Socket>();
-    socket_->owner = this;
-    socket_->connection = connection_;
-    socket_->gateway = to.gateway;
-    socket_->host = to.host;
-    to.gateway->expect(socket_);
+    socket_ = open_socket_to(world_, to, *this, connection_);
     socket_->read_delay = fleet_.finishing ? 0 : options_.read_delay;
     online_ = false;
     bytes_.clear();
     connected_at_ = heard_at_ = world_.now();
-    const TimeUs arrival = socket_->up.next(world_.now(), world_.delay(100, 3 * kMs));
-    world_.after(arrival, [socket = socket_] {
-        socket->host->soon(0, [socket] {
-            if (socket->gateway != nullptr) {
-                socket->gateway->accept(socket);
-            }
-        });
-    });
     return true;
 }
 
@@ -305,13 +331,7 @@ void SimDevice::drop(bool tell) {
         }
     }
     if (tell) {
-        world_.after(socket->up.next(world_.now(), world_.delay(100, 3 * kMs)), [socket] {
-            socket->host->soon(0, [socket] {
-                if (socket->gateway != nullptr) {
-                    socket->gateway->on_end(socket->nonce);
-                }
-            });
-        });
+        end_socket(world_, socket);
     }
 }
 
@@ -496,14 +516,7 @@ void SimDevice::send(const mqtt::Packet& packet) {
     std::string bytes;
     CW_CHECK(mqtt::encode(packet, options_.version, bytes));
     said_at_ = world_.now();
-    const TimeUs delay = socket_->up.next(world_.now(), world_.delay(50, 2 * kMs));
-    world_.after(delay, [socket = socket_, bytes = std::move(bytes)]() mutable {
-        socket->host->soon(0, [socket, bytes = std::move(bytes)] {
-            if (socket->gateway != nullptr) {
-                socket->gateway->on_bytes(socket->nonce, bytes);
-            }
-        });
-    });
+    write_to(world_, socket_, std::move(bytes));
 }
 
 }  // namespace causeway::sim

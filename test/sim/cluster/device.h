@@ -50,6 +50,12 @@ public:
     bool finishing = false;  // nothing new is begun
 };
 
+// The client's end of a socket: it is opened, written to after `delay`, and closed.
+SocketPtr open_socket_to(World& world, const Fleet::Gateway& to, SocketOwner& owner,
+                         std::uint64_t connection);
+void write_to(World& world, const SocketPtr& socket, std::string bytes, TimeUs delay = 0);
+void end_socket(World& world, const SocketPtr& socket);
+
 struct DeviceTotals {
     std::uint64_t connects = 0;
     std::uint64_t resumed = 0;

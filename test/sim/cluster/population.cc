@@ -82,7 +82,7 @@ DeviceOptions draw_reader(Random& random, std::size_t publisher) {
 }  // namespace
 
 std::vector<DeviceOptions> draw_devices(Random& random, Workload workload) {
-    if (workload == Workload::kLight || workload == Workload::kQueues) {
+    if (workload != Workload::kFull && workload != Workload::kRules) {
         DeviceOptions publisher = draw_publisher(random, 0, 1);
         DeviceOptions subscriber = draw_subscriber(random, 0);
         publisher.will = false;

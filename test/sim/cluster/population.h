@@ -15,7 +15,8 @@ inline constexpr std::string_view kQueueFilter = "d/+/t1";
 // All have all faults and all that an operator does. A light run has one slow publisher without a
 // will and one subscriber, so that many more seeds fit into the same time. A run of queues has
 // these two, and the apps of queue_apps.h. A run of rules is a full one with those of rule_state.h.
-enum class Workload : std::uint8_t { kFull, kLight, kQueues, kRules };
+// A broker run is a light one with the rounds of one_broker.h.
+enum class Workload : std::uint8_t { kFull, kLight, kQueues, kRules, kBroker };
 
 std::vector<DeviceOptions> draw_devices(Random& random, Workload workload);
 

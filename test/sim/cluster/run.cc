@@ -6,7 +6,9 @@
 
 #include <absl/strings/str_join.h>
 
+#include "core/state/session.h"
 #include "test/sim/cluster/app.h"
+#include "test/sim/cluster/one_broker.h"
 #include "test/sim/cluster/population.h"
 #include "test/sim/cluster/queue_apps.h"
 #include "test/sim/cluster/rule_state.h"
@@ -46,13 +48,17 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     const bool light = options.workload == Workload::kLight;
     NodeSettings settings;
     settings.founders = random.chance(1, 8) ? 1 : 3;
-    settings.sets = static_cast<std::uint32_t>(1 + random.below(light ? 2 : 3));
-    settings.bounds = draw_bounds(random, light || options.workload == Workload::kQueues);
+    const bool broker = options.workload == Workload::kBroker;
+    settings.sets = static_cast<std::uint32_t>(1 + random.below(light ? 2 : broker ? 4 : 3));
+    settings.bounds = draw_bounds(random, light || broker || options.workload == Workload::kQueues,
+                                  broker ? state::kPageBytes + (32U << 10) : 4096);
     settings.sync_max = random.chance(1, 4) ? 30 * kMs : 3 * kMs;
     settings.apply_max = random.chance(1, 4) ? 20 * kMs : 1 * kMs;
     settings.apply_turns_per_stall = random.chance(1, 2) ? 100 : 1000;
     settings.flush_every = random.between(1, 6) * kSecond;
-    settings.limits.inflight_max = static_cast<std::uint16_t>(random.chance(1, 2) ? 4 : 1024);
+    // QoS 0 passes what waits for a subscriber's window, so the judged rounds need a wide one.
+    settings.limits.inflight_max =
+        static_cast<std::uint16_t>(random.chance(1, 2) && !broker ? 4 : 1024);
     // Mostly quicker than in the product, so that whole moves fit between the faults.
     settings.round_ms = random.chance(1, 4) ? node::ControlOptions{}.round_ms : 150;
     settings.balance_ms = random.chance(1, 2) ? 0 : 1'000;
@@ -74,7 +80,7 @@ public:
 
 private:
     [[nodiscard]] bool light() const {
-        return options_.workload == Workload::kLight || options_.workload == Workload::kQueues;
+        return options_.workload != Workload::kFull && options_.workload != Workload::kRules;
     }
     // Effect: the world runs until nothing is `missing` any more, and fails if that takes longer.
     void expect(const char* invariant, TimeUs within, absl::FunctionRef<std::string()> missing);
@@ -83,6 +89,7 @@ private:
     void make_devices();
     void heal();
     void expect_leaders();
+    void expect_one_broker();
     void expect_drained();
     void expect_quiet();
     [[nodiscard]] bool queues_empty();
@@ -113,6 +120,7 @@ private:
     QueueCheck queue_{world_, history};
     std::vector<std::unique_ptr<SimApp>> apps_;
     std::unique_ptr<QueueApps> queue_apps_;  // null: another workload
+    OneBroker one_broker_{world_, *this};
     DeviceTotals device_totals_;
     RunTotals totals_;
 };
@@ -240,6 +248,16 @@ void ClusterRun::expect_settled() {
         const std::string job = operator_.unfinished();
         return job.empty() ? unsettled(around_, nodes_) : job;
     });
+}
+
+// Streams that a gateway gave up amid the faults are declared dead first.
+void ClusterRun::expect_one_broker() {
+    constexpr std::uint32_t kRounds = 24;
+    world_.run_until(world_.now() + 2 * kSecond);
+    one_broker_.judge(kRounds);
+    expect("INV-liveness", 10 * kQuietWithin,
+           [this] { return one_broker_.done() ? "" : "the rounds do not end"; });
+    totals_.broker_rounds = one_broker_.rounds_passed();
 }
 
 void ClusterRun::expect_drained() {
@@ -447,6 +465,9 @@ RunResult ClusterRun::run() {
     for (const auto& app : apps_) {
         app->start();
     }
+    if (options_.workload == Workload::kBroker) {
+        one_broker_.start();
+    }
     faults_.start();
     world_.run_until((light() ? 12 : 16) * kSecond);
     if (world_.failure.empty()) {
@@ -455,6 +476,9 @@ RunResult ClusterRun::run() {
     if (world_.failure.empty()) {
         expect_leaders();
         expect_settled();
+    }
+    if (world_.failure.empty() && options_.workload == Workload::kBroker) {
+        expect_one_broker();
     }
     if (world_.failure.empty() && queue_apps_) {
         expect_drained();

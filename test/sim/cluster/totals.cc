@@ -44,7 +44,8 @@ std::string RunTotals::text() const {
         << nodes.snapshots_recorded_late << " before the log knew)\n"
         << sent << " sent, " << acknowledged << " acknowledged, " << devices.refused << " refused, "
         << delivered << " delivered (" << redelivered << " again), " << owed << " owed, "
-        << rule_outputs << " outputs of rules with memory\n"
+        << rule_outputs << " outputs of rules with memory, " << broker_rounds
+        << " rounds judged as of one broker\n"
         << devices.connects << " connects, " << devices.resumed << " resumed, " << devices.takeovers
         << " takeovers (" << devices.takeovers_qos2 << " with QoS 2 under way), " << devices.wills
         << " wills (" << devices.wills_due << " due), " << nodes.gateways_down
@@ -94,6 +95,10 @@ std::string RunTotals::too_few(Workload workload) const {
                 out << "a slow way was never taken: " << kSlowWayNames[i] << "\n";
             }
         }
+    }
+    if (workload == Workload::kBroker) {
+        at_least("rounds judged as of one broker", broker_rounds, 2'000);
+        return out.str();
     }
     if (workload == Workload::kQueues) {
         if (runs >= 100) {

@@ -1,0 +1,68 @@
+// A plain MQTT 5.0 client for the rounds of one_broker.h. It writes several packets at once, waits
+// for no answer, acknowledges what it gets, and never connects again by itself.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "test/sim/cluster/device.h"
+
+namespace causeway::sim {
+
+class Probe final : public SocketOwner {
+public:
+    struct Login {
+        std::uint32_t expiry_s = 0;
+        std::uint16_t receive_maximum = 100;
+        TimeUs read_delay = 0;
+        std::string will_topic{};  // empty: no will. Its payload is "will".
+    };
+    struct Got {
+        std::string topic;
+        std::string payload;
+    };
+
+    Probe(World& world, Fleet& fleet, std::string client_id)
+        : world_(world), fleet_(fleet), client_id_(std::move(client_id)) {}
+    ~Probe() override { let_go(); }
+    Probe(const Probe&) = delete;
+    Probe& operator=(const Probe&) = delete;
+
+    // These add a packet to the next write(). A connection that stands is left to be taken over.
+    Probe& connect(const Login& login);
+    Probe& subscribe(const std::string& filter, std::uint8_t qos);
+    Probe& unsubscribe(const std::string& filter);
+    Probe& publish(const std::string& topic, const std::string& payload, std::uint8_t qos,
+                   bool retain = false);
+    void write(TimeUs delay = 0);
+    // Effect: closes the socket without a DISCONNECT.
+    void cut();
+
+    [[nodiscard]] bool answered() const { return answers_due_ == 0; }
+    // It was refused something, or closed.
+    [[nodiscard]] bool broken() const { return broken_; }
+    [[nodiscard]] bool has(const std::string& payload) const;
+    std::vector<Got> got;
+
+    void on_bytes(std::uint64_t connection, std::string_view bytes) override;
+    void on_closed(std::uint64_t connection) override;
+
+private:
+    void add(const mqtt::Packet& packet);
+    void take(const mqtt::Packet& packet);
+    void answer(mqtt::ReasonCode code);
+    void let_go();
+
+    World& world_;
+    Fleet& fleet_;
+    std::string client_id_;
+    SocketPtr socket_;
+    std::string unwritten_;
+    std::string unread_;
+    std::uint16_t packet_id_ = 0;
+    std::uint32_t answers_due_ = 0;
+    bool broken_ = false;
+};
+
+}  // namespace causeway::sim
