@@ -5,6 +5,7 @@
 
 #include <re2/re2.h>
 
+#include "rules/convert/http_actions.h"
 #include "rules/engine/fields.h"
 #include "rules/engine/value.h"
 
@@ -22,7 +23,9 @@ public:
     Members& text(std::string_view key, std::string_view value) {
         return value.empty() ? *this : raw(key, json_string(value));
     }
-    [[nodiscard]] bool empty() const { return text_.empty(); }
+    Members& object(std::string_view key, const Members& value) {
+        return value.text_.empty() ? *this : raw(key, value.json());
+    }
     [[nodiscard]] std::string json() const { return "{" + text_ + "}"; }
 
 private:
@@ -33,6 +36,7 @@ struct NativeAction {
     std::string kind;
     Members members;
     std::string body{};  // empty: the output
+    bool whole = true;   // the other product sends all of its output
 };
 
 std::string upper_case(std::string text) {
@@ -44,10 +48,10 @@ std::string upper_case(std::string text) {
 
 class ActionConverter {
 public:
-    ActionConverter(Dialect dialect, const Block& whole, std::string id, Statement& statement,
+    ActionConverter(Dialect dialect, const Export& from, std::string id, Statement& statement,
                     Notes& notes)
         : dialect_(dialect),
-          whole_(whole),
+          from_(from),
           id_(std::move(id)),
           statement_(statement),
           notes_(notes) {}
@@ -55,7 +59,7 @@ public:
     NativeActions run(const ForeignRule& rule) {
         std::vector<NativeAction> actions;
         actions.reserve(rule.actions.size());
-        for (const Block& theirs : rule.actions) {
+        for (const ForeignAction& theirs : rule.actions) {
             if (!switched_off(theirs)) {
                 actions.push_back(action(theirs));
             }
@@ -66,10 +70,15 @@ public:
             actions.push_back(queue(id_));
         }
         for (NativeAction& one : actions) {  // only now is it known whether the statement carries
+            if (one.whole && !statement_.difference().empty()) {
+                const bool received = !rule.actions.empty() && one.kind != "console";
+                notes_.add(received ? Note::Kind::kDiffers : Note::Kind::kCheck,
+                           statement_.difference());
+            }
             made_.actions.push_back(json_of(one, statement_.carries() ? "${body}" : ""));
         }
         on_error_ = true;
-        for (const Block& theirs : rule.error_actions) {
+        for (const ForeignAction& theirs : rule.error_actions) {
             if (switched_off(theirs)) {
                 continue;
             }
@@ -86,42 +95,55 @@ private:
         return Members().raw(action.kind, action.members.json()).json();
     }
 
-    bool switched_off(const Block& theirs) {
-        const bool named = theirs.kind == Block::Kind::kText;
-        const bool off =
-            theirs["status"].text == "STOP" ||
-            (named &&
-             (whole_.search({"actions", theirs.key, theirs.text})["enable"].text == "false" ||
-              whole_.search({"bridges", theirs.key, theirs.text})["enable"].text == "false"));
+    bool switched_off(const ForeignAction& theirs) {
+        bool off = theirs.stopped;
+        if (!theirs.name.empty()) {
+            for (const Block* part : parts_of_action(from_.whole, theirs)) {
+                off = !read_switch((*part)["enable"], true, notes_) || off;
+            }
+        }
         if (off) {
-            notes_.check("the " + theirs.key + " action is switched off there, and is left out");
+            notes_.check("the " + theirs.kind + " action is switched off there, and is left out");
         }
         return off;
     }
 
-    NativeAction action(const Block& theirs) {
-        if (theirs.is("republish")) {
-            return republish(theirs);
+    NativeAction action(const ForeignAction& theirs) {
+        const Block& settings = theirs.settings;
+        const std::string kind = lower_case(theirs.kind);
+        if (kind == "republish") {
+            return republish(settings);
         }
-        if (theirs.is("console") || theirs.is("inspect")) {
+        if (kind == "console" || kind == "inspect") {
+            report_other_keys(settings, "", "the console action", notes_);
             made_.sinks["console"] = R"({"sink": "console", "type": "console"})";
             return {"console", Members().text("sink", "console")};
         }
-        if (theirs.is("http") || theirs.is("webhook") || theirs.is("forward") ||
-            theirs.is("data_to_webserver")) {
+        if (dialect_ == Dialect::kTencent && (kind == "forward" || kind == "cmqqueue")) {
+            notes_.differs("the output is sent as it is, without Tencent's envelope");
+        }
+        if (kind == "http" || kind == "webhook" || kind == "forward" ||
+            kind == "data_to_webserver") {
             return http(theirs);
         }
-        const Block& target =
-            theirs.child({"queueUrl", "queueName", "targetArn", "streamName", "deliveryStreamName",
-                          "functionArn", "tableName", "bucketName", "topic"});
+        const Block& target = settings.child({"queueUrl", "queueName", "targetArn", "streamName",
+                                              "deliveryStreamName", "functionArn", "tableName",
+                                              "bucketName", "topic"});
         const std::string given = target.children.empty() ? target.text : target["name"].text;
-        const std::string name = last_name(given.empty() ? theirs.text : given, theirs.key);
-        if (!theirs.is("sqs") && !theirs.is("cmqqueue")) {
-            notes_.cannot("the hub has no " + theirs.key +
+        const std::string name = last_name(given.empty() ? theirs.name : given, theirs.kind);
+        if (kind != "sqs" && kind != "cmqqueue") {
+            notes_.cannot("the hub has no " + theirs.kind +
                           " action, so the output waits in the queue '" + name +
                           "' for an app to take it there");
-        } else if (theirs["useBase64"].text == "true" || dialect_ == Dialect::kTencent) {
-            notes_.check("the queue gets the output as it is, without base64 or an envelope");
+            return queue(name);
+        }
+        report_other_keys(settings, "queueUrl queueName useBase64 roleArn region",
+                          "the " + theirs.kind + " action", notes_);
+        if (read_switch(settings["useBase64"], false, notes_)) {
+            notes_.differs("the queue gets the output as it is, without base64");
+        }
+        if (given.find("${") != std::string::npos) {
+            notes_.differs("the name of a queue cannot come from a template, so it is " + name);
         }
         return queue(name);
     }
@@ -129,11 +151,12 @@ private:
     // Of a URL, an ARN or a reference such as aws_sqs_queue.alarms.url.
     [[nodiscard]] std::string last_name(const std::string& text, const std::string& kind) const {
         std::string name = text.substr(text.find_last_of("/:") + 1);
-        if (text.find(kUnresolved) != std::string::npos) {
+        const std::size_t computed = text.rfind(kUnresolved);
+        if (computed != std::string::npos && !re2::RE2::PartialMatch(text, R"([/:][\w.-]+$)")) {
             name.clear();
-            re2::RE2::PartialMatch(text, R"(\.([\w-]+))", &name);
-            notes_.check("Terraform computes the name of a target, which is taken to be '" + name +
-                         "'");
+            re2::RE2::PartialMatch(text.substr(computed), R"(\.([\w-]+))", &name);
+            notes_.check(from_.tool + " computes the name of a target, which is taken to be '" +
+                         name + "'");
         }
         return identifier_of(name.empty() ? id_ + "-" + kind : name);
     }
@@ -142,71 +165,107 @@ private:
         return {"queue", Members().text("name", name)};
     }
 
-    NativeAction republish(const Block& theirs) {
-        std::string topic = theirs.child({"topic", "target_topic"}).text;
-        topic.erase(0, topic.starts_with("$$") ? 1 : 0);
-        NativeAction made{"republish", Members().text("topic", text(topic, true))};
-        const std::string& qos = theirs.child({"qos", "target_qos"}).text;
+    // The name that EMQX's "${name}" reads, if the output has it. Without it, EMQX has a default.
+    [[nodiscard]] std::string name_in_output(const std::string& setting) const {
+        std::string path;
+        std::string root;
+        re2::RE2::FullMatch(setting, R"(\$\{\.?((\w+)[^}]*)\})", &path, &root);
+        const bool field = root == "qos" || root == "flags" || root == "pub_props" ||
+                           root == "payload" || root == "client_attrs";
+        return statement_.selects(root) || (field && statement_.passes_fields()) ? path : "";
+    }
+
+    void set_body(const std::string& theirs, NativeAction& made) {
+        made.body = text(theirs, false);
+        made.whole = theirs.empty() || theirs.find("${.}") != std::string::npos;
+    }
+
+    // An empty one is EMQX's default, "${qos}".
+    void set_qos(const Block& given, NativeAction& made) {
+        const bool emqx = dialect_ == Dialect::kEmqx;
+        const std::string qos = emqx && given.empty() ? "${qos}" : given.text;
         if (qos == "1" || qos == "2") {
             made.members.raw("qos", qos);
-        } else if (qos.starts_with("${") || qos == "-1" ||
-                   (qos.empty() && dialect_ == Dialect::kEmqx)) {
-            made.members.text("qos", qos.starts_with("${") ? text(qos, false) : "${$.qos}");
+        } else if ((qos == "-1" || (name_in_output(qos) == "qos" && !statement_.selects("qos"))) &&
+                   !statement_.has_qos(true)) {
+            notes_.add(statement_.has_qos(false) ? Note::Kind::kDiffers : Note::Kind::kChanged,
+                       "an event has no QoS, so the republish always has QoS 0");
+        } else if (emqx && qos == "-1") {
+            made.members.text("qos", "${$.qos}");
+        } else if (emqx && qos.starts_with("${") && name_in_output(qos).empty()) {
+            notes_.changed("the rule does not select " + qos + ", so the republish has QoS 0");
+        } else if (qos.starts_with("${")) {
+            made.members.text("qos", text(qos, false));
+        } else if (qos != "0" && !given.empty()) {
+            notes_.cannot("the QoS of the republish is not written as 0, 1 or 2, so it is 0");
         }
-        const std::string& retain = theirs["retain"].text;
-        if (retain == "true") {
+    }
+
+    void set_retain(const Block& given, NativeAction& made) {
+        Block retain = given;
+        if (dialect_ == Dialect::kEmqx && (given.empty() || given.text.starts_with("${"))) {
+            const std::string name = name_in_output(given.empty() ? "${retain}" : given.text);
+            retain.text = statement_.selects(name) ? statement_.value_of(name) : "";
+            if (!name.empty() && !retain.flag()) {
+                return notes_.cannot("retain cannot come from a template, so nothing is retained");
+            }
+        }
+        if (read_switch(retain, false, notes_)) {
             made.members.raw("retain", "true");
-        } else if (retain.starts_with("${")) {
-            notes_.cannot("retain cannot come from a template, so nothing is retained");
         }
-        const std::string& properties = theirs["user_properties"].text;
-        if (!theirs["headers"].empty() || !theirs["mqtt_properties"].empty() ||
-            (!properties.empty() && statement_.selects("user_properties")) ||
-            properties.find("pub_props") != std::string::npos) {
+    }
+
+    NativeAction republish(const Block& theirs) {
+        report_other_keys(theirs,
+                          "topic target_topic qos target_qos retain target_retain payload "
+                          "payload_tmpl user_properties direct_dispatch roleArn topicType",
+                          "the republish", notes_);
+        std::string topic = theirs.child({"topic", "target_topic"}).text;
+        topic.erase(0, dialect_ == Dialect::kAws && topic.starts_with("$$") ? 1 : 0);
+        NativeAction made{"republish", Members().text("topic", text(topic, true))};
+        if (topic.starts_with("$aws/")) {
+            notes_.differs("no service of the hub reads " + topic + ", so an app must");
+        }
+        set_qos(theirs.child({"qos", "target_qos"}), made);
+        set_retain(theirs.child({"retain", "target_retain"}), made);
+        const Block& properties = theirs["user_properties"];
+        if (properties.text.find("pub_props") != std::string::npos ||
+            !name_in_output(properties.key.empty() ? "${user_properties}" : properties.text)
+                 .empty()) {
             notes_.cannot("the properties of the republish; name each one in user_properties");
+        }
+        if (read_switch(theirs["direct_dispatch"], false, notes_)) {
+            notes_.differs("direct_dispatch: what is republished passes through the rules here");
         }
         if (dialect_ == Dialect::kEmqx) {
             const Block& payload = theirs.child({"payload", "payload_tmpl"});
-            made.body = text(payload.key.empty() ? "${payload}" : payload.text, false);
+            set_body(payload.key.empty() ? "${payload}" : payload.text, made);
         }
         return made;
     }
 
-    // EMQX names an action that stands elsewhere in the export, and that a connector.
-    NativeAction http(const Block& theirs) {
-        const Block* settings = &theirs;
-        Block headers;
-        std::string url = theirs.child({"url", "api"}).text;
-        if (theirs.kind == Block::Kind::kText) {
-            const Block& action = whole_.search({"actions", "http", theirs.text});
-            const Block& bridge = whole_.search({"bridges", theirs.key, theirs.text});
-            settings = action.empty() ? &bridge : &action["parameters"];
-            const Block& connector =
-                whole_.search({"connectors", "http", action["connector"].text});
-            url = (action.empty() ? bridge : connector)["url"].text;
-            headers = connector["headers"];
-        }
-        for (const Block& resource : whole_["resources"].children) {
-            url = resource["id"].text == theirs["$resource"].text ? resource["config"]["url"].text
-                                                                  : url;
-        }
-        for (const Block& own : (*settings)["headers"].children) {
-            std::erase_if(headers.children, [&](const Block& other) {
-                return !own.key.empty() && lower_case(other.key) == lower_case(own.key);
-            });
-            headers.children.push_back(own);
-        }
-        const std::string sink = theirs.kind == Block::Kind::kText
-                                     ? identifier_of(theirs.text)
-                                     : id_ + "-http" + std::to_string(made_.sinks.size() + 1);
+    NativeAction http(const ForeignAction& theirs) {
+        const HttpSettings settings = read_http_settings(from_.whole, theirs, notes_);
+        const std::string& url = settings.url;
+        const std::string sink = theirs.name.empty()
+                                     ? id_ + "-http" + std::to_string(made_.sinks.size() + 1)
+                                     : identifier_of(theirs.name);
         const std::size_t slash = url.rfind('/', url.find("${"));
         const std::size_t fixed = url.find("${") == std::string::npos ? url.size() : slash;
-        std::string path = url.substr(std::min(fixed, url.size())) + (*settings)["path"].text;
+        if (re2::RE2::PartialMatch(url, R"(^(\w+://)?[^/]*\$\{)")) {
+            notes_.refuse("the host of a sink cannot come from a template");
+        }
+        std::string path = url.substr(std::min(fixed, url.size())) + settings.path;
         path.insert(0, path.empty() || path.starts_with('/') ? "" : "/");
+        if (path.find("${") != std::string::npos) {
+            const bool levels = re2::RE2::PartialMatch(path, R"(\$\{\.?topic(\(\))?\})");
+            notes_.add(levels ? Note::Kind::kDiffers : Note::Kind::kCheck,
+                       "a value in the path is percent-encoded here, and so are its slashes");
+        }
         NativeAction made{"http", Members().text("sink", sink).text("path", text(path, false))};
-        made.members.text("method", upper_case((*settings)["method"].text));
-        made.body = text((*settings)["body"].text, false);
-        add_sink(sink, url.substr(0, fixed), *settings, headers, made);
+        made.members.text("method", upper_case(settings.method));
+        set_body(settings.body, made);
+        add_sink(sink, url.substr(0, fixed), settings, made);
         return made;
     }
 
@@ -220,45 +279,44 @@ private:
         return Members().text("env", variable).json();
     }
 
-    void add_sink(const std::string& sink, const std::string& url, const Block& settings,
-                  const Block& headers, NativeAction& action) {
+    void add_sink(const std::string& sink, const std::string& url, const HttpSettings& settings,
+                  NativeAction& action) {
         Members fixed;
         Members computed;
-        const auto add = [&](const std::string& name, const std::string& value) {
-            if (re2::RE2::PartialMatch(name, "(?i)auth|key|token|secret|cookie")) {
-                fixed.raw(name, from_environment(sink, name));
-            } else if (value.find("${") != std::string::npos) {
+        for (const auto& [name, value] : settings.headers) {
+            const bool secret = re2::RE2::PartialMatch(name, "(?i)auth|key|token|secret|cookie");
+            const bool hidden = value.find(kUnresolved) != std::string::npos ||
+                                value.find("get_secret(") != std::string::npos;
+            if (!hidden && value.find("${") != std::string::npos) {
                 computed.text(name, text(value, false));
-            } else if (!re2::RE2::FullMatch(name, "(?i)connection|keep-alive|host")) {
-                fixed.text(name, value);
-            }
-        };
-        for (const Block& header : headers.children) {
-            header.key.empty() ? add(header["key"].text, header["value"].text)
-                               : add(header.key, header.text);
-        }
-        for (const Block& header : settings.children) {
-            if (header.is("http_header")) {
-                add(header["key"].text, header["value"].text);
+            } else if (hidden || secret) {
+                fixed.raw(name, from_environment(sink, name));
+            } else if (lower_case(name) == "host") {
+                notes_.cannot("the header Host, which is always that of the URL here");
+            } else if (!re2::RE2::FullMatch(name, "(?i)connection|keep-alive")) {
+                fixed.raw(name, json_string(value));
             }
         }
-        if (!settings["auth"].empty() || !settings["token"].empty()) {
-            notes_.cannot("the signature of the requests; a sink has a signature of its own");
+        Members tls;
+        tls.text("ca_file", settings.ca_file);
+        tls.text("cert_file", settings.cert_file).text("key_file", settings.key_file);
+        if (settings.verify == false) {
+            tls.raw("verify", "false");
         }
         const bool known = re2::RE2::FullMatch(url, "https?://[^@‹]+");
         Members made;
         made.text("sink", sink)
             .raw("url", known ? json_string(url) : from_environment(sink, "URL"));
-        made_.sinks[sink] = (fixed.empty() ? made : made.raw("headers", fixed.json())).json();
-        if (!computed.empty()) {
-            action.members.raw("headers", computed.json());
-        }
+        made_.sinks[sink] = made.object("headers", fixed).object("tls", tls).json();
+        action.members.object("headers", computed);
     }
 
     // Their template as ours. In a topic their values may hold several levels.
     std::string text(std::string_view theirs, bool topic) {
         if (theirs.find(kUnresolved) != std::string_view::npos) {
-            notes_.refuse("Terraform computes a part of an action: write its value in");
+            notes_.refuse(from_.tool + " computes a part of an action: write its value in");
+        } else if (theirs.find("$${") != std::string_view::npos) {
+            notes_.refuse("an action has a $ just before ${…}, which a template here cannot say");
         }
         std::string ours;
         while (!theirs.empty()) {
@@ -292,12 +350,18 @@ private:
         if (statement_.selects_payload_as(root)) {
             return "$.payload" + path.substr(root.size());
         }
+        if (statement_.outputs_element(root) && path[root.size()] != '[') {
+            return path == root ? "." : path.substr(root.size() + 1);
+        }
         if (path == "." || statement_.selects(root)) {
             return path;
         }
         std::string ours = message_path(statement_.expression(path));
         if (ours.empty()) {
             notes_.refuse("an action has ${" + theirs + "}: select that value under a name");
+        } else if (!statement_.passes_fields()) {
+            notes_.differs("the rule does not select ${" + theirs +
+                           "}, so EMQX writes 'undefined'; here it is that of the message");
         }
         return ours;
     }
@@ -316,7 +380,7 @@ private:
     }
 
     Dialect dialect_;
-    const Block& whole_;
+    const Export& from_;
     std::string id_;
     Statement& statement_;
     Notes& notes_;
@@ -334,7 +398,7 @@ std::string identifier_of(std::string_view name) {
 
 NativeActions convert_actions(Dialect dialect, const Export& from, const ForeignRule& rule,
                               const std::string& id, Statement& statement, Notes& notes) {
-    return ActionConverter(dialect, from.whole, id, statement, notes).run(rule);
+    return ActionConverter(dialect, from, id, statement, notes).run(rule);
 }
 
 }  // namespace causeway::rules

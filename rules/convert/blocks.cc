@@ -1,17 +1,20 @@
 #include "rules/convert/blocks.h"
 
 #include <algorithm>
+#include <map>
 #include <span>
 #include <utility>
 
+#include <absl/strings/str_split.h>
+#include <re2/re2.h>
+
 #include "core/base/json_string.h"
+#include "rules/convert/yaml_blocks.h"
 #include "rules/engine/json_text.h"
 #include "rules/engine/signatures.h"
 
 namespace causeway::rules {
 namespace {
-
-constexpr std::size_t kBlockDepthMax = 64;
 
 const Block& no_block() {
     static const Block none;
@@ -36,15 +39,58 @@ const Block* along(const Block& block, std::span<const std::string_view> path) {
     return nullptr;
 }
 
+// A key that comes again replaces the value, or adds to it if both are objects.
+void merge_repeated_keys(Block& block) {
+    if (block.kind == Block::Kind::kObject) {
+        std::map<std::string, std::size_t> places;
+        std::vector<Block> kept;
+        for (Block& child : block.children) {
+            const auto [place, first] = places.emplace(child.key, kept.size());
+            Block& known = first ? kept.emplace_back() : kept[place->second];
+            if (known.kind == Block::Kind::kObject && child.kind == Block::Kind::kObject) {
+                std::move(child.children.begin(), child.children.end(),
+                          std::back_inserter(known.children));
+            } else {
+                known = std::move(child);
+            }
+        }
+        block.children = std::move(kept);
+    }
+    for (Block& child : block.children) {
+        merge_repeated_keys(child);
+    }
+}
+
+// What stands in EMQX's """~ … ~""", without the first line break and the common indentation.
+std::string unindented(std::string_view text) {
+    text.remove_suffix(text.ends_with('~') ? 1 : 0);
+    text.remove_prefix(text.starts_with("\r\n") ? 2 : 0);
+    text.remove_prefix(text.starts_with('\n') ? 1 : 0);
+    const std::vector<std::string> lines = absl::StrSplit(std::string(text), '\n');
+    std::size_t indent = std::string::npos;
+    for (const std::string& line : lines) {
+        indent = std::min(indent, line.find_first_not_of(" \r"));
+    }
+    std::string out;
+    for (const std::string& line : lines) {
+        out.append(line, std::min(indent, line.size()));
+        out.erase(out.size() - (out.ends_with('\r') ? 1 : 0)).push_back('\n');
+    }
+    return out.substr(0, out.size() - 1);
+}
+
 class BlockReader {
 public:
-    explicit BlockReader(std::string_view text)
-        : text_(text), terraform_(text.find("resource \"aws_") != std::string_view::npos) {}
+    BlockReader(std::string_view text, bool terraform) : text_(text), terraform_(terraform) {}
 
     Result<Block> read() {
         Block root;
         blanks();
+        interpolates_ = terraform_;
         if (at("{") || at("[")) {
+            terraform_ = false;
+            interpolates_ = text_.find(R"("resource")") != std::string_view::npos &&
+                            text_.find(R"("aws_iot_topic_rule")") != std::string_view::npos;
             value(root, 0);
             blanks();
         } else {
@@ -53,12 +99,18 @@ public:
         if (fault_.empty() && at_ < text_.size()) {
             expected("the end");
         }
+        if (!terraform_) {
+            merge_repeated_keys(root);
+        }
         return fault_.empty() ? Result<Block>(std::move(root)) : fail(fault_);
     }
 
 private:
     [[nodiscard]] bool at(std::string_view what) const {
         return text_.substr(at_).starts_with(what);
+    }
+    [[nodiscard]] bool at_any(std::string_view characters) const {
+        return at_ < text_.size() && characters.find(text_[at_]) != std::string_view::npos;
     }
     bool take(std::string_view what) {
         const bool yes = at(what);
@@ -109,11 +161,12 @@ private:
                 inner->key =
                     at("\"") ? quoted()
                              : std::string(up_to(text_.find_first_of(" \t\r\n.=:{}[]\",", at_)));
-                take(".");
+                const bool may_go_on = take(".") || terraform_;
                 up_to(text_.find_first_not_of(" \t\r\n", at_));
-                if (at_ == text_.size() || at("}") || at("]") || at(",") ||
+                if (at_ == text_.size() || at_any("}],") || (!may_go_on && !at_any("=:{[")) ||
                     ++levels > kBlockDepthMax) {
-                    return expected("a key and its value");
+                    return expected(inner->key == "include" ? "the included text itself"
+                                                            : "a key and its value");
                 }
             } while (!take("=") && !take(":") && !at("{") && !at("["));
             value(*inner, levels);
@@ -124,6 +177,8 @@ private:
         blanks();
         if (depth > kBlockDepthMax) {
             expected("less nesting");
+        } else if (terraform_ && at_comprehension()) {
+            out.text = bare();
         } else if (take("{")) {
             members(out, depth + 1);
             if (!take("}")) {
@@ -135,12 +190,18 @@ private:
                 value(out.children.emplace_back(), depth + 1);
             }
         } else if (take(R"(""")")) {
-            out.text = take("~") ? enclosed(R"(~""")") : triple_quoted();
+            out.text = take("~") ? unindented(triple_quoted()) : triple_quoted();
         } else if (take("<<")) {
             out.text = heredoc();
         } else {
             out.text = at("\"") ? interpolated(quoted()) : bare();
         }
+    }
+
+    // Terraform's [for x in …] and {for k, v in …}.
+    [[nodiscard]] bool at_comprehension() const {
+        const std::size_t word = text_.find_first_not_of(" \t\r\n", at_ + 1);
+        return at_any("[{") && word != std::string_view::npos && text_.substr(word, 4) == "for ";
     }
 
     // A quote just before the closing three belongs to the text.
@@ -195,10 +256,11 @@ private:
     [[nodiscard]] std::string interpolated(const std::string& text) const {
         std::string out;
         for (std::size_t i = 0; i < text.size(); ++i) {
-            if (terraform_ && text.compare(i, 3, "$${") == 0) {
-                out += "${";
+            const std::string_view rest = std::string_view(text).substr(i);
+            if (interpolates_ && (rest.starts_with("$${") || rest.starts_with("%%{"))) {
+                out += rest.substr(1, 2);
                 i += 2;
-            } else if (terraform_ && text.compare(i, 2, "${") == 0) {
+            } else if (interpolates_ && (rest.starts_with("${") || rest.starts_with("%{"))) {
                 out += kUnresolved;
             } else {
                 out.push_back(text[i]);
@@ -207,16 +269,18 @@ private:
         return out;
     }
 
+    [[nodiscard]] bool in_url() const { return text_[at_ - 1] == ':'; }
+
     // A number, a word, or an expression with whatever its brackets enclose.
     std::string bare() {
         const std::size_t begin = at_;
         for (std::size_t open = 0; at_ < text_.size();) {
             const char c = text_[at_];
-            const bool closes = c == ')' || c == ']' || c == '}';
-            if (open == 0 && (closes || c == ',' || c == '\n' || c == '#')) {
+            const bool closes = at_any(")]}");
+            if (open == 0 && (closes || at_any(",\n#") || at("/*") || (at("//") && !in_url()))) {
                 break;
             }
-            open += c == '(' || c == '[' || c == '{' ? 1 : 0;
+            open += at_any("([{") ? 1 : 0;
             open -= closes ? 1 : 0;
             at_ = c == '"' ? end_of_string() : at_ + 1;
         }
@@ -225,7 +289,7 @@ private:
         if (word.empty()) {
             expected("a value");
         }
-        if (terraform_ && !parse_json_text(word)) {
+        if (terraform_ ? !parse_json_text(word) : word.find("${") != std::string::npos) {
             return std::string(kUnresolved) + word;
         }
         return word == "null" ? "" : word;
@@ -233,6 +297,7 @@ private:
 
     std::string_view text_;
     bool terraform_;
+    bool interpolates_ = false;  // also in Terraform's JSON
     std::size_t at_ = 0;
     std::string fault_;
 };
@@ -240,6 +305,25 @@ private:
 }  // namespace
 
 bool Block::is(std::string_view name) const { return plain_key(key) == plain_key(name); }
+
+bool Block::is_among(std::string_view words) const {
+    return (" " + plain_key(words) + " ").find(" " + plain_key(key) + " ") != std::string::npos &&
+           key.find(' ') == std::string::npos;
+}
+
+std::optional<bool> Block::flag() const {
+    const std::string word = lower_case(text);
+    if (word == "true" || word == "on" || word == "yes") {
+        return true;
+    }
+    return word == "false" || word == "off" || word == "no" ? std::optional(false) : std::nullopt;
+}
+
+const Block& Block::named(std::string_view name) const {
+    const auto found = std::find_if(children.begin(), children.end(),
+                                    [&](const Block& one) { return one.key == name; });
+    return found == children.end() ? no_block() : *found;
+}
 
 const Block& Block::child(std::initializer_list<std::string_view> names) const {
     for (const std::string_view name : names) {
@@ -262,6 +346,28 @@ const Block& Block::search(const std::vector<std::string_view>& path) const {
     return no_block();
 }
 
-Result<Block> read_blocks(std::string_view text) { return BlockReader(text).read(); }
+// HOCON may also begin with `key:`, but then a bracket follows, or a later line has `key =`.
+Syntax syntax_of(std::string_view text, Syntax usual) {
+    const re2::StringPiece all(text.data(), text.size());
+    std::string next;
+    if (!re2::RE2::PartialMatch(all, R"(^(?:\s*#.*\n)*\s*(?:---|%YAML|-\s|[\w"'.:-]+ *:\s+(\S)))",
+                                &next)) {
+        return usual;
+    }
+    const bool hocon =
+        next == "{" || next == "[" || re2::RE2::PartialMatch(all, R"(\n[\w.]+ *[={])");
+    return usual == Syntax::kHocon && hocon ? usual : Syntax::kYaml;
+}
+
+Result<Block> read_blocks(std::string_view text, Syntax syntax) {
+    if (syntax != Syntax::kYaml) {
+        return BlockReader(text, syntax == Syntax::kTerraform).read();
+    }
+    auto made = read_yaml(text);
+    if (made) {
+        merge_repeated_keys(*made);
+    }
+    return made;
+}
 
 }  // namespace causeway::rules

@@ -1,11 +1,16 @@
-// The functions of other products: those that are spelled or defined differently here.
+// The functions of other products: known_calls.cc has those that a row can describe, and this file
+// the rest.
 #include <algorithm>
 #include <utility>
 
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_replace.h>
+#include <absl/strings/str_split.h>
 #include <re2/re2.h>
 
 #include "rules/convert/jq.h"
 #include "rules/convert/rewriter.h"
+#include "rules/convert/samples.h"
 #include "rules/engine/functions.h"
 #include "rules/engine/other_dialect.h"
 #include "rules/sql/printer.h"
@@ -13,117 +18,60 @@
 namespace causeway::rules {
 namespace {
 
-constexpr unsigned bit_of(Dialect dialect) { return 1U << static_cast<unsigned>(dialect); }
-constexpr unsigned kOfEmqx = bit_of(Dialect::kEmqx);
-constexpr unsigned kOfAws = bit_of(Dialect::kAws);
-constexpr unsigned kOfTencent = bit_of(Dialect::kTencent);
-constexpr unsigned kOfAliyun = bit_of(Dialect::kAliyun);
-
-struct CallForm {
-    constexpr CallForm(unsigned of, std::string_view name, unsigned count, std::string_view ours,
-                       StaticType gives, std::string_view reason = {},
-                       Note::Kind kind = Note::Kind::kChanged)
-        : function(name),
-          form(ours),
-          why(reason),
-          dialects(of),
-          arguments(count),
-          type(gives),
-          note(kind) {}
-
-    std::string_view function;
-    std::string_view form;
-    std::string_view why;
-    unsigned dialects;
-    unsigned arguments;
-    StaticType type;
-    Note::Kind note;
-};
-
-constexpr StaticType kAnyType = StaticType::kAny;
-constexpr StaticType kTextType = StaticType::kText;
-constexpr StaticType kNumberType = StaticType::kNumber;
-
-constexpr CallForm kCallForms[] = {
-    {kOfEmqx, "bin2hexstr", 1, "upper(bin2hexstr($1))", kTextType, "its letters are capitals"},
-    {kOfEmqx, "int", 1, "coalesce(floor(number($1)), int($1))", kNumberType, "it rounds down"},
-    {kOfEmqx, "float", 2, "round(float($1), $2)", kNumberType},
-    {kOfEmqx, "split", 2, "split($1, $2, 'trim')", StaticType::kArray, "it drops empty parts"},
-    {kOfEmqx, "log", 1, "ln($1)", kNumberType},
-    {kOfEmqx, "is_null", 1, "($1 IS UNDEFINED)", StaticType::kBoolean, "null is a value to it"},
-    {kOfEmqx, "is_not_null", 1, "($1 IS NOT UNDEFINED)", StaticType::kBoolean,
-     "null is a value to it"},
-    {kOfEmqx, "regex_extract", 2, "coalesce(regex_extract($1, $2), [])", StaticType::kArray},
-    {kOfEmqx, "payload", 1, "map_get($1, payload())", kAnyType},
-    {kOfEmqx, "sparkplug_decode", 1, "decode($1, 'sparkplug')", StaticType::kObject},
-    {kOfEmqx, "spb_decode", 1, "decode($1, 'sparkplug')", StaticType::kObject},
-    {kOfEmqx, "sparkplug_encode", 1, "encode($1, 'sparkplug')", kTextType},
-    {kOfEmqx, "spb_encode", 1, "encode($1, 'sparkplug')", kTextType},
-    {kOfEmqx, "schema_decode", 2, "decode($2, $1)", kAnyType},
-    {kOfEmqx, "schema_decode", 3, "decode($2, $1, $3)", kAnyType},
-    {kOfEmqx, "schema_encode", 2, "encode($2, $1)", kTextType},
-    {kOfEmqx, "schema_encode", 3, "encode($2, $1, $3)", kTextType},
-    {kOfAws, "lpad", 2, "concat(repeat(' ', $2), $1)", kTextType, "it adds that many spaces"},
-    {kOfAws, "rpad", 2, "concat($1, repeat(' ', $2))", kTextType, "it adds that many spaces"},
-    {kOfAws, "log", 1, "log10($1)", kNumberType, "its base is 10"},
-    {kOfAws, "nanvl", 2, "coalesce(number($1), $2)", kAnyType},
-    {kOfAws, "sourceip", 0, "peerhost()", kTextType},
-    {kOfAws, "sql_version", 0, "'2016-03-23'", kTextType},
-    {kOfAws, "get_user_properties", 1, "[get(user_properties, $1)]", StaticType::kArray,
-     "a repeated property has only its last value", Note::Kind::kCheck},
-    {kOfAws, "decode", 2,
-     "(CASE WHEN is_json(base64_decode($1)) THEN json_decode(base64_decode($1)) ELSE "
-     "base64_decode($1) END)",
-     kAnyType, "it reads JSON in what it decodes"},
-    {kOfTencent, "timestamp", 0, "(timestamp() div 1000)", kNumberType,
-     "it is taken to give seconds; for milliseconds write timestamp()", Note::Kind::kCheck},
-    {kOfAliyun, "timestamp", 1, "parse_time($1, timestamp(), '+08:00')", kTextType,
-     "the time is taken to be China's", Note::Kind::kCheck},
-    {kOfAliyun, "timestamp_utc", 1, "parse_time($1, timestamp(), 'Z')", kTextType},
-    {kOfAliyun, "timestamp_utc", 0, "timestamp()", kNumberType},
-    {kOfAliyun, "attribute", 1, "get(device.tags, $1)", kTextType},
-    {kOfAliyun, "messageid", 0, "msgid()", kTextType},
-    {kOfAliyun, "payload", 1, "raw_payload()", kTextType},
-    {kOfAliyun, "to_base64", 1, "base64_encode($1)", kTextType},
-    {kOfAliyun, "log", 2, "(ln($2) / ln($1))", kNumberType},
-    {kOfAliyun, "nanvl", 2, "coalesce(number($1), $2)", kAnyType},
-    {kOfAliyun | kOfTencent, "substring", 2, "substring($1, $2)", kTextType,
-     "characters count from 0 here", Note::Kind::kCheck},
-    {kOfAliyun | kOfTencent, "substring", 3, "substring($1, $2, $3)", kTextType,
-     "characters count from 0 here, and the end is left out", Note::Kind::kCheck},
-};
-
-std::string with_patterns_replaced(std::string_view text,
+// The patterns are applied between the places where `escape` stands, which becomes `literal`.
+std::string with_patterns_replaced(std::string_view text, const char* escape, const char* literal,
                                    std::initializer_list<std::pair<const char*, const char*>> all) {
-    std::string out(text);
-    for (const auto& [pattern, with] : all) {
-        re2::RE2::GlobalReplace(&out, pattern, with);
+    std::vector<std::string> parts = absl::StrSplit(std::string(text), escape);
+    for (std::string& part : parts) {
+        for (const auto& [pattern, with] : all) {
+            re2::RE2::GlobalReplace(&part, pattern, with);
+        }
     }
-    return out;
+    return absl::StrJoin(parts, literal);
 }
 
 // In Java's replacements a group is $1; in Erlang's the whole match is &.
 std::string from_java_replacement(std::string_view text) {
-    return with_patterns_replaced(text, {{R"(\$(\d))", R"(\\\1)"}});
+    return with_patterns_replaced(text, R"(\$)", "$",
+                                  {{R"(\\([^\\]))", R"(\1)"}, {R"(\$(\d))", R"(\\\1)"}});
 }
 std::string from_erlang_replacement(std::string_view text) {
-    return with_patterns_replaced(
-        text, {{R"((^|[^\\])&)", R"(\1\\0)"}, {R"(\\&)", "&"}, {R"(\\g\{?(\d)\}?)", R"(\\\1)"}});
+    return with_patterns_replaced(text, R"(\&)", "&",
+                                  {{"&", R"(\\0)"}, {R"(\\g\{?(\d)\}?)", R"(\\\1)"}});
 }
 std::string from_erlang_format(std::string_view text) {
-    return with_patterns_replaced(text, {{"%", "%%"},
-                                         {R"(~(\d*\.\d+)f)", R"(%\1f)"},
-                                         {"~f", "%f"},
-                                         {"~t?[bBwsp]", "%s"},
-                                         {"~n", "\n"}});
+    return with_patterns_replaced(text, "~~", "~~",
+                                  {{"%", "%%"},
+                                   {R"(~(\d*\.\d+)f)", R"(%\1f)"},
+                                   {"~f", "%f"},
+                                   {"~t?[bBwsp]", "%s"},
+                                   {"~n", "\n"}});
+}
+// SHA-256 is SHA256.
+std::string without_hyphens(std::string_view text) {
+    return absl::StrReplaceAll(std::string(text), {{"-", ""}});
 }
 
-// Where EMQX reads JSON text as the object that it holds.
-bool wants_object(std::string_view function, std::size_t argument) {
-    const bool puts = function == "map_put" || function == "mput";
-    const bool gets = function == "map_get" || function == "mget";
-    return (puts && argument == 2) || (gets && argument == 1) ||
-           (!puts && !gets && function.starts_with("map_")) || (function == "jq" && argument == 1);
+Sql call_of(const std::string& function, const std::vector<Sql>& args) {
+    return fill(function + "(" + placeholders(1, args.size(), ", ") + ")", args,
+                result_of(function));
+}
+
+// A value that no function refuses, for that letter of KnownCall::arguments.
+std::string stand_in(char kind) {
+    if (kind == 't') {
+        return "repeat('a', 64)";
+    }
+    return kind == 'o' ? "{}" : "1";
+}
+
+// date_to_unix_ts() and time_to_epoch() as the calls that write what they read; else empty.
+std::string writing_call(const std::string& function, std::span<const Sql> args) {
+    if (function == "date_to_unix_ts") {
+        return "format_date(" + args[0].text + ", " + (args.size() == 4 ? args[1].text : "'Z'") +
+               ", " + args[args.size() - 2].text + ", 0)";
+    }
+    return function == "time_to_epoch" ? "parse_time(" + args[1].text + ", 0)" : "";
 }
 
 // The level that holds the product, counted as topic() does; that of the device follows.
@@ -163,8 +111,12 @@ std::string aws_event_topic(const std::string& level) {
 
 void Rewriter::rewrite_literal(const sql::Expr& call, std::size_t index, std::vector<Sql>& args,
                                std::string (*how)(std::string_view)) {
-    if (index >= args.size() || query_.nodes[call.args[index]].kind != sql::ExprKind::kString) {
+    if (index >= args.size()) {
         return;
+    }
+    if (query_.nodes[call.args[index]].kind != sql::ExprKind::kString) {
+        return notes_.differs(call.text + "(): " + sql::print(query_, call.args[index]) +
+                              " is computed, so it is read in the hub's own syntax");
     }
     const std::string ours = sql::print_string(how(query_.nodes[call.args[index]].text));
     if (ours != args[index].text) {
@@ -179,13 +131,78 @@ std::optional<Sql> Rewriter::emqx_call(const sql::Expr& expr, const std::string&
     if (function == "regex_replace") {
         rewrite_literal(expr, 2, args, from_erlang_replacement);
     } else if (function == "sprintf") {
+        if (literal && re2::RE2::PartialMatch(args[0].text, "~[pw]")) {
+            notes_.check("sprintf(): ~p and ~w write a text as it is, and not as an Erlang term");
+        }
         rewrite_literal(expr, 0, args, from_erlang_format);
+    } else if (function == "regex_extract" && args.size() == 2 &&
+               args[1].text.find('(') == std::string::npos) {
+        notes_.differs("regex_extract() without a group gives the whole match here");
+    } else if ((function == "str" || function == "str_utf8") && args.size() == 1 &&
+               args[0].type == StaticType::kText) {
+        return Sql{args[0].text, StaticType::kText};
     } else if (function == "payload" && args.empty()) {
         return Sql{"raw_payload()", StaticType::kText, true};
     } else if (function.starts_with("schema_") && literal) {
         schemas_.push_back(query_.nodes[expr.args[0]].text);
     } else if (function == "jq" && args.size() >= 2 && literal) {
         return rewrite_jq(query_.nodes[expr.args[0]].text, args[1], false, notes_);
+    }
+    return std::nullopt;
+}
+
+// To EMQX null is a value, and one list holds the choices.
+Sql Rewriter::emqx_coalesce(const sql::Expr& expr, bool skips_empty) {
+    const sql::Expr& first = query_.nodes[expr.args[0]];
+    if (expr.args.size() == 1 && (first.kind != sql::ExprKind::kList || first.args.empty())) {
+        const Sql list = rewrite(expr.args[0]);
+        return fill(
+            skips_empty ? "first((FOREACH $1 AS one_ INCASE one_ NOT IN ('', [])))" : "first($1)",
+            {&list, 1}, StaticType::kAny);
+    }
+    notes_.changed(expr.text + "() is a CASE, because it does not pass over null");
+    const std::vector<Sql> choices = operands(expr.args.size() == 1 ? first : expr);
+    Sql made{"", choices[0].type};
+    for (const Sql& choice : choices) {
+        const bool may_be_empty = choice.type == StaticType::kAny ||
+                                  choice.type == StaticType::kText ||
+                                  choice.type == StaticType::kArray;
+        made.type = choice.type == made.type ? made.type : StaticType::kAny;
+        if (skips_empty && may_be_empty) {
+            made.text += " WHEN " + choice.text +
+                         (choice.type == StaticType::kText ? " <> ''" : " NOT IN ('', [])") +
+                         " THEN ";
+        } else if (&choice != &choices.back() || choices.size() == 1) {
+            made.text += " WHEN " + choice.text + " IS NOT UNDEFINED THEN ";
+        } else {
+            made.text += " ELSE ";
+        }
+        made.text += choice.text;
+    }
+    made.text = "(CASE" + made.text + " END)";
+    return made;
+}
+
+// What depends on whether an argument is a text, an array or an object.
+std::optional<Sql> Rewriter::aws_collection_call(const std::string& function,
+                                                 std::vector<Sql>& args) {
+    const auto any_is = [&](StaticType type) {
+        return std::any_of(args.begin(), args.end(),
+                           [&](const Sql& arg) { return arg.type == type; });
+    };
+    if (function == "concat" && any_is(StaticType::kArray)) {
+        return call_of("array_concat", args);
+    }
+    if (function == "concat" && any_is(StaticType::kAny)) {
+        notes_.check("concat() makes a text here; if a member is an array, write array_concat()");
+    } else if (function == "get" && args.size() == 2 && args[1].type == StaticType::kNumber &&
+               (args[0].type == StaticType::kAny || args[0].type == StaticType::kText)) {
+        notes_.changed("get() of a text is substr()");
+        return fill(
+            "(CASE WHEN is_str($1) THEN coalesce_ne(substr($1, $2, 1)) ELSE get($1, $2) END)", args,
+            StaticType::kAny);
+    } else if (function == "transform" && args.size() == 3 && args[1].type != StaticType::kObject) {
+        notes_.differs("transform() takes its attributes as an object here, such as {'a': a}");
     }
     return std::nullopt;
 }
@@ -198,24 +215,19 @@ std::optional<Sql> Rewriter::aws_call(const sql::Expr& expr, const std::string& 
         notes_.refuse("decode() reads its schema from S3; " +
                       std::string(instead_of("schema_decode")));
         return Sql{"NULL"};
-    } else if (function == "concat" && std::any_of(args.begin(), args.end(), [](const Sql& arg) {
-                   return arg.type == StaticType::kArray;
-               })) {
-        std::string list;
-        for (const Sql& arg : args) {
-            list.append(list.empty() ? "" : ", ").append(arg.text);
-        }
-        return Sql{"array_concat(" + list + ")", StaticType::kArray};
     } else if (function == "get_mqtt_property" && args.size() == 1) {
         const std::string& property = query_.nodes[expr.args[0]].text;
         if (property == "content_type" || property == "response_topic" ||
             property == "correlation_data") {
-            return Sql{property, StaticType::kText};
+            reads_fields_ = true;
+            return Sql{
+                property == "correlation_data" ? "base64_encode(correlation_data)" : property,
+                StaticType::kText};
         }
     } else if (function == "topic" && args.size() <= 1 && reads_events()) {
         return Sql{aws_event_topic(args.empty() ? "" : args[0].text), StaticType::kText};
     }
-    return std::nullopt;
+    return aws_collection_call(function, args);
 }
 
 // Tencent and Aliyun read the device from the topic, and do not count a slash at its beginning.
@@ -248,40 +260,112 @@ Sql Rewriter::array(sql::ExprId id) {
     return parsed(id);
 }
 
-Sql Rewriter::call(const sql::Expr& expr) {
-    const std::string function = lower_case(expr.text);
-    std::vector<Sql> args;
-    for (std::size_t i = 0; i < expr.args.size(); ++i) {
-        const bool object = dialect_ == Dialect::kEmqx && wants_object(function, i);
-        args.push_back(object ? parsed(expr.args[i]) : rewrite(expr.args[i]));
+// AWS IoT converts an argument to the type that the function wants.
+Sql Rewriter::converted(char kind, const Sql& argument) {
+    if (dialect_ != Dialect::kAws) {
+        return argument;
     }
-    const std::optional<Sql> special = dialect_ == Dialect::kEmqx  ? emqx_call(expr, function, args)
+    if (kind == 'n') {
+        return as_number(argument);
+    }
+    if (kind == 'i' && !re2::RE2::FullMatch(argument.text, R"(\(-?\d+\)|timestamp\(\))")) {
+        return {"floor(" + as_number(argument).text + ")"};
+    }
+    if (kind == 't' && argument.type != StaticType::kText && !argument.whole_payload) {
+        notes_.changed("str(x) makes a text of any value, as the other product does");
+        return {"str(" + argument.text + ")"};
+    }
+    return kind == 'a' ? settled(argument) : argument;
+}
+
+// A format, a zone or a mode that the hub lacks would fail every message. So the call is made once.
+void Rewriter::try_constants(const KnownCall& row, const std::string& function,
+                             const sql::Expr& expr, std::vector<Sql> args) {
+    const bool constant = std::all_of(expr.args.begin(), expr.args.end(),
+                                      [this](sql::ExprId id) { return is_constant(id); });
+    std::string trial = constant ? "" : writing_call(function, args);
+    bool has_format = false;
+    for (std::size_t i = 0; i < args.size(); ++i) {
+        has_format = has_format || row.argument(i) == 'k';
+        if (!is_constant(expr.args[i])) {
+            args[i].text = row.argument(i) == 'k' ? "NULL" : stand_in(row.argument(i));
+        }
+    }
+    if (!args.empty() && (constant || has_format)) {
+        trial =
+            row.form.empty() ? call_of(function, args).text : fill(row.form, args, row.type).text;
+    }
+    if (const std::string error = trial.empty() ? "" : failure_of(trial); !error.empty()) {
+        notes_.differs(expr.text + "() fails here with these arguments: " + error);
+    }
+}
+
+Sql Rewriter::known_call(const KnownCall& row, const std::string& function, const sql::Expr& expr,
+                         const std::vector<Sql>& given) {
+    std::vector<Sql> args;
+    args.reserve(given.size());
+    for (const Sql& arg : given) {
+        args.push_back(converted(row.argument(args.size()), arg));
+    }
+    Sql made = row.form.empty() ? call_of(function, args) : fill(row.form, args, row.type);
+    for (std::size_t i = 0; i < given.size(); ++i) {
+        if (row.argument(i) != 'a' && row.argument(i) != 'o') {
+            need_value(given[i], made);
+        }
+    }
+    if (!row.form.empty()) {
+        const Sql named[] = {{"a"}, {"b"}, {"c"}};
+        notes_.changed(expr.text + "() is " + fill(row.form, named, row.type).text);
+        reads_fields_ =
+            reads_fields_ || function == "get_user_properties" || function == "attribute";
+    }
+    if (!row.caution.empty()) {
+        notes_.check(expr.text + "(): " + std::string(row.caution));
+    }
+    try_constants(row, function, expr, std::move(args));
+    return made;
+}
+
+Sql Rewriter::call(const sql::Expr& expr) {
+    const bool emqx = dialect_ == Dialect::kEmqx;
+    std::string function = lower_case(expr.text);
+    if (emqx && (function == "coalesce" || function == "coalesce_ne") && !expr.args.empty()) {
+        return emqx_coalesce(expr, function == "coalesce_ne");
+    }
+    std::size_t count = expr.args.size();
+    if (dialect_ == Dialect::kAws && function == "cast" && count == 2) {
+        function += "_" + lower_case(query_.nodes[expr.args[--count]].text);
+    }
+    const auto rows = known_calls(dialect_);
+    const auto row = std::find_if(rows.begin(), rows.end(),
+                                  [&](const KnownCall& one) { return one.takes(function, count); });
+    std::vector<Sql> args;
+    for (std::size_t i = 0; i < count; ++i) {
+        const bool reads_json =
+            row == rows.end() ? function == "jq" && i == 1 : row->argument(i) == 'o';
+        args.push_back(reads_json ? object(expr.args[i]) : operand(expr.args[i]));
+    }
+    if (function == "crypto") {
+        rewrite_literal(expr, 1, args, without_hyphens);
+    }
+    const std::optional<Sql> special = emqx                        ? emqx_call(expr, function, args)
                                        : dialect_ == Dialect::kAws ? aws_call(expr, function, args)
                                                                    : topic_call(function, args);
     if (special) {
         return *special;
     }
-    for (const CallForm& row : kCallForms) {
-        if ((row.dialects & bit_of(dialect_)) == 0 || row.function != function ||
-            row.arguments != args.size()) {
-            continue;
-        }
-        const Sql named[] = {{"a"}, {"b"}, {"c"}};
-        std::string text = expr.text + "() is " + fill(row.form, named, row.type).text;
-        text.append(row.why.empty() ? "" : ": ").append(row.why);
-        row.note == Note::Kind::kCheck ? notes_.check(text) : notes_.changed(text);
-        return fill(row.form, args, row.type);
+    if (row != rows.end()) {
+        return known_call(*row, function, expr, args);
     }
-    if (!find_function(function)) {
+    if (find_function(function)) {
+        notes_.differs(expr.text + "() with " + std::to_string(count) +
+                       " arguments is not known to mean what it does here");
+    } else {
         const std::string_view instead = instead_of(function);
-        notes_.refuse("there is no function " + expr.text + "()" +
+        notes_.refuse("there is no function " + function + "()" +
                       (instead.empty() || function == "jq" ? "" : "; " + std::string(instead)));
     }
-    std::string list;
-    for (const Sql& arg : args) {
-        list.append(list.empty() ? "" : ", ").append(arg.text);
-    }
-    return {function + "(" + list + ")", result_of(function)};
+    return call_of(function, args);
 }
 
 }  // namespace causeway::rules

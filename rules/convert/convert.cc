@@ -34,6 +34,17 @@ std::string commented(std::string_view text) {
     return out + "\n";
 }
 
+// Those that ask something of the reader.
+std::string commented(const std::vector<Note>& notes) {
+    std::string lines;
+    for (const Note& note : notes) {
+        if (note.kind != Note::Kind::kChanged) {
+            lines += commented(std::string(name(note.kind)) + ": " + note.text);
+        }
+    }
+    return lines;
+}
+
 struct NativeRule {
     std::string id;
     std::string description;
@@ -73,7 +84,11 @@ public:
         for (const ForeignRule& theirs : from_.rules) {
             rules += rule(theirs);
         }
-        made_.file = "[\n";
+        made_.notes = from_.notes.all();
+        made_.notes.push_back({Note::Kind::kCheck,
+                               "missing values, wrong types and decimals are treated in the hub's "
+                               "way: see \"What stays different\" in docs/converting-rules.md"});
+        made_.file = "[\n" + commented(made_.notes);
         for (const auto& [id, json] : definitions_) {
             made_.file += "  " + json + ",\n";
         }
@@ -98,25 +113,23 @@ private:
 
     // Its lines in the file.
     std::string rule(const ForeignRule& theirs) {
-        Notes notes;
+        Notes notes = theirs.notes;
         NativeRule ours{new_id(theirs), theirs.description, {}, {}};
-        if (!theirs.doubt.empty()) {
-            notes.check(theirs.doubt);
+        if (!theirs.name.empty() && ours.id != theirs.name) {
+            notes.changed("its name was " + theirs.name);
         }
-        if (theirs.sql.find(kUnresolved) != std::string::npos) {
-            notes.refuse("Terraform computes the SQL or a part of it: write its value in");
+        if (theirs.sql.empty()) {
+            notes.refuse("the input does not have its SQL");
+        } else if (theirs.sql.find(kUnresolved) != std::string::npos) {
+            notes.refuse(from_.tool + " computes the SQL or a part of it: write its value in");
         } else if (Statement statement(dialect_, theirs.sql, notes); !notes.refused()) {
             ours.actions = convert_actions(dialect_, from_, theirs, ours.id, statement, notes);
             ours.sql = statement.text();
             finish(ours, statement, theirs.enabled, notes);
         }
         made_.rules.push_back({ours.id, !notes.refused(), notes.all()});
-        std::string lines = "\n" + commented(ours.id + " was: " + theirs.sql);
-        for (const Note& note : notes.all()) {
-            if (note.kind != Note::Kind::kChanged) {
-                lines += commented(std::string(name(note.kind)) + ": " + note.text);
-            }
-        }
+        const std::string lines =
+            "\n" + commented(ours.id + " was: " + theirs.sql) + commented(notes.all());
         if (!notes.refused()) {
             return lines + "  " + ours.json(theirs.enabled) + ",\n";
         }
@@ -154,7 +167,8 @@ private:
     }
 
     void add_schema(const std::string& name, Objects& needed, Notes& notes) const {
-        const Block& schema = from_.whole.search({"schema_registry", "schemas", name});
+        const Block& schema = from_.whole.search({"schema_registry", "schemas"}).named(name);
+        report_other_keys(schema, "type source description", "the schema " + name, notes);
         const std::string& type = schema["type"].text;
         const std::string& source = schema["source"].text;
         if (type != "protobuf" && (type != "avro" || !parse_json_text(source))) {
@@ -194,8 +208,17 @@ private:
 }  // namespace
 
 std::string_view name(Note::Kind kind) {
-    constexpr std::string_view kNames[] = {"changed", "check", "cannot"};
+    constexpr std::string_view kNames[] = {"changed", "check", "differs", "cannot"};
     return kNames[static_cast<std::size_t>(kind)];
+}
+
+bool Conversion::complete() const {
+    const auto harmless = [](const std::vector<Note>& all) {
+        return std::all_of(all.begin(), all.end(),
+                           [](const Note& note) { return note.kind < Note::Kind::kDiffers; });
+    };
+    return harmless(notes) && std::all_of(rules.begin(), rules.end(),
+                                          [&](const auto& rule) { return harmless(rule.notes); });
 }
 
 Result<Conversion> convert(Dialect dialect, std::string_view input, std::string_view name) {
@@ -203,9 +226,9 @@ Result<Conversion> convert(Dialect dialect, std::string_view input, std::string_
         return fail("this is an archive: unpack it with tar, and convert the cluster.hocon in it");
     }
     if (!valid_utf8(input)) {
-        return fail("it is not text in UTF-8 or UTF-16: save it as UTF-8");
+        return fail("it is not text: save it as UTF-8");
     }
-    const auto from = read_export(input);
+    const auto from = read_export(dialect, input);
     if (!from) {
         return tl::unexpected(from.error());
     }

@@ -17,7 +17,8 @@ enum class Dialect : std::uint8_t { kEmqx, kAws, kTencent, kAliyun };
 struct Note {
     enum class Kind : std::uint8_t {
         kChanged,  // written differently, and means the same
-        kCheck,    // may not mean the same
+        kCheck,    // needs something from the user, or differs only for the values that it names
+        kDiffers,  // is in the result, and is not known to mean the same
         kCannot,   // is missing from the result
     };
     Kind kind = Kind::kChanged;
@@ -36,10 +37,15 @@ struct ConvertedRule {
 struct Conversion {
     std::string file;  // RuleSet::compile() takes it, and its tests pass
     std::vector<ConvertedRule> rules;
+    std::vector<Note> notes{};  // on what belongs to no rule
+
+    // False if any note is kDiffers or kCannot.
+    [[nodiscard]] bool complete() const;
 };
 
-// `input` is one or more statements, or an export in JSON, HOCON or Terraform's language. Rules
-// without a name of their own are called `name`. Errors: it is none of those, or holds no rule.
+// `input` is one or more statements, or an export in JSON, YAML, HOCON or Terraform's language.
+// Rules without a name of their own are called `name`. Errors: it is none of those, or holds no
+// rule.
 [[nodiscard]] Result<Conversion> convert(Dialect dialect, std::string_view input,
                                          std::string_view name);
 

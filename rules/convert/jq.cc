@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include <re2/re2.h>
+
 #include "core/base/json_string.h"
 #include "rules/engine/json_text.h"
 #include "rules/sql/printer.h"
@@ -126,18 +128,7 @@ private:
             return stop();
         }
         Results made = commas ? list(input) : alternative(input);
-        if (take_word("as")) {
-            want("$");
-            const std::string variable = word();
-            want("|");
-            made = then(made, [&](const Sql& value) {
-                const auto outer = variables_;
-                variables_[variable] = value;
-                Results inner = pipe(input, commas);
-                variables_ = outer;
-                return inner;
-            });
-        } else if (take("|")) {
+        if (take("|")) {
             made = then(made, [&](const Sql& value) { return pipe(value, commas); });
         }
         --depth_;
@@ -181,13 +172,13 @@ private:
             std::string_view form;
         };
         constexpr Operator kOperators[] = {
-            {0, "or", "($1 OR $2)"}, {1, "and", "($1 AND $2)"}, {2, "==", "($1 = $2)"},
-            {2, "!=", "($1 <> $2)"}, {2, "<=", "($1 <= $2)"},   {2, ">=", "($1 >= $2)"},
-            {2, "<", "($1 < $2)"},   {2, ">", "($1 > $2)"},     {3, "+", "($1 + $2)"},
-            {3, "-", "($1 - $2)"},   {4, "*", "($1 * $2)"},     {4, "/", "($1 / $2)"},
-            {4, "%", "($1 % $2)"}};
+            {0, "or", "($1 OR $2)"},        {1, "and", "($1 AND $2)"}, {2, "==", "($1 = $2)"},
+            {2, "!=", "($1 <> $2)"},        {2, "<=", "($1 <= $2)"},   {2, ">=", "($1 >= $2)"},
+            {2, "<", "($1 < $2)"},          {2, ">", "($1 > $2)"},     {3, "+", "($1 + $2)"},
+            {3, "-", "($1 - $2)"},          {4, "*", "($1 * $2)"},     {4, "/", "($1 / $2)"},
+            {4, "%", "(int($1) % int($2))"}};
         if (strength > 4) {
-            return postfix(input);
+            return term(input);
         }
         Results made = operation(input, strength + 1);
         while (true) {
@@ -202,7 +193,7 @@ private:
             const Sql left = one(made);
             const Sql right = one(operation(input, strength + 1));
             may_differ_ =
-                may_differ_ || (found->theirs.find_first_of("+<>") == 0 &&
+                may_differ_ || (found->theirs.find_first_of("+-*/<>") == 0 &&
                                 (left.type == StaticType::kAny || right.type == StaticType::kAny));
             if (strength < 2) {
                 made = made_of(found->form, {truth(left), truth(right)}, StaticType::kBoolean);
@@ -236,17 +227,45 @@ private:
         return {step.name.empty() ? of : Sql{of.text + sql::print_segments({&step, 1})}};
     }
 
+    static Results values_of(const Sql& of) {
+        const std::string_view form =
+            of.type == StaticType::kArray
+                ? "$1"
+                : "(CASE WHEN is_map($1) THEN map_values($1) ELSE $1 END)";
+        return {fill(form, {&of, 1}, StaticType::kArray), true};
+    }
+
     // Behind a bracket.
     Results element(const Sql& of, const Sql& input) {
         if (take("]")) {
-            return {fill("(CASE WHEN is_map($1) THEN map_values($1) ELSE $1 END)", {&of, 1},
-                         StaticType::kArray),
-                    true};
+            return values_of(of);
         }
-        const bool from_end = at("-");
         const Sql index = one(pipe(input, true));
         want("]");
-        return made_of(from_end ? "nth($2, $1)" : "get($1, $2)", {of, index}, StaticType::kAny);
+        std::string_view form =
+            "(CASE WHEN is_num($2) AND number($2) < 0 THEN nth($2, $1) ELSE get($1, $2) END)";
+        if (index.type == StaticType::kText || re2::RE2::FullMatch(index.text, R"(\(-?\d+\))")) {
+            form = index.text.starts_with("(-") ? "nth($2, $1)" : "get($1, $2)";
+        }
+        return made_of(form, {of, index}, StaticType::kAny);
+    }
+
+    // `as` binds the one term before it, and its body reaches as far as it can.
+    Results term(const Sql& input) {
+        Results made = postfix(input);
+        if (!take_word("as")) {
+            return made;
+        }
+        want("$");
+        const std::string variable = word();
+        want("|");
+        return then(made, [&](const Sql& value) {
+            const auto outer = variables_;
+            variables_[variable] = value;
+            Results inner = pipe(input, true);
+            variables_ = outer;
+            return inner;
+        });
     }
 
     Results postfix(const Sql& input) {
@@ -266,8 +285,9 @@ private:
     }
 
     Results primary(const Sql& input) {
-        if (take(".")) {
-            return member(input);
+        if (take(".")) {  // .5 is a number
+            return at_ < text_.size() && text_[at_] >= '0' && text_[at_] <= '9' ? stop()
+                                                                                : member(input);
         }
         if (at("\"")) {
             return {{sql::print_string(string()), StaticType::kText}};
@@ -329,37 +349,37 @@ private:
             std::string_view theirs;
             std::string_view form;
             StaticType type;
+            bool narrower = false;  // jq's takes more types
         };
         constexpr Plain kPlain[] = {
             {"null", "NULL", StaticType::kAny},
             {"true", "TRUE", StaticType::kBoolean},
             {"false", "FALSE", StaticType::kBoolean},
             {"length", "(CASE WHEN is_map($1) THEN map_size($1) ELSE length($1) END)",
-             StaticType::kNumber},
-            {"keys", "array_sort(map_keys($1))", StaticType::kArray},
-            {"to_entries", "map_to_entries($1)", StaticType::kArray},
-            {"add", "array_sum($1)", StaticType::kNumber},
-            {"min", "array_min($1)", StaticType::kAny},
-            {"max", "array_max($1)", StaticType::kAny},
+             StaticType::kNumber, true},
+            {"keys", "array_sort(map_keys($1))", StaticType::kArray, true},
+            {"to_entries", "map_to_entries($1)", StaticType::kArray, true},
+            {"add", "array_sum($1)", StaticType::kNumber, true},
+            {"min", "array_min($1)", StaticType::kAny, true},
+            {"max", "array_max($1)", StaticType::kAny, true},
             {"first", "first($1)", StaticType::kAny},
             {"last", "last($1)", StaticType::kAny},
-            {"sort", "array_sort($1)", StaticType::kArray},
-            {"unique", "array_sort(array_distinct($1))", StaticType::kArray},
-            {"reverse", "reverse($1)", StaticType::kArray},
+            {"sort", "array_sort($1)", StaticType::kArray, true},
+            {"unique", "array_sort(array_distinct($1))", StaticType::kArray, true},
+            {"reverse", "reverse($1)", StaticType::kArray, true},
             {"floor", "floor($1)", StaticType::kNumber},
             {"ceil", "ceil($1)", StaticType::kNumber},
             {"round", "round($1)", StaticType::kNumber},
             {"sqrt", "sqrt($1)", StaticType::kNumber},
-            {"tostring", "str($1)", StaticType::kText},
+            {"tostring", "coalesce(str($1), 'null')", StaticType::kText},
             {"tonumber", "number($1)", StaticType::kNumber},
-            {"tojson", "json_encode($1)", StaticType::kText},
+            {"tojson", "json_encode(coalesce($1, NULL))", StaticType::kText},
             {"fromjson", "json_decode($1)", StaticType::kAny},
             {"ascii_upcase", "upper($1)", StaticType::kText},
             {"ascii_downcase", "lower($1)", StaticType::kText}};
         for (const Plain& row : kPlain) {
             if (take_word(row.theirs)) {
-                may_differ_ =
-                    may_differ_ || (row.theirs == "length" && input.type == StaticType::kAny);
+                may_differ_ = may_differ_ || row.narrower;
                 return made_of(row.form, {input}, row.type);
             }
         }
@@ -378,9 +398,9 @@ private:
         Results made;
         if (selects) {
             made = made_of("(CASE WHEN $2 THEN [$1] ELSE [] END)",
-                           {input, truth(one(pipe(input, true)))}, StaticType::kArray);
+                           {{kept(input)}, truth(one(pipe(input, true)))}, StaticType::kArray);
         } else {
-            made = then({input, true}, [&](const Sql& item) { return pipe(item, true); });
+            made = then(values_of(input), [&](const Sql& item) { return pipe(item, true); });
         }
         made.many = selects;
         want(")");
@@ -408,8 +428,8 @@ Sql rewrite_jq(std::string_view program, const Sql& input, bool for_each, Notes&
     notes.changed("the jq program is SQL");
     if (rewriter.may_differ()) {
         notes.check(
-            "unlike in jq, what is missing has no sum, order or length, + of two members adds only "
-            "numbers, and ? hides no wrong type");
+            "unlike in jq, a member in arithmetic must be a number, keys need an object, only "
+            "numbers or texts have an order, null has no length, and ? hides no wrong type");
     }
     if (for_each && !results.many && results.sql.type == StaticType::kArray) {
         notes.check("FOREACH goes through the elements of the one array that the jq program makes");

@@ -12,10 +12,17 @@ namespace causeway::rules {
 
 class Notes {
 public:
-    void changed(std::string text) { add({Note::Kind::kChanged, std::move(text)}); }
-    void check(std::string text) { add({Note::Kind::kCheck, std::move(text)}); }
+    void add(Note::Kind kind, std::string text) {
+        Note note{kind, std::move(text)};
+        if (std::find(all_.begin(), all_.end(), note) == all_.end()) {
+            all_.push_back(std::move(note));
+        }
+    }
+    void changed(std::string text) { add(Note::Kind::kChanged, std::move(text)); }
+    void check(std::string text) { add(Note::Kind::kCheck, std::move(text)); }
+    void differs(std::string text) { add(Note::Kind::kDiffers, std::move(text)); }
     // The rule is written without it.
-    void cannot(std::string text) { add({Note::Kind::kCannot, std::move(text)}); }
+    void cannot(std::string text) { add(Note::Kind::kCannot, std::move(text)); }
     // The rule is not written.
     void refuse(std::string text) {
         refused_ = true;
@@ -26,12 +33,6 @@ public:
     [[nodiscard]] const std::vector<Note>& all() const { return all_; }
 
 private:
-    void add(Note note) {
-        if (std::find(all_.begin(), all_.end(), note) == all_.end()) {
-            all_.push_back(std::move(note));
-        }
-    }
-
     std::vector<Note> all_;
     bool refused_ = false;
 };

@@ -3,16 +3,25 @@
 #include <algorithm>
 #include <utility>
 
-#include "rules/engine/functions.h"
+#include <re2/re2.h>
+
 #include "rules/sql/parser.h"
 #include "rules/sql/printer.h"
 
 namespace causeway::rules {
-namespace {
 
 using sql::ExprKind;
 
-// "$1, $2, $3" from `first` on.
+namespace {
+
+void report_escapes(const std::string& literal, Notes& notes) {
+    if (re2::RE2::PartialMatch(literal, R"(\\[nrt\\"])")) {
+        notes.check("a backslash in a text stands for itself; unescape() reads it as an escape");
+    }
+}
+
+}  // namespace
+
 std::string placeholders(std::size_t first, std::size_t count, std::string_view between) {
     std::string form;
     for (std::size_t i = first; i <= count; ++i) {
@@ -21,22 +30,18 @@ std::string placeholders(std::size_t first, std::size_t count, std::string_view 
     return form;
 }
 
-std::string_view symbol_of(sql::Operation operation) {
-    constexpr std::string_view kSymbols[] = {"+",  "-", "*",  "/", "div", "%", "=",
-                                             "<>", "<", "<=", ">", ">=",  "=~"};
-    return kSymbols[static_cast<std::size_t>(operation)];
+void Sql::need(const std::vector<std::string>& more) {
+    for (const std::string& one : more) {
+        if (std::find(needs.begin(), needs.end(), one) == needs.end()) {
+            needs.push_back(one);
+        }
+    }
 }
-
-Sql operation(const sql::Expr& expr, std::span<const Sql> sides, StaticType type) {
-    return fill("($1 " + std::string(symbol_of(expr.operation)) + " $2)", sides, type);
-}
-
-}  // namespace
 
 Sql fill(std::string_view form, std::span<const Sql> parts, StaticType type) {
     Sql made{{}, type};
     for (std::size_t at = 0; at < form.size(); ++at) {
-        if (form[at] != '$') {
+        if (form[at] != '$' || form.find_first_of("123456789", at) != at + 1) {
             made.text.push_back(form[at]);
             continue;
         }
@@ -53,7 +58,9 @@ Sql fill(std::string_view form, std::span<const Sql> parts, StaticType type) {
 Rewriter::Rewriter(Dialect dialect, const sql::Query& query, Notes& notes)
     : dialect_(dialect), query_(query), notes_(notes) {
     for (const sql::Source& source : query.sources) {
-        if (const auto event = event_of(source.filter)) {
+        const auto event = event_of(source.filter);
+        sources_ |= event ? mask_of(*event) : kPlainMessage;
+        if (event) {
             events_.push_back(*event);
         }
     }
@@ -68,12 +75,45 @@ void Rewriter::add_alias(std::vector<std::string> name, Sql value) {
     aliases_.push_back({std::move(name), std::move(value)});
 }
 
-Sql Rewriter::rewrite(sql::ExprId id) {
+Sql Rewriter::unsettled(sql::ExprId id) {
     Sql made = expression(query_.nodes[id]);
     if (made.missing) {
         notes_.refuse("the hub has no field " + sql::print(query_, id));
     }
+    if (made.text.size() > sql::kQueryBytesMax) {  // nested forms would grow without end
+        notes_.refuse("the statement becomes too long: nest it less deeply");
+        return {"NULL"};
+    }
     return made;
+}
+
+Sql Rewriter::operand(sql::ExprId id) {
+    Sql made = unsettled(id);
+    return made.type == StaticType::kBoolean ? settled(std::move(made)) : made;
+}
+
+Sql Rewriter::settled(Sql value) {
+    std::string all;
+    for (const std::string& need : value.needs) {
+        all.append(all.empty() ? "" : " AND ").append(need);
+    }
+    if (all.empty()) {
+        return value;
+    }
+    return {"(CASE WHEN " + all + " THEN " + value.text + " END)", value.type};
+}
+
+bool Rewriter::is_constant(sql::ExprId id) const {
+    const sql::Expr& expr = query_.nodes[id];
+    return expr.kind <= ExprKind::kObject &&
+           std::all_of(expr.args.begin(), expr.args.end(),
+                       [this](sql::ExprId part) { return is_constant(part); });
+}
+
+Sql Rewriter::object(sql::ExprId id) {
+    Sql made = parsed(id);
+    const bool text = dialect_ == Dialect::kEmqx && made.type == StaticType::kText;
+    return text ? Sql{"json_decode(" + made.text + ")"} : made;
 }
 
 Sql Rewriter::parsed(sql::ExprId id) {
@@ -111,6 +151,10 @@ Sql Rewriter::expression(const sql::Expr& expr) {
     };
     switch (expr.kind) {
         case ExprKind::kNull:
+            if (dialect_ == Dialect::kEmqx) {
+                notes_.check(
+                    "null is taken for JSON's null; is_null(x) tests for a missing member");
+            }
             return {"NULL"};
         case ExprKind::kBoolean:
             return {expr.boolean ? "TRUE" : "FALSE", StaticType::kBoolean};
@@ -119,40 +163,36 @@ Sql Rewriter::expression(const sql::Expr& expr) {
         case ExprKind::kDecimal:
             return {"(" + sql::print_decimal(expr.decimal) + ")", StaticType::kNumber};
         case ExprKind::kString:
+            report_escapes(expr.text, notes_);
             return {sql::print_string(expr.text), StaticType::kText};
         case ExprKind::kList:
             return fill("[" + placeholders(1, count, ", ") + "]", operands(expr),
                         StaticType::kArray);
-        case ExprKind::kObject: {
-            std::string members;
-            for (std::size_t i = 0; i < count; ++i) {
-                members.append(i == 0 ? "" : ", ").append(sql::print_string(expr.keys[i]));
-                members.append(": ").append(rewrite(expr.args[i]).text);
-            }
-            return {"{" + members + "}", StaticType::kObject};
-        }
+        case ExprKind::kObject:
+            return object_literal(expr);
         case ExprKind::kPath:
             return dialect_ == Dialect::kEmqx ? emqx_name(expr) : cloud_name(expr);
         case ExprKind::kAccess:
-            return {parsed(expr.args[0]).text + steps(expr.segments)};
+            return {object(expr.args[0]).text + steps(expr.segments)};
         case ExprKind::kCall:
             return call(expr);
         case ExprKind::kNegate:
-            return fill("(- $1)", operands(expr), StaticType::kNumber);
+            return arithmetic(expr);
         case ExprKind::kNot:
-            return negation(expr);
         case ExprKind::kAnd:
         case ExprKind::kOr:
-            return test(placeholders(1, count, expr.kind == ExprKind::kAnd ? " AND " : " OR "));
+            return logic(expr);
         case ExprKind::kBinary:
-            return binary(expr);
+            if (expr.operation == sql::Operation::kAdd) {
+                return sum(expr);
+            }
+            return expr.operation >= sql::Operation::kEqual ? comparison(expr) : arithmetic(expr);
         case ExprKind::kIn:
-            return test("$1" + no + " IN (" + placeholders(2, count, ", ") + ")");
         case ExprKind::kBetween:
-            return test("$1" + no + " BETWEEN $2 AND $3");
         case ExprKind::kLike:
-            return test("$1" + no + " LIKE $2");
+            return membership(expr);
         case ExprKind::kIsNull:
+            notes_.check("IS NULL is taken to hold also for a member that is missing");
             return test("is_" + std::string(expr.negated ? "not_" : "") + "null($1)");
         case ExprKind::kIsUndefined:
             return test("$1 IS" + no + " UNDEFINED");
@@ -164,94 +204,26 @@ Sql Rewriter::expression(const sql::Expr& expr) {
     return nested_select(expr);
 }
 
-// In AWS IoT a comparison with what is missing is undefined, and so is its opposite.
-Sql Rewriter::negation(const sql::Expr& expr) {
-    const sql::Expr& inner = query_.nodes[expr.args[0]];
-    std::string guards;
-    if (dialect_ == Dialect::kAws && inner.kind == ExprKind::kBinary) {
-        for (const sql::ExprId side : inner.args) {
-            if (query_.nodes[side].kind == ExprKind::kPath) {
-                notes_.changed("NOT does not hold for a member that is missing");
-                guards += rewrite(side).text + " IS NOT UNDEFINED AND ";
-            }
+// Also the items of a nested SELECT.
+Sql Rewriter::object_literal(const sql::Expr& expr) {
+    std::string members;
+    for (std::size_t i = 0; i < expr.args.size(); ++i) {
+        const sql::Expr& value = query_.nodes[expr.args[i]];
+        if (expr.keys[i].empty() || (expr.keys[i] == "*" && value.text == "*")) {
+            notes_.refuse("a nested SELECT has * beside other items, or an item without a name");
         }
+        members.append(i == 0 ? "" : ", ").append(sql::print_string(expr.keys[i]));
+        members.append(": ").append(rewrite(expr.args[i]).text);
     }
-    if (dialect_ == Dialect::kAws && guards.empty() && inner.kind != ExprKind::kCall) {
-        notes_.check("NOT holds here also if a member is missing; add x IS NOT UNDEFINED");
-    }
-    return {"(" + guards + "NOT " + rewrite(expr.args[0]).text + ")", StaticType::kBoolean};
-}
-
-Sql Rewriter::binary(const sql::Expr& expr) {
-    return expr.operation >= sql::Operation::kEqual ? comparison(expr, operands(expr))
-                                                    : arithmetic(expr, operands(expr));
-}
-
-Sql Rewriter::as_number(const Sql& value) {
-    if (value.type != StaticType::kAny && value.type != StaticType::kText) {
-        return value;
-    }
-    notes_.changed("number(x) reads a number that was sent as text, as the other product does");
-    return {"number(" + value.text + ")", StaticType::kNumber};
-}
-
-// EMQX reads text as a number whenever the other side is one. The others do so only for order.
-Sql Rewriter::comparison(const sql::Expr& expr, std::vector<Sql> sides) {
-    const bool equality = expr.operation <= sql::Operation::kNotEqual;
-    if (expr.operation == sql::Operation::kTopicMatch || (equality && dialect_ != Dialect::kEmqx)) {
-        return operation(expr, sides, StaticType::kBoolean);
-    }
-    for (std::size_t i = 0; i < 2; ++i) {
-        Sql& other = sides[1 - i];
-        const sql::Expr& own = query_.nodes[expr.args[i]];
-        const bool numeral = own.kind == ExprKind::kString && !number_of(own.text).undefined();
-        if (sides[i].type == StaticType::kNumber) {
-            other = as_number(other);
-        } else if (equality && own.kind == ExprKind::kString && other.type != StaticType::kText &&
-                   (own.text == "true" || own.text == "false")) {
-            notes_.changed(sides[i].text + " also compares with a boolean");
-            const std::string no = expr.operation == sql::Operation::kEqual ? "" : " NOT";
-            return fill("($1" + no + " IN (" + sides[i].text + ", " + own.text + "))", {&other, 1},
-                        StaticType::kBoolean);
-        } else if (numeral && other.type == StaticType::kAny) {
-            notes_.changed(sides[i].text + " also compares with a number");
-            const Sql parts[] = {other, sides[i]};
-            if (equality) {
-                const bool equal = expr.operation == sql::Operation::kEqual;
-                return fill(equal ? "($1 IN ($2, number($2)))" : "($1 NOT IN ($2, number($2)))",
-                            parts, StaticType::kBoolean);
-            }
-            sides[i] = as_number(sides[i]);
-            other = as_number(other);
-        }
-    }
-    return operation(expr, sides, StaticType::kBoolean);
-}
-
-Sql Rewriter::arithmetic(const sql::Expr& expr, std::vector<Sql> sides) {
-    const auto either = [&](StaticType type) {
-        return sides[0].type == type || sides[1].type == type;
-    };
-    if (expr.operation == sql::Operation::kAdd) {
-        if (either(StaticType::kText)) {
-            notes_.changed("concat() joins texts in the place of +");
-            return fill("concat($1, $2)", sides, StaticType::kText);
-        }
-        if (!either(StaticType::kNumber)) {
-            notes_.check("+ adds only numbers here; if these are texts, write concat(a, b)");
-        }
-    } else if (dialect_ != Dialect::kEmqx) {
-        sides = {as_number(sides[0]), as_number(sides[1])};
-    }
-    if (dialect_ == Dialect::kAws && expr.operation == sql::Operation::kDivide &&
-        query_.nodes[expr.args[1]].kind != ExprKind::kDecimal) {
-        notes_.check("10 / 4 is 2.5 here; where AWS divided two integers to 2, write 10 div 4");
-    }
-    return operation(expr, sides, StaticType::kNumber);
+    return {"{" + members + "}", StaticType::kObject};
 }
 
 Sql Rewriter::case_when(const sql::Expr& expr) {
-    const std::vector<Sql> parts = operands(expr);
+    std::vector<Sql> parts;
+    for (const sql::ExprId id : expr.args) {
+        const bool when = parts.size() % 2 == 0 && parts.size() + 1 < expr.args.size();
+        parts.push_back(when && !expr.has_operand ? condition(id) : rewrite(id));
+    }
     std::size_t at = expr.has_operand ? 1 : 0;
     Sql made{"(CASE " + (expr.has_operand ? parts[0].text : ""), parts[at + 1].type};
     const auto result = [&](std::string_view word, const Sql& value) {
@@ -266,7 +238,11 @@ Sql Rewriter::case_when(const sql::Expr& expr) {
         result(" ELSE ", parts[at]);
     }
     made.text += " END)";
-    return made;
+    if (dialect_ == Dialect::kAws && expr.has_operand && expr.has_else) {
+        notes_.changed("a CASE of what is undefined does not come to its ELSE");
+        made.need({parts[0].text + " IS NOT UNDEFINED"});
+    }
+    return settled(std::move(made));
 }
 
 Sql Rewriter::nested_select(const sql::Expr& expr) {
@@ -275,7 +251,7 @@ Sql Rewriter::nested_select(const sql::Expr& expr) {
     elements_.push_back(expr.text);
     text += " AS e" + std::to_string(elements_.size()) + " DO " + rewrite(expr.args[1]).text;
     if (expr.args.size() > 2) {
-        text += " INCASE " + rewrite(expr.args[2]).text;
+        text += " INCASE " + condition(expr.args[2]).text;
     }
     elements_.pop_back();
     return {text + ")", StaticType::kArray};

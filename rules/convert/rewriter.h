@@ -1,5 +1,5 @@
 // Walks the syntax tree of another product's statement, and writes each expression as one of ours
-// with the same meaning. Internal to rules/convert: operators are in rewriter.cc, names in
+// with the same meaning. Internal to rules/convert: operators are in operators.cc, names in
 // names.cc, and functions in calls.cc.
 #pragma once
 
@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "rules/convert/known_calls.h"
 #include "rules/convert/notes.h"
 #include "rules/engine/signatures.h"
 #include "rules/sql/ast.h"
@@ -22,21 +23,35 @@ struct Sql {
     StaticType type = StaticType::kAny;
     bool whole_payload = false;
     bool missing = false;  // a field that the hub does not have
+    // Conditions without which AWS IoT has Undefined. Unless it is a boolean, `text` is then null
+    // or undefined.
+    std::vector<std::string> needs{};
+    bool implies_needs = false;  // `text` is true only if they hold
+
+    void need(const std::vector<std::string>& more);
 };
 
 // `form` with its $1, $2 … replaced by the texts of `parts`.
 [[nodiscard]] Sql fill(std::string_view form, std::span<const Sql> parts, StaticType type);
 
+// "$1, $2, $3" from `first` on.
+[[nodiscard]] std::string placeholders(std::size_t first, std::size_t count,
+                                       std::string_view between);
+
 // Our event for a source of another product; nullopt: it is none, or we have no such event.
 [[nodiscard]] std::optional<EventKind> event_of(std::string_view source);
+
+inline constexpr EventMask kPlainMessage = EventMask{1} << 31;
 
 class Rewriter {
 public:
     Rewriter(Dialect dialect, const sql::Query& query, Notes& notes);
 
     // A field that the hub lacks refuses the rule; only item() leaves that to its caller.
-    Sql rewrite(sql::ExprId id);
-    Sql item(sql::ExprId id) { return expression(query_.nodes[id]); }
+    Sql rewrite(sql::ExprId id) { return settled(unsettled(id)); }
+    Sql item(sql::ExprId id) { return settled(expression(query_.nodes[id])); }
+    // The same where it matters only whether it is true.
+    Sql condition(sql::ExprId id);
     // The same where EMQX reads a payload as JSON, and not as text.
     Sql parsed(sql::ExprId id);
     // What FOREACH goes through.
@@ -48,6 +63,8 @@ public:
     void forget_aliases() { aliases_.clear(); }
 
     [[nodiscard]] bool reads_events() const { return !events_.empty(); }
+    // Whether it may have written one of our fields that an alias of the same name would hide.
+    [[nodiscard]] bool reads_fields() const { return reads_fields_ || reads_events(); }
     // The whole payload, read as JSON.
     [[nodiscard]] std::string payload() const { return hides_payload_ ? "payload()" : "payload"; }
     // The names of the schemas that decode() and encode() were given.
@@ -60,18 +77,36 @@ private:
     };
 
     Sql expression(const sql::Expr& expr);
+    // Those two leave `needs` to the caller, operand() only if it is no boolean.
+    Sql unsettled(sql::ExprId id);
+    Sql operand(sql::ExprId id);
+    static Sql settled(Sql value);
     std::vector<Sql> operands(const sql::Expr& expr);
-    Sql negation(const sql::Expr& expr);
-    Sql binary(const sql::Expr& expr);
-    Sql comparison(const sql::Expr& expr, std::vector<Sql> sides);
-    Sql arithmetic(const sql::Expr& expr, std::vector<Sql> sides);
-    Sql as_number(const Sql& value);
+    // The same where EMQX reads any text as JSON.
+    Sql object(sql::ExprId id);
+    [[nodiscard]] bool is_constant(sql::ExprId id) const;
+    Sql object_literal(const sql::Expr& expr);
     Sql case_when(const sql::Expr& expr);
     Sql nested_select(const sql::Expr& expr);
     [[nodiscard]] std::string steps(std::span<const sql::Segment> path) const;
 
+    Sql truth(sql::ExprId id);
+    Sql logic(const sql::Expr& expr);
+    Sql membership(const sql::Expr& expr);
+    Sql comparison(const sql::Expr& expr);
+    std::optional<Sql> with_literal(const sql::Expr& expr, std::size_t side,
+                                    std::vector<Sql>& sides);
+    Sql sum(const sql::Expr& expr);
+    Sql arithmetic(const sql::Expr& expr);
+    Sql as_number(const Sql& value);
+    // Effect: `result` has no value without `operand`.
+    void need_value(const Sql& operand, Sql& result);
+    void need_sides(const sql::Expr& expr, std::span<const Sql> sides, bool numbers,
+                    Sql& result) const;
+
     Sql emqx_name(const sql::Expr& expr);
     std::optional<Sql> emqx_field(const sql::Expr& expr);
+    Sql emqx_moment(const std::string& field, EventMask there, EventMask here);
     Sql emqx_event();
     Sql emqx_reason();
     Sql cloud_name(const sql::Expr& expr);
@@ -79,10 +114,17 @@ private:
     [[nodiscard]] const Alias* alias_of(const sql::Expr& expr) const;
 
     Sql call(const sql::Expr& expr);
+    Sql known_call(const KnownCall& row, const std::string& function, const sql::Expr& expr,
+                   const std::vector<Sql>& given);
+    Sql converted(char kind, const Sql& argument);
+    void try_constants(const KnownCall& row, const std::string& function, const sql::Expr& expr,
+                       std::vector<Sql> args);
     std::optional<Sql> emqx_call(const sql::Expr& expr, const std::string& function,
                                  std::vector<Sql>& args);
+    Sql emqx_coalesce(const sql::Expr& expr, bool skips_empty);
     std::optional<Sql> aws_call(const sql::Expr& expr, const std::string& function,
                                 std::vector<Sql>& args);
+    std::optional<Sql> aws_collection_call(const std::string& function, std::vector<Sql>& args);
     std::optional<Sql> topic_call(const std::string& function, const std::vector<Sql>& args);
     void rewrite_literal(const sql::Expr& call, std::size_t index, std::vector<Sql>& args,
                          std::string (*how)(std::string_view));
@@ -91,6 +133,8 @@ private:
     const sql::Query& query_;
     Notes& notes_;
     std::vector<EventKind> events_;
+    EventMask sources_ = 0;  // `events_`, and kPlainMessage if there is a topic among them
+    bool reads_fields_ = false;
     bool hides_payload_ = false;  // an alias has that name
     std::vector<Alias> aliases_;
     std::map<std::string, Sql> substitutes_;

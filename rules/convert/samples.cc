@@ -181,8 +181,8 @@ private:
         if (is_call && (expr.text == "payload" || expr.text == "raw_payload")) {
             return &payload_;
         }
-        const bool same =
-            expr.text == "number" || expr.text == "json_decode" || expr.text == "coalesce";
+        const bool same = expr.text == "number" || expr.text == "json_decode" ||
+                          expr.text == "coalesce" || expr.text == "str" || expr.text == "lower";
         return (is_call && same) || expr.kind == sql::ExprKind::kAccess ? first : nullptr;
     }
 
@@ -204,6 +204,19 @@ std::string expectation(const RuleSet& set, const Output& output, bool by_chance
 }
 
 }  // namespace
+
+std::string failure_of(const std::string& expression) {
+    const std::string sql = json_string("SELECT VALUE " + expression + " FROM 't'");
+    const SourceFile file{"", R"({"id": "r", "sql_version": 2, "sql": )" + sql + "}"};
+    const auto set = RuleSet::compile({&file, 1});
+    const auto message = read_captured("", 1, R"({"topic": "t", "payload": {}})");
+    if (!set || !message) {
+        return {};
+    }
+    Replay replay(*set);
+    const Evaluation& made = replay.run(*message, 1);
+    return made.failures.empty() ? "" : made.failures[0].error;
+}
 
 std::vector<std::string> sample_tests(const std::shared_ptr<const RuleSet>& set) {
     const std::string& text = set->rules()[0].sql;

@@ -14,4 +14,8 @@ namespace causeway::rules {
 // such messages are found. Precondition: the set has one rule, which is enabled.
 [[nodiscard]] std::vector<std::string> sample_tests(const std::shared_ptr<const RuleSet>& set);
 
+// The error with which an expression of ours fails for any message; empty if it has a value, or if
+// it does not compile alone.
+[[nodiscard]] std::string failure_of(const std::string& expression);
+
 }  // namespace causeway::rules

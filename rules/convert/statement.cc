@@ -20,6 +20,36 @@ std::uint32_t beginning_of(const sql::Query& query, sql::ExprId id) {
                              : std::min(expr.offset, beginning_of(query, expr.args[0]));
 }
 
+// Where our event does not come exactly when theirs does.
+void report_event(EventKind kind, Notes& notes) {
+    if (kind == EventKind::kClientConnack) {
+        notes.differs("a CONNECT that the gateway refuses by itself causes no event here");
+    } else if (kind == EventKind::kMessageDelivered) {
+        notes.check("a message at QoS 0 causes no event here");
+    } else if (kind == EventKind::kMessageDropped) {
+        notes.check("docs/rules.md says which dropped messages cause an event here");
+    } else if ((mask_of(kind) & kAlarmEvents) != 0) {
+        notes.differs("the hub has alarms of its own, which docs/alarms.md lists");
+    }
+}
+
+// One event of ours stands for EMQX's two about dropped messages. Result: the condition that leaves
+// out the one that the sources do not name, or empty. An item may have given `reason` EMQX's words.
+std::string only_named_drops(const std::vector<sql::Source>& sources) {
+    bool unwanted = false;
+    bool undelivered = false;
+    for (const sql::Source& source : sources) {
+        if (event_of(source.filter) == EventKind::kMessageDropped) {
+            (source.filter.ends_with("delivery_dropped") ? undelivered : unwanted) = true;
+        }
+    }
+    if (unwanted == undelivered) {
+        return {};
+    }
+    return unwanted ? "NOT str(reason) IN ('inbox_full', 'queue_full', 'expired', 'cleared')"
+                    : "NOT reason = 'no_subscribers'";
+}
+
 // The filters of ours that stand for one of theirs.
 std::vector<std::string> sources_for(const std::string& filter, Notes& notes) {
     if (const auto event = event_of(filter)) {
@@ -30,6 +60,7 @@ std::vector<std::string> sources_for(const std::string& filter, Notes& notes) {
             notes.refuse("an event of one client: use + in " + filter +
                          ", and test clientId in WHERE");
         }
+        report_event(*event, notes);
         return {std::string(name(*event))};
     }
     if (filter == "message.publish") {
@@ -38,8 +69,11 @@ std::vector<std::string> sources_for(const std::string& filter, Notes& notes) {
     if (filter.starts_with("$events/") || filter.starts_with("$aws/events/") ||
         filter.starts_with("$bridges/")) {
         notes.refuse("the hub has no source " + filter + "; docs/rules.md lists its events");
-    } else if (filter.starts_with("$aws/") || filter.starts_with("/as/") ||
-               filter.starts_with("$state/") || filter.starts_with("$shadow/")) {
+    } else if (filter.find("${") != std::string::npos) {
+        notes.refuse("the source " + filter + " has a variable: write its value in");
+    } else if (filter.starts_with("$aws/") || filter.starts_with("$SYS/") ||
+               filter.starts_with("/as/") || filter.starts_with("$state/") ||
+               filter.starts_with("$shadow/")) {
         notes.check("the hub itself publishes nothing to " + filter + ", so a client must");
     }
     return {filter};
@@ -78,16 +112,25 @@ Statement::Statement(Dialect dialect, std::string_view text, Notes& notes)
         rewrite_loop(rewriter);
     }
     rewrite_items(rewriter);
+    report_late_star(text);
     rewrite_star(rewriter);
     rewrite_sources();
     if (query_.loop) {  // WHERE comes before the elements, so there the name is the array's
         rewriter.forget_aliases();
         rewriter.substitute(query_.loop->name, rewriter.array(query_.loop->over));
     }
+    std::string where = only_named_drops(query_.sources);
     if (query_.where) {
-        rest_.push_back({"WHERE " + tidy(rewriter.rewrite(*query_.where).text),
-                         beginning_of(query_, *query_.where)});
+        where.append(where.empty() ? "" : " AND ").append(rewriter.condition(*query_.where).text);
     }
+    if (!where.empty()) {
+        rest_.push_back(
+            {"WHERE " + tidy(where), query_.where ? beginning_of(query_, *query_.where) : 0});
+    }
+    hides_field_ = dialect != Dialect::kEmqx && rewriter.reads_fields() &&
+                   std::any_of(columns_.begin(), columns_.end(), [](const Column& column) {
+                       return find_field(column.name[0]).has_value();
+                   });
     schemas_ = rewriter.schemas();
 }
 
@@ -108,11 +151,11 @@ void Statement::rewrite_loop(Rewriter& rewriter) {
                   loop.offset};
     rewriter.substitute(loop.name, {element});
     if (loop.in_case) {
-        rest_.push_back({"INCASE " + tidy(rewriter.rewrite(*loop.in_case).text),
+        rest_.push_back({"INCASE " + tidy(rewriter.condition(*loop.in_case).text),
                          beginning_of(query_, *loop.in_case)});
     }
     if (query_.items.empty()) {
-        notes_.check("without items of its own, the output lacks what EMQX adds to the element");
+        difference_ = "without DO the output is the element, and lacks the fields around it";
     }
 }
 
@@ -127,8 +170,11 @@ std::vector<std::string> Statement::name_of(const sql::Item& item, std::size_t i
         if (step.kind == sql::Segment::Kind::kName) {
             name.push_back(step.name);
         } else {
-            notes_.check(sql::print(query_, item.expr) + " is selected without its index");
+            notes_.differs(sql::print(query_, item.expr) + " is selected without its index");
         }
+    }
+    if (expr.kind == sql::ExprKind::kCall && !query_.value) {
+        notes_.check("an item without a name is called " + expr.text);
     }
     if (expr.kind == sql::ExprKind::kPath || expr.kind == sql::ExprKind::kCall) {
         return dialect_ == Dialect::kEmqx ? name : std::vector{name.back()};
@@ -164,8 +210,8 @@ void Statement::rewrite_items(Rewriter& rewriter) {
         });
         if (above != columns_.end() && item.alias.empty() && !added_to) {
             if (dialect_ != Dialect::kEmqx && above->value.text != column.value.text) {
-                notes_.check("two items are called " + column.name[0] +
-                             ", and the first is kept; name them with AS");
+                notes_.differs("two items are called " + column.name[0] +
+                               ", and the first is kept; name them with AS");
             }
             continue;
         }
@@ -187,6 +233,9 @@ void Statement::rewrite_star(Rewriter& rewriter) {
         query_.nodes.push_back(std::move(star));
         star_ = rewriter.rewrite(static_cast<sql::ExprId>(query_.nodes.size() - 1)).text;
         notes_.changed("* is the payload, and other items are merged into it");
+        if (rewriter.reads_events()) {
+            difference_ = "* lacks sessionIdentifier, and principalIdentifier is the user name";
+        }
         for (const Column& column : columns_) {
             if (column.name.size() > 1) {
                 notes_.check("what is selected into " + column.name[0] +
@@ -195,10 +244,26 @@ void Statement::rewrite_star(Rewriter& rewriter) {
         }
         return;
     }
-    notes_.check(
-        "* has the fields of docs/rules.md, such as retain and received_at, and not EMQX's");
+    difference_ =
+        "* has the fields of docs/rules.md, such as retain and received_at, and not EMQX's";
     if (!selects("payload") && !rewriter.reads_events()) {
         columns_.push_back({{"payload"}, {"raw_payload()", StaticType::kText, true}, 0});
+    }
+}
+
+// Here an item replaces what * has under its name, wherever it stands.
+void Statement::report_late_star(std::string_view text) {
+    if (!query_.star || columns_.empty() || text.find('*') < columns_[0].offset) {
+        return;
+    }
+    if (dialect_ != Dialect::kEmqx) {
+        return notes_.check("an item before * replaces the member of the payload with its name");
+    }
+    for (const Column& column : columns_) {
+        const std::string& root = column.name[0];
+        if (find_field(root) && column.value.text != root && !column.value.whole_payload) {
+            notes_.differs("a * behind the item " + root + " replaces it only in EMQX");
+        }
     }
 }
 
@@ -215,6 +280,16 @@ void Statement::rewrite_sources() {
 bool Statement::selects(std::string_view name) const {
     return std::any_of(columns_.begin(), columns_.end(),
                        [&](const Column& column) { return column.name[0] == name; });
+}
+
+bool Statement::has_qos(bool all) const {
+    const auto has = [](const sql::Source& source) {
+        const auto event = event_of(source.filter);
+        return !event || event_has(*event, Field::kQos);
+    };
+    const auto& sources = query_.sources;
+    return all ? std::all_of(sources.begin(), sources.end(), has)
+               : std::any_of(sources.begin(), sources.end(), has);
 }
 
 bool Statement::selects_payload_as(std::string_view name) const {
@@ -277,7 +352,10 @@ std::string Statement::object_of(std::size_t level,
 
 std::string Statement::output_value() const {
     if (query_.value) {
-        return columns_.empty() ? "NULL" : columns_[0].value.text;
+        const Sql value = columns_.empty() ? Sql{"NULL"} : columns_[0].value;
+        // AWS IoT sends a text as JSON, and the hub as it is.
+        const bool may_be_text = value.type == StaticType::kAny || value.type == StaticType::kText;
+        return may_be_text && !value.whole_payload ? "json_encode(" + value.text + ")" : value.text;
     }
     std::vector<const Column*> all;
     all.reserve(columns_.size());
@@ -298,7 +376,7 @@ std::vector<Statement::Piece> Statement::output_pieces() const {
         }
         return {{text, 0}};
     }
-    if (query_.value || !star_.empty()) {
+    if (query_.value || !star_.empty() || hides_field_) {
         return {{"VALUE " + tidy(output_value()), 0}};
     }
     std::vector<Piece> pieces;

@@ -19,6 +19,18 @@ public:
     // Whether the output has this member for certain, and whether it is the payload as text.
     [[nodiscard]] bool selects(std::string_view name) const;
     [[nodiscard]] bool selects_payload_as(std::string_view name) const;
+    // Whether EMQX's output also has the fields of the message.
+    [[nodiscard]] bool passes_fields() const {
+        return query_.star || (query_.loop && query_.items.empty());
+    }
+    // Whether the output is the element that FOREACH calls so.
+    [[nodiscard]] bool outputs_element(std::string_view name) const {
+        return query_.loop && query_.loop->name == name && query_.items.empty() && !query_.star;
+    }
+    // Whether any source, or with `all` each of them, has a QoS.
+    [[nodiscard]] bool has_qos(bool all) const;
+    // How the output as a whole is not the other product's; empty if it is.
+    [[nodiscard]] const std::string& difference() const { return difference_; }
     // Our expression for that member. Precondition: selects(name).
     [[nodiscard]] std::string value_of(std::string_view name) const;
     // An expression of the other product, as ours.
@@ -47,6 +59,7 @@ private:
     void rewrite_loop(Rewriter& rewriter);
     void rewrite_items(Rewriter& rewriter);
     void rewrite_star(Rewriter& rewriter);
+    void report_late_star(std::string_view text);
     void rewrite_sources();
     [[nodiscard]] std::vector<std::string> name_of(const sql::Item& item, std::size_t index) const;
     [[nodiscard]] std::string tidy(const std::string& expression) const;
@@ -60,8 +73,10 @@ private:
     sql::Query query_;
     std::optional<Piece> loop_;
     std::vector<Column> columns_;
-    std::string star_;         // ours for the `*` of AWS IoT, Tencent and Aliyun
-    std::vector<Piece> rest_;  // from INCASE on
+    std::string star_;  // ours for the `*` of AWS IoT, Tencent and Aliyun
+    std::string difference_;
+    bool hides_field_ = false;  // an alias would hide a field that the statement reads
+    std::vector<Piece> rest_;   // from INCASE on
     std::vector<std::string> carried_;
     std::vector<std::string> schemas_;
 };

@@ -28,6 +28,17 @@ const std::map<std::string, rules::Dialect>& dialects() {
     return all;
 }
 
+void print_conversion_notes(const std::string& subject, const std::vector<rules::Note>& notes) {
+    const Terminal terminal(2);
+    std::cerr << one_line(subject) << "\n";
+    for (const rules::Note& note : notes) {
+        const std::string label = "  " + std::string(rules::name(note.kind)) + ": ";
+        const bool grave = note.kind >= rules::Note::Kind::kDiffers;
+        std::cerr << (grave ? terminal.paint(label, Colour::kRed) : label) << one_line(note.text)
+                  << "\n";
+    }
+}
+
 int convert_rules(const ConvertArguments& arguments) {
     const auto input = read_input(arguments.file);
     if (!input) {
@@ -44,22 +55,14 @@ int convert_rules(const ConvertArguments& arguments) {
         return 2;
     }
     std::cout << made->file << std::flush;
-    const Terminal terminal(2);
     std::size_t written = 0;
-    bool whole = true;
     for (const rules::ConvertedRule& rule : made->rules) {
         written += rule.written ? 1 : 0;
-        std::cerr << rule.id << (rule.written ? "" : " is left out") << "\n";
-        for (const rules::Note& note : rule.notes) {
-            const bool lost = note.kind == rules::Note::Kind::kCannot;
-            const std::string label = "  " + std::string(rules::name(note.kind)) + ": ";
-            std::cerr << (lost ? terminal.paint(label, Colour::kRed) : label) << one_line(note.text)
-                      << "\n";
-            whole = whole && !lost;
-        }
+        print_conversion_notes(rule.id + (rule.written ? "" : " is left out"), rule.notes);
     }
+    print_conversion_notes("the input as a whole", made->notes);
     std::cerr << written << " of " << made->rules.size() << " rules converted\n";
-    return whole ? 0 : 1;
+    return made->complete() ? 0 : 1;
 }
 
 }  // namespace
@@ -72,12 +75,12 @@ void add_rules_convert_command(CLI::App& rules, int& exit_code) {
     command->add_option("--from", arguments->from, "The product that it was written for")
         ->required()
         ->transform(CLI::IsMember({"emqx", "aws", "tencent", "aliyun"}, CLI::ignore_case));
-    command->add_option("FILE", arguments->file, "SQL, JSON, HOCON or Terraform; - for stdin")
+    command->add_option("FILE", arguments->file, "SQL, JSON, YAML, HOCON or Terraform; - for stdin")
         ->required();
     command->footer(
         "Prints the rule file; what was changed goes to standard error.\n"
-        "Exit code: 0 all is converted, 1 something is missing from the file, 2 it cannot be "
-        "read.\n"
+        "Exit code: 0 all is converted, 1 something is missing or means something else, 2 it "
+        "cannot be read.\n"
         "Example:\n"
         "  causeway rules convert --from emqx cluster.hocon > rules/from-emqx.json");
     command->callback([arguments, &exit_code] { exit_code = convert_rules(*arguments); });

@@ -134,6 +134,10 @@ class Tools(unittest.TestCase):
         self.assertIn("2 passed", self.run_tool("rules", "test", str(self.dir)).stdout)
         lost = self.run_tool("rules", "convert", "--from", "aws", "-", stdin="SELECT aws_lambda('f', *) AS a FROM 'a'", code=1)
         self.assertIn("let an http action", lost.stderr)
+        other = self.run_tool("rules", "convert", "--from", "emqx", "-", stdin='SELECT peername FROM "a"', code=1)
+        self.assertIn("differs: peername", other.stderr)
+        page = '{"data": [{"sql": "SELECT qos FROM \'a\'"}], "meta": {"hasnext": true}}'
+        self.assertIn("only one page", self.run_tool("rules", "convert", "--from", "emqx", "-", stdin=page, code=1).stderr)
         self.assertIn("SELECT or FOREACH", self.run_tool("rules", "convert", "--from", "emqx", "-", stdin="hello", code=2).stderr)
 
     def test_a_long_number_hides_no_other_field(self):

@@ -1,0 +1,37 @@
+// The settings of another product's HTTP action, gathered from the action and from the connector or
+// resource that it names. Internal to rules/convert.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "rules/convert/exports.h"
+#include "rules/convert/notes.h"
+
+namespace causeway::rules {
+
+// Templates are still theirs. What the input lacks is empty.
+struct HttpSettings {
+    std::string url;
+    std::string path;
+    std::string method;
+    std::string body;
+    std::vector<std::pair<std::string, std::string>> headers;
+    std::string ca_file;
+    std::string cert_file;
+    std::string key_file;
+    std::optional<bool> verify;
+};
+
+// Effect: every key that is not in the result has a note.
+[[nodiscard]] HttpSettings read_http_settings(const Block& whole, const ForeignAction& action,
+                                              Notes& notes);
+
+// What EMQX has for an action with a name: its connector, the action or bridge itself, and its
+// parameters. Blocks that the input lacks are empty.
+[[nodiscard]] std::vector<const Block*> parts_of_action(const Block& whole,
+                                                        const ForeignAction& action);
+
+}  // namespace causeway::rules
