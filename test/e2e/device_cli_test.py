@@ -117,6 +117,9 @@ def test_a_password_is_changed_by_command():
             last = json.loads(device(hub, "rotate", "gate/g", "--grace", "0"))["password"]
             wait_for(hub, "second horse", False)
             assert enters(hub, last) and not enters(hub, told["password"])
+            assert "secret" not in json.loads(device(hub, "rotate", "gate/g", "--again", "1"))
+            status, answer = hub.post("/v1/devices/gate/g/rotate", {})
+            assert (status, "secret" in answer) == ((200, True) if "hmac" in proofs else (409, False)), answer
 
 
 def test_hashes_for_an_import():

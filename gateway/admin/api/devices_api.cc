@@ -30,13 +30,17 @@ bool takes_secrets(const auth::SchemeSet& schemes) {
 // `useful`: its product takes secrets.
 auto new_secret_for(const std::string& key, const Rotation& how, bool useful) {
     return [key, how, useful, secret = new_secret()](auth::Device& device, std::uint64_t revision) {
-        if (!device.passwords.empty() && (!useful || device.secrets.empty())) {
+        if (!device.passwords.empty() && !useful) {
             return needs_password();
         }
         if (!rotate(device.secrets, secret, how, revision, now_s())) {
             return error(409, kTwoAreLive);
         }
-        io::HttpResponse answer = ok(Json{{"key", key}, {"secret", secret}, {"again", revision}});
+        Json told{{"key", key}, {"secret", secret}, {"again", revision}};
+        if (!device.passwords.empty()) {
+            told["warning"] = "its password stays valid: causeway device password changes that";
+        }
+        io::HttpResponse answer = ok(told);
         answer.notes.emplace_back("secret", "a new one was told");
         return answer;
     };

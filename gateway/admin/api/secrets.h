@@ -49,7 +49,7 @@ inline constexpr std::string_view kTwoAreLive =
     "two secrets are live, and either may be in use. Wait until the older one is over; or, if the "
     "newer one never arrived, say \"again\" and the revision before it was made, and it alone is "
     "replaced; or grace_s 0, and only the new one is taken";
-// What to answer when a device has passwords in place of secrets: 409, {"needs": "password"}.
+// What to answer when a device has passwords and can use no secret: 409, {"needs": "password"}.
 // Hashing takes too long for a loop, and nobody but the device's owner needs to know the password.
 [[nodiscard]] io::HttpResponse needs_password();
 

@@ -28,6 +28,7 @@ public:
 private:
     HttpAnswer try_once();
     HttpAnswer post();
+    void make_password();
 
     RotateRequest request_;
     std::string password_;  // that was made here
@@ -46,20 +47,30 @@ HttpAnswer Rotation::post() {
     return send_request("POST", request_.url + "/rotate", how.dump());
 }
 
+void Rotation::make_password() {
+    password_ = api::new_secret();
+    request_.password_hash = hash_of(password_);
+}
+
 HttpAnswer Rotation::try_once() {
+    HttpAnswer shown = send_request("GET", request_.url);
+    if (!shown.error.empty() || shown.status != 200) {
+        return shown;
+    }
+    const Json record = Json::parse(shown.body);
     if (!repeats_) {
         // Each time: after somebody else's change the newest secret would look like a lost one.
-        HttpAnswer shown = send_request("GET", request_.url);
-        if (!shown.error.empty() || shown.status != 200) {
-            return shown;
-        }
-        request_.again = Json::parse(shown.body).value("revision", std::uint64_t{0});
+        request_.again = record.value("revision", std::uint64_t{0});
+    }
+    // The API would give it its first secret, and leave the password as it is.
+    if (request_.password_hash.empty() && record.contains("passwords") &&
+        !record.contains("secrets")) {
+        make_password();
     }
     HttpAnswer answer = post();
     if (answer.status == 409 && request_.password_hash.empty() &&
         Json::parse(answer.body, nullptr, false).value("needs", "") == "password") {
-        password_ = api::new_secret();
-        request_.password_hash = hash_of(password_);
+        make_password();
         answer = post();
     }
     if (unanswered(answer) && answer.body.find("nothing was done") == std::string::npos) {

@@ -106,6 +106,8 @@ protected:
                                           R"({"name": "pump", "auth": ["hmac"]})", ""};
         documents[{"product", "gate"}] = {"product", "gate", 2,
                                           R"({"name": "gate", "auth": ["password"]})", ""};
+        documents[{"product", "both"}] = {"product", "both", 3,
+                                          R"({"name": "both", "auth": ["password", "hmac"]})", ""};
         EXPECT_TRUE(
             directory_.update(std::make_shared<const control::Documents>(documents)).empty());
     }
@@ -218,6 +220,17 @@ TEST_F(DevicesTest, APasswordIsRotatedByItsHash) {
     ask("PUT", "pump/p", "", "{}");
     EXPECT_TRUE(
         ask("POST", "pump/p/rotate", "", Json{{"password", hash('D')}}.dump()).contains("warning"));
+}
+
+TEST_F(DevicesTest, ADeviceWithAPasswordGetsASecretIfItsProductTakesOne) {
+    const std::string hash = "$scrypt$ln=14,r=8,p=1$AAAAAAAAAAAAAAAAAAAAAA$" + std::string(43, 'A');
+    ASSERT_EQ(ask("PUT", "both/b", "", Json{{"passwords", {hash}}}.dump())["status"], 200);
+    const Json rotated = ask("POST", "both/b/rotate", "", "{}");
+    ASSERT_EQ(rotated["status"], 200);
+    EXPECT_EQ(device("both/b").secrets.at(0).value, rotated.value("secret", ""));
+    const std::vector<auth::Credential> unchanged{{hash, 0}};
+    EXPECT_EQ(device("both/b").passwords, unchanged);
+    EXPECT_TRUE(rotated.contains("warning"));
 }
 
 }  // namespace
