@@ -46,7 +46,9 @@ struct Receive {
     std::optional<std::uint32_t> visibility_timeout_s;  // none: the queue's
     std::vector<std::string_view> tags;                 // any of them; none: any message
     std::string_view consumer;
-    bool runs = false;  // the messages behind one of a key may come with it
+    // The messages behind one of a key may come with it. From kLevelOfEarlierReceipts on, and
+    // without tags, it also gets one that was given back while later ones of its run are leased.
+    bool runs = false;
 };
 
 struct Receipt {
@@ -57,12 +59,18 @@ struct Receipt {
         kRelease,          // it comes back after `seconds`
         kRetry,            // it comes back after the delay of the queue's schedule
         kReject,           // it is a dead letter now
+        // These two take every lease that the message has had, as a standard queue of SQS does.
+        // Below kLevelOfEarlierReceipts the result of a command with one of them is kInvalid.
+        kDelete,  // it is acknowledged
+        kHide,    // it comes back `seconds` from now, whether it is leased or not
     };
     std::uint64_t n = 0;
     std::uint64_t lease = 0;
     Action action{};
     std::uint32_t seconds = 0;
     std::string_view note;  // for the record of attempts
+
+    [[nodiscard]] bool may_be_earlier() const { return action >= Action::kDelete; }
 };
 struct Addressed {
     std::string_view queue;

@@ -213,7 +213,7 @@ void fields(auto& a, flat::Is<Receipt> auto& v) {
     a.varint("n", v.n);
     a.varint("lease", v.lease);
     a.fixed("action", v.action);
-    a.check("0 to 5", v.action <= Receipt::Action::kReject);
+    a.check("0 to 5, from level 6 to 7", v.action <= Receipt::Action::kHide);
     a.varint("seconds", v.seconds);
     short_string(a, "note", v.note, kNoteBytesMax);
 }

@@ -507,10 +507,11 @@ void add_queues(Samples& all) {
     queue_row(all, "queue/row_part", state::PartRow{1, 2, 3, kTime, 5, 6, true, counts});
     queue_row(all, "queue/row_jobs", state::JobsRow{{job}, {1, 2}, 3, 4});
     queue_row(all, "queue/row_stored", state::Stored{message, 1, 300});
-    queue_row(
-        all, "queue/row_marks",
-        state::MarksRow{{{mq::Standing::kKept, true, false, true, 1, 2, 3, kTime, 5, "me"}, {}}});
+    queue_row(all, "queue/row_marks",
+              state::MarksRow{
+                  {{mq::Standing::kKept, true, false, true, false, 1, 2, 3, kTime, 5, "me"}, {}}});
     queue_row(all, "queue/row_key", state::KeyRow{1, 2, 300});
+    queue_row(all, "queue/row_key_run", state::KeyRow{3, 2, 300, {298, 299}, 297});
     queue_row(all, "queue/row_transaction", state::TransactionRow{transaction, kNonce});
     queue_row(all, "queue/row_recollection", state::Recollection{kTime, 2, kNonce});
     queue_row(all, "queue/row_range", state::RecollectionRange{1, 2, kTime});

@@ -17,6 +17,10 @@ std::size_t memory_of(const Block& block) {
 }
 
 void list_as_ready(const Mark& mark, std::string_view tags, Block::Listings& listings) {
+    if (mark.ahead) {
+        listings.emplace_back(Lane::kAhead, 0);
+        return;
+    }
     const std::string_view consumer = mark.reserved ? mark.consumer : std::string_view();
     const std::pair<Lane, SetMs> any(ready_lane(consumer, {}), 0);
     if (listings.empty() || listings.back() != any) {

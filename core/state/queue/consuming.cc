@@ -25,6 +25,16 @@ bool is_used_up(const Place& place) {
     return max != 0 && place.mark().receive_count >= max;
 }
 
+bool lease_runs(const Place& place, SetMs now) {
+    return place.mark().standing == mq::Standing::kLeased && place.mark().until > now;
+}
+
+// Leases and storages draw their numbers from one counter. A lease below the storage was given by
+// a deleted queue of this name, in which the message's number meant another message.
+bool may_have_had(const Place& place, std::uint64_t lease) {
+    return lease > place.part.storage && lease <= place.mark().lease && !place.mark().reserved;
+}
+
 }  // namespace
 
 struct Consuming::Taking {
@@ -44,6 +54,9 @@ struct Consuming::Taking {
     }
     // By lanes and not by names, so that a block which they list always has something.
     [[nodiscard]] bool matches(const Place& place) const {
+        if (place.mark().ahead) {
+            return std::find(lanes.begin(), lanes.end(), Lane::kAhead) != lanes.end();
+        }
         const std::string_view consumer =
             place.mark().reserved ? place.mark().consumer : std::string_view();
         const auto asked = [&](std::string_view tag) {
@@ -69,6 +82,9 @@ void Consuming::receive(Part& part, const mq::Receive& command, mq::Answer& answ
     taking.add_lanes({});
     if (!command.consumer.empty() && part.counts.rewound != 0) {
         taking.add_lanes(command.consumer);
+    }
+    if (command.runs && command.tags.empty()) {
+        taking.lanes.push_back(Lane::kAhead);
     }
     taken_.clear();
     std::int64_t for_time = kTakingBudget / 4;
@@ -129,13 +145,15 @@ void Consuming::take(const Place& place, Taking& taking) {
         return;
     }
     hand_out(place, taking);
+    std::uint64_t last = place.n();
     while (taking.command.runs && place.mark().keyed && wants_more(taking)) {
-        const std::optional<Place> next = messages_.next_of_key(place);
+        const std::optional<Place> next = messages_.next_of_key(place, last);
         if (!next || next->mark().until > context_.now() || is_used_up(*next) ||
             !taking.matches(*next)) {
             break;
         }
         hand_out(*next, taking);
+        last = next->n();
     }
 }
 
@@ -175,12 +193,16 @@ void Consuming::make_dead_letter(const Place& place, std::string_view reason) {
 }
 
 mq::Fault Consuming::check(const std::optional<Place>& place, const mq::Receipt& receipt) const {
-    if (!place || !place->mark().live() || receipt.lease == 0 ||
-        (place->mark().lease != receipt.lease && !CAUSEWAY_BUG(kAnyLeaseAcknowledges))) {
+    if (!place || !place->mark().live() || receipt.lease == 0) {
         return mq::Fault::kBadReceipt;
     }
-    const bool runs =
-        place->mark().standing == mq::Standing::kLeased && place->mark().until > context_.now();
+    if (receipt.may_be_earlier()) {
+        return may_have_had(*place, receipt.lease) ? mq::Fault::kNone : mq::Fault::kBadReceipt;
+    }
+    if (place->mark().lease != receipt.lease && !CAUSEWAY_BUG(kAnyLeaseAcknowledges)) {
+        return mq::Fault::kBadReceipt;
+    }
+    const bool runs = lease_runs(*place, context_.now());
     return runs || receipt.action == mq::Receipt::Action::kAcknowledgeLate ? mq::Fault::kNone
                                                                            : mq::Fault::kLeaseOver;
 }
@@ -235,33 +257,47 @@ void Consuming::settle(Part& part, const mq::Settle& command, mq::Answer& answer
 
 void Consuming::perform(const Place& place, const mq::Receipt& receipt) {
     using Action = mq::Receipt::Action;
-    using End = mq::Attempt::End;
+    const SetMs until = context_.now() + ms_of(receipt.seconds);
     switch (receipt.action) {
         case Action::kAcknowledge:
         case Action::kAcknowledgeLate:
+        case Action::kDelete:
             messages_.end(place, QueueMessages::End::kAcknowledged);
             break;
         case Action::kExtend:
-            blocks_.change(place).until = context_.now() + ms_of(receipt.seconds);
+            blocks_.change(place).until = until;
             break;
         case Action::kRelease:
-        case Action::kRetry: {
-            const bool retry = receipt.action == Action::kRetry;
-            const std::uint32_t delay_s =
-                retry ? mq::retry_delay_s(place.part.settings(), place.mark().receive_count)
-                      : receipt.seconds;
-            messages_.note_attempt(place, retry ? End::kRetried : End::kReleased, receipt.note);
-            if (is_used_up(place)) {
-                make_dead_letter(place, kUsedUp);
-            } else {
-                messages_.give_back(place, context_.now() + ms_of(delay_s));
-            }
+        case Action::kRetry:
+            release(place, receipt);
             break;
-        }
         case Action::kReject:
-            messages_.note_attempt(place, End::kRejected, receipt.note);
+            messages_.note_attempt(place, mq::Attempt::End::kRejected, receipt.note);
             make_dead_letter(place, receipt.note.empty() ? "rejected" : receipt.note);
             break;
+        case Action::kHide:
+            if (!lease_runs(place, context_.now())) {
+                messages_.hide(place, until);
+            } else if (receipt.seconds == 0) {
+                release(place, receipt);
+            } else {
+                blocks_.change(place).until = until;
+            }
+            break;
+    }
+}
+
+void Consuming::release(const Place& place, const mq::Receipt& receipt) {
+    using End = mq::Attempt::End;
+    const bool retry = receipt.action == mq::Receipt::Action::kRetry;
+    const std::uint32_t delay_s =
+        retry ? mq::retry_delay_s(place.part.settings(), place.mark().receive_count)
+              : receipt.seconds;
+    messages_.note_attempt(place, retry ? End::kRetried : End::kReleased, receipt.note);
+    if (is_used_up(place)) {
+        make_dead_letter(place, kUsedUp);
+    } else {
+        messages_.give_back(place, context_.now() + ms_of(delay_s));
     }
 }
 

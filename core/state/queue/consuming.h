@@ -38,6 +38,7 @@ private:
     mq::Fault check(const std::optional<Place>& place, const mq::Receipt& receipt) const;
     bool check_all(Part& part, const mq::Settle& command, mq::Answer& answer);
     void perform(const Place& place, const mq::Receipt& receipt);
+    void release(const Place& place, const mq::Receipt& receipt);
 
     Context& context_;
     Lanes& lanes_;

@@ -36,7 +36,8 @@ void fields(auto& a, flat::Is<Mark> auto& v) {
     a.packed(flat::bits<0x07>("standing", v.standing),
              flat::bits<0x08>("in the line of its key", v.keyed),
              flat::bits<0x10>("reserved", v.reserved),
-             flat::bits<0x20>("has attempts", v.has_attempts), flat::bits<0x40>("timed", timed));
+             flat::bits<0x20>("has attempts", v.has_attempts), flat::bits<0x40>("timed", timed),
+             flat::bits<0x80>("ahead, from level 6", v.ahead));
     a.when("timed", timed, [&] {
         a.varint("lease", v.lease);
         a.varint("at", v.at);
@@ -53,6 +54,10 @@ void fields(auto& a, flat::Is<KeyRow> auto& v) {
     a.varint("out", v.out);
     a.varint("behind", v.behind);
     a.varint("from", v.from);
+    a.trailing("it has followers, from level 6", !v.followers.empty(), [&] {
+        a.list("followers", v.followers, flat::kAnyCount, [&](auto& n) { a.varint("", n); });
+        a.varint("ahead", v.ahead);
+    });
 }
 
 void fields(auto& a, flat::Is<TransactionRow> auto& v) {

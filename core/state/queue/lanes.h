@@ -21,6 +21,7 @@ enum class Lane : std::uint64_t {
     kPrepared,  // transactions by age
     kChecks,    // transactions by their next check-back
     kReady,     // blocks with messages that anybody may receive, by number
+    kAhead,     // the same of ready messages that are Mark::ahead; no other lane offers those
 };
 // Like kReady, but of messages that are reserved for `consumer` and have `tag`. Both may be empty.
 [[nodiscard]] Lane ready_lane(std::string_view consumer, std::string_view tag);

@@ -6,6 +6,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/seeded_bug.h"
+#include "core/message/level.h"
 #include "core/state/queue/steps.h"
 #include "core/state/tables.h"
 
@@ -161,6 +162,10 @@ void QueueMessages::lease(const Place& place, SetMs until, std::string_view cons
         leave(place, line);
         line.row.from = place.n() + 1;
         ++line.row.out;
+        if (context_.since(kLevelOfEarlierReceipts)) {
+            std::vector<std::uint64_t>& all = line.row.followers;
+            all.insert(std::lower_bound(all.begin(), all.end(), place.n()), place.n());
+        }
         advance(place.part, line);
     }
     set(place, Standing::kLeased);
@@ -202,6 +207,21 @@ void QueueMessages::give_back(const Place& place, SetMs at) {
     }
     line_up(place, line);
     advance(place.part, line);
+}
+
+void QueueMessages::hide(const Place& place, SetMs at) {
+    if (place.mark().standing == Standing::kLeased) {
+        note_attempt(place, mq::Attempt::End::kTimedOut, {});
+    }
+    if (place.mark().keyed || at <= context_.now()) {
+        give_back(place, at);
+        return;
+    }
+    set(place, Standing::kLeased);
+    Mark& mark = blocks_.change(place);
+    mark.lease = context_.meta.next_id++;
+    mark.at = context_.now();
+    mark.until = at;
 }
 
 void QueueMessages::end(const Place& place, End why) {
@@ -344,29 +364,57 @@ void QueueMessages::leave(const Place& place, Line& line) {
     if (place.mark().standing == Standing::kBehind) {
         context_.kv.erase(with_number(line.key, place.n()));
         --line.row.behind;
-    } else {
-        --line.row.out;
+        return;
+    }
+    --line.row.out;
+    std::erase(line.row.followers, place.n());
+    if (place.mark().ahead) {
+        blocks_.change(place).ahead = false;
+        line.row.ahead = 0;
     }
 }
 
 void QueueMessages::advance(Part& part, Line& line) {
-    if (line.row.out == 0 && line.row.behind != 0) {
-        const Place first = first_behind(part, line);
-        leave(first, line);
-        line.row.from = first.n() + 1;
-        ++line.row.out;
-        bring_out(first);
+    KeyRow& row = line.row;
+    if (row.ahead != 0 && row.followers.empty()) {
+        const std::optional<Place> alone = blocks_.find(part, std::exchange(row.ahead, 0));
+        CW_CHECK(alone.has_value());
+        blocks_.change(*alone).ahead = false;
+        if (alone->mark().standing == Standing::kReady) {
+            bring_out(*alone);  // for those who wait and take no runs
+        }
     }
-    if (line.row.out == 0) {
+    if (row.behind != 0 && row.out == row.followers.size() &&
+        (row.out == 0 || row.from < row.followers.front())) {
+        const Place first = first_behind(part, line);
+        // What a rewind has put there was in no run, and waits for all.
+        const bool ahead = row.out != 0 && first.n() < row.followers.front() &&
+                           first.mark().lease != 0 && !first.mark().reserved;
+        if (row.out == 0 || ahead) {
+            leave(first, line);
+            row.from = first.n() + 1;
+            row.ahead = ahead ? first.n() : 0;
+            ++row.out;
+            blocks_.change(first).ahead = ahead;
+            bring_out(first);
+        }
+    }
+    if (row.out == 0) {
         context_.kv.erase(line.key);
     } else {
-        put_row(context_.kv, line.key, line.row);
+        put_row(context_.kv, line.key, row);
     }
 }
 
-std::optional<Place> QueueMessages::next_of_key(const Place& place) {
+std::optional<Place> QueueMessages::next_of_key(const Place& place, std::uint64_t last) {
     const Line line = line_of(place);
-    return line.row.behind == 0 ? std::nullopt : std::optional(first_behind(place.part, line));
+    if (line.row.behind == 0) {
+        return std::nullopt;
+    }
+    const Place next = first_behind(place.part, line);
+    const std::vector<std::uint64_t>& leased = line.row.followers;
+    const auto later = std::upper_bound(leased.begin(), leased.end(), last);
+    return later != leased.end() && *later < next.n() ? std::nullopt : std::optional(next);
 }
 
 bool QueueMessages::is_preceded(const Place& place) {

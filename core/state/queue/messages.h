@@ -37,13 +37,17 @@ public:
     void note_attempt(const Place& place, mq::Attempt::End end, std::string_view note);
     // Effect: one that is ready, leased or delayed can be received from `at` on, in its key's turn.
     void give_back(const Place& place, SetMs at);
+    // Effect: one that is live and has no running lease can be received from `at` on. Until then it
+    // has a lease that nobody is told, unless it is in the line of a key.
+    void hide(const Place& place, SetMs at);
     // Of one that is live.
     void end(const Place& place, End why);
     // Of one that is kept.
     void rewind(const Place& place, std::string_view consumer);
 
-    // The first that is behind in the line of its key.
-    std::optional<Place> next_of_key(const Place& place);
+    // The first that is behind in the line of its key, unless a leased one stands between that and
+    // the number `last`.
+    std::optional<Place> next_of_key(const Place& place, std::uint64_t last);
     // A rewind has put an older one into that line.
     [[nodiscard]] bool is_preceded(const Place& place);
 
@@ -66,7 +70,8 @@ private:
     Place first_behind(Part& part, const Line& line);
     void line_up(const Place& place, Line& line);
     void leave(const Place& place, Line& line);
-    // Effect: stores the line. If none is out, the first that is behind comes out.
+    // Effect: stores the line. The first that is behind comes out if none is out, and also if it
+    // was given back and only its followers are.
     void advance(Part& part, Line& line);
 
     Context& context_;

@@ -66,6 +66,7 @@ struct Mark {
     bool keyed = false;
     bool reserved = false;  // for `consumer`
     bool has_attempts = false;
+    bool ahead = false;  // it is KeyRow::ahead, so only a receive of runs gets it
     std::uint32_t receive_count = 0;
     std::uint64_t lease = 0;  // the latest
     SetMs at = 0;             // of that lease, or of the acknowledgement
@@ -87,6 +88,10 @@ struct KeyRow {
     std::uint64_t out = 0;  // ready, leased or delayed; more than one only in a run
     std::uint64_t behind = 0;
     std::uint64_t from = 0;  // none of those is below this number
+    // From kLevelOfEarlierReceipts on: those that are out as later messages of a run, ascending.
+    // All are leased. At most one more is out, and that is older.
+    std::vector<std::uint64_t> followers{};
+    std::uint64_t ahead = 0;  // that older one, if it came out while there were followers
 };
 
 struct TransactionRow {

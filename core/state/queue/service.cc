@@ -4,6 +4,7 @@
 #include <type_traits>
 #include <variant>
 
+#include "core/message/level.h"
 #include "core/message/queue_name.h"
 #include "core/state/queue/consuming.h"
 #include "core/state/queue/definitions.h"
@@ -21,6 +22,13 @@ constexpr std::uint32_t kForgetAtOnce = 256;
 
 template <typename T, typename... Any>
 constexpr bool kIsAnyOf = (std::is_same_v<T, Any> || ...);
+
+bool has_earlier_receipts(const mq::Command& command) {
+    const auto* settle = std::get_if<mq::Settle>(&command.action);
+    return settle != nullptr &&
+           std::any_of(settle->receipts.begin(), settle->receipts.end(),
+                       [](const mq::Receipt& receipt) { return receipt.may_be_earlier(); });
+}
 
 }  // namespace
 
@@ -116,6 +124,9 @@ struct QueueService::Wiring {
 };
 
 ResultCode QueueService::Wiring::perform(const mq::Command& command, std::string& detail) {
+    if (!context.since(kLevelOfEarlierReceipts) && has_earlier_receipts(command)) {
+        return ResultCode::kInvalid;  // as from the programs that cannot decode it
+    }
     mq::Answer answer;
     answer.fault = mq::Fault::kInvalid;
     if (is_queue_name(command.name)) {

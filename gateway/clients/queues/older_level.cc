@@ -1,5 +1,8 @@
 #include "gateway/clients/queues/older_level.h"
 
+#include <utility>
+#include <vector>
+
 #include "core/message/output.h"
 
 namespace causeway::queues {
@@ -24,7 +27,26 @@ void encode_older(std::string_view queue, const mq::Receive& receive, std::strin
     }
 }
 
+// Effect: they ask what comes nearest below kLevelOfEarlierReceipts. False: they did already.
+bool keep_to_latest_leases(std::vector<mq::Receipt>& receipts) {
+    using Action = mq::Receipt::Action;
+    bool changed = false;
+    for (mq::Receipt& receipt : receipts) {
+        changed = changed || receipt.may_be_earlier();
+        if (receipt.action == Action::kDelete) {
+            receipt.action = Action::kAcknowledgeLate;
+        } else if (receipt.action == Action::kHide) {
+            receipt.action = receipt.seconds == 0 ? Action::kRelease : Action::kExtend;
+        }
+    }
+    return changed;
+}
+
 void encode_older(std::string_view queue, const mq::Settle& settle, std::string& out) {
+    if (mq::Settle strict = settle; keep_to_latest_leases(strict.receipts)) {
+        mq::encode(CommandHeader{}, mq::Command{queue, std::move(strict)}, out);
+        return;
+    }
     QueueAck ack{queue, {}};
     for (const mq::Receipt& receipt : settle.receipts) {
         if (receipt.action != mq::Receipt::Action::kAcknowledge || !settle.sends.empty()) {

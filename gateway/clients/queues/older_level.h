@@ -1,5 +1,6 @@
 // While a set is below level 3, plain sends, receives and acknowledgements go by the commands that
-// every level has. Pure; any thread.
+// every level has. Below kLevelOfEarlierReceipts, receipts ask for their own lease only. Pure; any
+// thread.
 #pragma once
 
 #include <string>

@@ -23,7 +23,7 @@ std::string encoded(const mq::Command& command) {
 
 std::uint64_t Polls::receive(std::string_view queue, const mq::Receive& receive, MonoMs wait_ms,
                              Done done) {
-    std::string wish;
+    std::string wish(1, receive.runs ? '\1' : '\0');
     ByteWriter(wish).string(receive.consumer);
     for (const std::string_view tag : receive.tags) {
         ByteWriter(wish).string(tag);

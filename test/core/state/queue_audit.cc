@@ -41,7 +41,8 @@ public:
 private:
     struct Line {
         std::uint64_t out = 0;
-        std::uint64_t leased = 0;
+        std::uint64_t ahead = 0;
+        std::vector<std::uint64_t> leased;
         std::vector<std::uint64_t> behind;
     };
 
@@ -170,7 +171,12 @@ private:
         if (mark.has_attempts) {
             expected_.insert(key_of(Table::kAttempts, part_.storage, n));
         }
-        if (mark.standing == Standing::kReady) {
+        if (mark.ahead) {
+            need(std::exchange(lines_[hash64(stored.message.key)].ahead, n) == 0, "two are ahead");
+        }
+        if (mark.standing == Standing::kReady && mark.ahead) {
+            expect_in(part_.storage, Lane::kAhead, 0, last_);
+        } else if (mark.standing == Standing::kReady) {
             const std::string consumer = mark.reserved ? mark.consumer : "";
             expect_in(part_.storage, ready_lane(consumer, {}), 0, last_);
             for (ByteReader tags(stored.message.tags); !tags.at_end();) {
@@ -183,7 +189,9 @@ private:
         } else if (mark.keyed) {
             Line& line = lines_[hash64(stored.message.key)];
             ++line.out;
-            line.leased += mark.standing == Standing::kLeased ? 1 : 0;
+            if (mark.standing == Standing::kLeased) {
+                line.leased.push_back(n);
+            }
             need(line.behind.empty() || mark.standing == Standing::kLeased ||
                      part_.counts.rewound != 0,
                  "INV-key-order: a message is before an older one");
@@ -195,7 +203,13 @@ private:
             const std::string key = key_of(Table::kKey, part_.storage, hash);
             const auto row = expect<KeyRow>(key);
             need(row.out == line.out && row.behind == line.behind.size(), "the counts of a key");
-            need(line.out == 1 || (line.out > 1 && line.leased == line.out),
+            need(row.ahead == line.ahead &&
+                     std::includes(line.leased.begin(), line.leased.end(), row.followers.begin(),
+                                   row.followers.end()),
+                 "the run of a key");
+            const bool passes = row.ahead != 0 && row.followers.size() + 1 == line.out &&
+                                row.ahead < row.followers.at(0);
+            need(line.out == 1 || (line.out > 1 && (passes || line.leased.size() == line.out)),
                  "INV-key-order: neither one message nor one run is out");
             for (const std::uint64_t n : line.behind) {
                 need(row.from <= n, "a message before the beginning of its line");

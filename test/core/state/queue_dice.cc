@@ -87,7 +87,7 @@ mq::Command QueueDice::settle() {
         const auto at =
             receipts_.end() - std::min<std::ptrdiff_t>(1 + seldom(2, 5), std::ssize(receipts_));
         mq::Receipt& receipt = made.receipts.emplace_back(at->second);
-        receipt.action = static_cast<mq::Receipt::Action>(seldom(2, made.sends.empty() ? 5 : 1));
+        receipt.action = static_cast<mq::Receipt::Action>(seldom(2, made.sends.empty() ? 7 : 1));
         receipt.seconds = seldom(2, 9);
         if (random_.chance(3, 4)) {
             receipts_.erase(at);

@@ -81,15 +81,16 @@ void PlainQueues::expect(const mq::Command& command, const mq::Answer& got) {
         EXPECT_EQ(all[i].message.body, received_[i]->message.body);
         EXPECT_EQ(all[i].receive_count, received_[i]->receives);
         EXPECT_GT(all[i].lease, received_[i]->lease);
-        received_[i]->lease = all[i].lease;
+        newest_lease_ = received_[i]->leases_upto = received_[i]->lease = all[i].lease;
     }
     pass_to(now_);
 }
 
-bool PlainQueues::is_ready(const List& list, const Letter& letter) const {
+bool PlainQueues::is_ready(const List& list, const Letter& letter, bool runs) const {
+    const bool passes = runs && letter.receives != 0 && letter.only_for.empty();
     const auto is_in_the_way = [&](const auto& other) {
         return other.second.message.key == letter.message.key &&
-               (other.first < letter.n || other.second.leased);
+               (other.first < letter.n || (other.second.leased && !passes));
     };
     return !letter.leased && letter.hidden_until <= now_ &&
            (!list.settings.ordered || letter.message.key.empty() ||
@@ -139,11 +140,17 @@ void PlainQueues::give_up(List& list, Letter& letter) {
     list.owed.erase(list.owed.find(letter.n));
 }
 
-void PlainQueues::on(List& list, const mq::Define& command) { list.settings = command.settings; }
+void PlainQueues::on(List& list, const mq::Define& command) {
+    list.settings = command.settings;
+    list.leases_after = newest_lease_;
+}
 
 void PlainQueues::on(List& list, const mq::Delete&) { list = {}; }
 
 void PlainQueues::on(List& list, const mq::Purge&) {
+    if (!list.owed.empty() || !list.kept.empty()) {
+        list.leases_after = newest_lease_;
+    }
     list.owed.clear();
     list.kept.clear();
 }
@@ -172,9 +179,10 @@ void PlainQueues::on(List& list, const mq::Receive& command) {
     };
     for (auto next = list.owed.begin(); next != list.owed.end();) {
         Letter& letter = next++->second;
-        if (!is_wanted(letter) || !is_ready(list, letter)) {
+        if (!is_wanted(letter) || !is_ready(list, letter, command.runs && command.tags.empty())) {
             continue;
         }
+        met["ahead of its run"] += is_ready(list, letter, false) ? 0 : 1;
         if (is_spent(list, letter)) {
             give_up(list, letter);
             continue;
@@ -185,7 +193,8 @@ void PlainQueues::on(List& list, const mq::Receive& command) {
             if (later->second.message.key != letter.message.key) {
                 continue;
             }
-            if (!is_wanted(later->second) || is_spent(list, later->second)) {
+            if (later->second.leased || !is_wanted(later->second) ||
+                is_spent(list, later->second)) {
                 break;
             }
             take(later->second);
@@ -195,6 +204,13 @@ void PlainQueues::on(List& list, const mq::Receive& command) {
 }
 
 mq::Fault PlainQueues::fault_of(List& list, const mq::Receipt& receipt) {
+    if (list.owed.contains(receipt.n) && receipt.may_be_earlier()) {
+        const Letter& letter = list.owed[receipt.n];
+        return receipt.lease > list.leases_after && receipt.lease <= letter.leases_upto &&
+                       letter.only_for.empty()
+                   ? mq::Fault::kNone
+                   : mq::Fault::kBadReceipt;
+    }
     if (!list.owed.contains(receipt.n) || list.owed[receipt.n].lease != receipt.lease) {
         return mq::Fault::kBadReceipt;
     }
@@ -206,15 +222,23 @@ mq::Fault PlainQueues::fault_of(List& list, const mq::Receipt& receipt) {
 void PlainQueues::settle(List& list, const mq::Receipt& receipt) {
     using Action = mq::Receipt::Action;
     Letter& letter = list.owed[receipt.n];
-    letter.leased = false;
+    const bool leased = std::exchange(letter.leased, false) && letter.hidden_until > now_;
     letter.hidden_until = now_ + receipt.seconds * kSecond;
-    if (receipt.action <= Action::kAcknowledgeLate) {
+    met["earlier receipt"] += receipt.lease != letter.lease ? 1 : 0;
+    if (receipt.action <= Action::kAcknowledgeLate || receipt.action == Action::kDelete) {
         letter.acknowledged_at = now_;
         if (list.settings.rewind_s != 0) {
             list.kept[letter.n] = letter;
         }
         list.owed.erase(receipt.n);
-    } else if (receipt.action == Action::kExtend) {
+    } else if (receipt.action == Action::kHide && !leased) {
+        if (receipt.seconds != 0 && (!list.settings.ordered || letter.message.key.empty())) {
+            letter.leased = true;
+            letter.lease = 0;
+            letter.leases_upto = newest_lease_;
+        }
+    } else if (receipt.action == Action::kExtend ||
+               (receipt.action == Action::kHide && receipt.seconds != 0)) {
         letter.leased = receipt.seconds != 0;
     } else if (receipt.action == Action::kReject || is_spent(list, letter)) {
         give_up(list, letter);

@@ -25,6 +25,7 @@ public:
         std::uint32_t receives = 0;
         SetMs acknowledged_at = 0;
         std::string only_for{};
+        std::uint64_t leases_upto = 0;  // no later lease was told while it had its own
     };
     struct Deal {
         std::vector<mq::Message> messages;
@@ -36,6 +37,7 @@ public:
         std::string_view name;
         mq::Settings settings;
         std::uint64_t tail = 0;
+        std::uint64_t leases_after = 0;  // the earlier ones were given before it was made or purged
         std::map<std::uint64_t, Letter> owed;
         std::map<std::uint64_t, Letter> kept;
         std::map<std::string_view, SetMs> ids;
@@ -46,7 +48,8 @@ public:
     void pass_to(SetMs now);
     // Effect: performs the command, and fails the test if `got` is not its answer.
     void expect(const mq::Command& command, const mq::Answer& got);
-    [[nodiscard]] bool is_ready(const List& list, const Letter& letter) const;
+    // `runs`: for a receive of runs without tags.
+    [[nodiscard]] bool is_ready(const List& list, const Letter& letter, bool runs) const;
 
     std::map<std::string_view, List> lists;
     std::map<std::string, int> met;  // how often the rarer things have happened
@@ -78,6 +81,7 @@ private:
     void on(List&, const auto&) { answer_.fault = mq::Fault::kInvalid; }
 
     SetMs now_ = 0;
+    std::uint64_t newest_lease_ = 0;
     std::vector<mq::Subscription> subscriptions_;  // of the one topic
     bool job_waits_ = false;
     mq::Answer answer_;

@@ -19,7 +19,7 @@ namespace {
 
 class QueueTrial {
 public:
-    explicit QueueTrial(std::uint64_t seed) : random_(seed) {
+    explicit QueueTrial(std::uint64_t seed) : random_(seed), of_runs_(seed % 4 == 0) {
         restart_twin();
         apply({rig_.numbered(0, StateLimits{.level = kLevel})});
         model.pass_to(rig_.now());
@@ -34,8 +34,8 @@ public:
         compare("q");
         compare("r");
         std::vector<mq::Command> commands;
-        for (std::uint64_t i = 1 + random_.below(6); i != 0; --i) {
-            add(dice_.command(), commands);
+        for (std::uint64_t i = 1 + random_.below(of_runs_ ? 2 : 6); i != 0; --i) {
+            add(of_runs_ && random_.chance(4, 5) ? run_command() : dice_.command(), commands);
         }
         perform(commands);
     }
@@ -44,7 +44,40 @@ public:
 
 private:
     mq::Command definition(std::string_view name) {
-        return {name, mq::Define{0, dice_.settings(name)}};
+        mq::Settings settings = dice_.settings(name);
+        if (of_runs_) {
+            settings.ordered = true;
+            settings.receive_count_max = settings.delay_s = settings.retention_s = 0;
+        }
+        return {name, mq::Define{0, settings}};
+    }
+
+    // The dice seldom give back the first message of a run while the others are leased.
+    mq::Command run_command() {
+        const PlainQueues::List& list = model.lists["q"];
+        std::vector<const PlainQueues::Letter*> leased;
+        bool ready = false;
+        for (const auto& [n, letter] : list.owed) {
+            ready = ready || model.is_ready(list, letter, true);
+            if (letter.leased && letter.lease != 0) {
+                leased.push_back(&letter);
+            }
+        }
+        if (ready && random_.chance(3, 4)) {
+            return {"q", mq::Receive{8, 60, {}, {}, true}};
+        }
+        if (leased.empty() || random_.chance(1, 8)) {
+            return {"q", mq::Send{QueueApp::words("x1 x2 x3 x4")}};
+        }
+        using Action = mq::Receipt::Action;
+        const auto& letter = *leased[random_.chance(1, 2) ? 0 : random_.below(leased.size())];
+        const bool keeps = random_.chance(2, 3);
+        mq::Receipt receipt{letter.n, letter.lease, keeps ? Action::kRelease : Action{}, 0, {}};
+        if (letter.receives > 1 && random_.chance(1, 2)) {
+            --receipt.lease;
+            receipt.action = keeps ? Action::kHide : Action::kDelete;
+        }
+        return {"q", mq::Settle{{receipt}, {}}};
     }
 
     // Leaves out what has more than one right answer. The workload of the restart test has that
@@ -116,7 +149,7 @@ private:
             const PlainQueues::Letter& letter = list.owed.at(held.n);
             EXPECT_EQ(held.message.body, letter.message.body);
             EXPECT_EQ(held.standing == mq::Standing::kLeased, letter.leased);
-            EXPECT_EQ(held.standing == mq::Standing::kReady, model.is_ready(list, letter));
+            EXPECT_EQ(held.standing == mq::Standing::kReady, model.is_ready(list, letter, true));
             if (held.standing == mq::Standing::kReady) {
                 EXPECT_TRUE(woken || before.contains(held.n)) << "nobody was told of " << held.n;
                 ready_[name].insert(held.n);
@@ -151,6 +184,7 @@ private:
     }
 
     Random random_;
+    bool of_runs_;
     QueueDice dice_{random_};
     Rig rig_{Rig::Mode::kLive};
     sim::MemoryKv twin_kv_;
@@ -174,9 +208,9 @@ TEST(QueueModel, TheMachineAndItsRestartingTwinDoWhatPlainListsDo) {
             met[what] += times;
         }
     }
-    for (const char* what :
-         {"expiry", "duplicate", "dead letter", "dead letter without room", "run", "retry",
-          "send with a receipt", "commit", "check-back", "rewind", "redrive", "copy"}) {
+    for (const char* what : {"expiry", "duplicate", "dead letter", "dead letter without room",
+                             "run", "retry", "send with a receipt", "commit", "check-back",
+                             "rewind", "redrive", "copy", "ahead of its run", "earlier receipt"}) {
         EXPECT_GE(met[what], 5) << what;
     }
 }

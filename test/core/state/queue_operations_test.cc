@@ -187,6 +187,43 @@ TEST_P(QueueReceiving, AReceiptOfYesterdayOfAnotherQueueOrUsedTwiceDoesNothing) 
     EXPECT_EQ(q.counts().acknowledged, 1U);
 }
 
+TEST_P(QueueReceiving, EveryLeaseOfAMessageDeletesItButNoneOfAnEarlierQueue) {
+    q.send("a unreceived");
+    const mq::Held first = q.one();
+    rig.pass_s(30);
+    mq::Held second = q.one();
+    ++second.lease;
+    EXPECT_EQ(q.settle(second, kDelete), kBadReceipt);
+    EXPECT_EQ(q.act(mq::Settle{{{first.n + 1, first.lease, kDelete, 0, {}}}, {}}), kBadReceipt);
+    EXPECT_EQ(q.settle(first, kDelete), kNone);
+    EXPECT_EQ(q.peek(), "unreceived");
+    q.must(mq::Delete{});
+    q.send("another");
+    ASSERT_EQ(q.one().n, first.n);
+    EXPECT_EQ(q.settle(first, kDelete), kBadReceipt);
+    EXPECT_EQ(q.settle(first, kHide), kBadReceipt);
+}
+
+TEST_P(QueueReceiving, EveryLeaseOfAMessageHidesItWithoutAReceive) {
+    q.send("a");
+    const mq::Held first = q.one();
+    rig.pass_s(30);
+    EXPECT_EQ(q.settle(first, kHide, 5), kNone);
+    EXPECT_EQ(q.counts().leased, 1U);
+    EXPECT_EQ(q.settle(first), kBadReceipt);
+    rig.pass_s(4);
+    EXPECT_EQ(q.drain(), "");
+    rig.pass_s(1);
+    const mq::Held second = q.one();
+    EXPECT_EQ(second.receive_count, 2U);
+    EXPECT_EQ(q.settle(first, kHide, 100), kNone);
+    rig.pass_s(99);
+    EXPECT_EQ(q.settle(second, kExtend, 100), kNone);
+    EXPECT_EQ(q.settle(first, kHide, 0), kNone);
+    EXPECT_TRUE(woke("q"));
+    EXPECT_EQ(q.drain(), "a");
+}
+
 TEST_P(QueueReceiving, WhatADeadConsumerLeftOfItsBatchComesBack) {
     q.send("done late extended left");
     const auto got = q.receive();
@@ -300,7 +337,63 @@ TEST_P(QueueKeys, ARunComesBackInOrderWhenNoneOfItIsLeased) {
     q.settle(got[0], kRelease);
     EXPECT_EQ(q.drain(), "");
     q.settle(got[1], kRelease);
+    EXPECT_TRUE(woke("q"));
     EXPECT_EQ(q.drain(), "a1 a2 a3");
+}
+
+TEST_P(QueueKeys, AReceiveOfRunsGetsWhatWasGivenBackUpToTheFirstThatIsLeased) {
+    const auto run = [this] { return q.receive({.max = 10, .runs = true}); };
+    q.define({.ordered = true});
+    q.send("a1 a2 a3 a4");
+    const auto got = run();
+    q.send("a5");
+    q.settle(got.at(1), kRelease);
+    q.settle(got.at(3), kRelease);
+    EXPECT_EQ(bodies_of(run()), "");
+    q.settle(got[0], kExtend, 1);
+    rig.pass_s(1);
+    const auto again = run();
+    ASSERT_EQ(bodies_of(again), "a1 a2");
+    q.settle(again[1], kRelease);
+    q.settle(again[0]);
+    EXPECT_TRUE(woke("q"));
+    const auto last = run();
+    ASSERT_EQ(bodies_of(last), "a2");
+    q.settle(last[0]);
+    EXPECT_EQ(bodies_of(run()), "");
+    q.settle(got[2]);
+    EXPECT_EQ(bodies_of(run()), "a4 a5");
+}
+
+TEST_P(QueueKeys, WhatIsRewoundWaitsForAllOfARun) {
+    q.define({.rewind_s = 60, .ordered = true});
+    q.send("a1 a2 a3");
+    const auto got = q.receive({.max = 3, .runs = true});
+    q.settle(got.at(0));
+    q.settle(got.at(1), kRelease);
+    q.must(mq::StartJob{{.id = 1, .kind = kRewind}});
+    EXPECT_EQ(bodies_of(q.receive({.max = 3, .runs = true})), "");
+    q.settle(got.at(2), kRelease);
+    EXPECT_EQ(bodies_of(q.receive({.max = 3, .runs = true})), "a1 a2 a3");
+}
+
+// A replica of an older program performs the same entries.
+TEST(QueueAtLevel5, TakesNoEarlierReceiptAndKeepsARunTogether) {
+    Rig rig(Rig::Mode::kLive);
+    rig.run(0, StateLimits{.level = kLevelOfEarlierReceipts - 1});
+    QueueApp q(rig, "q");
+    q.define({.ordered = true});
+    q.send("a1 a2");
+    const auto got = q.receive({.max = 2, .runs = true});
+    for (const auto action : {kDelete, kHide}) {
+        const mq::Settle settle{{receipt_of(got.at(1)), receipt_of(got[0], action)}, {}};
+        EXPECT_EQ(rig.run(0, mq::Command{"q", settle}).code, ResultCode::kInvalid);
+    }
+    q.settle(got[0], kRelease);
+    EXPECT_EQ(bodies_of(q.receive({.runs = true})), "");
+    rig.rise();
+    q.settle(got[1], kDelete);
+    EXPECT_EQ(q.drain(), "a1");
 }
 
 TEST_P(QueueKeys, ASmallMessageDoesNotPassOneThatFoundNoRoom) {

@@ -9,7 +9,8 @@
 //   rewind       A rewind brings back all that was acknowledged since its time.
 //   early        Nothing is received during a lease or delay.
 //   receipt      A receipt counts while its lease is the latest and runs, and only then.
-//   order        The messages of a key come in order, to one receive at a time.
+//   order        The messages of a key come in order, to one receive at a time. Only a receive of
+//                runs gets one again while later ones of its run are leased.
 //   selection    A receive gets only the tags that it asks for.
 //   dead letter  Receives are counted, and a message is a dead letter when it should be.
 //   transaction  It is decided once, and its producer is asked until then and no longer.

@@ -122,6 +122,8 @@ TEST(QueueHistory, AKeyKeepsItsOrder) {
     const std::string second = "receive key=k id=2 n=2 at_ms=1000; ack n=2;";
     expect_rule("order", two + "; {ack|};" + second + "{|ack lease=1}");
     expect_rule("order", two + "{runs=true|}; +" + second + "ack lease=1");
+    expect_rule("order", two + "runs=true; +receive key=k id=2 n=2 at_ms=1000; release lease=1;" +
+                             "receive key=k at_ms=1000 {runs=true|}; ack; ack n=2 lease=2");
     expect_rule("order", two + "; {ack|retry};" + second + "{|receive key=k; ack}");
     expect_rule("order", "define ordered=true; send key=k n=2; +send key=k id=2 n={3|1}; purge");
 }

@@ -90,7 +90,8 @@ void check_receives(Ledger& ledger, const Op& first, const Op& second) {
         }
         return;
     }
-    if (second.at_ms < free_ms(ledger, first, second) &&
+    const bool passes = second.runs && second.n < first.n;  // the rest of its run
+    if (!passes && second.at_ms < free_ms(ledger, first, second) &&
         !any(ledger.trail_of(first).offers,
              [&](const Op& offer) { return ledger.may_be_removed(first.queue, offer, first); })) {
         ledger.fail("order", second, "came while its key was held by " + text_of(first));
