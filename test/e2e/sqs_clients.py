@@ -138,10 +138,10 @@ class Clients:
     def add_other_languages(self):
         node_clients.install_or_skip(self.folder, install_other_languages, "the SDKs for Java and JavaScript")
 
-    def boto3(self, hub, keys=("dummy", "dummy"), form="json", attempts=1):
+    def boto3(self, hub, keys=("dummy", "dummy"), form="json", attempts=1, path="/sqs"):
         import botocore.config
         config = botocore.config.Config(parameter_validation=False, retries={"total_max_attempts": attempts})
-        client = self.sessions[form].client("sqs", REGION, endpoint_url=hub.api + "/sqs", config=config,
+        client = self.sessions[form].client("sqs", REGION, endpoint_url=hub.api + path, config=config,
                                             aws_access_key_id=keys[0], aws_secret_access_key=keys[1])
         assert client.meta.service_model.protocol == form
         return client

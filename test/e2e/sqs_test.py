@@ -169,13 +169,13 @@ def test_messages(sqs, name):
     [second] = queue.take(MessageAttributeNames=["x.*"], AttributeNames=["ApproximateReceiveCount"])
     assert set(second["MessageAttributes"]) == {"x.a", "x.b"}
     assert second["Attributes"] == {"ApproximateReceiveCount": "2"}
-    queue.delete_message(ReceiptHandle=first["ReceiptHandle"])
     assert queue.counts() == [0, 1, 0] and "Messages" not in queue.receive_message()
 
     handle = second["ReceiptHandle"]
     refused("ReceiptHandleIsInvalid", create(sqs, name + "-2").delete_message, ReceiptHandle=handle)
     queue.change_message_visibility(ReceiptHandle=handle, VisibilityTimeout=0)
-    refused(OLD + "MessageNotInflight", queue.change_message_visibility, ReceiptHandle=handle, VisibilityTimeout=9)
+    queue.change_message_visibility(ReceiptHandle=handle, VisibilityTimeout=600)
+    assert queue.counts() == [0, 1, 0]
     for _ in range(2):
         queue.delete_message(ReceiptHandle=handle)
         assert queue.counts() == [0, 0, 0]
@@ -192,6 +192,55 @@ def test_messages(sqs, name):
     queue.set_queue_attributes(Attributes={"ReceiveMessageWaitTimeSeconds": "20"})
     queue.send_message(MessageBody="awaited", DelaySeconds=1)
     assert bodies(queue.take()) == ["awaited"]
+
+
+def test_handles_of_earlier_receives():
+    def received_twice(text):
+        queue.send_message_batch(Entries=entries("MessageBody", text))
+        handles = [one["ReceiptHandle"] for one in queue.take(VisibilityTimeout=0)]
+        assert bodies(queue.take()) == list(text)
+        return handles
+    queue = create(CLIENTS.boto3(HUB), "earlier")
+    a, b, c = received_twice("abc")
+    assert HUB.post("/v1/queues/earlier/ack", {"receipts": [a.split("-")[0]]})[1]["acknowledged"] == 0
+    queue.change_message_visibility(ReceiptHandle=b, VisibilityTimeout=0)
+    assert queue.counts() == [1, 2, 0]
+    queue.change_message_visibility(ReceiptHandle=b, VisibilityTimeout=600)
+    assert queue.counts() == [0, 3, 0]
+    assert "Failed" not in queue.delete_message_batch(Entries=entries("ReceiptHandle", [a, b, a]))
+    assert queue.counts() == [0, 1, 0]
+    queue.change_message_visibility(ReceiptHandle=c, VisibilityTimeout=1)
+    assert bodies(queue.take(WaitTimeSeconds=20)) == ["c"]
+
+    # The messages of a new queue have the same numbers.
+    queue.delete_queue()
+    create(queue.sqs, queue.name)
+    assert received_twice("x")[0].split(".")[:2] == a.split(".")[:2]
+    queue.delete_message(ReceiptHandle=a)
+    refused(INVALID, queue.change_message_visibility, ReceiptHandle=a, VisibilityTimeout=0)
+    assert queue.counts() == [0, 1, 0]
+
+
+def test_urls_follow_the_endpoint():
+    keys = new_keys([HUB], "admin")
+    for form in ("json", "query"):
+        plain, below = CLIENTS.boto3(HUB, keys, form, path=""), CLIENTS.boto3(HUB, keys, form)
+        queue = create(plain, "url-" + form)
+        assert queue.url == f"{HUB.api}/000000000000/url-{form}"
+        assert plain.get_queue_url(QueueName=queue.name)["QueueUrl"] == queue.url
+        [longer] = below.list_queues(QueueNamePrefix=queue.name)["QueueUrls"]
+        assert longer == f"{HUB.api}/sqs/000000000000/url-{form}"
+        assert plain.list_queues(QueueNamePrefix=queue.name)["QueueUrls"] == [queue.url]
+        plain.send_message(QueueUrl=longer, MessageBody="a")
+        below.send_message(QueueUrl=queue.url, MessageBody="b")
+        for url in (queue.url, longer, f"{HUB.api}/123456789012/{queue.name}/"):
+            assert fetch(url, b"Action=SendMessage&MessageBody=c") == 200, url
+        assert bodies(queue.take()) == list("abccc")
+    assert fetch(HUB.api + "/000000000000/never", b"Action=PurgeQueue") == OLD + "NonExistentQueue"
+    for path in ("/?Action=ListQueues", "/?Version=2012-11-05&Action=ListQueues", "/000000000000/a?Action=PurgeQueue"):
+        assert fetch(HUB.api + path) == "AccessDenied", path
+    assert [fetch(HUB.api + path) for path in ("/", "/?view=queues", "/000000000000", "/00000000000x/a")] == [
+        200, 200, 404, 404]
 
 
 @in_both_forms
@@ -230,8 +279,16 @@ def test_fifo(sqs, name):
     assert sent == sorted(set(sent)) and send("a1", "b") == sent[0]
     late = queue.take(2, VisibilityTimeout=0)
     refused(INVALID, queue.delete_message, ReceiptHandle=late[0]["ReceiptHandle"])
+    refused(INVALID, queue.change_message_visibility, ReceiptHandle=late[0]["ReceiptHandle"], VisibilityTimeout=9)
+    for message in queue.take(2):
+        queue.change_message_visibility(ReceiptHandle=message["ReceiptHandle"], VisibilityTimeout=0)
     run = queue.take(2)
     refused(INVALID, queue.delete_message, ReceiptHandle=late[0]["ReceiptHandle"])
+    error = refused(INVALID, queue.change_message_visibility, ReceiptHandle=late[0]["ReceiptHandle"],
+                    VisibilityTimeout=0)
+    assert "The receipt handle has expired" in str(error)
+    [failed] = queue.delete_message_batch(Entries=entries("ReceiptHandle", [late[0]["ReceiptHandle"]]))["Failed"]
+    assert failed["Code"] == "ReceiptHandleIsInvalid"
     assert bodies(late) == bodies(run) == ["a1", "a2"] and bodies(queue.take()) == ["b1"]
     assert run[0]["Attributes"].items() >= {"MessageGroupId": "a", "SequenceNumber": sent[0][0],
                                             "MessageDeduplicationId": hashlib.sha256(b"a1").hexdigest()}.items()
@@ -244,6 +301,26 @@ def test_fifo(sqs, name):
         send(body, body[0] * 128, MessageDeduplicationId="i" * 128)
     messages = queue.take()
     assert bodies(messages) == ["c1", "d1"] and messages[0]["Attributes"]["MessageDeduplicationId"] == "i" * 128
+
+
+def test_a_fifo_message_that_is_given_back_passes_the_rest_of_its_batch():
+    def give_back(message, seconds=0):
+        queue.change_message_visibility(ReceiptHandle=message["ReceiptHandle"], VisibilityTimeout=seconds)
+    queue = create(CLIENTS.boto3(HUB), "back.fifo", ContentBasedDeduplication="true")
+    for body in "abcd":
+        queue.send_message(MessageBody=body, MessageGroupId="group")
+    a, b, c = queue.take(3)
+    give_back(b)
+    assert not queue.take()
+    give_back(a)
+    assert HUB.post("/v1/queues/back.fifo/receive", {})[1]["messages"] == []
+    a, b = again = queue.take()
+    assert bodies(again) == ["a", "b"]
+    give_back(a, 1)
+    [a] = queue.take(WaitTimeSeconds=20)
+    handles = [message["ReceiptHandle"] for message in (a, b, c)]
+    assert "Failed" not in queue.delete_message_batch(Entries=entries("ReceiptHandle", handles))
+    assert bodies(queue.take()) == ["d"]
 
 
 def test_messages_of_rules_and_of_the_api():
@@ -400,6 +477,9 @@ def test_cluster_moves_dead_letters_back():
     [letter] = dead.take(WaitTimeSeconds=20)
     assert (letter["MessageId"], letter["Attributes"]["DeadLetterQueueSourceArn"]) == (sent["MessageId"], source.arn)
     dead.change_message_visibility(ReceiptHandle=letter["ReceiptHandle"], VisibilityTimeout=0)
+    assert bodies(dead.take(WaitTimeSeconds=20)) == ["poison"]
+    Queue(CLIENTS.boto3(CLUSTER.node(3), attempts=10), "dead").change_message_visibility(
+        ReceiptHandle=letter["ReceiptHandle"], VisibilityTimeout=0)
     sqs.start_message_move_task(SourceArn=dead.arn)
     assert bodies(source.take(WaitTimeSeconds=20)) == ["poison"]
     wait_until("its end", lambda: tasks()[0].items() >= {"Status": "COMPLETED",

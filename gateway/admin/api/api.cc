@@ -176,7 +176,7 @@ void Api::serve(io::HttpRequest request, io::HttpResponder responder, std::strin
         answer_topics(*queues_, std::move(request), std::move(responder), peer);
         return;
     }
-    if (sqs::is_for_sqs(request.method, request.path)) {
+    if (sqs::is_for_sqs(request.method, request.path, request.query)) {
         answer_sqs(*queues_, std::move(request), std::move(responder), peer, guard_.tls());
         return;
     }

@@ -59,11 +59,11 @@ void receive(const SqsCallPtr& call, const Definition& queue, bool fifo) {
     call->responder.on_gone([&polls, id] { polls.cancel(id); });
 }
 
-// A bad receipt is of a message that is gone, or that was received again. In a FIFO queue only the
-// first is a success, or a message could come after it was said to be deleted.
-void confirm_deletes(const SqsCallPtr& call, const std::vector<queues::SetReceipt>& receipts,
-                     std::vector<mq::Outcome> outcomes) {
-    std::size_t i = 0;
+// A bad receipt of a FIFO queue is of a message that is gone, or that was received again. Only in
+// the first case may a delete succeed, or a message could come after it was said to be deleted.
+// The outcomes before `i` are final.
+void find_expired(const SqsCallPtr& call, const std::vector<queues::SetReceipt>& receipts,
+                  std::vector<mq::Outcome> outcomes, std::size_t i) {
     while (i < outcomes.size() && outcomes[i].fault != mq::Fault::kBadReceipt) {
         ++i;
     }
@@ -76,8 +76,12 @@ void confirm_deletes(const SqsCallPtr& call, const std::vector<queues::SetReceip
     call->api.client.calls.read(
         receipts[i].set, query,
         [call, receipts, i, all = std::move(outcomes)](const mq::View& view) mutable {
-            all[i].fault = view.messages.empty() ? view.fault : mq::Fault::kLeaseOver;
-            confirm_deletes(call, receipts, std::move(all));
+            if (!view.messages.empty()) {
+                all[i].fault = mq::Fault::kLeaseOver;
+            } else if (view.fault != mq::Fault::kNone) {
+                all[i].fault = view.fault;
+            }
+            find_expired(call, receipts, std::move(all), i + 1);
         });
 }
 
@@ -88,8 +92,8 @@ void settle(const SqsCallPtr& call, bool fifo) {
             if (call->failed(answer.fault)) {
                 return;
             }
-            if (fifo && call->request.action == sqs::Action::kDelete) {
-                confirm_deletes(call, receipts, answer.outcomes);
+            if (fifo) {
+                find_expired(call, receipts, answer.outcomes, 0);
             } else {
                 call->answer(sqs::entries_result(call->request, fifo, answer.outcomes));
             }

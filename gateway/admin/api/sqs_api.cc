@@ -145,9 +145,10 @@ void answer_sqs(const QueuesApi& api, io::HttpRequest http, io::HttpResponder re
     call->who = std::move(*who);
     call->context = trace_context_of(http);
     call->request = std::move(*request);
-    call->site.origin =
+    call->site.endpoint =
         secure || view.header("X-Forwarded-Proto") == "https" ? "https://" : "http://";
-    call->site.origin += view.header("Host").substr(0, 260);  // a name of DNS and a port
+    call->site.endpoint += view.header("Host").substr(0, 260);  // a name of DNS and a port
+    call->site.endpoint += sqs::is_own_path(http.path) ? sqs::kPath : std::string_view();
     if (signature->has_value()) {
         call->site.region = (*signature)->region;
     }

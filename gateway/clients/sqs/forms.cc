@@ -185,9 +185,20 @@ std::string xml_of(std::string_view action, const Or<Json>& result, const std::s
 
 }  // namespace
 
-bool is_for_sqs(std::string_view method, std::string_view path) {
-    return path == kPath || (path.starts_with(kPath) && path[kPath.size()] == '/') ||
-           (path == "/" && method == "POST");
+bool is_own_path(std::string_view path) {
+    return path.starts_with(kPath) && (path.size() == kPath.size() || path[kPath.size()] == '/');
+}
+
+bool is_for_sqs(std::string_view method, std::string_view path, std::string_view query) {
+    if (path == "/") {
+        return method == "POST" || query.starts_with("Action=") ||
+               query.find("&Action=") != std::string_view::npos;
+    }
+    std::string_view rest = path;
+    cut(rest, '/');
+    const std::string_view account = cut(rest, '/');
+    return is_own_path(path) ||
+           (account.size() == kAccount.size() && whole_number(account) && !rest.empty());
 }
 
 Form form_of(const Http& http) {

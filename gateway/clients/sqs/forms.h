@@ -18,7 +18,11 @@ using Json = nlohmann::json;
 
 enum class Form : std::uint8_t { kJson, kQuery };
 
-[[nodiscard]] bool is_for_sqs(std::string_view method, std::string_view path);
+// Whether it is kPath, or a path below that.
+[[nodiscard]] bool is_own_path(std::string_view path);
+// So is a request to such a path, to /ACCOUNT/NAME, or to "/" unless it asks for the console.
+[[nodiscard]] bool is_for_sqs(std::string_view method, std::string_view path,
+                              std::string_view query);
 [[nodiscard]] Form form_of(const Http& http);
 
 // Discarded: it is no JSON, or has far more parts than any request.

@@ -51,8 +51,8 @@ std::string group_prefix(std::string_view group) {
     return auth::to_base64url(auth::sha256(group)) + " ";
 }
 
-// At the end of a receipt handle. An old handle deletes nothing and succeeds, but one of another
-// queue must fail.
+// At the end of a receipt handle. That of a deleted message succeeds, but one of another queue
+// must fail.
 std::string handle_suffix(std::string_view queue) { return "-" + queues::uid_text(hash64(queue)); }
 
 // All have the same length, so they also sort as text.
@@ -108,15 +108,17 @@ std::string stored_attributes(const Entry& entry, std::string_view trace) {
 
 Or<Json> entry_result(const Request& request, const Entry& entry, bool fifo,
                       const mq::Outcome& outcome) {
-    const bool deletes = request.action == Action::kDelete;
-    if (deletes && outcome.fault == mq::Fault::kLeaseOver) {
-        return refuse(kInvalidValue,
-                      "the receipt handle has expired, and the message is still in the queue: "
-                      "delete sooner, or raise VisibilityTimeout");
-    }
-    if (outcome.fault != mq::Fault::kNone &&
-        !(deletes && outcome.fault == mq::Fault::kBadReceipt)) {
-        return tl::unexpected(problem_of(outcome.fault, request.queue));
+    // A message can be deleted twice. In a standard queue a lease is over only below
+    // kLevelOfEarlierReceipts, and an error for that would end workers.
+    const bool harmless =
+        (outcome.fault == mq::Fault::kBadReceipt && request.action == Action::kDelete) ||
+        (outcome.fault == mq::Fault::kLeaseOver && !fifo);
+    if (outcome.fault != mq::Fault::kNone && !harmless) {
+        Problem problem = problem_of(outcome.fault, request.queue);
+        if (outcome.fault == mq::Fault::kLeaseOver && request.batch()) {
+            problem.code = kInvalidReceipt;  // SQS has another code for an entry
+        }
+        return tl::unexpected(std::move(problem));
     }
     Json result;
     if (request.action == Action::kSend) {
@@ -243,10 +245,11 @@ std::vector<queues::SetReceipt> receipts_of(Request& request, bool fifo) {
             continue;
         }
         if (request.action == Action::kDelete) {
-            one->receipt.action = fifo ? Does::kAcknowledge : Does::kAcknowledgeLate;
+            one->receipt.action = fifo ? Does::kAcknowledge : Does::kDelete;
         } else {
             one->receipt.seconds = entry.seconds.value_or(0);
-            one->receipt.action = one->receipt.seconds == 0 ? Does::kRelease : Does::kExtend;
+            const Does strict = one->receipt.seconds == 0 ? Does::kRelease : Does::kExtend;
+            one->receipt.action = fifo ? strict : Does::kHide;
         }
         receipts.push_back(*one);
     }
@@ -332,12 +335,15 @@ Problem problem_of(mq::Fault fault, std::string_view queue) {
             return {kInvalidValue, named +
                                        " takes no message above its MaximumMessageSize, and at "
                                        "most 32 KiB of tags and permissions"};
+        // Clients tell these two from other invalid values by SQS's first words.
         case mq::Fault::kBadReceipt:
             return {kInvalidValue,
-                    "the message of this ReceiptHandle was deleted or received again"};
+                    "Message does not exist or is not available for visibility timeout change. It "
+                    "has left " +
+                        named + ", so this ReceiptHandle needs no more care"};
         case mq::Fault::kLeaseOver:
-            return {kNotInflight,
-                    "the visibility timeout of this message is over: receive it again"};
+            return {kInvalidValue, "The receipt handle has expired. Its message is still in " +
+                                       named + ": be sooner, or raise VisibilityTimeout"};
         case mq::Fault::kBusy:
             return {kInvalidValue,
                     named + " already has a task running: wait for it, or cancel it"};

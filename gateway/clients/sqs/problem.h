@@ -44,8 +44,6 @@ inline constexpr Code kMissingParameter{"MissingRequiredParameterException", 400
                                         "MissingParameter"};
 inline constexpr Code kNoQueue{"QueueDoesNotExist", 400, "AWS.SimpleQueueService.NonExistentQueue"};
 inline constexpr Code kNoResource{"ResourceNotFoundException", 404};
-inline constexpr Code kNotInflight{"MessageNotInflight", 400,
-                                   "AWS.SimpleQueueService.MessageNotInflight"};
 inline constexpr Code kOverLimit{"OverLimit", 403};
 inline constexpr Code kQueueExists{"QueueNameExists", 400, "QueueAlreadyExists"};
 inline constexpr Code kRequestExpired{"RequestExpired"};

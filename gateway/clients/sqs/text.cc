@@ -47,7 +47,7 @@ std::string_view Http::header(std::string_view name) const {
 }
 
 std::string Site::url_of(std::string_view queue) const {
-    return std::string(origin).append(kPath).append("/").append(kAccount).append("/").append(queue);
+    return std::string(endpoint).append("/").append(kAccount).append("/").append(queue);
 }
 
 std::string Site::arn_of(std::string_view queue) const {

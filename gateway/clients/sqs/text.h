@@ -33,7 +33,7 @@ struct Http {
 
 // How the client sees the hub. Queues are named to it in the same way.
 struct Site {
-    std::string origin;  // "http://localhost:8080"
+    std::string endpoint;  // "http://localhost:8080", with kPath if the request came through that
     std::string region = "us-east-1";
 
     [[nodiscard]] std::string url_of(std::string_view queue) const;
