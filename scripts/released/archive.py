@@ -1,4 +1,4 @@
-"""An archive: the data directories of a hub, and a manifest that says what they hold."""
+"""An archive: the data directories of a hub or its backup, and a manifest that says what they hold."""
 import contextlib
 import json
 import subprocess
@@ -6,11 +6,20 @@ import tarfile
 from pathlib import Path
 from typing import Iterator
 
-from released import contents, load
+from released import contents, load, queues
 from released.deployment import Deployment, deployment
 from released.report import Json
 
 SHAPES = {"one-node": 1, "one-node-killed": 1, "three-nodes": 3}
+BACKUP = "three-nodes-backup.tar.xz"
+
+
+def _pack(hub: Deployment, manifest: Json, archive: Path, *folders: Path) -> None:
+    (hub.folder / "manifest.json").write_text(json.dumps(manifest | {"nodes": len(hub.nodes), "made_s": hub.now_s()}))
+    # last-good holds copies of private keys. The large dictionary finds what the nodes have in common.
+    subprocess.run(["tar", "-cf", archive, "-I", "xz --lzma2=dict=32MiB", "-C", hub.folder, "--sort=name",
+                    "--owner=0", "--group=0", "--exclude=last-good", "manifest.json", "device.crt", "device-ca.crt",
+                    *(folder.relative_to(hub.folder) for folder in folders)], check=True)
 
 
 def make(program: str, shape: str, archive: Path) -> None:
@@ -22,12 +31,23 @@ def make(program: str, shape: str, archive: Path) -> None:
             manifest["contents"]["load"] = load.fill_and_kill(hub)
         else:
             hub.stop()
-        manifest.update(nodes=len(hub.nodes), made_s=hub.now_s())
-        (hub.folder / "manifest.json").write_text(json.dumps(manifest))
-        # last-good holds copies of private keys. The large dictionary finds what the nodes have in common.
-        subprocess.run(["tar", "-cf", archive, "-I", "xz --lzma2=dict=32MiB", "-C", hub.folder, "--sort=name",
-                        "--owner=0", "--group=0", "--exclude=last-good", "manifest.json", "device.crt", "device-ca.crt",
-                        *(node.data.relative_to(hub.folder) for node in hub.nodes)], check=True)
+        _pack(hub, manifest, archive, *(node.data for node in hub.nodes))
+
+
+def make_backup(program: str, source: Path, archive: Path) -> None:
+    """A full backup of a copy of `source` and an incremental one, at the level of that data."""
+    with copy_of(source, program) as (hub, expected):
+        hub.start()
+        node, folder = hub.nodes[0], hub.folder / "backups"
+        create = ["backup", "create", str(folder), "--incremental", "--api", node.api, "--token", node.token()]
+        folder.mkdir()
+        hub.run(*create)
+        expected["queues"]["now"]["increment"] = [queues.send(hub, "increment", b"behind the full backup")]
+        hub.run(*create)
+        manifest = {"level": hub.ask("GET", "cluster")["level"], "contents": expected,
+                    "backup_by": subprocess.check_output([program, "--version"], text=True).strip()}
+        hub.stop()
+        _pack(hub, manifest, archive, folder)
 
 
 def read_manifest(archive: Path) -> Json:
@@ -46,4 +66,7 @@ def copy_of(archive: Path, program: str) -> Iterator[tuple[Deployment, Json]]:
         subprocess.run(["tar", "-xJmf", archive, "-C", hub.folder], check=True)
         hub.set_clock(manifest["made_s"] + 600)
         hub.configure()
+        if "backup_by" in manifest:
+            for node in hub.nodes:
+                hub.run("backup", "restore", "backups", "--config", str(node.write_config()))
         yield hub, manifest["contents"]

@@ -9,7 +9,7 @@ from released.report import Json, Report, shown
 from released.sessions import PAYLOADS
 
 
-def _send(hub: Deployment, queue: str, payload: bytes, delay_s: int = 0) -> Json:
+def send(hub: Deployment, queue: str, payload: bytes, delay_s: int = 0) -> Json:
     body = {"payload": base64.b64encode(payload).decode(), "encoding": "base64", "key": "clé", "delay_s": delay_s}
     hub.ask("POST", f"queues/{queue}/messages", body)
     return {"payload": shown(payload), "key": "clé"}
@@ -31,8 +31,8 @@ def _length(hub: Deployment, queue: str) -> float:
 
 
 def fill(hub: Deployment) -> Json:
-    waiting = [_send(hub, "waiting", payload) for payload in PAYLOADS[1:]]
-    delayed = [_send(hub, "delayed", b"in a week", 7 * DAY_S)]
+    waiting = [send(hub, "waiting", payload) for payload in PAYLOADS[1:]]
+    delayed = [send(hub, "delayed", b"in a week", 7 * DAY_S)]
     with hub.connect("watched") as publisher:
         waiting.append({"payload": "watched came"})
         for number in range(8):
@@ -42,12 +42,12 @@ def fill(hub: Deployment) -> Json:
             publisher.publish(f"postpone/{number}", payload.encode())
             delayed.append({"payload": payload, "topic": f"postpone/{number}"})
     for number in range(5):
-        _send(hub, "leased", b"leased %d" % number)
+        send(hub, "leased", b"leased %d" % number)
     done, held, *leased = lease(hub, "leased")
     hub.ask("POST", "queues/leased/ack", {"receipts": [done["receipt"]]})
     lasting = ("id", "set", "payload", "key", "sent_at_ms", "first_received_at_ms")
     leased = [{"receive_count": 2, **{key: item[key] for key in lasting}} for item in leased]
-    dead = [_send(hub, "failing", b"hopeless %d" % number) for number in range(3)]
+    dead = [send(hub, "failing", b"hopeless %d" % number) for number in range(3)]
     wait_until("dead letters", lambda: not lease(hub, "failing", 1) and _length(hub, "dead") == len(dead))
     wait_until("the event in its queue", lambda: _length(hub, "waiting") == len(waiting))
     return {"receipt": held["receipt"], "later": {"leased": leased, "delayed": delayed},

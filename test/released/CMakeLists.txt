@@ -12,6 +12,7 @@ endfunction()
 
 causeway_released(folders folders_test.py)
 causeway_released(checker checker_test.py $<TARGET_FILE:causeway>)
+causeway_released(interfaces interfaces_test.py $<TARGET_FILE:causeway>)
 
 file(GLOB archives CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} level-*/*.tar.xz)
 foreach(archive ${archives})

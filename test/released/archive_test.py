@@ -7,8 +7,8 @@ from pathlib import Path
 
 from folders_test import current_level
 from hub import run_tests, wait_until
-from released import contents
-from released.archive import copy_of, read_manifest
+from released import contents, runs
+from released.archive import BACKUP, copy_of, read_manifest
 from released.report import Report
 
 PROGRAM, ARCHIVE = sys.argv[1], Path(sys.argv[2])
@@ -101,6 +101,25 @@ def test_memory_and_canaries_wait_for_level_5():
         assert [status for status, _ in tries()] == [200, 200]
 
 
+def test_earlier_handles_of_sqs_wait_for_level_6():
+    def settle(action, handle, **more):
+        runs.sqs(hub, action, "late", ReceiptHandle=handle, **more)
+    with copy_of(ARCHIVE, PROGRAM) as (hub, _):
+        hub.start()
+        runs.sqs(hub, "CreateQueue", "late")
+        for body in "ab":
+            runs.sqs(hub, "SendMessage", "late", MessageBody=body)
+        earlier, latest = runs.receive(hub, "late", 0), runs.receive(hub, "late")
+        settle("DeleteMessage", earlier["a"])
+        settle("DeleteMessage", latest["b"])
+        for seconds in (600, 0, 600):
+            settle("ChangeMessageVisibility", latest["a"], VisibilityTimeout=seconds)
+        assert list(runs.receive(hub, "late", 0)) == ["a"]
+        finish(hub)
+        settle("DeleteMessage", earlier["a"])
+        assert not runs.receive(hub, "late")
+
+
 def test_after_the_upgrade():
     with copy_of(ARCHIVE, PROGRAM) as (hub, expected):
         hub.start()
@@ -126,9 +145,11 @@ if __name__ == "__main__":
         tests.append(test_no_token_subscribes_below_level_4)
     if STORED_LEVEL == 4 and ARCHIVE.name == "one-node.tar.xz":
         tests.append(test_memory_and_canaries_wait_for_level_5)
+    if STORED_LEVEL == 5 and ARCHIVE.name == "one-node.tar.xz":
+        tests.append(test_earlier_handles_of_sqs_wait_for_level_6)
     if STORED_LEVEL != current_level():
         tests.append(test_after_the_upgrade)
-        if ARCHIVE.name != "one-node.tar.xz":  # the other two cover a node alone and a flushed store
+        if ARCHIVE.name not in ("one-node.tar.xz", BACKUP):  # the other two cover a node alone and a flushed store
             tests += [test_power_cuts_early_in_the_start_and_the_upgrade, test_power_cuts_midway,
                       test_power_cuts_at_the_end]
     sys.exit(run_tests(tests))

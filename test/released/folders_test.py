@@ -5,9 +5,10 @@ import sys
 from pathlib import Path
 
 from hub import run_tests
-from released.archive import SHAPES, read_manifest
+from released.archive import BACKUP, SHAPES, read_manifest
 
 HERE = Path(__file__).resolve().parent
+FIRST_LEVEL_WITH_BACKUPS = 2
 
 
 def current_level():
@@ -22,6 +23,13 @@ def test_the_current_level_has_its_archives():
         assert read_manifest(archive)["level"] == level, f"{archive} was made by a program of another level"
 
 
+def test_each_level_has_its_backup():
+    for level in range(FIRST_LEVEL_WITH_BACKUPS, current_level() + 1):
+        archive = HERE / f"level-{level}" / BACKUP
+        assert archive.exists(), f'{archive} is missing: see "A new level" in {HERE}/README.md'
+        assert read_manifest(archive)["level"] == level, f"{archive} is a backup of another level"
+
+
 def test_the_archives_are_as_they_were_made():
     there = {f"{hashlib.sha256(archive.read_bytes()).hexdigest()}  {archive.relative_to(HERE)}"
              for archive in HERE.glob("level-*/*")}
@@ -31,4 +39,5 @@ def test_the_archives_are_as_they_were_made():
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests([test_the_current_level_has_its_archives, test_the_archives_are_as_they_were_made]))
+    sys.exit(run_tests([test_the_current_level_has_its_archives, test_each_level_has_its_backup,
+                        test_the_archives_are_as_they_were_made]))

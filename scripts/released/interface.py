@@ -1,0 +1,105 @@
+"""The names by which scripts and programs use a release, as the lines of test/released/interfaces.txt."""
+import re
+import subprocess
+from pathlib import Path
+from typing import Iterator
+
+ROOT = Path(__file__).resolve().parents[2]
+LIST = ROOT / "test/released/interfaces.txt"
+METHOD = "GET|POST|PUT|PATCH|DELETE"
+WHOLE_PATH = r"/(?:v1/|healthz|metrics|sqs)"
+FLAG = r"--?[a-z][a-z0-9-]*"
+
+
+def listed() -> list[str]:
+    return [line for line in LIST.read_text().splitlines() if line and not line.startswith("#")]
+
+
+def _git(*words: str) -> str:
+    return subprocess.check_output(["git", "-C", ROOT, *words], text=True)
+
+
+def _files(commit: str, pattern: str) -> list[str]:
+    """The text of each file whose path matches."""
+    return [_git("show", f"{commit}:{path}") for path in _git("ls-tree", "-r", "--name-only", commit).splitlines()
+            if re.fullmatch(pattern, path)]
+
+
+def commands_in_help(program: str, *command: str) -> Iterator[str]:
+    """Every command from this one down, with its flags."""
+    text = subprocess.check_output([program, *command, "--help"], text=True)
+    if command:
+        yield " ".join(["command", *command])
+    for names in re.findall(r"^ {2,4}(-\S+)", text, re.MULTILINE):
+        yield from (" ".join(["flag", *command, flag]) for flag in re.findall(FLAG, names)
+                    if flag not in ("-h", "--help"))
+    below = text.partition("\nSubcommands:\n")[2].partition("\n\n")[0]
+    for word in re.findall(r"^  ([a-z][\w-]*)", below, re.MULTILINE):
+        yield from commands_in_help(program, *command, word)
+
+
+def _commands_in_sources(commit: str) -> Iterator[str]:
+    """Sources do not show simply which command has which word, so `*` stands for any. Examples do show it."""
+    sources = [text for text in _files(commit, r"gateway/.*\.cc") if "CLI::App" in text]
+    code = "\n".join(sources)
+    words = set(re.findall(r'[( {]"([a-z][a-z-]*)",\s+(?:"[A-Z]+",\s+)?"[A-Z][^"]* ', code))
+    words -= set(re.findall(r'(?:(?:option|flag|positional)\w*\(|add_only\(verb,|toggle\("\S+",)\s*"([a-z-]+)"', code))
+    yield from (f"command * {word}" for word in words)
+    for names in re.findall(rf'"((?:!?{FLAG},)*!?-{FLAG})"', code):
+        yield from (f"flag * {flag}" for flag in re.findall(FLAG, names))
+    manual = "\n".join(_files(commit, r"README\.md|docs/[^/]*\.md"))
+    for first, second, rest in re.findall(r"(?:`|    |\"  )causeway ([a-z]+) ([a-z-]+)([^`\n|&;\"]*)", manual + code):
+        if first in words and second in words:
+            yield f"command {first} {second}"
+            yield from (f"flag {first} {second} {flag}" for flag in re.findall(rf" (-{FLAG})", rest))
+
+
+def _routes_in_row(cell: str, base: str) -> Iterator[str]:
+    """Of a cell such as "`GET`, `PUT /v1/a/{id}`; `POST …/enable`, `/disable`". Its paths may be below `base`."""
+    methods: list[str] = []
+    path, used = base, False
+    for method, part in re.findall(rf"`({METHOD})? ?(…?/[^`? ]*)?[^`]*`", cell):
+        if method:
+            methods, used = [*([] if used else methods), method], False
+        if not part:
+            continue
+        if re.match(WHOLE_PATH, part):
+            path = part
+        elif part.startswith("…") and not cell.startswith("`POST …"):
+            path = (path.rpartition("/")[0] if used else path) + part[1:]
+        elif part.startswith("/") and path:
+            path = (base or path.rpartition("/")[0]) + part
+        else:
+            return
+        used = True
+        yield from (f"route {one} {path}" for one in methods if not path.endswith("…"))
+    if base and not used:
+        yield from (f"route {one} {base}" for one in methods)
+
+
+def _routes(commit: str) -> Iterator[str]:
+    for page in _files(commit, r"docs/[^/]*\.md"):
+        for method, path in re.findall(rf"(?:`|^    )({METHOD}) ({WHOLE_PATH}[\w/{{}}.-]*)[`?\s]", page, re.MULTILINE):
+            if not re.match(r"/v1/queues/\w", path):  # an example of what a table has
+                yield f"route {method} {path}"
+        for head, rows in re.findall(r"^(\|.*)\n\|[-|]+\n((?:\|.*\n)+)", page, re.MULTILINE):
+            base = "".join(re.findall(r"below `(/v1/[^`]*)`", head))
+            for row in rows.splitlines():
+                yield from _routes_in_row(row.split("|")[1].strip(), base)
+
+
+def of_release(commit: str, program: str | None) -> set[str]:
+    [configuration] = _files(commit, r"docs/configuration\.md")
+    code = "\n".join(_files(commit, r"(?:gateway|rules|cluster)/.*\.cc"))
+    return {*(commands_in_help(program) if program else _commands_in_sources(commit)), *_routes(commit),
+            *(f"key {key}" for key in re.findall(r"^\| `([a-z][^`]*)` \|", configuration, re.MULTILINE)),
+            *(f"metric {name}" for name in re.findall(r'"(?:# TYPE )?(causeway_\w+)', code))}
+
+
+def add(commit: str, program: str | None) -> None:
+    """Appends what no earlier release has."""
+    version = re.findall(r"project\(causeway VERSION (\S+)", _git("show", f"{commit}:CMakeLists.txt"))[0]
+    head = f"# {version}, commit {commit}, with commands and flags from its {'program' if program else 'sources'}"
+    new = sorted(of_release(commit, program) - set(listed()))
+    with LIST.open("a") as file:
+        file.write("\n".join(["", head, *new, ""]))

@@ -1,0 +1,84 @@
+"""interfaces_test.py PROGRAM: the program has every command, flag, key, route and metric of every release.
+
+Each check is also given a name that no release had, and must miss that one.
+"""
+import http.client
+import json
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from hub import Hub, run_tests
+from released import interface
+
+PROGRAM = sys.argv[1]
+RULES = [{"id": "a", "sql": "SELECT counter() AS n FROM 'a'", "actions": [{"queue": {"name": "a"}}]}]
+
+
+def hold(kind, has, *made_up):
+    names = [line.partition(" ")[2] for line in interface.listed() if line.startswith(kind + " ")]
+    assert names and not any(map(has, made_up)), f"the check of each {kind} cannot fail"
+    missing = [name for name in names if not has(name)]
+    assert not missing, f"a release had each {kind} of these, so it must keep working: {missing}"
+
+
+def test_commands_and_flags():
+    present = [line.split() for line in interface.commands_in_help(PROGRAM)]
+    commands = [words[1:] for words in present if words[0] == "command"]
+    flags = [(words[1:-1], words[-1]) for words in present if words[0] == "flag"]
+
+    def has_command(name):
+        words = name.split()
+        return words in commands or (words[0] == "*" and any(one[-1] == words[1] for one in commands))
+
+    def has_flag(name):
+        """A command also takes the flags of those above it. An example may name only the first two of its words."""
+        *words, flag = name.split()
+        return any(words == ["*"] or words[:len(owner)] == owner or words == owner[:2]
+                   for owner, one in flags if one == flag)
+    hold("command", has_command, "* never", "queue serve")
+    hold("flag", has_flag, "* --never", "serve --incremental")
+
+
+def test_configuration_keys():
+    def has(key):
+        """A key that is known is blamed for a value that suits none."""
+        config = value = [[None]]
+        for part in reversed(key.split(".")):
+            config = {part.removesuffix("[]"): [config] if part.endswith("[]") else config}
+        file.write_text(json.dumps({"listeners": [{"bind": "127.0.0.1:0", "anonymous": True}]} | config))
+        done = subprocess.run([PROGRAM, "serve", "--check", "--config", file], capture_output=True, text=True)
+        said = done.stdout + done.stderr
+        assert done.returncode != 0, f"{key} takes {value}"
+        return key.replace("[]", "[0]") in said and "no such key" not in said
+    with tempfile.TemporaryDirectory() as folder:
+        file = Path(folder, "causeway.json")
+        hold("key", has, "never", "limits.never", "listeners[].never", "cluster.nodes[].never")
+
+
+def test_routes_and_metrics():
+    def has_route(name):
+        method, path = name.split()
+        ports = json.loads((hub.data / "ports.json").read_text())
+        connection = http.client.HTTPConnection("127.0.0.1", ports["registration" if path == "/v1/register" else "api"])
+        connection.request("OPTIONS", re.sub(r"\{\w+\}", "1", path), headers={"Authorization": f"Bearer {token}"})
+        allowed = connection.getresponse().headers["Allow"] or ""
+        connection.close()
+        return method in allowed
+    with Hub(PROGRAM, RULES, {"registration": {"bind": "127.0.0.1:0"}}).with_tls() as hub:
+        token = (hub.data / "api-token").read_text().strip()
+        hold("route", has_route, "GET /v1/never", "DELETE /v1/publish", "POST /v1/queues/{queue}/never")
+        names = re.findall(r"^# TYPE (\w+)", hub.read("/metrics"), re.MULTILINE)
+        hold("metric", lambda name: name in names, "causeway_never")
+
+
+def test_the_release_before_this_one_is_listed():
+    before = re.findall(r"^## \[([\d.]+)\]", (interface.ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)[1]
+    assert f"\n# {before}, " in interface.LIST.read_text(), f'add {before}: see "Interfaces" in test/released/README.md'
+
+
+if __name__ == "__main__":
+    sys.exit(run_tests([test_commands_and_flags, test_configuration_keys, test_routes_and_metrics,
+                        test_the_release_before_this_one_is_listed]))
