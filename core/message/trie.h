@@ -100,14 +100,25 @@ public:
     TopicTrie& operator=(const TopicTrie&) = delete;
 
     // Effect: adds a value under the filter, behind those already there (equal ones stay apart).
+    // Returns its place, which it keeps until it is erased.
     // Precondition: valid_topic_filter(filter); fewer than 2^32 - 1 nodes and values.
-    void insert(std::string_view filter, T value) {
+    std::uint32_t insert(std::string_view filter, T value) {
         std::uint32_t node = kRoot;
         for (std::size_t at = 0; at <= filter.size(); at = level_end(filter, at) + 1) {
             node = child_or_new(node, level_at(filter, at));
         }
-        append(node, std::move(value));
         ++size_;
+        return append(node, std::move(value));
+    }
+
+    // Effect: removes one value, at a cost that does not depend on how many the filter has.
+    // Precondition: insert() returned `place` for this filter, and the value is still there.
+    void erase_at(std::string_view filter, std::uint32_t place) {
+        const std::uint32_t node = node_of(filter);
+        CW_CHECK(node != kNone && place < values_.size() && values_[place].previous != kNone);
+        unlink(node, place);
+        --size_;
+        prune(node);
     }
 
     // Effect: removes every value of exactly this filter that satisfies `pred`; the others keep
@@ -118,14 +129,11 @@ public:
             return 0;
         }
         std::size_t erased = 0;
-        std::uint32_t previous = nodes_[node].last_value;
         for (std::uint32_t at = first_value(node); at != kNone;) {
             const std::uint32_t next = next_value(node, at);
             if (pred(values_[at].value)) {
-                unlink(node, previous, at);
+                unlink(node, at);
                 ++erased;
-            } else {
-                previous = at;
             }
             at = next;
         }
@@ -230,6 +238,7 @@ private:
     struct Value {
         T value{};
         std::uint32_t next = kNone;
+        std::uint32_t previous = kNone;  // of a free value: none
     };
     struct Edge {
         std::uint32_t parent;
@@ -347,7 +356,7 @@ private:
         }
         return node;
     }
-    void append(std::uint32_t node, T value) {
+    std::uint32_t append(std::uint32_t node, T value) {
         std::uint32_t at = free_value_;
         if (at != kNone) {
             free_value_ = values_[at].next;
@@ -358,21 +367,22 @@ private:
         }
         values_[at].value = std::move(value);
         const std::uint32_t last = std::exchange(nodes_[node].last_value, at);
-        if (last == kNone) {
-            values_[at].next = at;
-        } else {
-            values_[at].next = values_[last].next;
-            values_[last].next = at;
-        }
+        values_[at].previous = last == kNone ? at : last;
+        values_[at].next = last == kNone ? at : values_[last].next;
+        values_[values_[at].previous].next = at;
+        values_[values_[at].next].previous = at;
+        return at;
     }
-    // `previous` stands before `at` in the ring, and is `at` itself if that is the only value.
-    void unlink(std::uint32_t node, std::uint32_t previous, std::uint32_t at) {
+    void unlink(std::uint32_t node, std::uint32_t at) {
         Node& owner = nodes_[node];
+        const std::uint32_t previous = values_[at].previous;
         values_[previous].next = values_[at].next;
+        values_[values_[at].next].previous = previous;
         if (owner.last_value == at) {
             owner.last_value = previous == at ? kNone : previous;
         }
         values_[at].value = T{};
+        values_[at].previous = kNone;
         values_[at].next = free_value_;
         free_value_ = at;
     }

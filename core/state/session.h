@@ -23,6 +23,8 @@
 #include <string_view>
 #include <vector>
 
+#include <absl/container/btree_set.h>
+
 #include "core/base/time.h"
 #include "core/message/command.h"
 
@@ -34,8 +36,22 @@ struct Subscription {
     std::uint8_t qos = 0;
     bool no_local = false;
     bool retain_as_published = false;
-    std::uint64_t waiting = 0;  // the last SUBSCRIBE for it that waits for other sets; 0: none
+    // The last SUBSCRIBE for it that waits for other sets; 0: none. It has no part in the order.
+    mutable std::uint64_t waiting = 0;
+    std::uint32_t place = 0;  // in the trie of SubscriptionIndex; in memory only
 };
+
+struct ByFilter {
+    using is_transparent = void;  // NOLINT(readability-identifier-naming): the library's name
+    static std::string_view key(const Subscription& held) { return held.filter; }
+    static std::string_view key(std::string_view filter) { return filter; }
+    template <typename A, typename B>
+    bool operator()(const A& a, const B& b) const {
+        return key(a) < key(b);
+    }
+};
+// A session may have a million, which come and go in any order.
+using SubscriptionSet = absl::btree_set<Subscription, ByFilter>;
 
 struct InFlight {
     std::uint64_t n = 0;
@@ -94,23 +110,14 @@ struct Session {
     SetMs will_at = 0;     // 0: no will waits
     std::unique_ptr<Will> will;
     std::unique_ptr<Inbox> inbox;  // null: it ends with its connection, and is in no group
-    std::vector<Subscription> subscriptions;  // sorted by filter
-    std::vector<std::uint16_t> incoming;      // QoS 2 packet ids received and not released, sorted
+    SubscriptionSet subscriptions;
+    std::vector<std::uint16_t> incoming;  // QoS 2 packet ids received and not released, sorted
 };
 
-// The first subscription that is not before the filter.
-inline std::vector<Subscription>::iterator subscription_at(Session& session,
-                                                           std::string_view filter) {
-    return std::lower_bound(
-        session.subscriptions.begin(), session.subscriptions.end(), filter,
-        [](const Subscription& held, std::string_view other) { return held.filter < other; });
-}
-
-// Null: it has none of exactly this filter.
-inline Subscription* subscription_of(Session& session, std::string_view filter) {
-    const auto at = subscription_at(session, filter);
-    // [MQTT-3.10.4-1]
-    return at == session.subscriptions.end() || at->filter != filter ? nullptr : &*at;
+// Null: it has none of exactly this filter. Valid until the session's subscriptions change.
+inline const Subscription* subscription_of(const Session& session, std::string_view filter) {
+    const auto at = session.subscriptions.find(filter);
+    return at == session.subscriptions.end() ? nullptr : &*at;  // [MQTT-3.10.4-1]
 }
 
 // Retained messages and backlogs that pass the inbox go in pages of about this size.

@@ -19,7 +19,7 @@ constexpr char kNoSubscriptionExisted = '\x11';
 // A session from level 0 may have any filter under the prefix, and any number of them.
 SessionQueues queues_of(Session& session) {
     SessionQueues all;
-    for (auto at = subscription_at(session, kQueuePrefix);
+    for (auto at = session.subscriptions.lower_bound(kQueuePrefix);
          at != session.subscriptions.end() && is_queue_filter(at->filter); ++at) {
         const std::string_view name = queue_of_filter(at->filter);
         if (is_queue_name(name) && all.queues.size() < kSessionQueuesMax) {
@@ -59,7 +59,7 @@ bool Subscriptions::load() {
                          ok = session != nullptr && decode(value, subscription);
                          if (ok) {
                              index_.link(*session, subscription);
-                             session->subscriptions.push_back(std::move(subscription));
+                             session->subscriptions.insert(std::move(subscription));
                          }
                          return ok;
                      });
@@ -97,7 +97,7 @@ ResultCode Subscriptions::subscribe(const Subscribe& command, const CommandHeade
 char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& request,
                                   WaitingSubscribe& waiting) {
     auto& held = session.subscriptions;
-    const auto same = subscription_at(session, request.filter);
+    const auto same = held.lower_bound(request.filter);
     const bool is_new = same == held.end() || same->filter != request.filter;
     const bool queue = names_queue(request.filter);
     const bool full =
@@ -136,11 +136,7 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
         }
     }
     write(session, subscription);
-    if (is_new) {
-        held.insert(same, std::move(subscription));
-    } else {
-        *same = std::move(subscription);
-    }
+    held.insert(is_new ? same : held.erase(same), std::move(subscription));
     // Retain handling: 0 always, 1 only for a new subscription, 2 never («MQTT 5.0 §3.8.3.1»).
     // [MQTT-3.3.1-9] [MQTT-3.3.1-10] [MQTT-3.3.1-11]
     const bool wanted = request.retain_handling == 0 || (request.retain_handling == 1 && is_new);
@@ -190,10 +186,10 @@ void Subscriptions::ask_retained(const Session& session, const SubscriptionReque
     }
 }
 
-void Subscriptions::unsubscribe_one(Session& session, std::vector<Subscription>::iterator at) {
-    const std::string filter = std::move(at->filter);
-    session.subscriptions.erase(at);  // the inbox is left alone [MQTT-3.10.4-3]
+void Subscriptions::unsubscribe_one(Session& session, SubscriptionSet::iterator at) {
+    const std::string filter = at->filter;
     index_.unlink(session, filter);
+    session.subscriptions.erase(at);  // the inbox is left alone [MQTT-3.10.4-3]
     context_.kv.erase(key_of(Table::kSubscription, session.id, filter));
     work_.forget_replay(session.id, filter);
     if (is_shared_filter(filter)) {
@@ -220,10 +216,11 @@ ResultCode Subscriptions::unsubscribe(const Unsubscribe& command, StreamId strea
 }
 
 bool Subscriptions::remove(Session& session, std::string_view filter) {
-    if (subscription_of(session, filter) == nullptr) {
+    const auto held = session.subscriptions.find(filter);
+    if (held == session.subscriptions.end()) {
         return false;
     }
-    unsubscribe_one(session, subscription_at(session, filter));
+    unsubscribe_one(session, held);
     events_.subscription(EventKind::kSessionUnsubscribed, session, filter, 0);
     return true;
 }
@@ -235,7 +232,7 @@ void Subscriptions::unsubscribe_all(Session& session) {
 }
 
 void Subscriptions::confirm(Session& session, std::string_view filter, std::uint64_t waiting) {
-    Subscription* held = subscription_of(session, filter);
+    const Subscription* held = subscription_of(session, filter);
     if (held != nullptr && held->waiting == waiting) {
         held->waiting = 0;
         write(session, *held);
@@ -245,7 +242,7 @@ void Subscriptions::confirm(Session& session, std::string_view filter, std::uint
 void Subscriptions::take_back(Session& session, std::string_view filter, std::uint64_t waiting) {
     const Subscription* held = subscription_of(session, filter);
     if (held != nullptr && held->waiting == waiting) {
-        unsubscribe_one(session, subscription_at(session, filter));
+        unsubscribe_one(session, session.subscriptions.find(filter));
     }
 }
 

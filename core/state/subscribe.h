@@ -90,7 +90,7 @@ private:
                        WaitingSubscribe& waiting);
     void ask_retained(const Session& session, const SubscriptionRequest& request);
     void write(const Session& session, const Subscription& subscription);
-    void unsubscribe_one(Session& session, std::vector<Subscription>::iterator at);
+    void unsubscribe_one(Session& session, SubscriptionSet::iterator at);
 
     Context& context_;
     SessionTable& table_;

@@ -36,16 +36,17 @@ void SubscriptionIndex::load_interests() {
     });
 }
 
-void SubscriptionIndex::link(Session& session, const Subscription& subscription) {
+void SubscriptionIndex::link(Session& session, Subscription& subscription) {
     ++subscription_count_;
     filter_bytes_ += heap_bytes(subscription.filter);
     if (parse_shared_filter(subscription.filter)) {
         join(subscription.filter, member_of(session, subscription));
         return;
     }
-    trie_.insert(subscription.filter,
-                 Target{&session, subscription.identifier, subscription.qos, subscription.no_local,
-                        subscription.retain_as_published, false});
+    subscription.place =
+        trie_.insert(subscription.filter,
+                     Target{&session, subscription.identifier, subscription.qos,
+                            subscription.no_local, subscription.retain_as_published, false});
 }
 
 void SubscriptionIndex::unlink(Session& session, std::string_view filter) {
@@ -55,7 +56,7 @@ void SubscriptionIndex::unlink(Session& session, std::string_view filter) {
         leave(filter, session.id);
         return;
     }
-    trie_.erase(filter, [&](const Target& target) { return target.session == &session; });
+    trie_.erase_at(filter, subscription_of(session, filter)->place);
 }
 
 void SubscriptionIndex::join(std::string_view filter, const Member& member) {
@@ -63,23 +64,21 @@ void SubscriptionIndex::join(std::string_view filter, const Member& member) {
         Target target;
         target.identifier = groups_.slot_of(filter);
         target.shared = true;
-        trie_.insert(parse_shared_filter(filter)->filter, target);
+        group_places_.resize(std::max<std::size_t>(group_places_.size(), target.identifier + 1));
+        group_places_[target.identifier] =
+            trie_.insert(parse_shared_filter(filter)->filter, target);
     }
 }
 
 bool SubscriptionIndex::leave(std::string_view filter, std::uint64_t order) {
     const Group* group = groups_.find(filter);
-    const bool member = group != nullptr &&
-                        std::any_of(group->members.begin(), group->members.end(),
-                                    [&](const Member& other) { return other.order() == order; });
-    if (!member) {
+    if (group == nullptr ||
+        !std::ranges::binary_search(group->members, order, {}, &Member::order)) {
         return false;
     }
     const std::uint32_t slot = groups_.slot_of(filter);
     if (groups_.leave(filter, order)) {
-        trie_.erase(parse_shared_filter(filter)->filter, [&](const Target& target) {
-            return target.shared && target.identifier == slot;
-        });
+        trie_.erase_at(parse_shared_filter(filter)->filter, group_places_[slot]);
     }
     return true;
 }

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "core/message/trie.h"
 #include "core/state/context.h"
@@ -36,9 +37,9 @@ public:
     // Effect: reads the interests of other sets.
     void load_interests();
 
-    // Precondition: the session is not linked to this filter.
-    void link(Session& session, const Subscription& subscription);
-    // Precondition: it is.
+    // Effect: also sets its place. Precondition: the session is not linked to this filter.
+    void link(Session& session, Subscription& subscription);
+    // Precondition: it is, and still has that subscription.
     void unlink(Session& session, std::string_view filter);
     // Another set has subscriptions to the filter, or none any more.
     void add_interest(GroupId set, std::string_view filter);
@@ -73,6 +74,7 @@ private:
     Context& context_;
     Groups& groups_;
     TopicTrie<Target> trie_;
+    std::vector<std::uint32_t> group_places_;  // in the trie, by slot
     std::size_t held_interests_ = 0;
     std::size_t subscription_count_ = 0;
     std::size_t filter_bytes_ = 0;  // of subscriptions, on the heap

@@ -245,6 +245,25 @@ TEST_P(TrieProperty, AgreesWithTheNaiveMatcher) {  // [MQTT-4.7.3-4]
     EXPECT_GT(found, 1000U);
 }
 
+TEST_P(TrieProperty, AValueIsErasedByItsPlace) {
+    Random random(GetParam());
+    TopicTrie<int> trie;
+    std::vector<Entry> entries;
+    std::vector<std::uint32_t> places;  // by value
+    for (int step = 0; step < 600; ++step) {
+        entries.push_back({random_path(random, "a+"), step});
+        places.push_back(trie.insert(entries.back().filter, step));
+        while (!entries.empty() && random.chance(2, 5)) {
+            const auto at = entries.begin() + static_cast<int>(random.below(entries.size()));
+            trie.erase_at(at->filter, places[static_cast<std::size_t>(at->value)]);
+            entries.erase(at);
+        }
+        const std::string topic = random_path(random, "a");
+        ASSERT_EQ(matches(trie, topic), naive(entries, topic)) << topic << " at step " << step;
+        ASSERT_EQ(trie.size(), entries.size());
+    }
+}
+
 // Two histories with the same order within each filter visit in the same order.
 TEST_P(TrieProperty, OrderDependsOnEachFiltersOwnHistoryOnly) {
     Random random(GetParam());
