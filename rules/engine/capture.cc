@@ -323,7 +323,9 @@ tl::expected<CapturedMessage, Diagnostic> read_captured(const std::string& path,
     Diagnostics diagnostics;
     const FileReader file(source, diagnostics);
     CapturedMessage message;
-    const auto node = parse_json_text(file.text());
+    const auto node = outline_json_text(file.text()).and_then([&file](const JsonNode& outline) {
+        return unfold_json(file.text(), outline, {"payload"});
+    });
     if (!node) {
         file.report(node.error().offset, node.error().message);
     } else if (node->find("tst") != nullptr) {

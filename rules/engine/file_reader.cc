@@ -12,7 +12,7 @@ constexpr std::uint32_t kMarkBytes = 1024;
 }  // namespace
 
 void Diagnostics::add(Diagnostic diagnostic) {
-    if (list_.size() < kDiagnosticsMax) {
+    if (!full()) {
         list_.push_back(std::move(diagnostic));
     }
 }
@@ -68,6 +68,16 @@ void FileReader::novel_in_1_3(std::uint32_t offset, std::string what) const {
     if (!diagnostics_.novelty_of_1_3) {
         diagnostics_.novelty_of_1_3 = at(offset, std::move(what));
     }
+}
+
+std::optional<JsonNode> FileReader::unfold(const JsonNode& outline,
+                                           std::initializer_list<std::string_view> outlined) const {
+    auto whole = unfold_json(text(), outline, outlined);
+    if (!whole) {
+        report(whole.error().offset, whole.error().message);
+        return std::nullopt;
+    }
+    return std::move(*whole);
 }
 
 void FileReader::check_keys(const JsonNode& object,

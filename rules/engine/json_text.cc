@@ -5,7 +5,10 @@
 #include <charconv>
 #include <limits>
 #include <optional>
+#include <span>
 #include <utility>
+
+#include <absl/container/flat_hash_set.h>
 
 #include "core/base/json_string.h"
 #include "core/base/text.h"
@@ -62,11 +65,16 @@ bool take_character(std::string_view text, std::size_t& at, std::string& out) {
     return true;
 }
 
+// How much of an array or object is built.
+enum class Built : std::uint8_t { kAll, kOutline, kNothing };
+
 class Reader {
 public:
     explicit Reader(std::string_view text) : text_(text) {}
+    // For the value at `offset` of a text that run() has accepted.
+    Reader(std::string_view text, std::size_t offset) : text_(text), at_(offset), checked_(true) {}
 
-    tl::expected<JsonNode, JsonError> run() {
+    tl::expected<JsonNode, JsonError> run(Built built) {
         JsonNode root;
         at_ = text_.size() - without_mark(text_).size();
         if (text_.size() >= std::numeric_limits<std::uint32_t>::max()) {
@@ -76,19 +84,43 @@ public:
         } else if (!valid_utf8(text_)) {
             fail(0, "the file is not UTF-8");
         } else {
-            value(root, 0);
+            value(root, 0, built);
             blanks();
             if (!error_ && at_ < text_.size()) {
                 fail(at_, "the file should end here");
             }
         }
+        return result(std::move(root));
+    }
+
+    tl::expected<JsonNode, JsonError> unfold(std::initializer_list<std::string_view> outlined) {
+        JsonNode root;
+        outlined_ = {outlined.begin(), outlined.size()};
+        values_left_ = kJsonValuesMax;
+        value(root, 0, Built::kAll);
+        return result(std::move(root));
+    }
+
+    JsonNode outline() {
+        JsonNode root;
+        value(root, 0, Built::kOutline);
+        return root;
+    }
+
+    void each_item(absl::FunctionRef<bool(const JsonNode&)> visit) {
+        for (bool more = take('[') && !take(']'); more;) {
+            JsonNode item;
+            more = value(item, 0, Built::kOutline) && visit(item) && take(',');
+        }
+    }
+
+private:
+    tl::expected<JsonNode, JsonError> result(JsonNode root) {
         if (error_) {
             return tl::unexpected<JsonError>(std::move(*error_));
         }
         return root;
     }
-
-private:
     bool fail(std::size_t offset, std::string message) {
         if (!error_) {
             error_ = JsonError{std::move(message), static_cast<std::uint32_t>(offset)};
@@ -102,35 +134,47 @@ private:
         at_ += yes ? 1 : 0;
         return yes;
     }
+    bool pass_brackets() {
+        at_ = behind_brackets(text_, at_);
+        return true;
+    }
 
-    bool value(JsonNode& out, std::size_t depth);
+    bool value(JsonNode& out, std::size_t depth, Built built);
     bool literal(std::string_view word, JsonNode::Kind kind, JsonNode& out);
     bool string(std::string& out);
     bool number(JsonNode& out);
-    bool array(JsonNode& out, std::size_t depth);
-    bool object(JsonNode& out, std::size_t depth);
+    bool array(JsonNode& out, std::size_t depth, Built built);
+    bool object(JsonNode& out, std::size_t depth, Built built);
     std::size_t digits(std::size_t at) const {
         return std::min(text_.find_first_not_of("0123456789", at), text_.size());
     }
 
     std::string_view text_;
     std::size_t at_ = 0;
+    bool checked_ = false;
+    std::span<const std::string_view> outlined_;  // keys
+    std::size_t values_left_ = std::numeric_limits<std::size_t>::max();
     std::optional<JsonError> error_;
 };
 
-bool Reader::value(JsonNode& out, std::size_t depth) {
+bool Reader::value(JsonNode& out, std::size_t depth, Built built) {
     blanks();
     out.offset = static_cast<std::uint32_t>(at_);
     if (depth >= kJsonDepthMax) {
         return fail(at_, "the JSON is nested too deeply");
     }
+    if (values_left_-- == 0) {
+        return fail(at_,
+                    "apart from bodies, payloads and rows, one definition may have 200,000 JSON "
+                    "values, and this is one more");
+    }
     bool ok = false;
     switch (at_ < text_.size() ? text_[at_] : '\0') {
         case '{':
-            ok = object(out, depth);
+            ok = object(out, depth, built);
             break;
         case '[':
-            ok = array(out, depth);
+            ok = array(out, depth, built);
             break;
         case '"':
             out.kind = JsonNode::Kind::kString;
@@ -220,29 +264,39 @@ bool Reader::number(JsonNode& out) {
     return true;
 }
 
-bool Reader::array(JsonNode& out, std::size_t depth) {
+bool Reader::array(JsonNode& out, std::size_t depth, Built built) {
     out.kind = JsonNode::Kind::kArray;
+    const bool kept = built == Built::kAll;
+    if (checked_ && !kept) {
+        return pass_brackets();
+    }
     ++at_;
     if (take(']')) {
         return true;
     }
     do {
-        if (!value(out.items.emplace_back(), depth + 1)) {
+        JsonNode dropped;
+        if (!value(kept ? out.items.emplace_back() : dropped, depth + 1,
+                   kept ? Built::kAll : Built::kNothing)) {
             return false;
         }
     } while (take(','));
     return take(']') || fail(at_, "expected ',' or ']'");
 }
 
-bool Reader::object(JsonNode& out, std::size_t depth) {
+bool Reader::object(JsonNode& out, std::size_t depth, Built built) {
     out.kind = JsonNode::Kind::kObject;
+    if (checked_ && built == Built::kNothing) {
+        return pass_brackets();
+    }
+    absl::flat_hash_set<std::string> keys;
     ++at_;
     if (take('}')) {
         return true;
     }
     do {
         blanks();
-        if (out.members.size() >= kJsonMembersMax) {
+        if (keys.size() >= kJsonMembersMax) {
             return fail(at_,
                         "an object has more than " + std::to_string(kJsonMembersMax) + " keys");
         }
@@ -254,16 +308,20 @@ bool Reader::object(JsonNode& out, std::size_t depth) {
         if (!string(member.key)) {
             return false;
         }
-        if (out.find(member.key) != nullptr) {
+        if (!checked_ && !keys.insert(member.key).second) {
             return fail(member.key_offset, "the key '" + member.key + "' is given twice");
         }
         if (!take(':')) {
             return fail(at_, "expected ':'");
         }
-        if (!value(member.value, depth + 1)) {
+        const bool outlined = std::ranges::count(outlined_, member.key) != 0;
+        const Built inner = outlined ? Built::kOutline : Built::kAll;
+        if (!value(member.value, depth + 1, built == Built::kAll ? inner : Built::kNothing)) {
             return false;
         }
-        out.members.push_back(std::move(member));
+        if (built != Built::kNothing) {
+            out.members.push_back(std::move(member));
+        }
     } while (take(','));
     return take('}') || fail(at_, "expected ',' or '}'");
 }
@@ -290,7 +348,38 @@ std::string_view name(JsonNode::Kind kind) {
 }
 
 tl::expected<JsonNode, JsonError> parse_json_text(std::string_view text) {
-    return Reader(text).run();
+    return Reader(text).run(Built::kAll);
+}
+
+tl::expected<JsonNode, JsonError> outline_json_text(std::string_view text) {
+    return Reader(text).run(Built::kOutline);
+}
+
+void each_json_item(std::string_view text, const JsonNode& array,
+                    absl::FunctionRef<bool(const JsonNode&)> take) {
+    Reader(text, array.offset).each_item(take);
+}
+
+JsonNode outline_json(std::string_view text, const JsonNode& node) {
+    return Reader(text, node.offset).outline();
+}
+
+tl::expected<JsonNode, JsonError> unfold_json(std::string_view text, const JsonNode& node,
+                                              std::initializer_list<std::string_view> outlined) {
+    return Reader(text, node.offset).unfold(outlined);
+}
+
+std::size_t behind_brackets(std::string_view json, std::size_t at) {
+    for (std::size_t open = 0; at < json.size();) {
+        const char c = json[at];
+        open += c == '{' || c == '[' ? 1 : 0;
+        open -= c == '}' || c == ']' ? 1 : 0;
+        at = c == '"' ? behind_string(json, at) : at + 1;
+        if (open == 0) {
+            return at;
+        }
+    }
+    return std::string_view::npos;
 }
 
 std::string plain_json(std::string_view text) {
@@ -324,14 +413,16 @@ std::string plain_json(std::string_view text) {
 }
 
 std::uint32_t offset_in_file(std::string_view file, const JsonNode& node, std::size_t at) {
-    std::size_t raw = node.offset + 1;  // Behind the quote.
-    std::string decoded;
-    while (decoded.size() < at && raw < node.end) {
-        if (!take_character(file, raw, decoded)) {
-            break;
-        }
+    return StringPlaces(file, node).in_file(at);
+}
+
+std::uint32_t StringPlaces::in_file(std::size_t at) {
+    if (at < decoded_.size()) {
+        return offset_in_file(file_, node_, at);
     }
-    return static_cast<std::uint32_t>(raw);
+    while (decoded_.size() < at && raw_ < node_.end && take_character(file_, raw_, decoded_)) {
+    }
+    return static_cast<std::uint32_t>(raw_);
 }
 
 bool same_json(const JsonNode& a, const JsonNode& b) {

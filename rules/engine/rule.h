@@ -45,7 +45,7 @@ struct TestStep {
     std::optional<CapturedMessage> message;
     bool has_time = false;  // the message has a time stamp of its own
     std::uint64_t wait_ms = 0;
-    JsonNode expect;
+    std::string expect = "[]";  // JSON; as a tree it would be many times as large
 };
 struct TestCase {
     std::string name;

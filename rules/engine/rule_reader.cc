@@ -183,15 +183,22 @@ void read_state(const FileReader& file, const JsonNode& object, Rule& rule) {
                          std::any_of(rule.actions.begin(), rule.actions.end(), shows_payload);
 }
 
+// Counts no further than one beyond kTestsMax.
+std::size_t count_items(const FileReader& file, const JsonNode& array) {
+    std::size_t count = 0;
+    each_json_item(file.text(), array, [&count](const JsonNode&) { return ++count <= kTestsMax; });
+    return count;
+}
+
 void read_tests(const FileReader& file, const JsonNode& object, Rule& rule) {
     const JsonNode* node = object.find("tests");
     if (node == nullptr || !file.want(*node, JsonNode::Kind::kArray, "'tests'")) {
         return;
     }
-    if (node->items.size() > kTestsMax) {
+    if (count_items(file, *node) > kTestsMax) {
         return file.report(node->offset, "more than " + std::to_string(kTestsMax) + " tests");
     }
-    for (const JsonNode& item : node->items) {
+    each_json_item(file.text(), *node, [&](const JsonNode& item) {
         if (auto test = read_test(file, item)) {
             for (TestStep& step : test->steps) {
                 // Version 1 takes an event as it is written.
@@ -204,7 +211,8 @@ void read_tests(const FileReader& file, const JsonNode& object, Rule& rule) {
             }
             rule.tests.push_back(std::move(*test));
         }
-    }
+        return true;
+    });
 }
 
 }  // namespace
@@ -274,9 +282,11 @@ std::optional<TestStep> read_step(const FileReader& file, const JsonNode& node, 
                     "a test needs 'expect': the list of actions, [] for none");
         return std::nullopt;
     }
-    step.expect = expect == nullptr ? JsonNode() : *expect;
-    for (const JsonNode& item : step.expect.items) {
-        check_expectation(file, item);
+    if (expect != nullptr) {
+        step.expect = file.text().substr(expect->offset, expect->end - expect->offset);
+        for (const JsonNode& item : expect->items) {
+            check_expectation(file, item);
+        }
     }
     return step;
 }
@@ -294,21 +304,28 @@ std::optional<TestCase> read_test(const FileReader& file, const JsonNode& node) 
     if (steps != nullptr) {
         file.novel_in_1_3(steps->offset, "'steps' in a test");
         file.check_keys(node, {"name", "steps"});
-        if (steps->items.empty() || steps->items.size() > kTestsMax) {
+        if (const std::size_t count = count_items(file, *steps); count == 0 || count > kTestsMax) {
             file.report(steps->offset, "'steps' must be an array of 1 to 1,000 messages and waits");
             return std::nullopt;
         }
     }
-    for (const JsonNode& one : steps == nullptr ? std::span(&node, 1) : std::span(steps->items)) {
-        auto step = file.want(one, JsonNode::Kind::kObject, "a step")
-                        ? read_step(file, one, steps == nullptr)
-                        : std::nullopt;
-        if (!step) {
-            return std::nullopt;
+    bool good = true;
+    const auto add_step = [&](const JsonNode& outline) {
+        const auto whole = file.want(outline, JsonNode::Kind::kObject, "a step")
+                               ? file.unfold(outline, {"body", "payload"})
+                               : std::nullopt;
+        auto step = whole ? read_step(file, *whole, steps == nullptr) : std::nullopt;
+        if (step) {
+            test.steps.push_back(std::move(*step));
         }
-        test.steps.push_back(std::move(*step));
+        return good = step.has_value();
+    };
+    if (steps == nullptr) {
+        add_step(node);
+    } else {
+        each_json_item(file.text(), *steps, add_step);
     }
-    return test;
+    return good ? std::optional(std::move(test)) : std::nullopt;
 }
 
 }  // namespace causeway::rules

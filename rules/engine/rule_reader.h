@@ -35,6 +35,7 @@ public:
     void add(Diagnostic diagnostic);
     std::vector<Diagnostic> take() { return std::move(list_); }
     [[nodiscard]] bool empty() const { return list_.empty(); }
+    [[nodiscard]] bool full() const { return list_.size() >= kDiagnosticsMax; }
 
     // The first thing met that version 1.1 refuses, and the first that 1.2 does.
     std::optional<Diagnostic> novelty;
@@ -56,6 +57,10 @@ public:
     void novel_in_1_3(std::uint32_t offset, std::string what) const;
     // As JSON: see plain_json().
     [[nodiscard]] std::string_view text() const { return plain_; }
+
+    // As unfold_json(), whose error it reports.
+    [[nodiscard]] std::optional<JsonNode> unfold(
+        const JsonNode& outline, std::initializer_list<std::string_view> outlined) const;
 
     // Reports every key that is not allowed.
     void check_keys(const JsonNode& object, std::initializer_list<std::string_view> allowed) const {

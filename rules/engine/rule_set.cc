@@ -4,6 +4,7 @@
 #include <array>
 #include <deque>
 #include <numeric>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -75,8 +76,11 @@ public:
         for (const SourceFile& file : files) {
             read_file(file);
         }
+        const std::set<std::string_view> kinds = survey();
         for (const std::string_view kind : {"table", "schema", "product", ""}) {
-            read_objects(kind);
+            if (kinds.contains(kind)) {
+                read_objects(kind);
+            }
         }
         check_sinks();
         if (diagnostics_.empty()) {
@@ -112,39 +116,77 @@ private:
         if (source.text.size() > kFileBytesMax) {
             return file.report(0, "the file is larger than 16 MiB");
         }
-        auto root = parse_json_text(file.text());
+        auto root = outline_json_text(file.text());
         if (!root) {
             return file.report(root.error().offset, root.error().message);
         }
-        if (!root->is(JsonNode::Kind::kArray)) {
-            objects_.emplace_back(&file, std::move(*root));
-            return;
+        roots_.emplace_back(&file, std::move(*root));
+    }
+
+    // Calls `take` with the outline of each value at the top of a file, until it returns false.
+    void each_object(absl::FunctionRef<bool(const FileReader&, const JsonNode&)> take) const {
+        bool more = true;
+        for (const auto& root : roots_) {
+            const auto take_one = [&](const JsonNode& one) {
+                return more = take(*root.first, one);
+            };
+            if (more && root.second.is(JsonNode::Kind::kArray)) {
+                each_json_item(root.first->text(), root.second, take_one);
+            } else if (more) {
+                take_one(root.second);
+            }
         }
-        for (JsonNode& item : root->items) {
-            objects_.emplace_back(&file, std::move(item));
+    }
+
+    static bool is_rule(const JsonNode& object) {
+        const auto has = [&object](std::string_view key) { return object.find(key) != nullptr; };
+        return (has("id") || has("sql")) && !has("sink") && !has("queue");
+    }
+
+    // The kinds that there are to read. None if there are too many rules: that is reported before
+    // any is compiled.
+    std::set<std::string_view> survey() {
+        std::set<std::string_view> kinds;
+        std::size_t rules = 0;
+        each_object([&](const FileReader& file, const JsonNode& outline) {
+            kinds.insert(Definitions::kind_of(outline));
+            if (is_rule(outline) && ++rules > kRulesMax) {
+                file.report(outline.offset, "more than " + std::to_string(kRulesMax) + " rules");
+                kinds.clear();
+            }
+            return rules <= kRulesMax;
+        });
+        return kinds;
+    }
+
+    // Without the parts that may be large, which their readers take from the text.
+    static std::optional<JsonNode> unfold(const FileReader& file, const JsonNode& outline,
+                                          std::string_view kind) {
+        if (kind.empty()) {
+            return file.unfold(outline, {"body", "tests"});
         }
+        return kind == "table" ? file.unfold(outline, {"rows"}) : file.unfold(outline, {});
     }
 
     // The definitions of this kind, or all that is none. A rule may use those of any file.
     void read_objects(std::string_view kind) {
-        for (const auto& [file, object] : objects_) {
-            if (Definitions::kind_of(object) != kind) {
-                continue;
+        each_object([&](const FileReader& file, const JsonNode& outline) {
+            const bool wanted =
+                Definitions::kind_of(outline) == kind &&
+                file.want(outline, JsonNode::Kind::kObject, "a rule, sink or queue");
+            const auto object = wanted ? unfold(file, outline, kind) : std::nullopt;
+            if (object && kind.empty()) {
+                read_object(file, *object);
+            } else if (object) {
+                definitions_ = definitions_ ? definitions_ : std::make_shared<Definitions>();
+                definitions_->read(file, *object);
+                is_new(file, *object, kind, object->find(kind)->text);
             }
-            if (kind.empty()) {
-                read_object(*file, object);
-                continue;
-            }
-            definitions_ = definitions_ ? definitions_ : std::make_shared<Definitions>();
-            definitions_->read(*file, object);
-            is_new(*file, object, kind, object.find(kind)->text);
-        }
+            return !diagnostics_.full();
+        });
     }
 
     void read_object(const FileReader& file, const JsonNode& object) {
-        if (!file.want(object, JsonNode::Kind::kObject, "a rule, sink or queue")) {
-            return;
-        }
         if (object.find("sink") != nullptr) {
             SinkConfig sink = read_sink(file, object);
             if (is_new(file, object, "sink", sink.id)) {
@@ -158,14 +200,10 @@ private:
                 set_->queue_index[queue.name] = static_cast<std::uint32_t>(set_->queues.size());
                 set_->queues.push_back(std::move(queue));
             }
-        } else if (object.find("id") != nullptr || object.find("sql") != nullptr) {
+        } else if (is_rule(object)) {
             auto rule = read_rule(file, object, definitions_);
             if (!is_new(file, object, "id", rule ? rule->id : file_id(object)) || !rule) {
                 return;
-            }
-            if (set_->rules.size() >= kRulesMax) {
-                return file.report(object.offset,
-                                   "more than " + std::to_string(kRulesMax) + " rules");
             }
             if (rule->program.keeping && rule->enabled) {
                 set_->with_memory[rule->id] = static_cast<std::uint32_t>(set_->rules.size());
@@ -310,8 +348,8 @@ private:
     std::unique_ptr<RuleSetImpl> set_ = std::make_unique<RuleSetImpl>();
     Diagnostics diagnostics_;
     std::deque<FileReader> files_;
-    std::vector<std::pair<const FileReader*, JsonNode>> objects_;
-    std::shared_ptr<Definitions> definitions_;  // null: the files have none
+    std::vector<std::pair<const FileReader*, JsonNode>> roots_;  // outlines
+    std::shared_ptr<Definitions> definitions_;                   // null: the files have none
     absl::flat_hash_map<std::string, Diagnostic> seen_;
 };
 
@@ -332,7 +370,8 @@ std::string_view line_of(std::string_view text, std::uint32_t line) {
         const std::size_t end = text.find('\n');
         text = end == std::string_view::npos ? std::string_view{} : text.substr(end + 1);
     }
-    return text.substr(0, text.find_first_of("\r\n"));
+    text = text.substr(0, text.find('\n'));
+    return text.substr(0, text.find('\r'));
 }
 
 // Two lines: characters of `line` around `column` (from 1), and the caret.
@@ -342,7 +381,10 @@ std::string excerpt(std::string_view line, std::uint32_t column) {
     std::size_t at = 0;
     for (const char c : line) {
         at += begins_character(c) ? 1 : 0;
-        if (at + kExcerptBefore < column || at > column + kExcerptAfter) {
+        if (at > column + kExcerptAfter) {
+            break;
+        }
+        if (at + kExcerptBefore < column) {
             continue;
         }
         shown.push_back(c == '\t' ? ' ' : c);

@@ -250,13 +250,17 @@ private:
         Random random(kSeed);
         for (std::size_t i = 0; i < test.steps.size(); ++i) {
             const TestStep& step = test.steps[i];
-            if (!rule.enabled && !step.expect.items.empty()) {
+            const auto expect = unfold_json(step.expect, JsonNode(), {});
+            if (!expect) {
+                return "it expects more than 200,000 JSON values, which are too many to compare\n";
+            }
+            if (!rule.enabled && !expect->items.empty()) {
                 return "the rule is disabled\n";
             }
             const std::uint64_t as_text = rehearsal_.counters()[index].number_as_text;
             const std::string where =
                 test.steps.size() == 1 ? "" : "step " + std::to_string(i + 1) + ", ";
-            std::string out = compare(where, step.expect.items, perform(index, step, random));
+            std::string out = compare(where, expect->items, perform(index, step, random));
             if (rehearsal_.exhausted() && rule.program.keeping) {
                 return "the tests of this rule set make too many timers and outputs; shorten their "
                        "waits\n";

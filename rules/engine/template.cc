@@ -182,6 +182,7 @@ std::optional<TemplateError> append_pieces(std::string_view text, As as, const P
     return std::nullopt;
 }
 
+// It needs only outlines, so a large body never becomes a tree.
 class JsonTemplateCompiler {
 public:
     JsonTemplateCompiler(std::string_view file, const Program* program, Template& out)
@@ -193,17 +194,18 @@ public:
                 return string(node);
             case JsonNode::Kind::kArray: {
                 literal("[");
-                for (std::size_t i = 0; i < node.items.size(); ++i) {
-                    literal(i == 0 ? "" : ",");
-                    if (auto error = value(node.items[i])) {
-                        return error;
-                    }
-                }
+                std::optional<TemplateError> error;
+                std::string_view between;
+                each_json_item(file_, node, [&](const JsonNode& item) {
+                    literal(std::exchange(between, ","));
+                    error = value(item);
+                    return !error;
+                });
                 literal("]");
-                return std::nullopt;
+                return error;
             }
             case JsonNode::Kind::kObject:
-                return object(node);
+                return object(outline_json(file_, node));
             default:
                 literal(file_.substr(node.offset, node.end - node.offset));
                 return std::nullopt;
@@ -240,8 +242,9 @@ private:
         const std::size_t first = out_.pieces.size();
         auto error =
             append_pieces(node.text, whole ? As::kJsonValue : As::kJsonString, program_, out_);
+        StringPlaces places(file_, node);
         for (std::size_t i = first; i < out_.pieces.size(); ++i) {
-            out_.pieces[i].offset = offset_in_file(file_, node, out_.pieces[i].offset);
+            out_.pieces[i].offset = places.in_file(out_.pieces[i].offset);
         }
         if (error) {
             error->offset = offset_in_file(file_, node, error->offset);
