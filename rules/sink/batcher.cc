@@ -29,7 +29,9 @@ std::vector<Batch> Batcher::add(curl::Call call, BatchItem item, MonoMs now) {
     std::string place = place_of(call);
     auto at = open_.find(place);
     const std::size_t size = item.body.size() + 1;
-    if (at != open_.end() && at->second.bytes + size > limits_.bytes_max) {
+    const std::size_t id_size = item.delivery.id.size() + 1;
+    if (at != open_.end() && (at->second.bytes + size > limits_.bytes_max ||
+                              at->second.ids_bytes + id_size > kBatchIdsBytesMax)) {
         full.push_back(take(at));
         at = open_.end();
     }
@@ -38,6 +40,7 @@ std::vector<Batch> Batcher::add(curl::Call call, BatchItem item, MonoMs now) {
     }
     Batch& batch = at->second;
     batch.bytes += size;
+    batch.ids_bytes += id_size;
     batch.items.push_back(std::move(item));
     ++waiting_;
     if (batch.items.size() >= limits_.items_max || batch.bytes >= limits_.bytes_max) {

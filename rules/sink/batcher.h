@@ -17,6 +17,9 @@
 
 namespace causeway::rules {
 
+// The ids of a batch are one header, and many servers allow only 8 KiB for all headers together.
+inline constexpr std::size_t kBatchIdsBytesMax = 4096;
+
 struct BatchLimits {
     std::size_t items_max = 1;  // 1: every delivery is a batch of its own, without a wait
     std::uint64_t wait_ms = 50;
@@ -34,6 +37,7 @@ struct Batch {
     std::vector<BatchItem> items;
     std::size_t bytes = 0;
     MonoMs since = 0;
+    std::size_t ids_bytes = 0;
 };
 
 class Batcher {

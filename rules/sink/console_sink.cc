@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/one_line.h"
 #include "rules/sink/http_request.h"
 
 namespace causeway::rules {
@@ -17,7 +18,7 @@ void ConsoleSink::deliver(Delivery delivery, Completion completion) {
         for (char& c : line) {
             c = static_cast<unsigned char>(c) < 0x20 || c == 0x7F ? '?' : c;
         }
-        write_(line.append("\n"));
+        write_(one_line(line).append("\n"));
     } else {
         outcome = {OutcomeKind::kPermanent, 0, "request: not a request"};
     }

@@ -403,6 +403,23 @@ TEST_F(Batching, AFullBatchGoesAtOnce) {
     EXPECT_EQ(server.seen[1].body, "[4,5,6]");
 }
 
+TEST_F(Batching, TheIdsOfAThousandFitIntoHeadersThatServersTake) {
+    HttpServer server(loop, [](const auto&) { return answer(200); });
+    const auto sink = batching(server.url(), 1'000, 20);
+    for (int n = 1; n <= 1'000; ++n) {
+        add(*sink, n);
+    }
+    ASSERT_TRUE(wait_for(1'000));
+    std::size_t named = 0;
+    for (const auto& seen : server.seen) {
+        const std::string ids(seen.header("Causeway-Delivery"));
+        EXPECT_LE(ids.size(), 4096U);
+        EXPECT_EQ(std::ranges::count(ids, ','), std::ranges::count(seen.body, ','));
+        named += static_cast<std::size_t>(std::ranges::count(ids, ',')) + 1;
+    }
+    EXPECT_EQ(named, 1'000U);
+}
+
 TEST_F(Batching, WhatIsNotFullGoesWhenItHasWaited) {
     HttpServer server(loop, [](const auto&) { return answer(200); });
     const auto sink = batching(server.url(), 100, 20);
