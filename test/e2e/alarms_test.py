@@ -97,7 +97,8 @@ def test_a_queue_is_told_of_in_every_way():
     listed = run(PROGRAM, "alarm", "list", "--api", cluster.node(3).api)
     assert listed.returncode == 1 and "`causeway queue describe jobs`" in listed.stdout, listed
     expect(cleared=["queue_full/jobs", "queue_old/jobs"], meanwhile=lambda: consume("jobs"))
-    assert "queue_full/jobs" in run(PROGRAM, "alarm", "list", "--cleared", "--api", cluster.node(3).api).stdout
+    over = run(PROGRAM, "alarm", "list", "--cleared", "--api", cluster.node(3).api).stdout
+    assert "queue_full/jobs" in over and "The queue jobs was at" in over, over
     both = {"raised", "cleared"}
     wait_until("MQTT", lambda: {json.loads(one)["state"] for one in watcher.payloads()} == both, LIMIT_S)
     watcher.drop()
@@ -225,6 +226,25 @@ def is_ready(prometheus):
         return prometheus.get("/api/v1/rules")[0] == 200
     except ValueError:  # it says in plain text that it is starting
         return False
+
+
+def test_every_node_tells_in_the_past_of_what_is_clearing():
+    def all_say(words, clearing):
+        told = [one for node in cluster.nodes for one in node.get("/v1/alarms")[1].get("alarms", [])
+                if one["id"] == "queue_full/jobs" and words in one["cause"] and ("clearing" in one) == clearing]
+        return len(told) == len(cluster.nodes)
+
+    def clear_after(seconds):
+        for node in cluster.nodes:
+            restart(node, {"clear_after_s": seconds})
+        cluster.heal()
+    clear_after(3600)
+    wait_until("the queue is full", lambda: publish("job") == 507, LIMIT_S)
+    wait_until("it is so", lambda: all_say("jobs is at", False), LIMIT_S, 0.1)
+    wait_until("it was so", lambda: not consume("jobs") and all_say("jobs was at", True), LIMIT_S, 0.1)
+    assert ", clearing" in run(PROGRAM, "alarm", "list", "--api", cluster.node(1).api).stdout
+    clear_after(ALARMS["clear_after_s"])
+    expect(cleared=["queue_full/jobs"])
 
 
 if __name__ == "__main__":

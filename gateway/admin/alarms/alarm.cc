@@ -1,8 +1,12 @@
 #include "gateway/admin/alarms/alarm.h"
 
+#include <algorithm>
 #include <array>
+#include <utility>
 
+#include <absl/strings/str_join.h>
 #include <absl/strings/str_replace.h>
+#include <absl/strings/str_split.h>
 
 #include "core/base/one_line.h"
 
@@ -105,6 +109,24 @@ std::string remedy_of(const Finding& finding) {
     }
     return absl::StrReplaceAll(std::string(meaning_of(finding.kind).remedy),
                                {{"NAME", finding.subject}});
+}
+
+// Word by word, because the book holds causes as sentences, also those of older versions.
+std::string past_cause_of(const Finding& finding) {
+    using Tenses = std::pair<std::string_view, std::string_view>;
+    constexpr Tenses kVerbs[] = {{"is", "was"},          {"are", "were"},    {"has", "had"},
+                                 {"can", "could"},       {"does", "did"},    {"takes", "took"},
+                                 {"turns", "turned"},    {"holds", "held"},  {"hears", "heard"},
+                                 {"reaches", "reached"}, {"wait", "waited"}, {"fail:", "failed:"},
+                                 {"ends", "was to end"}};
+    std::vector<std::string> words = absl::StrSplit(finding.cause, ' ');
+    for (std::string& word : words) {
+        const auto* verb = std::ranges::find(kVerbs, std::string_view(word), &Tenses::first);
+        if (verb != std::end(kVerbs) && word != finding.subject && word != finding.node) {
+            word = verb->second;
+        }
+    }
+    return absl::StrJoin(words, " ");
 }
 
 }  // namespace causeway::alarms

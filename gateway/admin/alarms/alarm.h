@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -73,6 +74,10 @@ struct Book {
     bool operator==(const Book&) const = default;
 };
 
+// The ids of raised alarms whose cause is gone, though not yet for long enough. It is no part of
+// the book, so that a cause which comes and goes writes nothing.
+using Clearing = std::set<std::string>;
+
 // What one node sees.
 struct Sight {
     std::vector<Finding> findings;
@@ -84,5 +89,7 @@ struct Sight {
 [[nodiscard]] std::optional<Kind> kind_named(std::string_view name);
 [[nodiscard]] std::string_view effect_of(Kind kind);
 [[nodiscard]] std::string remedy_of(const Finding& finding);
+// Its cause in the past tense.
+[[nodiscard]] std::string past_cause_of(const Finding& finding);
 
 }  // namespace causeway::alarms

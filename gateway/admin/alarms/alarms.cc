@@ -5,6 +5,8 @@
 #include <utility>
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
 
 #include "cluster/node/node.h"
 #include "core/io/timer.h"
@@ -53,6 +55,7 @@ private:
     Book own_;  // by what this node sees alone
     Judge judge_;
     Book stored_;
+    Clearing clearing_;  // as the keeper of the book said with its last question
     std::uint64_t stored_revision_ = 0;
     std::shared_ptr<const std::vector<node::Announcement>> announcements_;
     bool in_round_ = false;  // it asks the nodes, or writes
@@ -74,7 +77,10 @@ Alarms::Keeper::Keeper(const Parts& parts, const Options& options, Sources sourc
     parts.routes.add(kPath,
                      [this](const io::HttpRequest& request, io::HttpResponder responder,
                             const access::Principal&) { responder.respond(answer(request)); });
-    parts.questions.add(kQuestion, [this](std::string_view, api::Questions::Reply reply) {
+    parts.questions.add(kQuestion, [this](std::string_view clearing, api::Questions::Reply reply) {
+        const std::string ids(clearing);
+        const std::vector<std::string> each = absl::StrSplit(ids, '\n', absl::SkipEmpty());
+        clearing_ = Clearing(each.begin(), each.end());
         reply(sight_ ? text_of(*sight_) : "{}");
     });
     parts.node.watch_documents(parts.loop, [this](const node::Node::SharedDocuments& documents) {
@@ -92,7 +98,8 @@ io::HttpResponse Alarms::Keeper::answer(const io::HttpRequest& request) const {
     }
     io::HttpResponse response;
     response.content_type = "application/json";
-    response.body = listing_of(shown, note) + "\n";
+    response.body =
+        listing_of(shown, note, note.empty() ? clearing_ : own_judge_.clearing()) + "\n";
     return response;
 }
 
@@ -134,7 +141,8 @@ void Alarms::Keeper::on_sight(const node::Vitals& vitals, Sight sight) {
         judge_.stand_by(round);
     } else if (!std::exchange(in_round_, true)) {
         parts_.questions.ask_all(
-            kQuestion, {}, [this](const std::vector<api::NodeSays>& said) { on_sights(said); });
+            kQuestion, absl::StrJoin(judge_.clearing(), "\n"),
+            [this](const std::vector<api::NodeSays>& said) { on_sights(said); });
     }
     show();
 }

@@ -61,13 +61,22 @@ Json shown(const Alarm& alarm, bool cleared) {
               {"subject", alarm.subject},
               {"state", cleared ? "cleared" : "raised"},
               {"severity", name_of(alarm.severity)},
-              {"cause", alarm.cause},
+              {"cause", cleared ? past_cause_of(alarm) : alarm.cause},
               {"effect", effect_of(alarm.kind)},
               {"remedy", remedy_of(alarm)},
               {"raised_ms", alarm.raised_ms}};
     if (cleared) {
         json["cleared_ms"] = alarm.cleared_ms;
     }
+    return json;
+}
+
+Json shown_as_clearing(const Alarm& alarm) {
+    Json json = shown(alarm, false);
+    json["clearing"] = true;
+    json["cause"] = past_cause_of(alarm);
+    json["effect"] = "The cause is gone. The alarm clears unless it comes back soon.";
+    json["remedy"] = "Nothing is to be done now.";
     return json;
 }
 
@@ -130,7 +139,7 @@ std::optional<Sight> sight_of(std::string_view text) {
     return sight;
 }
 
-std::string listing_of(const Book& book, const std::string& note) {
+std::string listing_of(const Book& book, const std::string& note, const Clearing& clearing) {
     std::vector<const Alarm*> raised;
     raised.reserve(book.raised.size());
     for (const auto& [id, alarm] : book.raised) {
@@ -141,7 +150,8 @@ std::string listing_of(const Book& book, const std::string& note) {
     });
     Json json{{"alarms", Json::array()}, {"cleared", Json::array()}, {"replicated", note.empty()}};
     for (const Alarm* alarm : raised) {
-        json["alarms"].push_back(shown(*alarm, false));
+        json["alarms"].push_back(clearing.contains(alarm->id()) ? shown_as_clearing(*alarm)
+                                                                : shown(*alarm, false));
     }
     for (const Alarm& alarm : book.cleared) {
         json["cleared"].push_back(shown(alarm, true));

@@ -20,7 +20,8 @@ namespace causeway::alarms {
 [[nodiscard]] std::optional<Sight> sight_of(std::string_view text);
 
 // The body of GET /v1/alarms. `note` says why the book is not the replicated one; empty: it is.
-[[nodiscard]] std::string listing_of(const Book& book, const std::string& note);
+[[nodiscard]] std::string listing_of(const Book& book, const std::string& note,
+                                     const Clearing& clearing = {});
 [[nodiscard]] std::string metrics_of(const Book& book, bool replicated);
 // Of every change that the book still knows, in order.
 [[nodiscard]] std::vector<node::Announcement> announcements_of(const Book& book);

@@ -77,8 +77,13 @@ void Judge::revise(Book& book, const std::map<std::string, Finding>& seen, const
             continue;
         }
         const bool worse = severity > alarm.severity;
-        if ((!worse && is_out_of_sight(alarm, round)) ||
-            !has_lasted(id, worse ? Change::kWorse : Change::kBetter, alarm, round.now)) {
+        if (!worse && is_out_of_sight(alarm, round)) {
+            continue;
+        }
+        if (severity == Severity::kNone) {
+            clearing_.insert(id);
+        }
+        if (!has_lasted(id, worse ? Change::kWorse : Change::kBetter, alarm, round.now)) {
             continue;
         }
         if (severity != Severity::kNone) {
@@ -97,6 +102,7 @@ void Judge::revise(Book& book, const std::map<std::string, Finding>& seen, const
 
 Book Judge::next(Book book, const Round& round) {
     before_ = std::exchange(pending_, {});
+    clearing_.clear();
     const std::map<std::string, Finding> seen = worst_by_id(book, round);
     revise(book, seen, round);
     for (const Severity severity : {Severity::kCritical, Severity::kWarning}) {

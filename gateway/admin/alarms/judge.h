@@ -34,6 +34,8 @@ public:
     // A round in which another node keeps the book. Should this one take over, what it has seen for
     // long need not last as long again, but what it could not see is not taken to be over.
     void stand_by(const Round& round) { static_cast<void>(next({}, round)); }
+    // As of the last round.
+    [[nodiscard]] const Clearing& clearing() const { return clearing_; }
 
 private:
     enum class Change : std::uint8_t { kWorse, kBetter, kOtherCause };
@@ -50,6 +52,7 @@ private:
     Options options_;
     std::map<std::string, Pending> pending_;  // by id
     std::map<std::string, Pending> before_;   // the same of the round before
+    Clearing clearing_;
 };
 
 // What a node shows while nobody keeps the book.

@@ -39,7 +39,8 @@ void print_raised_alarms(const nlohmann::json& raised) {
     const char* between = "";
     for (const nlohmann::json& alarm : raised) {
         std::cout << between << cell(alarm, "severity") << "  " << cell(alarm, "id") << "  since "
-                  << cell(alarm, "raised_ms") << "\n";
+                  << cell(alarm, "raised_ms")
+                  << (alarm.contains("clearing") ? ", clearing\n" : "\n");
         print_alarm_sentence("  cause  ", cell(alarm, "cause"));
         print_alarm_sentence("  effect ", cell(alarm, "effect"));
         print_alarm_sentence("  remedy ", cell(alarm, "remedy"));

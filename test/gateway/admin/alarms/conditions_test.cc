@@ -28,6 +28,7 @@ protected:
     std::string found() const {
         std::string text;
         for (const Finding& one : findings_of(facts, options)) {
+            EXPECT_NE(past_cause_of(one), one.cause) << "its verb has no past tense";
             text.append(text.empty() ? "" : " ").append(one.id());
             text += one.severity == Severity::kNone       ? "?"
                     : one.severity == Severity::kCritical ? "!"

@@ -48,6 +48,26 @@ TEST_F(Judging, AChangeMustLastWithoutABreak) {
     EXPECT_EQ(told[1].topic, "$SYS/alarms/disk/n2");
 }
 
+TEST_F(Judging, WhatIsGoneIsToldInThePast) {
+    const auto listed = [this](const char* text) {
+        return listing_of(book, "", judge.clearing()).find(text) != std::string::npos;
+    };
+    const Finding full = disk(Severity::kWarning, "The disk is full.");
+    see({full}, 30);
+    EXPECT_TRUE(listed("disk is full") && !listed("clearing"));
+    see({}, 0);
+    EXPECT_TRUE(listed("disk was full") && listed(R"("clearing":true)") && !listed("Enlarge"));
+    round.silent = {"n2"};
+    see({}, 0);
+    EXPECT_TRUE(listed("disk is full") && !listed("clearing")) << "nobody knows";
+    round.silent.clear();
+    see({}, 10);
+    see({full}, 0);
+    EXPECT_TRUE(listed("disk is full") && !listed("clearing"));
+    EXPECT_EQ(see({}, 60), 0U);
+    EXPECT_TRUE(listed("disk was full") && !listed("clearing"));
+}
+
 TEST_F(Judging, AnotherSeverityIsAnnounced) {
     see({disk()}, 30);
     const Alarm first = book.raised.at("disk/n2");
