@@ -1,8 +1,8 @@
 # Every package the project depends on, found once. All are Debian packages: scripts/packages.txt.
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
-find_package(OpenSSL REQUIRED)
-find_package(CURL REQUIRED)
+find_package(OpenSSL 3.0 REQUIRED)
+find_package(CURL 7.87 REQUIRED)  # scripts/packaging/CMakeLists.txt asks for the same
 find_package(ZLIB REQUIRED)
 find_package(absl REQUIRED)
 find_package(spdlog REQUIRED)

@@ -216,6 +216,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="causeway-package-") as folder:
         package = make_package(pathlib.Path(folder))
         needs = [run("dpkg-deb", "--field", package, field).strip() for field in ("Depends", "Recommends", "Suggests")]
+        assert "libcurl4 (>= 7.87)" in needs[0], needs[0]
         debian = Debian(pathlib.Path(folder, "root"), ", ".join(needs))
         shutil.move(package, debian.path("/root"))
         # The leak check of a test build needs ptrace, which the unit forbids.
