@@ -5,6 +5,7 @@
 #include <iostream>
 
 #include "core/io/text_file.h"
+#include "gateway/program/config/written_json.h"
 
 namespace causeway::root::queue_cli {
 
@@ -42,11 +43,13 @@ Json Call::with_settings() const {
         std::cerr << "--settings: " << text.error().message << "\n";
         return {};
     }
-    Json merged = Json::parse(*text, nullptr, false);
-    if (!merged.is_object()) {
-        std::cerr << "--settings: must be a JSON object, or @FILE with one\n";
+    const auto given = parse_written_json("--settings", *text);
+    if (!given || !given->value.is_object()) {
+        std::cerr << (given ? "" : given.error().message + "\n")
+                  << "--settings: must be a JSON object, or @FILE with one\n";
         return {};
     }
+    Json merged = given->value;
     for (const auto& item : body.items()) {
         Json& member = merged[item.key()];
         if (member.is_object() && item.value().is_object()) {

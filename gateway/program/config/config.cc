@@ -9,8 +9,9 @@
 #include "core/curl/url.h"
 #include "core/io/loopback.h"
 #include "gateway/admin/access/sign_in.h"
-#include "gateway/clients/auth/repeated_key.h"
+#include "gateway/program/config/bindings.h"
 #include "gateway/program/config/config_section.h"
+#include "gateway/program/config/written_json.h"
 
 namespace causeway::root {
 namespace {
@@ -443,7 +444,7 @@ std::string read_config(const Json& json, Config& out) {
     section.text("rules_secrets_dir", out.rules_secrets_dir);
     section.text("rules_output_dir", out.rules_output_dir);
     std::size_t level = 2;
-    const std::vector<std::string> levels = {"trace", "debug", "info", "warn", "error"};
+    const std::vector<std::string> levels = {"trace", "debug", "info", "warn", "warning", "error"};
     section.word("log_level", level, levels);
     out.log_level = levels[level];
     return section.done();
@@ -527,49 +528,21 @@ Config default_config(const std::string& data_dir) {
     return config;
 }
 
-namespace {
-
-// For a number with a unit and without quotes, which is where JSON ends. `at`: the byte that could
-// not be read, from 1.
-std::string unit_hint(std::string_view text, std::size_t at) {
-    const auto is_word = [](char c) {
-        return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-    };
-    std::size_t begin = std::min(at, text.size());
-    std::size_t end = begin == 0 ? 0 : begin - 1;
-    while (begin > 0 && is_word(text[begin - 1])) {
-        --begin;
-    }
-    while (end < text.size() && is_word(text[end])) {
-        ++end;
-    }
-    const std::size_t key_end = text.substr(0, begin).rfind('"');
-    const std::size_t key = key_end == std::string_view::npos || key_end == 0
-                                ? std::string_view::npos
-                                : text.rfind('"', key_end - 1);
-    return key == std::string_view::npos || end <= begin
-               ? ""
-               : plain_number_hint(text.substr(key + 1, key_end - key - 1),
-                                   text.substr(begin, end - begin));
-}
-
-}  // namespace
-
 Result<Config> parse_config(const std::string& file, const std::string& text) {
-    Json json;
-    try {
-        json = Json::parse(text);
-    } catch (const Json::parse_error& error) {
-        return fail(file + ": not JSON: " + error.what() + unit_hint(text, error.byte));
-    } catch (const Json::exception& error) {  // a number beyond all
-        return fail(file + ": " + error.what());
+    const auto json = parse_written_json(file, text);
+    if (!json) {
+        return tl::unexpected(json.error());
     }
     Config config;
     // Not an error: it started before, and may start at night.
-    if (const std::string twice = auth::repeated_key(text); !twice.empty()) {
-        config.warnings.push_back(file + ": " + twice + ": is given twice; the last value counts");
+    if (!json->repeated_key.empty()) {
+        config.warnings.push_back(file + ": " + json->repeated_key +
+                                  ": is given twice; the last value counts");
     }
-    if (const std::string fault = read_config(json, config); !fault.empty()) {
+    if (const std::string fault = read_config(json->value, config); !fault.empty()) {
+        return fail(file + ": " + fault);
+    }
+    if (const std::string fault = port_given_twice(bindings_of(config)); !fault.empty()) {
         return fail(file + ": " + fault);
     }
     if (config.listeners.empty() && config.node.gateway) {

@@ -151,6 +151,10 @@ Result<Config> load_config(const ConfigOptions& options) {
             *path = (here / *said).string();
         }
     }
+    if (config->node.data_dir.empty()) {
+        return fail(options.file +
+                    ": node.data_dir: is empty; name a folder, or leave the key out");
+    }
     // A pipe (/dev/stdin) lies nowhere.
     const bool is_file = fs::is_regular_file(options.file, error);
     const fs::path folder = is_file ? (here / options.file).parent_path() : here;

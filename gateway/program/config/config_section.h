@@ -11,6 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/quantity.h"
+#include "core/io/http_message.h"
 #include "gateway/program/config/config.h"
 
 namespace causeway::root {
@@ -85,7 +86,7 @@ public:
         }
         out = *parsed;
     }
-    // One of the words; `out` is its position.
+    // One of the words, in any case; `out` is its position.
     void word(const char* key, std::size_t& out, const std::vector<std::string>& words) {
         std::string spelled;
         text(key, spelled);
@@ -93,7 +94,7 @@ public:
             return;
         }
         for (std::size_t i = 0; i < words.size(); ++i) {
-            if (words[i] == spelled) {
+            if (io::equals_ignoring_case(words[i], spelled)) {
                 out = i;
                 return;
             }

@@ -84,10 +84,53 @@ TEST(Config, ANumberWithAUnitIsToldWithoutIt) {
     EXPECT_TRUE(fault_of(R"({"store": {"flush_interval_s": 5min, "cache_bytes": 1}})")
                     .ends_with(" (5min is 300)"));
     EXPECT_TRUE(fault_of(R"({"limits": {"loops": "2"}})").ends_with(" (write 2 without quotes)"));
-    EXPECT_TRUE(fault_of(R"({"limits": {"loops": two}})").starts_with("f: not JSON"));
-    EXPECT_TRUE(fault_of("1MB").starts_with("f: not JSON"));
-    EXPECT_TRUE(fault_of("").starts_with("f: not JSON"));
-    EXPECT_TRUE(fault_of(R"({"limits": {"loops": 1e400}})").starts_with("f: "));
+}
+
+TEST(Config, MayBeWrittenLikeARuleFile) {
+    const auto config = parse_config("f", R"(// ours
+        {"listeners": [{"bind": "127.0.0.1:1", "anonymous": true,}, /* none
+         other */], "rules_dir": "a//b/*", "log_level": "WARNING", "rules_dir": "c//d"})");
+    ASSERT_TRUE(config) << config.error().message;
+    EXPECT_EQ(config->rules_dir, "c//d");
+    EXPECT_EQ(config->log_level, "warning");
+    EXPECT_EQ(config->warnings.size(), 1U);
+}
+
+TEST(Config, WhatIsNotJsonIsToldWithItsPlace) {
+    for (const auto& [text, told] : std::initializer_list<std::pair<std::string, std::string>>{
+             {"", "f:1:1: not JSON: expected a JSON value (the text ends here)"},
+             {"1MB", "f:1:2: not JSON: the file should end here"},
+             {"/* a\n b */ {\"ä\": two}", "f:2:13: not JSON: expected a JSON value"},
+             {"{\n # no\n}",
+              "f:2:2: not JSON: expected a key in quotes (a comment begins with //)"},
+             {"{'a': 1}", "f:1:2: not JSON: expected a key in quotes (write plain double quotes)"},
+             {R"({"a": "C:\data"})",
+              R"(f:1:10: not JSON: bad escape in a string (write a backslash as \\))"},
+             {R"({"a": 1 "b": 2})", "f:1:9: not JSON: expected ',' or '}'"},
+             {"{\"a\": \"\xff\"}", "f:1:8: not JSON: save the file as UTF-8"},
+             {R"({"a": 1e400})", "f:1:7: this number is too large"}}) {
+        EXPECT_EQ(fault_of(text), told);
+    }
+    const std::string deep = std::string(100'000, '[') + std::string(100'000, ']');
+    EXPECT_TRUE(fault_of(R"({"listeners": [{"permissions": )" + deep + "}]}")
+                    .starts_with("f:1:93: the JSON is nested more than 64 deep"));
+}
+
+TEST(Config, APortIsForOne) {
+    const auto listeners = [](const std::string& first, const std::string& second) {
+        const std::string rest = R"(", "anonymous": true, "plaintext": true})";
+        return fault_of(R"({"listeners": [{"bind": ")" + first + rest + R"(, {"bind": ")" + second +
+                        rest + "]}");
+    };
+    EXPECT_EQ(listeners("0.0.0.0:1", "127.0.0.1:1"),
+              "f: listeners[1].bind: 127.0.0.1:1 is taken by listeners[0].bind, which is "
+              "0.0.0.0:1; give each a port of its own");
+    EXPECT_NE(listeners("[::1]:1", "[0:0::1]:1"), "");
+    EXPECT_NE(listeners("0.0.0.0:1", "[::]:1"), "");
+    EXPECT_NE(listeners("127.0.0.1:1", "127.0.0.1:8080").find("api.bind"), std::string::npos);
+    EXPECT_EQ(listeners("127.0.0.1:1", "127.0.0.2:1"), "");
+    EXPECT_EQ(listeners("0.0.0.0:1", "[::1]:1"), "");
+    EXPECT_EQ(listeners("127.0.0.1:0", "127.0.0.1:0"), "");
 }
 
 // What beyond it needs a certificate and tokens.

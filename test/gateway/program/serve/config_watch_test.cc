@@ -22,7 +22,7 @@ TEST(ConfigWatch, TellsWhatTheNextStartWouldRefuse) {
     EXPECT_THAT(watch.standing().fault, IsEmpty());
     folder.write("hub.json", "{");
     watch.refresh();
-    EXPECT_THAT(watch.standing().fault, HasSubstr("hub.json: not JSON"));
+    EXPECT_THAT(watch.standing().fault, HasSubstr("hub.json:1:2: not JSON"));
     std::filesystem::remove(file);
     watch.refresh();
     EXPECT_THAT(watch.standing().fault, HasSubstr("cannot read"));
