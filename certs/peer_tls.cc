@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "certs/openssl.h"
 #include "certs/trust.h"
 #include "certs/watch.h"
 
@@ -79,6 +80,44 @@ Result<PeerTls::Change> PeerTls::refresh(bool always) {
     }
     stamps_ = std::move(stamps);
     return trust_ == before ? Change::kContexts : Change::kTrust;
+}
+
+Result<> PeerTls::check_fit(const std::string& name) const {
+    const auto certified = node_name_of(config_.certificate);
+    if (!certified) {
+        return tl::unexpected(certified.error());
+    }
+    const std::string remedy = "; make one with: causeway cert issue-node --name " + name;
+    if (*certified != name) {
+        return fail("certificate " + config_.certificate + " is that of node " + *certified +
+                    ", and this is " + name + ", so other nodes refuse it" + remedy);
+    }
+    // A handshake with itself, in memory, judges it exactly as they do.
+    using SslPtr = std::unique_ptr<SSL, Freer<SSL_free>>;
+    const SslPtr client(SSL_new(contexts_.client.get()));
+    const SslPtr server(SSL_new(contexts_.server.get()));
+    constexpr std::size_t kFlightBytesMax = 128U << 10;
+    BIO* near = nullptr;
+    BIO* far = nullptr;
+    if (!client || !server ||
+        BIO_new_bio_pair(&near, kFlightBytesMax, &far, kFlightBytesMax) != 1) {
+        return fail("cannot set up TLS between nodes: " + openssl_reason());
+    }
+    SSL_set_bio(client.get(), near, near);
+    SSL_set_bio(server.get(), far, far);
+    for (int flights = 0; flights < 3 && SSL_is_init_finished(server.get()) == 0; ++flights) {
+        SSL_connect(client.get());
+        SSL_accept(server.get());
+    }
+    static_cast<void>(openssl_reason());
+    for (const SSL* side : {client.get(), server.get()}) {
+        if (const long verdict = SSL_get_verify_result(side); verdict != X509_V_OK) {
+            return fail("nodes that trust " + config_.ca + " refuse certificate " +
+                        config_.certificate + ": " + X509_verify_cert_error_string(verdict) +
+                        remedy);
+        }
+    }
+    return {};
 }
 
 std::vector<std::string> PeerTls::warnings(std::int64_t now_s, int days) const {

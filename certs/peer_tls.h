@@ -36,6 +36,9 @@ public:
     // and lists that are late.
     [[nodiscard]] std::vector<std::string> warnings(std::int64_t now_s, int days) const;
 
+    // Why other nodes with the same CAs and list would refuse this one, whose name is `name`.
+    [[nodiscard]] Result<> check_fit(const std::string& name) const;
+
 private:
     explicit PeerTls(PeerTlsConfig config) : config_(std::move(config)) {}
     Result<> make(Shown shown, std::uint64_t trust);

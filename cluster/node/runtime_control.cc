@@ -5,6 +5,7 @@
 
 #include "cluster/node/address.h"
 #include "cluster/node/admission.h"
+#include "cluster/node/data_fit.h"
 #include "cluster/node/runtime.h"
 
 namespace causeway::node {
@@ -17,21 +18,6 @@ constexpr std::uint64_t kFirstSeed = std::uint64_t{1} << 62U;
 // Those a cluster begins with hold its sets.
 constexpr control::Roles kBoth{true, true};
 
-// A hub that has always been alone would go on alone, and never look for the nodes that its
-// configuration names. Where there have been others, that list may be stale and does no harm.
-Result<> check_not_alone(const NodeOptions& options, wal::Disk& files) {
-    const bool names_others =
-        options.members.size() > 1 || (options.members.empty() && !options.seeds.empty());
-    const auto machine = names_others ? stored_control(files) : std::nullopt;
-    if (!machine || !control::was_always_alone(machine->model())) {
-        return {};
-    }
-    return fail(options.data_dir +
-                " holds the data of a hub that has run alone, and the configuration names other "
-                "nodes: to make it the first node of a cluster with its data, run `causeway "
-                "cluster grow --config FILE`; any other node needs an empty data directory");
-}
-
 }  // namespace
 
 // --- the start ---------------------------------------------------------------------------------
@@ -41,37 +27,16 @@ Result<> Node::Runtime::open_membership() {
     if (!known) {
         return refuse(OpenFault::kDamage, options_.data_dir + ": " + known.error().message);
     }
+    if (auto fits = check_membership(options_, *known, has_links(), *files_); !fits) {
+        return refuse(OpenFault::kConfiguration, fits.error().message);
+    }
     if (*known) {
         membership_ = **known;
-        if (auto fits = membership_.joined ? Result<>() : check_not_alone(options_, *files_);
-            !fits) {
-            return refuse(OpenFault::kConfiguration, fits.error().message);
-        }
-        if (!membership_.joined && !(membership_.self == options_.self) && !is_known_by_name()) {
-            return refuse(OpenFault::kConfiguration, options_.data_dir + " is node " +
-                                                         std::to_string(membership_.self.value()) +
-                                                         "'s, and the configuration says this is " +
-                                                         options_.name);
-        }
         options_.self = membership_.self;
         return membership_.joined ? take_shape() : Result<>{};
     }
-    if (options_.members.empty() && has_links()) {
-        return refuse(OpenFault::kConfiguration, "this node is no member of cluster " +
-                                                     options_.cluster +
-                                                     " yet: causeway cluster join --config FILE");
-    }
     membership_ = Membership{options_.self, false};
     return store_membership(*files_, membership_);
-}
-
-// The configuration counts the nodes it lists. Once there is a cluster it may list others, or this
-// node alone: then the name says who it is.
-bool Node::Runtime::is_known_by_name() const {
-    const auto machine = stored_control(*files_);
-    const control::Node* named =
-        machine ? control::find_node(machine->model(), options_.name) : nullptr;
-    return named != nullptr && named->id == membership_.self;
 }
 
 // Who joined learned how many sets there are from the cluster.

@@ -16,6 +16,7 @@ import time
 
 from client import Client
 from hub import Hook, Hub, run_tests, wait_until
+from ports import reserved_port
 
 PROGRAM = sys.argv[1]
 
@@ -102,6 +103,71 @@ def test_the_check_says_what_ends_soon():
               "headers": {"X": {"file": "secrets/none"}}}]))
         code, said = serve(hub, "--check")
         assert code == 1 and "sink hook: " in said and f"{hub.folder}/secrets/none" in said, (code, said)
+
+
+def checked(hub, **changes):
+    """What `serve --check` says of the hub's configuration with other sections."""
+    (hub.folder / "other.json").write_text(json.dumps(hub.config | changes))
+    done = subprocess.run([PROGRAM, "serve", "--check", "--config", str(hub.folder / "other.json")],
+                          capture_output=True, text=True, timeout=30)
+    return done.returncode, done.stdout + done.stderr
+
+
+def expect_refusal(hub, told, status=1, **changes):
+    code, said = checked(hub, **changes)
+    assert code == status and told in said, (told, code, said)
+
+
+def test_the_check_knows_which_ports_and_folders_a_start_gets():
+    def listeners(*binds):
+        return [{"bind": bind, "anonymous": True} for bind in binds]
+
+    with Hub(PROGRAM).with_lasting_ports() as hub, socket.create_server(("127.0.0.1", 0)) as other:
+        own, taken = f"127.0.0.1:{hub.tcp}", f"127.0.0.1:{other.getsockname()[1]}"
+        assert checked(hub)[0] == 0
+        expect_refusal(hub, "is taken by listeners[0].bind", 2, listeners=listeners(own, own))
+        named = socket.getaddrinfo("localhost", hub.tcp, type=socket.SOCK_STREAM)[0][4][0]
+        expect_refusal(hub, "is taken by listeners[0].bind",
+                       listeners=listeners(f"localhost:{hub.tcp}", f"[{named}]:{hub.tcp}"))
+        expect_refusal(hub, "already in use", listeners=listeners(own, taken))
+        expect_refusal(hub, "already in use", node={"data_dir": str(hub.folder / "new")})
+        (hub.folder / "link").symlink_to("away")
+        for folder, told in (("config.json/data", "is not a folder"), ("config.json", "is not a folder"),
+                             ("link", "leads nowhere"), ("/proc/data", "cannot be")):
+            expect_refusal(hub, told, node={"data_dir": str(hub.folder / folder)}, listeners=listeners("127.0.0.1:0"))
+        expect_refusal(hub, "node.data_dir: is empty", 2, node={"data_dir": ""})
+        assert checked(hub, node={"data_dir": str(hub.folder / "new/er")}, listeners=listeners("127.0.0.1:0"))[0] == 0
+        assert not (hub.folder / "new").exists()
+
+
+def test_the_check_knows_whose_data_and_certificate_it_is():
+    with Hub(PROGRAM) as hub:
+        def cert(folder, *words):
+            subprocess.run([PROGRAM, "cert", *words, "--dir", hub.folder / folder], check=True, capture_output=True)
+
+        def cluster(names, shown="ours/nodes/node1", **more):
+            nodes = [{"id": i, "name": name, "address": f"127.0.0.1:{reserved_port()}"} for i, name in enumerate(names, 1)]
+            return {"name": "c", "nodes": nodes, "certificate": f"{shown}.crt", "private_key": f"{shown}.key",
+                    "ca": "ours/ca.crt", **more}
+
+        for folder, names in (("ours", ["node1", "node2"]), ("theirs", ["node1"])):
+            cert(folder, "init")
+            for name in names:
+                cert(folder, "issue-node", "--name", name)
+        wait_until("the cluster is saved", (hub.data / "control").exists, 60)
+        fresh, two = {"data_dir": str(hub.folder / "new")}, ["node1", "node2"]
+        assert checked(hub, node=fresh, cluster=cluster(two))[0] == 0
+        expect_refusal(hub, "is that of node node2", node=fresh, cluster=cluster(two, "ours/nodes/node2"))
+        expect_refusal(hub, "refuse certificate", node=fresh, cluster=cluster(two, "theirs/nodes/node1"))
+        expect_refusal(hub, "causeway cluster join", node=fresh,
+                       cluster=cluster([], seeds=["127.0.0.1:1"], address=f"127.0.0.1:{reserved_port()}"))
+        expect_refusal(hub, "has run alone", cluster=cluster(two))
+        expect_refusal(hub, "set cluster.sets to 1", cluster=cluster(["node1"], sets=4))
+        cert("ours", "revoke", "--name", "node1")
+        expect_refusal(hub, "revoked", node=fresh, cluster=cluster(two, crl="ours/ca.crl"))
+        assert hub.stop()[0] == 0
+        (hub.data / "membership").write_text("damaged")
+        expect_refusal(hub, "membership")
 
 
 def test_a_renewed_secret_of_a_sink_counts():

@@ -25,11 +25,13 @@ Result<> LinkTls::open(const certs::PeerTlsConfig& config, node::NodeOptions& op
         return {};
     }
     config_ = config;
+    name_ = options.name;
     kept_ = &kept;
     auto opened = certs::PeerTls::open(config_);
     if (opened) {
         tls_.emplace(std::move(*opened));
         keep();
+        tell_misfit();
     } else {
         certs::PeerTlsConfig before = config_;
         if (!kept.take_copies(files_of(before))) {
@@ -57,6 +59,13 @@ void LinkTls::keep() {
     }
 }
 
+// No reason not to start: a node without others serves all the same.
+void LinkTls::tell_misfit() const {
+    if (const auto fits = tls_ ? tls_->check_fit(name_) : Result<>(); !fits) {
+        spdlog::error("links between nodes: {}", fits.error().message);
+    }
+}
+
 void LinkTls::tell(std::string fault) {
     if (fault != fault_ && !fault.empty()) {
         spdlog::error("links between nodes: {}; they go on with what they have", fault);
@@ -77,6 +86,7 @@ void LinkTls::refresh(node::Node& node, std::int64_t now_s, bool always) {
     if (*change != Change::kNone) {
         if (tls_->fault().empty()) {
             keep();
+            tell_misfit();
         }
         node.set_link_contexts(tls_->contexts().server, tls_->contexts().client,
                                *change == Change::kTrust);

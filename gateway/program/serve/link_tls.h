@@ -37,8 +37,10 @@ public:
 private:
     void keep();
     void tell(std::string fault);
+    void tell_misfit() const;
 
     certs::PeerTlsConfig config_;
+    std::string name_;  // of this node
     KeptFiles* kept_ = nullptr;
     std::optional<certs::PeerTls> tls_;                               // none: a node alone
     std::int64_t ends_s_ = std::numeric_limits<std::int64_t>::max();  // its certificate

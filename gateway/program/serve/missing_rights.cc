@@ -51,9 +51,13 @@ std::string closed_data(const fs::path& folder) {
     while (!fs::exists(there, error) && there.has_relative_path()) {
         there = there.parent_path();
     }
+    if (!fs::is_directory(there, error)) {
+        return there.string() + " is not a folder: choose another data directory";
+    }
     constexpr int kFile = R_OK | W_OK;
     constexpr int kFolder = kFile | X_OK;
-    std::vector<std::pair<fs::path, int>> needed{{there, kFolder}};
+    std::vector<std::pair<fs::path, int>> needed{
+        {there, fs::exists(folder, error) ? kFolder : W_OK | X_OK}};
     for (const char* part : {"wal", "store", "audit"}) {
         needed.emplace_back(folder / part, kFolder);
     }
@@ -93,6 +97,8 @@ bool is_refused(const Endpoint& address) {
 }
 
 }  // namespace
+
+std::string missing_rights_to_data(const std::string& data_dir) { return closed_data(data_dir); }
 
 std::string missing_rights(const Config& config) {
     if (std::string closed = closed_data(config.node.data_dir); !closed.empty()) {

@@ -12,4 +12,7 @@ namespace causeway::root {
 // opening them; a port that it may use is taken for a moment.
 std::string missing_rights(const Config& config);
 
+// The same for the data directory alone.
+std::string missing_rights_to_data(const std::string& data_dir);
+
 }  // namespace causeway::root

@@ -10,19 +10,17 @@
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
+#include "certs/issue.h"
 #include "certs/peer_tls.h"
-#include "cluster/node/backup_origin.h"
-#include "cluster/node/level_mark.h"
 #include "core/base/one_line.h"
 #include "core/io/loop.h"
-#include "core/io/text_file.h"
 #include "gateway/program/config/rules_directory.h"
 #include "gateway/program/serve/api_tls.h"
 #include "gateway/program/serve/auth_setup.h"
 #include "gateway/program/serve/kept_files.h"
 #include "gateway/program/serve/link_tls.h"
 #include "gateway/program/serve/listeners_tls.h"
-#include "gateway/program/serve/program.h"
+#include "gateway/program/serve/start_obstacles.h"
 #include "rules/runner/runner.h"
 
 namespace causeway::root {
@@ -36,15 +34,14 @@ public:
         for (const std::string& line : config_.warnings) {
             warn("configuration", line);
         }
-        check_level();
-        if (const auto origin = node::read_backup_origin(config_.node.data_dir); !origin) {
-            refuse("data", origin.error().message);
-        }
+        warn("configuration", without_permissions(config_.listeners));
+        check_machine();
         check_rules();
         check_listeners();
         check_auth();
         check_api();
         check_links();
+        check_collector();
         std::cout << (refused_ == 0 ? "a start would take the configuration and its files as they "
                                       "are; data in "
                                     : "a start would refuse something, and fail or use what was "
@@ -104,19 +101,24 @@ private:
         const auto links = certs::PeerTls::open(config_.link_tls);
         if (take(links ? Result<>() : tl::unexpected(links.error()), "cluster")) {
             warn("cluster", links->warnings(now_s_, kWarnDays));
+            take(links->check_fit(config_.node.name), "cluster");
         }
     }
-    void check_level() {
-        constexpr std::size_t kMarkBytesMax = 4'096;
-        const auto mark = io::read_text(
-            config_.node.data_dir + "/" + std::string(node::kLevelMarkFile), kMarkBytesMax);
-        if (!mark) {
-            return;  // no level is required yet
+    void check_collector() const {
+        if (config_.trace.otlp_url.empty() || config_.trace.otlp_ca_file.empty()) {
+            return;
         }
-        if (const auto level =
-                node::check_level_mark(*mark, config_.node.data_dir, program_level());
-            !level) {
-            refuse("data", level.error().message);
+        if (const auto read = certs::list_file(config_.trace.otlp_ca_file, 0); !read) {
+            warn("trace", read.error().message + "; no span would reach the collector");
+        }
+    }
+    void check_machine() {
+        for (const Obstacle& obstacle : start_obstacles(config_)) {
+            if (obstacle.certain) {
+                refuse(obstacle.part, obstacle.what);
+            } else {
+                warn(obstacle.part, obstacle.what);
+            }
         }
     }
     void check_rules() {
@@ -126,6 +128,9 @@ private:
         const auto sources = read_rules(config_.rules_dir);
         if (!sources) {
             return refuse("rules", sources.error().message);
+        }
+        for (const std::string& path : misnamed_rules(config_.rules_dir)) {
+            warn("rules", path + " is not read: the name of a rule file ends in .json");
         }
         const auto set = rules::RuleSet::compile(*sources);
         if (!set) {

@@ -1,0 +1,24 @@
+// Whether a data directory belongs to the node that a configuration describes. A start asks, and so
+// does `causeway serve --check`. Reads only the small files, and writes nothing.
+#pragma once
+
+#include <optional>
+
+#include "cluster/node/control_image.h"
+#include "cluster/node/node.h"
+#include "core/base/result.h"
+#include "core/wal/disk.h"
+
+namespace causeway::node {
+
+// `known`: as load_membership() gave it. `has_links`: the node has a certificate for other nodes.
+// Errors, with the remedy: the data is another node's, or has run alone while the configuration
+// names others; the node has not joined yet.
+Result<> check_membership(const NodeOptions& options, const std::optional<Membership>& known,
+                          bool has_links, wal::Disk& files);
+
+// The same, and errors for a damaged identity, membership or control state, and for another number
+// of sets than the cluster began with. A start takes that number if the log was written with it.
+Result<> check_data(const NodeOptions& options, bool has_links, wal::Disk& files);
+
+}  // namespace causeway::node
