@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "gateway/program/cli/api_json.h"
+#include "gateway/program/cli/device_table.h"
 #include "gateway/program/cli/saved_lists.h"
 #include "gateway/program/cli/standard_output.h"
 
@@ -85,8 +86,8 @@ bool Import::next(Batch& batch) {
         ++batch.lines;
         batch.text.append(with_tags_as_object(line)).append("\n");
     }
-    if (in_.failed() && stopped_.empty()) {  // a folder, a disk that fails: not the end of the file
-        stopped_ = arguments_.file + ": cannot be read";
+    if (!in_.fault().empty() && stopped_.empty()) {
+        stopped_ = in_.fault();
         resume_ = line_;
     }
     if (batch.lines != 0) {
@@ -231,7 +232,7 @@ int Import::run() {
 }  // namespace
 
 int import_devices(const ImportArguments& arguments) {
-    auto in = open_lines(arguments.file, device_lines);
+    auto in = open_devices(arguments.file);
     if (!in) {
         std::cerr << in.error().message << "\n";
         return 2;

@@ -1,17 +1,15 @@
 // `causeway product`: a client of the HTTP API.
 #include <iostream>
-#include <iterator>
 #include <memory>
 
 #include <CLI/CLI.hpp>
 
-#include "core/base/text.h"
-#include "core/io/text_file.h"
-#include "gateway/clients/auth/repeated_key.h"
 #include "gateway/program/cli/api_json.h"
 #include "gateway/program/cli/commands.h"
 #include "gateway/program/cli/rotate.h"
+#include "gateway/program/cli/saved_lists.h"
 #include "gateway/program/cli/table.h"
+#include "gateway/program/config/written_json.h"
 
 namespace causeway::root {
 namespace {
@@ -35,19 +33,19 @@ struct ProductArguments {
 constexpr std::size_t kFileBytesMax = std::size_t{1} << 20;
 
 Result<Json> read_product(const std::string& path) {
-    auto text = path == "-" ? decode_text({std::istreambuf_iterator<char>(std::cin), {}})
-                            : io::read_text(path, kFileBytesMax);
-    if (!text) {
-        return tl::unexpected(text.error());
+    auto product = read_input(path, kFileBytesMax).and_then([&path](const std::string& text) {
+        return parse_written_json(path, text);
+    });
+    if (!product) {
+        return tl::unexpected(product.error());
     }
-    Json product = Json::parse(*text, nullptr, false);
-    if (!product.is_object()) {
+    if (!product->value.is_object()) {
         return fail(path + ": is not a JSON object");
     }
-    if (const std::string twice = auth::repeated_key(*text); !twice.empty()) {
-        return fail(path + ": " + twice + ": is given twice");
+    if (!product->repeated_key.empty()) {
+        return fail(path + ": " + product->repeated_key + ": is given twice");
     }
-    return product;
+    return std::move(product->value);
 }
 
 // `over`: only the revision that the file was read from is replaced, if it says one.

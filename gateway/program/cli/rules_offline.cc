@@ -12,6 +12,7 @@
 #include "core/io/text_file.h"
 #include "core/message/device_facts.h"
 #include "gateway/clients/auth/device.h"
+#include "gateway/program/cli/device_table.h"
 #include "gateway/program/cli/saved_lists.h"
 #include "gateway/program/cli/terminal.h"
 #include "gateway/program/config/rules_directory.h"
@@ -43,6 +44,14 @@ std::optional<rules::CapturedMessage> read_one(const std::string& given) {
         return std::nullopt;
     }
     return std::move(*message);
+}
+
+// If not, stderr says why.
+bool is_read_whole(const Lines& lines) {
+    if (!lines.fault().empty()) {
+        std::cerr << lines.fault() << "\n";
+    }
+    return lines.fault().empty();
 }
 
 void print_counters(const rules::Replay& replay) {
@@ -120,7 +129,7 @@ std::optional<rules::KnownDevices> load_devices(const std::string& path) {
     if (path.empty()) {
         return devices;
     }
-    auto in = open_lines(path, device_lines);
+    auto in = open_devices(path);
     if (!in) {
         std::cerr << in.error().message << "\n";
         return std::nullopt;
@@ -140,7 +149,7 @@ std::optional<rules::KnownDevices> load_devices(const std::string& path) {
         devices.add({device->product, device->name, std::string(decode_device_facts(facts).tags)},
                     device->client_id);
     }
-    return devices;
+    return is_read_whole(*in) ? std::optional(std::move(devices)) : std::nullopt;
 }
 
 bool read_capture(const RulesArguments& arguments, const EachMessage& each) {
@@ -148,8 +157,7 @@ bool read_capture(const RulesArguments& arguments, const EachMessage& each) {
     if (!devices) {
         return false;
     }
-    auto in =
-        open_lines(arguments.input, [](std::string_view text) { return as_json_lines(text); });
+    auto in = open_capture(arguments.input);
     if (!in) {
         std::cerr << in.error().message << "\n";
         return false;
@@ -168,10 +176,7 @@ bool read_capture(const RulesArguments& arguments, const EachMessage& each) {
         devices->complete(*message);
         each(*message, line);
     }
-    if (in->failed()) {
-        std::cerr << arguments.input << ": cannot be read\n";
-    }
-    return !in->failed();
+    return is_read_whole(*in);
 }
 
 int explain_rules(const RulesArguments& arguments) {

@@ -1,236 +1,178 @@
 #include "gateway/program/cli/saved_lists.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
+#include <iterator>
+#include <memory>
 #include <optional>
 #include <sstream>
-#include <utility>
-#include <vector>
+#include <string_view>
 
-#include <absl/strings/ascii.h>
-#include <absl/strings/str_split.h>
-#include <nlohmann/json.hpp>
-
-#include "core/base/csv.h"
-#include "core/base/json_string.h"
 #include "core/base/text.h"
 #include "core/io/text_file.h"
-#include "core/message/topic.h"
+#include "gateway/program/cli/device_table.h"
 #include "rules/engine/json_text.h"
-#include "rules/engine/rule_set.h"
 
 namespace causeway::root {
 namespace {
 
 constexpr std::size_t kSavedListBytesMax = std::size_t{2} << 30;
-constexpr std::size_t kTitleRowsMax = 10;  // above the header
+// The largest payload, if JSON escapes each of its bytes.
+constexpr std::size_t kCapturedBytesMax = std::size_t{32} << 20;
 
-std::string stripped(std::string text) {
-    absl::StripAsciiWhitespace(&text);
-    return text;
-}
+std::string mebibytes(std::size_t bytes) { return std::to_string(bytes >> 20U) + " MiB"; }
 
-std::size_t line_ends(std::string_view text) {
-    return static_cast<std::size_t>(std::count(text.begin(), text.end(), '\n'));
-}
-
-// Behind the bracket that closes the one at `at`; npos if there is none.
-std::size_t behind_brackets(std::string_view json, std::size_t at) {
-    for (std::size_t open = 0; at < json.size();) {
-        const char c = json[at];
-        open += c == '{' || c == '[' ? 1 : 0;
-        open -= c == '}' || c == ']' ? 1 : 0;
-        at = c == '"' ? behind_string(json, at) : at + 1;
-        if (open == 0) {
-            return at;
+// Effect: appends a line with its end, but stops soon after `text` has more than `bytes_max`.
+// False: there was nothing.
+bool append_line(std::istream& in, std::size_t bytes_max, std::string& text) {
+    const std::size_t before = text.size();
+    std::array<char, 512> chunk{};
+    while (text.size() <= bytes_max && in.good()) {
+        in.getline(chunk.data(), chunk.size());
+        const auto size = static_cast<std::size_t>(in.gcount());
+        if (in.good()) {
+            text.append(chunk.data(), size - 1).push_back('\n');
+            break;
         }
+        text.append(chunk.data(), size);
+        in.clear(in.rdstate() & ~std::ios::failbit);  // which says that the chunk is full
     }
-    return std::string_view::npos;
+    return text.size() > before;
 }
 
-// nullopt: it is neither a JSON object nor pairs.
-std::optional<nlohmann::json> tags_in(const std::string& text) {
-    if (text.starts_with('{')) {
-        nlohmann::json given = nlohmann::json::parse(text, nullptr, false);
-        return given.is_object() ? std::optional(std::move(given)) : std::nullopt;
-    }
-    nlohmann::json tags = nlohmann::json::object();
-    const std::vector<std::string> pairs =
-        absl::StrSplit(text, absl::ByAnyChar(",;|"), absl::SkipWhitespace());
-    for (const std::string& pair : pairs) {
-        const std::size_t sign =
-            pair.find('=') != std::string::npos ? pair.find('=') : pair.find(':');
-        if (sign == std::string::npos) {
-            return std::nullopt;
+// A list that is being opened.
+class ListFile {
+public:
+    ListFile(std::string path, std::size_t line_bytes_max)
+        : path_(std::move(path)), line_bytes_max_(line_bytes_max) {}
+
+    // Effect: reads the first line.
+    Result<> open() {
+        if (path_ != "-") {
+            in_ = std::make_unique<std::ifstream>(path_, std::ios::binary);
+            std::error_code unknown;  // of a pipe
+            const std::uintmax_t bytes = std::filesystem::file_size(path_, unknown);
+            bytes_ = unknown ? 0 : bytes;
         }
-        tags[stripped(pair.substr(0, sign))] = stripped(pair.substr(sign + 1));
-    }
-    return std::optional(std::move(tags));
-}
-
-// "Device Name" is "name", and "Tags.Site" is "tags.Site".
-std::string column_key(const std::string& title) {
-    std::string key = absl::AsciiStrToLower(stripped(title));
-    if (key.starts_with("tags.") || key.starts_with("tag.") || key.starts_with("tag:")) {
-        return "tags." + stripped(title).substr(key.find_first_of(".:") + 1);
-    }
-    std::erase_if(key, [](char c) { return c == ' ' || c == '_' || c == '-'; });
-    constexpr std::pair<std::string_view, std::string_view> kOtherNames[] = {
-        {"productkey", "product"}, {"productid", "product"},   {"device", "name"},
-        {"devicename", "name"},    {"devicesecret", "secret"}, {"clientid", "client_id"}};
-    for (const auto& [other, ours] : kOtherNames) {
-        key = key == other ? ours : key;
-    }
-    return key;
-}
-
-// Errors: what is wrong with the cell.
-Result<> take_cell(const std::string& key, const std::string& cell, nlohmann::json& device) {
-    if (key.starts_with("tags.")) {
-        device["tags"][key.substr(5)] = cell;
-    } else if (key == "tags") {
-        const auto tags = tags_in(cell);
-        if (!tags) {
-            return fail("write tags as site=north, line=2 or as a JSON object");
+        if (!in()) {
+            return unreadable();
         }
-        device["tags"].update(*tags);
-    } else if (key == "enabled") {
-        const std::string word = absl::AsciiStrToLower(cell);
-        const bool yes = word == "true" || word == "yes" || word == "1";
-        if (!yes && word != "false" && word != "no" && word != "0") {
-            return fail("enabled must be true or false");
-        }
-        device[key] = yes;
-    } else if (key == "secret") {
-        device["secrets"] = nlohmann::json::array({{{"value", cell}}});
-    } else if (key == "product" || key == "name" || key == "client_id" || key == "subject") {
-        device[key] = cell;
-    } else {
-        return fail(
-            "the column '" + key +
-            "' is none of product, name, secret, enabled, client_id, subject, tags and tags.NAME");
+        append_line(in(), line_bytes_max_, first_);
+        return {};
     }
-    return {};
-}
 
-struct TableHeader {
-    char separator = ',';
-    std::vector<std::string> keys;
-    std::string_view rest;  // the text behind it
+    [[nodiscard]] bool is_json_lines() const {
+        const std::string_view line = without_mark(first_);
+        const std::size_t end = line.starts_with('{') ? rules::behind_brackets(line, 0) : 0;
+        // One that is too long is refused as a line.
+        return line.find('\0') == std::string_view::npos &&
+               (end == std::string_view::npos
+                    ? line.size() > line_bytes_max_
+                    : end != 0 && end == line.find_last_not_of(" \t\r\n") + 1);
+    }
+
+    // All of it, decoded.
+    Result<std::string> read_whole(std::size_t bytes_max) {
+        const auto too_large = [&] {
+            return fail(path_ + (bytes_max == kSavedListBytesMax
+                                     ? ": only JSON Lines in UTF-8 may be larger than 2 GiB"
+                                     : ": is larger than " + mebibytes(bytes_max)));
+        };
+        if (bytes_ > bytes_max) {
+            return too_large();
+        }
+        std::string bytes = std::exchange(first_, {});
+        bytes.reserve(bytes_);
+        std::string chunk(std::size_t{1} << 16, '\0');
+        for (std::size_t seen = 0, line_begin = 0; bytes.size() <= bytes_max;) {
+            const std::size_t end = std::string_view(bytes).substr(seen).find_last_of("\r\n");
+            line_begin = end == std::string_view::npos ? line_begin : seen + end + 1;
+            seen = bytes.size();
+            // Twice, for UTF-16. An array of JSON may be one line.
+            if (seen - line_begin > 2 * line_bytes_max_ && !begins_like_json(bytes)) {
+                return too_long(std::ranges::count(bytes, '\n') + 1);
+            }
+            if (in().read(chunk.data(), std::ssize(chunk)).gcount() == 0) {
+                break;
+            }
+            bytes.append(chunk, 0, static_cast<std::size_t>(in().gcount()));
+        }
+        if (in().bad() || bytes.size() > bytes_max) {
+            return in().bad() ? unreadable() : too_large();
+        }
+        auto text = decode_text(std::move(bytes));
+        if (!text) {
+            return fail("cannot read " + path_ + ": " + text.error().message);
+        }
+        return text;
+    }
+
+    // Effect: the lines are those of `text` from now on.
+    void replace(std::string text) {
+        bytes_ = text.size();
+        in_ = std::make_unique<std::istringstream>(std::move(text));
+    }
+
+    Lines lines() && {
+        const std::uint64_t bytes = bytes_;
+        return {[file = std::move(*this)](std::string& line) mutable { return file.next(line); },
+                bytes};
+    }
+
+private:
+    static bool begins_like_json(std::string_view bytes) {
+        using namespace std::string_view_literals;
+        const std::size_t first = bytes.find_first_not_of(" \t\r\n\0\xEF\xBB\xBF\xFE\xFF"sv);
+        return first != std::string_view::npos && "[{/"sv.find(bytes[first]) != std::string::npos;
+    }
+    std::istream& in() { return in_ ? *in_ : std::cin; }
+    [[nodiscard]] tl::unexpected<Error> unreadable() const {
+        return fail(path_ + ": cannot be read");
+    }
+    [[nodiscard]] tl::unexpected<Error> too_long(std::int64_t line) const {
+        return fail(path_ + ": line " + std::to_string(line) + ": it is longer than " +
+                    mebibytes(line_bytes_max_) + "; is this the right file?");
+    }
+
+    Result<bool> next(std::string& line) {
+        line = without_mark(first_);
+        const bool read =
+            !std::exchange(first_, {}).empty() || append_line(in(), line_bytes_max_, line);
+        line.resize(line.size() - (line.ends_with('\n') ? 1 : 0));
+        ++line_;
+        if (in().bad() || line.size() > line_bytes_max_) {
+            return in().bad() ? unreadable() : too_long(line_);
+        }
+        return read;
+    }
+
+    std::string path_;
+    std::size_t line_bytes_max_;
+    std::unique_ptr<std::istream> in_;  // null: the standard input
+    std::uint64_t bytes_ = 0;           // 0: not known
+    std::string first_;                 // read, and not yet given to anybody
+    std::int64_t line_ = 0;
 };
 
-std::optional<TableHeader> find_header(std::string_view text) {
-    for (const char separator : {',', ';', '\t', '|'}) {
-        TableHeader header{separator, {}, text};
-        for (std::size_t row = 0; row <= kTitleRowsMax && !header.rest.empty(); ++row) {
-            take_csv_record(header.rest, separator, header.keys);
-            std::transform(header.keys.begin(), header.keys.end(), header.keys.begin(), column_key);
-            if (std::count(header.keys.begin(), header.keys.end(), "product") == 1 &&
-                std::count(header.keys.begin(), header.keys.end(), "name") == 1) {
-                return header;
-            }
-        }
-    }
-    return std::nullopt;
-}
-
-// Empty for an empty row.
-Result<std::string> device_of_row(const std::vector<std::string>& keys,
-                                  const std::vector<std::string>& cells) {
-    nlohmann::json device = nlohmann::json::object();
-    for (std::size_t i = 0; i < cells.size(); ++i) {
-        const std::string cell = stripped(cells[i]);
-        if (cell.empty()) {
-            continue;
-        }
-        if (i >= keys.size()) {
-            return fail("it has more cells than the header; put a cell with separators in quotes");
-        }
-        if (!valid_utf8(cell)) {
-            return fail("it is not UTF-8: save the table as CSV UTF-8");
-        }
-        if (const auto taken = take_cell(keys[i], cell, device); !taken) {
-            return tl::unexpected(taken.error());
-        }
-    }
-    return device.empty() ? "" : device.dump();
-}
-
-// `bytes` and all that follows, decoded.
-Result<std::string> read_rest(std::istream& in, std::string bytes, const std::string& path) {
-    std::string chunk(std::size_t{1} << 16, '\0');
-    while (bytes.size() <= kSavedListBytesMax &&
-           in.read(chunk.data(), static_cast<std::streamsize>(chunk.size())).gcount() > 0) {
-        bytes.append(chunk, 0, static_cast<std::size_t>(in.gcount()));
-    }
-    if (in.bad()) {
-        return fail(path + ": cannot be read");
-    }
-    if (bytes.size() > kSavedListBytesMax) {
-        return fail(path + ": only JSON Lines in UTF-8 may be larger than 2 GiB");
-    }
-    auto text = decode_text(std::move(bytes));
-    return text ? text : fail("cannot read " + path + ": " + text.error().message);
-}
-
-}  // namespace
-
-Result<std::string> read_input(const std::string& path) {
-    return path == "-" ? read_rest(std::cin, {}, "the standard input")
-                       : io::read_text(path, rules::kFileBytesMax);
-}
-
-bool Lines::next(std::string& line) {
-    if (first_) {
-        line = std::move(*first_);
-        first_.reset();
-        return true;
-    }
-    return static_cast<bool>(std::getline(in_ ? *in_ : std::cin, line));
-}
-
-bool Lines::failed() const { return (in_ ? *in_ : std::cin).bad(); }
-
-Result<Lines> open_lines(const std::string& path,
-                         const std::function<Result<std::string>(std::string_view)>& to_lines) {
-    auto file = path == "-" ? nullptr : std::make_unique<std::ifstream>(path, std::ios::binary);
-    if (file && !*file) {
-        return fail(path + ": cannot be read");
-    }
-    std::istream& in = file ? *file : std::cin;
-    std::string first;
-    std::getline(in, first);
-    if (const std::string_view line = without_mark(first);
-        line.starts_with('{') && line.find('\0') == std::string_view::npos &&
-        behind_brackets(line, 0) == line.find_last_not_of(" \t\r") + 1) {
-        std::error_code unknown;  // of a pipe
-        const std::uintmax_t bytes = std::filesystem::file_size(path, unknown);
-        return Lines(std::string(line), std::move(file), unknown ? 0 : bytes);
-    }
-    const auto text = read_rest(in, first + (in.eof() ? "" : "\n"), path);
-    auto lines = text ? to_lines(*text) : text;
-    if (!lines) {
-        return fail((text ? path + ": " : "") + lines.error().message);
-    }
-    const std::size_t bytes = lines->size();
-    return Lines(std::nullopt, std::make_unique<std::istringstream>(std::move(*lines)), bytes);
-}
-
-std::string as_json_lines(std::string_view text) {
+// nullopt: it is neither objects nor an array of them.
+std::optional<std::string> as_json_lines(std::string_view text) {
     const std::string plain = rules::plain_json(text);
     constexpr std::string_view kBetween = " \t\r\n,[]";
     std::string out;
-    std::size_t lines_out = 0;  // line ends so far
-    std::size_t lines_in = 0;
+    out.reserve(text.size() + 1);
+    std::ptrdiff_t lines_out = 0;  // line ends so far
+    std::ptrdiff_t lines_in = 0;
     std::size_t counted = 0;
     for (std::size_t at = plain.find_first_not_of(kBetween); at != std::string::npos;) {
-        const std::size_t end = plain[at] == '{' ? behind_brackets(plain, at) : std::string::npos;
+        const std::size_t end =
+            plain[at] == '{' ? rules::behind_brackets(plain, at) : std::string::npos;
         if (end == std::string::npos) {
-            return std::string(text);
+            return std::nullopt;
         }
-        lines_in += line_ends(text.substr(counted, at - counted));
+        lines_in += std::ranges::count(text.substr(counted, at - counted), '\n');
         counted = at;
         for (; lines_out < lines_in; ++lines_out) {
             out.push_back('\n');
@@ -245,42 +187,82 @@ std::string as_json_lines(std::string_view text) {
     return out;
 }
 
-Result<std::string> device_lines(std::string_view text) {
-    auto header = find_header(text);
-    if (!header) {
-        return as_json_lines(text);
-    }
-    std::string out(line_ends(text.substr(0, text.size() - header->rest.size())), '\n');
-    std::size_t line = out.size() + 1;
-    for (std::vector<std::string> cells; !header->rest.empty();) {
-        const std::string_view before = header->rest;
-        const bool closed = take_csv_record(header->rest, header->separator, cells);
-        const auto device =
-            closed ? device_of_row(header->keys, cells) : fail("a quote is not closed");
-        if (!device) {
-            return fail("line " + std::to_string(line) + ": " + device.error().message);
+bool has_line_of_json(std::string_view text) {
+    for (std::size_t at = text.find('{'); at != std::string_view::npos;
+         at = text.find('{', at + 1)) {
+        const std::size_t before = text.substr(0, at).find_last_not_of(" \t[");
+        if (before == std::string_view::npos || text[before] == '\n') {
+            return true;
         }
-        const std::size_t lines = std::max<std::size_t>(
-            line_ends(before.substr(0, before.size() - header->rest.size())), 1);
-        out.append(*device).append(lines, '\n');
-        line += lines;
     }
-    return out;
+    return false;
 }
 
-std::string with_tags_as_object(std::string line) {
-    const std::size_t key = line.find("\"tags\"");
-    const std::size_t value =
-        key == std::string::npos ? key : line.find_first_not_of(" \t:", key + 6);
-    if (value == std::string::npos || line[value] != '"') {
-        return line;
+// The rows are read twice, so that none is used before all are good, and none is kept.
+Result<Lines> lines_of_table(const std::string& path, std::unique_ptr<std::string> text,
+                             DeviceTable table) {
+    std::uint64_t bytes = 0;
+    std::string row;
+    for (DeviceTable trial = table;; bytes += row.size() + 1) {
+        const Result<bool> more = trial.next(row);
+        if (!more) {
+            return fail(path + ": " + more.error().message);
+        }
+        if (!*more) {
+            break;
+        }
     }
-    const std::size_t size = behind_string(line, value) - value;
-    const auto text = rules::parse_json_text(line.substr(value, size));
-    if (const auto tags = text ? tags_in(text->text) : std::nullopt) {
-        line.replace(value, size, tags->dump());
+    for (const std::string& note : table.notes()) {
+        std::cerr << "warning: " << path << ": " << note << "\n";
     }
-    return line;
+    return Lines([kept = std::move(text),
+                  rows = std::move(table)](std::string& line) mutable { return rows.next(line); },
+                 bytes);
 }
+
+Result<Lines> open_list(const std::string& path, bool of_devices) {
+    ListFile file(path, of_devices ? kDeviceBytesMax : kCapturedBytesMax);
+    if (const auto opened = file.open(); !opened) {
+        return tl::unexpected(opened.error());
+    }
+    if (file.is_json_lines()) {
+        return std::move(file).lines();
+    }
+    auto whole = file.read_whole(kSavedListBytesMax);
+    if (!whole) {
+        return tl::unexpected(whole.error());
+    }
+    auto text = std::make_unique<std::string>(std::move(*whole));
+    if (auto table = of_devices ? DeviceTable::find(*text) : std::nullopt) {
+        return lines_of_table(path, std::move(text), std::move(*table));
+    }
+    auto lines = as_json_lines(*text);
+    if (!lines && of_devices && !has_line_of_json(*text)) {
+        return fail(path +
+                    ": line 1: this is neither JSON nor a table with a header; a table needs the "
+                    "columns product and name");
+    }
+    file.replace(std::move(lines ? *lines : *text));
+    return std::move(file).lines();
+}
+
+}  // namespace
+
+Result<std::string> read_input(const std::string& path, std::size_t bytes_max) {
+    return path == "-" ? ListFile("the standard input", bytes_max).read_whole(bytes_max)
+                       : io::read_text(path, bytes_max);
+}
+
+bool Lines::next(std::string& line) {
+    const Result<bool> more = fault_.empty() ? source_(line) : false;
+    if (!more) {
+        fault_ = more.error().message;
+    }
+    return more.value_or(false);
+}
+
+Result<Lines> open_capture(const std::string& path) { return open_list(path, false); }
+
+Result<Lines> open_devices(const std::string& path) { return open_list(path, true); }
 
 }  // namespace causeway::root

@@ -3,55 +3,50 @@
 // number in a later message is still that of the file.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <istream>
-#include <memory>
-#include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 
+#include <absl/functional/any_invocable.h>
+
 #include "core/base/result.h"
+#include "rules/engine/rule_set.h"
 
 namespace causeway::root {
 
 // The whole file, or the standard input for "-", as core/base/text.h decodes it. Errors name it.
-[[nodiscard]] Result<std::string> read_input(const std::string& path);
+[[nodiscard]] Result<std::string> read_input(const std::string& path,
+                                             std::size_t bytes_max = rules::kFileBytesMax);
 
 // The lines of a list.
 class Lines {
 public:
-    // `first` comes before what `in` has. `in` is null for the standard input.
-    Lines(std::optional<std::string> first, std::unique_ptr<std::istream> in, std::uint64_t bytes)
-        : first_(std::move(first)), in_(std::move(in)), bytes_(bytes) {}
+    // Effect: sets the line, or returns false at the end. Errors name the file.
+    using Source = absl::AnyInvocable<Result<bool>(std::string& line)>;
+    Lines(Source source, std::uint64_t bytes) : source_(std::move(source)), bytes_(bytes) {}
 
-    // False: there is no more, or failed().
+    // False: there is no more, or a fault().
     bool next(std::string& line);
-    [[nodiscard]] bool failed() const;
+    // Why the list cannot be read to its end; empty: it can, so far.
+    [[nodiscard]] const std::string& fault() const { return fault_; }
     // Of all lines; 0: not known.
     [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
 
 private:
-    std::optional<std::string> first_;
-    std::unique_ptr<std::istream> in_;
+    Source source_;
     std::uint64_t bytes_;
+    std::string fault_;
 };
 
-// What begins with a line of JSON is read as it comes, so it may be of any length, or a pipe that
-// stays open. Anything else is read whole and given to `to_lines`. Errors name the file.
-[[nodiscard]] Result<Lines> open_lines(
-    const std::string& path, const std::function<Result<std::string>(std::string_view)>& to_lines);
-
 // Of JSON Lines, an array of objects, or objects over several lines, with comments and last commas.
-// What is none of those stays as it is, for the reader of its lines to refuse.
-[[nodiscard]] std::string as_json_lines(std::string_view text);
+// What begins with a line of JSON is read as it comes, so it may be of any length, or a pipe that
+// stays open. Anything else is read whole. What is none of those forms stays as it is, for the
+// reader of its lines to refuse. A message may take 32 MiB. Errors name the file.
+[[nodiscard]] Result<Lines> open_capture(const std::string& path);
 
-// The same, and of a table with the columns product and name, separated by commas, semicolons or
-// tabs. Errors: the line, and what is wrong with the table.
-[[nodiscard]] Result<std::string> device_lines(std::string_view text);
-
-// One device, with "tags" as an object if it had them as text such as "site=north, line=2".
-[[nodiscard]] std::string with_tags_as_object(std::string line);
+// The same for devices of up to 1 MiB each, which may also be a table (device_table.h). A table is
+// refused as a whole if a row is wrong, and what is odd about its header goes to stderr.
+[[nodiscard]] Result<Lines> open_devices(const std::string& path);
 
 }  // namespace causeway::root

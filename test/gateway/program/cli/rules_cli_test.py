@@ -97,16 +97,30 @@ class Tools(unittest.TestCase):
         for text, encoding in ((json.dumps(device), "utf-8"), (json.dumps([device], indent=1), "utf-16"),
                                (json.dumps(device | {"tags": "line=2, site=Süd"}), "utf-8-sig"),
                                ("Our pumps\r\n\r\nPRODUCT;Device Name;Tags.site\r\n;;\r\npump; p1 ;Süd\r\n", "utf-8-sig"),
+                               ("Product,Name,Notes,Tags.Site,\npump,p1,new,Süd,x\n,,a remark\n", "utf-8"),
+                               ("PRODUCT|NAME|TAG: SITE\rpump|p1|Süd\r", "utf-8"),
                                ('name,product,tags\np1,pump,"{""site"": ""Süd""}"', "utf-8"),
                                ("product\tname\ttags\npump\tp1\tsite:Süd;line:2\n", "utf-16")):
             path.write_text(text, encoding=encoding, newline="")
             said = self.run_tool("rules", "run", folder, "--input", "-", "--devices", str(path), stdin=message).stdout
             self.assertEqual(json.loads(said)["output"]["body"], {"device": "p1", "site": "Süd"}, text)
-        for text, told in (("product,name,colour\npump,p1,red", "line 2: the column 'colour'"),
+        for text, told in (("product,name,Password\npump,p1,red", "line 2: the column 'Password'"),
+                           ("product,name,device\npump,p1,p2", "line 2: two columns give its name"),
                            ("product,name\npump,p1\npump,p2,x", "line 3: it has more cells"),
                            ("product,name,tags\npump,p1,north", "write tags as"), ("pump,p1", "line 1")):
             path.write_text(text)
             self.assertIn(told, self.run_tool("rules", "test", folder, "--devices", str(path), code=2).stderr)
+
+    def test_a_table_says_what_became_of_its_columns(self):
+        folder = self.rules("tags", HOT | {"sql": "SELECT VALUE device.tags FROM '#'", "tests": [],
+                                           "actions": [{"queue": {"name": "q"}}]})
+        path = self.dir / "devices.csv"
+        path.write_text("Product,Name,Colour,Tags.Line No,Tags.serialNo,tags.IMEI\npump,p1,red,a,b,c\n")
+        done = self.run_tool("rules", "run", folder, "--input", "-", "--devices", str(path),
+                             stdin=json.dumps({"topic": "t", "clientid": "pump/p1"}))
+        self.assertEqual(json.loads(done.stdout)["output"]["body"], {"line_no": "a", "serialNo": "b", "IMEI": "c"})
+        self.assertIn("passed over: 'Colour';", done.stderr)
+        self.assertIn("'Tags.Line No' is device.tags.line_no", done.stderr)
 
     def test_protobuf_agrees_with_protoc(self):
         (self.dir / "m.proto").write_text("""syntax = "proto3"; import "google/protobuf/timestamp.proto";
