@@ -4,6 +4,7 @@ add_library(gateway_program STATIC
   config/bindings.cc config/written_json.cc
   serve/start_obstacles.cc
   cli/device_table.cc
+  cli/harmless_output.cc
   serve/alarm_setup.cc cli/alarm_commands.cc
   serve/api_server.cc serve/api_tls.cc serve/auth_setup.cc serve/config_watch.cc serve/data_folder.cc
   serve/descriptor_budget.cc serve/disk_trouble.cc

@@ -133,6 +133,28 @@ def test_hashes_for_an_import():
         assert not enters(hub, "a horse", "gate/b")
 
 
+def test_the_variable_names_the_hub_and_nothing_steers_the_terminal():
+    def run(api, *words):
+        return subprocess.run([PROGRAM, *words], capture_output=True, timeout=60, env=os.environ | {"CAUSEWAY_API": api})
+
+    odd = "a\u009b2J\u202eb\u2066"
+    with hub_of_passwords() as hub:
+        product = hub.folder / "gate.json"
+        product.write_text('{"name": "gate", /* for now */ "auth": ["password"],}')
+        assert run(hub.api, "product", "add", str(product)).returncode == 0
+        assert run("no address", "device", "add", "gate/g", "--tag", f"site={odd}", "--api", hub.api).returncode == 0
+        wrong = run("no address", "device", "list")
+        assert wrong.returncode == 2 and b"CAUSEWAY_API" in wrong.stderr, wrong
+        assert run("no address", "completion", "bash").returncode == 0
+        for words in ("show gate/g", "list", "list --json", "disable gate/g", f"--{odd}\x1b[31m"):
+            done = run(hub.api, "device", *words.split())
+            said = (done.stdout + done.stderr).decode()
+            assert said and said.isascii() and "\x1b" not in said, done
+        assert json.loads(run(hub.api, "device", "show", "gate/g").stdout)["tags"] == {"site": odd}
+        assert hub.post("/v1/queues/q/messages", {"payload": odd + "\x1b\r"})[0] == 201
+        assert run(hub.api, "queue", "receive", "q").stdout.decode() == odd + "\x1b\r\n", "a pipe gets the payload"
+
+
 def test_files_as_they_come():
     with hub_of_passwords() as hub:
         run = lambda *arguments: subprocess.run([PROGRAM, "device", *arguments], capture_output=True, text=True, timeout=60)

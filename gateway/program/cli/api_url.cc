@@ -1,6 +1,7 @@
 #include "gateway/program/cli/api_url.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <string_view>
 #include <utility>
 
@@ -43,18 +44,32 @@ Result<std::string> api_url(std::string text) {
     return text;
 }
 
+std::string api_of_environment() {
+    const char* given = std::getenv("CAUSEWAY_API");
+    return given == nullptr ? "" : given;
+}
+
 void add_api_option(CLI::App& command, std::string& api, const std::string& description) {
     const CLI::Validator normal(
         [](std::string& text) {
             auto url = api_url(text);
             if (!url) {
-                return url.error().message;
+                return (text == api_of_environment() ? "CAUSEWAY_API: " : "") + url.error().message;
             }
             text = std::move(*url);
             return std::string();
         },
         "");
-    command.add_option("--api", api, description)->transform(normal);
+    CLI::Option* option =
+        command.add_option("--api", api, description + " [CAUSEWAY_API, or http://127.0.0.1:8080]")
+            ->transform(normal);
+    // Not envname(): CLI11 applies that also to the subcommands that were not named, and those
+    // share `api` with this one.
+    command.preparse_callback([option](std::size_t) {
+        if (const std::string given = api_of_environment(); !given.empty()) {
+            option->default_str(given)->force_callback();
+        }
+    });
 }
 
 }  // namespace causeway::root

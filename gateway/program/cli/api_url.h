@@ -17,9 +17,12 @@ namespace causeway::root {
 // spoken there. Errors, one line: it is no address, or has a query or a fragment.
 [[nodiscard]] Result<std::string> api_url(std::string text);
 
-// Effect: the command takes --api, which sets `api` to what api_url() makes of it.
-void add_api_option(
-    CLI::App& command, std::string& api,
-    const std::string& description = "Where the HTTP API is [http://127.0.0.1:8080]");
+// CAUSEWAY_API as it is written; empty: it is not set.
+[[nodiscard]] std::string api_of_environment();
+
+// Effect: the command takes --api, or else CAUSEWAY_API, which sets `api` to what api_url() makes
+// of it.
+void add_api_option(CLI::App& command, std::string& api,
+                    const std::string& description = "Where the HTTP API is");
 
 }  // namespace causeway::root

@@ -10,6 +10,7 @@
 #include "core/message/steer.h"
 #include "gateway/admin/sessions/handles.h"
 #include "gateway/clients/auth/crypto.h"
+#include "gateway/program/cli/harmless_output.h"
 
 namespace causeway::root::client_cli {
 namespace {
@@ -198,7 +199,7 @@ int print_payload(const Call& call) {
         payload = auth::from_base64(payload).value_or("");
     }
     const bool terminal = ::isatty(STDOUT_FILENO) == 1;
-    std::cout << (terminal ? display::harmless_lines(payload, "") + "\n" : payload);
+    std::cout << (terminal ? display::harmless_lines(payload, "") + "\n" : unfiltered(payload));
     return 0;
 }
 

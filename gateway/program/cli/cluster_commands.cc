@@ -129,15 +129,15 @@ int status(const ClusterArguments& arguments) {
     print_nodes(view);
     print_sets(view);
     if (const std::string level = level_text(view); !level.empty()) {
-        std::printf("\n%s", level.c_str());
+        std::cout << "\n" << level;
     }
     for (const auto& [key, title] :
          {std::pair{"under_way", "Under way"}, {"problems", "Problems"}}) {
         if (!view[key].empty()) {
-            std::printf("\n%s:\n", title);
+            std::cout << "\n" << title << ":\n";
         }
         for (const Json& line : view[key]) {
-            std::printf("  %s\n", line.get<std::string>().c_str());
+            std::cout << "  " << line.get<std::string>() << "\n";
         }
     }
     return healthy ? 0 : 1;
@@ -323,7 +323,7 @@ int join(const ClusterArguments& arguments) {
 }
 
 void add_any_node(CLI::App* command, ClusterArguments& arguments) {
-    add_api_option(*command, arguments.api, "The HTTP API of any node [http://127.0.0.1:8080]");
+    add_api_option(*command, arguments.api, "The HTTP API of any node");
 }
 
 void add_node_command(CLI::App* cluster, const std::shared_ptr<ClusterArguments>& arguments,

@@ -10,6 +10,7 @@
 #include "core/io/heap.h"
 #include "gateway/program/bench/cli.h"
 #include "gateway/program/cli/commands.h"
+#include "gateway/program/cli/harmless_output.h"
 #include "gateway/program/cli/http_client.h"
 #include "gateway/program/cli/standard_output.h"
 #include "gateway/program/serve/program.h"
@@ -19,6 +20,8 @@ namespace causeway::root {
 int run_command_line(int argc, char** argv) {
     hold_standard_streams();
     io::count_tls_heap();
+    const HarmlessOutput harmless_output(std::cout);
+    const HarmlessOutput harmless_errors(std::cerr);
     CLI::App app{"Causeway: an MQTT device-access hub whose PUBACK means durable.", "causeway"};
     app.require_subcommand(1);
     app.set_version_flag("--version", "causeway " + program_version());

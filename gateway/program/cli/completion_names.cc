@@ -14,6 +14,7 @@
 #include <CLI/CLI.hpp>
 
 #include "gateway/program/cli/api_json.h"
+#include "gateway/program/cli/api_url.h"
 #include "gateway/program/cli/shell_line.h"
 
 namespace causeway::root {
@@ -107,7 +108,7 @@ std::string exported_value(const std::string& word) {
 }
 
 nlohmann::json ask_for_names(CLI::App& app, const TypedCommand& typed, const std::string& path) {
-    std::string api = kDefaultApi;
+    std::string api = api_of_environment().empty() ? kDefaultApi : api_of_environment();
     for (const auto& [flag, value] : typed.values) {
         if (flag == "--api") {
             api = exported_value(value);

@@ -13,6 +13,7 @@
 
 #include "gateway/program/cli/api_json.h"
 #include "gateway/program/cli/device_table.h"
+#include "gateway/program/cli/harmless_output.h"
 #include "gateway/program/cli/saved_lists.h"
 #include "gateway/program/cli/standard_output.h"
 
@@ -139,7 +140,7 @@ void Import::take(const Batch& batch, const Json& answer) {
     const std::uint64_t failed = answer.value("failed", std::uint64_t{0});
     for (const Json& failure : answer.value("failures", Json::array())) {
         if (failed_++ < kFailuresShown && !arguments_.json) {
-            std::cerr << (progress_ ? "\r\x1b[K" : "") << "line "
+            std::cerr << (progress_ ? unfiltered("\r\x1b[K") : "") << "line "
                       << batch.first + failure.value("line", std::uint64_t{1}) - 1 << ": "
                       << failure.value("key", "") << " " << failure.value("error", "") << "\n";
         }

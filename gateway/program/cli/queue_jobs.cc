@@ -7,6 +7,7 @@
 #include <thread>
 #include <utility>
 
+#include "gateway/program/cli/harmless_output.h"
 #include "gateway/program/cli/queue_call.h"
 
 namespace causeway::root::queue_cli {
@@ -44,7 +45,7 @@ Json follow(const Call& call, Json job) {
     for (int pause_ms = 100; is_running(job) && failures < kFailuresMax;
          pause_ms = std::min(2 * pause_ms, 1'000)) {
         if (std::string line = progress_of(job); line != shown) {
-            std::cerr << (terminal ? "\r\x1b[K" + line : line + "\n");
+            std::cerr << (terminal ? unfiltered("\r\x1b[K") + line : line + "\n");
             shown = std::move(line);
         }
         std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms));
@@ -54,7 +55,7 @@ Json follow(const Call& call, Json job) {
             job = Json::parse(answer.body);
         }
     }
-    std::cerr << (terminal ? "\r\x1b[K" : "");
+    std::cerr << (terminal ? unfiltered("\r\x1b[K") : "");
     return good(answer) ? job : Json();
 }
 

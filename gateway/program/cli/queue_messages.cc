@@ -11,6 +11,7 @@
 #include "core/message/queue.h"
 #include "core/message/topic.h"
 #include "gateway/clients/auth/crypto.h"
+#include "gateway/program/cli/harmless_output.h"
 #include "gateway/program/cli/queue_call.h"
 #include "gateway/program/cli/standard_output.h"
 
@@ -49,7 +50,9 @@ void print_received(const Call& call, const Json& message) {
     } else if (call.receipts) {  // one line, or a payload could pass for a receipt
         std::cout << cell(message, "receipt") << "\t" << one_line(payload) << "\n";
     } else {
-        std::cout << (::isatty(STDOUT_FILENO) == 1 ? harmless_lines(payload, "") : payload) << "\n";
+        std::cout << (::isatty(STDOUT_FILENO) == 1 ? harmless_lines(payload, "")
+                                                   : unfiltered(payload))
+                  << "\n";
     }
 }
 

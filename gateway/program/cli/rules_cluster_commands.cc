@@ -395,8 +395,7 @@ void add_rules_cluster_commands(CLI::App& rules, int& exit_code) {
     const auto add = [&](const char* name, const char* help,
                          int (*run)(const RulesClusterArguments&)) {
         CLI::App* command = rules.add_subcommand(name, help);
-        add_api_option(*command, arguments->api,
-                       "The HTTP API of any node [http://127.0.0.1:8080]");
+        add_api_option(*command, arguments->api, "The HTTP API of any node");
         command->footer(
             "Exit code: 0 done, 1 refused or not on every node yet, 2 the request failed.");
         command->callback([arguments, run, &exit_code] { exit_code = run(*arguments); });

@@ -10,6 +10,8 @@
 #include <string_view>
 #include <utility>
 
+#include "gateway/program/cli/harmless_output.h"
+
 namespace causeway::root {
 namespace {
 
@@ -51,12 +53,13 @@ void Screen::enter() {
         keys.c_cc[VTIME] = 0;
         ::tcsetattr(STDIN_FILENO, TCSANOW, &keys);
     }
-    std::cout << "\033[?1049h\033[?25l\033[?7l";  // the other screen, no cursor, no wrapping
+    // The other screen, no cursor, no wrapping.
+    std::cout << unfiltered("\033[?1049h\033[?25l\033[?7l");
     draw();
 }
 
 void Screen::leave() {
-    std::cout << "\033[?7h\033[?25h\033[?1049l" << std::flush;
+    std::cout << unfiltered("\033[?7h\033[?25h\033[?1049l") << std::flush;
     if (before_) {
         ::tcsetattr(STDIN_FILENO, TCSANOW, &*before_);
     }
@@ -75,9 +78,9 @@ void Screen::draw() const {
         lines[size.ws_row - 1U] = "… `causeway top --once` shows the rest";
     }
     lines.resize(size.ws_row);
-    std::string frame = "\033[H";
+    std::string frame = unfiltered("\033[H");
     for (const std::string& line : lines) {
-        frame.append("\033[K").append(line).append("\n");
+        frame.append(unfiltered("\033[K")).append(line).append("\n");
     }
     frame.pop_back();
     std::cout << frame << std::flush;

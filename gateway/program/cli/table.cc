@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "core/base/one_line.h"
+#include "gateway/program/cli/harmless_output.h"
 
 namespace causeway::root {
 namespace {
@@ -142,7 +143,8 @@ std::vector<TableRow> wrapped_rows(const std::vector<TableRow>& rows, const Colu
 
 std::string line_for_pipe(const TableRow& row, std::string_view form) {
     std::string line;
-    for (const std::string& text : row) {
+    for (const std::string& cell : row) {
+        const std::string text = escaped_line(cell);
         const std::size_t mark = form.find('%');
         line.append(form.substr(0, mark));
         int width = 0;
@@ -185,7 +187,7 @@ std::string table_text(std::vector<TableRow> rows, std::size_t columns, std::str
     for (TableRow& row : rows) {
         widths.resize(std::max(widths.size(), row.size()));
         for (std::size_t i = 0; i < row.size(); ++i) {
-            row[i] = terminal ? one_line(row[i]) : row[i];
+            row[i] = terminal ? one_line(row[i]) : escaped_line(row[i]);
             widths[i] = std::max(widths[i], width_in_table(row[i], terminal));
         }
     }

@@ -4,6 +4,8 @@
 
 #include <cstdlib>
 
+#include "gateway/program/cli/harmless_output.h"
+
 namespace causeway::root {
 
 // NO_COLOR: https://no-color.org, set and not empty.
@@ -21,8 +23,9 @@ std::string Terminal::paint(std::string_view text, Colour colour) const {
     const std::string_view code = colour == Colour::kRed     ? "31"
                                   : colour == Colour::kGreen ? "32"
                                                              : "33";
-    std::string out = "\x1b[";
-    return out.append(code).append("m").append(text).append("\x1b[0m");
+    return unfiltered(std::string("\x1b[").append(code).append("m"))
+        .append(text)
+        .append(unfiltered("\x1b[0m"));
 }
 
 }  // namespace causeway::root

@@ -12,7 +12,7 @@ class Terminal {
 public:
     // Looks at this file descriptor: 1 or 2.
     explicit Terminal(int descriptor);
-    // `text`, in the colour if there are any.
+    // `text`, in the colour if there are any. It is for std::cout or std::cerr (harmless_output.h).
     [[nodiscard]] std::string paint(std::string_view text, Colour colour) const;
 
 private:

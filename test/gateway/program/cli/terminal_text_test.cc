@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "gateway/program/cli/harmless_output.h"
 #include "gateway/program/cli/shell_line.h"
 #include "gateway/program/cli/table.h"
 
@@ -38,6 +39,26 @@ TEST(TableText, NoLineIsWiderThanTheTerminalAndAPipeGetsAll) {
         }
     }
     EXPECT_NE(table_text(rows, 0).find(huge), std::string::npos);
+}
+
+TEST(TableText, ARowStaysOneLineInAPipe) {
+    EXPECT_EQ(table_text({{"a\nb", "\t"}}, 0), "a\\u000ab  \\u0009\n");
+}
+
+TEST(HarmlessOutput, EscapesWhatSteersHoweverTheTextIsCut) {
+    const std::string text = "ä温😀\t\x1b[2J\x7f\xc2\x9b\xe2\x80\xae\x9b\xe2z\r\na\rb\xe2\x80";
+    for (std::size_t cut = 0; cut <= text.size(); ++cut) {
+        std::ostringstream shown;
+        std::ostream stream(shown.rdbuf());
+        {
+            const HarmlessOutput filter(stream);
+            stream << unfiltered("\x1b[K\xff") << text.substr(0, cut) << text.substr(cut);
+        }
+        EXPECT_EQ(shown.str(),
+                  "\x1b[K\xffä温😀\t\\u001b[2J\\u007f\\u009b\\u202e\\x9b\\xe2z\r\na"
+                  "\\u000db\\xe2\\x80")
+            << cut;
+    }
 }
 
 TEST(ShellLine, ANameStaysOneWordWhateverQuoteIsOpen) {
