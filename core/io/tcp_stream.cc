@@ -229,7 +229,7 @@ void TcpStream::after_tls(TlsStatus status) {
         end(StreamEnd::kTlsFailed, "the peer keeps sending and does not read");
         return;
     }
-    if (!cipher_.empty() || out_ != nullptr) {
+    if (!cipher_.empty() || out_ != nullptr || backlog_ != nullptr) {
         mark_dirty();
     }
     if (status == TlsStatus::kPeerClosed && !read_ended_) {

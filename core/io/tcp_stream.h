@@ -1,6 +1,6 @@
 // A TCP connection on a loop, in the clear or under TLS. The owner gets plaintext and writes
 // plaintext; output is corked: it is collected during the turn and sent at its end (or, behind many
-// others, that of a later one) with one send (or as full TLS records). An idle connection holds
+// others, that of a later one) with one send (as TLS records, if any). An idle connection holds
 // no buffers: reading goes through the loop's one buffer, and the output queue is borrowed from the
 // loop while there is output.
 //
@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -110,6 +111,15 @@ public:
     // owner keeps queued_bytes() within its limit.
     void write(std::string_view bytes);
     void write(SharedBytes body);
+    // Effect: the kernel is given more only while it has less than `bytes` that it has not sent
+    // (tcp(7), TCP_NOTSENT_LOWAT), and begin_message() cuts the queue into slices of that size.
+    // Once connected.
+    void limit_unsent(std::uint32_t bytes);
+    // Effect: write_ahead() may put its bytes in front of what is written from now on.
+    void begin_message();
+    // Effect: as write(), but the bytes pass all slices of which nothing was sent yet. They never
+    // pass each other. Only between two messages.
+    void write_ahead(std::string_view bytes);
     // Bytes accepted and not yet taken by the socket.
     [[nodiscard]] std::size_t queued_bytes() const;
     // Effect: after what is queued, says to the peer that no more will come (close_notify, FIN).
@@ -134,6 +144,7 @@ public:
     [[nodiscard]] std::string peer_address() const;
     // Null for a stream in the clear.
     [[nodiscard]] const TlsSession* tls() const { return tls_.get(); }
+    [[nodiscard]] TlsSession* tls() { return tls_.get(); }
 
 private:
     friend struct StreamCloser;
@@ -144,6 +155,11 @@ private:
     friend void close_lingering(LoopState& state);
     struct WriteRequest;
     struct ConnectRequest;
+    // The slices that wait behind out_; at least one. The last takes what is written.
+    struct Backlog {
+        std::deque<std::unique_ptr<OutputQueue>> slices;
+        std::size_t full_bytes = 0;  // of all but the last
+    };
 
     explicit TcpStream(LoopState& state);
     ~TcpStream();
@@ -169,7 +185,9 @@ private:
     void connected(int status);
     void abandon_connect();
     // tcp_write.cc
+    OutputQueue& front_output();
     OutputQueue& output();
+    bool next_output();
     void release_output();
     void mark_dirty();
     void mark_clean();
@@ -199,11 +217,13 @@ private:
     std::unique_ptr<TlsSession> tls_;
     std::string cipher_;  // TLS: ciphertext not yet taken by the socket; empty when idle.
     std::unique_ptr<OutputQueue> out_;
+    std::unique_ptr<Backlog> backlog_;
     WriteRequest* in_flight_ = nullptr;      // At most one; freed in its callback.
     ConnectRequest* connecting_ = nullptr;   // Freed in its callback.
     std::unique_ptr<Failure> late_failure_;  // Told at the turn's end.
     std::uint64_t linger_until_ = 0;
     std::uint32_t dirty_index_ = 0;
+    std::uint32_t slice_bytes_ = UINT32_MAX;
     bool dirty_ : 1 = false;
     bool late_ : 1 = false;    // dirty_index_ counts in LoopState::late.
     bool urgent_ : 1 = false;  // Counted in LoopState::urgent_streams.

@@ -1,6 +1,8 @@
 // TcpStream: corked output. At the turn's end as much as the socket takes is sent at once, in
-// the clear or encrypted in full records; the rest goes to one uv_write, whose request owns the
-// bytes, and nothing more is sent or encrypted until that completes.
+// the clear or encrypted in records; the rest goes to one uv_write, whose request owns the
+// bytes, and nothing more is sent or encrypted until that completes. What has gone so far cannot be
+// overtaken, so a long queue goes there one slice at a time.
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -15,7 +17,6 @@ namespace causeway::io {
 namespace {
 
 constexpr std::size_t kViewsMax = 64;
-constexpr std::size_t kTlsRecordBytes = std::size_t{16} * 1024;
 // Ciphertext made ahead of the socket.
 constexpr std::size_t kCipherAheadBytes = std::size_t{64} * 1024;
 constexpr unsigned kRestReads = 16;  // of a buffer each
@@ -87,14 +88,65 @@ struct TcpStream::WriteRequest {
     std::size_t cipher_sent = 0;
 };
 
-OutputQueue& TcpStream::output() {
+OutputQueue& TcpStream::front_output() {
     if (out_ == nullptr) {
         out_ = state_->take_queue();
     }
     return *out_;
 }
 
+OutputQueue& TcpStream::output() {
+    return backlog_ != nullptr ? *backlog_->slices.back() : front_output();
+}
+
+// Whether out_ has bytes to send, which may be those of the next slice.
+bool TcpStream::next_output() {
+    while (out_ == nullptr || out_->empty()) {
+        if (out_ != nullptr) {
+            state_->give_queue(std::move(out_));
+        }
+        if (backlog_ == nullptr) {
+            return false;
+        }
+        out_ = std::move(backlog_->slices.front());
+        backlog_->slices.pop_front();
+        if (backlog_->slices.empty()) {
+            backlog_.reset();
+        } else {
+            backlog_->full_bytes -= out_->size();
+        }
+    }
+    return true;
+}
+
+void TcpStream::limit_unsent(std::uint32_t bytes) {
+    slice_bytes_ = bytes;
+    static_cast<void>(
+        ::setsockopt(socket_of(handle()), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof(bytes)));
+}
+
+void TcpStream::begin_message() {
+    const OutputQueue* last = backlog_ != nullptr ? backlog_->slices.back().get() : out_.get();
+    if (last == nullptr || last->size() < slice_bytes_) {
+        return;
+    }
+    if (backlog_ == nullptr) {
+        backlog_ = std::make_unique<Backlog>();
+    } else {
+        backlog_->full_bytes += last->size();
+    }
+    backlog_->slices.push_back(state_->take_queue());
+}
+
+void TcpStream::write_ahead(std::string_view bytes) {
+    if (!failed_ && !finishing_ && !bytes.empty()) {
+        front_output().append(bytes);
+        mark_dirty();
+    }
+}
+
 void TcpStream::release_output() {
+    backlog_.reset();
     if (out_ != nullptr) {
         state_->give_queue(std::move(out_));
     }
@@ -116,6 +168,7 @@ void TcpStream::write(SharedBytes body) {
 
 std::size_t TcpStream::queued_bytes() const {
     return (out_ != nullptr ? out_->size() : 0) + cipher_.size() +
+           (backlog_ != nullptr ? backlog_->full_bytes + backlog_->slices.back()->size() : 0) +
            uv_stream_get_write_queue_size(reinterpret_cast<const uv_stream_t*>(handle_));
 }
 
@@ -128,7 +181,7 @@ void TcpStream::mark_dirty() {
     if (closing_) {
         return;
     }
-    const bool much = out_ != nullptr && out_->size() > kUrgentOutputBytes;
+    const bool much = backlog_ != nullptr || (out_ != nullptr && out_->size() > kUrgentOutputBytes);
     if (!urgent_ && (much || finishing_ || !accepted_)) {
         urgent_ = true;
         ++state_->urgent_streams;
@@ -211,7 +264,7 @@ void TcpStream::flush() {
 }
 
 bool TcpStream::flush_plain() {
-    while (out_ != nullptr && !out_->empty()) {
+    while (next_output()) {
         const auto [offered, taken] = send_front(handle(), *out_);
         if (taken < 0 && taken != UV_EAGAIN) {
             write_failed(static_cast<int>(taken));
@@ -223,7 +276,6 @@ bool TcpStream::flush_plain() {
             return false;
         }
     }
-    release_output();
     return true;
 }
 
@@ -232,8 +284,7 @@ bool TcpStream::flush_tls() {
         if (!send_cipher()) {
             return false;
         }
-        if (out_ == nullptr || out_->empty()) {
-            release_output();
+        if (!next_output()) {
             if (!finishing_ || !tls_->can_write()) {
                 return true;
             }
@@ -246,7 +297,7 @@ bool TcpStream::flush_tls() {
         cipher_.swap(state_->cipher_scratch);
         char scratch[kTlsRecordBytes];
         while (!out_->empty() && cipher_.size() < kCipherAheadBytes) {
-            const std::string_view record = out_->front(scratch, kTlsRecordBytes);
+            const std::string_view record = out_->front(scratch, tls_->record_bytes_max());
             if (!tls_->write(record, cipher_)) {
                 end(StreamEnd::kTlsFailed, tls_->error());
                 return false;

@@ -100,7 +100,6 @@ struct TlsBio {
 namespace {
 
 constexpr std::size_t kUnknownKeyBytes = 32;
-constexpr std::size_t kRecordBytes = std::size_t{16} * 1024;
 
 // Effect: empties a key of the handshake, which OpenSSL would keep with the session: the traffic
 // keys are made, and no renegotiation comes. Drops our reference.
@@ -442,7 +441,7 @@ void TlsSession::end_psk() {
 
 void TlsSession::read_all(Sink sink) {
     ERR_clear_error();
-    char plain[kRecordBytes];
+    char plain[kTlsRecordBytes];
     while (true) {
         std::size_t size = 0;
         const int result = SSL_read_ex(ssl_, plain, sizeof(plain), &size);
@@ -476,9 +475,23 @@ bool TlsSession::write(std::string_view plaintext, std::string& out) {
     if (!can_write()) {
         return false;
     }
-    if (plaintext.empty()) {
-        return true;
+    const std::size_t start = out.size();
+    for (std::size_t at = 0; at < plaintext.size(); at += record_bytes_max_) {
+        if (!write_record(plaintext.substr(at, record_bytes_max_), out)) {
+            out.resize(start);
+            return false;
+        }
     }
+    return true;
+}
+
+void TlsSession::limit_records(std::size_t bytes_max) {
+    CW_CHECK(bytes_max != 0);
+    record_bytes_max_ =
+        static_cast<std::uint16_t>(std::min<std::size_t>(bytes_max, peer_bytes_max_));
+}
+
+bool TlsSession::write_record(std::string_view plaintext, std::string& out) {
     if (own_ != nullptr) {
         const bool sealed = own_->records->write(plaintext, out);
         note_own_status();

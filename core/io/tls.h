@@ -8,6 +8,7 @@
 // frees OpenSSL's connection at the end of the handshake, and core/tlsrecord does the rest.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -27,6 +28,9 @@ namespace causeway::io {
 
 class HandOver;
 struct PskHandshake;
+
+// The most plaintext that a record can have.
+inline constexpr std::size_t kTlsRecordBytes = std::size_t{16} * 1024;
 
 enum class TlsStatus : std::uint8_t {
     kHandshaking,
@@ -58,6 +62,10 @@ public:
     // Effect: appends `plaintext` as records to `out`. False, with nothing appended, unless the
     // handshake is done and the session has neither failed nor been shut down.
     bool write(std::string_view plaintext, std::string& out);
+    // Effect: no record that write() makes from now on has more plaintext.
+    void limit_records(std::size_t bytes_max);
+    // The lowest of that limit, the peer's (tls_record_limit.h) and the 16 KiB of TLS.
+    [[nodiscard]] std::size_t record_bytes_max() const { return record_bytes_max_; }
     // Effect: appends close_notify to `out`, once, if the handshake is done.
     void shutdown(std::string& out);
 
@@ -96,6 +104,7 @@ public:
 
 private:
     friend struct TlsBio;
+    friend struct RecordSizeLimit;
     struct Own;
     explicit TlsSession(ssl_st* ssl);
     static Result<std::unique_ptr<TlsSession>> make(ssl_ctx_st* context);
@@ -108,6 +117,7 @@ private:
     // False: what came is kept until the key is here, or until more has come.
     bool may_go_on(std::string_view ciphertext);
     void read_all(Sink sink);
+    bool write_record(std::string_view plaintext, std::string& out);
     void fail_with(int ssl_error);
 
     // Exactly one of these two is not null.
@@ -117,6 +127,8 @@ private:
     std::unique_ptr<const std::string> error_;  // Null: none.
     // Null: no pre-shared key has come up. Kept for its identity if one was used.
     std::unique_ptr<PskHandshake> psk_;
+    std::uint16_t record_bytes_max_ = kTlsRecordBytes;
+    std::uint16_t peer_bytes_max_ = kTlsRecordBytes;  // what the peer alone has asked for
     TlsStatus status_ = TlsStatus::kHandshaking;
     bool shut_down_ = false;
 };

@@ -28,6 +28,35 @@ std::string pattern(std::size_t size, std::uint64_t seed) {
 
 TEST(TcpStream, IsSmall) { EXPECT_LE(sizeof(TcpStream), 400U); }
 
+TEST(TcpStream, AnswersPassTheSlicesThatWait) {
+    for (const bool tls : {false, true}) {
+        Loop loop;
+        Pair pair(loop, tls ? TestCerts::get().server() : nullptr,
+                  tls ? TestCerts::get().client() : nullptr);
+        ASSERT_TRUE(pair.open());
+        TcpStream& stream = *pair.server.stream;
+        stream.limit_unsent(2'500);
+        const std::size_t of_handshake = stream.queued_bytes();
+        std::string expected;
+        for (std::size_t i = 0; i < 1'000; ++i) {
+            const std::string body = pattern(999, i);
+            stream.begin_message();
+            stream.write("<");
+            stream.write(SharedBytes::copy(body));
+            expected += "<" + body;
+        }
+        stream.write_ahead("first");
+        stream.write_ahead("second");
+        stream.write("last");
+        stream.finish();
+        expected.insert(3'000, "firstsecond").append("last");
+        EXPECT_EQ(stream.queued_bytes(), of_handshake + expected.size());
+        ASSERT_TRUE(run_until(loop, [&] { return pair.client.ends != 0; }));
+        EXPECT_TRUE(pair.client.received == expected);
+        EXPECT_EQ(stream.queued_bytes(), 0U);
+    }
+}
+
 TEST(TcpStream, ConnectsAndNamesThePeer) {
     Loop loop;
     Pair pair(loop);
