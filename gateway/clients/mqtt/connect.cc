@@ -16,11 +16,14 @@ constexpr std::uint8_t kWillRetain = 0x20;
 constexpr std::uint8_t kPasswordFlag = 0x40;
 constexpr std::uint8_t kUserNameFlag = 0x80;
 constexpr std::uint8_t kSessionPresent = 0x01;
+constexpr unsigned kBridgeBit = 0x80;  // of the protocol level
 
 // Protocol name and level; what to answer in is known even when we do not speak it.
-Version read_version(Reader& in) {
+Version read_version(Reader& in, bool& bridge) {
     const std::string_view protocol = in.string();
-    const std::uint8_t level = in.u8();
+    const unsigned byte = in.u8();
+    const unsigned level = byte & ~kBridgeBit;
+    bridge = level != byte;
     if (in.failed()) {
         return Version::k311;
     }
@@ -31,7 +34,7 @@ Version read_version(Reader& in) {
         in.fail(ReasonCode::kUnsupportedProtocolVersion, "MQTT-3.1.2-1");
         return Version::k311;
     }
-    if (level != 4 && level != 5) {
+    if (level != 4 && (level != 5 || bridge)) {
         in.fail(ReasonCode::kUnsupportedProtocolVersion, "MQTT-3.1.2-2");
     }
     return level >= 5 ? Version::k5 : Version::k311;
@@ -84,7 +87,7 @@ std::uint8_t flags_of(const Connect& packet) {
 }  // namespace
 
 void parse(Reader& in, const Frame&, Connect& packet) {
-    packet.version = read_version(in);
+    packet.version = read_version(in, packet.bridge);
     const std::uint8_t flags = in.u8();
     check_flags(in, flags, packet.version);
     packet.clean_start = (flags & kCleanStart) != 0;
@@ -113,7 +116,8 @@ void write(Writer& out, Version, const Connect& packet) {
     out.u8(first_byte(PacketType::kConnect));
     const std::size_t mark = out.open_length();
     out.binary(packet.version == Version::k31 ? "MQIsdp" : "MQTT");
-    out.u8(static_cast<std::uint8_t>(packet.version));
+    out.u8(static_cast<std::uint8_t>(static_cast<unsigned>(packet.version) |
+                                     (packet.bridge && !v5 ? kBridgeBit : 0)));
     out.u8(flags_of(packet));
     out.u16(packet.keep_alive_s);
     if (v5) {

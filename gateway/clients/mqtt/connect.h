@@ -56,6 +56,9 @@ struct Connect {
     std::optional<std::string_view> password{};  // binary
     std::optional<Will> will{};
     ConnectProperties properties{};
+    // The top bit of the protocol level, by which a broker says that it is no ordinary client. It
+    // is mosquitto's addition to 3.1 and 3.1.1, and never set in 5.0.
+    bool bridge = false;
 
     friend bool operator==(const Connect&, const Connect&) = default;
 };

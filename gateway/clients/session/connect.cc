@@ -6,6 +6,7 @@
 #include "core/message/body.h"
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
+#include "gateway/clients/session/bridge.h"
 #include "gateway/clients/session/effects.h"
 
 namespace causeway::session {
@@ -79,7 +80,7 @@ std::optional<ReasonCode> Session::refusal(const mqtt::Connect& packet, bool cor
     // What the client may not publish it may not leave behind either. One that has not proven yet
     // who it is hears that behind its proof: else it could tell whom there is.
     const bool proven = !packet.properties.authentication_method;
-    if (packet.will &&
+    if (packet.will && !bridge_of(packet.will->topic) &&
         (proven ? !may_publish(packet.will->topic, packet.will->qos, packet.will->retain)
                 : is_own_topic(packet.will->topic))) {
         return ReasonCode::kNotAuthorized;
@@ -96,6 +97,7 @@ std::optional<ReasonCode> Session::refusal(const mqtt::Connect& packet, bool cor
 
 void Session::handle(const mqtt::Connect& packet, bool core_available, Effects& out) {
     version_ = packet.version;
+    bridge_ = packet.bridge;
     const bool v5 = version_ == Version::k5;
     client_packet_bytes_max_ = packet.properties.maximum_packet_size.value_or(0);
     no_problem_information_ = !packet.properties.request_problem_information;
@@ -144,7 +146,8 @@ void Session::handle(const mqtt::Connect& packet, bool core_available, Effects& 
     open.receive_maximum = window();  // [MQTT-4.9.0-1]
     open.clean_start = packet.clean_start;
     std::string will_body;
-    if (packet.will) {
+    if (packet.will && (!bridge_of(packet.will->topic) ||
+                        may_publish(packet.will->topic, packet.will->qos, packet.will->retain))) {
         will_body = body_of(*packet.will);
         open.will = view_of(*packet.will, will_body);  // [MQTT-3.1.2-7]
         if (access() != nullptr) {

@@ -5,6 +5,7 @@
 
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
+#include "gateway/clients/session/bridge.h"
 #include "gateway/clients/session/effects.h"
 
 namespace causeway::session {
@@ -18,7 +19,7 @@ constexpr std::size_t kSharedMax = 256;  // shared subscriptions of one client
 }  // namespace
 
 bool Session::may_publish(std::string_view topic, std::uint8_t qos, bool retain) const {
-    return !is_own_topic(topic) &&
+    return (!is_own_topic(topic) || bridge_of(topic) == client_id_) &&
            (access() == nullptr || access()->may_publish(topic, qos, retain));
 }
 

@@ -482,6 +482,7 @@ private:
     bool out_of_turn_ : 1 = false;             // a packet is kept until the next result
     bool page_ended_ : 1 = false;              // and the next one was not asked for yet
     bool no_problem_information_ : 1 = false;  // it wants no reason texts
+    bool bridge_ : 1 = false;                  // mqtt::Connect::bridge
 };
 
 }  // namespace causeway::session

@@ -4,6 +4,7 @@
 
 #include "core/message/own_topic.h"
 #include "core/message/trace_context.h"
+#include "gateway/clients/session/bridge.h"
 #include "gateway/clients/session/session.h"
 
 namespace causeway::session {
@@ -42,7 +43,7 @@ void Session::trace_denial(const std::optional<trace::Mark>& mark, std::string_v
         return;
     }
     std::string_view why = "its permissions do not allow this topic";
-    if (is_own_topic(topic)) {
+    if (is_own_topic(topic) && bridge_of(topic) != client_id_) {
         why = "only the hub publishes to this topic";
     } else if (may_publish(topic, qos, false)) {
         why = "its permissions do not allow it to retain here";
@@ -54,8 +55,9 @@ void Session::trace_denial(const std::optional<trace::Mark>& mark, std::string_v
         trace_refusal(mark, "not authorized", out);
     } else if (qos != 0) {
         trace_refusal(mark,
-                      limits_->close_denied ? "the connection was closed"
-                                            : "acknowledged and dropped, as auth.on_denied says",
+                      bridge_of(topic)        ? "acknowledged and dropped, as the state of a bridge"
+                      : limits_->close_denied ? "the connection was closed"
+                                              : "acknowledged and dropped, as auth.on_denied says",
                       out);
     }
 }

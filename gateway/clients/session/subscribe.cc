@@ -70,8 +70,10 @@ void Session::handle(const mqtt::Subscribe& packet, Effects& out) {
         request.filter = subscription.filter;
         request.identifier = packet.properties.subscription_identifier.value_or(0);
         request.qos = subscription.qos;
-        request.no_local = subscription.no_local;
-        request.retain_as_published = subscription.retain_as_published;
+        // A shared subscription cannot be No Local [MQTT-3.8.3-4].
+        request.no_local =
+            subscription.no_local || (bridge_ && !is_shared_filter(subscription.filter));
+        request.retain_as_published = subscription.retain_as_published || bridge_;
         request.retain_handling = static_cast<std::uint8_t>(subscription.retain_handling);
         command.filters.push_back(request);  // [MQTT-3.8.4-5]
     }

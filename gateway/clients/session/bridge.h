@@ -1,0 +1,24 @@
+// The topic on which a mosquitto bridge tells the other broker whether it is connected. By default
+// it publishes "1" there, and leaves "0" as its will, whatever its protocol version.
+//
+// It is the one topic below $SYS to which a client may publish: under its own client id, and as its
+// permissions allow. Otherwise message and will are dropped and the client stays, since a bridge
+// that is closed for them never passes a message.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+namespace causeway::session {
+
+// The client id in such a topic; nullopt: it is another topic.
+[[nodiscard]] constexpr std::optional<std::string_view> bridge_of(std::string_view topic) {
+    constexpr std::string_view kFront = "$SYS/broker/connection/";
+    constexpr std::string_view kBack = "/state";
+    if (!topic.starts_with(kFront) || !topic.substr(kFront.size()).ends_with(kBack)) {
+        return std::nullopt;
+    }
+    return topic.substr(kFront.size(), topic.size() - kFront.size() - kBack.size());
+}
+
+}  // namespace causeway::session
