@@ -120,6 +120,21 @@ def test_earlier_handles_of_sqs_wait_for_level_6():
         assert not runs.receive(hub, "late")
 
 
+def test_a_products_bytes_in_flight_wait_for_level_6():
+    def put(bytes_max):
+        body = {"auth": ["password"], "limits": {"inflight_bytes_max": bytes_max}}
+        return wait_until("an answer",
+                          lambda: (got := hub.nodes[0].send("PUT", "/v1/products/small", body))[0] != 503 and got)
+
+    with copy_of(ARCHIVE, PROGRAM) as (hub, _):
+        hub.start()
+        status, answer = put(4096)
+        assert status == 409 and "level 6" in answer["error"], answer
+        assert put(0)[0] == 201
+        finish(hub)
+        assert put(4096)[0] == 200
+
+
 def test_after_the_upgrade():
     with copy_of(ARCHIVE, PROGRAM) as (hub, expected):
         hub.start()
@@ -147,6 +162,7 @@ if __name__ == "__main__":
         tests.append(test_memory_and_canaries_wait_for_level_5)
     if STORED_LEVEL == 5 and ARCHIVE.name == "one-node.tar.xz":
         tests.append(test_earlier_handles_of_sqs_wait_for_level_6)
+        tests.append(test_a_products_bytes_in_flight_wait_for_level_6)
     if STORED_LEVEL != current_level():
         tests.append(test_after_the_upgrade)
         if ARCHIVE.name not in ("one-node.tar.xz", BACKUP):  # the other two cover a node alone and a flushed store

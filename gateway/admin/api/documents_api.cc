@@ -34,6 +34,18 @@ Json product_json(const control::Document& document) {
 constexpr const char* kRegistration = "registration";
 constexpr const char* kSecrets = "secrets";
 
+// Older programs refuse a product that has limits.inflight_bytes_max, and shut out its devices.
+constexpr std::uint32_t kLevelOfInflightBytes = 6;
+
+bool limits_inflight(const Json& product) {
+    const auto limits = product.find("limits");
+    if (limits == product.end()) {
+        return false;
+    }
+    const auto bytes = limits->find("inflight_bytes_max");
+    return bytes != limits->end() && *bytes != 0;
+}
+
 bool names_secrets(const Json& product) {
     const auto registration = product.find(kRegistration);
     return registration != product.end() &&
@@ -167,8 +179,22 @@ void DocumentsApi::put_product(const std::string& name, const io::HttpRequest& r
     if (!json.contains("name")) {
         json["name"] = name;
     }
-    replace(std::make_shared<Replacement>(
-        Replacement{name, std::move(json), *expected, std::move(responder), 0}));
+    auto replacement = std::make_shared<Replacement>(
+        Replacement{name, std::move(json), *expected, std::move(responder), 0});
+    if (!limits_inflight(replacement->product)) {
+        replace(replacement);
+        return;
+    }
+    node_.vitals(loop_, [this, replacement](const node::Vitals& vitals) {
+        if (vitals.level >= kLevelOfInflightBytes) {
+            replace(replacement);
+        } else {
+            replacement->responder.respond(
+                error(409,
+                      "limits.inflight_bytes_max needs level 6: run version 1.5 on every node, "
+                      "then `causeway cluster upgrade finish`"));
+        }
+    });
 }
 
 // A product that does not name its registration secrets keeps those it has: nobody can read them to

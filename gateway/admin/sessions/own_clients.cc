@@ -102,7 +102,7 @@ LiveFacts live_facts(net::Connection& connection) {
     facts.keep_alive_s = session.keep_alive_s();
     facts.version = session.version();
     facts.tls = tls != nullptr;
-    facts.websocket = channel.framed();
+    facts.websocket = channel.listener().options.websocket;
     return facts;
 }
 

@@ -39,8 +39,9 @@ private:
 };
 
 struct ProductLimits {
-    std::uint32_t connections_max = 0;  // of its devices on one node; 0: no limit
-    DeviceLimits device;                // of each device that has none of its own
+    std::uint32_t connections_max = 0;     // of its devices on one node; 0: no limit
+    DeviceLimits device;                   // of each device that has none of its own
+    std::uint32_t inflight_bytes_max = 0;  // unacknowledged by one connection; 0: it sets none
 
     friend bool operator==(const ProductLimits&, const ProductLimits&) = default;
 };

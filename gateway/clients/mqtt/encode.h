@@ -23,6 +23,18 @@ namespace causeway::mqtt {
 // caller compares the growth of `out` with the peer's Maximum Packet Size [MQTT-3.1.2-24].
 [[nodiscard]] bool encode(const Packet& packet, Version version, std::string& out);
 
+// The size of the packet that begins here. Precondition: its fixed header is whole, and is ours.
+[[nodiscard]] inline std::size_t encoded_size(std::string_view bytes) {
+    std::size_t remaining = 0;
+    for (std::size_t at = 1;; ++at) {
+        const auto byte = static_cast<std::uint8_t>(bytes[at]);
+        remaining |= std::size_t{byte & 0x7FU} << (7 * (at - 1));
+        if (byte < 0x80) {
+            return at + 1 + remaining;
+        }
+    }
+}
+
 // Everything of an outgoing PUBLISH but its body. The packet is
 //   5.0:    head, BodyView::properties, BodyView::payload    3.1.1: head, BodyView::payload
 // (core/message/body.h). The properties here are those that differ between receivers.

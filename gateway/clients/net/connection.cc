@@ -100,6 +100,7 @@ void Connection::note_stage() {
     if (session_.online()) {
         if (in_core) {
             channel_.step(transport::event::Accepted{});
+            limit_output(*this);
             if (!end_noted_) {
                 const history::Note note = completed({.kind = history::Kind::kConnected}, *this);
                 channel_.online()->since_ms = note.time_ms;
@@ -381,24 +382,36 @@ void Connection::send(session::Effects& effects) {
     if (gone_) {
         return;
     }
-    std::size_t size = effects.bytes.size();
-    for (const session::Effects::Piece& piece : effects.pieces) {
-        size += piece.body.size();
-    }
-    if (transport::stage::Online* online = channel_.online()) {
-        online->bytes_out += size;
-    }
-    if (channel_.framed()) {
-        channel_.begin_frame(size);
-    }
+    transport::stage::Online* online = channel_.online();
     const std::string_view bytes = effects.bytes;
-    std::size_t at = 0;
-    for (session::Effects::Piece& piece : effects.pieces) {
-        channel_.stream().write(bytes.substr(at, piece.at - at));
-        channel_.stream().write(std::move(piece.body));
-        at = piece.at;
+    auto piece = effects.pieces.begin();
+    for (std::size_t at = 0; at < bytes.size();) {
+        const std::size_t size = mqtt::encoded_size(bytes.substr(at));
+        // A body that is kept by reference is the end of its packet.
+        const bool has_piece = piece != effects.pieces.end() && piece->at < at + size;
+        const std::string_view own = bytes.substr(at, has_piece ? piece->at - at : size);
+        at += own.size();
+        if (online != nullptr) {
+            online->bytes_out += size;
+        }
+        const auto type = static_cast<mqtt::PacketType>(static_cast<std::uint8_t>(own[0]) >> 4U);
+        if (type != mqtt::PacketType::kPublish && type != mqtt::PacketType::kDisconnect) {
+            channel_.write_answer(own);
+            continue;
+        }
+        channel_.begin_message(size);
+        channel_.stream().write(own);
+        if (has_piece) {
+            channel_.stream().write(std::move(piece->body));
+            ++piece;
+        }
     }
-    channel_.stream().write(bytes.substr(at));
+}
+
+void limit_output(Connection& connection) {
+    if (connection.open() && connection.session().online()) {
+        connection.session().limit_inflight(connection.channel().limit_output());
+    }
 }
 
 void Connection::close(session::End end) {

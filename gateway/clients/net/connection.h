@@ -114,4 +114,7 @@ private:
     session::Session session_;
 };
 
+// Effect: a client that is online is held to the present limits of its listener and its product.
+void limit_output(Connection& connection);
+
 }  // namespace causeway::net

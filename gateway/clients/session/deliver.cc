@@ -25,6 +25,13 @@ std::uint32_t seconds_left(SetMs expires_at, SetMs now) {
     return expires_at > now ? static_cast<std::uint32_t>((expires_at - now + 999) / 1000) : 1;
 }
 
+// What it counts for in the window of bytes: its packet, but for an alias and identifiers.
+std::uint32_t window_bytes(const Message& message) {
+    constexpr std::size_t kHeadBytes = 8;
+    return static_cast<std::uint32_t>(kHeadBytes + message.topic.size() +
+                                      unmarked(message.body.view()).size());
+}
+
 }  // namespace
 
 void Session::on_delivery(const Delivery& delivery, const Message& message, const Arrival& arrival,
@@ -49,12 +56,7 @@ void Session::on_delivery(const Delivery& delivery, const Message& message, cons
         trace_loss(message.body.view(), "the client does not read what it is sent", out);
     }
     if (delivery.qos == 0) {
-        if (arrival.output_full) {
-            ++counters_->deliveries_dropped_full;
-            ++tally_.dropped_qos0;
-            return;
-        }
-        write_publish(delivery, 0, message, arrival.set_now, out);
+        deliver_qos0(delivery, message, arrival, out);
         return;
     }
     if (arrival.output_full) {
@@ -63,18 +65,63 @@ void Session::on_delivery(const Delivery& delivery, const Message& message, cons
              Cause::kNotReading);
         return;
     }
-    if ((!extras_ || extras_->held == nullptr) && may_send(delivery)) {
-        send_numbered(delivery, message, arrival.set_now, out);
+    if ((!extras_ || extras_->held == nullptr) && may_send(delivery) &&
+        byte_window_.takes(window_bytes(message), arrival.now)) {
+        send_numbered(delivery, message, arrival, out);
         return;
     }
     // only deliveries wait [MQTT-3.3.4-10] [MQTT-4.9.0-3]
     hold(Held{delivery, message, arrival.set_now, arrival.now, nullptr});
+    send_held(arrival.now, out);
     // The core bounds what it pushes from an inbox, and a page.
-    if (delivery.n == 0 && !delivery.paced && extras_->held->bytes > limits_->waiting_bytes_max) {
+    if (delivery.n == 0 && !delivery.paced && extras_ && extras_->held &&
+        extras_->held->bytes > limits_->waiting_bytes_max) {
         ++counters_->slow_closed;
         fail(ReasonCode::kQuotaExceeded, "the client does not acknowledge what it is sent", out,
              Cause::kNotAcknowledging);
     }
+}
+
+// It does not pass what waits only for the window of bytes, such as an older retained message of
+// its topic. The client has not asked for that window.
+void Session::deliver_qos0(const Delivery& delivery, const Message& message, const Arrival& arrival,
+                           Effects& out) {
+    HeldBack* held = extras_ ? extras_->held.get() : nullptr;
+    const bool waits = held != nullptr && (held->lacks_bytes || held->qos0_count != 0);
+    if (arrival.output_full ||
+        (waits && !delivery.paced && held->bytes > limits_->waiting_bytes_max / 4 * 3)) {
+        ++counters_->deliveries_dropped_full;
+        ++tally_.dropped_qos0;
+        if (!arrival.output_full) {
+            trace_loss(message.body.view(), "the client does not acknowledge what it is sent", out);
+        }
+    } else if (waits) {
+        ++held->qos0_count;
+        hold(Held{delivery, message, arrival.set_now, arrival.now, nullptr});
+        send_held(arrival.now, out);
+    } else {
+        write_publish(delivery, 0, message, arrival.set_now, out);
+    }
+}
+
+void Session::limit_inflight(std::uint32_t bytes_max) {
+    const bool named = client_receive_maximum_ != mqtt::ConnectProperties{}.receive_maximum;
+    const std::uint32_t unset = named ? ByteWindow::kWidest : ByteWindow::kAdapting;
+    byte_window_.set(bytes_max != 0 ? bytes_max : unset);
+}
+
+// Of the first that is held. A window that the hub has chosen must not cost a client its
+// connection.
+bool Session::has_bytes_for(const Message& message, MonoMs now) const {
+    return byte_window_.takes(window_bytes(message), now) ||
+           (byte_window_.adapts() && extras_->held->bytes > limits_->waiting_bytes_max / 2);
+}
+
+MonoMs Session::held_deadline() const {
+    if (!extras_ || !extras_->held || !extras_->held->lacks_bytes) {
+        return 0;
+    }
+    return byte_window_.opens_at(window_bytes(extras_->held->deliveries.front().message));
 }
 
 bool Session::may_send(const Delivery& delivery) const {
@@ -95,11 +142,13 @@ void Session::hold(Held one) {
     held->deliveries.push_back(std::move(one));
 }
 
-void Session::send_numbered(const Delivery& delivery, const Message& message, SetMs now,
+void Session::send_numbered(const Delivery& delivery, const Message& message, const Arrival& at,
                             Effects& out) {
     const std::uint64_t n = delivery.n != 0 ? delivery.n : next_local_n_++;
-    if (write_publish(delivery, packet_id_of(n), message, now, out)) {
-        add_outstanding(n, delivery.qos);
+    if (write_publish(delivery, packet_id_of(n), message, at.set_now, out)) {
+        const std::uint32_t bytes = window_bytes(message);
+        add_outstanding(n, delivery.qos).bytes = bytes;
+        byte_window_.sent(bytes, at.now);
     } else if (delivery.n != 0) {
         acknowledge(n, out);
     }
@@ -172,7 +221,7 @@ Session::Outstanding& Session::add_outstanding(std::uint64_t n, std::uint8_t qos
     const auto begin = outstanding_.begin() + outstanding_head_;
     const auto at = std::lower_bound(begin, outstanding_.end(), n,
                                      [](const Outstanding& a, std::uint64_t b) { return a.n < b; });
-    return *outstanding_.insert(at, Outstanding{n, qos, false, false});
+    return *outstanding_.insert(at, Outstanding{n, qos, false, false, 0});
 }
 
 Session::Outstanding* Session::find_outstanding(std::uint16_t packet_id) {
@@ -200,6 +249,8 @@ void Session::complete(Outstanding& item, Effects& out) {
     if (numbered_by_core()) {
         acknowledge(item.n, out);
     }
+    // This is called while a packet is handled, so last_packet_at_ is now.
+    byte_window_.acknowledged(item.bytes, last_packet_at_);
     const std::ptrdiff_t at = &item - outstanding_.data();
     const auto head = static_cast<std::ptrdiff_t>(outstanding_head_);
     if (at != head) {
@@ -214,52 +265,66 @@ void Session::complete(Outstanding& item, Effects& out) {
         outstanding_.erase(outstanding_.begin(), outstanding_.begin() + head + 1);
         outstanding_head_ = 0;
     }
-    send_held(out);
+    send_held(last_packet_at_, out);
     out.queue_room = out.queue_room || consumer() != nullptr;
 }
 
-void Session::send_held(Effects& out) {
+void Session::send_held(MonoMs now, Effects& out) {
     // By extras_ each time: a delivery may end the session, and extras_ with it.
     while (extras_ && extras_->held) {
         HeldBack& held = *extras_->held;
         const Held& front = held.deliveries.front();
-        if (front.source ? shared_window_left() == 0 : !may_send(front.delivery)) {
+        const bool numbered = !front.source && front.delivery.qos != 0;
+        const bool lacks_id =
+            front.source ? shared_window_left() == 0 : numbered && !may_send(front.delivery);
+        const bool lacks_bytes = numbered && !lacks_id && !has_bytes_for(front.message, now);
+        if (lacks_id || lacks_bytes) {
+            out.deadline_changed = out.deadline_changed || lacks_bytes;
+            held.lacks_bytes = lacks_bytes;
             return;
         }
         Held next = std::move(held.deliveries.front());
         held.deliveries.pop_front();
         held.bytes -= next.bytes();
+        held.qos0_count -= numbered || next.source ? 0 : 1;
         if (held.deliveries.empty()) {
             extras_->held.reset();
             drop_idle_extras();
+            out.queue_room = out.queue_room || consumer() != nullptr;
         }
         if (next.source) {
             send_queue_message(next, out);
-            continue;
-        }
-        // This is called while a packet is handled, so last_packet_at_ is now.
-        const MonoMs waited = last_packet_at_ - std::min(next.since, last_packet_at_);
-        const SetMs set_now = next.set_now + waited;
-        // The permission may have gone while it waited.
-        const bool denied = access() != nullptr &&
-                            !access()->may_receive(next.message.topic.view(), next.delivery.qos);
-        // [MQTT-3.3.2-5], but what was sent once is completed.
-        const bool expired = !next.delivery.dup && next.message.expires_at != 0 &&
-                             next.message.expires_at <= set_now;
-        if (!denied && !expired) {
-            send_numbered(next.delivery, next.message, set_now, out);
-            continue;
-        }
-        ++(denied ? counters_->deliveries_denied : counters_->deliveries_expired);
-        if (denied) {
-            trace_loss(next.message.body.view(), kMayNotReceive, out);
         } else {
-            trace_loss(next.message.body.view(), "while the client's window was full", out,
-                       trace::StepKind::kExpired);
+            send_waited(next, now, out);
         }
-        if (next.delivery.n != 0) {
-            acknowledge(next.delivery.n, out);
+    }
+}
+
+void Session::send_waited(const Held& one, MonoMs now, Effects& out) {
+    const SetMs set_now = one.set_now + (now - std::min(one.since, now));
+    // The permission may have gone while it waited.
+    const bool denied =
+        access() != nullptr && !access()->may_receive(one.message.topic.view(), one.delivery.qos);
+    // [MQTT-3.3.2-5], but what was sent once is completed.
+    const bool expired =
+        !one.delivery.dup && one.message.expires_at != 0 && one.message.expires_at <= set_now;
+    if (!denied && !expired) {
+        if (one.delivery.qos == 0) {
+            write_publish(one.delivery, 0, one.message, set_now, out);
+        } else {
+            send_numbered(one.delivery, one.message, {set_now, now, false}, out);
         }
+        return;
+    }
+    ++(denied ? counters_->deliveries_denied : counters_->deliveries_expired);
+    if (denied) {
+        trace_loss(one.message.body.view(), kMayNotReceive, out);
+    } else {
+        trace_loss(one.message.body.view(), "while the client's window was full", out,
+                   trace::StepKind::kExpired);
+    }
+    if (one.delivery.n != 0) {
+        acknowledge(one.delivery.n, out);
     }
 }
 
@@ -294,7 +359,10 @@ void Session::handle(const mqtt::Puback& packet, Effects& out) {
 void Session::handle(const mqtt::Pubrec& packet, Effects& out) {
     Outstanding* item = find_outstanding(packet.packet_id);
     if (item == nullptr && !is_queue_message(packet.packet_id)) {
-        if (!mqtt::is_error(packet.reason_code)) {  // else there is nothing to release
+        // The client may have it from its last connection while it waits here to be sent again.
+        // After a PUBREL it would take that copy for a new message.
+        const bool may_follow = numbered_by_core() && extras_ && extras_->held;
+        if (!mqtt::is_error(packet.reason_code) && !may_follow) {  // else nothing to release
             send_pubrel(packet.packet_id, ReasonCode::kPacketIdentifierNotFound, out);
         }
         return;

@@ -295,7 +295,7 @@ void Session::queue_message_answered(const mqtt::Puback& packet, Effects& out) {
     if (!mqtt::is_error(packet.reason_code)) {  // else its lease runs out
         out.queue_done.push_back(std::move(*source));
     }
-    send_held(out);
+    send_held(last_packet_at_, out);
     out.queue_room = true;
 }
 

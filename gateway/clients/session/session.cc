@@ -239,7 +239,7 @@ MonoMs Session::online_deadline() const {
     const MonoMs silent =
         keep_alive_s_ == 0 ? 0 : last_packet_at_ + std::uint64_t{keep_alive_s_} * 1500;
     const MonoMs partial = partial_deadline();
-    return first(first(silent, partial), expiry);
+    return first(first(silent, partial), first(expiry, held_deadline()));
 }
 
 MonoMs Session::partial_deadline() const {
@@ -311,6 +311,11 @@ void Session::on_timer(MonoMs now, Effects& out) {
     if (held_until_ != 0) {
         held_until_ = 0;
         last_packet_at_ = now;
+        out.deadline_changed = true;
+        return;
+    }
+    if (const MonoMs held = held_deadline(); held != 0 && held <= now) {
+        send_held(now, out);
         out.deadline_changed = true;
         return;
     }

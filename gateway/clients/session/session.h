@@ -30,6 +30,7 @@
 #include "gateway/clients/mqtt/encode.h"
 #include "gateway/clients/mqtt/packet.h"
 #include "gateway/clients/session/authentication.h"
+#include "gateway/clients/session/byte_window.h"
 #include "gateway/clients/session/queue_flight.h"
 #include "gateway/clients/session/types.h"
 #include "gateway/clients/session/under_way.h"
@@ -132,6 +133,9 @@ public:
     void set_expiry(MonoMs expires_at, Effects& out);
     // Other rates of the client's own; 0: none.
     void set_rates(std::uint32_t publishes, std::uint32_t bytes);
+    // The bytes that it may have unacknowledged from now on. With 0 the window adapts
+    // (byte_window.h), unless the client has named a Receive Maximum. Once it is online.
+    void limit_inflight(std::uint32_t bytes_max);
     // The core lost this loop's stream: what was submitted has no result.
     void on_stream_lost(Effects& out);
     // The result of one submission will never be known: nothing of it may be answered, so the
@@ -206,11 +210,13 @@ private:
     struct Outstanding {
         std::uint64_t n = 0;
         std::uint8_t qos = 0;
-        bool received = false;  // PUBREC came
-        bool released = false;  // PUBREL was sent
+        bool received = false;    // PUBREC came
+        bool released = false;    // PUBREL was sent
+        std::uint32_t bytes = 0;  // in byte_window_
     };
-    // Waits until the client's Receive Maximum allows it, and its packet id is free. What comes
-    // from an inbox waits only for messages of queues, which the core does not count.
+    // Waits until the client's Receive Maximum and the window of bytes allow it, and its packet id
+    // is free. What comes from an inbox waits only for that window and for messages of queues,
+    // which the core does not count.
     struct Held {
         Delivery delivery;
         Message message;
@@ -244,6 +250,8 @@ private:
     struct HeldBack {
         std::deque<Held> deliveries;
         std::size_t bytes = 0;
+        std::size_t qos0_count = 0;  // of subscriptions
+        bool lacks_bytes = false;    // the first waits for byte_window_
     };
     // From its first queue on.
     struct Consumer {
@@ -329,9 +337,15 @@ private:
     bool write_publish(const Delivery& delivery, std::uint16_t packet_id, const Message& message,
                        SetMs now, Effects& out);
     // At QoS 1 or 2, under the core's number or the next of this connection.
-    void send_numbered(const Delivery& delivery, const Message& message, SetMs now, Effects& out);
+    void send_numbered(const Delivery& delivery, const Message& message, const Arrival& at,
+                       Effects& out);
     // Whether that may be done now, if nothing waits in front of it.
     [[nodiscard]] bool may_send(const Delivery& delivery) const;
+    [[nodiscard]] bool has_bytes_for(const Message& message, MonoMs now) const;
+    // When what is held goes on without an acknowledgement; 0: never.
+    [[nodiscard]] MonoMs held_deadline() const;
+    void deliver_qos0(const Delivery& delivery, const Message& message, const Arrival& arrival,
+                      Effects& out);
     void hold(Held one);
     void send_pubrel(std::uint16_t packet_id, mqtt::ReasonCode code, Effects& out);
     // Sends by alias what was sent with it before; gives the topic one as long as there are any.
@@ -343,7 +357,8 @@ private:
     // The core has noted the client's PUBREC of number n.
     void noted(std::uint64_t n, ResultCode code, Effects& out);
     void complete(Outstanding& item, Effects& out);
-    void send_held(Effects& out);
+    void send_held(MonoMs now, Effects& out);
+    void send_waited(const Held& one, MonoMs now, Effects& out);
     [[nodiscard]] std::size_t outstanding() const {
         return outstanding_.size() - outstanding_head_;
     }
@@ -458,6 +473,7 @@ private:
     std::uint64_t next_local_n_ = 1;  // sessions without an inbox number their deliveries here
     std::vector<Outstanding> outstanding_;  // sorted by n; those before outstanding_head_ are done
     std::size_t outstanding_head_ = 0;
+    ByteWindow byte_window_;
     std::unique_ptr<Extras> extras_;
     Tally tally_;
     UnderWay under_way_;

@@ -1,5 +1,6 @@
 #include "gateway/clients/transport/channel.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -10,6 +11,11 @@
 
 namespace causeway::transport {
 namespace {
+
+// The kernel has up to this much, and so has the slice that waits for it. Less would cost a fast
+// client more calls of send().
+constexpr std::uint32_t kUnsentBytes = 128U << 10U;
+constexpr std::uint32_t kUnsentBytesMin = 1U << 10U;
 
 Stage first_stage(const ListenerOptions& options) {
     if (options.proxy_protocol) {
@@ -59,7 +65,7 @@ void Channel::on_writable(io::TcpStream&) { protocol_.on_writable(); }
 void Channel::on_bytes(io::TcpStream&, std::string_view bytes) {
     if (in<stage::AwaitsProxyHeader, stage::AwaitsClientHello, stage::QueuedForHandshake>()) {
         step(event::Bytes{bytes});
-    } else if (!framed()) {
+    } else if (websocket_ == nullptr) {
         listener_.services.status.bytes_in += bytes.size();
         protocol_.on_bytes(bytes);
     } else if (websocket_->status() != io::WebSocket::Status::kEnded) {
@@ -72,7 +78,11 @@ void Channel::take_frames(std::string_view bytes) {
     std::string payload;
     std::string reply;
     const auto status = websocket_->take(bytes, payload, reply);
-    stream_->write(reply);
+    if (status == io::WebSocket::Status::kEnded) {
+        stream_->write(reply);
+    } else {
+        stream_->write_ahead(reply);
+    }
     if (!payload.empty()) {
         protocol_.on_bytes(payload);
     }
@@ -106,10 +116,39 @@ void Channel::on_end(io::TcpStream&, io::StreamEnd end, std::string_view why) {
     protocol_.on_left(end == io::StreamEnd::kPeerClosed ? Leaving::kHalfClosed : Leaving::kFailed);
 }
 
-void Channel::begin_frame(std::size_t size) {
-    std::string head;
-    io::WebSocket::append_head(size, head);
-    stream_->write(head);
+void Channel::begin_message(std::size_t size) {
+    stream_->begin_message();
+    // Long messages cost both sides a third more in short records.
+    io::TlsSession* tls = stream_->tls();
+    if (tls != nullptr && size > tls->record_bytes_max() &&
+        listener_.options.output.tls_record_bytes_max == 0) {
+        tls->limit_records(size);
+    }
+    if (websocket_ != nullptr) {
+        std::string head;
+        io::WebSocket::append_head(size, head);
+        stream_->write(head);
+    }
+}
+
+void Channel::write_answer(std::string_view bytes) {
+    if (websocket_ != nullptr) {
+        std::string head;
+        io::WebSocket::append_head(bytes.size(), head);
+        stream_->write_ahead(head);
+    }
+    stream_->write_ahead(bytes);
+}
+
+std::uint32_t Channel::limit_output() {
+    const std::uint32_t of_listener = listener_.options.output.inflight_bytes_max;
+    const std::uint32_t of_product =
+        membership_ != nullptr ? membership_->product->limits.inflight_bytes_max : 0;
+    const std::uint32_t limit = of_listener == 0 || of_product == 0
+                                    ? std::max(of_listener, of_product)
+                                    : std::min(of_listener, of_product);
+    stream_->limit_unsent(limit == 0 ? kUnsentBytes : std::max(limit / 2, kUnsentBytesMin));
+    return limit;
 }
 
 void Channel::close(bool flush) {
@@ -117,7 +156,7 @@ void Channel::close(bool flush) {
     if (!flush) {
         return;
     }
-    if (framed()) {
+    if (websocket_ != nullptr) {
         std::string bye;
         websocket_->append_close(bye);
         closing->write(bye);

@@ -38,9 +38,14 @@ public:
     // Effect: drops the stream; with `flush`, behind what was written. Precondition: open().
     void close(bool flush);
 
-    // Whatever the protocol writes to stream() must follow a begin_frame() with its size.
-    [[nodiscard]] bool framed() const { return websocket_ != nullptr; }
-    void begin_frame(std::size_t size);
+    // Whatever the protocol writes to stream() must follow a begin_message() with its size. Over
+    // WebSocket, each message and each answer is a frame of its own.
+    void begin_message(std::size_t size);
+    // Effect: the bytes are sent in front of the messages that have to wait.
+    void write_answer(std::string_view bytes);
+    // Returns the lower inflight_bytes_max of its listener and its product; 0: neither has one.
+    // Effect: bounds, by that limit, the output that an answer cannot pass any more.
+    [[nodiscard]] std::uint32_t limit_output();
     [[nodiscard]] io::TcpStream& stream() { return *stream_; }
 
     template <typename... Stages>

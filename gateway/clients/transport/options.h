@@ -22,12 +22,23 @@ struct ListenerTls {
     std::shared_ptr<const certs::PskTable> psks;  // asked before the registry; null: none
 };
 
+// How much a listener's clients are sent at once. docs/mqtt.md, "Small devices".
+struct OutputLimits {
+    // Of plaintext. With its header, and the overhead of any cipher, such a record fits into 4 KiB.
+    static constexpr std::uint32_t kJoinedBytesMax = 4'000;
+
+    // 0: kJoinedBytesMax, or the size of the connection's longest message so far
+    std::uint32_t tls_record_bytes_max = 0;
+    std::uint32_t inflight_bytes_max = 0;  // unacknowledged by one client; 0: the protocol chooses
+};
+
 struct ListenerOptions {
     std::string host = "127.0.0.1";
     std::uint16_t port = 0;
     std::shared_ptr<ssl_ctx_st> tls;              // as ListenerTls
     std::shared_ptr<const certs::PskTable> psks;  // as ListenerTls
     auth::ListenerPolicy policy;
+    OutputLimits output{};
     bool websocket = false;       // the protocol in WebSocket frames (MQTT 5.0 §6)
     bool proxy_protocol = false;  // a load balancer says first who the client is
     bool first = true;            // false: another loop of this gateway has the port already

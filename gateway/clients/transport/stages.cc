@@ -85,6 +85,8 @@ public:
             protocol_.on_left(Leaving::kFailed);
             return;
         }
+        const std::uint32_t record_bytes = options_.output.tls_record_bytes_max;
+        (*tls)->limit_records(record_bytes != 0 ? record_bytes : OutputLimits::kJoinedBytesMax);
         channel_.stream().resume_reading();
         channel_.stream().begin_tls(std::move(*tls), view_of(hello));
     }

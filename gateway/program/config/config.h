@@ -41,6 +41,7 @@ struct ListenerConfig {
     bool tls = false;
     bool websocket = false;
     bool proxy_protocol = false;  // a load balancer stands in front and says who the client is
+    transport::OutputLimits output;
     Endpoint bind;
     bool plaintext = false;   // an unencrypted listener beyond loopback was asked for by name
     std::string certificate;  // PEM files

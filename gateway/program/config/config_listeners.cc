@@ -79,6 +79,17 @@ void check_listener_tls(Section& section, const ListenerConfig& out) {
     }
 }
 
+void read_listener_output(Section& section, ListenerConfig& out) {
+    transport::OutputLimits& limits = out.output;
+    section.number("inflight_bytes_max", limits.inflight_bytes_max, 0, 1U << 30U);
+    section.number("tls_record_bytes_max", limits.tls_record_bytes_max, 0, 16'384);
+    if (!out.tls && limits.tls_record_bytes_max != 0) {
+        section.fault("tls_record_bytes_max", "belongs to a listener of type tls or wss");
+    } else if (limits.tls_record_bytes_max != 0 && limits.tls_record_bytes_max < 64) {
+        section.fault("tls_record_bytes_max", "must be at least 64, or 0 to let the hub choose");
+    }
+}
+
 void read_listener_auth(Section& section, ListenerConfig& out) {
     if (const Json* schemes = section.take("auth")) {
         for (const Json& one : *schemes) {
@@ -119,6 +130,7 @@ std::string read_listener(const Json& json, const std::string& path, ListenerCon
     section.endpoint("bind", out.bind);
     section.flag("anonymous", out.policy.anonymous);
     section.flag("plaintext", out.plaintext);
+    read_listener_output(section, out);
     read_listener_auth(section, out);
     read_listener_tls(section, out);
     check_listener_tls(section, out);

@@ -5,6 +5,8 @@
 
 #include <spdlog/spdlog.h>
 
+#include "core/io/tls_record_limit.h"
+
 namespace causeway::root {
 namespace {
 
@@ -23,7 +25,7 @@ Result<> open_one(const certs::ServerTlsConfig& config, std::int64_t now_s, Kept
     if (config.certificate.empty()) {
         return {};
     }
-    auto tls = ServedTls::open(config, nullptr, now_s, kept);
+    auto tls = ServedTls::open(config, io::honour_record_size_limit, now_s, kept);
     if (!tls) {
         return tl::unexpected(tls.error());
     }

@@ -7,6 +7,7 @@
 #include "certs/watch.h"
 #include "core/io/tls_hand_over.h"
 #include "core/io/tls_psk.h"
+#include "core/io/tls_record_limit.h"
 
 namespace causeway::root {
 namespace {
@@ -32,17 +33,19 @@ certs::ServerTlsConfig tls_config(const ListenerConfig& config) {
     return tls;
 }
 
+template <certs::ServerTls::Prepare... Steps>
+void prepare_for_devices(certs::SslContext* context) {
+    io::honour_record_size_limit(context);
+    (Steps(context), ...);
+}
+
 certs::ServerTls::Prepare preparation(const ListenerConfig& config) {
     if (!config.takes_psk()) {
-        return config.tls_hand_over ? io::allow_hand_over : nullptr;
+        return config.tls_hand_over ? &prepare_for_devices<io::allow_hand_over>
+                                    : &prepare_for_devices<>;
     }
-    if (!config.tls_hand_over) {
-        return io::accept_psk;
-    }
-    return [](certs::SslContext* context) {
-        io::accept_psk(context);
-        io::allow_hand_over(context);
-    };
+    return config.tls_hand_over ? &prepare_for_devices<io::accept_psk, io::allow_hand_over>
+                                : &prepare_for_devices<io::accept_psk>;
 }
 
 }  // namespace

@@ -372,6 +372,7 @@ Result<> Hub::open_gateway() {
         made.policy = listener.policy;
         made.websocket = listener.websocket;
         made.proxy_protocol = listener.proxy_protocol;
+        made.output = listener.output;
         const net::ListenerTls tls = tls_.of(options.listeners.size());
         made.tls = tls.context;
         made.psks = tls.psks;

@@ -21,7 +21,7 @@ Product sample() {
         {true, true, false, 0b111, std::nullopt, {"${product}/${device}/up/#"}},
         {true, false, true, 0b011, std::nullopt, {"${product}/${device}/down/+"}},
         {false, true, true, 0b111, true, {"#"}}};
-    product.limits = {100, {10, 4096}};
+    product.limits = {100, {10, 4096}, 2048};
     product.registration = {true, true, {{"0123456789abcdef", 5}}};
     return product;
 }
@@ -30,6 +30,12 @@ TEST(Product, JsonThereAndBack) {
     const auto back = parse_product(to_json(sample(), Secrets::kShown));
     ASSERT_TRUE(back) << back.error().message;
     EXPECT_EQ(*back, sample());
+}
+
+TEST(Product, OlderProgramsAreSparedAKeyThatIsNotUsed) {
+    Product product = sample();
+    product.limits.inflight_bytes_max = 0;
+    EXPECT_EQ(to_json(product, Secrets::kShown).find("inflight"), std::string::npos);
 }
 
 TEST(Product, HiddenJsonHoldsNoSecret) {

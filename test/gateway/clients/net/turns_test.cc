@@ -2,7 +2,9 @@
 // thread, a turn at a time, over a core that is the test's own too.
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <functional>
+#include <future>
 #include <memory>
 #include <string>
 #include <vector>
@@ -152,11 +154,12 @@ TEST_F(Turns, OthersAreHeardBetweenTheSlicesOfAFanOut) {
     turn();
     EXPECT_EQ(sent(), kPerTurn + kLatePerTurn);
     EXPECT_EQ(other->receive(2), kPong);
-    while (sent() != 20'001) {
+    // The kernel takes only so much that is not read, so the loop must go on meanwhile.
+    auto got = std::async(std::launch::async, [&] { return subscriber->receive(wanted.size()); });
+    while (got.wait_for(std::chrono::milliseconds(1)) != std::future_status::ready) {
         turn();
     }
-    turn();
-    EXPECT_EQ(subscriber->receive(wanted.size()), wanted);
+    EXPECT_EQ(got.get(), wanted);
 }
 
 // So that it takes one write for many messages, not one for each.

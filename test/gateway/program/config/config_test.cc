@@ -38,6 +38,11 @@ TEST(Config, OnlyATlsListenerCanKeepToOpenSsl) {
     EXPECT_NE(fault_of(R"({"listeners": [{"anonymous": true, "tls_hand_over": false}]})"), "");
 }
 
+TEST(Config, TheSizeOfRecordsIsOnlyForTls) {
+    EXPECT_EQ(fault_of(R"({"listeners": [{"anonymous": true, "tls_record_bytes_max": 512}]})"),
+              "f: listeners[0].tls_record_bytes_max: belongs to a listener of type tls or wss");
+}
+
 TEST(Config, AnAddressOfLoginsIsOne) {
     const auto url = [](const std::string& text) {
         return fault_of(with_schemes(R"(["http"])", R"({"http_url": ")" + text + "\"}"));

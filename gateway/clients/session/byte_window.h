@@ -1,0 +1,73 @@
+// How many bytes of messages at QoS 1 and 2 one client may have unacknowledged. What it has been
+// sent lies in the network and in its own buffers, where no answer of the hub can pass it. Pure.
+//
+// A fixed window is the operator's. One that adapts is kStartBytes plus what the client has
+// acknowledged, of which half is forgotten every kHalfLifeMs. So it doubles with each round trip of
+// a fast client, and holds at most a second's more for a slow one. It also doubles for each
+// kPatienceMs without an acknowledgement, because some clients acknowledge only whole batches.
+#pragma once
+
+#include <algorithm>
+#include <bit>
+#include <cstdint>
+
+#include "core/base/time.h"
+
+namespace causeway::session {
+
+class ByteWindow {
+public:
+    static constexpr std::uint32_t kAdapting = 0;
+    static constexpr std::uint32_t kWidest = UINT32_MAX;
+    static constexpr std::uint32_t kStartBytes = 16U << 10U;
+    static constexpr MonoMs kHalfLifeMs = 500;
+    static constexpr MonoMs kPatienceMs = 3'000;
+
+    // Effect: the window is `bytes_max`, or adapts. At first it is kWidest.
+    void set(std::uint32_t bytes_max) { fixed_ = bytes_max; }
+    [[nodiscard]] bool adapts() const { return fixed_ == kAdapting; }
+
+    // A message that is larger than the window goes alone.
+    [[nodiscard]] bool takes(std::uint32_t bytes, MonoMs now) const {
+        return in_flight_ == 0 || in_flight_ + bytes <= size() ||
+               (adapts() && now >= opens_at(bytes));
+    }
+    // When it takes such a message although no acknowledgement comes; 0: never.
+    [[nodiscard]] MonoMs opens_at(std::uint32_t bytes) const {
+        const auto doublings =
+            static_cast<MonoMs>(std::bit_width((in_flight_ + bytes - 1) / size()));
+        return adapts() ? waiting_since_ + doublings * kPatienceMs : 0;
+    }
+
+    void sent(std::uint32_t bytes, MonoMs now) {
+        if (in_flight_ == 0) {
+            wait_from(now);
+        }
+        in_flight_ += bytes;
+    }
+    // `bytes`: as they were given to sent().
+    void acknowledged(std::uint32_t bytes, MonoMs now) {
+        wait_from(now);
+        in_flight_ -= bytes;
+        earned_ += std::min(bytes, UINT32_MAX - earned_);
+    }
+
+private:
+    [[nodiscard]] std::uint64_t size() const {
+        return adapts() ? std::uint64_t{kStartBytes} + earned_ : fixed_;
+    }
+    void wait_from(MonoMs now) {
+        if (now > waiting_since_) {
+            const MonoMs halvings = now / kHalfLifeMs - waiting_since_ / kHalfLifeMs;
+            earned_ = halvings < 32 ? earned_ >> halvings : 0;
+            waiting_since_ = now;
+        }
+    }
+
+    std::uint64_t in_flight_ = 0;
+    MonoMs waiting_since_ = 0;  // for an acknowledgement
+    std::uint32_t fixed_ = kWidest;
+    std::uint32_t earned_ = 0;
+};
+
+}  // namespace causeway::session
