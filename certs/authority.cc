@@ -65,12 +65,14 @@ bool add_extension(X509* certificate, X509V3_CTX& context, int nid, const std::s
     return added;
 }
 
-// All but what names the keys, which may be others now.
-bool copy_extensions(X509* certificate, const X509* from) {
+// All but those that the draft has anew.
+bool copy_extensions(X509* certificate, const Draft& draft) {
+    const X509* from = draft.like;
     for (int i = 0; i < X509_get_ext_count(from); ++i) {
         X509_EXTENSION* extension = X509_get_ext(from, i);
         const int nid = OBJ_obj2nid(X509_EXTENSION_get_object(extension));
-        if (nid != NID_subject_key_identifier && nid != NID_authority_key_identifier &&
+        if (std::none_of(draft.extensions.begin(), draft.extensions.end(),
+                         [nid](const auto& anew) { return anew.first == nid; }) &&
             X509_add_ext(certificate, extension, -1) != 1) {
             return false;
         }
@@ -85,7 +87,7 @@ bool add_extensions(X509* certificate, const Draft& draft) {
     const auto add = [&](const auto& extension) {
         return add_extension(certificate, context, extension.first, extension.second);
     };
-    return (draft.like == nullptr || copy_extensions(certificate, draft.like)) &&
+    return (draft.like == nullptr || copy_extensions(certificate, draft)) &&
            std::all_of(draft.extensions.begin(), draft.extensions.end(), add);
 }
 
@@ -130,6 +132,13 @@ Result<KeyPtr> new_key(KeyKind kind) {
         return fail("cannot make a key: " + openssl_reason());
     }
     return key;
+}
+
+// «RFC 5246» §7.4.2: under RSA key exchange the client encrypts to the key.
+std::pair<int, std::string> key_usage_of(const EVP_PKEY* key) {
+    return {NID_key_usage, EVP_PKEY_get_base_id(key) == EVP_PKEY_RSA
+                               ? "critical,digitalSignature,keyEncipherment"
+                               : "critical,digitalSignature"};
 }
 
 Result<> check_free(const std::string& path, bool force) {

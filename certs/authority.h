@@ -33,11 +33,13 @@ struct Draft {
     std::int64_t backdate_s = 3600;
     int days = 0;
     std::vector<std::pair<int, std::string>> extensions;  // NID and OpenSSL's text for it.
-    const X509* like = nullptr;  // takes subject and extensions of this one instead
+    const X509* like = nullptr;  // gives its subject, and the extensions that are not above
 };
 Result<CertificatePtr> sign(const Draft& draft);
 
 Result<KeyPtr> new_key(KeyKind kind);
+// The extension that says what the key of a certificate that is no CA's may do.
+std::pair<int, std::string> key_usage_of(const EVP_PKEY* key);
 // Of EC keys, which say it in their signatures; Ed25519 has its own.
 const EVP_MD* digest_for(EVP_PKEY* key);
 

@@ -94,7 +94,6 @@ std::vector<std::pair<int, std::string>> ca_extensions(int path_length) {
 
 std::vector<std::pair<int, std::string>> leaf_extensions(const char* usage) {
     return {{NID_basic_constraints, "critical,CA:FALSE"},
-            {NID_key_usage, "critical,digitalSignature"},
             {NID_ext_key_usage, usage},
             {NID_subject_key_identifier, "hash"},
             {NID_authority_key_identifier, "keyid"}};
@@ -139,6 +138,7 @@ Result<IssuedFiles> issue(const std::string& dir, Leaf leaf, const IssueOptions&
     if (!key) {
         return tl::unexpected(key.error());
     }
+    leaf.extensions.push_back(key_usage_of(key->get()));
     const auto certificate = sign(
         Draft{std::move(leaf.common_name), key->get(), authority->certificate.get(),
               authority->key.get(), options.backdate_s, options.days, std::move(leaf.extensions)});
@@ -354,9 +354,12 @@ Result<std::string> sign_csr(const std::string& dir, std::string_view csr_pem,
     if (!authority) {
         return tl::unexpected(authority.error());
     }
-    const auto certificate = sign(Draft{
-        common_name_for(*name), X509_REQ_get0_pubkey(request.get()), authority->certificate.get(),
-        authority->key.get(), options.backdate_s, options.days, device_extensions(*name)});
+    EVP_PKEY* key = X509_REQ_get0_pubkey(request.get());
+    auto extensions = device_extensions(*name);
+    extensions.push_back(key_usage_of(key));
+    const auto certificate =
+        sign(Draft{common_name_for(*name), key, authority->certificate.get(), authority->key.get(),
+                   options.backdate_s, options.days, std::move(extensions)});
     if (!certificate) {
         return tl::unexpected(certificate.error());
     }

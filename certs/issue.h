@@ -102,12 +102,12 @@ Result<> write_certificate(const std::string& path, const std::string& pem, bool
 
 struct RenewOptions {
     int days = 0;          // 0: as long as the old one was valid
-    bool new_key = false;  // else the certificate is replaced alone, in one step
-    KeyKind key = KeyKind::kEcP256;
+    bool new_key = false;  // of the old one's kind; else the certificate is replaced alone
 };
 // Effect: replaces a certificate that the CA in `dir` issued (and its key: the file beside it, .key
 // for .crt) by one that says the same and is valid from now. The old one stays valid: revoke it if
-// its key is lost. Refused: one the CA did not issue or has revoked, a CA's own.
+// its key is lost. An RSA key that could only sign may then encipher keys, too.
+// Refused: one the CA did not issue or has revoked, a CA's own.
 Result<IssuedFiles> renew(const std::string& dir, const std::string& certificate_path,
                           const RenewOptions& options = {});
 

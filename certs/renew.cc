@@ -46,6 +46,13 @@ int days_of(const X509* certificate) {
     return std::max(1, days);
 }
 
+KeyKind key_kind_of(const X509* certificate) {
+    const int kind = EVP_PKEY_get_base_id(X509_get0_pubkey(certificate));
+    return kind == EVP_PKEY_RSA       ? KeyKind::kRsa
+           : kind == EVP_PKEY_ED25519 ? KeyKind::kEd25519
+                                      : KeyKind::kEcP256;
+}
+
 CertificatePtr certificate_of(const std::string& pem) {
     const BioPtr bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
     CertificatePtr found(PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr));
@@ -108,7 +115,7 @@ Result<IssuedFiles> renew(const std::string& dir, const std::string& certificate
     }
     KeyPtr key;
     if (options.new_key) {
-        auto made = new_key(options.key);
+        auto made = new_key(key_kind_of(old));
         if (!made) {
             return tl::unexpected(made.error());
         }
@@ -123,6 +130,9 @@ Result<IssuedFiles> renew(const std::string& dir, const std::string& certificate
     draft.days = options.days != 0 ? options.days : days_of(old);
     draft.extensions = {{NID_subject_key_identifier, "hash"},
                         {NID_authority_key_identifier, "keyid"}};
+    if (X509_get_key_usage(old) == KU_DIGITAL_SIGNATURE) {
+        draft.extensions.push_back(key_usage_of(draft.public_key));
+    }
     const auto certificate = sign(draft);
     if (!certificate) {
         return tl::unexpected(certificate.error());

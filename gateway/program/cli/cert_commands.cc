@@ -307,15 +307,15 @@ void add_sign_and_renew(CLI::App* cert, const Arguments& arguments, int& exit_co
         ->required();
     renew->add_option("--days", arguments->days, "Days it is valid [as long as the old one]")
         ->check(CLI::Range(1, 36500));
-    renew->add_flag("--new-key", arguments->new_key, "Make a new key, too");
+    renew->add_flag("--new-key", arguments->new_key, "Make a new key of the same kind, too");
     renew->footer(
         "A running hub takes it up within 2 s. The old certificate stays valid: revoke it if its\n"
         "key may be known to others.\n"
         "Example:\n  causeway cert renew data/certs/server.crt");
     renew->callback([arguments, &exit_code] {
-        exit_code = show(certs::renew(arguments->dir, arguments->file,
-                                      {arguments->days, arguments->new_key, key_kind(*arguments)}),
-                         arguments->json);
+        exit_code = show(
+            certs::renew(arguments->dir, arguments->file, {arguments->days, arguments->new_key}),
+            arguments->json);
     });
 }
 
