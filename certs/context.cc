@@ -19,7 +19,7 @@ constexpr char kTls12Ciphers[] = "ECDHE+AESGCM:ECDHE+CHACHA20";
 // Those of OpenSSL, the smallest first: SHA-256 keeps less per session than SHA-384.
 constexpr char kTls13Ciphers[] =
     "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
-constexpr char kGroups[] = "X25519:P-256:P-384";
+constexpr char kGroups[] = "X25519:P-256:P-384:P-521";
 constexpr long kSessionLifetimeS = 12L * 3600;
 constexpr unsigned char kSessionIdContext[] = "causeway";
 
@@ -51,12 +51,19 @@ Result<Context> new_context(const SSL_METHOD* method, TlsVersion min_version) {
 constexpr char kPskCiphers[] =
     "ECDHE-PSK-CHACHA20-POLY1305:PSK-AES128-GCM-SHA256:PSK-AES256-GCM-SHA384:"
     "PSK-CHACHA20-POLY1305:PSK-AES128-CCM8:PSK-AES128-CCM";
+// wolfSSL 5.5 offers X25519, and fails with it under ECDHE_PSK.
+constexpr char kPskGroups[] = "P-256:X25519:P-384:P-521";
 
 Result<> choose_ciphers(SSL_CTX* context, const ServerTlsConfig& config) {
     std::string ciphers = config.ciphers;
     if (ciphers.empty()) {
-        ciphers = std::string(kTls12Ciphers) + (config.psk ? std::string(":") + kPskCiphers : "");
+        // Most clients with a key offer the suites with certificates too, and cannot use them.
+        ciphers = (config.psk ? std::string(kPskCiphers) + ":" : "") + kTls12Ciphers;
     }
+    if (config.psk && SSL_CTX_set1_groups_list(context, kPskGroups) != 1) {
+        return fail("cannot set up TLS: " + openssl_reason());
+    }
+    SSL_CTX_set_dh_auto(context, 1);  // Without a group OpenSSL passes over the DHE suites.
     if (SSL_CTX_set_cipher_list(context, ciphers.c_str()) != 1) {
         return fail("no cipher for TLS 1.2 in \"" + ciphers + "\": " + openssl_reason());
     }
@@ -66,6 +73,29 @@ Result<> choose_ciphers(SSL_CTX* context, const ServerTlsConfig& config) {
                     "\": " + openssl_reason());
     }
     return {};
+}
+
+// wolfSSL with its OpenSSL layer offers all that it was built with, so its hello is the same with a
+// key and without one. Its suites without any authentication give such an offer away.
+bool offers_everything(SSL* ssl) {
+    constexpr int kAnonymousAes128Sha = 0x0034;
+    constexpr int kAnonymousAes256Gcm = 0x00A7;
+    const unsigned char* suites = nullptr;
+    const long size = SSL_get0_raw_cipherlist(ssl, &suites);
+    for (long at = 0; at + 2 <= size; at += 2) {
+        const int suite = suites[at] << 8 | suites[at + 1];
+        if (suite == kAnonymousAes128Sha || suite == kAnonymousAes256Gcm) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int choose_key_or_certificates(SSL* ssl, void* extra) {
+    if (SSL_version(ssl) == TLS1_2_VERSION && offers_everything(ssl)) {
+        SSL_set_cipher_list(ssl, (std::string(kTls12Ciphers) + ":" + kPskCiphers).c_str());
+    }
+    return choose_certificates(ssl, extra);
 }
 
 Result<> verify_clients(SSL_CTX* context, const ServerTlsConfig& config) {
@@ -108,6 +138,9 @@ Result<std::shared_ptr<SslContext>> make_server_context(const ServerTlsConfig& c
     auto made = choose_ciphers(raw, config);
     if (made && !shown.all.empty()) {
         made = show_by_name(raw, shown, config.certificate);
+        if (config.psk && config.ciphers.empty() && extra_of(raw) != nullptr) {
+            SSL_CTX_set_cert_cb(raw, choose_key_or_certificates, extra_of(raw));
+        }
     }
     if (made && config.verify != Verify::kNone) {
         made = verify_clients(raw, config);

@@ -3,9 +3,9 @@
 // one lives as long as its sessions). A context may be shared by threads.
 //
 // Rules for all: TLS 1.2 with ECDHE and AEAD only, TLS 1.3, AES-128-GCM first; groups X25519,
-// P-256, P-384; session tickets, no session cache, no renegotiation, no compression. Every CA of a
-// CA file is trusted for itself, root or not, unless a list says that it, or who signed it, is
-// revoked. Every error is one line that says what to fix: a missing file, a key of another
+// P-256, P-384, P-521; session tickets, no session cache, no renegotiation, no compression. Every
+// CA of a CA file is trusted for itself, root or not, unless a list says that it, or who signed it,
+// is revoked. Every error is one line that says what to fix: a missing file, a key of another
 // certificate, an expired certificate, a key that others may read.
 #pragma once
 
@@ -46,7 +46,8 @@ struct ServerTlsConfig {
     Verify verify = Verify::kNone;
     TlsVersion min_version = TlsVersion::kTls12;
     // Further certificates: a client that names a server (SNI) is shown those that bear the name,
-    // else the first of all. Of one name there may be one for each kind of key.
+    // else the first of all. Of one name there may be one for each kind of key. A client that
+    // cannot use their keys is shown another, if there is one; see show_by_name().
     std::vector<CertificateFiles> more{};
     std::vector<std::string> crls{};  // PEM files of revocation lists.
     // A CA without a list, or with one that should have been made anew, is as good as none. Else

@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <cctype>
+#include <iterator>
+#include <span>
 #include <utility>
 
 #include "core/base/check.h"
@@ -30,6 +32,98 @@ std::string lower(std::string_view text) {
     return out;
 }
 
+// The places of the certificates that bear the name which the client asks for.
+struct Bearers {
+    std::span<const std::size_t> exact;
+    std::span<const std::size_t> by_wildcard;
+
+    [[nodiscard]] std::span<const std::size_t> best() const {
+        return exact.empty() ? by_wildcard : exact;
+    }
+};
+
+Bearers bearers_for(const SSL* ssl, const ContextExtra& extra) {
+    const char* asked = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
+    if (asked == nullptr) {
+        return {};
+    }
+    const auto of = [&](const std::string& name) {
+        const auto found = extra.names.find(name);
+        return found == extra.names.end() ? std::span<const std::size_t>() : found->second;
+    };
+    const std::string name = lower(asked);
+    const std::size_t dot = name.find('.');
+    return {of(name),
+            dot == std::string::npos ? std::span<const std::size_t>() : of("*" + name.substr(dot))};
+}
+
+int on_server_name(SSL* ssl, int*, void* extra) {
+    return bearers_for(ssl, *static_cast<const ContextExtra*>(extra)).best().empty()
+               ? SSL_TLSEXT_ERR_NOACK
+               : SSL_TLSEXT_ERR_OK;
+}
+
+// Whether the signatures, curves and suites of the client's hello allow a handshake with this key.
+bool client_can_use(SSL* ssl, const Identity& identity) {
+    ERR_set_mark();
+    const int good =
+        SSL_check_chain(ssl, identity.certificate.get(), identity.key.get(), identity.chain);
+    ERR_pop_to_mark();
+    if (SSL_version(ssl) == TLS1_3_VERSION) {
+        return (good & CERT_PKEY_EE_SIGNATURE) != 0;
+    }
+    const bool signs = (good & CERT_PKEY_SIGN) != 0 && (good & CERT_PKEY_EE_PARAM) != 0;
+    const STACK_OF(SSL_CIPHER)* ours = SSL_get_ciphers(ssl);
+    for (int i = 0; i < sk_SSL_CIPHER_num(ours); ++i) {
+        const SSL_CIPHER* suite = sk_SSL_CIPHER_value(ours, i);
+        if (identity.serves(suite) && (signs || encrypts_to_the_key(suite)) &&
+            sk_SSL_CIPHER_find(SSL_get_client_ciphers(ssl), suite) >= 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+}  // namespace
+
+// OpenSSL would choose by its own order among all that a session has. So a session gets a stand-in
+// only where its client needs one: a device that trusts just the first one's CA must get the first.
+int choose_certificates(SSL* ssl, void* argument) {
+    const auto& extra = *static_cast<const ContextExtra*>(argument);
+    const auto usable = [&](std::size_t at) { return client_can_use(ssl, *extra.identities[at]); };
+    const Bearers bearers = bearers_for(ssl, extra);
+    std::vector<std::size_t> chosen;
+    const auto or_first_of = [&](std::span<const std::size_t> places) {
+        const auto found =
+            chosen.empty() ? std::find_if(places.begin(), places.end(), usable) : places.end();
+        if (found != places.end()) {
+            chosen.push_back(*found);
+        }
+    };
+    const std::span<const std::size_t> best = bearers.best();
+    if (best.empty()) {
+        or_first_of(extra.for_anybody);
+    } else {
+        std::copy_if(best.begin(), best.end(), std::back_inserter(chosen), usable);
+        or_first_of(bearers.by_wildcard);
+        or_first_of(extra.nameless);
+    }
+    if (best.empty() && (chosen.empty() || chosen.front() == 0)) {
+        return 1;  // It keeps the context's, which is the first.
+    }
+    if (chosen.empty()) {
+        chosen.assign(best.begin(), best.end());
+    }
+    SSL_certs_clear(ssl);
+    // Of two with keys of one kind the first stays. One that OpenSSL refuses has its warning.
+    ERR_set_mark();
+    for (auto at = chosen.rbegin(); at != chosen.rend(); ++at) {
+        show(ssl, *extra.identities[*at]);
+    }
+    ERR_pop_to_mark();
+    return 1;
+}
+
 std::vector<std::string> dns_names_of(const X509* certificate) {
     std::vector<std::string> found;
     GENERAL_NAMES* names = static_cast<GENERAL_NAMES*>(
@@ -47,36 +141,24 @@ std::vector<std::string> dns_names_of(const X509* certificate) {
     return found;
 }
 
-const std::vector<std::size_t>* find_name(const ContextExtra& extra, std::string_view asked) {
-    const std::string name = lower(asked);
-    auto found = extra.names.find(name);
-    if (found == extra.names.end()) {
-        const std::size_t dot = name.find('.');
-        found = dot == std::string::npos ? found : extra.names.find("*" + name.substr(dot));
-    }
-    return found == extra.names.end() ? nullptr : &found->second;
+bool encrypts_to_the_key(const SSL_CIPHER* suite) {
+    const int exchange = SSL_CIPHER_get_kx_nid(suite);
+    return exchange == NID_kx_rsa || exchange == NID_kx_rsa_psk;
 }
 
-int on_server_name(SSL* ssl, int*, void* argument) {
-    const char* name = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
-    const auto& extra = *static_cast<const ContextExtra*>(argument);
-    const auto* found = name == nullptr ? nullptr : find_name(extra, name);
-    if (found == nullptr) {
-        return SSL_TLSEXT_ERR_NOACK;
+bool Identity::serves(const SSL_CIPHER* suite) const {
+    switch (SSL_CIPHER_get_auth_nid(suite)) {
+        case NID_auth_rsa:
+            return kind() == EVP_PKEY_RSA ||
+                   (kind() == EVP_PKEY_RSA_PSS && !encrypts_to_the_key(suite));
+        case NID_auth_ecdsa:
+            return kind() == EVP_PKEY_EC || kind() == EVP_PKEY_ED25519 || kind() == EVP_PKEY_ED448;
+        case NID_auth_dss:
+            return kind() == EVP_PKEY_DSA;
+        default:
+            return false;
     }
-    SSL_certs_clear(ssl);
-    // Of two with keys of one kind the first stays.
-    for (auto at = found->rbegin(); at != found->rend(); ++at) {
-        const Identity& identity = *extra.identities[*at];
-        if (SSL_use_cert_and_key(ssl, identity.certificate.get(), identity.key.get(),
-                                 identity.chain, 1) != 1) {
-            return SSL_TLSEXT_ERR_ALERT_FATAL;
-        }
-    }
-    return SSL_TLSEXT_ERR_OK;
 }
-
-}  // namespace
 
 Identity::Identity(Identity&& other) noexcept
     : certificate(std::move(other.certificate)),
@@ -147,6 +229,11 @@ Result<> show(SSL_CTX* context, const Identity& identity, const std::string& pat
                : fail("cannot use certificate " + path + ": " + openssl_reason());
 }
 
+bool show(SSL* session, const Identity& identity) {
+    return SSL_use_cert_and_key(session, identity.certificate.get(), identity.key.get(),
+                                identity.chain, 1) == 1;
+}
+
 ContextExtra* extra_of(SSL_CTX* context) {
     auto* extra = static_cast<ContextExtra*>(SSL_CTX_get_ex_data(context, extra_index()));
     if (extra == nullptr) {
@@ -170,11 +257,21 @@ Result<> show_by_name(SSL_CTX* context, const Shown& shown, const std::string& p
         return fail("cannot set up TLS: out of memory");
     }
     extra->identities = shown.all;
+    std::vector<std::size_t> others;
     for (std::size_t i = 0; i < extra->identities.size(); ++i) {
-        for (const std::string& name : dns_names_of(extra->identities[i]->certificate.get())) {
+        const auto names = dns_names_of(extra->identities[i]->certificate.get());
+        bool like_the_first = i == 0;
+        for (const std::string& name : names) {
             extra->names[name].push_back(i);
+            like_the_first = like_the_first || extra->names[name].front() == 0;
         }
+        if (names.empty()) {
+            extra->nameless.push_back(i);
+        }
+        (like_the_first ? extra->for_anybody : others).push_back(i);
     }
+    extra->for_anybody.insert(extra->for_anybody.end(), others.begin(), others.end());
+    SSL_CTX_set_cert_cb(context, choose_certificates, extra);
     SSL_CTX_set_tlsext_servername_callback(context, on_server_name);
     SSL_CTX_set_tlsext_servername_arg(context, extra);
     return {};

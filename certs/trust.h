@@ -26,7 +26,17 @@ struct Identity {
     Identity(Identity&& other) noexcept;
     Identity& operator=(Identity&&) = delete;
     ~Identity();
+
+    // OpenSSL's EVP_PKEY_RSA, EVP_PKEY_EC and so on.
+    [[nodiscard]] int kind() const { return EVP_PKEY_get_base_id(key.get()); }
+    // Whether a server can prove itself with this kind of key under that suite of TLS 1.2.
+    [[nodiscard]] bool serves(const SSL_CIPHER* suite) const;
 };
+// Whether the client encrypts a secret to the server's RSA key under that suite, where others have
+// the server sign.
+bool encrypts_to_the_key(const SSL_CIPHER* suite);
+// In lower case.
+std::vector<std::string> dns_names_of(const X509* certificate);
 
 // Our own certificates, in the order of their files.
 struct Shown {
@@ -49,6 +59,8 @@ Result<PeerContexts> make_peer_contexts(const PeerTlsConfig& config, const Shown
 
 // Effect: the context shows it to who names no other.
 Result<> show(SSL_CTX* context, const Identity& identity, const std::string& path);
+// Effect: the session shows it, in the place of one with the same kind of key.
+bool show(SSL* session, const Identity& identity);
 
 // One of a CA file, as the lists had it when the context was made.
 struct Trusted {
@@ -67,6 +79,9 @@ struct ContextExtra {
     std::vector<std::shared_ptr<const Identity>> identities;
     // Lower case, «*.example» for a wildcard; places in `identities`.
     absl::flat_hash_map<std::string, std::vector<std::size_t>> names;
+    std::vector<std::size_t> nameless;  // the places of those without a DNS name
+    // All places: 0, those that share a name with it, and then the others.
+    std::vector<std::size_t> for_anybody;
     std::vector<TicketKeys> ticket_keys;  // see use_ticket_keys(); empty: OpenSSL has them
     std::int64_t ahead_s = 0;             // the clock that ServerTls goes by, of the system's
     // See stop_resuming(): hashes of certificates, each at its place. One may push out another.
@@ -89,7 +104,11 @@ void verify_peers(SSL_CTX* context, int mode);
 // Effect: a line for each CA of the context that is revoked, or whose revocation list is late or
 // not there. `now_s`: seconds since 1970.
 void append_lists_due(SSL_CTX* context, std::int64_t now_s, std::vector<std::string>& lines);
-// Effect: shows identities[0] or, to a client that asks for its name, another.
+// Effect: a client that asks for a name is shown the certificates with that name, and any other the
+// first of all. If it cannot use their keys, it gets the first that it can use: for a name, of
+// those with its wildcard or without any name; else of all, beginning with the first one's names.
 Result<> show_by_name(SSL_CTX* context, const Shown& shown, const std::string& path);
+// The certificate callback by which show_by_name() does that. `argument`: the context's extra.
+int choose_certificates(SSL* ssl, void* argument);
 
 }  // namespace causeway::certs

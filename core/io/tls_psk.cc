@@ -44,9 +44,49 @@ std::string_view offered_identity(std::string_view extension) {
     return {};
 }
 
+bool is_psk(const SSL_CIPHER* cipher) {
+    if (cipher == nullptr) {
+        return false;
+    }
+    const int exchange = SSL_CIPHER_get_kx_nid(cipher);
+    return exchange == NID_kx_psk || exchange == NID_kx_ecdhe_psk || exchange == NID_kx_dhe_psk ||
+           exchange == NID_kx_rsa_psk;
+}
+
+bool offers_psk_suite(SSL* ssl) {
+    const unsigned char* suites = nullptr;
+    const std::size_t size = SSL_client_hello_get0_ciphers(ssl, &suites);
+    for (std::size_t at = 0; at + 2 <= size; at += 2) {
+        if (is_psk(SSL_CIPHER_find(ssl, suites + at))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// Under TLS 1.3 OpenSSL chooses the suite first, and then passes over a key of another hash.
+void prefer_sha256(SSL* ssl) {
+    std::string first;
+    std::string others;
+    const STACK_OF(SSL_CIPHER)* all = SSL_get_ciphers(ssl);
+    for (int i = 0; i < sk_SSL_CIPHER_num(all); ++i) {
+        const SSL_CIPHER* cipher = sk_SSL_CIPHER_value(all, i);
+        const std::string_view name = SSL_CIPHER_get_name(cipher);
+        if (SSL_CIPHER_get_kx_nid(cipher) == NID_kx_any) {
+            (name.ends_with("SHA256") ? first : others).append(":").append(name);
+        }
+    }
+    if (!first.empty() && !others.empty()) {
+        SSL_set_ciphersuites(ssl, (first + others).substr(1).c_str());
+    }
+}
+
 int on_client_hello(SSL* ssl, int*, void*) {
     if (psk_handshake_of(ssl) != nullptr) {
         return SSL_CLIENT_HELLO_SUCCESS;
+    }
+    if (offers_psk_suite(ssl)) {  // else ChaCha20 with a certificate would pass AES with its key
+        SSL_clear_options(ssl, SSL_OP_PRIORITIZE_CHACHA);
     }
     const unsigned char* data = nullptr;
     std::size_t size = 0;
@@ -57,6 +97,7 @@ int on_client_hello(SSL* ssl, int*, void*) {
     if (identity.empty()) {
         return SSL_CLIENT_HELLO_SUCCESS;
     }
+    prefer_sha256(ssl);
     PskHandshake& psk = begin_psk_handshake(ssl);
     psk.identity = identity;
     psk.waiting = true;
@@ -102,15 +143,6 @@ unsigned find_key(SSL* ssl, const char* identity, unsigned char* key, unsigned k
     }
     std::copy(psk->key.begin(), psk->key.end(), key);
     return static_cast<unsigned>(psk->key.size());
-}
-
-bool is_psk(const SSL_CIPHER* cipher) {
-    if (cipher == nullptr) {
-        return false;
-    }
-    const int exchange = SSL_CIPHER_get_kx_nid(cipher);
-    return exchange == NID_kx_psk || exchange == NID_kx_ecdhe_psk || exchange == NID_kx_dhe_psk ||
-           exchange == NID_kx_rsa_psk;
 }
 
 bool is_marked(SSL_SESSION* session) {

@@ -124,6 +124,37 @@ TEST_F(Listener, OneNameMayHaveTwoKindsOfKey) {
     EXPECT_EQ(kind(ec), EVP_PKEY_EC);
 }
 
+TEST_F(Listener, WhoCannotUseAKeyIsShownAnother) {
+    config_.more.push_back(another({"b.example"}, KeyKind::kEd25519));
+    config_.more.push_back(another({"c.example", "a.example"}, KeyKind::kEd25519));
+    config_.more.push_back(another({"d.example"}));
+    config_.more.push_back(another({"*.example"}, KeyKind::kEd25519));
+    config_.more.push_back(another({"e.other"}));
+    for (const int version : {TLS1_2_VERSION, TLS1_3_VERSION}) {
+        SCOPED_TRACE(version);
+        const auto shown = [&](const ServerTlsConfig& config, const char* signatures,
+                               const std::string& name) {
+            const auto client = *make_client_context({folder_ / "ca.crt"});
+            SSL_CTX_set1_sigalgs_list(client.get(), signatures);
+            return shown_name(shake_hands(make_server_context(config)->get(), client.get(),
+                                          {name, nullptr, version}));
+        };
+        config_.verify = Verify::kNone;
+        EXPECT_EQ(shown(config_, "ed25519:ECDSA+SHA256", ""), "a.example");
+        EXPECT_EQ(shown(config_, "ed25519", ""), "c.example") << "it has the first one's name";
+        EXPECT_EQ(shown(config_, "ed25519", "unknown"), "c.example");
+        EXPECT_EQ(shown(config_, "ed25519:ECDSA+SHA256", "d.example"), "d.example");
+        EXPECT_EQ(shown(config_, "ed25519", "d.example"), "*.example");
+        EXPECT_EQ(shown(config_, "ed25519", "e.other"), "") << "none of another name";
+        // OpenSSL by itself prefers ECDSA.
+        ServerTlsConfig turned = config_;
+        std::swap(turned.certificate, turned.more[0].certificate);
+        std::swap(turned.private_key, turned.more[0].private_key);
+        EXPECT_EQ(shown(turned, "ECDSA+SHA256:ed25519", ""), "b.example");
+        EXPECT_EQ(shown(turned, "ECDSA+SHA256", ""), "a.example");
+    }
+}
+
 TEST_F(Listener, NothingChangesWhileTheFilesDoNot) {
     ServerTls tls = open();
     const auto before = tls.context();

@@ -137,6 +137,18 @@ TEST_P(Psk, TheHandshakeWaitsForTheKey) {
     }
 }
 
+TEST_P(Psk, TheKeyComesBeforeACertificate) {
+    SSL_CTX_set_ciphersuites(server_.get(), "TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256");
+    SSL_CTX_set_cipher_list(client_.get(), "ECDHE+CHACHA20:ECDHE+AESGCM:PSK-AES128-GCM-SHA256");
+    SSL_CTX_set_ciphersuites(client_.get(), GetParam() == TLS1_2_VERSION
+                                                ? ""
+                                                : "TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256");
+    Sides made = sides();
+    made.pump(right_key);
+    ASSERT_TRUE(made.open()) << made.server->error() << made.client->error();
+    EXPECT_EQ(made.server->peer().value_or(TlsPeer{}).psk_identity, "plant/dev7");
+}
+
 TEST_P(Psk, NoCertificateIsNeeded) {
     server_ = server_context("");
     Sides made = sides();
