@@ -17,6 +17,7 @@
 
 #include "core/base/check.h"
 #include "core/io/tls_hand_over.h"
+#include "core/io/tls_mismatch.h"
 #include "core/io/tls_psk.h"
 
 namespace causeway::io {
@@ -179,6 +180,9 @@ std::string reason_text(SSL* ssl, int ssl_error) {
     const long verify = SSL_get_verify_result(ssl);
     if (ERR_GET_REASON(code) == SSL_R_CERTIFICATE_VERIFY_FAILED && verify != X509_V_OK) {
         text += std::string(" (") + X509_verify_cert_error_string(verify) + ")";
+    }
+    if (ERR_GET_REASON(code) == SSL_R_NO_SHARED_CIPHER) {
+        text += suite_mismatch(ssl);
     }
     return text;
 }

@@ -65,7 +65,23 @@ std::string_view tls_remedy(std::string_view reason) {
         {"http request", "it speaks HTTP without TLS"},
         {"wrong version number", "it does not speak TLS"},
         {"unsupported protocol", "it speaks only what is older than listeners[].tls_min"},
-        {"no shared cipher", "see listeners[].ciphers"},
+        {"needs an RSA certificate",
+         "add one to listeners[].certificates; see docs/configuration.md, \"Older devices\""},
+        {"named no key", "if it has none, put the PSK suites last in listeners[].ciphers"},
+        {"needs an EC", "add one to listeners[].certificates; causeway cert issue-server"},
+        {"only pre-shared keys",
+         "it needs listeners[].psk_file or psk in listeners[].auth, and one of its suites in "
+         "listeners[].ciphers"},
+        {"no shared curve",
+         "it needs X25519, P-256, P-384 or P-521, the curve of listeners[].certificate, and "
+         "signatures with SHA-256 or better"},
+        {"no suitable key share", "it needs X25519, P-256, P-384 or P-521"},
+        {"no shared signature algorithms", "it needs signatures with SHA-256 or better"},
+        {"no suitable signature algorithm",
+         "no certificate of its listener has a kind of key that it takes; add one to "
+         "listeners[].certificates"},
+        {"no shared cipher (of TLS 1.3)", "add one of its suites to listeners[].ciphersuites"},
+        {"no shared cipher", "add one of its suites to listeners[].ciphers"},
     };
     const auto* found = std::find_if(
         std::begin(kRemedies), std::end(kRemedies),

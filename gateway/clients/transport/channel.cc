@@ -7,6 +7,7 @@
 #include "certs/context.h"
 #include "certs/psk_file.h"
 #include "core/base/hash.h"
+#include "core/io/tls_psk.h"
 #include "gateway/clients/auth/explain.h"
 
 namespace causeway::transport {
@@ -22,6 +23,12 @@ Stage first_stage(const ListenerOptions& options) {
         return stage::AwaitsProxyHeader{};
     }
     return options.tls != nullptr ? Stage(stage::AwaitsClientHello{}) : stage::AwaitsConnect{};
+}
+
+// Some libraries offer PSK suites without having a key, and leave when one is chosen.
+bool owes_psk_identity(const io::TlsSession* tls) {
+    return tls != nullptr && tls->native() != nullptr && tls->wanted_psk().empty() &&
+           io::expects_psk_identity(tls->native());
 }
 
 }  // namespace
@@ -95,7 +102,11 @@ void Channel::take_frames(std::string_view bytes) {
 }
 
 void Channel::on_end(io::TcpStream&, io::StreamEnd end, std::string_view why) {
-    if (end == io::StreamEnd::kTlsFailed) {
+    const bool keyless = open() && owes_psk_identity(stream_->tls());
+    if (keyless) {
+        why = "it offered PSK suites and then named no key";
+    }
+    if (keyless || end == io::StreamEnd::kTlsFailed) {
         const Services& services = listener_.services;
         ++services.status.tls_failed;
         const auto* handshake = std::get_if<stage::Handshaking>(&stage_);
