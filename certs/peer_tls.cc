@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "certs/doubts.h"
 #include "certs/openssl.h"
 #include "certs/trust.h"
 #include "certs/watch.h"
@@ -122,9 +123,13 @@ Result<> PeerTls::check_fit(const std::string& name) const {
 
 std::vector<std::string> PeerTls::warnings(std::int64_t now_s, int days) const {
     std::vector<std::string> lines = ending_within(files(), now_s, days);
+    std::vector<std::string> named;
     if (!config_.crl.empty()) {
         append_lists_due(contexts_.server.get(), now_s, lines);
+        named.push_back(config_.crl);
     }
+    append_unnamed_lists(contexts_.server.get(), config_.ca, named, lines);
+    append_doubts(contexts_.server.get(), config_, *shown_, lines);
     return lines;
 }
 

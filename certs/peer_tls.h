@@ -33,7 +33,7 @@ public:
     [[nodiscard]] const std::string& fault() const { return fault_; }
 
     // What an operator should know, a line each: certificates that end within `days`,
-    // and lists that are late.
+    // lists that are late, and what certs/doubts.h finds.
     [[nodiscard]] std::vector<std::string> warnings(std::int64_t now_s, int days) const;
 
     // Why other nodes with the same CAs and list would refuse this one, whose name is `name`.

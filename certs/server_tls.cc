@@ -3,6 +3,7 @@
 #include <ctime>
 #include <utility>
 
+#include "certs/doubts.h"
 #include "certs/tickets.h"
 #include "certs/trust.h"
 #include "certs/watch.h"
@@ -149,6 +150,10 @@ std::vector<std::string> ServerTls::warnings(std::int64_t now_s, int days) const
     if (!config_.crls.empty()) {
         append_lists_due(context_.get(), now_s, lines);
     }
+    if (config_.verify != Verify::kNone) {
+        append_unnamed_lists(context_.get(), config_.client_ca, config_.crls, lines);
+    }
+    append_doubts(context_.get(), config_, *shown_, lines);
     return lines;
 }
 

@@ -50,7 +50,7 @@ public:
     [[nodiscard]] const std::string& fault() const { return fault_; }
 
     // What an operator should know, a line each: lists that are due, CAs without one, certificates
-    // that end within `days`.
+    // that end within `days`, and what certs/doubts.h finds.
     [[nodiscard]] std::vector<std::string> warnings(std::int64_t now_s, int days) const;
 
 private:

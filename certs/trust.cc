@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <filesystem>
 #include <limits>
 #include <set>
 #include <utility>
@@ -262,7 +263,10 @@ Result<> read_lists(const std::vector<std::string>& paths, std::vector<CrlPtr>& 
     for (const std::string& path : paths) {
         auto crls = read_crls(path);
         if (!crls) {
-            return tl::unexpected(crls.error());
+            std::error_code unknown;
+            const bool missing = !std::filesystem::exists(path, unknown) && !unknown;
+            return fail(crls.error().message +
+                        (missing ? "; make one with: causeway cert crl" : ""));
         }
         std::move(crls->begin(), crls->end(), std::back_inserter(out));
     }

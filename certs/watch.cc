@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <limits>
 
 #include "certs/files.h"
@@ -39,6 +40,10 @@ std::uint64_t hash_of(std::span<const std::string> files) {
         hash = hash64(text ? *text : std::string("none"), hash);
     }
     return hash;
+}
+
+std::string list_beside(const std::string& ca) {
+    return std::filesystem::path(ca).replace_extension(".crl");
 }
 
 std::vector<std::string> ending_within(std::span<const std::string> files, std::int64_t now_s,

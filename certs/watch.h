@@ -13,6 +13,8 @@ namespace causeway::certs {
 std::string stamps_of(std::span<const std::string> files);
 // Of what is in them; a file that cannot be read counts as one with nothing like the others.
 std::uint64_t hash_of(std::span<const std::string> files);
+// Where `causeway cert` keeps the revocation list of a CA file: ca.crl for ca.crt.
+std::string list_beside(const std::string& ca);
 // A line for each certificate in them that has ended or will within `days`. `now_s`: seconds since
 // 1970.
 std::vector<std::string> ending_within(std::span<const std::string> files, std::int64_t now_s,

@@ -49,6 +49,7 @@
 #include "gateway/program/serve/program_log.h"
 #include "gateway/program/serve/random_number.h"
 #include "gateway/program/serve/readiness.h"
+#include "gateway/program/serve/served_tls.h"
 #include "gateway/program/serve/service_manager.h"
 #include "gateway/program/serve/sinks.h"
 #include "gateway/program/serve/standing.h"
@@ -153,9 +154,13 @@ private:
         config_watch_.refresh();
         descriptors_.tell_refusals(admin_.now_ms());
         tell_lost_lines();
+        if (!always && stamps_of_unnamed_lists(config_) != unnamed_lists_) {
+            warn_of_tls();
+        }
     }
     [[nodiscard]] std::vector<Standing> standings() const;
     void warn_of_tls() {
+        unnamed_lists_ = stamps_of_unnamed_lists(config_);
         tls_.warn(now_s());
         link_tls_.warn(now_s());
         for (const std::string& line : api_tls_.warnings(now_s())) {
@@ -190,6 +195,7 @@ private:
     registry::Directory directory_;
     AuthSetup auth_;
     ApiTls api_tls_;
+    std::string unnamed_lists_;  // their stamps at the last warnings
     api::Routes routes_;
     std::optional<api::Questions> questions_;
     std::optional<sessions::ClientsApi> clients_;
@@ -461,6 +467,7 @@ void Hub::reload() {
     if (api_) {
         api_->refresh_tls(true);
     }
+    warn_of_tls();
 }
 
 void Hub::publish_sys() {

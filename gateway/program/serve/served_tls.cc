@@ -41,6 +41,21 @@ std::string first_to_end(const std::vector<std::string>& files) {
 
 }  // namespace
 
+std::string stamps_of_unnamed_lists(const Config& config) {
+    std::vector<std::string> lists;
+    const auto add = [&](const std::string& ca, const std::string& crl) {
+        if (!ca.empty() && certs::list_beside(ca) != crl) {
+            lists.push_back(certs::list_beside(ca));
+        }
+    };
+    for (const ListenerConfig& listener : config.listeners) {
+        add(listener.client_ca, listener.crl);
+    }
+    add(config.api_access.client_ca, config.api_access.crl);
+    add(config.link_tls.ca, config.link_tls.crl);
+    return certs::stamps_of(lists);
+}
+
 Result<ServedTls> ServedTls::open(const certs::ServerTlsConfig& config,
                                   certs::ServerTls::Prepare prepare, std::int64_t now_s,
                                   KeptFiles& kept) {

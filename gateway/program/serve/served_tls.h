@@ -10,11 +10,15 @@
 
 #include "certs/server_tls.h"
 #include "core/base/result.h"
+#include "gateway/program/config/config.h"
 #include "gateway/program/serve/kept_files.h"
 
 namespace causeway::root {
 
 inline constexpr int kWarnDays = 14;  // before a certificate ends
+
+// Changes when `causeway cert revoke` writes a list that the configuration does not name.
+std::string stamps_of_unnamed_lists(const Config& config);
 
 class ServedTls {
 public:
