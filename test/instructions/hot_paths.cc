@@ -317,6 +317,35 @@ void apply_subscriber() {
     CW_CHECK(set.statistics().inbox_messages == 0);
 }
 
+// Each filter comes before the 20,000 that the session has, and goes again.
+void apply_crowded_subscribe() {
+    constexpr std::uint32_t kHeld = 20'000;
+    ConnectedSet set;
+    StateLimits limits;
+    limits.level = kLevel;
+    limits.subscriptions_per_session_max = 2 * std::uint64_t{kHeld};
+    set.perform(limits);
+    const std::uint64_t epoch = set.open("apps/reader", 0);
+    const auto subscribe = [&](const std::vector<std::string>& filters) {
+        Subscribe command{epoch, {}};
+        for (const std::string& filter : filters) {
+            command.filters.push_back({filter, 0, 0, false, false, 2});
+        }
+        set.perform(command);
+    };
+    std::vector<std::string> held;
+    for (std::uint32_t number = 0; number < kHeld; ++number) {
+        held.push_back("works/" + std::to_string(kHeld + number));
+    }
+    subscribe(held);
+    const std::vector<std::string> topics = for_each_device(topic_of);
+    run_rounds([&](std::uint32_t /*round*/) {
+        subscribe(topics);
+        set.perform(Unsubscribe{epoch, {topics.begin(), topics.end()}});
+    });
+    CW_CHECK(set.statistics().subscriptions == kHeld);
+}
+
 void apply_into_queue() {
     ConnectedSet set;
     const std::string body = make_body("", R"({"device":"dev1000","t":31})");
@@ -387,6 +416,7 @@ constexpr std::array kHotPaths{
     HotPath{"session_deliver", session_deliver},
     HotPath{"apply_no_subscriber", apply_no_subscriber},
     HotPath{"apply_subscriber", apply_subscriber},
+    HotPath{"apply_crowded_subscribe", apply_crowded_subscribe},
     HotPath{"apply_into_queue", apply_into_queue},
     HotPath{"trie_match", trie_match},
     HotPath{"rule_does_not_fire", [] { evaluate_rule(20, 0); }},
