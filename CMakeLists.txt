@@ -70,7 +70,7 @@ foreach(module
     core/io core/curl core/wal core/store core/replica
     cluster/wire cluster/control cluster/placement cluster/link cluster/node
     certs
-    rules/sql rules/engine rules/convert rules/sink rules/runner
+    rules/sql rules/zones rules/engine rules/convert rules/sink rules/runner
     gateway/clients/mqtt gateway/clients/history gateway/clients/session gateway/clients/auth
     gateway/admin/access gateway/admin/audit gateway/admin/registry
     gateway/clients/identity gateway/clients/transport gateway/clients/queues gateway/clients/push gateway/clients/sqs

@@ -1,10 +1,11 @@
 causeway_library(rules_engine
-  SOURCES value.cc wide_numbers.cc document.cc machine.cc machine_fields.cc operators.cc
+  SOURCES value.cc decimals.cc wide_numbers.cc document.cc machine.cc machine_fields.cc operators.cc
           functions.cc functions_message.cc functions_math.cc functions_type.cc
           functions_array.cc functions_bits.cc functions_codec.cc functions_compress.cc
           functions_date.cc functions_format.cc functions_map.cc functions_pattern.cc
-          functions_text.cc functions_time.cc evaluator.cc template.cc witness.cc
-          compile.cc compile_names.cc signatures.cc suspicions.cc definitions.cc
+          functions_print.cc functions_text.cc functions_time.cc date_pattern.cc date_text.cc
+          evaluator.cc template.cc witness.cc
+          compile.cc compile_names.cc signatures.cc suspicions.cc constants.cc definitions.cc
           json_text.cc file_reader.cc action_reader.cc rule_reader.cc sink_reader.cc
           loops.cc other_dialect.cc rule_set.cc check.cc run_tests.cc
           capture.cc explain.cc replay.cc failure_place.cc set_changes.cc
@@ -15,7 +16,7 @@ causeway_library(rules_engine
   HEADERS capture.h check.h evaluation.h evaluator.h explain.h message_view.h replay.h rule_set.h
           run_tests.h failure_place.h set_changes.h witness.h signatures.h other_dialect.h
           memory/durations.h memory/kept_message.h memory/rehearsal.h memory/state_text.h
-  DEPS core_base core_keyed core_message rules_sql absl::function_ref
+  DEPS core_base core_keyed core_message rules_sql rules_zones absl::function_ref
   PRIVATE_DEPS absl::flat_hash_map simdjson::simdjson PkgConfig::re2 OpenSSL::Crypto ZLIB::ZLIB
                PkgConfig::cbor PkgConfig::json protobuf::libprotobuf)
 # The libraries behind the codecs take long to compile, so their files are a batch of their own.
@@ -24,7 +25,7 @@ get_target_property(sources rules_engine SOURCES)
 foreach(source ${sources})
   if(source MATCHES "^codecs/")
     set_source_files_properties(${source} PROPERTIES UNITY_GROUP codecs)
-  elseif(source MATCHES "^(functions|memory/.*cc$|machine|operators|value|wide|document|evaluator)" AND NOT source MATCHES date)
+  elseif(source MATCHES "^(functions|memory/.*cc$|machine|operators|value|wide|decimals|document|evaluator)" AND NOT source MATCHES date)
     set_source_files_properties(${source} PROPERTIES UNITY_GROUP evaluating)
   elseif(source MATCHES "cc$")
     set_source_files_properties(${source} PROPERTIES UNITY_GROUP reading)

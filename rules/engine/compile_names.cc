@@ -290,8 +290,7 @@ Compiled Compiler::call(const sql::Expr& expr) {
     }
     uses_chance_ = uses_chance_ || spec.name.starts_with("rand") ||
                    spec.name.find("uuid") != std::string_view::npos;
-    // Without arguments they read the message or chance.
-    constant_ = constant_ && !expr.args.empty();
+    constant_ = constant_ && !varies(spec.name, expr.args.size());
     Node node;
     node.op = Op::kCall;
     node.offset = expr.offset;
@@ -306,7 +305,6 @@ Compiled Compiler::call(const sql::Expr& expr) {
         operands.push_back(operand.node);
         depth = std::max(depth, operand.depth);
     }
-    constant_ = constant_ && spec.name != "topic" && !spec.name.starts_with("now");
     return add(node, operands, depth + 1);
 }
 

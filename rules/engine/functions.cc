@@ -17,9 +17,9 @@ const std::vector<FunctionSpec>& function_table() {
         std::vector<FunctionSpec> table;
         for (const auto part :
              {message_functions(), math_functions(), bit_functions(), type_functions(),
-              text_functions(), format_functions(), pattern_functions(), array_functions(),
-              map_functions(), codec_functions(), compress_functions(), time_functions(),
-              date_functions(), definition_functions()}) {
+              text_functions(), format_functions(), print_functions(), pattern_functions(),
+              array_functions(), map_functions(), codec_functions(), compress_functions(),
+              time_functions(), date_functions(), definition_functions()}) {
             table.insert(table.end(), part.begin(), part.end());
         }
         return table;
@@ -62,6 +62,11 @@ std::optional<double> want_number(Machine& machine, const Value& value) {
     }
     machine.fail_type("a number", value);
     return std::nullopt;
+}
+
+double want_finite(Machine& machine, const Value& value) {
+    const Value number = finite(machine, want_number(machine, value).value_or(0));
+    return number.undefined() ? 0 : number.as_decimal();
 }
 
 std::string_view want_bytes(Machine& machine, const Value& value) {

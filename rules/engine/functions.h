@@ -44,6 +44,7 @@ struct FunctionSpec {
 [[nodiscard]] std::span<const FunctionSpec> bit_functions();
 [[nodiscard]] std::span<const FunctionSpec> text_functions();
 [[nodiscard]] std::span<const FunctionSpec> format_functions();
+[[nodiscard]] std::span<const FunctionSpec> print_functions();
 [[nodiscard]] std::span<const FunctionSpec> pattern_functions();
 [[nodiscard]] std::span<const FunctionSpec> array_functions();
 [[nodiscard]] std::span<const FunctionSpec> map_functions();
@@ -64,8 +65,14 @@ struct FunctionSpec {
 // An integer; otherwise the machine fails.
 [[nodiscard]] std::optional<std::int64_t> want_integer(Machine& machine, const Value& value);
 [[nodiscard]] std::optional<double> want_number(Machine& machine, const Value& value);
+// The same, and a failure also for one above the largest decimal. 0 on failure.
+[[nodiscard]] double want_finite(Machine& machine, const Value& value);
 // The integer or decimal that a text of at most 64 bytes holds, or undefined.
 [[nodiscard]] Value number_of(std::string_view text);
+// The same, and an integer beyond 64 bits keeps its digits.
+[[nodiscard]] Value exact_number_of(Machine& machine, std::string_view text);
+// The text of one character, by its code point; otherwise the machine fails.
+[[nodiscard]] Value character_of(Machine& machine, const Value& code_point);
 // A string, or what str() makes of a number or boolean; otherwise the machine fails.
 [[nodiscard]] std::string_view want_printable(Machine& machine, const Value& value);
 // The bytes of a text, or what str() would make of another value.

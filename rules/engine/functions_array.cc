@@ -77,7 +77,7 @@ Value sum(Machine& machine, Args args) {
             return {};
         }
         decimal += *number;
-        integers = integers && item.is(Type::kInteger);
+        integers = integers && kWhich == Sum::kSum && item.is(Type::kInteger);
         if (integers && __builtin_add_overflow(integer, item.as_integer(), &integer)) {
             return machine.fail(FailReason::kArithmetic, "integer overflow");
         }

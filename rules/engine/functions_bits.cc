@@ -1,6 +1,7 @@
 // Bits of integers and of bytes.
 #include <bit>
 
+#include "rules/engine/codecs/codec.h"
 #include "rules/engine/functions.h"
 
 namespace causeway::rules {
@@ -100,10 +101,7 @@ Value cut_bits(Machine& machine, std::string_view bytes, const Cut& cut) {
     if (cut.is_signed && cut.length < 64 && (value >> (cut.length - 1) & 1U) != 0) {
         value |= ~std::uint64_t{0} << cut.length;
     }
-    if (!cut.is_signed && static_cast<std::int64_t>(value) < 0) {
-        return machine.fail(FailReason::kArithmetic, "integer overflow");
-    }
-    return integer_of(value);
+    return cut.is_signed ? integer_of(value) : value_of_unsigned(machine, value);
 }
 
 // With the type 'bits': the bits themselves, as whole bytes.

@@ -1,8 +1,6 @@
-// Text that is put together or taken apart: sprintf, tokens, padding, escapes.
+// Text that is put together or taken apart: tokens, joins, characters, escapes.
 #include <algorithm>
-#include <array>
 #include <charconv>
-#include <cstdio>
 
 #include "core/message/topic.h"
 #include "rules/engine/functions.h"
@@ -11,189 +9,6 @@ namespace causeway::rules {
 namespace {
 
 using Args = std::span<const Value>;
-
-// One directive of sprintf: %[-0+][width][.precision]kind.
-struct Directive {
-    bool left = false;
-    bool zero = false;
-    bool plus = false;
-    int width = 0;
-    int precision = -1;
-    char kind = 0;
-};
-
-int take_number(std::string_view& text) {
-    int value = 0;
-    while (!text.empty() && text.front() >= '0' && text.front() <= '9') {
-        value = std::min(value * 10 + (text.front() - '0'), 10'000);
-        text.remove_prefix(1);
-    }
-    return value;
-}
-
-std::optional<Directive> take_directive(std::string_view& text) {
-    Directive d;
-    for (; !text.empty(); text.remove_prefix(1)) {
-        const char c = text.front();
-        d.left = d.left || c == '-';
-        d.zero = d.zero || c == '0';
-        d.plus = d.plus || c == '+';
-        if (c != '-' && c != '0' && c != '+') {
-            break;
-        }
-    }
-    d.width = take_number(text);
-    if (text.starts_with('.')) {
-        text.remove_prefix(1);
-        d.precision = take_number(text);
-    }
-    if (text.empty() || d.width > 1000 || d.precision > 100) {
-        return std::nullopt;
-    }
-    d.kind = text.front();
-    text.remove_prefix(1);
-    return std::string_view("sdixXofeg").find(d.kind) == std::string_view::npos ? std::nullopt
-                                                                                : std::optional(d);
-}
-
-void pad_to(const Directive& d, std::string_view text, bool number, std::string& out) {
-    const auto shown = static_cast<int>(std::count_if(text.begin(), text.end(), [](char c) {
-        return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U;
-    }));
-    const auto missing = static_cast<std::size_t>(std::max(d.width - shown, 0));
-    if (d.left) {
-        out.append(text).append(missing, ' ');
-    } else if (d.zero && number) {
-        const std::size_t sign = text.starts_with('-') || text.starts_with('+') ? 1 : 0;
-        out.append(text.substr(0, sign)).append(missing, '0').append(text.substr(sign));
-    } else {
-        out.append(missing, ' ').append(text);
-    }
-}
-
-bool format_integer(Machine& machine, const Directive& d, const Value& value, std::string& out) {
-    const auto integer = want_integer(machine, value);
-    if (!integer) {
-        return false;
-    }
-    std::array<char, 72> buffer{};
-    char* at = buffer.data();
-    const int base = d.kind == 'o' ? 8 : d.kind == 'x' || d.kind == 'X' ? 16 : 10;
-    if (d.plus && *integer >= 0 && base == 10) {
-        *at++ = '+';
-    }
-    char* const end = buffer.data() + buffer.size();
-    const auto result = base == 10
-                            ? std::to_chars(at, end, *integer)
-                            : std::to_chars(at, end, static_cast<std::uint64_t>(*integer), base);
-    if (d.kind == 'X') {
-        std::transform(at, result.ptr, at,
-                       [](char c) { return c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c; });
-    }
-    pad_to(d, {buffer.data(), static_cast<std::size_t>(result.ptr - buffer.data())}, true, out);
-    return true;
-}
-
-bool format_decimal(Machine& machine, const Directive& d, const Value& value, std::string& out) {
-    const auto decimal = want_number(machine, value);
-    if (!decimal) {
-        return false;
-    }
-    std::array<char, 512> buffer{};
-    char* at = buffer.data();
-    if (d.plus && *decimal >= 0) {
-        *at++ = '+';
-    }
-    const auto form = d.kind == 'f'   ? std::chars_format::fixed
-                      : d.kind == 'e' ? std::chars_format::scientific
-                                      : std::chars_format::general;
-    const auto result = std::to_chars(at, buffer.data() + buffer.size(), *decimal, form,
-                                      d.precision < 0 ? 6 : d.precision);
-    if (result.ec != std::errc{}) {
-        too_long(machine);
-        return false;
-    }
-    pad_to(d, {buffer.data(), static_cast<std::size_t>(result.ptr - buffer.data())}, true, out);
-    return true;
-}
-
-std::string_view first_characters(std::string_view text, int count) {
-    std::size_t at = 0;
-    for (; at < text.size(); ++at) {
-        if ((static_cast<unsigned char>(text[at]) & 0xC0U) != 0x80U && count-- == 0) {
-            break;
-        }
-    }
-    return text.substr(0, at);
-}
-
-bool format_one(Machine& machine, const Directive& d, const Value& value, std::string& out) {
-    if (d.kind != 's') {
-        const bool decimal = d.kind == 'f' || d.kind == 'e' || d.kind == 'g';
-        return decimal ? format_decimal(machine, d, value, out)
-                       : format_integer(machine, d, value, out);
-    }
-    std::string text;
-    if (!append_text(value, kTextMax, text)) {
-        too_long(machine);
-        return false;
-    }
-    if (!valid_utf8(text)) {
-        machine.fail(FailReason::kType, "the bytes are not UTF-8");
-        return false;
-    }
-    pad_to(d, d.precision < 0 ? std::string_view(text) : first_characters(text, d.precision), false,
-           out);
-    return true;
-}
-
-// sprintf('%s is %.1f', name, t), as in C; also EMQX's ~s and ~p.
-Value format(Machine& machine, Args args) {
-    std::string_view text = want_text(machine, args[0]);
-    std::string out;
-    std::size_t next = 1;
-    while (!machine.failed() && !text.empty()) {
-        const std::size_t at = std::min(text.find_first_of("%~"), text.size());
-        out.append(text.substr(0, at));
-        text.remove_prefix(at);
-        if (text.empty()) {
-            break;
-        }
-        const char mark = text.front();
-        text.remove_prefix(1);
-        if (text.starts_with(mark)) {
-            out.push_back(mark);
-            text.remove_prefix(1);
-            continue;
-        }
-        std::optional<Directive> directive = Directive{.kind = 's'};
-        if (mark == '%') {
-            directive = take_directive(text);
-        } else if (text.starts_with('s') || text.starts_with('p')) {
-            text.remove_prefix(1);
-        } else {
-            directive.reset();
-        }
-        if (!directive) {
-            return machine.fail(FailReason::kType,
-                                "sprintf() does not know this directive; known: "
-                                "%s %d %i %x %X %o %f %e %g %% ~s ~p ~~");
-        }
-        if (next >= args.size()) {
-            return machine.fail(FailReason::kType, "sprintf() has too few arguments");
-        }
-        if (!format_one(machine, *directive, args[next++], out)) {
-            return {};
-        }
-        if (out.size() > kTextMax) {
-            return too_long(machine);
-        }
-    }
-    if (!machine.failed() && next != args.size()) {
-        return machine.fail(FailReason::kType, "sprintf() has too many arguments");
-    }
-    return machine.new_string(out);
-}
 
 // tokens(text, separators [, 'nocrlf']): the parts between any of the characters, without empty
 // ones.
@@ -292,18 +107,7 @@ void append_utf8(std::uint32_t code, std::string& out) {
     }
 }
 
-Value chr(Machine& machine, Args args) {
-    const auto code = want_integer(machine, args[0]);
-    if (!code) {
-        return {};
-    }
-    if (*code < 0 || *code > 0x10FFFF || (*code >= 0xD800 && *code < 0xE000)) {
-        return machine.fail(FailReason::kType, "this is no character");
-    }
-    std::string& out = machine.scratch();
-    append_utf8(static_cast<std::uint32_t>(*code), out);
-    return machine.new_string(out);
-}
+Value chr(Machine& machine, Args args) { return character_of(machine, args[0]); }
 
 // The code point of the first character.
 Value ascii(Machine& machine, Args args) {
@@ -412,29 +216,7 @@ Value repeat(Machine& machine, Args args) {
     return machine.new_string(out);
 }
 
-// float2str(x, places): at most so many places, no zeros at the end.
-Value float_to_text(Machine& machine, Args args) {
-    const auto decimal = want_number(machine, args[0]);
-    const auto places = want_integer(machine, args[1]);
-    if (!decimal || !places) {
-        return {};
-    }
-    if (*places < 0 || *places > 17) {
-        return machine.fail(FailReason::kType, "float2str() takes 0 to 17 places");
-    }
-    std::array<char, 400> buffer{};
-    const auto result = std::to_chars(buffer.data(), buffer.data() + buffer.size(), *decimal,
-                                      std::chars_format::fixed, static_cast<int>(*places));
-    std::string_view text(buffer.data(), static_cast<std::size_t>(result.ptr - buffer.data()));
-    if (text.find('.') != std::string_view::npos) {
-        text = text.substr(0, text.find_last_not_of('0') + 1);
-        text = text.ends_with('.') ? text.substr(0, text.size() - 1) : text;
-    }
-    return machine.new_string(text);
-}
-
 constexpr FunctionSpec kFormatFunctions[] = {
-    {"sprintf", format, 1, kArgsMax},
     {"tokens", tokens, 2, 3},
     {"join_to_string", join, 1, 2},
     {"join_to_sql_values_string", join_sql, 1, 1},
@@ -444,10 +226,22 @@ constexpr FunctionSpec kFormatFunctions[] = {
     {"find", find, 2, 3},
     {"rm_prefix", remove_prefix, 2, 2},
     {"repeat", repeat, 2, 2},
-    {"float2str", float_to_text, 2, 2},
 };
 
 }  // namespace
+
+Value character_of(Machine& machine, const Value& code_point) {
+    const auto code = want_integer(machine, code_point);
+    if (!code) {
+        return {};
+    }
+    if (*code < 0 || *code > 0x10FFFF || (*code >= 0xD800 && *code < 0xE000)) {
+        return machine.fail(FailReason::kType, "this is no character");
+    }
+    std::string& out = machine.scratch();
+    append_utf8(static_cast<std::uint32_t>(*code), out);
+    return machine.new_string(out);
+}
 
 std::span<const FunctionSpec> format_functions() { return kFormatFunctions; }
 

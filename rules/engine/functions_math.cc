@@ -2,7 +2,10 @@
 #include <cmath>
 #include <compare>
 #include <limits>
+#include <string>
 
+#include "rules/engine/codecs/codec.h"
+#include "rules/engine/decimals.h"
 #include "rules/engine/functions.h"
 
 namespace causeway::rules {
@@ -69,40 +72,36 @@ Value mod(Machine& machine, Args args) {
     return Value::integer(*b == -1 ? 0 : *a % *b);
 }
 
-// round(x, places) stays a decimal.
-Value round(Machine& machine, Args args) {
+// round(x, places) and trunc(x, places) give a decimal, as in AWS.
+template <Rounding kRounding>
+Value to_places(Machine& machine, Args args) {
+    constexpr bool kRounds = kRounding == Rounding::kHalfAwayFromZero;
     if (args.size() == 1) {
-        return to_whole<std::round>(machine, args);
+        return kRounds ? to_whole<std::round>(machine, args) : to_whole<std::trunc>(machine, args);
     }
-    const auto x = want_number(machine, args[0]);
+    const double x = want_finite(machine, args[0]);
     const auto places = want_integer(machine, args[1]);
-    if (!x || !places) {
+    if (!places || machine.failed()) {
         return {};
     }
     if (*places < 0 || *places > 15) {
-        return machine.fail(FailReason::kType, "round() takes 0 to 15 places");
+        return machine.fail(FailReason::kType,
+                            std::string(kRounds ? "round" : "trunc") + "() takes 0 to 15 places");
     }
-    const double scale = std::pow(10.0, static_cast<double>(*places));
-    const double scaled = *x * scale;
-    return finite(machine, std::isfinite(scaled) ? std::round(scaled) / scale : *x);
+    if (args[0].as_wide() == nullptr && (args[0].is(Type::kDecimal) || std::abs(x) < 0x1p53)) {
+        return Value::decimal(rounded(x, *places, kRounding));
+    }
+    Scientific number = Scientific::of(args[0]);  // more digits than a double holds
+    number.round_to(*places, kRounding);
+    return value_of_digits(machine, number, false);
 }
 
-// trunc(x, places) stays a decimal, as in AWS.
-Value truncate(Machine& machine, Args args) {
-    if (args.size() == 1) {
-        return to_whole<std::trunc>(machine, args);
+Value decimal_mod(Machine& machine, Args args) {
+    static_cast<void>(want_finite(machine, args[0]));
+    if (want_finite(machine, args[1]) == 0 || machine.failed()) {
+        return machine.fail(FailReason::kArithmetic, "division by zero");
     }
-    const auto x = want_number(machine, args[0]);
-    const auto places = want_integer(machine, args[1]);
-    if (!x || !places) {
-        return {};
-    }
-    if (*places < 0 || *places > 15) {
-        return machine.fail(FailReason::kType, "trunc() takes 0 to 15 places");
-    }
-    const double scale = std::pow(10.0, static_cast<double>(*places));
-    const double scaled = *x * scale;
-    return finite(machine, std::isfinite(scaled) ? std::trunc(scaled) / scale : *x);
+    return Value::decimal(decimal_remainder(args[0], args[1]));
 }
 
 // randint(low, high), both included.
@@ -142,12 +141,12 @@ constexpr FunctionSpec kMathFunctions[] = {
     {"abs", absolute, 1, 1},
     {"ceil", to_whole<std::ceil>, 1, 1},
     {"floor", to_whole<std::floor>, 1, 1},
-    {"trunc", truncate, 1, 2},
-    {"round", round, 1, 2},
+    {"trunc", to_places<Rounding::kTowardsZero>, 1, 2},
+    {"round", to_places<Rounding::kHalfAwayFromZero>, 1, 2},
     {"sign", sign, 1, 1},
     {"mod", mod, 2, 2},
-    {"fmod", of_two<std::fmod>, 2, 2},
-    {"remainder", of_two<std::fmod>, 2, 2},
+    {"fmod", decimal_mod, 2, 2},
+    {"remainder", decimal_mod, 2, 2},
     {"power", of_two<std::pow>, 2, 2},
     {"sqrt", of_one<std::sqrt>, 1, 1},
     {"exp", of_one<std::exp>, 1, 1},

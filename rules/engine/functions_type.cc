@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/message/topic.h"
+#include "rules/engine/codecs/codec.h"
 #include "rules/engine/functions.h"
 
 namespace causeway::rules {
@@ -100,9 +101,9 @@ Value to_decimal(Machine& machine, Args args) {
 }
 
 // number(x): a number as it is, the one in a text, and undefined for all else.
-Value to_number(Machine&, Args args) {
+Value to_number(Machine& machine, Args args) {
     if (args[0].text_like()) {
-        return number_of(args[0].text());
+        return exact_number_of(machine, args[0].text());
     }
     return args[0].number() ? args[0] : Value{};
 }
@@ -311,6 +312,13 @@ Value number_of(std::string_view text) {
     }
     const auto decimal = decimal_in(text);
     return decimal ? Value::decimal(*decimal) : Value{};
+}
+
+Value exact_number_of(Machine& machine, std::string_view text) {
+    const Value number = number_of(text);
+    return number.is(Type::kDecimal) && text.find_first_of(".eE") == std::string_view::npos
+               ? value_of_digits(machine, Scientific::of(trimmed(text)), true)
+               : number;
 }
 
 std::span<const FunctionSpec> type_functions() { return kTypeFunctions; }

@@ -21,7 +21,7 @@ struct SqlPlace {
     const FileReader& file;
     const JsonNode& node;
     void report(std::uint32_t offset, std::string message) const {
-        file.report(in_file(offset), std::move(message));
+        file.report(in_file(offset), std::move(message) + bracket_advice(node.text, offset));
     }
     [[nodiscard]] std::uint32_t in_file(std::uint32_t offset) const {
         return offset_in_file(file.text(), node, offset);
@@ -111,7 +111,7 @@ bool read_sql(const FileReader& file, const JsonNode& object,
         rule.condition_where = file.at(place.in_file(query->nodes[*query->where].offset));
     }
     add_warnings(place, other_meanings(*query), rule.other_meanings);
-    add_warnings(place, suspicions(*query, *program), rule.suspicions);
+    add_warnings(place, suspicions(node->text, *query, *program), rule.suspicions);
     rule.written_sql = file.text().substr(node->offset, node->end - node->offset);
     rule.sql_where = file.at(node->offset);
     rule.program = std::move(*program);

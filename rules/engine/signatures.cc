@@ -100,6 +100,12 @@ StaticType result_of(std::string_view function) {
     return StaticType::kAny;
 }
 
+bool varies(std::string_view function, std::size_t arguments) {
+    return arguments == 0 || (function == "format_date" && arguments == 3) ||
+           among(" topic flag randint now_timestamp now_rfc3339 timezone_to_offset_seconds ",
+                 function);
+}
+
 TextUse text_use(std::string_view function, std::size_t argument) {
     for (const TextArguments& row : kTextArguments) {
         if (argument >= row.first && argument <= row.last && among(row.functions, function)) {

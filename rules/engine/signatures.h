@@ -24,6 +24,9 @@ enum class StaticType : std::uint8_t { kAny, kBoolean, kNumber, kText, kArray, k
 // Precondition: `function` is in lower case, as in all that follow.
 [[nodiscard]] StaticType result_of(std::string_view function);
 
+// Whether the call reads the message, the clock or chance, besides its arguments.
+[[nodiscard]] bool varies(std::string_view function, std::size_t arguments);
+
 // What a function does with an argument that is neither a string nor bytes.
 enum class TextUse : std::uint8_t {
     kNone,          // it is not meant as text

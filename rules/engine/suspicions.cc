@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "core/message/topic.h"
+#include "rules/engine/constants.h"
 #include "rules/engine/definitions.h"
 #include "rules/engine/functions.h"
 #include "rules/engine/signatures.h"
@@ -16,7 +18,8 @@ namespace {
 
 class Suspicions {
 public:
-    Suspicions(const sql::Query& query, const Program& program) : query_(query), program_(program) {
+    Suspicions(std::string_view text, const sql::Query& query, const Program& program)
+        : text_(text), query_(query), program_(program) {
         for (const sql::Source& source : query.sources) {
             const bool of_events = is_event_source(source.filter);
             events_ |= of_events ? events_matching(source.filter) : 0;
@@ -28,9 +31,13 @@ public:
         for (const Node& node : program_.nodes) {  // operands come before their node
             types_.push_back(type_of_node(node));
             look_at(node);
+            look_at_path(node);
         }
         for (const sql::Expr& expr : query_.nodes) {
             look_for_quoted_text(expr);
+        }
+        for (OtherMeaning& failure : check_constants(program_)) {
+            tell(failure.offset, std::move(failure.message));
         }
         if (program_.where) {
             want(*program_.where, StaticType::kBoolean, "WHERE");
@@ -158,6 +165,9 @@ private:
     }
 
     void look_at(const Node& node) {
+        if (node.op == Op::kBinary && node.operation == sql::Operation::kTopicMatch) {
+            filter(operands(node)[1]);
+        }
         if (node.op == Op::kField) {
             field(node);
         } else if (node.op == Op::kCall) {
@@ -212,6 +222,54 @@ private:
                               "'; docs/rules.md lists the fields of each event");
     }
 
+    // What a path is asked of, and its indices.
+    void look_at_path(const Node& node) {
+        if (node.path_count == 0) {
+            return;
+        }
+        const auto path = std::span(program_.segments).subspan(node.path_first, node.path_count);
+        StaticType whole = StaticType::kAny;
+        if (node.op == Op::kAccess || node.op == Op::kSlot) {
+            whole = types_[node.op == Op::kSlot ? program_.slots[node.first] : operands(node)[0]];
+        }
+        const bool named = path[0].kind == sql::Segment::Kind::kName;
+        if (whole != StaticType::kAny &&
+            whole != (named ? StaticType::kObject : StaticType::kArray)) {
+            tell(node.offset,
+                 "this asks " + std::string(described(whole)) + " for " +
+                     (named ? "a member" : "an element") + ", so it is always undefined" +
+                     (whole == StaticType::kText ? ". Read JSON with json_decode(x)"
+                                                 : bracket_advice(text_, node.offset)));
+        } else if (std::ranges::any_of(path, [](const sql::Segment& step) {
+                       return step.kind != sql::Segment::Kind::kName && step.first == 0;
+                   })) {
+            tell(node.offset, "elements count from 1, so this path with [0] is always undefined");
+        }
+    }
+
+    // Constants with which a function does not fail, but finds nothing.
+    void look_for_nothing(std::string_view function, std::uint32_t offset, std::uint32_t first) {
+        const Value fixed = literal(first);
+        if ((function == "topic" || function == "nth") && equal(fixed, Value::integer(0))) {
+            tell(offset, std::string(function) + "() counts from 1, so this is always undefined");
+        } else if (function == "flag" && fixed.text_like() && fixed.text() != "retain" &&
+                   fixed.text() != "dup") {
+            tell(offset, "flag() knows 'retain' and 'dup', so this is always undefined");
+        } else if (const Node& list = meant(first);
+                   function == "contains_topic_match" && list.op == Op::kList) {
+            std::ranges::for_each(operands(list), [this](std::uint32_t one) { filter(one); });
+        }
+    }
+
+    void filter(std::uint32_t index) {
+        if (const Value text = literal(index);
+            text.text_like() && !valid_topic_filter(text.text())) {
+            tell(program_.nodes[index].offset,
+                 "this is not a topic filter, so nothing matches; + and # stand for whole topic "
+                 "levels, and # only at the end");
+        }
+    }
+
     void call(const Node& node) {
         const std::string function(function_table()[node.extra].name);
         const auto args = operands(node);
@@ -220,6 +278,9 @@ private:
             codec && literal(args[1]).text_like() ? literal(args[1]).text() : "base64";
         if (!is_format(program_.definitions.get(), format)) {
             tell(program_.nodes[args[1]].offset, unknown_format_text(format));
+        }
+        if (!args.empty()) {
+            look_for_nothing(function, node.offset, args[0]);
         }
         for (std::size_t i = 0; i < args.size() && program_.sql_version == 1; ++i) {
             const bool rewrites = text_use(function, i) == TextUse::kWrittenAgain ||
@@ -243,7 +304,8 @@ private:
                  "+ fails the rule on text. Join texts with concat(a, b), or read a "
                  "number from one with float(x)");
         } else {
-            tell(node.offset, "arithmetic fails the rule on text. Read the number with float(x)");
+            tell(node.offset, "arithmetic fails the rule on text. Read the number with float(x)" +
+                                  bracket_advice(text_, node.offset));
         }
     }
 
@@ -324,6 +386,7 @@ private:
 
     static constexpr std::size_t kToldMax = 100;
 
+    std::string_view text_;
     const sql::Query& query_;
     const Program& program_;
     EventMask events_ = 0;
@@ -334,8 +397,34 @@ private:
 
 }  // namespace
 
-std::vector<OtherMeaning> suspicions(const sql::Query& query, const Program& program) {
-    return Suspicions(query, program).find();
+std::vector<OtherMeaning> suspicions(std::string_view text, const sql::Query& query,
+                                     const Program& program) {
+    return Suspicions(text, query, program).find();
+}
+
+std::string bracket_advice(std::string_view text, std::uint32_t offset) {
+    constexpr std::string_view kOfPaths =
+        ".-ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_";
+    if (offset == 0 || offset >= text.size() ||
+        (text[offset] != '-' && text[offset - 1] != '-' && text[offset - 1] != '.')) {
+        return {};
+    }
+    std::string_view path = text.substr(text.find_last_not_of(kOfPaths, offset) + 1);
+    path = path.substr(0, path.find_first_not_of(kOfPaths));
+    std::size_t dot = path.find('.');
+    if (dot == std::string_view::npos || path.find('-') < dot ||
+        path.find('-') >= path.size() - 1) {
+        return {};
+    }
+    std::string form(path.substr(0, dot));
+    while (dot != std::string_view::npos) {
+        path.remove_prefix(dot + 1);
+        dot = path.find('.');
+        const std::string_view part = path.substr(0, dot);
+        form +=
+            sql::is_bare_name(part) ? "." + std::string(part) : "[" + sql::print_string(part) + "]";
+    }
+    return ". If the minus belongs to a name, write " + form;
 }
 
 }  // namespace causeway::rules

@@ -3,6 +3,9 @@
 // were always accepted. Internal to rules/engine; pure.
 #pragma once
 
+#include <cstdint>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "rules/engine/other_dialect.h"
@@ -11,7 +14,12 @@
 
 namespace causeway::rules {
 
-// In the order of their places. Precondition: `program` was compiled of `query`.
-[[nodiscard]] std::vector<OtherMeaning> suspicions(const sql::Query& query, const Program& program);
+// In the order of their places. Precondition: each argument was made of the one before.
+[[nodiscard]] std::vector<OtherMeaning> suspicions(std::string_view text, const sql::Query& query,
+                                                   const Program& program);
+
+// If `offset` is where a path breaks because a member's name seems to have a minus, a
+// sentence with the path as it must be written; else nothing.
+[[nodiscard]] std::string bracket_advice(std::string_view text, std::uint32_t offset);
 
 }  // namespace causeway::rules

@@ -38,13 +38,16 @@ std::partial_ordering reversed(std::partial_ordering found) {
     return std::is_gt(found) ? std::partial_ordering::less : found;
 }
 
-// The digits of a number that is as large as a wide one, and so has no fraction.
+// The digits of a number that is as near to a wide one as a double can be.
 std::string written(const Value& number) {
     if (const WideNumber* wide = number.as_wide()) {
         return std::string(wide->digits);
     }
     if (number.is(Type::kInteger)) {
         return std::to_string(number.as_integer());
+    }
+    if (std::abs(number.as_decimal()) < 0x1p63) {
+        return sql::print_decimal(number.as_decimal());
     }
     std::array<char, 320> digits{};
     const auto end = std::to_chars(digits.data(), digits.data() + digits.size(),

@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "core/base/json_string.h"
+#include "rules/engine/decimals.h"
 
 namespace causeway::rules {
 namespace {
@@ -39,43 +40,12 @@ std::size_t behind_number(std::string_view json, std::size_t begin) {
     return at;
 }
 
-// A number as 0.DIGITS times a power of ten.
-struct Scientific {
-    std::string digits;  // neither begins nor ends with 0
-    std::int64_t exponent = 0;
-};
-
-Scientific scientific(std::string_view number) {
-    constexpr std::int64_t kExponentMax = std::int64_t{1} << 40;  // no text is so long
-    number.remove_prefix(number.front() == '-' ? 1 : 0);
-    const std::size_t e = std::min(number.find_first_of("eE"), number.size());
-    const std::string_view mantissa = number.substr(0, e);
-    Scientific out;
-    if (e < number.size()) {
-        const std::string_view written = number.substr(e + (number[e + 1] == '+' ? 2 : 1));
-        const auto read =
-            std::from_chars(written.data(), written.data() + written.size(), out.exponent);
-        if (read.ec != std::errc{}) {
-            out.exponent = written.front() == '-' ? -kExponentMax : kExponentMax;
-        }
-        out.exponent = std::clamp(out.exponent, -kExponentMax, kExponentMax);
-    }
-    const std::size_t point = std::min(mantissa.find('.'), mantissa.size());
-    out.digits = mantissa.substr(0, point);
-    out.digits += mantissa.substr(std::min(point + 1, mantissa.size()));
-    const std::size_t zeros = std::min(out.digits.find_first_not_of('0'), out.digits.size());
-    out.digits.erase(0, zeros);
-    out.digits.erase(out.digits.find_last_not_of('0') + 1);
-    out.exponent += static_cast<std::int64_t>(point) - static_cast<std::int64_t>(zeros);
-    return out;
-}
-
 }  // namespace
 
 std::strong_ordering order_written(std::string_view a, std::string_view b) {
     const bool negative = a.front() == '-';
-    const Scientific x = scientific(negative ? b : a);
-    const Scientific y = scientific(negative ? a : b);
+    const Scientific x = Scientific::of(negative ? b : a);
+    const Scientific y = Scientific::of(negative ? a : b);
     return x.exponent != y.exponent ? x.exponent <=> y.exponent : x.digits.compare(y.digits) <=> 0;
 }
 

@@ -35,6 +35,8 @@ struct AvroType {
     std::vector<std::size_t> parts;  // of fields, branches, items or values
     std::vector<std::string> names;  // of fields, or symbols
     std::size_t size = 0;            // kFixed
+    std::int64_t precision = 0;      // of kBytes and kFixed that hold a decimal; else 0
+    std::int64_t scale = 0;
 };
 using AvroKind = AvroType::Kind;
 using AvroTypes = std::vector<AvroType>;  // the root is the first
@@ -118,12 +120,56 @@ private:
         } else if (kind == AvroKind::kFixed) {
             types_[index].size = static_cast<std::size_t>(member(node, "size").integer);
         }
+        if (kind == AvroKind::kBytes || kind == AvroKind::kFixed) {
+            describe_decimal(types_[index], node);
+        }
+    }
+
+    // The specification has a logical type ignored if it makes no sense.
+    static void describe_decimal(AvroType& type, const JsonNode& node) {
+        const JsonNode* logical = node.find("logicalType");
+        const JsonNode* precision = node.find("precision");
+        const JsonNode* scale = node.find("scale");
+        type.scale = scale == nullptr ? 0 : scale->integer;
+        if (logical != nullptr && logical->text == "decimal" && precision != nullptr &&
+            type.scale >= 0 && type.scale <= precision->integer && precision->integer <= 600 &&
+            type.size <= BigInteger::kBytesMax) {
+            type.precision = precision->integer;
+        }
     }
 
     AvroTypes types_;
     std::map<std::string, std::size_t> named_;
     std::string fault_;
 };
+
+// Between the two's complement of a negative integer and the bytes of its BigInteger.
+std::string inverted_if(bool negative, std::string bytes) {
+    for (char& byte : bytes) {
+        byte = negative ? static_cast<char>(~byte) : byte;
+    }
+    return bytes;
+}
+
+// Nothing: the type holds no decimal, or this one not with all its digits.
+std::optional<std::string> avro_decimal(const AvroType& type, const Value& value) {
+    if (type.precision == 0 || !value.number()) {
+        return std::nullopt;
+    }
+    Scientific number = Scientific::of(value);
+    number.exponent += type.scale;
+    auto big = BigInteger::of(number);
+    if (!big || (!number.digits.empty() && number.exponent > type.precision)) {
+        return std::nullopt;
+    }
+    const bool lacks_sign = big->bytes.empty() || static_cast<unsigned char>(big->bytes[0]) >= 0x80;
+    const std::size_t least = big->bytes.size() + (lacks_sign ? 1 : 0);
+    const std::size_t size = type.kind == AvroKind::kFixed ? type.size : least;
+    if (size < least) {
+        return std::nullopt;
+    }
+    return inverted_if(big->negative, big->bytes.insert(0, size - big->bytes.size(), '\0'));
+}
 
 class AvroReader {
 public:
@@ -153,6 +199,20 @@ private:
         return std::min(index, count);
     }
 
+    Value bytes_or_decimal(const AvroType& type, std::string_view bytes) {
+        if (type.precision == 0) {
+            return machine_.new_bytes(bytes);
+        }
+        if (bytes.size() > BigInteger::kBytesMax || !machine_.charge(bytes.size() / 4)) {
+            return wrong("a decimal is longer than 256 bytes");
+        }
+        const bool negative = !bytes.empty() && static_cast<unsigned char>(bytes[0]) >= 0x80;
+        Scientific number =
+            BigInteger{negative, inverted_if(negative, std::string(bytes))}.scientific();
+        number.exponent -= type.scale;
+        return value_of_digits(machine_, number, type.scale == 0);
+    }
+
     Value scalar(const AvroType& type) {
         switch (type.kind) {
             case AvroKind::kBoolean:
@@ -165,11 +225,11 @@ private:
             case AvroKind::kDouble:
                 return value_of_double(std::bit_cast<double>(in_.u64()));
             case AvroKind::kBytes:
-                return machine_.new_bytes(sized());
+                return bytes_or_decimal(type, sized());
             case AvroKind::kString:
                 return value_of_text(machine_, sized());
             case AvroKind::kFixed:
-                return machine_.new_bytes(in_.raw(type.size));
+                return bytes_or_decimal(type, in_.raw(type.size));
             case AvroKind::kEnum: {
                 const std::size_t index = choice(type.names.size());
                 return good() ? Value::string(type.names[index]) : Value{};
@@ -238,10 +298,10 @@ public:
             return;
         }
         if (!fits(type, value)) {
-            machine_.fail(FailReason::kType, "'" + std::string(name) +
-                                                 "' of the Avro schema cannot be " +
-                                                 std::string(rules::name(value.type())) +
-                                                 (value.absent() ? "" : " with this value"));
+            machine_.fail(FailReason::kType,
+                          "'" + std::string(name) + "' of the Avro schema cannot be " +
+                              std::string(rules::name(value.type())) +
+                              (value.absent() ? "" : " with this value") + remedy(type, value));
         } else if (type.kind == AvroKind::kUnion) {
             const auto branch = branch_for(type, value);
             integer(branch - type.parts.begin());
@@ -265,10 +325,45 @@ private:
         integer(static_cast<std::int64_t>(bytes.size()));
         out_.raw(bytes);
     }
+    [[nodiscard]] std::string remedy(const AvroType& type, const Value& value) const {
+        const auto is_decimal = [this](std::size_t part) { return types_[part].precision != 0; };
+        const bool exact = type.precision != 0 || (type.kind == AvroKind::kUnion &&
+                                                   std::ranges::any_of(type.parts, is_decimal));
+        return exact && value.number() ? "; it has too many digits, so round() it to the scale"
+                                       : "";
+    }
+    // How much a type that fits changes the value.
+    static int loss(const AvroType& type, const Value& value) {
+        const bool plain_decimal = value.is(Type::kDecimal) && value.as_wide() == nullptr;
+        switch (type.kind) {
+            case AvroKind::kFloat:
+                return 3;
+            case AvroKind::kDouble:
+                return plain_decimal ? 0 : 2;
+            case AvroKind::kString:
+                return value.is(Type::kString) ? 0 : 1;
+            case AvroKind::kBytes:
+            case AvroKind::kFixed:
+                if (type.precision != 0) {
+                    return value.number() ? 1 : 3;
+                }
+                return value.is(Type::kBytes) ? 0 : 1;
+            default:
+                return 0;
+        }
+    }
+    // The first of those that keep the value best.
     [[nodiscard]] std::vector<std::size_t>::const_iterator branch_for(const AvroType& type,
                                                                       const Value& value) const {
-        return std::find_if(type.parts.begin(), type.parts.end(),
-                            [&](std::size_t part) { return fits(types_[part], value); });
+        auto best = type.parts.end();
+        for (auto part = type.parts.begin(); part != type.parts.end(); ++part) {
+            if ((best == type.parts.end() ||
+                 loss(types_[*part], value) < loss(types_[*best], value)) &&
+                fits(types_[*part], value)) {
+                best = part;
+            }
+        }
+        return best;
     }
     [[nodiscard]] bool fits(const AvroType& type, const Value& value) const {
         switch (type.kind) {
@@ -284,12 +379,13 @@ private:
                 return value.number() &&
                        std::abs(value.as_decimal()) <= std::numeric_limits<float>::max();
             case AvroKind::kDouble:
-                return value.number();
+                return value.number() && std::isfinite(value.as_decimal());
             case AvroKind::kEnum:
                 return value.text_like() &&
                        std::count(type.names.begin(), type.names.end(), value.text()) != 0;
             case AvroKind::kFixed:
-                return value.text_like() && value.text().size() == type.size;
+                return value.text_like() ? value.text().size() == type.size
+                                         : avro_decimal(type, value).has_value();
             case AvroKind::kArray:
                 return value.is(Type::kArray);
             case AvroKind::kRecord:
@@ -298,7 +394,7 @@ private:
             case AvroKind::kUnion:
                 return branch_for(type, value) != type.parts.end();
             default:
-                return value.text_like();
+                return value.text_like() || avro_decimal(type, value);
         }
     }
 
@@ -319,10 +415,11 @@ private:
             case AvroKind::kEnum:
                 return integer(std::find(type.names.begin(), type.names.end(), value.text()) -
                                type.names.begin());
-            case AvroKind::kFixed:
-                return out_.raw(value.text());
-            default:
-                return sized(value.text());
+            default: {
+                const std::optional<std::string> decimal = avro_decimal(type, value);
+                const std::string_view bytes = decimal ? *decimal : value.text();
+                return type.kind == AvroKind::kFixed ? out_.raw(bytes) : sized(bytes);
+            }
         }
     }
 

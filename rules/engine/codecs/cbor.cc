@@ -2,15 +2,53 @@
 // told.
 #include <cbor.h>
 
+#include <algorithm>
 #include <array>
+#include <cmath>
 #include <limits>
 #include <optional>
+#include <utility>
 
+#include "core/base/encoding.h"
 #include "rules/engine/codecs/codec.h"
 #include "rules/engine/functions.h"
 
 namespace causeway::rules {
 namespace {
+
+// The tags of numbers («RFC 8949 §3.4.3» and §3.4.4).
+constexpr std::uint64_t kNoTag = 0;
+constexpr std::uint64_t kTagOfBignum = 2;
+constexpr std::uint64_t kTagOfNegativeBignum = 3;
+constexpr std::uint64_t kTagOfDecimalFraction = 4;
+constexpr std::uint64_t kTagOfBigfloat = 5;
+
+// The number that a tag makes of its item. Any other item stays as it is.
+Value tagged_value(Machine& machine, std::uint64_t tag, const Value& item) {
+    if (tag < kTagOfBignum || tag > kTagOfBigfloat) {
+        return item;
+    }
+    if (tag <= kTagOfNegativeBignum && item.is(Type::kBytes) &&
+        item.text().size() <= BigInteger::kBytesMax && machine.charge(item.text().size())) {
+        const BigInteger big{tag == kTagOfNegativeBignum, std::string(item.text())};
+        return value_of_digits(machine, big.scientific(), true);
+    }
+    const Value exponent = item.element(1);
+    const Value mantissa = item.element(2);
+    if (tag < kTagOfDecimalFraction || !exponent.is(Type::kInteger) || !mantissa.number() ||
+        item.items().size() != 2) {
+        return item;
+    }
+    constexpr std::int64_t kExponentMax = 1'000'000'000;
+    const std::int64_t shift = std::clamp(exponent.as_integer(), -kExponentMax, kExponentMax);
+    if (tag == kTagOfBigfloat) {
+        return value_of_double(std::ldexp(mantissa.as_decimal(), static_cast<int>(shift)));
+    }
+    Scientific number = Scientific::of(mantissa);
+    number.exponent += shift;
+    const bool whole = shift >= 0 && number.places() <= 0 && number.exponent <= 20;
+    return shift == exponent.as_integer() ? value_of_digits(machine, number, whole) : item;
+}
 
 class CborReader {
 public:
@@ -36,13 +74,19 @@ public:
 private:
     static constexpr std::size_t kUntilBreak = std::numeric_limits<std::size_t>::max();
 
+    struct Wanted {
+        std::size_t parts = 0;
+        std::uint64_t tag = kNoTag;
+    };
+
     static CborReader& of(void* reader) { return *static_cast<CborReader*>(reader); }
     static cbor_callbacks make_callbacks() {
         const auto positive = [](void* r, auto n) {
             of(r).add(value_of_unsigned(of(r).machine_, n));
         };
         const auto negative = [](void* r, auto n) { of(r).negative(n); };
-        cbor_callbacks c = cbor_empty_callbacks;  // tags are passed over
+        cbor_callbacks c = cbor_empty_callbacks;
+        c.tag = [](void* r, std::uint64_t tag) { of(r).tag_ = tag; };
         c.uint8 = positive;
         c.uint16 = positive;
         c.uint32 = positive;
@@ -77,12 +121,16 @@ private:
     }
     void add(const Value& value) {
         refuse_inside_chunks();
-        made_.add(value);
+        made_.add(tagged_value(machine_, std::exchange(tag_, kNoTag), value));
     }
     void negative(std::uint64_t n) {
         const bool fits = n <= static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max());
-        add(fits ? Value::integer(-1 - static_cast<std::int64_t>(n))
-                 : Value::decimal(-1 - static_cast<double>(n)));
+        if (fits) {
+            return add(Value::integer(-1 - static_cast<std::int64_t>(n)));
+        }
+        BigInteger big{true, {}};
+        ByteWriter(big.bytes).key_u64(n);
+        add(value_of_digits(machine_, big.scientific(), true));
     }
     void text(cbor_data data, std::size_t size, bool is_text) {
         const std::string_view bytes(reinterpret_cast<const char*>(data), size);
@@ -100,7 +148,8 @@ private:
     void open(bool object, std::optional<std::uint64_t> size) {
         refuse_inside_chunks();
         const std::size_t count = std::min<std::uint64_t>(size.value_or(0), kTextMax);
-        wanted_.push_back(size ? count * (object ? 2 : 1) : kUntilBreak);
+        wanted_.push_back(
+            {size ? count * (object ? 2 : 1) : kUntilBreak, std::exchange(tag_, kNoTag)});
         static_cast<void>(object ? made_.open_object() : made_.open_array());
     }
     void end() {
@@ -109,32 +158,63 @@ private:
                 chunks_are_text_ ? value_of_text(machine_, *chunks_) : machine_.new_bytes(*chunks_);
             chunks_.reset();
             add(whole);
-        } else if (!wanted_.empty() && wanted_.back() == kUntilBreak) {
-            wanted_.back() = made_.parts();
+        } else if (!wanted_.empty() && wanted_.back().parts == kUntilBreak) {
+            wanted_.back().parts = made_.parts();
         } else {
             wrong("a break ends nothing");
         }
     }
     void close_what_is_full() {
-        while (!machine_.failed() && !wanted_.empty() && wanted_.back() == made_.parts()) {
+        while (!machine_.failed() && !wanted_.empty() && wanted_.back().parts == made_.parts()) {
+            if (made_.close()) {
+                made_.last() = tagged_value(machine_, wanted_.back().tag, made_.last());
+            }
             wanted_.pop_back();
-            made_.close();
         }
     }
 
     Machine& machine_;
     ValueBuilder made_;
-    std::vector<std::size_t> wanted_;  // parts of each open array and object
+    std::vector<Wanted> wanted_;  // of each open array and object
+    std::uint64_t tag_ = kNoTag;  // of the next item
     std::optional<std::string> chunks_;
     bool chunks_are_text_ = false;
 };
 
-void append_cbor(Machine& machine, const Value& value, std::string& out) {
+void append_head(std::string& out, auto write, auto... what) {
     std::array<unsigned char, 9> head{};
-    const auto put = [&](auto write, auto... what) {
-        out.append(reinterpret_cast<const char*>(head.data()),
-                   write(what..., head.data(), head.size()));
-    };
+    const std::size_t size = write(what..., head.data(), head.size());
+    out.append(reinterpret_cast<const char*>(head.data()), size);
+}
+
+void append_cbor(Machine& machine, const Value& value, std::string& out);
+
+// An integer, with a tag beyond 64 bits; or a decimal fraction.
+void append_wide(Machine& machine, const WideNumber& wide, std::string& out) {
+    Scientific number = Scientific::of(wide.digits);
+    if (wide.digits.find_first_of(".eE") != std::string_view::npos) {
+        append_head(out, cbor_encode_tag, kTagOfDecimalFraction);
+        append_head(out, cbor_encode_array_start, std::size_t{2});
+        append_cbor(machine, Value::integer(-number.places()), out);
+        number.exponent += number.places();
+    }
+    const auto big = BigInteger::of(number);
+    if (!big || !machine.charge(big->bytes.size())) {
+        machine.fail(FailReason::kArithmetic, "the number has more than 600 digits");
+    } else if (big->bytes.size() > 8) {
+        append_head(out, cbor_encode_tag, big->negative ? kTagOfNegativeBignum : kTagOfBignum);
+        append_cbor(machine, Value::bytes(big->bytes), out);
+    } else {
+        std::uint64_t bits = 0;
+        for (const char byte : big->bytes) {
+            bits = bits << 8U | static_cast<unsigned char>(byte);
+        }
+        append_head(out, big->negative ? cbor_encode_negint : cbor_encode_uint, bits);
+    }
+}
+
+void append_cbor(Machine& machine, const Value& value, std::string& out) {
+    const auto put = [&](auto write, auto... what) { append_head(out, write, what...); };
     if (machine.failed() ||
         !machine.charge(1 + (value.text_like() ? value.text().size() / 64 : 0))) {
         return;
@@ -148,7 +228,8 @@ void append_cbor(Machine& machine, const Value& value, std::string& out) {
                                           : put(cbor_encode_uint, bits);
         }
         case Type::kDecimal:
-            return put(cbor_encode_double, value.as_decimal());
+            return value.as_wide() != nullptr ? append_wide(machine, *value.as_wide(), out)
+                                              : put(cbor_encode_double, value.as_decimal());
         case Type::kString:
         case Type::kBytes:
             put(value.is(Type::kString) ? cbor_encode_string_start : cbor_encode_bytestring_start,

@@ -9,6 +9,19 @@
 #include "rules/engine/functions.h"
 
 namespace causeway::rules {
+namespace {
+
+Value wide_value(Machine& machine, std::string_view text, double nearest) {
+    auto* wide = machine.arena().make<WideNumber>(1);
+    const Value digits = machine.new_string(text);
+    if (wide == nullptr || digits.undefined()) {
+        return out_of_memory(machine);
+    }
+    *wide = {digits.text(), nearest};
+    return Value::wide(*wide);
+}
+
+}  // namespace
 
 Value undecodable(Machine& machine, std::string_view format, std::string_view why) {
     return machine.fail(FailReason::kType,
@@ -31,30 +44,51 @@ Value value_of_unsigned(Machine& machine, std::uint64_t number) {
     if (number <= static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max())) {
         return Value::integer(static_cast<std::int64_t>(number));
     }
-    auto* wide = machine.arena().make<WideNumber>(1);
-    const Value digits = machine.new_string(std::to_string(number));
-    if (wide == nullptr || digits.undefined()) {
-        return out_of_memory(machine);
+    return wide_value(machine, std::to_string(number), static_cast<double>(number));
+}
+
+Value value_of_digits(Machine& machine, const Scientific& number, bool whole) {
+    const double nearest = number.nearest();
+    if (whole) {
+        const std::string text = number.fixed();
+        std::int64_t integer = 0;
+        const bool fits =
+            std::from_chars(text.data(), text.data() + text.size(), integer).ec == std::errc{};
+        return fits ? Value::integer(integer) : wide_value(machine, text, nearest);
     }
-    *wide = {digits.text(), static_cast<double>(number)};
-    return Value::wide(*wide);
+    if (nearest == 0 || (std::isfinite(nearest) &&
+                         Scientific::of(Value::decimal(nearest)).digits == number.digits)) {
+        return Value::decimal(nearest);
+    }
+    const std::int64_t zeros = -number.places();
+    return wide_value(
+        machine,
+        zeros > 20 ? (number.negative ? "-" : "") + number.digits + "e" + std::to_string(zeros)
+                   : number.fixed(),
+        nearest);
 }
 
 Value value_of_text(Machine& machine, std::string_view text) {
     return valid_utf8(text) ? machine.new_string(text) : machine.new_bytes(text);
 }
 
-std::uint64_t want_unsigned(Machine& machine, const Value& value) {
+std::optional<std::uint64_t> unsigned_of(const Value& value) {
     if (value.is(Type::kInteger) && value.as_integer() >= 0) {
         return static_cast<std::uint64_t>(value.as_integer());
     }
     const std::string_view digits = value.as_wide() != nullptr ? value.as_wide()->digits : "-";
     std::uint64_t number = 0;
     const auto [end, fault] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-    if (fault != std::errc{} || end != digits.data() + digits.size()) {
+    return fault == std::errc{} && end == digits.data() + digits.size() ? std::optional(number)
+                                                                        : std::nullopt;
+}
+
+std::uint64_t want_unsigned(Machine& machine, const Value& value) {
+    const auto number = unsigned_of(value);
+    if (!number) {
         machine.fail_type("an integer from 0 on", value);
     }
-    return number;
+    return number.value_or(0);
 }
 
 bool ValueBuilder::add(const Value& value) {
@@ -89,14 +123,14 @@ bool ValueBuilder::close() {
     if (machine_.failed()) {
         return false;
     }
-    const Open last = open_.back();
+    const Open inner = open_.back();
     open_.pop_back();
-    const auto parts = std::span(parts_).subspan(last.first);
-    if (last.object && parts.size() % 2 != 0) {
+    const auto parts = std::span(parts_).subspan(inner.first);
+    if (inner.object && parts.size() % 2 != 0) {
         machine_.fail(FailReason::kType, "a key has no value");
     }
-    const Value whole = last.object ? object_of(parts) : machine_.new_array(parts);
-    parts_.resize(last.first);
+    const Value whole = inner.object ? object_of(parts) : machine_.new_array(parts);
+    parts_.resize(inner.first);
     return add(whole);
 }
 

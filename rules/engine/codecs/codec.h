@@ -4,12 +4,14 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/base/result.h"
+#include "rules/engine/decimals.h"
 #include "rules/engine/json_text.h"
 #include "rules/engine/machine.h"
 
@@ -55,9 +57,17 @@ Value undecodable(Machine& machine, std::string_view format, std::string_view wh
 [[nodiscard]] Value value_of_double(double number);
 // Above the largest integer it keeps its digits, as in JSON.
 [[nodiscard]] Value value_of_unsigned(Machine& machine, std::uint64_t number);
+// An integer if `whole` and one holds it, else a decimal. If a double would lose digits, it keeps
+// them. Precondition: a `whole` one has no fraction, and few zeros at its end.
+[[nodiscard]] Value value_of_digits(Machine& machine, const Scientific& number, bool whole);
+// What `bytes` hold by this letter of unpack(), which is neither s nor x.
+[[nodiscard]] Value packed_number(Machine& machine, char letter, std::string_view bytes,
+                                  bool little);
 // A copy: a string if it is UTF-8, else bytes.
 [[nodiscard]] Value value_of_text(Machine& machine, std::string_view text);
-// Of an integer from 0 on, also one above the largest; otherwise the machine fails.
+// Of an integer from 0 on, also one above the largest.
+[[nodiscard]] std::optional<std::uint64_t> unsigned_of(const Value& value);
+// The same; otherwise the machine fails.
 [[nodiscard]] std::uint64_t want_unsigned(Machine& machine, const Value& value);
 
 // Makes a value of the parts that a decoder meets in turn. In an object, keys and values alternate.
@@ -70,6 +80,8 @@ public:
     bool open_array() { return open(false); }
     bool open_object() { return open(true); }
     bool close();
+    // What was added or closed last. Precondition: there is one.
+    Value& last() { return parts_.back(); }
 
     [[nodiscard]] std::size_t depth() const { return open_.size(); }
     // Precondition: something is open.

@@ -75,7 +75,10 @@ Tree tree_of(Machine& machine, const Value& value) {
         case Type::kInteger:
             return value.as_integer();
         case Type::kDecimal:
-            return value.as_decimal();
+            if (const auto large = unsigned_of(value)) {
+                return *large;
+            }
+            return want_finite(machine, value);
         case Type::kString:
             return value.text();
         case Type::kBytes:

@@ -160,7 +160,7 @@ private:
                 pb::Message& entry = *message.GetReflection()->AddMessage(&message, field);
                 const PbField* key = field->message_type()->map_key();
                 const bool text = key->cpp_type() == PbField::CPPTYPE_STRING;
-                put(entry, key, text ? Value::string(one.key) : number_of(one.key));
+                put(entry, key, text ? Value::string(one.key) : exact_number_of(machine_, one.key));
                 put(entry, field->message_type()->map_value(), one.value);
             }
         } else if (field->is_repeated()) {
@@ -194,7 +194,7 @@ private:
         return (known == nullptr ? type.value(0) : known)->number();
     }
     std::int64_t integer(const Value& value) { return want_integer(machine_, value).value_or(0); }
-    double number(const Value& value) { return want_number(machine_, value).value_or(0); }
+    double number(const Value& value) { return want_finite(machine_, value); }
 
     void put(pb::Message& message, const PbField* field, const Value& value) {
         using R = pb::Reflection;

@@ -50,6 +50,14 @@ public:
         if (fields_.empty() ? !want_array(machine, value) : !want_object(machine, value)) {
             return {};
         }
+        const auto values = static_cast<std::size_t>(std::ranges::count_if(
+            parts_, [](const StructPart& part) { return part.letter != 'x'; }));
+        if (fields_.empty() && values != value.items().size()) {
+            return machine.fail(FailReason::kType,
+                                std::string("the format has ") +
+                                    (values < value.items().size() ? "fewer" : "more") +
+                                    " values than were given");
+        }
         std::string out;
         std::size_t field = 0;
         for (const StructPart& part : parts_) {
@@ -64,9 +72,6 @@ public:
             write(machine, part,
                   fields_.empty() ? value.element(nth) : value.member(fields_[field - 1]), out);
         }
-        if (fields_.empty() && field < value.items().size()) {
-            return machine.fail(FailReason::kType, "the format has fewer values than were given");
-        }
         return machine.new_bytes(out);
     }
 
@@ -75,25 +80,7 @@ private:
         if (part.letter == 's') {
             return value_of_text(machine, bytes.substr(0, bytes.find_last_not_of('\0') + 1));
         }
-        std::uint64_t bits = 0;
-        for (std::size_t i = 0; i < bytes.size(); ++i) {
-            bits =
-                bits << 8 | static_cast<unsigned char>(bytes[little_ ? bytes.size() - 1 - i : i]);
-        }
-        if (part.is_signed()) {
-            const std::size_t unused = (64 - 8 * part.bytes) % 64;
-            return Value::integer(static_cast<std::int64_t>(bits << unused) >> unused);
-        }
-        switch (part.letter) {
-            case '?':
-                return Value::boolean(bits != 0);
-            case 'f':
-                return value_of_float(std::bit_cast<float>(static_cast<std::uint32_t>(bits)));
-            case 'd':
-                return value_of_double(std::bit_cast<double>(bits));
-            default:
-                return value_of_unsigned(machine, bits);
-        }
+        return packed_number(machine, part.letter, bytes, little_);
     }
 
     static std::uint64_t integer_bits(Machine& machine, const StructPart& part,
@@ -119,7 +106,7 @@ private:
         if (part.letter != 'f' && part.letter != 'd') {
             return integer_bits(machine, part, value);
         }
-        const double number = want_number(machine, value).value_or(0);
+        const double number = want_finite(machine, value);
         if (part.letter == 'd') {
             return std::bit_cast<std::uint64_t>(number);
         }
@@ -165,6 +152,27 @@ std::size_t take_count(std::string_view& format) {
 }
 
 }  // namespace
+
+Value packed_number(Machine& machine, char letter, std::string_view bytes, bool little) {
+    std::uint64_t bits = 0;
+    for (std::size_t i = 0; i < bytes.size(); ++i) {
+        bits = bits << 8 | static_cast<unsigned char>(bytes[little ? bytes.size() - 1 - i : i]);
+    }
+    if (StructPart{letter}.is_signed()) {
+        const std::size_t unused = (64 - 8 * bytes.size()) % 64;
+        return Value::integer(static_cast<std::int64_t>(bits << unused) >> unused);
+    }
+    switch (letter) {
+        case '?':
+            return Value::boolean(bits != 0);
+        case 'f':
+            return value_of_float(std::bit_cast<float>(static_cast<std::uint32_t>(bits)));
+        case 'd':
+            return value_of_double(std::bit_cast<double>(bits));
+        default:
+            return value_of_unsigned(machine, bits);
+    }
+}
 
 MadeCodec make_struct(std::string_view format, std::vector<std::string> fields) {
     constexpr std::string_view kLetters = "xs?bBhHiIlLfqQd";

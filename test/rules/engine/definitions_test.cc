@@ -161,6 +161,73 @@ TEST(Schemas, AvroIsReadAndWritten) {
     }
 }
 
+TEST(Schemas, AnAvroUnionTakesTheBranchThatKeepsTheValue) {
+    const std::string cents =
+        R"({"type": "bytes", "logicalType": "decimal", "precision": 4, "scale": 2})";
+    const auto written = [](const std::string& json, const std::string& schema) {
+        return value_of("to_hex(encode(payload, 's'))", json, avro(schema));
+    };
+    EXPECT_EQ(written("0.1", R"(["float", "double"])"), "029a9999999999b93f");
+    EXPECT_EQ(written("16777217", R"(["float", "double", "long"])"), "0482808010");
+    EXPECT_EQ(written("1.5", R"(["null", "float"])"), "020000c03f");
+    EXPECT_EQ(written(R"("a")", R"(["bytes", "string"])"), "020261");
+    EXPECT_EQ(written("19.99", R"(["float", )" + cents + "]"), "020407cf");
+    EXPECT_THAT(written("19.995", R"(["null", )" + cents + "]"), HasSubstr("round() it"));
+    EXPECT_THAT(written("100", cents), HasSubstr("too many digits"));
+}
+
+TEST(Schemas, ProtobufKeepsLargeIntegersAlsoAsKeys) {
+    const std::string schema = R"({"schema": "s", "type": "protobuf", "source":
+        "syntax = 'proto3'; message M { map<uint64, fixed64> m = 1; double d = 2; }"})";
+    const std::string json = R"({"m":{"18446744073709551615":18446744073709551614},"d":0.1})";
+    EXPECT_EQ(value_of("decode(encode(payload, 's'), 's')", json, schema), json);
+    EXPECT_THAT(value_of("encode(payload, 's')", R"({"d": 1e400})", schema),
+                HasSubstr("out of range"));
+}
+
+// What `path` gives of the metric, after it was sent. Sending that again gives the same bytes.
+std::string of_metric(const std::string& path, const std::string& metric) {
+    const std::string sent = "encode({'metrics': [payload]}, 'sparkplug')";
+    const std::string read = "decode(" + sent + ", 'sparkplug')";
+    EXPECT_EQ(value_of("encode(" + read + ", 'sparkplug') = " + sent, metric), "true") << metric;
+    return value_of(read + ".metrics[1]." + path, metric);
+}
+
+TEST(Sparkplug, IntegersHaveTheSignOfTheirType) {
+    EXPECT_EQ(of_metric("value", R"({"datatype": 2, "int_value": 65524})"), "-12");
+    EXPECT_EQ(of_metric("value", R"({"datatype": 7, "int_value": 4294967284})"), "4294967284");
+    EXPECT_EQ(of_metric("int_value", R"({"datatype": 3, "int_value": -12})"), "4294967284");
+    EXPECT_EQ(of_metric("value", R"({"datatype": 4, "long_value": -12})"), "-12");
+    EXPECT_EQ(of_metric("value IS NULL", R"({"datatype": 3, "is_null": true, "int_value": 0})"),
+              "true");
+    EXPECT_THAT(
+        value_of("encode({'metrics': [{'datatype': 1, 'int_value': -129}]}, 'sparkplug')", ""),
+        HasSubstr("does not fit its datatype"));
+}
+
+TEST(Sparkplug, DataSetsTemplatesAndPropertiesAreReadByName) {
+    const std::string data_set =
+        R"({"name": "log", "datatype": 16, "dataset_value": {"columns": ["t", "on"],
+        "types": [3, 11], "rows": [{"elements": [{"int_value": 4294967284}, {"boolean_value": true}]},
+                                   {"elements": [{}]}]}})";
+    EXPECT_EQ(of_metric("value.records", data_set), R"([{"t":-12,"on":true},{"t":null}])");
+    EXPECT_EQ(of_metric("value.rows[1].elements[1].int_value", data_set), "4294967284");
+    const std::string motor = R"({"datatype": 19, "template_value": {
+        "parameters": [{"name": "min", "type": 1, "int_value": 255}],
+        "metrics": [{"alias": 7}, {"name": "t", "datatype": 3, "int_value": 4294967284},
+                    {"name": "inner", "template_value": {"metrics": [)" +
+                              data_set + "]}}]}}";
+    EXPECT_EQ(of_metric("value.by_name", motor),
+              R"({"t":-12,"inner":{"log":[{"t":-12,"on":true},{"t":null}]}})");
+    EXPECT_EQ(of_metric("value.parameters[1].value", motor), "-1");
+    EXPECT_EQ(of_metric("properties.by_name",
+                        R"({"properties": {"keys": ["low", "none", "sets", "odd"], "values": [
+        {"type": 3, "int_value": 4294967256}, {"type": 3, "is_null": true},
+        {"type": 21, "propertysets_value": {"propertyset": [{"keys": ["a"], "values": [
+          {"type": 20, "propertyset_value": {"keys": ["b"], "values": [{"type": 12, "string_value": "c"}]}}]}]}}]}})"),
+              R"({"low":-40,"none":null,"sets":[{"a":{"b":"c"}}]})");
+}
+
 TEST(Schemas, HostileAvroCostsNoMoreThanTheBudget) {
     const std::string read = "decode(hexstr2bin(payload), 's')";
     EXPECT_THAT(value_of(read, "feffffffffffffff7f", avro(R"({"type": "array", "items": "null"})")),

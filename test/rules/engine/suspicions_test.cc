@@ -1,4 +1,5 @@
 // Nothing fails in silence: what is warned of, what is not, and events in tests as they are live.
+#include <fstream>
 #include <string>
 #include <vector>
 
@@ -6,9 +7,12 @@
 #include <gtest/gtest.h>
 
 #include "rules/engine/check.h"
+#include "rules/engine/constants.h"
 #include "rules/engine/explain.h"
 #include "rules/engine/replay.h"
 #include "rules/engine/value.h"
+#include "rules/sql/parser.h"
+#include "rules/sql/printer.h"
 #include "test/rules/engine/fixture.h"
 
 namespace causeway::rules {
@@ -50,6 +54,18 @@ TEST(Suspicions, AreTold) {
         {messages + "unit", "this is text, but WHERE needs a boolean"},
         {messages + "md5(payload) = payload.sum", "raw_payload()"},
         {messages + "decode(payload, 'xml') = 1", "unknown format 'xml'"},
+        {messages + "payload.DS18B20-1.Temperature > 30",
+         "asks a number for a member, so it is always undefined. If the minus belongs to a name, "
+         "write payload['DS18B20-1'].Temperature"},
+        {messages + "payload.a.ch-01[2] > 30", "write payload.a['ch-01']"},
+        {messages + "payload.sensor-id = 3", "write payload['sensor-id']"},
+        {messages + "unit.a = 1", "asks text for a member"},
+        {messages + "split(topic, '/').a = 1", "asks an array for a member"},
+        {messages + "payload.a[0] = 1", "elements count from 1"},
+        {messages + "topic(0) = 'a'", "topic() counts from 1"},
+        {messages + "flag('retained')", "flag() knows 'retain' and 'dup'"},
+        {messages + "topic =~ 'a/#/b'", "not a topic filter"},
+        {messages + "contains_topic_match(['a', 'b+'], topic)", "not a topic filter"},
         {gone + "event = 'client.disconnected'", "it can be '$events/client/disconnected'"},
         {gone + "reason <> 'takenover'", "reason is never 'takenover'; here it can be 'normal',"},
         {gone + "payload.t > 1", "$events/client/disconnected has no field 'payload'"},
@@ -60,9 +76,96 @@ TEST(Suspicions, AreTold) {
     }
 }
 
+TEST(Suspicions, AConstantThatFailsEveryMessageIsToldOnce) {
+    const std::pair<std::string, const char*> cases[] = {
+        {"parse_time('HH', timestamp, 'Europe/Berln')",
+         "parse_time() fails for every message: the time zone"},
+        {"parse_time(payload.f, timestamp, concat('Europe/', 'Berln'))", "the time zone"},
+        {"format_date('second', zone, '%H', payload.t)", "the time zone"},
+        {"format_date('second', payload.zone, '%H %Q')", "'%Q' cannot be used"},
+        {"upper(format_date('seconds', 'Z', '%H'))", "the unit must be"},
+        {"date_to_unix_ts('second', '%G', payload.t)", "'%G' cannot be used"},
+        {"time_to_epoch(payload.t, 'yyyy-MM-ddTHH')", "'T' cannot be used"},
+        {"time_to_epoch('2023-02-29', 'yyyy-MM-dd')", "no date of this format"},
+        {"timezone_to_offset_seconds('local')", "the time zone"},
+        {"now_timestamp('ms')", "the unit must be"},
+        {"rfc3339_to_unix_ts(payload.t, 'ms')", "the unit must be"},
+        {"sprintf('%d %q', payload.a, payload.b)", "does not know this directive"},
+        {"sprintf('~s ~s', payload.a)", "too few arguments"},
+        {"round(payload.t, 16)", "0 to 15 places"},
+        {"substr(payload.t, '1')", "an integer is needed"},
+        {"cast(payload.t AS timestamp)", "cast() knows"},
+        {"hmac('sha3', payload.k, payload.t)", "the digest must be"},
+        {"split(payload.t, ',', 'all')", "split() knows"},
+        {"regexp_replace(payload.t, '(a)', '\\2')", "bad replacement"},
+        {"unpack('hh', payload)", "must begin with >"},
+        {"pack('>hh', payload.t)", "more values than were given"},
+        {"subbits(payload, payload.at, 12, 'float')", "32 or 64 of a float"},
+        {"array_filter(payload.a, 'k', '==', 1)", "array_filter() knows"},
+        {"json_decode('{')", "not JSON"},
+        {"decode(payload, 'xml')", "unknown format"},
+        {"payload.t / (2 - 2)", "this fails for every message: division by zero"},
+        {"payload.t % 2.5", "need integers"},
+    };
+    for (const auto& [call, told] : cases) {
+        EXPECT_THAT(warnings_of("SELECT 'Mars/Olympus' AS zone, " + call + " AS v FROM 'a'"),
+                    ElementsAre(HasSubstr(told)))
+            << call;
+    }
+    const auto set = compile_or_fail(
+        R"([{"schema": "s", "type": "protobuf", "source": "message A {} message B {}"},
+            {"id": "r", "sql": "SELECT decode(payload, 's', 'A') AS a, decode(payload, 's', 'C') AS c FROM 'a'"}])");
+    ASSERT_EQ(set->warnings().size(), 1U);
+    EXPECT_THAT(set->warnings()[0].message, HasSubstr("no message of this name"));
+}
+
+// The calls that work in the tables of cases, with each choice of arguments taken from a message.
+TEST(Suspicions, SpareEveryCallThatCanWork) {
+    std::ifstream in(CAUSEWAY_SOURCE_DIR "/test/rules/engine/cases/functions.txt");
+    std::size_t tried = 0;
+    for (std::string line; std::getline(in, line);) {
+        const std::size_t arrow = line.find(" ==> ");
+        auto query = sql::parse("SELECT VALUE " + line.substr(0, arrow) + " FROM 'a'");
+        if (!query || arrow == std::string::npos || line.find("==> fail") != std::string::npos) {
+            continue;
+        }
+        const sql::Expr& call = query->nodes[query->items[0].expr];
+        for (std::size_t mask = 0;
+             call.kind == sql::ExprKind::kCall && mask < 8 && mask >> call.args.size() == 0;
+             ++mask) {
+            std::string text = call.text + "(";
+            for (std::size_t i = 0; i < call.args.size(); ++i) {
+                text += i == 0 ? "" : ", ";
+                text += (mask >> i % 3 & 1U) != 0 ? "payload.x" : sql::print(*query, call.args[i]);
+            }
+            const auto changed = sql::parse("SELECT VALUE " + text + ") FROM 'a'");
+            if (const auto program = compile_query(changed.value())) {
+                ++tried;
+                const auto found = check_constants(*program);
+                EXPECT_TRUE(found.empty()) << text << "): " << found[0].message;
+            }
+        }
+    }
+    EXPECT_GE(tried, 1000U);
+}
+
+TEST(Suspicions, AMinusInANameIsExplainedAlsoWhereItIsAnError) {
+    for (const auto& [path, form] : {std::pair("payload.room-temp", "payload['room-temp']"),
+                                     {"payload.DS18B20-1A.T", "payload['DS18B20-1A'].T"},
+                                     {"payload.28-0316.T", "payload['28-0316'].T"}}) {
+        const SourceFile file{
+            "f", std::string(R"({"id": "r", "sql": "SELECT )") + path + R"( AS v FROM 'a'"})"};
+        const auto set = RuleSet::compile({&file, 1});
+        ASSERT_FALSE(set.has_value());
+        EXPECT_THAT(set.error()[0].message, HasSubstr(form));
+    }
+}
+
 TEST(Suspicions, SpareWhatCanBeMeant) {
     for (const char* sql :
          {"SELECT topic FROM 'a' WHERE payload.t = '5' AND float(topic(1)) > 3 AND qos IN (1, 2)",
+          "SELECT payload.n-1 AS m FROM 'a' WHERE format_date('second', 'Europe/Oslo', '%F') > "
+          "'2000-01'",
           "SELECT topic FROM 'a' WHERE payload = 'on' AND payload.at > '2024-01' AND NOT retain",
           "SELECT md5(raw_payload()), str(payload) FROM 'a' WHERE payload.a + payload.b > 1",
           "SELECT reason, topic FROM 'a', '$events/client/+' WHERE event =~ '$events/+/connected'",
