@@ -17,7 +17,7 @@ void time_field(auto& a, const char* name, auto& value) {
 
 void function_field(auto& a, auto& function) {
     a.fixed("function", function);
-    a.check("1 to 11", function >= Function::kChanged && function <= Function::kSpread);
+    a.check("1 to 12", function >= Function::kChanged && function <= Function::kCatalog);
 }
 
 void fields(auto& a, flat::Is<Bucket> auto& v) {
@@ -58,6 +58,11 @@ void fields(auto& a, flat::Is<Name> auto& v) {
     a.fixed("grouping", v.grouping);
 }
 
+void fields(auto& a, flat::Is<Shift> auto& v) {
+    time_field(a, "from", v.from);
+    time_field(a, "offset", v.offset);
+}
+
 void fields(auto& a, flat::Is<Window> auto& v) {
     time_field(a, "size (0: none)", v.size);
     a.when("there is one", v.size != 0, [&] {
@@ -92,22 +97,26 @@ void fields(auto& a, flat::Is<Result> auto& v) {
 }
 
 void fields(auto& a, flat::Is<Recall> auto& v) {
+    bool has_start = v.window_start.has_value();
     a.constant("mark", kRecallMark);
     fields(a, v.name);
     a.string("key", v.key);
-    a.packed(flat::bits<0x03>("occasion (1 message, 2 timer, 3 no room)", v.occasion),
-             flat::bits<0x04>("let through", v.let_through));
+    a.packed(flat::bits<0x03>("occasion (0 late, 1 message, 2 timer, 3 no room)", v.occasion),
+             flat::bits<0x04>("let through", v.let_through),
+             flat::bits<0x08>("has start", has_start));
     time_field(a, "at", v.at);
-    a.varint("cell of the timer", v.cause);
+    a.varint("cell of the timer, or own time", v.cause);
     time_field(a, "end of the window", v.window_end);
     a.list("results", v.results, kCellsMax);
     fields(a, v.message);
+    a.optional("has start", has_start, v.window_start);
 }
 
 void fields(auto& a, flat::Is<Observation> auto& v) {
     bool has_identity = v.identity.has_value();
     bool has_time = v.own_time.has_value();
     bool waits = v.waiting.has_value();
+    bool has_shifts = !v.window.shifts.empty();
     fields(a, v.name);
     a.string("key", v.key);
     a.check("≤ 256 bytes", v.key.size() <= kKeyBytesMax);
@@ -116,7 +125,9 @@ void fields(auto& a, flat::Is<Observation> auto& v) {
     time_field(a, "expire", v.budget.expire);
     time_field(a, "at", v.at);
     a.packed(flat::bits<0x01>("always", v.always), flat::bits<0x02>("has identity", has_identity),
-             flat::bits<0x04>("has own time", has_time), flat::bits<0x08>("waits", waits));
+             flat::bits<0x04>("has own time", has_time), flat::bits<0x08>("waits", waits),
+             flat::bits<0x10>("recalls late", v.recalls_late),
+             flat::bits<0x20>("has shifts", has_shifts));
     a.optional("has identity", has_identity, v.identity);
     a.optional("has own time", has_time, v.own_time);
     fields(a, v.window);
@@ -124,6 +135,9 @@ void fields(auto& a, flat::Is<Observation> auto& v) {
     fields(a, v.message);
     time_field(a, "once per", v.once_per);
     a.optional("waits", waits, v.waiting);
+    a.when("has shifts", has_shifts, [&] { a.list("shifts", v.window.shifts, kShiftsMax); });
+    a.when("has own time and no window", has_time && v.window.size == 0,
+           [&] { time_field(a, "late", v.window.late); });
 }
 
 void fields(auto& a, flat::Is<Pane> auto& v) {
@@ -152,9 +166,17 @@ void fields(auto& a, flat::Is<Row> auto& v) {
     fields(a, v.message);
     a.varint("once per", v.once_per);
     a.varint("let through at", v.let_through_at);
-    a.trailing("one is not 0", v.once_per_kept_until != 0 || v.from_event, [&] {
+    bool has_shifts = !v.window.shifts.empty();
+    bool has_time = v.own_time.has_value();
+    const bool any = v.once_per_kept_until != 0 || v.from_event || has_shifts || has_time;
+    a.trailing("one is not 0", any, [&] {
         a.varint("once per is kept until", v.once_per_kept_until);
-        a.boolean("an event has led to the message", v.from_event);
+        a.packed(flat::bits<0x01>("an event has led to the message", v.from_event),
+                 flat::bits<0x02>("has shifts", has_shifts),
+                 flat::bits<0x04>("has own time", has_time));
+        a.when("has shifts", has_shifts, [&] { a.list("shifts", v.window.shifts, kShiftsMax); });
+        a.optional("has own time", has_time, v.own_time);
+        a.when("has own time", has_time, [&] { a.varint("late", v.window.late); });
     });
 }
 

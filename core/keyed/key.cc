@@ -3,11 +3,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/keyed/catalog.h"
+
 namespace causeway::keyed {
 namespace {
 
 // A recall asks once_per() a little after its own time, and must still find what was let through.
 constexpr SetMs kOncePerKeptMs = 60'000;
+// A message without a window may lie so far ahead. Until then, the key's other messages are late.
+constexpr SetMs kAheadMaxMs = 3'600'000;
+// A catalog notes so seldom that it is in use, since its whole row is then written again.
+constexpr SetMs kCatalogUseMs = 86'400'000;
 
 bool is_of_window(Function function) { return function >= Function::kCount; }
 
@@ -15,26 +21,57 @@ bool is_blank(const Cell& cell) {
     return !cell.since && cell.held.count == 0 && cell.panes.empty();
 }
 
-bool remembers(const Row& row) { return !row.cells.empty() || !row.recent.empty(); }
+bool remembers(const Row& row) { return !row.cells.empty() || !row.recent.empty() || row.own_time; }
 
-// The end of the hop in which `time` lies.
+bool is_of_catalog(const Observation& observation) {
+    return !observation.inputs.empty() && observation.inputs[0].function == Function::kCatalog;
+}
+
+// The most that the window's clocks have shown by `time`. So it stands still while they repeat an
+// hour.
+SetMs local_time(const Window& window, SetMs time) {
+    const std::vector<Shift>& shifts = window.shifts;
+    SetMs local = shifts.empty() ? time : 0;
+    for (std::size_t i = 0; i < shifts.size() && shifts[i].from <= time; ++i) {
+        const SetMs last = i + 1 == shifts.size() ? time : std::min(time, shifts[i + 1].from - 1);
+        local = std::max(local, last + shifts[i].offset);
+    }
+    return local;
+}
+
+// The end of the hop in which `time` lies, on the window's clocks.
 SetMs end_of_hop(const Window& window, SetMs time) {
-    return time - (time + window.offset) % window.hop + window.hop;
+    const SetMs local = local_time(window, time);
+    return local - (local + window.offset) % window.hop + window.hop;
+}
+
+// When the period of a held_for() or absent_for() is over, by the time that it goes by.
+std::optional<SetMs> end_of_period(const Cell& cell) {
+    const bool waits = cell.function == Function::kHeldFor || cell.function == Function::kAbsentFor;
+    return waits && cell.since && !cell.fired ? std::optional(*cell.since + cell.period)
+                                              : std::nullopt;
+}
+
+// After its last message a key's own time waits for LATE, and then runs with the set's.
+SetMs set_time_of(const Row& row, SetMs time) {
+    return row.own_time ? row.at + row.window.late + time - std::min(time, *row.own_time) : time;
 }
 
 struct Timer {
     SetMs at = 0;
     std::size_t cell = 0;
+    SetMs period_end = 0;
 };
 
 std::optional<Timer> first_timer(const Row& row) {
     if (const auto end = next_window_end(row)) {
-        return Timer{*end + row.window.late, 0};
+        return Timer{moment_of(row.window, *end) + row.window.late, 0, 0};
     }
     std::optional<Timer> first;
     for (std::size_t i = 0; i < row.cells.size(); ++i) {
-        if (const auto at = timer_of(row.cells[i]); at && (!first || *at < first->at)) {
-            first = Timer{*at, i};
+        const auto end = end_of_period(row.cells[i]);
+        if (end && (!first || *end < first->period_end)) {
+            first = Timer{set_time_of(row, *end), i, *end};
         }
     }
     return first;
@@ -72,7 +109,7 @@ Summary summary_of(const Input& input, SetMs time) {
 
 // Effect: the cell of a function without a window takes the input. Result: the function's flag.
 bool feed(Cell& cell, const Input& input, SetMs at) {
-    const bool lasted = cell.since && at - *cell.since >= cell.period;
+    const bool lasted = cell.since && (cell.fired || at - *cell.since >= cell.period);
     switch (cell.function) {
         case Function::kChanged: {
             const bool changed = cell.held.count == 0 ? input.flag : cell.held.last != input.value;
@@ -93,6 +130,7 @@ bool feed(Cell& cell, const Input& input, SetMs at) {
             return cell.function == Function::kEndedAfter && !input.flag && lasted;
         default:
             cell.since = at;
+            cell.fired = false;
             return cell.function == Function::kBackAfter && lasted;
     }
 }
@@ -138,6 +176,7 @@ public:
             ++totals_.expired;
             row_.cells.clear();
             row_.recent.clear();
+            row_.own_time.reset();
         }
         if (end_of_once_per(row_) <= now) {
             row_.once_per = row_.let_through_at = row_.once_per_kept_until = 0;
@@ -148,7 +187,11 @@ public:
         if (is_repeated(observation) || is_late(observation, at)) {
             return;
         }
-        match_cells(observation);
+        const auto own_time = observation.window.size == 0 ? observation.own_time : std::nullopt;
+        if (own_time) {
+            pass_own_time(*own_time, at);
+        }
+        const SetMs kept_period = match_cells(observation);
         Recall recall = recall_at(at, Occasion::kMessage);
         const bool runs = observation.window.size == 0 ? feed_cells(observation, recall)
                                                        : feed_window(observation, recall);
@@ -156,7 +199,8 @@ public:
         const bool heard = std::any_of(observation.inputs.begin(), observation.inputs.end(), given);
         if (heard || observation.identity) {
             row_.at = at;
-            row_.expire = observation.budget.expire;
+            row_.expire = observation.budget.expire + kept_period;
+            row_.own_time = own_time;
         }
         if (heard) {
             row_.message = observation.message;
@@ -167,6 +211,27 @@ public:
             recall.message = observation.message;
             recall.from_event = observation.from_event;
             change_.recalls.push_back(std::move(recall));
+        }
+    }
+
+    void take_catalog(const Observation& observation, SetMs at) {
+        const Input& input = observation.inputs[0];
+        if (input.flag || at - row_.at >= kCatalogUseMs) {
+            row_.at = at;
+            row_.expire = observation.budget.expire;
+        }
+        if (input.flag) {
+            row_.cells.assign(input.value.empty() ? 0 : 1, Cell{});
+            for (Cell& cell : row_.cells) {
+                cell.function = Function::kCatalog;
+                cell.held = summary_of(input, at);
+            }
+            return;
+        }
+        Result& result = recall_message(observation, at, Occasion::kMessage).results.emplace_back();
+        result.cell = input.cell;
+        if (!row_.cells.empty()) {
+            result.summary.last = excerpt_of(row_.cells[0].held.last, input.value);
         }
     }
 
@@ -184,10 +249,11 @@ public:
 
     void refuse(const Observation& observation, SetMs at) {
         ++totals_.refused;
-        change_.recalls.push_back(recall_at(at, Occasion::kNoRoom));
-        change_.recalls.back().from_event = observation.from_event;
-        change_.recalls.back().message =
-            observation.waiting ? observation.waiting->message : observation.message;
+        if (is_of_catalog(observation)) {
+            row_.cells.clear();  // An outdated catalog would give wrong answers.
+        } else {
+            recall_message(observation, at, Occasion::kNoRoom);
+        }
     }
 
     // Effect: `totals` are those after the change.
@@ -219,6 +285,32 @@ private:
         return recall;
     }
 
+    Recall& recall_message(const Observation& observation, SetMs at, Occasion occasion) {
+        Recall& recall = change_.recalls.emplace_back(recall_at(at, occasion));
+        recall.from_event = observation.from_event;
+        recall.message = observation.waiting ? observation.waiting->message : observation.message;
+        return recall;
+    }
+
+    // Effect: does what was due by the key's own time before a message of that time.
+    void pass_own_time(SetMs time, SetMs at) {
+        if (!row_.own_time) {
+            return;
+        }
+        for (auto timer = first_timer(row_); timer && timer->period_end <= time;
+             timer = first_timer(row_)) {
+            fire({at, timer->cell, timer->period_end});
+        }
+        // An alarm that a timer has raised needs its end, even if a backlog shows that it was none.
+        for (Cell& cell : row_.cells) {
+            const bool ends =
+                cell.function == Function::kEndedAfter || cell.function == Function::kBackAfter;
+            if (ends && cell.since && set_time_of(row_, *cell.since + cell.period) <= at) {
+                cell.fired = true;
+            }
+        }
+    }
+
     void fire(const Timer& timer) {
         ++totals_.timers;
         Recall& recall = change_.recalls.emplace_back(recall_at(timer.at, Occasion::kTimer));
@@ -231,7 +323,7 @@ private:
             drop_panes(row_, row_.open_from);
         } else {
             for (Cell& cell : row_.cells) {
-                const bool due = timer_of(cell) == timer.at;
+                const bool due = end_of_period(cell) == timer.period_end;
                 recall.results.push_back({cell.id, due, cell.held});
                 // previous() is the value before the message with which the rule runs.
                 recall.results.back().summary.last = cell.held.first;
@@ -244,7 +336,10 @@ private:
     }
 
     void tell_window(SetMs end, Recall& recall) const {
-        recall.window_end = end;
+        recall.window_end = moment_of(row_.window, end);
+        if (!row_.window.shifts.empty()) {
+            recall.window_start = moment_of(row_.window, end - std::min(end, row_.window.size));
+        }
         for (const Cell& cell : row_.cells) {
             recall.results.push_back({cell.id, false, in_window(cell, row_.window, end)});
         }
@@ -267,25 +362,50 @@ private:
         row_.recent.push_back(*observation.identity);
     }
 
-    // All its windows are closed, or its time lies further ahead than a message may be late.
+    // All its windows are closed, it is older than the key's last message, or its time lies ahead.
+    // Effect: it is recalled as late then, and also if only some of its windows are closed.
     bool is_late(const Observation& observation, SetMs at) {
+        if (!observation.own_time) {
+            return false;
+        }
         const Window& window = observation.window;
-        const SetMs time = observation.own_time.value_or(at);
-        const bool late = window.hop != 0 &&
-                          (time > at + std::max(window.late, window.hop) ||
-                           end_of_hop(window, time) + window.size - window.hop + window.late <= at);
+        const SetMs time = *observation.own_time;
+        bool late = time > at + std::max(window.late, window.hop == 0 ? kAheadMaxMs : window.hop);
+        SetMs missed = 0;
+        if (!late && window.hop == 0) {
+            late = time < row_.own_time.value_or(0);
+            missed = late ? row_.own_time.value_or(0) : 0;
+        } else if (!late) {
+            const SetMs first = end_of_hop(window, time);
+            // Before level 6, windows that a longer LATE could not open again were not looked at.
+            const SetMs open = std::max(at < window.late ? 0 : end_of_hop(window, at - window.late),
+                                        observation.recalls_late ? reopened_from(window) : 0);
+            late = first + window.size <= open;
+            missed = first >= open
+                         ? 0
+                         : moment_of(window, std::min(first + window.size, open) - window.hop);
+        }
         totals_.late += late ? 1 : 0;
+        if (observation.recalls_late && (late || missed != 0)) {
+            Recall& recall = recall_message(observation, at, Occasion::kLate);
+            recall.cause = time;
+            recall.window_end = missed;
+            recall.let_through = !late;
+        }
         return late;
     }
 
     // Closed windows stay so if only LATE has changed.
     [[nodiscard]] SetMs reopened_from(const Window& window) const {
-        return window.hop == row_.window.hop && window.offset == row_.window.offset ? row_.open_from
-                                                                                    : 0;
+        const bool same = window.hop == row_.window.hop && window.offset == row_.window.offset &&
+                          window.shifts.empty() == row_.window.shifts.empty();
+        return same ? row_.open_from : 0;
     }
 
     // Effect: the row has a cell for each input, in their order. Those of an earlier rule go.
-    void match_cells(const Observation& observation) {
+    // Result: the longest period that a cell keeps because its input names none.
+    SetMs match_cells(const Observation& observation) {
+        SetMs kept_period = 0;
         std::vector<Cell> cells(observation.inputs.size());
         for (std::size_t i = 0; i < cells.size(); ++i) {
             const Input& input = observation.inputs[i];
@@ -297,11 +417,21 @@ private:
             }
             cells[i].id = input.cell;
             cells[i].function = input.function;
-            cells[i].period = input.period;
+            if (input.period != 0) {
+                cells[i].period = input.period;
+            } else {
+                kept_period = std::max(kept_period, cells[i].period);
+            }
         }
         row_.cells = std::move(cells);
         row_.open_from = reopened_from(observation.window);
+        // A message without a time of its own says nothing about LATE.
+        const SetMs late = row_.window.late;
         row_.window = observation.window;
+        if (row_.window.size == 0 && !observation.own_time) {
+            row_.window.late = late;
+        }
+        return kept_period;
     }
 
     // Result: the rule is to run.
@@ -314,8 +444,8 @@ private:
             if (cell.function == Function::kPrevious) {
                 result.summary = cell.held;
             }
-            result.flag =
-                input.given && !is_of_window(cell.function) && feed(cell, input, recall.at);
+            result.flag = input.given && !is_of_window(cell.function) &&
+                          feed(cell, input, observation.own_time.value_or(recall.at));
             if (cell.function == Function::kCounter) {
                 result.summary = cell.held;
             }
@@ -368,10 +498,20 @@ bool fits(const Totals& before, const Totals& after, const Budget& budget) {
 
 }  // namespace
 
-std::optional<SetMs> timer_of(const Cell& cell) {
-    const bool waits = cell.function == Function::kHeldFor || cell.function == Function::kAbsentFor;
-    return waits && cell.since && !cell.fired ? std::optional(*cell.since + cell.period)
-                                              : std::nullopt;
+std::optional<SetMs> timer_of(const Row& row, const Cell& cell) {
+    const auto end = end_of_period(cell);
+    return end ? std::optional(set_time_of(row, *end)) : std::nullopt;
+}
+
+SetMs moment_of(const Window& window, SetMs local) {
+    const std::vector<Shift>& shifts = window.shifts;
+    for (std::size_t i = 0; i < shifts.size(); ++i) {
+        const SetMs time = std::max(shifts[i].from, local - std::min(local, shifts[i].offset));
+        if (i + 1 == shifts.size() || time < shifts[i + 1].from) {
+            return time;
+        }
+    }
+    return local;
 }
 
 std::optional<SetMs> next_window_end(const Row& row) {
@@ -396,6 +536,9 @@ Change observe(std::string_view row, const Observation& observation, SetMs now, 
     const SetMs at = std::max({observation.at, now, turn.last_message_at()});
     if (observation.waiting) {
         turn.ask_once_per(observation);
+    } else if (is_of_catalog(observation)) {
+        turn.pass_time(at);
+        turn.take_catalog(observation, at);
     } else {
         turn.pass_time(at);
         turn.take(observation, at);

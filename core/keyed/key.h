@@ -27,10 +27,12 @@ struct Change {
 [[nodiscard]] Change advance(std::string_view row, const Name& name, std::string_view key,
                              SetMs now, Totals& totals);
 
-// When the cell's held_for() or absent_for() fires.
-[[nodiscard]] std::optional<SetMs> timer_of(const Cell& cell);
+// When the cell's held_for() or absent_for() fires, unless a message comes first.
+[[nodiscard]] std::optional<SetMs> timer_of(const Row& row, const Cell& cell);
 // The end of the row's first open window that has a message. A sliding one has none.
 [[nodiscard]] std::optional<SetMs> next_window_end(const Row& row);
+// When the window's clocks reach that end, or any other of their times.
+[[nodiscard]] SetMs moment_of(const Window& window, SetMs local);
 // Of the cell's values in the window that ends at `end`.
 [[nodiscard]] Summary in_window(const Cell& cell, const Window& window, SetMs end);
 

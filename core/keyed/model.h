@@ -24,6 +24,7 @@ inline constexpr std::size_t kRecentMax = 32;
 // A sliding window tells so many moments apart. Beyond them, it gathers messages into as many
 // parts.
 inline constexpr std::uint64_t kSlidingPanes = 128;
+inline constexpr std::size_t kShiftsMax = 64;
 
 // Stored: never renumber.
 enum class Function : std::uint8_t {
@@ -39,6 +40,9 @@ enum class Function : std::uint8_t {
     kNumbers,  // sum, average, least and greatest
     kEnds,     // first and last
     kSpread,   // percentiles
+    // The only input of its observation. With `flag`, its value is the key's new catalog
+    // (catalog.h). Without, it has ids, and their excerpt is recalled.
+    kCatalog,
 };
 
 // The keys of one rule. They are others when the rule makes its key in another way.
@@ -49,12 +53,22 @@ struct Name {
     auto operator<=>(const Name&) const = default;  // NOLINT(modernize-use-nullptr): no pointer
 };
 
+// From this moment on, the clocks of a zone show the time plus `offset`.
+struct Shift {
+    SetMs from = 0;
+    SetMs offset = 0;
+
+    friend bool operator==(const Shift&, const Shift&) = default;
+};
+
 // A tumbling window has hop = size. A sliding one has no hop, and ends with each message.
 struct Window {
     SetMs size = 0;  // 0: none
     SetMs hop = 0;
     SetMs offset = 0;  // a window ends where time + offset is a multiple of hop
-    SetMs late = 0;    // it stays open so long after its end
+    SetMs late = 0;    // it stays open so long after its end; without one, timers wait so long
+    // Ascending, the first from 0. With these, the ends of panes are times on the zone's clocks.
+    std::vector<Shift> shifts{};
 
     friend bool operator==(const Window&, const Window&) = default;
 };
@@ -70,7 +84,7 @@ struct Message {
 struct Input {
     std::uint64_t cell = 0;  // a hash of the function and its expressions
     Function function = Function::kChanged;
-    SetMs period = 0;
+    SetMs period = 0;    // 0: the cell keeps its own
     bool given = false;  // false: the message says nothing to this function
     // The condition; for a counter: start from zero; for kChanged: the result of a first value.
     bool flag = false;
@@ -93,7 +107,8 @@ struct Result {
 
 // Stored: never renumber.
 enum class Occasion : std::uint8_t {
-    kMessage = 1,
+    kLate,  // its own time has kept the message out of the state, or out of some of its windows
+    kMessage,
     kTimer,   // or the end of a window; the message is the key's last one
     kNoRoom,  // the budget has refused the message
 };
@@ -103,13 +118,16 @@ struct Recall {
     Name name;
     std::string key;
     Occasion occasion = Occasion::kMessage;
-    bool let_through = false;  // once_per() has been asked, and agrees
+    bool let_through = false;  // once_per() agrees; kLate: open windows have taken the message
     SetMs at = 0;
-    std::uint64_t cause = 0;  // the cell whose timer it is
+    std::uint64_t cause = 0;  // the cell whose timer it is; kLate: the message's own time
+    // kLate: that of the last window which it has missed, or else the key's own time. It is 0 if
+    // the message's time lies ahead.
     SetMs window_end = 0;
     std::vector<Result> results;
     Message message;
     bool from_event = false;  // an event has led to it; the set notes that beside these bytes
+    std::optional<SetMs> window_start{};  // of a window with shifts
 };
 
 struct Observation {
@@ -121,14 +139,15 @@ struct Observation {
     bool always = false;
     std::optional<std::uint64_t> identity;  // the same for a message that is repeated
     Window window;
-    std::optional<SetMs> own_time;  // by which the message falls into windows, if not its arrival
+    std::optional<SetMs> own_time;  // by which windows and periods go, if not by its arrival
     std::vector<Input> inputs;
     Message message;
     // once_per(): nothing else is observed, and `waiting` is recalled unless one was within so
     // long.
     SetMs once_per = 0;
     std::optional<Recall> waiting;
-    bool from_event = false;  // as of a Recall
+    bool from_event = false;    // as of a Recall
+    bool recalls_late = false;  // else a late message is only counted
 };
 
 // The values of a window that came in one hop, or of a sliding one at one moment.
@@ -143,7 +162,7 @@ struct Cell {
     Function function = Function::kChanged;
     SetMs period = 0;
     std::optional<SetMs> since;  // the condition holds, or nothing was heard
-    bool fired = false;
+    bool fired = false;          // or, of a function without a timer: its period has passed
     Summary held;
     std::vector<Pane> panes;  // ascending
 };
@@ -159,8 +178,9 @@ struct Row {
     Message message;      // the last one, while a timer runs
     SetMs once_per = 0;   // 0: nothing was let through lately
     SetMs let_through_at = 0;
-    SetMs once_per_kept_until = 0;  // for the recalls of timers that have fired late
-    bool from_event = false;        // of `message`
+    SetMs once_per_kept_until = 0;    // for the recalls of timers that have fired late
+    bool from_event = false;          // of `message`
+    std::optional<SetMs> own_time{};  // of its last message, if periods go by that
 };
 
 // Of the keys of one Name in one set.

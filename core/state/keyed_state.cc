@@ -135,9 +135,12 @@ void KeyedState::keep(KeptRuleRow& rule, std::string_view key, KeptKeyRow before
             timers_.put(context_.kv, timer_prefix(), after.timer_at, after.timer, row_key);
             timers_changed_ = true;
         }
-        scratch_.clear();
-        encode(after, scratch_);
-        context_.kv.put(row_key, scratch_);
+        // A large catalog is read for every message, and seldom changes.
+        if (after.timer != before.timer || after.row != before.row) {
+            scratch_.clear();
+            encode(after, scratch_);
+            context_.kv.put(row_key, scratch_);
+        }
     } else if (!before.row.empty()) {
         context_.kv.erase(row_key);
     }

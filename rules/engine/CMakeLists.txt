@@ -11,10 +11,11 @@ causeway_library(rules_engine
           capture.cc explain.cc replay.cc failure_place.cc set_changes.cc
           memory/compile_memory.cc memory/durations.cc memory/kept_message.cc memory/kept_value.cc
           memory/machine_memory.cc memory/observer.cc memory/rehearsal.cc memory/state_text.cc
-          codecs/codec.cc codecs/avro.cc codecs/cbor.cc codecs/csv.cc codecs/msgpack.cc
+          memory/zoned_window.cc
+          codecs/codec.cc codecs/avro.cc codecs/births.cc codecs/cbor.cc codecs/csv.cc codecs/msgpack.cc
           codecs/protobuf.cc codecs/sparkplug.cc codecs/struct.cc
   HEADERS capture.h check.h evaluation.h evaluator.h explain.h message_view.h replay.h rule_set.h
-          run_tests.h failure_place.h set_changes.h witness.h signatures.h other_dialect.h
+          run_tests.h failure_place.h set_changes.h witness.h signatures.h other_dialect.h codecs/births.h
           memory/durations.h memory/kept_message.h memory/rehearsal.h memory/state_text.h
   DEPS core_base core_keyed core_message rules_sql rules_zones absl::function_ref
   PRIVATE_DEPS absl::flat_hash_map simdjson::simdjson PkgConfig::re2 OpenSSL::Crypto ZLIB::ZLIB

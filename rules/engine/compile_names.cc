@@ -252,6 +252,10 @@ void Compiler::check_definition(const sql::Expr& call, std::string_view function
         }
     } else if (function == "decode" || function == "encode") {
         const sql::Expr& format = query_.nodes[call.args[1]];
+        if (function == "decode" &&
+            (format.kind != sql::ExprKind::kString || format.text == "sparkplug")) {
+            program_.decodes_sparkplug = true;
+        }
         if (format.kind != sql::ExprKind::kString || format.text == "base64") {
             return;
         }

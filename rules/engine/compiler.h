@@ -101,6 +101,7 @@ private:
     void before_items();
     void after_where();
     void window(const sql::Expr& call);
+    void window_zone(const sql::Expr& expr);
     void key();
     [[nodiscard]] bool has_window() const {
         return program_.keeping && program_.keeping->window.size != 0;
@@ -111,6 +112,9 @@ private:
     Compiled input(sql::ExprId id, std::string_view where);
     std::uint64_t fingerprint(const sql::Expr& expr, std::size_t visible);
     SetMs duration(sql::ExprId id, SetMs least);
+    // Of a function: a literal, or an expression that each message gives a value.
+    Period period(sql::ExprId id);
+    void time_by();
     // Nothing: it is no such call or name.
     std::optional<Compiled> call_with_memory(const sql::Expr& call);
     std::optional<Compiled> window_bound(const sql::Expr& expr);

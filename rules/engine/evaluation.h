@@ -22,8 +22,9 @@ enum class FailReason : std::uint8_t {
     kBudget,      // steps, memory, output bytes or number of outputs
     kMissing,     // a template's value is undefined and the action says "missing": "error"
     kTemplate,    // a value may not stand where the template puts it (topic, header, qos, key)
+    kLate,        // the time of TIME BY has kept the message out
 };
-inline constexpr std::size_t kFailReasons = 5;
+inline constexpr std::size_t kFailReasons = 6;
 [[nodiscard]] std::string_view name(FailReason reason);
 
 struct Property {
@@ -102,6 +103,7 @@ struct RuleCounters {
     std::uint64_t outputs = 0;         // = passed, and more with FOREACH: each runs the actions
     std::uint64_t not_json = 0;        // of matched: it looked into a payload that is not JSON
     std::uint64_t number_as_text = 0;  // of matched: it compared a number with one in a text
+    std::uint64_t unborn = 0;          // of matched: a Sparkplug metric was not in a known birth
     std::array<std::uint64_t, kFailReasons> failed_by_reason{};
     std::vector<ActionCounters> actions;
     std::vector<ActionCounters> error_actions;

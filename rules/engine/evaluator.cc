@@ -9,7 +9,10 @@
 #include "core/base/check.h"
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
+#include "rules/engine/codecs/births.h"
+#include "rules/engine/definitions.h"
 #include "rules/engine/machine.h"
+#include "rules/engine/memory/kept_message.h"
 #include "rules/engine/memory/observer.h"
 #include "rules/engine/rule.h"
 #include "rules/engine/witness.h"
@@ -63,6 +66,12 @@ struct Evaluator::Impl {
                         const keyed::Recall* recall);
     // Result: the run has ended with an observation. Else `values` has what the rule made.
     bool run_sql(const Rule& rule, const keyed::Recall* recall);
+    // Effect: `observation` joins the evaluation. False: there is no room for it.
+    bool remember();
+    [[nodiscard]] std::optional<SparkplugTopic> sparkplug(const MessageView& message) const;
+    void remember_birth(const MessageView& message);
+    // Result: the rule waits for what the birth says about the message.
+    bool ask_for_birth(const Rule& rule, const MessageView& message);
     void tell_failures(const MessageView& message);
     void rule(std::uint32_t index, const MessageView& message, const keyed::Recall* recall);
     void run_actions(std::uint32_t index, const MessageView& message, const Value& output);
@@ -109,7 +118,10 @@ void Evaluator::evaluate(const RuleSet& rules, const MessageView& message,
 
 void Evaluator::recall(const RuleSet& rules, const Recalled& recalled, const EvalContext& context,
                        std::span<RuleCounters> counters, Evaluation& out) {
-    const MessageView& message = recalled.message;
+    MessageView message = recalled.message;
+    if (recalled.recall.name.rule == kBirthsId) {
+        message.birth = recalled.recall.results.at(0).summary.last;
+    }
     impl_->begin(rules, context, counters, out);
     impl_->machine.begin_message(message, context);
     impl_->witnessed_rule(recalled.rule, message, &recalled.recall);
@@ -148,6 +160,7 @@ void Evaluator::Impl::follow_republishes(const MessageView& first, std::uint64_t
         view.content_type.reset();
         view.response_topic.reset();
         view.correlation_data.reset();
+        view.birth.reset();
         view.hops = next.hops;
         view.trail = next.trail;
         user_properties.clear();
@@ -162,6 +175,7 @@ void Evaluator::Impl::follow_republishes(const MessageView& first, std::uint64_t
 void Evaluator::Impl::message(const MessageView& message) {
     ++out->messages;
     machine.begin_message(message, *context);
+    remember_birth(message);
     matches.clear();
     if (message.event != nullptr) {
         matches = set->of_event[static_cast<std::size_t>(message.event->kind)];
@@ -212,6 +226,7 @@ void Evaluator::Impl::tell_failures(const MessageView& message) {
         EventView event;
         event.kind = EventKind::kRuleFailed;
         event.rule = set->rules[failures[first].rule].id;
+        event.reason = name(failures[first].reason);
         event.failures = std::span(failures).subspan(first, last - first);
         event.has_message = has_message;
         MessageView view = message;
@@ -239,16 +254,60 @@ bool Evaluator::Impl::run_sql(const Rule& rule, const keyed::Recall* recall) {
     if (observed != Observed::kObservation) {
         return false;
     }
+    if (!remember()) {
+        machine.fail_for_others("the rules would keep too much of this message");
+    }
+    return !machine.failed();
+}
+
+bool Evaluator::Impl::remember() {
     Remembered remembered{observation.key, {}};
     encode(observation, remembered.observation);
     if (remembered.observation.size() > kept_bytes_left ||
         out->remembered.size() >= limits.outputs) {
-        machine.fail_for_others("the rules would keep too much of this message");
         return false;
     }
     kept_bytes_left -= remembered.observation.size();
     out->remembered.push_back(std::move(remembered));
     return true;
+}
+
+std::optional<SparkplugTopic> Evaluator::Impl::sparkplug(const MessageView& message) const {
+    return message.event == nullptr && context->knows_births && context->level >= kLevelOfDeviceTime
+               ? sparkplug_topic(message.topic)
+               : std::nullopt;
+}
+
+// Whether a rule matches or not: one that comes later needs it, and must not find an outdated one.
+void Evaluator::Impl::remember_birth(const MessageView& message) {
+    auto topic = is_birth_topic(message.topic) ? sparkplug(message) : std::nullopt;
+    if (!topic) {
+        return;
+    }
+    // An entry of the log has room for one such addition.
+    const std::size_t room = kept_bytes_left + (message.hops == 0 ? limits.output_bytes : 0);
+    observation = birth_observation(std::move(topic->key), message.payload, room);
+    observation.at = message.timestamp_ms;
+    Remembered& remembered = out->remembered.emplace_back(Remembered{observation.key, {}});
+    encode(observation, remembered.observation);
+    kept_bytes_left -= std::min(kept_bytes_left, remembered.observation.size());
+}
+
+// Also a message that lacks nothing waits, or it would overtake those that do.
+bool Evaluator::Impl::ask_for_birth(const Rule& rule, const MessageView& message) {
+    if (set->with_births.empty() || !set->with_births.contains(rule.id_hash)) {
+        return false;
+    }
+    auto topic = sparkplug(message);
+    if (!topic || (!rule.program.decodes_sparkplug &&
+                   (!message.product || message.hops != 0 ||
+                    set->definitions->decoder_of(*message.product) != &sparkplug_codec()))) {
+        return false;
+    }
+    observation = birth_question(std::move(topic->key), message.payload, rule.id_hash);
+    observation.at = message.timestamp_ms;
+    observation.message = keep_message(message, true);
+    return remember();
 }
 
 void Evaluator::Impl::rule(std::uint32_t index, const MessageView& message,
@@ -266,8 +325,14 @@ void Evaluator::Impl::rule(std::uint32_t index, const MessageView& message,
         return;
     }
     first_failure = out->failures.size();
-    const bool remembered = run_sql(rule, recall);
-    count.not_json += machine.saw_no_json() && recall == nullptr ? 1 : 0;
+    if (recall == nullptr && ask_for_birth(rule, message)) {
+        ++count.remembered;
+        return;
+    }
+    const bool first_run = recall == nullptr || recall->name.rule == kBirthsId;
+    const bool remembered = run_sql(rule, first_run ? nullptr : recall);
+    count.not_json += machine.saw_no_json() && first_run ? 1 : 0;
+    count.unborn += machine.saw_unborn_metric() && first_run ? 1 : 0;
     count.number_as_text += machine.saw_number_as_text() ? 1 : 0;
     if (!machine.over_own_budget()) {
         count.over_budget_in_row = 0;

@@ -217,6 +217,7 @@ std::vector<Explanation> explain(const RuleSet& set, const MessageView& message,
             continue;
         }
         EvalContext alone{context.now_ms, context.random, context.hops_max, nowhere, i};
+        alone.knows_births = false;
         const Evaluation& evaluation = rehearsal.run(message, alone);
         const RuleCounters& count = rehearsal.counters()[i];
         explanation.verdict = count.passed > 0 ? Verdict::kFired

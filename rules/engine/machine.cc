@@ -24,10 +24,13 @@ void Machine::begin_rule(const Program& program) {
     program_ = &program;
     arena_.reset();
     slots_.assign(program.slots.size(), Slot{});
-    rule_steps_left_ = limits_.steps_per_rule;
+    // The names that a birth adds must not push a message over the budget.
+    const bool has_birth = message_ != nullptr && !message_->birth.value_or("").empty();
+    rule_steps_left_ = limits_.steps_per_rule * (has_birth ? 2 : 1);
     failed_ = false;
     saw_no_json_ = false;
     saw_number_as_text_ = false;
+    saw_unborn_metric_ = false;
     read_kept_value_ = false;
     recall_ = nullptr;
     decoded_.reset();

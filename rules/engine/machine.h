@@ -88,7 +88,11 @@ public:
     // A number was compared with a text that holds one, which is never equal, less or greater.
     [[nodiscard]] bool saw_number_as_text() const { return saw_number_as_text_; }
 
+    // A Sparkplug metric lacked its name or type, and no birth had them.
+    [[nodiscard]] bool saw_unborn_metric() const { return saw_unborn_metric_; }
+
     // --- for functions
+    void note_unborn_metric() { saw_unborn_metric_ = true; }
     // A string if it is UTF-8, else bytes.
     Value raw_payload();
     [[nodiscard]] const Definitions* definitions() const { return program_->definitions.get(); }
@@ -197,6 +201,7 @@ private:
     bool read_kept_value_ = false;
     bool in_argument_ = false;
     bool saw_number_as_text_ = false;
+    bool saw_unborn_metric_ = false;
     bool shared_budget_spent_ = false;
     FailReason reason_ = FailReason::kType;
     std::string error_;

@@ -13,6 +13,7 @@
 
 #include "core/base/random.h"
 #include "core/message/event.h"
+#include "core/message/level.h"
 
 namespace causeway::rules {
 
@@ -75,6 +76,9 @@ struct MessageView {
     std::span<const std::uint64_t> trail;
 
     std::string_view mark;  // of a traced message: what its body begins with
+
+    // What the Sparkplug birth of its topic says about its metrics, once that has been asked.
+    std::optional<std::string_view> birth;
 };
 
 inline constexpr std::uint8_t kHopsMax = 8;
@@ -93,7 +97,9 @@ struct EvalContext {
 
     Witness* witness = nullptr;  // is told of each rule that runs
 
-    bool keeps_state = true;  // false: not yet, and a rule with memory fails
+    // Observations hold nothing of a higher one. A rule that needs more fails.
+    std::uint32_t level = kLevel;
+    bool knows_births = true;  // false: a Sparkplug message is read by itself, and at once
 
     static constexpr std::uint32_t kAllRules = std::numeric_limits<std::uint32_t>::max();
     static bool everywhere(std::string_view) { return true; }

@@ -119,6 +119,7 @@ struct Program {
     // The node of each expression of the query (kNoNode: a pattern): for explain.
     std::vector<std::uint32_t> node_of;
     std::optional<Keeping> keeping;  // of a rule with memory
+    bool decodes_sparkplug = false;  // or a format that only the message tells
     std::uint8_t sql_version = 1;
     std::vector<Novelty> novelties;
     std::shared_ptr<const Definitions> definitions;  // may be null

@@ -64,6 +64,7 @@ struct Rule {
     Program program;
     std::vector<Action> actions;
     std::vector<Action> error_actions;
+    bool reads_payload = false;  // as a value, in its SQL or its actions
     std::vector<TestCase> tests;
     Diagnostic where;
     std::vector<Diagnostic> source_where;
@@ -81,8 +82,11 @@ struct RuleSetImpl {
     std::vector<Diagnostic> warnings;
     std::optional<Diagnostic> novelty;         // the first thing that version 1.1 refuses
     std::optional<Diagnostic> novelty_of_1_3;  // and 1.2
+    std::optional<Diagnostic> novelty_of_1_5;  // and 1.4
     absl::flat_hash_map<std::string, std::uint32_t> with_memory;  // enabled rules, by id
-    std::shared_ptr<const Definitions> definitions;               // may be null
+    // The enabled rules that may ask for a Sparkplug birth, by the hash of their id.
+    absl::flat_hash_map<std::uint64_t, std::uint32_t> with_births;
+    std::shared_ptr<const Definitions> definitions;  // may be null
     absl::flat_hash_map<std::string, std::uint32_t> sink_index;
     absl::flat_hash_map<std::string, std::uint32_t> queue_index;
     TopicTrie<std::uint32_t> trie;                                        // of enabled rules

@@ -7,6 +7,7 @@
 #include "core/message/topic.h"
 #include "rules/engine/memory/durations.h"
 #include "rules/engine/other_dialect.h"
+#include "rules/engine/signatures.h"
 #include "rules/engine/suspicions.h"
 #include "rules/sql/parser.h"
 #include "rules/sql/printer.h"
@@ -157,6 +158,18 @@ bool shows_payload(const Action& action) {
                        [&](const auto& property) { return shows(property.second); });
 }
 
+bool reads_payload(const Rule& rule) {
+    const auto is_payload = [](const Node& node) {
+        return node.op == Op::kField && node.field == Field::kPayload;
+    };
+    const auto calls_payload = [](const sql::Expr& expr) {
+        return expr.kind == sql::ExprKind::kCall && lower_case(expr.text) == "payload";
+    };
+    return rule.query.star || std::ranges::any_of(rule.program.nodes, is_payload) ||
+           std::ranges::any_of(rule.query.nodes, calls_payload) ||
+           std::ranges::any_of(rule.actions, shows_payload);
+}
+
 // Precondition: the SQL is compiled, and the actions are read.
 void read_state(const FileReader& file, const JsonNode& object, Rule& rule) {
     constexpr std::int64_t kKeptDefaultS = std::int64_t{7} * 86'400;
@@ -235,6 +248,7 @@ std::optional<Rule> read_rule(const FileReader& file, const JsonNode& object,
         read_actions(file, object, "error_actions", nullptr, rule.error_actions);
     if (sql) {
         read_state(file, object, rule);
+        rule.reads_payload = reads_payload(rule);
     }
     read_tests(file, object, rule);
     return sql && actions && error_actions && !rule.id.empty() ? std::optional(std::move(rule))

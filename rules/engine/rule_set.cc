@@ -13,6 +13,7 @@
 
 #include "core/base/hash.h"
 #include "core/message/level.h"
+#include "rules/engine/codecs/births.h"
 #include "rules/engine/definitions.h"
 #include "rules/engine/loops.h"
 #include "rules/engine/rule.h"
@@ -44,7 +45,7 @@ RuleInfo info_of(const Rule& rule) {
     if (const auto& kept = rule.program.keeping) {
         info.state = {kept->grouping, kept->key_text, kept->key_is_of_one_client, {}, kept->budget};
         for (const KeptCell& cell : kept->cells) {
-            info.state->cells.emplace_back(cell.id, cell.period);
+            info.state->cells.emplace_back(cell.id, cell.period.fixed + cell.period.fingerprint);
         }
     }
     return info;
@@ -85,6 +86,7 @@ public:
         check_sinks();
         if (diagnostics_.empty()) {
             index();
+            index_memory();
             check_loops();
         }
         if (!diagnostics_.empty()) {
@@ -299,6 +301,27 @@ private:
         }
     }
 
+    // Precondition: the events are indexed.
+    void index_memory() {
+        const bool by_product =
+            definitions_ &&
+            std::ranges::count(definitions_->decoders(), "sparkplug", &DecoderInfo::decoder) != 0;
+        for (std::uint32_t i = 0; i < set_->rules.size(); ++i) {
+            Rule& rule = set_->rules[i];
+            if (rule.enabled &&
+                (rule.program.decodes_sparkplug || (by_product && rule.reads_payload))) {
+                set_->with_births[rule.id_hash] = i;
+            }
+            if (auto& kept = rule.program.keeping) {
+                // A message that is late or refused fails the rule only when it is recalled.
+                kept->needs_payload |= (set_->events & mask_of(EventKind::kRuleFailed)) != 0;
+                if (!kept->new_in_1_5.empty() && !set_->novelty_of_1_5) {
+                    set_->novelty_of_1_5.emplace(rule.sql_where).message = kept->new_in_1_5;
+                }
+            }
+        }
+    }
+
     void warn(const std::vector<Diagnostic>& warnings) {
         for (const Diagnostic& warning : warnings) {
             if (set_->warnings.size() < kDiagnosticsMax) {
@@ -414,8 +437,8 @@ std::string_view name(ActionKind kind) {
 }
 
 std::string_view name(FailReason reason) {
-    constexpr std::array<std::string_view, kFailReasons> kNames = {"type", "arithmetic", "budget",
-                                                                   "missing", "template"};
+    constexpr std::array<std::string_view, kFailReasons> kNames = {
+        "type", "arithmetic", "budget", "missing", "template", "late"};
     return kNames[static_cast<std::size_t>(reason)];
 }
 
@@ -447,20 +470,31 @@ std::span<const QueueConfig> RuleSet::queues() const { return impl_->queues; }
 std::span<const Diagnostic> RuleSet::warnings() const { return impl_->warnings; }
 
 std::optional<Diagnostic> RuleSet::novelty(std::uint32_t level) const {
-    const bool newest = impl_->novelty_of_1_3.has_value();
-    auto found = newest ? impl_->novelty_of_1_3 : impl_->novelty;
-    if (!found || level >= (newest ? kLevelOfRuleState : kLevelOfInsight)) {
-        return std::nullopt;
+    for (auto [found, needed, version] :
+         {std::tuple(impl_->novelty_of_1_5, kLevelOfDeviceTime, "1.5"),
+          std::tuple(impl_->novelty_of_1_3, kLevelOfRuleState, "1.3"),
+          std::tuple(impl_->novelty, kLevelOfInsight, "1.2")}) {
+        if (found && level < needed) {
+            found->message.append(" can be used once the upgrade to version ")
+                .append(version)
+                .append(" is finished: `causeway cluster upgrade finish`");
+            return found;
+        }
     }
-    found->message.append(" can be used once the upgrade to version ")
-        .append(newest ? "1.3" : "1.2")
-        .append(" is finished: `causeway cluster upgrade finish`");
-    return found;
+    return std::nullopt;
 }
 
-bool RuleSet::has_memory() const { return !impl_->with_memory.empty(); }
+bool RuleSet::has_memory() const {
+    return !impl_->with_memory.empty() || !impl_->with_births.empty();
+}
 
 std::optional<std::uint32_t> RuleSet::rule_for(const keyed::Recall& recall) const {
+    if (recall.name.rule == kBirthsId) {
+        const auto& askers = impl_->with_births;
+        const auto asker =
+            recall.results.empty() ? askers.end() : askers.find(recall.results[0].cell);
+        return asker == askers.end() ? std::nullopt : std::optional(asker->second);
+    }
     const auto found = impl_->with_memory.find(recall.name.rule);
     if (found == impl_->with_memory.end()) {
         return std::nullopt;
@@ -472,6 +506,7 @@ std::optional<std::uint32_t> RuleSet::rule_for(const keyed::Recall& recall) cons
     const bool fits = recall.occasion == keyed::Occasion::kTimer
                           ? std::ranges::count(kept.cells, recall.cause, &KeptCell::id) != 0
                           : recall.occasion == keyed::Occasion::kNoRoom ||
+                                recall.occasion == keyed::Occasion::kLate ||
                                 std::ranges::all_of(kept.cells, answered);
     return fits && kept.grouping == recall.name.grouping ? std::optional(found->second)
                                                          : std::nullopt;

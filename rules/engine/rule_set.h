@@ -195,6 +195,7 @@ public:
     // Something that a program of this level would refuse. The message names it and says when it
     // can be used.
     [[nodiscard]] std::optional<Diagnostic> novelty(std::uint32_t level) const;
+    // A rule has memory, or may ask for a Sparkplug birth.
     [[nodiscard]] bool has_memory() const;
     // The enabled rule that can go on with this recall. Nothing: there is none of that id, or it
     // has another key or other functions by now.

@@ -145,7 +145,7 @@ bool event_has(EventKind kind, Field field) {
         case EventKind::kQueueDeadLetter:
             return in(kOfMessage, " clientid queue sink dead_letter reason key ");
         case EventKind::kRuleFailed:
-            return !of_events(field) || in(" rule failures ");
+            return !of_events(field) || in(" rule failures reason ");
         case EventKind::kAlarmRaised:
         case EventKind::kAlarmCleared:
             break;
@@ -159,7 +159,11 @@ std::span<const std::string_view> reasons_of(EventKind kind) {
                                                          "taken_over", "gateway_lost"};
     static constexpr std::string_view kDropped[] = {"no_subscribers", "inbox_full", "expired",
                                                     "cleared"};
+    static constexpr std::string_view kFailed[] = {"type",    "arithmetic", "budget",
+                                                   "missing", "template",   "late"};
     switch (kind) {
+        case EventKind::kRuleFailed:
+            return kFailed;
         case EventKind::kClientConnack:
             return kConnack;
         case EventKind::kClientDisconnected:

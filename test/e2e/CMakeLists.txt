@@ -86,6 +86,7 @@ causeway_e2e(queue_cli clients 55 3)
 causeway_e2e(queue_examples clients 30 4)
 
 causeway_e2e(rules rules 55 3 THREADS)
+causeway_e2e(births rules 30 4)
 causeway_e2e(canary rules 20 5)
 causeway_e2e(rule_watch rules 30 4)
 

@@ -9,6 +9,7 @@ import subprocess
 import sys
 import time
 
+import sparkplug
 from client import Client, properties
 from fleet import set_of
 from hub import Api, Hub, wait_until
@@ -219,6 +220,33 @@ def test_a_trace_follows_a_message_through_memory():
     assert "the rule's memory" in calm and "queue jump" not in calm, calm
     jumps = story({"t": 9}, "queued")
     assert jumps.index("the rule's memory") < jumps.index("rule jump fired") and "waits in queue jump" in jumps, jumps
+
+
+def test_a_late_message_is_seen_in_every_way():
+    apply(hub, rule("sums", "SELECT sum(payload.n) AS n FROM 'sums/+' GROUP BY tumbling('1m') TIME BY payload.ts",
+                    error_actions=[{"queue": {"name": "left-out"}}]),
+          rule("told", "SELECT rule, reason, payload FROM '$events/rule/failed'"))
+    reading = {"n": 5, "ts": int(time.time() - 3600) * 1000}
+    publish(hub, ("sums/1", reading))
+    assert outputs(hub, "told", 1) == [{"rule": "sums", "reason": "late", "payload": reading}]
+    kept, = outputs(hub, "left-out", 1)
+    assert json.loads(base64.b64decode(kept["payload_base64"])) == reading, kept
+    assert hub.metrics()['causeway_rule_failures_total{rule="sums",reason="late"}'] == 1
+
+
+def test_a_birth_is_remembered_before_a_rule_asks_for_it():
+    apply(hub)
+    device = Client("edge").connect(hub)
+    device.publish("spBv1.0/g/NBIRTH/n", sparkplug.birth("temp"), qos=0)
+    until("it is kept", lambda: [one for one in state(hub)["rules"] if one["id"] == "$sparkplug" and one["keys"]])
+    apply(hub, rule("metrics", sparkplug.EACH_METRIC))
+    for node in "nm":
+        device.publish(f"spBv1.0/g/NDATA/{node}", sparkplug.data(-12), qos=0)
+    got = [(one.get("name"), one["value"]) for one in outputs(hub, "metrics", 2)]
+    assert got == [("temp", -12), (None, 2**32 - 12)], got
+    assert hub.metrics()['causeway_rule_birth_missing_total{rule="metrics"}'] == 1
+    assert "1 key forgotten" in run("rules", "forget", "$sparkplug", "--all")
+    device.disconnect()
 
 
 if __name__ == "__main__":

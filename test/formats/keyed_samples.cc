@@ -42,6 +42,15 @@ void add_keyed_samples(std::vector<Sample>& all) {
             {"r", 1}, "k", {1, 2, 3}, 300, true, 8, window, 9, {input}, message, 10, recall}));
     all.push_back(
         keyed_sample("row", keyed::Row{300, 1, {cell}, {2, 3}, window, 4, message, 5, 6}));
+    keyed::Observation later{{"r", 1}, "k", {1, 2, 3}, 300, false, {}, {}, 9, {}, message, 0, {}};
+    later.window.late = 6;
+    later.recalls_late = true;
+    all.push_back(keyed_sample("observation_by_own_time", later));
+    later.window = {600, 300, 0, 6, {{0, 5}, {300, 7}}};
+    later.waiting.emplace(recall).window_start = 2;
+    all.push_back(keyed_sample("observation_in_a_zone", later));
+    all.push_back(keyed_sample(
+        "row_of_level_6", keyed::Row{300, 1, {}, {}, later.window, 4, message, 0, 0, 0, false, 9}));
     all.push_back(keyed_sample("view", keyed::View{{{{"r", 1}, totals}}, {{"k", "row"}}, true}));
     all.push_back(keyed_sample("rule", state::KeptRuleRow{300, {"r", 1}, totals}));
     all.push_back(keyed_sample("key", state::KeptKeyRow{300, 2, "row"}));

@@ -6,9 +6,13 @@ causeway_test(rules_engine_test
           engine/rule_set_test.cc engine/manual_test.cc engine/run_tests_test.cc
           engine/tools_test.cc engine/value_test.cc engine/definitions_test.cc engine/suspicions_test.cc
   DEPS rules_engine)
-causeway_test(rules_memory_test SOURCES engine/memory_model_test.cc engine/memory_test.cc DEPS rules_engine absl::strings)
+causeway_test(rules_memory_test SOURCES engine/births_test.cc engine/memory_model_test.cc engine/memory_test.cc
+  DEPS rules_engine absl::strings)
 # The tables of cases in engine/cases; --rewrite writes what the code gives now into them.
 causeway_test(rules_cases_test SOURCES engine/cases_test.cc DEPS rules_engine)
+set(oracle ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/engine/python_oracle_test.py $<TARGET_FILE:causeway>)
+causeway_add_test(rules_python_oracle_first COMMAND ${oracle} Numbers.test_prices_stay_as_they_are Numbers.test_rounding)
+causeway_add_test(rules_python_oracle LONG rules SECONDS 10 COMMAND ${oracle})
 # It replaces operator new, which the sanitizers have replaced already.
 if(NOT CAUSEWAY_SANITIZE)
   causeway_test(rules_allocation_test LONG instructions SOURCES engine/allocation_test.cc DEPS rules_engine)

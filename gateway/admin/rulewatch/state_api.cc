@@ -6,6 +6,7 @@
 #include "cluster/node/node.h"
 #include "cluster/node/vitals.h"
 #include "gateway/admin/api/json_body.h"
+#include "rules/engine/codecs/births.h"
 #include "rules/engine/failure_place.h"
 #include "rules/engine/memory/state_text.h"
 
@@ -78,7 +79,13 @@ api::Json rules_json(StateReading& reading) {
         reading.totals.erase(name);
     }
     for (const auto& [name, totals] : reading.totals) {
-        if (totals.keys != 0) {
+        if (name.rule == rules::kBirthsId) {
+            all.emplace_back(totals_json(name.rule, totals))
+                .update({{"in_use", true},
+                         {"key", "edge node, device"},
+                         {"max_keys", rules::kBirthsBudget.keys_max},
+                         {"max_bytes", rules::kBirthsBudget.bytes_max}});
+        } else if (totals.keys != 0) {
             all.push_back(totals_json(name.rule, totals));
         }
     }

@@ -74,6 +74,11 @@ void results(std::span<const rules::RuleStatistics> rules, Text& text) {
     for (const rules::RuleStatistics& rule : rules) {
         text.line(rule_label(rule), rule.counters.number_as_text);
     }
+    text.family("causeway_rule_birth_missing_total", "counter",
+                "Sparkplug messages with a metric whose name or type no known birth has");
+    for (const rules::RuleStatistics& rule : rules) {
+        text.line(rule_label(rule), rule.counters.unborn);
+    }
 }
 
 void actions_of(const rules::RuleStatistics& rule, bool error, Text& text) {

@@ -1,5 +1,6 @@
 #include "gateway/clients/router/rules_router.h"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <utility>
@@ -8,6 +9,7 @@
 #include "core/message/body.h"
 #include "core/message/device_facts.h"
 #include "gateway/clients/mqtt/property.h"
+#include "rules/engine/codecs/births.h"
 #include "rules/engine/memory/kept_message.h"
 #include "rules/sink/http_request.h"
 
@@ -159,7 +161,7 @@ void RulesRouter::adopt() const {
 bool RulesRouter::interested(std::string_view topic) const {
     adopt();
     return (using_.set && using_.set->interested(topic)) ||
-           (trying_.set && trying_.set->interested(topic));
+           (trying_.set && trying_.set->interested(topic)) || rules::is_birth_topic(topic);
 }
 
 EventMask RulesRouter::events() const {
@@ -327,13 +329,14 @@ void RulesRouter::count(InUse& rules, const rules::MessageView& message,
 std::uint64_t RulesRouter::run(InUse& rules, const rules::MessageView& message,
                                const keyed::Recall* recall, rules::EvalContext context,
                                std::string& outputs) {
-    context.keeps_state = recall != nullptr || level_ >= kLevelOfRuleState;
+    context.level = recall == nullptr ? level_ : std::max(level_, kLevelOfRuleState);
     {
         const std::lock_guard lock(mutex_);
         if (&rules == &trying_) {
             Random same = random_;
             tried_ += recall == nullptr ? 1 : 0;
-            count(compared_, message, recall, {context.now_ms, same});
+            count(compared_, message, recall,
+                  {.now_ms = context.now_ms, .random = same, .level = context.level});
         }
         steps_.begin(*rules.set, message, context, recall != nullptr);
         count(rules, message, recall, context);

@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/encoding.h"
+#include "rules/engine/codecs/births.h"
 #include "rules/engine/codecs/codec.h"
 #include "rules/engine/functions.h"
 
@@ -293,6 +294,12 @@ public:
     }
 
     Value decode(Machine& machine, std::string_view bytes, std::string_view) const override {
+        std::string whole;
+        if (const MessageView& message = machine.message();
+            message.birth && bytes == message.payload) {
+            whole = completed_by_birth(machine, bytes, *message.birth);
+            bytes = whole;
+        }
         return SparkplugReader(machine).with_values(protobuf_->decode(machine, bytes, {}));
     }
     Value encode(Machine& machine, const Value& value, std::string_view) const override {

@@ -7,6 +7,7 @@
 #include "core/base/encoding.h"
 #include "core/base/hash.h"
 #include "rules/engine/compiler.h"
+#include "rules/engine/date_text.h"
 #include "rules/engine/memory/durations.h"
 #include "rules/engine/signatures.h"
 #include "rules/sql/printer.h"
@@ -26,7 +27,6 @@ namespace {
 
 using Kept = keyed::Function;
 
-constexpr SetMs kPeriodMinMs = 100;
 constexpr SetMs kLateDefaultMs = 60'000;
 constexpr std::uint64_t kHopsMaxInWindow = 360;
 
@@ -65,7 +65,7 @@ std::uint64_t with_number(std::uint64_t hash, std::uint64_t number) {
     return hash64(bytes, hash);
 }
 
-// '+01:00' in milliseconds, modulo a day.
+// '+01:00' in milliseconds, modulo a day. Stored state is found by it, so '-00:00' stays a day.
 std::optional<SetMs> zone_offset(std::string_view text) {
     const bool signed_time =
         text.size() == 6 && (text[0] == '+' || text[0] == '-') && text[3] == ':';
@@ -81,9 +81,9 @@ std::optional<SetMs> zone_offset(std::string_view text) {
 }  // namespace
 
 SetMs Keeping::longest() const {
-    SetMs longest = window.size + window.hop + 2 * window.late;
+    SetMs longest = window.size + window.hop + 2 * window.late + (zone == nullptr ? 0 : kDayMs);
     for (const KeptCell& cell : cells) {
-        longest = std::max(longest, cell.period);
+        longest = std::max(longest, cell.period.fixed + window.late);
     }
     return longest;
 }
@@ -154,6 +154,31 @@ SetMs Compiler::duration(sql::ExprId id, SetMs least) {
     return std::max(ms.value_or(kDayMs), least);
 }
 
+Period Compiler::period(sql::ExprId id) {
+    const sql::Expr& expr = query_.nodes[id];
+    if (expr.kind <= sql::ExprKind::kString) {
+        return {duration(id, kPeriodMinMs)};
+    }
+    keeping(expr.offset).new_in_1_5 = "a time that is no literal";
+    return {0, input(id, "the time of a function with memory").node, fingerprint(expr, visible_)};
+}
+
+void Compiler::window_zone(const sql::Expr& expr) {
+    Keeping& kept = keeping(expr.offset);
+    const std::string_view text =
+        expr.kind == sql::ExprKind::kString ? std::string_view{expr.text} : "";
+    if (const auto offset = zone_offset(text)) {
+        kept.window.offset = *offset;
+    } else if (const auto zone = TimeZone::of(text); !zone) {
+        fail(expr.offset, std::string(unknown_zone_text()));
+    } else {
+        kept.new_in_1_5 = "this zone of a window";
+        kept.zone = zone->named;
+        kept.window.offset =
+            static_cast<SetMs>(zone->offset_s * 1000 + std::int64_t{kDayMs}) % kDayMs;
+    }
+}
+
 void Compiler::window(const sql::Expr& call) {
     Keeping& kept = keeping(call.offset);
     const std::string name = lower_case(call.text);
@@ -164,7 +189,7 @@ void Compiler::window(const sql::Expr& call) {
     }
     keyed::Window& window = kept.window;
     window.size = kDayMs;
-    kept.cells.push_back({0, Kept::kCount, 0, {}, {}, "count(*)"});
+    kept.cells.push_back({0, Kept::kCount, {}, {}, {}, "count(*)"});
     if (call.args.size() < times || call.args.size() > times + (name == "sliding" ? 0 : 1)) {
         fail(call.offset,
              "a window is tumbling('1h'[, zone]), hopping('1h', '10m'[, zone]) or sliding('5m')");
@@ -172,17 +197,11 @@ void Compiler::window(const sql::Expr& call) {
     }
     window.size = duration(call.args[0], kPeriodMinMs);
     window.hop = name == "sliding" ? 0 : duration(call.args[times - 1], kPeriodMinMs);
-    if (call.args.size() > times) {
-        const sql::Expr& zone = query_.nodes[call.args[times]];
-        const auto offset =
-            zone.kind == sql::ExprKind::kString ? zone_offset(zone.text) : std::nullopt;
-        window.offset = offset.value_or(0);
-        if (!offset) {
-            fail(zone.offset, "the zone is written as '+01:00' or '-05:00'");
-        }
-    }
     if (query_.time_by) {
         window.late = query_.late ? duration(*query_.late, 0) : kLateDefaultMs;
+    }
+    if (call.args.size() > times) {
+        window_zone(query_.nodes[call.args[times]]);
     }
     if (window.hop != 0 && window.size % window.hop != 0) {
         fail(call.offset, "the length of the window must be a multiple of its hop");
@@ -191,11 +210,27 @@ void Compiler::window(const sql::Expr& call) {
                               std::to_string(kHopsMaxInWindow) + " hops; take a longer hop");
     }
     window_seed_ = with_number(with_number(window.size, window.hop), window.offset);
-    if (query_.time_by) {
-        window_seed_ = with_number(window_seed_,
-                                   fingerprint(query_.nodes[*query_.time_by], query_.items.size()));
+    if (kept.zone != nullptr) {
+        window_seed_ = hash64(kept.zone->name(), window_seed_);
     }
-    kept.cells[0].id = window_seed_;
+}
+
+// Precondition: the functions with memory are compiled.
+void Compiler::time_by() {
+    const sql::Expr& expr = query_.nodes[query_.time_by.value_or(0)];
+    if (!program_.keeping || program_.keeping->cells.empty() ||
+        (has_window() && program_.keeping->window.hop == 0)) {
+        fail(expr.offset,
+             "TIME BY needs a tumbling or hopping window in GROUP BY, or a function such as "
+             "held_for()");
+        return;
+    }
+    Keeping& kept = *program_.keeping;
+    kept.time = input(query_.id_of(expr), "TIME BY").node;
+    if (!has_window()) {
+        kept.new_in_1_5 = "TIME BY without a window";
+        kept.window.late = query_.late ? duration(*query_.late, 0) : 0;
+    }
 }
 
 void Compiler::before_items() {
@@ -203,6 +238,13 @@ void Compiler::before_items() {
         if (is_window(query_.nodes[part])) {
             window(query_.nodes[part]);
         }
+    }
+    if (query_.time_by) {
+        window_seed_ = with_number(window_seed_,
+                                   fingerprint(query_.nodes[*query_.time_by], query_.items.size()));
+    }
+    if (has_window()) {
+        program_.keeping->cells[0].id = window_seed_;
     }
     const auto condition = has_window() ? query_.having : query_.where;
     if (condition) {
@@ -222,10 +264,8 @@ void Compiler::after_where() {
     } else if (query_.having) {
         fail(offset_of(*query_.having), "HAVING needs a window in GROUP BY; without one use WHERE");
     }
-    if (query_.time_by && has_window() && program_.keeping->window.hop != 0) {
-        program_.keeping->time = input(*query_.time_by, "TIME BY").node;
-    } else if (query_.time_by) {
-        fail(offset_of(*query_.time_by), "TIME BY needs a tumbling or hopping window in GROUP BY");
+    if (query_.time_by) {
+        time_by();
     }
     if (query_.distinct_by) {
         const std::uint32_t node = input(*query_.distinct_by, "DISTINCT BY").node;
@@ -301,20 +341,22 @@ Compiled Compiler::once_per(const sql::Expr& call) {
         return fail(call.offset, "this is written once_per('10m')");
     }
     if (std::find(conjuncts_.begin(), conjuncts_.end(), &call) == conjuncts_.end() ||
-        keeping(call.offset).once_per != 0) {
+        keeping(call.offset).once_per.given()) {
         return fail(call.offset, std::string("once_per() stands once in ") +
                                      (has_window() ? "HAVING" : "WHERE") +
                                      ", alone or joined to the whole rest by AND");
     }
-    program_.keeping->once_per = duration(call.args[0], kPeriodMinMs);
+    program_.keeping->once_per = period(call.args[0]);
+    // Unlike other inputs, it is evaluated when the rule goes on.
+    reads_payload_ = reads_payload_ || program_.keeping->once_per.node;
     return constant(Value::boolean(true), call.offset);
 }
 
 std::uint32_t Compiler::cell(const sql::Expr& call, const KeptFunction& spec) {
-    KeptCell cell{0, spec.function, 0, {}, {}, sql::print(query_, query_.id_of(call))};
+    KeptCell cell{0, spec.function, {}, {}, {}, sql::print(query_, query_.id_of(call))};
     std::size_t values = call.args.size();
     if (has_period(spec.function)) {
-        cell.period = duration(call.args[--values], kPeriodMinMs);
+        cell.period = period(call.args[--values]);
     }
     cell.id = with_number(window_seed_, static_cast<std::uint8_t>(spec.function));
     if (values != 0) {
@@ -328,7 +370,8 @@ std::uint32_t Compiler::cell(const sql::Expr& call, const KeptFunction& spec) {
     // The time is no part of the id, so that it can be changed. It only tells twins apart.
     std::vector<KeptCell>& cells = keeping(call.offset).cells;
     for (std::uint32_t i = 0; i < cells.size(); ++i) {
-        if (cells[i].id == cell.id && cells[i].period == cell.period) {
+        if (cells[i].id == cell.id && cells[i].period.fixed == cell.period.fixed &&
+            cells[i].period.fingerprint == cell.period.fingerprint) {
             return i;
         }
         cell.id += cells[i].id == cell.id ? 1 : 0;

@@ -9,6 +9,7 @@
 namespace causeway::rules {
 
 inline constexpr std::uint64_t kDayMs = 86'400'000;
+inline constexpr std::uint64_t kPeriodMinMs = 100;
 inline constexpr std::uint64_t kDurationMaxMs = 366 * kDayMs;
 inline constexpr std::string_view kDurationsAre =
     "a time such as '500ms', '30s', '2m', '1h30m' or '7d', of at most 366 days";

@@ -11,11 +11,22 @@
 
 namespace causeway::rules {
 
+class Zone;
+
+// How long a function waits.
+struct Period {
+    SetMs fixed = 0;
+    std::optional<std::uint32_t> node{};  // in its place
+    std::uint64_t fingerprint = 0;        // of that node
+
+    [[nodiscard]] bool given() const { return fixed != 0 || node; }
+};
+
 // The state behind one or more calls: avg(x) and max(x) share a cell.
 struct KeptCell {
     std::uint64_t id = 0;
     keyed::Function function = keyed::Function::kChanged;
-    SetMs period = 0;
+    Period period;
     std::optional<std::uint32_t> value;
     std::optional<std::uint32_t> second;  // what changed() starts from; when a counter starts anew
     std::string text;                     // the first call, for people
@@ -51,16 +62,19 @@ struct Keeping {
     bool key_is_of_one_client = false;  // a part is the whole topic, the client or the device
     std::vector<KeptCell> cells;        // with a window, the first counts all messages
     std::vector<KeptCall> calls;
-    keyed::Window window;
+    keyed::Window window;        // without a size, only `late` counts
+    const Zone* zone = nullptr;  // of the window, if it has a name
     std::optional<std::uint32_t> time;
     std::optional<std::uint32_t> distinct;
     std::optional<std::uint32_t> having;
-    SetMs once_per = 0;
+    Period once_per;
+    std::string new_in_1_5;  // the first thing that needs kLevelOfDeviceTime; empty: none
     bool uses_chance = false;
     bool needs_payload = false;  // when it runs again
     keyed::Budget budget;
 
-    // How long after a key's last message one of its functions may still need it.
+    // How long after a key's last message one of its functions may still need it, apart from
+    // periods that the message gives.
     [[nodiscard]] SetMs longest() const;
 };
 

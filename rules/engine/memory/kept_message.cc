@@ -10,6 +10,7 @@ keyed::Message keep_message(const MessageView& message, bool with_payload) {
     KeptMessage kept;
     kept.view = message;
     kept.view.payload = with_payload ? message.payload : std::string_view();
+    kept.view.birth = with_payload ? message.birth : std::nullopt;
     kept.properties.assign(message.user_properties.begin(), message.user_properties.end());
     kept.trail.assign(message.trail.begin(), message.trail.end());
     kept.is_event = message.event != nullptr;

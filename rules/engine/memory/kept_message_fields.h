@@ -43,8 +43,10 @@ void fields(auto& a, flat::Is<EventView> auto& v) {
 
 void fields(auto& a, flat::Is<KeptMessage> auto& v) {
     auto& m = v.view;
+    bool has_birth = m.birth.has_value();
     a.packed(flat::bits<0x03>("QoS", m.qos), flat::bits<0x04>("retain", m.retain),
-             flat::bits<0x08>("is an event", v.is_event));
+             flat::bits<0x08>("is an event", v.is_event),
+             flat::bits<0x10>("has a birth's catalog", has_birth));
     a.string("id", m.id);
     a.string("node", m.node);
     a.string("payload", m.payload);
@@ -68,6 +70,7 @@ void fields(auto& a, flat::Is<KeptMessage> auto& v) {
         fields(a, v.event);
         a.list("failures", v.failures, flat::kAnyCount);
     });
+    a.optional("has a birth's catalog", has_birth, m.birth);
 }
 
 }  // namespace causeway::rules

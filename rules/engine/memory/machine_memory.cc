@@ -69,7 +69,9 @@ Value Machine::kept(const Node& node) {
         case Reading::kLast:
             return value_of_kept(*this, result.summary.last);
         case Reading::kWindowStart:
-            return Value::integer(end - static_cast<std::int64_t>(keeping.window.size));
+            return Value::integer(recall_ != nullptr && recall_->window_start
+                                      ? static_cast<std::int64_t>(*recall_->window_start)
+                                      : end - static_cast<std::int64_t>(keeping.window.size));
         case Reading::kWindowEnd:
             return Value::integer(end);
         default:

@@ -6,9 +6,12 @@
 
 #include "core/base/hash.h"
 #include "core/message/topic.h"
+#include "rules/engine/date_text.h"
 #include "rules/engine/functions.h"
+#include "rules/engine/memory/durations.h"
 #include "rules/engine/memory/kept_message.h"
 #include "rules/engine/memory/kept_value.h"
+#include "rules/engine/memory/zoned_window.h"
 
 namespace causeway::rules {
 namespace {
@@ -74,6 +77,26 @@ bool truth_for(Machine& machine, std::uint32_t node, const Value& value) {
     return value.is_true();
 }
 
+// 0: the message gives none, and none is `needed`; or the machine has failed.
+SetMs period_of(Machine& machine, const Period& period, bool needed) {
+    if (!period.node) {
+        return period.fixed;
+    }
+    const Value time = machine.argument(*period.node);
+    const SetMs ms = time.text_like() ? parse_duration(time.text()).value_or(0) : 0;
+    if (time.absent() && needed) {
+        machine.fail_at(
+            *period.node, FailReason::kMissing,
+            "the time is undefined for this message; give it a default with coalesce()");
+    } else if (!time.absent() && ms < kPeriodMinMs) {
+        machine.fail_at(
+            *period.node, FailReason::kType,
+            "this must be " + std::string(kDurationsAre) + " and at least 100ms" +
+                (time.number() ? "; give a number its unit, as in concat(x, 's')" : ""));
+    }
+    return ms;
+}
+
 void fill_counter(Machine& machine, const KeptCell& cell, const Value& amount,
                   keyed::Input& input) {
     input.flag = cell.second && truth_for(machine, *cell.second, machine.argument(*cell.second));
@@ -87,7 +110,7 @@ keyed::Input input_of(Machine& machine, const KeptCell& cell) {
     using Function = keyed::Function;
     const Value value = cell.value ? machine.argument(*cell.value) : Value::boolean(true);
     const bool takes_null = cell.function == Function::kChanged;
-    keyed::Input input{cell.id, cell.function, cell.period, {}, {}, {}, {}};
+    keyed::Input input{cell.id, cell.function, 0, {}, {}, {}, {}};
     input.given = takes_null ? !value.undefined() : !value.absent();
     if (cell.function == Function::kCounter) {
         fill_counter(machine, cell, value, input);
@@ -131,11 +154,60 @@ void address(const Rule& rule, std::string key, SetMs at, keyed::Observation& ou
     out.at = at;
 }
 
-Observed ask_once_per(const Rule& rule, keyed::Recall waiting, keyed::Observation& out) {
+Observed ask_once_per(Machine& machine, const Rule& rule, keyed::Recall waiting,
+                      keyed::Observation& out) {
     address(rule, waiting.key, waiting.at, out);
-    out.once_per = rule.program.keeping->once_per;
+    out.once_per = period_of(machine, rule.program.keeping->once_per, true);
     out.waiting = std::move(waiting);
-    return Observed::kObservation;
+    return machine.failed() ? Observed::kNothing : Observed::kObservation;
+}
+
+void observe_inputs(Machine& machine, const Keeping& keeping, keyed::Observation& out) {
+    for (const KeptCell& cell : keeping.cells) {
+        keyed::Input& input = out.inputs.emplace_back(input_of(machine, cell));
+        // A condition that is false starts no period.
+        const bool starts = input.flag || cell.function >= keyed::Function::kAbsentFor;
+        input.period = period_of(machine, cell.period, input.given && starts);
+        if (cell.period.node) {
+            out.budget.expire = std::max(out.budget.expire, keeping.budget.expire + input.period);
+        }
+    }
+}
+
+void require_level(Machine& machine, const Keeping& keeping) {
+    const std::uint32_t level = machine.context().level;
+    if (level < kLevelOfRuleState) {
+        machine.fail(FailReason::kType,
+                     "rules have memory once the upgrade to version 1.3 is finished: `causeway "
+                     "cluster upgrade finish`");
+    } else if (level < kLevelOfDeviceTime && !keeping.new_in_1_5.empty()) {
+        machine.fail(FailReason::kType,
+                     keeping.new_in_1_5 +
+                         " can be used once the upgrade to version 1.5 is finished: `causeway "
+                         "cluster upgrade finish`");
+    }
+}
+
+std::string moment_text(SetMs time) {
+    std::string text;
+    const Moment moment{static_cast<std::int64_t>(time / 1000),
+                        static_cast<std::int64_t>(time % 1000) * 1'000'000};
+    static_cast<void>(write_date({"%FT%T.%3NZ"}, moment, text));
+    return text;
+}
+
+std::string why_late(const Keeping& keeping, const keyed::Recall& recall) {
+    const std::string text = "the message's time " + moment_text(recall.cause);
+    if (recall.window_end == 0) {
+        return text + " lies too far ahead, so it is left out; set the device's clock";
+    }
+    const std::string end = moment_text(recall.window_end);
+    if (keeping.window.size == 0) {
+        return text + " is before that of its key's last message, " + end + ", so it is left out";
+    }
+    return text + " is late for its windows up to the one that ended at " + end +
+           (recall.let_through ? ", so only later ones count it" : ", so it is left out") +
+           "; raise LATE";
 }
 
 // Whether WHERE may be true although no function's flag is. Most messages end in apply if not.
@@ -151,40 +223,38 @@ Observed observe_message(Machine& machine, const Rule& rule, keyed::Observation&
     const Keeping& keeping = *rule.program.keeping;
     const MessageView& message = machine.message();
     const bool only_once_per = keeping.cells.empty() && !keeping.distinct;
-    if (!machine.context().keeps_state) {
-        machine.fail(FailReason::kType,
-                     "rules have memory once the upgrade to version 1.3 is finished: `causeway "
-                     "cluster upgrade finish`");
-    }
+    require_level(machine, keeping);
     if (machine.failed() || ((keeping.window.size != 0 || only_once_per) && !machine.where())) {
         return Observed::kNothing;
     }
     address(rule, key_of(machine, keeping), message.timestamp_ms, out);
     out.window = keeping.window;
-    for (const KeptCell& cell : keeping.cells) {
-        out.inputs.push_back(input_of(machine, cell));
-    }
-    if (keeping.time) {
-        out.own_time = own_time_of(machine, *keeping.time);
-    }
+    observe_inputs(machine, keeping, out);
     if (const Value id = keeping.distinct ? machine.evaluate(*keeping.distinct) : Value{};
         !id.absent()) {
         out.identity = hash64(comparable_value(machine, id));
     }
+    const bool says_something =
+        out.identity || std::any_of(out.inputs.begin(), out.inputs.end(),
+                                    [](const keyed::Input& input) { return input.given; });
+    if (keeping.time && says_something) {
+        out.own_time = own_time_of(machine, *keeping.time);
+        out.recalls_late = machine.context().level >= kLevelOfDeviceTime;
+    }
     if (machine.failed()) {
         return Observed::kNothing;
+    }
+    if (keeping.zone != nullptr) {
+        follow_zone(*keeping.zone, out.at, out.window);
     }
     out.message = keep_message(message, keeping.needs_payload);
     if (only_once_per) {
         return ask_once_per(
-            rule,
+            machine, rule,
             {out.name, out.key, keyed::Occasion::kMessage, false, out.at, 0, 0, {}, out.message},
             out);
     }
     out.always = keeping.window.size == 0 && may_fire_without_a_flag(machine, keeping);
-    const bool says_something =
-        out.identity || std::any_of(out.inputs.begin(), out.inputs.end(),
-                                    [](const keyed::Input& input) { return input.given; });
     return says_something || out.always ? Observed::kObservation : Observed::kNothing;
 }
 
@@ -197,6 +267,10 @@ Observed observe_recall(Machine& machine, const Rule& rule, const keyed::Recall&
             "its \"state\", or lower \"expire_s\"");
         return Observed::kNothing;
     }
+    if (recall.occasion == keyed::Occasion::kLate) {
+        machine.fail_at(keeping.time.value_or(0), FailReason::kLate, why_late(keeping, recall));
+        return Observed::kNothing;
+    }
     machine.recall(&recall);
     if (recall.let_through) {
         return Observed::kFires;
@@ -207,7 +281,7 @@ Observed observe_recall(Machine& machine, const Rule& rule, const keyed::Recall&
     if (!holds) {
         return Observed::kNothing;
     }
-    return keeping.once_per == 0 ? Observed::kFires : ask_once_per(rule, recall, out);
+    return keeping.once_per.given() ? ask_once_per(machine, rule, recall, out) : Observed::kFires;
 }
 
 }  // namespace causeway::rules

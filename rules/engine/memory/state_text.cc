@@ -63,7 +63,7 @@ std::string cell_json(const Keeping& keeping, const keyed::Row& row, const keyed
         describe_window(keyed::in_window(cell, row.window, end), out);
     } else if (cell.since) {
         out.number("since_ms", *cell.since);
-        if (const auto at = keyed::timer_of(cell)) {
+        if (const auto at = keyed::timer_of(row, cell)) {
             out.number("fires_at_ms", *at);
         } else if (cell.fired) {
             out.raw("fired", "true");
@@ -86,14 +86,18 @@ std::string key_json(const RuleSet& set, std::size_t rule, std::string_view key,
     if (!decode(row_bytes, row)) {
         return out.raw("functions", "[]").text();
     }
-    if (!row.cells.empty() || !row.recent.empty()) {
+    if (!row.cells.empty() || !row.recent.empty() || row.own_time) {
         out.number("last_message_at_ms", row.at).number("expires_at_ms", row.at + row.expire);
+    }
+    if (row.own_time) {
+        out.number("own_time_ms", *row.own_time);
     }
     if (row.once_per != 0) {
         out.number("held_back_until_ms", row.let_through_at + row.once_per);
     }
     if (const auto end = keyed::next_window_end(row)) {
-        out.number("window_end_ms", *end).number("window_closes_at_ms", *end + row.window.late);
+        const SetMs at = keyed::moment_of(row.window, *end);
+        out.number("window_end_ms", at).number("window_closes_at_ms", at + row.window.late);
     }
     std::string cells = "[";
     for (const keyed::Cell& cell : row.cells) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "rules/engine/json_text.h"
+#include "rules/engine/memory/rehearsal.h"
 #include "rules/engine/run_tests.h"
 #include "rules/engine/value.h"
 #include "test/rules/engine/fixture.h"
@@ -138,7 +139,8 @@ TEST(Manual, QueriesGiveWhatIsSaid) {
             const std::string payload = payload_of(message.substr(blank + 1));
             MessageView view = message_on(topic, payload);
             view.timestamp_ms = 1'700'000'000'123;
-            expect_result(bench.run(view, {.now_ms = 1'700'000'001'500, .random = bench.random()}),
+            Rehearsal hub(bench.set());
+            expect_result(hub.run(view, {.now_ms = 1'700'000'001'500, .random = bench.random()}),
                           line.substr(arrow + 4));
             ++cases_here;
         }

@@ -211,8 +211,12 @@ TEST(MemoryModel, RulesGiveWhatAPlainModelDoes) {
         rehearsal.forget();
         std::map<std::string, History> histories;
         std::map<std::pair<std::size_t, std::string>, Fired> made;
+        std::map<std::size_t, std::ptrdiff_t> told_late;
         const auto note = [&](const Evaluation& evaluation) {
-            EXPECT_TRUE(evaluation.failures.empty());
+            for (const Failure& failure : evaluation.failures) {
+                EXPECT_EQ(failure.reason, FailReason::kLate) << failure.error;
+                ++told_late[failure.rule];
+            }
             for (const Output& output : evaluation.outputs) {
                 made[{output.rule, output.key}].emplace_back(
                     std::stoll(output.body), output.body.substr(output.body.find(' ') + 1));
@@ -244,6 +248,14 @@ TEST(MemoryModel, RulesGiveWhatAPlainModelDoes) {
             note(rehearsal.run(message, {.random = random}));
         }
         pass_time(now + 60'000);
+        // The last rule's first window of a message was closed, or the message lay ahead.
+        std::map<std::size_t, std::ptrdiff_t> late;
+        for (const auto& [topic, history] : histories) {
+            late[rules.size() - 1] += std::ranges::count_if(history, [](const Sent& one) {
+                return one.at >= one.own / 500 * 500 + 500 + 300 || one.own > one.at + 500;
+            });
+        }
+        EXPECT_EQ(told_late, late) << "seed " << seed;
         for (std::size_t rule = 0; rule < rules.size(); ++rule) {
             for (const auto& [topic, history] : histories) {
                 const Fired wanted = rules[rule].model(history);

@@ -96,7 +96,9 @@ TEST(Memory, MistakesAreRefusedWithTheirRemedy) {
         {"SELECT qos FROM 'a' GROUP BY hopping('1h', '7m')", "multiple"},
         {"SELECT qos FROM 'a' GROUP BY hopping('1d', '1s')", "longer hop"},
         {"SELECT count(*) FROM 'a' GROUP BY hopping('1d')", "a window is"},
-        {"SELECT qos FROM 'a' GROUP BY tumbling('1d', 'Europe/Oslo')", "'+01:00'"},
+        {"SELECT qos FROM 'a' GROUP BY tumbling('1d', 'Europe/Olso')", "like 'Europe/Berlin'"},
+        {"SELECT qos FROM 'a' WHERE once_per('1m') TIME BY qos", "such as held_for()"},
+        {"SELECT qos FROM 'a' WHERE held_for(retain, previous(topic))", "cannot stand in the time"},
         {"SELECT qos FROM 'a' GROUP BY tumbling('1d'), sliding('1h')", "one window"},
         {"SELECT tumbling('1d') AS w FROM 'a'", "by itself in GROUP BY"},
         {"SELECT percentile(qos, 101) FROM 'a' GROUP BY tumbling('1d')", "0 to 100"},
@@ -253,6 +255,28 @@ TEST(Memory, AnotherZoneStartsItsOwnWindows) {
     EXPECT_EQ(second.due, 23U * 3'600'000);
 }
 
+// Apply may come later than the leader's time stamp. The day that follows here has 23 hours.
+TEST(Memory, AMessageThatIsAppliedAfterMidnightFallsIntoTheZonesNextDay) {
+    constexpr SetMs kMidnight = 1'711'839'600'000;
+    Bench bench(rule_with("SELECT count(*) FROM '#' GROUP BY tumbling('1d', 'Europe/Berlin')"));
+    MessageView message = message_on("a", "");
+    message.timestamp_ms = kMidnight - 1;
+    keyed::Observation observation;
+    ASSERT_TRUE(decode(bench.run(message, {.random = bench.random()}).remembered.at(0).observation,
+                       observation));
+    keyed::Totals totals;
+    EXPECT_EQ(keyed::observe({}, observation, kMidnight - 1, totals).due, kMidnight);
+    EXPECT_EQ(keyed::observe({}, observation, kMidnight, totals).due,
+              kMidnight + SetMs{23} * 3'600'000);
+}
+
+TEST(Memory, ShortHopsTakeTheOffsetOfTheirZone) {
+    Remembering rule(
+        rule_with("SELECT VALUE window_end FROM '#' GROUP BY hopping('2h', '1h', 'Asia/Kolkata')"));
+    rule.send("");
+    EXPECT_THAT(rule.wait(kDayMs), ElementsAre("1800000", "5400000"));
+}
+
 TEST(Memory, OncePerOutlastsTimersThatFireLate) {
     keyed::Totals totals;
     const keyed::Observation held =
@@ -357,9 +381,141 @@ TEST(Memory, NeedsItsLevel) {
                 HasSubstr("version 1.3"));
     EXPECT_FALSE(bench.set().novelty(kLevelOfRuleState));
     const Evaluation& early =
-        bench.run(message_on("a", ""), {.random = bench.random(), .keeps_state = false});
+        bench.run(message_on("a", ""), {.random = bench.random(), .level = kLevelOfInsight});
     EXPECT_THAT(early.remembered, IsEmpty());
     EXPECT_THAT(early.failures.at(0).error, HasSubstr("upgrade finish"));
+}
+
+TEST(Memory, DeviceTimeAndZonesNeedTheirLevel) {
+    for (const std::string rest :
+         {"WHERE held_for(true, '1m') TIME BY timestamp", "WHERE absent_for(payload)",
+          "WHERE once_per(payload)", "GROUP BY tumbling('1d', 'Asia/Tokyo')"}) {
+        Bench bench(rule_with("SELECT qos FROM '#' " + rest));
+        EXPECT_THAT(bench.set().novelty(kLevelOfRuleState).value_or(Diagnostic{}).message,
+                    HasSubstr("version 1.5"));
+        EXPECT_FALSE(bench.set().novelty(kLevelOfDeviceTime));
+        const Evaluation& early = bench.run(message_on("a", "1m"),
+                                            {.random = bench.random(), .level = kLevelOfRuleState});
+        EXPECT_THAT(early.remembered, IsEmpty());
+        EXPECT_THAT(early.failures.at(0).error, HasSubstr("version 1.5"));
+    }
+    // What was logged at level 5 is performed as it was: a late message is only counted.
+    Bench bench(rule_with("SELECT count(*) FROM '#' GROUP BY tumbling('1s') TIME BY payload"));
+    keyed::Observation old;
+    ASSERT_TRUE(decode(
+        bench.run(message_on("a", "5"), {.random = bench.random(), .level = kLevelOfRuleState})
+            .remembered.at(0)
+            .observation,
+        old));
+    keyed::Totals totals;
+    EXPECT_THAT(keyed::observe({}, old, kDayMs, totals).recalls, IsEmpty());
+    EXPECT_EQ(totals.late, 1U);
+}
+
+std::string reading(std::int64_t seconds, const std::string& more = "") {
+    return "{" + more + R"("ts": )" +
+           std::to_string(static_cast<std::int64_t>(kTestTimeMs) + seconds * 1000) + "}";
+}
+
+// Three minutes of readings come at once. The clock of a test starts 20 s after a full minute.
+TEST(Memory, EveryReadingOfABacklogIsInAWindowOrIsRecovered) {
+    Remembering rules(R"x([
+        {"id": "r", "sql": "SELECT VALUE count(*) FROM 'a/#' GROUP BY topic, tumbling('1m') TIME BY payload.ts",
+         "actions": [{"queue": {"name": "q"}}]},
+        {"id": "rest", "actions": [{"queue": {"name": "q"}}],
+         "sql": "SELECT VALUE -count(*) FROM '$events/rule/failed' WHERE reason = 'late' GROUP BY topic, payload.ts div 60000, tumbling('1s')"}])x");
+    rules.wait(kTestTimeMs);
+    std::vector<std::string> errors;
+    for (int second = -180; second < 0; ++second) {
+        std::ranges::move(rules.send(reading(second), 0), std::back_inserter(errors));
+    }
+    ASSERT_EQ(errors.size(), 100U);
+    EXPECT_THAT(errors[0], HasSubstr("time 2023-11-14T22:10:20.000Z is late for its windows up to "
+                                     "the one that ended at 2023-11-14T22:11:00.000Z, so it is "
+                                     "left out; raise LATE"));
+    EXPECT_EQ(rules.counters().failed_by_reason[static_cast<std::size_t>(FailReason::kLate)], 100U);
+    EXPECT_THAT(rules.wait(kDayMs), ElementsAre("-40", "-60", "60", "20"));
+}
+
+TEST(Memory, WhateverItsTimeKeepsOutOfAWindowIsTold) {
+    Remembering rule(
+        rule_with("SELECT VALUE count(*) FROM '#' GROUP BY hopping('2m', '1m') TIME BY payload.ts "
+                  "LATE '1s'"));
+    rule.wait(kTestTimeMs);
+    EXPECT_THAT(rule.send(reading(-30)), ElementsAre(HasSubstr("22:13:00.000Z, so only later")));
+    EXPECT_THAT(rule.send(reading(61)), ElementsAre(HasSubstr("too far ahead")));
+    EXPECT_THAT(rule.wait(kDayMs), ElementsAre("1"));
+
+    // A longer LATE does not open again what is closed.
+    const std::string sql =
+        "SELECT count(*) FROM '#' GROUP BY tumbling('1m') TIME BY payload LATE ";
+    keyed::Totals totals;
+    keyed::Observation first = observation_for(sql + "'1s'", "70000");
+    const std::string row = keyed::observe({}, first, 70'000, totals).row;
+    const keyed::Change then =
+        keyed::observe(row, observation_for(sql + "'1h'", "5"), 70'000, totals);
+    EXPECT_EQ(then.recalls.at(0).occasion, keyed::Occasion::kLate);
+    EXPECT_EQ(then.row, row);
+}
+
+constexpr const char* kHeldByDeviceTime =
+    "SELECT VALUE [ended_after(payload.on, '10m'), (payload.ts - 1700000000000) div 1000] FROM '#' "
+    "WHERE held_for(payload.on, '10m') OR ended_after(payload.on, '10m') TIME BY payload.ts";
+
+TEST(Memory, ABacklogHoldsByItsOwnTime) {
+    Remembering rule(rule_with(kHeldByDeviceTime));
+    rule.wait(kTestTimeMs);
+    EXPECT_THAT(rule.send(reading(-9'000, R"("on": true, )")), IsEmpty());
+    EXPECT_THAT(rule.send(reading(-8'401, R"("on": false, )")), IsEmpty());
+    EXPECT_THAT(rule.send(reading(-8'402, R"("on": true, )")),
+                ElementsAre(HasSubstr("before that of its key's last message")));
+    EXPECT_THAT(rule.send(reading(3'700, R"("on": true, )")), ElementsAre(HasSubstr("ahead")));
+    EXPECT_THAT(rule.send("{}"), IsEmpty());
+    EXPECT_THAT(rule.send(reading(-5'000, R"("on": true, )")), IsEmpty());
+    EXPECT_THAT(rule.send(reading(-4'500, R"("on": true, )")), IsEmpty());
+    EXPECT_THAT(rule.send(reading(-4'400, R"("on": false, )")),
+                ElementsAre("[false,-4500]", "[true,-4400]"));
+    EXPECT_THAT(rule.wait(kDayMs), IsEmpty());
+}
+
+TEST(Memory, ADevicesTimeRunsOnInItsSilenceAndEachAlarmEnds) {
+    Remembering rule(rule_with(std::string(kHeldByDeviceTime) + " LATE '30s'"));
+    rule.wait(kTestTimeMs);
+    rule.send(reading(-9'000, R"("on": true, )"));
+    rule.send(reading(-8'500, R"("on": true, )"));
+    EXPECT_THAT(rule.wait(129'999), IsEmpty());
+    EXPECT_THAT(rule.wait(1), ElementsAre("[false,-8500]"));
+    EXPECT_THAT(rule.send(reading(-8'490, R"("on": true, )")), IsEmpty());
+    EXPECT_THAT(rule.send(reading(-8'480, R"("on": false, )")), ElementsAre("[true,-8480]"));
+}
+
+TEST(Memory, EachKeyMayHaveItsOwnPeriod) {
+    Remembering rule(
+        R"([{"table": "doors", "rows": {"a/1": "2m", "a/2": "30d", "a/3": 60}}, )" +
+        rule_with(
+            "SELECT VALUE topic FROM '#' WHERE held_for(payload.on, lookup('doors', topic))") +
+        "]");
+    EXPECT_THAT(rule.send(R"({"on": true})", 0, "a/3"), ElementsAre(HasSubstr("concat(x, 's')")));
+    EXPECT_THAT(rule.send(R"({"on": true})", 0, "a/4"), ElementsAre(HasSubstr("coalesce()")));
+    EXPECT_THAT(rule.send(R"({"on": false})", 0, "a/4"), IsEmpty());
+    rule.send(R"({"on": true})", 0, "a/1");
+    rule.send(R"({"on": true})", 0, "a/2");
+    EXPECT_THAT(rule.wait(119'999), IsEmpty());
+    EXPECT_THAT(rule.wait(1), ElementsAre("a/1"));
+    EXPECT_THAT(rule.wait(30 * kDayMs), ElementsAre("a/2"));
+
+    // A message that gives no period leaves the one that runs, and the key, alone.
+    Remembering kept(
+        rule_with("SELECT VALUE counter() FROM '#' WHERE held_for(payload.on, payload.limit)"));
+    kept.send(R"({"on": true, "limit": "30d"})");
+    kept.send("{}");
+    EXPECT_THAT(kept.wait(30 * kDayMs), ElementsAre("2"));
+
+    Remembering rare(
+        rule_with("SELECT VALUE 1 FROM '#' WHERE changed(payload.n) AND once_per(payload.gap)"));
+    EXPECT_THAT(rare.send(R"({"n": 1, "gap": "1s"})"), ElementsAre("1"));
+    EXPECT_THAT(rare.send(R"({"n": 2, "gap": "1s"})", 999), IsEmpty());
+    EXPECT_THAT(rare.send(R"({"n": 3, "gap": "1s"})"), ElementsAre("1"));
 }
 
 TEST(Memory, IsShownAndExplained) {

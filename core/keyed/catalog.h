@@ -1,0 +1,24 @@
+// A catalog holds values by 64-bit ids, in bytes that are searched without being decoded. A key
+// keeps one whole, and a message asks for some of its ids: docs/formats/rule-state.md. Damaged
+// bytes hold nothing. Pure; any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace causeway::keyed {
+
+// What an entry takes beside its value.
+inline constexpr std::size_t kCatalogEntryBytes = 12;
+
+// Without entries it has no bytes. Precondition: no value is empty.
+[[nodiscard]] std::string catalog_of(const std::map<std::uint64_t, std::string>& entries);
+// Empty: it has no such id.
+[[nodiscard]] std::string_view look_up(std::string_view catalog, std::uint64_t id);
+// The catalog of those entries whose ids are in `ids`, as one u64 after another.
+[[nodiscard]] std::string excerpt_of(std::string_view catalog, std::string_view ids);
+
+}  // namespace causeway::keyed
