@@ -26,6 +26,8 @@ inline constexpr std::uint32_t kLevelOfOneBroker = 6;
 inline constexpr std::uint32_t kLevelOfEarlierReceipts = 6;
 // From this level on rules remember births, report late messages and hold by a device's time.
 inline constexpr std::uint32_t kLevelOfDeviceTime = 6;
+// From this level on a product may bound the bytes in flight to its devices.
+inline constexpr std::uint32_t kLevelOfInflightBytes = 6;
 
 // The highest level of these sources. They perform every level below it, too.
 inline constexpr std::uint32_t kLevel = 6;

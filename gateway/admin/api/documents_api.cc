@@ -34,8 +34,6 @@ Json product_json(const control::Document& document) {
 constexpr const char* kRegistration = "registration";
 constexpr const char* kSecrets = "secrets";
 
-// Older programs refuse a product that has limits.inflight_bytes_max, and shut out its devices.
-constexpr std::uint32_t kLevelOfInflightBytes = 6;
 
 bool limits_inflight(const Json& product) {
     const auto limits = product.find("limits");
