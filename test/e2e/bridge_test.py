@@ -93,7 +93,7 @@ def test_both_ways_without_a_loop():
 def test_without_the_permission_to_tell_its_state():
     permissions = [{"effect": "allow", "action": "both", "topics": ["#"]},
                    {"effect": "allow", "action": "subscribe", "topics": ["$SYS/broker/#"]}]
-    with hub_with(PROGRAM, "tcp", permissions=permissions) as hub:
+    with hub_with(PROGRAM, "tcp", config={"auth": {"on_denied": "ignore"}}, permissions=permissions) as hub:
         state = listen(hub, "$SYS/broker/#")
         for version in ("mqttv311", "mqttv50"):
             with Broker(f"127.0.0.1:{hub.tcp}", version, f"bridge_protocol_version {version}") as broker:

@@ -2,8 +2,8 @@
 // it publishes "1" there, and leaves "0" as its will, whatever its protocol version.
 //
 // It is the one topic below $SYS to which a client may publish: under its own client id, and as its
-// permissions allow. Otherwise message and will are dropped and the client stays, since a bridge
-// that is closed for them never passes a message.
+// permissions allow. A will that is not allowed is dropped, so that a bridge which can be told of
+// the refusal of its message stays connected.
 #pragma once
 
 #include <optional>

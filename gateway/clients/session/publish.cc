@@ -4,7 +4,6 @@
 #include "core/base/seeded_bug.h"
 #include "core/message/body.h"
 #include "core/message/topic.h"
-#include "gateway/clients/session/bridge.h"
 #include "gateway/clients/session/effects.h"
 
 namespace causeway::session {
@@ -108,8 +107,7 @@ void Session::handle(const mqtt::Publish& packet, Effects& out) {
 void Session::deny_publish(const mqtt::Publish& packet, Effects& out) {
     ++counters_->publishes_denied;
     ++tally_.denied_publishes;
-    if (version_ == Version::k5 || packet.qos == 0 ||
-        (limits_->close_denied && !bridge_of(packet.topic))) {
+    if (version_ == Version::k5 || packet.qos == 0 || limits_->close_denied) {
         refuse_topic(packet, ReasonCode::kNotAuthorized, out);
         return;
     }

@@ -55,9 +55,8 @@ void Session::trace_denial(const std::optional<trace::Mark>& mark, std::string_v
         trace_refusal(mark, "not authorized", out);
     } else if (qos != 0) {
         trace_refusal(mark,
-                      bridge_of(topic)        ? "acknowledged and dropped, as the state of a bridge"
-                      : limits_->close_denied ? "the connection was closed"
-                                              : "acknowledged and dropped, as auth.on_denied says",
+                      limits_->close_denied ? "the connection was closed"
+                                            : "acknowledged and dropped, as auth.on_denied says",
                       out);
     }
 }
