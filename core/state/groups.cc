@@ -39,7 +39,9 @@ void Groups::flush() {
         }
         value.clear();
         const Turns& turns = group->logged;
-        encode(GroupRow{turns.all.last, turns.all.repeats, turns.own.last, group->told}, value);
+        encode(GroupRow{turns.all.last, turns.all.repeats, turns.own.last, group->told,
+                        group->stranded},
+               value);
         context_.kv.put(key_of(Table::kGroup, filter), value);
         group->dirty = false;
     }
@@ -66,6 +68,7 @@ bool Groups::join(std::string_view filter, const Member& member) {
             const GroupRow& row = turn->second;
             slots_[slot]->logged = Turns{{row.last, row.repeats}, {row.last_own, 0}};
             slots_[slot]->told = row.told;
+            slots_[slot]->stranded = row.stranded;
             loaded_.erase(turn);
         }
         by_filter_.emplace(std::string(filter), slot);

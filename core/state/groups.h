@@ -51,6 +51,9 @@ struct Group {
     Turns logged;
     Turns unlogged;                // QoS 0, which is not replicated
     std::optional<Presence> told;  // to the other sets; nothing: they are to be told
+    // From level 6 on: messages of it may wait for a member that is away, and no work is under
+    // way to hand them over.
+    bool stranded = false;
     bool dirty = false;
     bool touched = false;  // Sharing looks at its presence when the entry ends
 };

@@ -448,6 +448,9 @@ ResultCode Inboxes::acknowledge(const Ack& command, StreamId stream) {
         if (session == nullptr || !session->inbox) {
             continue;  // stale: the new owner gets it again
         }
+        if (store_.crowded(*session)) {
+            caught_up_.push_back(session->id);
+        }
         auto& in_flight = session->inbox->in_flight;
         const auto from = in_flight_at(*session, range.first);
         auto to = from;

@@ -87,7 +87,8 @@ public:
     std::uint32_t pump_slice(const WorkItem& item, std::uint32_t budget, bool& more);
     // Whether an item could be pushed now. Precondition: the session has an inbox.
     [[nodiscard]] bool window_open(const Session& session) const;
-    // The sessions for which the last of what waited was pushed since this was last called.
+    // Since this was last called: the sessions for which the last of what waited was pushed, and
+    // those that have acknowledged something in a crowded inbox.
     [[nodiscard]] std::vector<std::uint64_t> take_caught_up() {
         return std::exchange(caught_up_, {});
     }

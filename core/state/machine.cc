@@ -229,8 +229,8 @@ ResultCode Machine::Parts::set_limits(const StateLimits& limits) {
     const bool risen = context.since(kLevelOfQueues);
     const bool one_broker = context.since(kLevelOfOneBroker);
     context.meta.limits = limits;
-    if (!one_broker && sessions.presences.wanted()) {
-        exchange.fit();  // shared subscriptions reach all sets from now on
+    if (!one_broker && context.since(kLevelOfOneBroker) && sessions.groups.after({}) != nullptr) {
+        exchange.fit();  // shared subscriptions reach all sets from now on, and know what waits
     }
     if (risen || context.since(kLevelOfQueues)) {
         queue_service.rise();

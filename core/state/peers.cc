@@ -39,21 +39,21 @@ bool Peers::load() {
             Peer peer;
             peer.set = GroupId(static_cast<std::uint32_t>(ByteReader(key.substr(1)).key_u64()));
             ok = decode(value, peer);
-            peer.loaded = peer.tail;
             peers_.emplace(peer.set, peer);
             return ok;
         });
-    for (const auto& [set, peer] : peers_) {
-        load_wills(peer);
+    for (auto& [set, peer] : peers_) {
+        load_items(peer);
     }
     return ok;
 }
 
-void Peers::load_wills(const Peer& peer) {
+void Peers::load_items(Peer& peer) {
     items_.scan(peer.queue, peer.acked + 1, peer.tail,
                 [&](std::uint64_t n, std::string_view record) {
                     Item stored;
                     PeerItem item;
+                    peer.loaded = n;
                     if (decode(record, stored) && decode(stored.message.body, item) && item.will) {
                         note_will(peer.set, n, item.client_id);
                     }
@@ -186,7 +186,10 @@ std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
     ++counters.peer_made;
     mark(*peer);
     const std::uint64_t n = ++peer->tail;
-    if (!control(item.kind) && !make_room(*peer, stored.bytes())) {
+    // QoS 0 was promised to nobody, so it pushes out nothing that was.
+    const bool gives_way = item.kind == PeerItemKind::kMessage && item.qos == 0 &&
+                           context_.since(kLevelOfOneBroker) && crowded(set);
+    if (gives_way || (!control(item.kind) && !make_room(*peer, stored.bytes()))) {
         ++counters.peer_evicted;
         steps::evicted_on_the_way(context_, scratch_, set);
         return n;

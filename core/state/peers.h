@@ -37,8 +37,8 @@ struct Peer {
     std::uint64_t trimmed = 0;    // no item at all up to here
     std::uint64_t accepted = 0;   // the last item of its stream that was applied here
     bool dirty = false;
-    // In memory only, so they differ between replicas: the tail when it was loaded, and since then
-    // the last message of the clients whose ids have each hash.
+    // In memory only, so they differ between replicas: the last item when it was loaded, and since
+    // then the last message of the clients whose ids have each hash.
     std::uint64_t loaded = 0;
     std::vector<std::uint64_t> last_by_client{};
 };
@@ -100,7 +100,7 @@ public:
 private:
     void note_will(GroupId set, std::uint64_t n, std::string_view client_id);
     void forget_wills(GroupId set, std::uint64_t first, std::uint64_t last);
-    void load_wills(const Peer& peer);
+    void load_items(Peer& peer);
     bool make_room(Peer& peer, std::uint64_t bytes);
     void remove(Peer& peer, std::uint64_t n, const Item& item);
 

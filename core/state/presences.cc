@@ -25,17 +25,18 @@ void Presences::touch(const Session& session) {
     }
 }
 
-void Presences::members_changed(std::string_view filter) {
-    if (Group* group = wanted() ? groups_.find(filter) : nullptr) {
-        group->told.reset();
-        groups_.mark(*group);
-        touch(*group);
+void Presences::forget(Group& group) {
+    if (wanted()) {
+        group.told.reset();
+        groups_.mark(group);
+        touch(group);
     }
 }
 
-void Presences::tell(Group& group) {
+AskedSets Presences::tell(Group& group) {
+    AskedSets told;
     if (!wanted() || group.members.front().session == nullptr) {  // sessions come first
-        return;
+        return told;
     }
     PeerItem item;
     item.kind = PeerItemKind::kPresence;
@@ -54,13 +55,13 @@ void Presences::tell(Group& group) {
         }
     }
     if (group.told == item.presence) {
-        return;
+        return told;
     }
     group.told = item.presence;
     groups_.mark(group);
     for (const GroupId set : context_.layout.others()) {
-        if (peers_.has_room_for_control(set)) {
-            peers_.append(set, item);
+        if (!peers_.crowded(set)) {  // else these would push out the messages
+            told.push_back(Asked{set, peers_.append(set, item)});
         } else {
             WorkItem again;
             again.kind = WorkItem::Kind::kRetell;
@@ -68,6 +69,7 @@ void Presences::tell(Group& group) {
             work_.park(std::move(again));
         }
     }
+    return told;
 }
 
 void Presences::end_entry() {
@@ -91,10 +93,10 @@ void Presences::retell() {
 
 std::uint32_t Presences::retell_slice(WorkItem& item, std::uint32_t budget, bool& more) {
     std::uint32_t done = 0;
-    const Group* next = groups_.after(item.after_text);
+    Group* next = groups_.after(item.after_text);
     for (; next != nullptr && done < budget; next = groups_.after(item.after_text)) {
         item.after_text = next->filter;
-        members_changed(item.after_text);
+        forget(*next);
         ++done;
     }
     more = next != nullptr;

@@ -34,9 +34,9 @@ public:
     // The same for all groups of the session.
     void touch(const Session& session);
     // Effect: the group is told even if its numbers are the same, as its interest may be new.
-    void members_changed(std::string_view filter);
-    // Effect: tells it now, in front of what is sent next.
-    void tell(Group& group);
+    void forget(Group& group);
+    // Effect: tells it now, in front of what is sent next. Returns the items.
+    AskedSets tell(Group& group);
     void end_entry();
 
     // Effect: long work tells all groups again.

@@ -203,7 +203,9 @@ std::uint32_t Replays::send_page(WorkItem& item) {
         page.session = item.id;
         page.filter = item.text;
         page.after = after;
-        page.upto = more ? std::string_view(item.after_text) : std::string_view();
+        if (more) {
+            page.upto = item.after_text;
+        }
         page.page = messages;
         peers_.append(item.set, page);
     }

@@ -176,13 +176,15 @@ void fields(auto& a, flat::Is<FormerOwnerRow> auto& v) {
 
 void fields(auto& a, flat::Is<GroupRow> auto& v) {
     a.varint("last member chosen (a session id, or another set with bit 63 set)", v.last);
-    a.trailing("any of it is set, from level 6", v.repeats != 0 || v.last_own != 0 || v.told, [&] {
-        a.varint("how often in a row that set was chosen again", v.repeats);
-        a.varint("last session chosen for a message from another set", v.last_own);
-        bool told = v.told.has_value();
-        a.boolean("other sets were told", told);
-        a.optional("other sets were told", told, v.told);
-    });
+    a.trailing("any of it is set, from level 6",
+               v.repeats != 0 || v.last_own != 0 || v.told || v.stranded, [&] {
+                   a.varint("how often in a row that set was chosen again", v.repeats);
+                   a.varint("last session chosen for a message from another set", v.last_own);
+                   a.boolean("messages may wait for a member that is away", v.stranded);
+                   bool told = v.told.has_value();
+                   a.boolean("other sets were told", told);
+                   a.optional("other sets were told", told, v.told);
+               });
 }
 
 // --- messages -----------------------------------------------------------------------------------

@@ -47,6 +47,7 @@ struct GroupRow {
     std::uint32_t repeats = 0;
     std::uint64_t last_own = 0;
     std::optional<Presence> told{};
+    bool stranded = false;
 };
 struct RecordRow {
     std::uint64_t revision = 0;

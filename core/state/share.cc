@@ -13,7 +13,7 @@
 namespace causeway::state {
 namespace {
 
-// Members whose waiting messages a new connection asks for, unless it is the only one.
+// Members whose waiting messages a new connection asks for, below level 6.
 constexpr std::size_t kWakeMax = 64;
 constexpr std::string_view kHandedOver = "handed to another member of the shared subscription";
 
@@ -22,52 +22,46 @@ bool in_group(const Session& session) {
                        [](const Subscription& held) { return is_shared_filter(held.filter); });
 }
 
+// A set that has told nothing may be.
 bool is_connected(const Member& member) {
     return member.session != nullptr ? member.session->attached
-                                     : member.presence && member.presence->connected != 0;
-}
-
-// Of its sessions and other sets, up to `count_max`.
-std::size_t connected_count(const Group& group, std::size_t count_max) {
-    std::size_t count = 0;
-    for (auto at = group.members.begin(); at != group.members.end() && count < count_max; ++at) {
-        count += is_connected(*at) ? 1 : 0;
-    }
-    return count;
-}
-
-// Precondition: the member is a session.
-bool waits_for_page(const Member& member) {
-    return (member.qos == 0 || !member.session->inbox) && page_is_full(*member.session);
+                                     : !member.presence || member.presence->connected != 0;
 }
 
 }  // namespace
 
 // 3: takes it at once. 2: when its window opens. 1: when it comes back. 0: not at all.
 Sharing::Standing Sharing::standing(const Member& member, const GroupChoice& choice) const {
+    if (choice.paced && lacks_room(member)) {
+        return {};
+    }
     if (member.session == nullptr) {
-        if (!member.presence || CAUSEWAY_BUG(kFeedAbsentMembers)) {
+        if (choice.own_sessions_only || !member.presence || CAUSEWAY_BUG(kFeedAbsentMembers)) {
             return {choice.own_sessions_only ? 0 : 3};
         }
         const Presence& there = *member.presence;
-        const bool crowded = peers_.crowded(member.set);
-        if (choice.own_sessions_only || (choice.paced && crowded)) {
-            return {};
-        }
         if (there.connected != 0) {
-            return there.ready != 0 && !crowded ? Standing{3, there.ready}
-                                                : Standing{2, there.connected};
+            return there.ready != 0 && !peers_.crowded(member.set) ? Standing{3, there.ready}
+                                                                   : Standing{2, there.connected};
         }
         return {choice.keep && there.keeping != 0 ? 1 : 0, there.keeping};
     }
     const Session& session = *member.session;
-    if (&session == choice.except || (choice.paced && waits_for_page(member))) {
+    if (&session == choice.except) {
         return {};
     }
     if (session.attached && streams_.alive(session.stream)) {
         return {!session.inbox || inboxes_.window_open(session) ? 3 : 2};
     }
     return {choice.keep && session.inbox && member.qos != 0 ? 1 : 0};
+}
+
+bool Sharing::lacks_room(const Member& member) const {
+    if (member.session == nullptr) {
+        return peers_.crowded(member.set) || (member.presence && member.presence->ready == 0);
+    }
+    const Session& session = *member.session;
+    return member.qos == 0 || !session.inbox ? page_is_full(session) : store_.crowded(session);
 }
 
 const Member* Sharing::choose(Group& group, const GroupChoice& choice) {
@@ -102,6 +96,9 @@ const Member* Sharing::choose(Group& group, const GroupChoice& choice) {
         if (best->session != nullptr) {
             presences_.touch(group);  // it may have a backlog from now on
         }
+        if (best->session != nullptr && best_readiness == 1) {
+            strand(group);
+        }
     }
     return best;
 }
@@ -121,7 +118,9 @@ const Member* Sharing::choose_on_arrival(Group& group, const Outgoing& message) 
             if (const Member* member = choose(group, choice)) {
                 return member;
             }
-            presences_.tell(group);
+            if (own && readiness_min == 2) {
+                presences_.tell(group);
+            }
         }
     }
     return nullptr;
@@ -212,27 +211,70 @@ void Sharing::detached(const Session& session) {
     if (in_group(session)) {
         presences_.touch(session);
         regroup(session);
-    }
-}
-
-void Sharing::wake_group(std::string_view filter, const Session* session) {
-    const Group* group = groups_.find(filter);
-    if (group == nullptr) {
-        return;
-    }
-    const bool exact = context_.since(kLevelOfOneBroker);
-    std::size_t left = exact && connected_count(*group, 2) < 2 ? group->members.size() : kWakeMax;
-    for (std::size_t i = 0; i < group->members.size() && left != 0; ++i) {
-        const Session* other = group->members[i].session;
-        if (other != nullptr && other != session && !other->attached) {
-            regroup(*other);
-            left -= exact && (!other->inbox || other->inbox->messages == 0) ? 0 : 1;
+        if (context_.since(kLevelOfOneBroker) &&
+            (page_is_full(session) || store_.crowded(session))) {
+            wake_groups(session);  // a backlog may have waited for this one alone
         }
     }
 }
 
-void Sharing::attached(const Session& session) {
-    presences_.touch(session);
+AskedSets Sharing::joined(std::string_view filter) {
+    Group& group = *groups_.find(filter);
+    presences_.touch(group);
+    return group.told && group.told->connected != 0 ? AskedSets{} : presences_.tell(group);
+}
+
+void Sharing::left(const Session& session, std::string_view filter) {
+    if (session.attached) {
+        regroup(session);
+    }
+    Group* group = groups_.find(filter);
+    if (group == nullptr || !context_.since(kLevelOfOneBroker)) {
+        return;
+    }
+    if (group->members.front().session == nullptr) {  // sessions come first
+        presences_.forget(*group);
+    }
+    presences_.touch(*group);
+    if (session.attached) {
+        wake_group(filter, &session);
+    }
+}
+
+void Sharing::fit(std::string_view filter) {
+    if (Group* group = groups_.find(filter)) {
+        presences_.forget(*group);
+        strand(*group);
+    }
+}
+
+void Sharing::strand(Group& group) {
+    if (!group.stranded && context_.since(kLevelOfOneBroker)) {
+        group.stranded = true;
+        groups_.mark(group);
+    }
+}
+
+void Sharing::wake_group(std::string_view filter, const Session* session) {
+    Group* group = groups_.find(filter);
+    std::size_t left = kWakeMax;
+    if (group != nullptr && context_.since(kLevelOfOneBroker)) {
+        if (!std::exchange(group->stranded, false)) {
+            return;
+        }
+        groups_.mark(*group);
+        left = group->members.size();
+    }
+    for (std::size_t i = 0; group != nullptr && i < group->members.size() && left != 0; ++i) {
+        const Session* other = group->members[i].session;
+        if (other != nullptr && other != session && !other->attached) {
+            regroup(*other);
+            --left;
+        }
+    }
+}
+
+void Sharing::wake_groups(const Session& session) {
     for (const Subscription& held : session.subscriptions) {
         if (is_shared_filter(held.filter)) {
             wake_group(held.filter, &session);
@@ -240,25 +282,32 @@ void Sharing::attached(const Session& session) {
     }
 }
 
+void Sharing::attached(const Session& session) {
+    presences_.touch(session);
+    wake_groups(session);
+}
+
 void Sharing::end_entry() {
     for (const std::uint64_t id : inboxes_.take_caught_up()) {
-        if (const Session* session = presences_.wanted() ? table_.find(id) : nullptr) {
-            presences_.touch(*session);
+        const bool matters = context_.since(kLevelOfOneBroker) && groups_.after({}) != nullptr;
+        if (const Session* session = matters ? table_.find(id) : nullptr) {
+            attached(*session);
         }
     }
     presences_.end_entry();
 }
 
-const Member* Sharing::awaited(std::string_view filter) {
-    const Group* group = context_.since(kLevelOfOneBroker) ? groups_.find(filter) : nullptr;
-    if (group == nullptr) {
-        return nullptr;
+const Member* Sharing::awaited(const Group& group) const {
+    const Member* slow = nullptr;
+    for (const Member& member : group.members) {
+        if (is_connected(member) && lacks_room(member)) {
+            slow = &member;
+            if (member.session == nullptr && peers_.crowded(member.set)) {
+                break;
+            }
+        }
     }
-    const auto found = std::ranges::find_if(group->members, [this](const Member& member) {
-        return is_connected(member) &&
-               (member.session != nullptr ? waits_for_page(member) : peers_.crowded(member.set));
-    });
-    return found == group->members.end() ? nullptr : &*found;
+    return slow;
 }
 
 // `from` keeps what nobody else can take at once; null: the session has ended.
@@ -327,14 +376,19 @@ std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool&
             continue;
         }
         if (!hand_over(item, message, session)) {
-            const Member* slow = awaited(item.group);
+            Group* group = context_.since(kLevelOfOneBroker) ? groups_.find(item.group) : nullptr;
+            if (group == nullptr) {
+                continue;
+            }
+            strand(*group);
+            const Member* slow = awaited(*group);
             if (slow == nullptr) {
                 continue;
             }
-            // A session wakes its groups when it asks for the next page.
+            // A member that has room again wakes the group, but a stream only what is parked.
+            more = slow->session == nullptr && peers_.crowded(slow->set);
             work.after = n - 1;
             work.set = slow->set;
-            more = slow->session == nullptr;
             break;
         }
         steps::spared(context_, message.body, steps::subscriber(session->client_id), kHandedOver);

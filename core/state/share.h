@@ -72,8 +72,12 @@ public:
     void deliver_to_group(std::string_view filter, const Outgoing& message);
     void deliver_unlogged_to_group(std::string_view filter, const Outgoing& message);
 
-    // A session has joined the group or left it.
-    void members_changed(std::string_view filter) { presences_.members_changed(filter); }
+    // A session has joined the group. Returns the items that its SUBACK must wait for, without
+    // which other sets would believe that nobody is connected here.
+    AskedSets joined(std::string_view filter);
+    void left(const Session& session, std::string_view filter);
+    // The layout or the level has changed.
+    void fit(std::string_view filter);
     // Effect: what waits for members that are away is offered to the others, now that the session
     // is among them. Null: one of another set is.
     void wake_group(std::string_view filter, const Session* session);
@@ -112,8 +116,12 @@ private:
     void hand_to(const Member& member, std::string_view filter, const Outgoing& message,
                  bool paced = false);
     bool hand_over(const Item& item, const ItemMessage& message, const Session* from);
-    // A connected member that must be waited for before it takes more of a backlog; null: none.
-    [[nodiscard]] const Member* awaited(std::string_view filter);
+    // It would have to drop more of a backlog.
+    [[nodiscard]] bool lacks_room(const Member& member) const;
+    // A connected member that lacks room, if possible a set whose stream is crowded; null: none.
+    [[nodiscard]] const Member* awaited(const Group& group) const;
+    void strand(Group& group);
+    void wake_groups(const Session& session);
 
     Context& context_;
     SessionTable& table_;

@@ -127,6 +127,9 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
     if (across) {
         interests_.fit(request.filter);
         AskedSets on = interests_.outstanding(request.filter);
+        for (const Asked& told : shared ? sharing_.joined(request.filter) : AskedSets{}) {
+            on.push_back(told);
+        }
         if (!on.empty()) {
             waiting.id = waiting.id == 0 ? interests_.next_id() : waiting.id;
             subscription.waiting = waiting.id;
@@ -144,7 +147,6 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
         ask_retained(session, request);
     }
     if (shared) {
-        sharing_.members_changed(request.filter);
         sharing_.wake_group(request.filter, &session);
     }
     notices_.subscribed(session, request.filter);
@@ -193,10 +195,7 @@ void Subscriptions::unsubscribe_one(Session& session, SubscriptionSet::iterator 
     context_.kv.erase(key_of(Table::kSubscription, session.id, filter));
     work_.forget_replay(session.id, filter);
     if (is_shared_filter(filter)) {
-        sharing_.members_changed(filter);
-        if (session.attached) {
-            sharing_.regroup(session);
-        }
+        sharing_.left(session, filter);
     }
     if (interests_.asked() != 0 && !index_.has_own_subscription(filter)) {
         interests_.drop(filter);
@@ -257,7 +256,7 @@ std::uint32_t Subscriptions::fit_slice(WorkItem& item, std::uint32_t budget, boo
                 interests_.fit(held.filter);
             }
             if (is_shared_filter(held.filter)) {
-                sharing_.members_changed(held.filter);
+                sharing_.fit(held.filter);
             }
             ++looked_at;
         }

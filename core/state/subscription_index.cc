@@ -135,7 +135,7 @@ bool SubscriptionIndex::set_presence(GroupId set, std::string_view filter,
     encode(presence, row);
     context_.kv.put(key_of(Table::kInterest, set.value(), filter), row);
     const Presence before = std::exchange(member->presence, presence).value_or(Presence{});
-    return presence.connected != 0 && before.connected == 0;
+    return presence.ready != 0 && before.ready == 0;
 }
 
 void SubscriptionIndex::drop_interest(GroupId set, std::string_view filter) {

@@ -44,7 +44,7 @@ public:
     // Another set has subscriptions to the filter, or none any more.
     void add_interest(GroupId set, std::string_view filter);
     void drop_interest(GroupId set, std::string_view filter);
-    // Effect: the row of the interest keeps it. True: that set has connected members now, and was
+    // Effect: the row of the interest keeps it. True: that set has ready members now, and was
     // not known to have any.
     bool set_presence(GroupId set, std::string_view filter, const Presence& presence);
 

@@ -84,7 +84,7 @@ void WorkList::add(WorkItem item) {
 
 void WorkList::park(WorkItem item) {
     item.seq = context_.meta.next_work++;
-    if (item.kind != WorkItem::Kind::kPeerReplay) {
+    if (item.kind == WorkItem::Kind::kReplay || item.kind == WorkItem::Kind::kRetell) {
         auto at = parked_.lower_bound(first_of(item.kind, owner_of(item), item.text));
         while (at != parked_.end() && at->kind == item.kind && owner_of(*at) == owner_of(item) &&
                at->text == item.text) {
@@ -93,7 +93,6 @@ void WorkList::park(WorkItem item) {
                 ++at;
                 continue;
             }
-            item.after = std::min(item.after, at->after);
             item.after_text = std::min(item.after_text, at->after_text);
             context_.kv.erase(key_of(Table::kWork, at->seq));
             at = parked_.erase(at);

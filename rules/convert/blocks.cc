@@ -256,7 +256,7 @@ private:
     [[nodiscard]] std::string interpolated(const std::string& text) const {
         std::string out;
         for (std::size_t i = 0; i < text.size(); ++i) {
-            const std::string_view rest = std::string_view(text).substr(i);
+            const std::string_view rest = std::string_view{text}.substr(i);
             if (interpolates_ && (rest.starts_with("$${") || rest.starts_with("%%{"))) {
                 out += rest.substr(1, 2);
                 i += 2;

@@ -23,6 +23,7 @@ constexpr EventMask kInMessages = kPlainMessage | kInDeliveries;
 constexpr EventMask kInTopics = kInMessages | kInSessions;
 
 // A path of EMQX up to where it goes on as ours does.
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): rows may leave out the last two
 struct EmqxField {
     std::string_view theirs;
     std::string_view ours;
@@ -271,6 +272,7 @@ Sql Rewriter::emqx_reason() {
 }
 
 Sql Rewriter::aws_event_field(const sql::Expr& expr) {
+    // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): rows may leave out the last two
     struct AwsField {
         std::string_view theirs;
         std::string_view ours;

@@ -1,7 +1,7 @@
 """All that a hub is given to store. A part's `fill` returns what its checks are later given as expected."""
 from typing import Callable
 
-from released import (access, device_time, exchanges, insight, load, queue_service, queues, registry, retained,
+from released import (access, device_time, exchanges, insight, load, pages, queue_service, queues, registry, retained,
                       rule_state, rules, runs, sessions)
 from released.deployment import Deployment
 from released.mqtt import DAY_S
@@ -13,12 +13,13 @@ Check = Callable[[Deployment, Json, Report], None]
 FILLS = {"rules": rules.fill, "registry": registry.fill, "sessions": sessions.fill, "shared": sessions.fill_shared,
          "exchanges": exchanges.fill, "retained": retained.fill, "queues": queues.fill,
          "queue_service": queue_service.fill, "insight": insight.fill, "rule_state": rule_state.fill,
-         "device_time": device_time.fill, "runs": runs.fill, "access": access.fill}
+         "device_time": device_time.fill, "runs": runs.fill, "pages": pages.fill, "access": access.fill}
 CHECKS: dict[str, Check] = {
     "rules": rules.check, "registry": registry.check, "sessions": sessions.check, "shared": sessions.check_shared,
     "exchanges": exchanges.check, "retained": retained.check, "queues": queues.check, "access": access.check,
     "load": load.check, "queue_service": queue_service.check, "insight": insight.check,
-    "rule_state": rule_state.check, "device_time": device_time.check, "runs": runs.check}
+    "rule_state": rule_state.check, "device_time": device_time.check, "runs": runs.check,
+    "pages": pages.check}
 LATER_CHECKS: dict[str, Check] = {"retained": retained.check_later, "queues": queues.check_later,
                                   "rule_state": rule_state.check_later, "device_time": device_time.check_later}
 

@@ -146,7 +146,8 @@ def test_the_check_knows_whose_data_and_certificate_it_is():
             subprocess.run([PROGRAM, "cert", *words, "--dir", hub.folder / folder], check=True, capture_output=True)
 
         def cluster(names, shown="ours/nodes/node1", **more):
-            nodes = [{"id": i, "name": name, "address": f"127.0.0.1:{reserved_port()}"} for i, name in enumerate(names, 1)]
+            nodes = [{"id": i, "name": name, "address": f"127.0.0.1:{reserved_port()}"}
+                     for i, name in enumerate(names, 1)]
             return {"name": "c", "nodes": nodes, "certificate": f"{shown}.crt", "private_key": f"{shown}.key",
                     "ca": "ours/ca.crt", **more}
 

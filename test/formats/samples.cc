@@ -182,9 +182,9 @@ void add_contents(Samples& all) {
 
 void add_sessions_and_items(Samples& all) {
     const auto session = [](bool attached, bool present) {
-        return state::Session{
-            0,        "plant/dev7", 300,       2,     false, false, false, kNonce, 3600, 20,
-            attached, present,      !attached, false, kTime, 5,     {},    {},     {},   {}};
+        return state::Session{0,      "plant/dev7", 300, 2,        false,   false,     false,
+                              kNonce, 3600,         20,  attached, present, !attached, false,
+                              0,      kTime,        5,   {},       {},      {},        {}};
     };
     plain(all, "row/session", session(false, false));
     state::Session full = session(true, false);

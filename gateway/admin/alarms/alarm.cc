@@ -121,7 +121,7 @@ std::string past_cause_of(const Finding& finding) {
                                  {"ends", "was to end"}};
     std::vector<std::string> words = absl::StrSplit(finding.cause, ' ');
     for (std::string& word : words) {
-        const auto* verb = std::ranges::find(kVerbs, std::string_view(word), &Tenses::first);
+        const auto* verb = std::ranges::find(kVerbs, std::string_view{word}, &Tenses::first);
         if (verb != std::end(kVerbs) && word != finding.subject && word != finding.node) {
             word = verb->second;
         }

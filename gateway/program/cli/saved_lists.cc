@@ -88,7 +88,7 @@ public:
         bytes.reserve(bytes_);
         std::string chunk(std::size_t{1} << 16, '\0');
         for (std::size_t seen = 0, line_begin = 0; bytes.size() <= bytes_max;) {
-            const std::size_t end = std::string_view(bytes).substr(seen).find_last_of("\r\n");
+            const std::size_t end = std::string_view{bytes}.substr(seen).find_last_of("\r\n");
             line_begin = end == std::string_view::npos ? line_begin : seen + end + 1;
             seen = bytes.size();
             // Twice, for UTF-16. An array of JSON may be one line.

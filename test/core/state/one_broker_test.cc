@@ -216,6 +216,35 @@ TEST_P(Crew, GivesItsWholeBacklogToTheFirstThatReturns) {
     EXPECT_THAT(got, ElementsAre(Pair(4, SizeIs(40))));
 }
 
+TEST_P(Crew, HandsOverNoMoreThanAnInboxHolds) {
+    limits.inbox_messages_max = 8;
+    sets.limits(limits);
+    join("$share/g/" + topic_in(3));
+    sets.unsubscribe(crew.back().id, crew.back().epoch, "$share/g/" + topic_in(3));
+    std::for_each(crew.begin(), crew.end(), [this](const Client& one) { leave(one); });
+    sets.pump();
+    send(3, 21);
+    sets.pump();
+    const Client first = open(1, 1);
+    for (std::uint64_t acked = 0; sets.pump(), acked != last_n;) {
+        acked = last_n;
+        sets.run(1, Ack{{{first.epoch, 1, acked}}});
+    }
+    EXPECT_EQ(got[1].size(), 21U);
+}
+
+TEST_P(Crew, AnswersItsFirstConnectedMemberWhenOtherSetsKnow) {
+    const Client away = open(1, 1);
+    sets.subscribe(away.id, away.epoch, "$share/g/p/#", 0);
+    leave(away);
+    sets.pump();
+    const Client member = open(1, 2);
+    EXPECT_EQ(sets.subscribe(member.id, member.epoch, "$share/g/p/#").code, ResultCode::kLater);
+    sets.pump();
+    const Client next = open(1, 3);
+    EXPECT_EQ(sets.subscribe(next.id, next.epoch, "$share/g/p/#").code, ResultCode::kOk);
+}
+
 TEST_P(Crew, ThatKeepsNothingSendsNothingInCircles) {
     const Client member = open(1, 1);
     sets.subscribe(member.id, member.epoch, "$share/g/p/#", 0);

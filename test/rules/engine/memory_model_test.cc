@@ -202,6 +202,23 @@ std::string modelled_file(const std::vector<Modelled>& rules) {
     return file + "]";
 }
 
+// The last rule's first window of a message was closed, or the message lay ahead.
+std::ptrdiff_t late_count(const std::map<std::string, History>& histories) {
+    std::ptrdiff_t late = 0;
+    for (const auto& [topic, history] : histories) {
+        late += std::ranges::count_if(history, [](const Sent& one) {
+            return one.at >= one.own / 500 * 500 + 500 + 300 || one.own > one.at + 500;
+        });
+    }
+    return late;
+}
+
+void maybe_add_value(Random& random, Sent& one, std::string& payload) {
+    if (random.chance(5, 6)) {
+        absl::StrAppend(&payload, R"(,"v":)", one.v.emplace(static_cast<int>(random.below(8))));
+    }
+}
+
 TEST(MemoryModel, RulesGiveWhatAPlainModelDoes) {
     const std::vector<Modelled> rules = modelled_rules();
     const auto set = compile_or_fail(modelled_file(rules));
@@ -236,10 +253,7 @@ TEST(MemoryModel, RulesGiveWhatAPlainModelDoes) {
             now += ticks(random.chance(1, 15) ? 60 : 5);
             Sent one{now, now + 700 - ticks(50), static_cast<int>(random.below(60)), {}};
             std::string payload = absl::StrCat(R"({"own":)", one.own, R"(,"id":)", one.id);
-            if (random.chance(5, 6)) {
-                absl::StrAppend(&payload, R"(,"v":)",
-                                one.v.emplace(static_cast<int>(random.below(8))));
-            }
+            maybe_add_value(random, one, payload);
             const std::string topic = random.chance(1, 2) ? "a" : "b";
             histories[topic].push_back(one);
             MessageView message = message_on(topic, payload.append("}"));
@@ -248,13 +262,7 @@ TEST(MemoryModel, RulesGiveWhatAPlainModelDoes) {
             note(rehearsal.run(message, {.random = random}));
         }
         pass_time(now + 60'000);
-        // The last rule's first window of a message was closed, or the message lay ahead.
-        std::map<std::size_t, std::ptrdiff_t> late;
-        for (const auto& [topic, history] : histories) {
-            late[rules.size() - 1] += std::ranges::count_if(history, [](const Sent& one) {
-                return one.at >= one.own / 500 * 500 + 500 + 300 || one.own > one.at + 500;
-            });
-        }
+        const std::map<std::size_t, std::ptrdiff_t> late{{rules.size() - 1, late_count(histories)}};
         EXPECT_EQ(told_late, late) << "seed " << seed;
         for (std::size_t rule = 0; rule < rules.size(); ++rule) {
             for (const auto& [topic, history] : histories) {

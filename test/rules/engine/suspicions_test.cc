@@ -164,8 +164,8 @@ TEST(Suspicions, AMinusInANameIsExplainedAlsoWhereItIsAnError) {
 TEST(Suspicions, SpareWhatCanBeMeant) {
     for (const char* sql :
          {"SELECT topic FROM 'a' WHERE payload.t = '5' AND float(topic(1)) > 3 AND qos IN (1, 2)",
-          "SELECT payload.n-1 AS m FROM 'a' WHERE format_date('second', 'Europe/Oslo', '%F') > "
-          "'2000-01'",
+          "SELECT payload.n-1 AS m FROM 'a'",
+          "SELECT topic FROM 'a' WHERE format_date('second', 'Europe/Oslo', '%F') > '2000-01'",
           "SELECT topic FROM 'a' WHERE payload = 'on' AND payload.at > '2024-01' AND NOT retain",
           "SELECT md5(raw_payload()), str(payload) FROM 'a' WHERE payload.a + payload.b > 1",
           "SELECT reason, topic FROM 'a', '$events/client/+' WHERE event =~ '$events/+/connected'",

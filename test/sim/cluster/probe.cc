@@ -104,7 +104,7 @@ void Probe::on_bytes(std::uint64_t, std::string_view bytes) {
     std::size_t taken = 0;
     while (true) {
         const auto result =
-            mqtt::decode(std::string_view(unread_).substr(taken),
+            mqtt::decode(std::string_view{unread_}.substr(taken),
                          {.version = mqtt::Version::k5, .sender = mqtt::Sender::kServer});
         const auto* decoded = std::get_if<mqtt::Decoded>(&result);
         if (decoded == nullptr) {
