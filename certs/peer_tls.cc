@@ -94,9 +94,9 @@ Result<> PeerTls::check_fit(const std::string& name) const {
                     ", and this is " + name + ", so other nodes refuse it" + remedy);
     }
     // A handshake with itself, in memory, judges it exactly as they do.
-    using SslPtr = std::unique_ptr<SSL, Freer<SSL_free>>;
-    const SslPtr client(SSL_new(contexts_.client.get()));
-    const SslPtr server(SSL_new(contexts_.server.get()));
+    using Side = std::unique_ptr<SSL, Freer<SSL_free>>;
+    const Side client(SSL_new(contexts_.client.get()));
+    const Side server(SSL_new(contexts_.server.get()));
     constexpr std::size_t kFlightBytesMax = 128U << 10;
     BIO* near = nullptr;
     BIO* far = nullptr;
