@@ -229,12 +229,13 @@ void SetReplica::take_unlogged(ByteReader& unlogged, std::string_view next) {
         return;
     }
     const std::uint64_t number = next.empty() ? 0 : number_of(next);
-    const auto comes_before = [&](std::uint64_t place) {
-        return next.empty() || (place != 0 && place <= number);
+    const auto comes_before = [&](std::string_view publish) {
+        const std::uint64_t place = number_of(publish);
+        return place != 0 && place <= number;
     };
     ByteReader ahead = unlogged;
     std::string_view command;
-    while (next_frame(ahead, command) && comes_before(number_of(command))) {
+    while (next_frame(ahead, command) && (next.empty() || comes_before(command))) {
         ++counters_.unlogged;
         route_unlogged(command);
         unlogged = ahead;

@@ -24,7 +24,7 @@ void UnloggedOrder::reset() {
 }
 
 bool UnloggedOrder::waits_for_last_entry(Key client) const {
-    const Last& last = last_[client % last_.size()];
+    const Last& last = last_[client % kClientHashCount];
     return last.batch != 0 && last.entry == replica_.last_entry();
 }
 
@@ -49,7 +49,10 @@ void UnloggedOrder::note_logged(Key client) {
 void UnloggedOrder::begin(StreamId stream) { open_ = Batch{stream, ++batches_, {}, 0}; }
 
 void UnloggedOrder::place(const Keys& client, std::string_view command) {
-    const std::uint64_t entry = std::max(last_of(client[0]).entry, last_of(client[1]).entry);
+    // Every QoS 0 message comes here, and last_of() would divide by a size that is not constant.
+    Last& by_id = last_[client[0] % kClientHashCount];
+    Last& by_epoch = last_[client[1] % kClientHashCount];
+    const std::uint64_t entry = std::max(by_id.entry, by_epoch.entry);
     std::uint64_t number = open_.number;
     if (entry > committed_ && !CAUSEWAY_BUG(kUnloggedPassesLog)) {
         Batch& batch = batch_behind(entry);
@@ -58,9 +61,8 @@ void UnloggedOrder::place(const Keys& client, std::string_view command) {
         peer_bytes_ += batch.stream == 0 ? frame.size() : 0;
         number = batch.number;
     }
-    for (const Key key : client) {
-        last_of(key) = Last{entry, std::max(number, last_of(key).batch)};
-    }
+    by_id = Last{entry, std::max(number, by_id.batch)};
+    by_epoch = Last{entry, std::max(number, by_epoch.batch)};
 }
 
 void UnloggedOrder::was_logged(std::string_view command) {

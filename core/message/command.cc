@@ -70,7 +70,10 @@ void encode(const CommandHeader& header, const Publish& command, std::string& ou
     write_command(header, command, out);
 }
 bool decode(ByteReader& in, Publish& out) {
-    out = Publish{};
+    // The other members are always read, and a whole new Publish would cost more than reading it.
+    out.outputs = out.groups = out.username = out.peer_host = out.device = {};
+    out.rule_version = 0;
+    out.resent = false;
     return read_command(in, out);
 }
 

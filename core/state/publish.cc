@@ -337,13 +337,16 @@ void Publisher::publish_unlogged(const Publish& command, bool from_peer) {
         }
         return;
     }
+    const Fanout::Elsewhere elsewhere = fanout_.deliver_unlogged(message);
+    if (elsewhere.sets.empty() && elsewhere.groups.empty()) {
+        return;
+    }
     Publish bare = command;
     bare.outputs = {};
     bare.rule_version = 0;
     bare.username = {};
     bare.peer_host = {};
     bare.device = {};
-    const Fanout::Elsewhere elsewhere = fanout_.deliver_unlogged(message);
     name_unlogged(bare, elsewhere.sets);
     for (const auto& [set, filters] : elsewhere.groups) {
         bare.groups = filters;
