@@ -69,6 +69,7 @@ causeway_e2e(recover cluster 85 3)
 causeway_e2e(volume cluster 40 2)
 causeway_e2e(upgrade cluster 125 4 $<TARGET_FILE:causeway_next> --checker $<TARGET_FILE:history_check>)
 causeway_built_for(cluster causeway_next)
+causeway_needed_by(faults causeway_next)
 
 causeway_e2e(auth clients 75 2 THREADS)
 causeway_e2e(queue_api clients 30 3 THREADS)
