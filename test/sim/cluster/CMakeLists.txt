@@ -18,7 +18,7 @@ function(simulate group)
   foreach(module ${ARGN})
     get_target_property(sources ${module} causeway_sources)
     list(FILTER sources EXCLUDE REGEX
-         "/(posix_disk|apply_thread|hello|gateway_link|identity|node|runtime[a-z_]*|backup_[a-z]*|join)\\.cc$")
+         "/(posix_disk|apply_thread|data_fit|hello|gateway_link|identity|node|runtime[a-z_]*|backup_[a-z]*|join)\\.cc$")
     if(module STREQUAL gateway_queues)
       list(FILTER sources INCLUDE REGEX "/(calls|older_level|polls)\\.cc$")
     elseif(module STREQUAL gateway_auth)  # what a session may, and its base64
