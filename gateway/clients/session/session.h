@@ -378,6 +378,7 @@ private:
     void send_suback(mqtt::Suback& packet, Effects& out);
 
     // turn.cc
+    UnderWay& under_way();
     // By its alias, if that is known.
     [[nodiscard]] std::string_view topic_of(const mqtt::Publish& packet) const;
     // False: it would pass what is under way, and nothing was noted.
@@ -472,11 +473,11 @@ private:
     MonoMs partial_since_ = 0;        // the begin of a packet came; 0: no packet is incomplete
     std::uint64_t next_local_n_ = 1;  // sessions without an inbox number their deliveries here
     std::vector<Outstanding> outstanding_;  // sorted by n; those before outstanding_head_ are done
-    std::size_t outstanding_head_ = 0;
     ByteWindow byte_window_;
     std::unique_ptr<Extras> extras_;
     Tally tally_;
-    UnderWay under_way_;
+    std::unique_ptr<UnderWay> under_way_;  // null: it has had nothing to do with other sets
+    std::uint32_t outstanding_head_ = 0;
     std::uint32_t client_packet_bytes_max_ = 0;  // 0: no limit
     std::uint32_t results_due_ = 0;
     std::uint32_t asked_expiry_s_ = 0;

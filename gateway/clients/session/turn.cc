@@ -37,8 +37,8 @@ bool Session::has_its_turn(const mqtt::Packet& packet, const Submitter& core, Ef
     if (publish != nullptr && extras_ &&
         !(extras_->subscribes.empty() && extras_->unsubscribes.empty())) {
         // Its message, or the reply to it, must find the subscriptions as they are to be.
-        out_of_turn_ =
-            under_way_.has_asked() || core.home(topic_of(*publish)) != core.home(client_id_);
+        out_of_turn_ = (under_way_ && under_way_->has_asked()) ||
+                       core.home(topic_of(*publish)) != core.home(client_id_);
     }
     while (takes_packets() && !note_under_way(packet, core) && !CAUSEWAY_BUG(kNoBarrier)) {
         submit_barriers(core, out);
@@ -46,30 +46,39 @@ bool Session::has_its_turn(const mqtt::Packet& packet, const Submitter& core, Ef
     return takes_packets();
 }
 
+UnderWay& Session::under_way() {
+    if (!under_way_) {
+        under_way_ = std::make_unique<UnderWay>();
+    }
+    return *under_way_;
+}
+
 bool Session::note_under_way(const mqtt::Packet& packet, const Submitter& core) {
     if (const auto* publish = std::get_if<mqtt::Publish>(&packet)) {
         const std::string_view topic = topic_of(*publish);
         const GroupId set = core.home(topic);
         return set == core.home(client_id_) ||
-               under_way_.publish(UnderWay::bit_of(set), topic, publish->qos);
+               under_way().publish(UnderWay::bit_of(set), topic, publish->qos);
     }
+    const UnderWay before = under_way_ ? *under_way_ : UnderWay{};
     if (const auto* subscribe = std::get_if<mqtt::Subscribe>(&packet)) {
-        UnderWay next = under_way_;
+        UnderWay next = before;
         for (const mqtt::Subscription& one : subscribe->subscriptions) {
             const UnderWay::Sets sets = sets_of(one.filter, core, core.home(client_id_));
-            if (!under_way_.may_subscribe(sets, one.filter)) {
+            if (!before.may_subscribe(sets, one.filter)) {
                 return false;
             }
             next.subscribe(sets, one.filter);
         }
-        under_way_ = next;
+        if (next.has_asked()) {
+            under_way() = next;
+        }
         return true;
     }
     const auto* unsubscribe = std::get_if<mqtt::Unsubscribe>(&packet);
     return unsubscribe == nullptr ||
            std::ranges::all_of(unsubscribe->filters, [&](std::string_view filter) {
-               return under_way_.may_subscribe(sets_of(filter, core, core.home(client_id_)),
-                                               filter);
+               return before.may_subscribe(sets_of(filter, core, core.home(client_id_)), filter);
            });
 }
 
@@ -81,7 +90,7 @@ std::string_view Session::topic_of(const mqtt::Publish& packet) const {
 
 void Session::submit_barriers(const Submitter& core, Effects& out) {
     const GroupId home = core.home(client_id_);
-    const UnderWay::Barriers next = under_way_.take_barriers();
+    const UnderWay::Barriers next = under_way().take_barriers();
     Barrier from_home{client_id_, {}};
     const auto submit_at = [&](GroupId set, const Barrier& barrier) {
         submit(make_token(Ticket::kBarrier, 0), barrier, {}, out);
