@@ -28,6 +28,14 @@ inline constexpr std::uint32_t kLevelOfEarlierReceipts = 6;
 inline constexpr std::uint32_t kLevelOfDeviceTime = 6;
 // From this level on a product may bound the bytes in flight to its devices.
 inline constexpr std::uint32_t kLevelOfInflightBytes = 6;
+// From this level on clients log in with plain user names, and a session records its user.
+inline constexpr std::uint32_t kLevelOfUsers = 6;
+// From this level on a device may have the password hashes of other brokers, and fast ones.
+inline constexpr std::uint32_t kLevelOfForeignHashes = 6;
+// From this level on secrets may be sealed.
+inline constexpr std::uint32_t kLevelOfSealing = 6;
+// From this level on a member's address may be a name, and a gateway leaves when it is stopped.
+inline constexpr std::uint32_t kLevelOfNamedPeers = 6;
 
 // The highest level of these sources. They perform every level below it, too.
 inline constexpr std::uint32_t kLevel = 6;
