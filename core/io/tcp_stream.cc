@@ -50,7 +50,7 @@ struct StreamCallbacks {
         auto& state = *static_cast<LoopState*>(timer->data);
         const MonoMs now = boot_ms();
         for (std::size_t i = state.lingering.size(); i-- > 0;) {
-            if (state.lingering[i]->linger_until_ <= now) {
+            if (static_cast<std::uint32_t>(now) - state.lingering[i]->lingers_since_ >= kLingerMs) {
                 state.lingering[i]->close();
             }
         }
@@ -288,7 +288,7 @@ void TcpStream::close_after_flush(StreamPtr stream) {
     self->owner_ = nullptr;
     self->lingering_ = true;
     self->finishing_ = true;
-    self->linger_until_ = boot_ms() + kLingerMs;
+    self->lingers_since_ = static_cast<std::uint32_t>(boot_ms());
     state.lingering.push_back(self);
     if (uv_is_active(reinterpret_cast<uv_handle_t*>(&state.linger_timer)) == 0) {
         uv_timer_start(&state.linger_timer, StreamCallbacks::check_lingering, kLingerCheckMs,

@@ -221,7 +221,7 @@ private:
     WriteRequest* in_flight_ = nullptr;      // At most one; freed in its callback.
     ConnectRequest* connecting_ = nullptr;   // Freed in its callback.
     std::unique_ptr<Failure> late_failure_;  // Told at the turn's end.
-    std::uint64_t linger_until_ = 0;
+    std::uint32_t lingers_since_ = 0;  // The low bits of boot_ms().
     std::uint32_t dirty_index_ = 0;
     std::uint32_t slice_bytes_ = UINT32_MAX;
     bool dirty_ : 1 = false;

@@ -481,11 +481,11 @@ private:
     std::uint32_t client_packet_bytes_max_ = 0;  // 0: no limit
     std::uint32_t results_due_ = 0;
     std::uint32_t asked_expiry_s_ = 0;
+    std::uint32_t receiving_ = 0;  // its QoS 1 and 2 publishes until PUBACK or PUBCOMP
     std::uint16_t keep_alive_s_ = 0;
     std::uint16_t client_alias_maximum_ = 0;
     MonoMs held_until_ = 0;         // the client is above its publish rate
     MonoMs unread_since_ = 0;       // it leaves so much unread that it is not read; 0: it is
-    std::uint32_t receiving_ = 0;   // its QoS 1 and 2 publishes until PUBACK or PUBCOMP
     std::uint32_t unanswered_ = 0;  // its publishes without PUBACK or PUBREC
     std::uint16_t client_receive_maximum_ = 65'535;
     std::uint16_t unflushed_acks_ = 0;
