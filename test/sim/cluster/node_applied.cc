@@ -5,6 +5,7 @@
 #include "cluster/wire/codec.h"
 #include "core/base/check.h"
 #include "core/base/hash.h"
+#include "core/message/level.h"
 #include "core/replica/snapshot_install.h"
 #include "test/sim/cluster/node.h"
 #include "test/sim/kv/memory_snapshot.h"
@@ -90,6 +91,12 @@ void SimNode::on_applied(replica::Applied& applied) {
     if (applied.limits.level > program_level_) {
         world_.fail("level: node " + std::to_string(id_.value()) +
                     " performs entries of a level that its program does not know");
+    }
+    // Sets rise to level 1 without the control group.
+    if (applied.limits.level >= kLevelOfClusterLevels &&
+        applied.limits.level > control_check_.truth().level) {
+        world_.fail("level: node " + std::to_string(id_.value()) +
+                    " performs entries of a level that is not in force in the cluster");
     }
     tell_core(
         [this, applied = std::move(applied)]() mutable { process_->core->on_applied(applied); });
