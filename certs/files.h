@@ -1,4 +1,4 @@
-// Reading and atomic writing of small files for certs. Internal to the module.
+// Reading and atomic writing of small files, for this module and for `causeway init`.
 #pragma once
 
 #include <string>

@@ -11,6 +11,7 @@ add_library(gateway_program STATIC
   serve/kept_files.cc serve/link_tls.cc serve/listeners_tls.cc serve/missing_rights.cc serve/own_rules.cc
   serve/program_log.cc serve/readiness.cc serve/serve.cc serve/serve_check.cc serve/served_tls.cc
   serve/service_manager.cc serve/sinks.cc serve/standing.cc serve/watchdog.cc
+  config/bootstrap_file.cc serve/bootstrap.cc cli/init_command.cc cli/init_folder.cc cli/init_plan.cc
   cli/api_json.cc cli/api_url.cc cli/audit_commands.cc cli/backup_commands.cc cli/cert_commands.cc
   bench/cli.cc cli/command_line.cc cli/client_call.cc cli/client_commands.cc
   cli/cluster_commands.cc cli/completion.cc cli/device_commands.cc cli/device_import.cc cli/http_client.cc

@@ -28,6 +28,8 @@ int run_command_line(int argc, char** argv) {
     app.footer(
         "Examples:\n"
         "  causeway serve                         a complete hub on this machine, data in ./data\n"
+        "  causeway init hub                      write a hub for a network, with TLS and "
+        "passwords\n"
         "  causeway serve --config causeway.json  as the file says (docs/configuration.md)\n"
         "  causeway rules test docs/examples/rules\n"
         "  causeway queue receive alarms\n"
@@ -36,6 +38,7 @@ int run_command_line(int argc, char** argv) {
     app.fallthrough();  // what says who asks may stand behind any subcommand
     add_access_options(app);
     int exit_code = 0;
+    add_init_command(app, exit_code);
     add_serve_command(app, exit_code);
     add_live_commands(app, exit_code);
     add_cert_commands(app, exit_code);

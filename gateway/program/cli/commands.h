@@ -11,6 +11,7 @@ class App;
 
 namespace causeway::root {
 
+void add_init_command(CLI::App& app, int& exit_code);
 void add_serve_command(CLI::App& app, int& exit_code);
 void add_cert_commands(CLI::App& app, int& exit_code);
 void add_rules_commands(CLI::App& app, int& exit_code);

@@ -1,10 +1,14 @@
 #include <csignal>
+#include <cstdlib>
 #include <iostream>
 #include <memory>
 
+#include <absl/strings/str_split.h>
 #include <CLI/CLI.hpp>
 
+#include "core/base/one_line.h"
 #include "gateway/program/cli/commands.h"
+#include "gateway/program/cli/init_folder.h"
 #include "gateway/program/config/config_paths.h"
 #include "gateway/program/serve/program_log.h"
 #include "gateway/program/serve/serve.h"
@@ -16,12 +20,33 @@ namespace {
 struct ServeArguments {
     ConfigOptions options;
     bool check = false;
+    std::string init_dir;  // empty: none
 };
+
+// The credentials do not go into the log, which every reader of the API may see.
+bool initialize_if_new(const std::string& dir) {
+    if (is_initialized(dir)) {
+        return true;
+    }
+    InitOptions options;
+    options.dir = dir;
+    if (const char* hosts = std::getenv("CAUSEWAY_INIT_HOST")) {
+        options.hosts = absl::StrSplit(hosts, absl::ByAnyChar(", "), absl::SkipEmpty());
+    }
+    const auto plan = initialize_folder(options);
+    std::cerr << (plan ? init_credentials_text(*plan)
+                       : "causeway: cannot start: " + one_line(plan.error().message))
+              << "\n";
+    return plan.has_value();
+}
 
 int run(const ServeArguments& arguments) {
     if (!arguments.check) {
         // Asks to read files again, and none is read yet: it must not end the process.
         std::signal(SIGHUP, SIG_IGN);
+        if (!arguments.init_dir.empty() && !initialize_if_new(arguments.init_dir)) {
+            return 2;
+        }
     }
     const auto config = load_config(arguments.options);
     if (!config) {
@@ -46,6 +71,13 @@ void add_serve_command(CLI::App& app, int& exit_code) {
     CLI::App* command = app.add_subcommand("serve", "Run the hub");
     command->add_option("--config", arguments->options.file,
                         "JSON configuration (docs/configuration.md)");
+    command
+        ->add_option("--init", arguments->init_dir,
+                     "Serve causeway.json of this folder, after `causeway init` if it is missing")
+        ->excludes("--config")
+        ->each([&options = arguments->options](const std::string& dir) {
+            options.file = dir + "/causeway.json";
+        });
     command->add_option("--data-dir", arguments->options.data_dir,
                         "Where everything durable is kept [data]");
     command->add_option("--rules", arguments->options.rules_dir, "Directory of rule files");

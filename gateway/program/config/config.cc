@@ -440,6 +440,8 @@ std::string read_config(const Json& json, Config& out) {
         section.adopt(
             "wal.segment_bytes: must be at least twice (limits.packet_bytes_max + 2 MiB)");
     }
+    section.text("bootstrap_file", out.bootstrap_file);
+    section.flag("strict_paths", out.strict_paths);
     section.text("rules_dir", out.rules_dir);
     section.text("rules_secrets_dir", out.rules_secrets_dir);
     section.text("rules_output_dir", out.rules_output_dir);

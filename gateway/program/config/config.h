@@ -22,6 +22,8 @@
 
 namespace causeway::root {
 
+struct BootstrapFile;
+
 struct Endpoint {
     std::string host = "127.0.0.1";
     std::uint16_t port = 0;  // 0: any free one
@@ -107,7 +109,10 @@ struct Config {
     std::string api_public_url;  // empty: made of the address that it is bound to
     ApiAccessConfig api_access;
     RegistrationConfig registration;
-    std::string rules_dir;  // empty: no rules
+    std::string bootstrap_file;                      // empty: none
+    std::shared_ptr<const BootstrapFile> bootstrap;  // what load_config() found there, or null
+    bool strict_paths = false;  // no relative path leads from the working directory
+    std::string rules_dir;      // empty: no rules
     // What sinks of rules that come by the API may read and write below; empty: nothing.
     std::string rules_secrets_dir;
     std::string rules_output_dir;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/io/text_file.h"
+#include "gateway/program/config/bootstrap_file.h"
 #include "gateway/program/config/rules_directory.h"
 
 namespace causeway::root {
@@ -73,11 +74,30 @@ bool only_before_works(const fs::path& fresh, const fs::path& before, PathKind k
                : !fs::exists(fresh, ignored) && fs::exists(before, ignored);
 }
 
+// A hub that has run does not miss the file.
+Result<Config> with_bootstrap(Config config) {
+    std::error_code ignored;
+    if (config.bootstrap_file.empty() ||
+        (!fs::exists(config.bootstrap_file, ignored) && holds_data(config.node.data_dir))) {
+        return config;
+    }
+    if (!config.api_enabled) {
+        return fail("bootstrap_file: needs the API; set api.enabled, or leave the key out here");
+    }
+    auto file = read_bootstrap_file(config.bootstrap_file);
+    if (!file) {
+        return fail("bootstrap_file: " + file.error().message);
+    }
+    config.bootstrap = std::make_shared<const BootstrapFile>(std::move(*file));
+    return config;
+}
+
 }  // namespace
 
 std::vector<ConfigPath> paths_of(Config& config) {
     std::vector<ConfigPath> all{
         {"node.data_dir", PathKind::kData, &config.node.data_dir},
+        {"bootstrap_file", PathKind::kFile, &config.bootstrap_file},
         {"rules_dir", PathKind::kRules, &config.rules_dir},
         {"rules_secrets_dir", PathKind::kFolder, &config.rules_secrets_dir},
         {"rules_output_dir", PathKind::kFolder, &config.rules_output_dir},
@@ -108,7 +128,7 @@ void resolve_paths(Config& config, const fs::path& beside, const fs::path& here)
             continue;
         }
         const fs::path fresh = (beside / given).lexically_normal();
-        const fs::path before = (here / given).lexically_normal();
+        const fs::path before = config.strict_paths ? fresh : (here / given).lexically_normal();
         // Certificates can be made anywhere, and a hub has run where its data is.
         const bool only_certs =
             one.kind == PathKind::kData && holds_data(fresh) && !holds_data(before);
@@ -160,7 +180,7 @@ Result<Config> load_config(const ConfigOptions& options) {
     const fs::path folder = is_file ? (here / options.file).parent_path() : here;
     config->folder = folder.string();
     resolve_paths(*config, folder, here);
-    return config;
+    return with_bootstrap(std::move(*config));
 }
 
 }  // namespace causeway::root

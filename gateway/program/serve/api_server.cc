@@ -61,6 +61,10 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
         return tl::unexpected(audit::OpenError{api.error()});
     }
     server->api_ = std::move(*api);
+    if (config.bootstrap) {
+        server->bootstrap_ =
+            std::make_unique<Bootstrap>(loop, *server->api_, parts, *config.bootstrap);
+    }
     if (tls.any()) {
         server->timer_.start(kRefreshMs, kRefreshMs);
     }

@@ -11,6 +11,7 @@
 #include "gateway/admin/audit/log.h"
 #include "gateway/program/config/config.h"
 #include "gateway/program/serve/api_tls.h"
+#include "gateway/program/serve/bootstrap.h"
 
 namespace causeway::root {
 
@@ -32,7 +33,10 @@ public:
     // Effect: the audit log tells what the files of rules_dir have changed, if anything.
     void record_own_rules(std::span<const rules::SourceFile> before,
                           std::span<const rules::SourceFile> after);
-    [[nodiscard]] bool available() const { return api_->available(); }
+    // Every set can be reached, and the hub has what `bootstrap_file` gives it.
+    [[nodiscard]] bool available() const {
+        return api_->available() && (!bootstrap_ || bootstrap_->done());
+    }
     // Effect: certificates, CAs and revocation lists that changed, or all, are read again. An error
     // leaves those in force and is logged.
     void refresh_tls(bool always);
@@ -47,6 +51,7 @@ private:
     ApiTls& tls_;
     std::unique_ptr<audit::Log> log_;
     std::unique_ptr<api::Api> api_;
+    std::unique_ptr<Bootstrap> bootstrap_;  // null: there is no such file
     io::Timer timer_;
 };
 
