@@ -42,6 +42,7 @@ causeway_e2e(live quick 30 2 THREADS)
 causeway_e2e(sessions_first quick 10 3 SCRIPT sessions test_lists_are_in_order_and_filters_combine
              test_kick_ban_and_why)
 causeway_e2e(device_cli quick 20 3)
+causeway_e2e(init_first quick 10 3 SCRIPT init test_the_printed_commands_work)
 causeway_e2e(console_first quick 20 4 SCRIPT console ${downloads}/browser-first signing_in publish_and_subscribe)
 causeway_add_test(console_bundle SECONDS 10
                   COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/console_bundle_test.py ${downloads}/web)
@@ -101,6 +102,9 @@ causeway_e2e(registry operating 60 4)
 causeway_e2e(client_history operating 15 3)
 causeway_e2e(trace_steps operating 40 2)
 causeway_e2e(console operating 160 5 ${downloads}/browser)
+
+causeway_e2e(init moving 120 4)
+causeway_e2e(tutorial moving 30 3)
 
 causeway_e2e(bench_script tools 60 6)
 
