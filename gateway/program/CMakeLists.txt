@@ -1,7 +1,7 @@
 # All of the program but cli/main.cc and serve/program.cc, so that tests link what is compiled already.
 add_library(gateway_program STATIC
   config/config.cc config/config_listeners.cc config/config_paths.cc config/rules_directory.cc
-  config/bindings.cc config/written_json.cc
+  config/bindings.cc config/written_json.cc config/known_keys.cc config/variables.cc
   serve/start_obstacles.cc
   cli/device_table.cc
   cli/harmless_output.cc
@@ -26,7 +26,7 @@ target_link_libraries(gateway_program PUBLIC
   certs cluster_node gateway_access gateway_api gateway_audit gateway_auth gateway_backup gateway_bench gateway_callout gateway_net gateway_registry gateway_router gateway_tracing rules_engine rules_runner
   gateway_alarms gateway_console gateway_live gateway_sessions
   core_curl PkgConfig::json spdlog::spdlog)
-target_link_libraries(gateway_program PUBLIC gateway_rulewatch rules_convert)
+target_link_libraries(gateway_program PUBLIC gateway_rulewatch rules_convert absl::strings)
 # CLI11 takes longer to compile than any of these files, so those that use it are compiled together.
 get_target_property(sources gateway_program SOURCES)
 foreach(source ${sources})

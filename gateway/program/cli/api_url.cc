@@ -9,6 +9,8 @@
 
 #include "core/curl/url.h"
 #include "core/io/loopback.h"
+#include "gateway/program/config/config.h"
+#include "gateway/program/config/variables.h"
 
 namespace causeway::root {
 namespace {
@@ -21,6 +23,22 @@ bool is_bare_ipv6(const std::string& text) {
 
 bool is_here(std::string_view host) {
     return io::is_loopback(host.starts_with('[') ? host.substr(1, host.size() - 2) : host);
+}
+
+// Where a hub with the variables of this process serves its API; empty: they do not say.
+std::string api_of_config_variables() {
+    const ConfigVariables variables(config_variables());
+    const std::string bind = variables.text_of("api.bind");
+    const bool certified = !variables.text_of("api.certificate").empty();
+    auto address = parse_endpoint(bind.empty() && certified ? "127.0.0.1:8080" : bind);
+    if (!address || address->port == 0) {
+        return "";
+    }
+    if (address->host == "0.0.0.0" || address->host == "::") {
+        address->host = "localhost";
+    }
+    const char* ca = std::getenv("CAUSEWAY_API_CA");  // the certificate may be named in a file
+    return (certified || (ca != nullptr && *ca != '\0') ? "https://" : "http://") + address->text();
 }
 
 }  // namespace
@@ -46,7 +64,7 @@ Result<std::string> api_url(std::string text) {
 
 std::string api_of_environment() {
     const char* given = std::getenv("CAUSEWAY_API");
-    return given == nullptr ? "" : given;
+    return given == nullptr || *given == '\0' ? api_of_config_variables() : given;
 }
 
 void add_api_option(CLI::App& command, std::string& api, const std::string& description) {

@@ -17,11 +17,12 @@ namespace causeway::root {
 // spoken there. Errors, one line: it is no address, or has a query or a fragment.
 [[nodiscard]] Result<std::string> api_url(std::string text);
 
-// CAUSEWAY_API as it is written; empty: it is not set.
+// CAUSEWAY_API as it is written, or else the address that the variables of the configuration give
+// the API; empty: neither is set.
 [[nodiscard]] std::string api_of_environment();
 
-// Effect: the command takes --api, or else CAUSEWAY_API, which sets `api` to what api_url() makes
-// of it.
+// Effect: the command takes --api, or else api_of_environment(), which sets `api` to what api_url()
+// makes of it.
 void add_api_option(CLI::App& command, std::string& api,
                     const std::string& description = "Where the HTTP API is");
 

@@ -300,8 +300,8 @@ int join(const ClusterArguments& arguments) {
         }
     }
     if (options.seeds.empty() || own.port == 0) {
-        std::cerr << arguments.config
-                  << ": cluster.seeds: to join, the address of a member and "
+        std::cerr << arguments.config << (arguments.config.empty() ? "" : ": ")
+                  << "cluster.seeds: to join, the address of a member and "
                      "cluster.address are needed\n";
         return 2;
     }
@@ -318,7 +318,8 @@ int join(const ClusterArguments& arguments) {
         return 1;
     }
     std::cout << config->node.name << " is node " << id->value() << " of cluster " << own.cluster
-              << "; start it: causeway serve --config " << arguments.config << "\n";
+              << "; start it: causeway serve" << (arguments.config.empty() ? "" : " --config ")
+              << arguments.config << "\n";
     return 0;
 }
 
@@ -375,7 +376,7 @@ void add_cluster_commands(CLI::App& app, int& exit_code) {
     readdressing->callback([arguments, &exit_code] { exit_code = move_address(*arguments); });
     CLI::App* joining = cluster->add_subcommand("join", "Make this machine's node a member");
     joining->add_option("--config", arguments->config, "The configuration it will serve with")
-        ->required();
+        ->required(!has_config_variables());
     joining->callback([arguments, &exit_code] { exit_code = join(*arguments); });
     add_node_command(cluster, arguments, exit_code, "drain",
                      "Move everything a node holds to others", drain);

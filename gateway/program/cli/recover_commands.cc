@@ -86,8 +86,8 @@ void print_next_steps(const RecoverArguments& arguments, const node::NodeOptions
               << backup::kPreviousFolder
               << "; delete that when all is well.\n"
                  "Start it:\n"
-                 "  causeway serve --config "
-              << arguments.config
+                 "  causeway serve"
+              << (arguments.config.empty() ? "" : " --config ") << arguments.config
               << "\n"
                  "Then, on each further node, with an empty data directory:\n"
                  "  causeway cluster join --config FILE\n"
@@ -101,8 +101,8 @@ int refound(const RecoverArguments& arguments, bool grow) {
         return 2;
     }
     if (grow && config->link_tls.certificate.empty()) {
-        std::cerr << arguments.config
-                  << ": cluster.certificate: first give this node the section `cluster` with its "
+        std::cerr << arguments.config << (arguments.config.empty() ? "" : ": ")
+                  << "cluster.certificate: first give this node the section `cluster` with its "
                      "address and its certificate, as in docs/cluster.md\n";
         return 2;
     }
@@ -144,7 +144,7 @@ void add_recover_commands(CLI::App& cluster, int& exit_code) {
     const auto add = [&](const char* name, const char* help, bool grow) {
         CLI::App* command = cluster.add_subcommand(name, help);
         command->add_option("--config", arguments->config, "The configuration it will serve with")
-            ->required();
+            ->required(!has_config_variables());
         command->callback([arguments, &exit_code, grow] { exit_code = refound(*arguments, grow); });
         return command;
     };

@@ -1,5 +1,4 @@
 #include <csignal>
-#include <iostream>
 #include <memory>
 
 #include <CLI/CLI.hpp>
@@ -25,7 +24,8 @@ int run(const ServeArguments& arguments) {
     }
     const auto config = load_config(arguments.options);
     if (!config) {
-        std::cerr << config.error().message << "\n";
+        print_refusal(arguments.check ? LogFormat::kText : log_format_of_refused(arguments.options),
+                      config.error().message);
         return 2;
     }
     if (arguments.check) {
@@ -55,6 +55,7 @@ void add_serve_command(CLI::App& app, int& exit_code) {
         "Without --config: plaintext on 127.0.0.1:1883, TLS on 127.0.0.1:8883 when\n"
         "DATA/certs holds a server certificate, the HTTP API on 127.0.0.1:8080, open to\n"
         "everyone on this machine. SIGHUP reads the rules again; SIGTERM stops in order.\n"
+        "A variable sets any key, with or without a file: CAUSEWAY__NODE__ID=hub1 is node.id.\n"
         "--check changes nothing, so it may run beside the hub: exit code 0 all is good,\n"
         "1 a file, an address or the data is refused, 2 the configuration is wrong.\n"
         "Exit code: 0 stopped as asked, 2 the configuration is wrong, 3 the disk failed or holds\n"

@@ -11,7 +11,6 @@
 #include "gateway/admin/access/sign_in.h"
 #include "gateway/program/config/bindings.h"
 #include "gateway/program/config/config_section.h"
-#include "gateway/program/config/written_json.h"
 
 namespace causeway::root {
 namespace {
@@ -447,6 +446,9 @@ std::string read_config(const Json& json, Config& out) {
     const std::vector<std::string> levels = {"trace", "debug", "info", "warn", "warning", "error"};
     section.word("log_level", level, levels);
     out.log_level = levels[level];
+    std::size_t format = 0;
+    section.word("log_format", format, {"text", "json"});
+    out.log_format = static_cast<LogFormat>(format);
     return section.done();
 }
 
@@ -528,30 +530,19 @@ Config default_config(const std::string& data_dir) {
     return config;
 }
 
-Result<Config> parse_config(const std::string& file, const std::string& text) {
-    const auto json = parse_written_json(file, text);
-    if (!json) {
-        return tl::unexpected(json.error());
-    }
-    Config config;
-    // Not an error: it started before, and may start at night.
-    if (!json->repeated_key.empty()) {
-        config.warnings.push_back(file + ": " + json->repeated_key +
-                                  ": is given twice; the last value counts");
-    }
-    if (const std::string fault = read_config(json->value, config); !fault.empty()) {
-        return fail(file + ": " + fault);
-    }
-    if (const std::string fault = port_given_twice(bindings_of(config)); !fault.empty()) {
-        return fail(file + ": " + fault);
+std::string read_config_keys(const Json& json, Config& out) { return read_config(json, out); }
+
+std::string fault_of_config(const Config& config) {
+    if (std::string fault = port_given_twice(bindings_of(config)); !fault.empty()) {
+        return fault;
     }
     if (config.listeners.empty() && config.node.gateway) {
-        return fail(file + ": listeners: at least one is needed");
+        return "listeners: at least one is needed";
     }
     if (!config.listeners.empty() && !config.node.gateway) {
-        return fail(file + ": listeners: a node without the role gateway has none");
+        return "listeners: a node without the role gateway has none";
     }
-    return config;
+    return "";
 }
 
 }  // namespace causeway::root

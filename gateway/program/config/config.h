@@ -32,6 +32,8 @@ struct Endpoint {
 
 enum class Verify : std::uint8_t { kNone, kOptional, kRequired };
 
+enum class LogFormat : std::uint8_t { kText, kJson };
+
 struct CertificateConfig {
     std::string certificate;  // PEM files
     std::string private_key;
@@ -112,6 +114,7 @@ struct Config {
     std::string rules_secrets_dir;
     std::string rules_output_dir;
     std::string log_level = "info";
+    LogFormat log_format = LogFormat::kText;
     std::uint32_t sys_interval_s = 10;  // between messages under $SYS; 0: none
     AuthConfig auth;
     tracing::Options trace;
@@ -127,8 +130,8 @@ Config default_config(const std::string& data_dir);
 // The limits of each set where the data directory's file system has so many bytes in all.
 StateLimits state_limits_on(std::uint64_t disk_bytes, const Config& config);
 
-// Effect: parses and checks. The error is one line: "FILE: path.of.key: what is wrong and what to
-// do".
+// Effect: parses and checks, without the variables that load_config() adds. The error is one line:
+// "FILE: path.of.key: what is wrong and what to do".
 Result<Config> parse_config(const std::string& file, const std::string& text);
 
 // "127.0.0.1:1883", "[::1]:1883".

@@ -7,7 +7,10 @@
 #include <utility>
 
 #include "core/io/text_file.h"
+#include "gateway/program/config/config_section.h"
 #include "gateway/program/config/rules_directory.h"
+#include "gateway/program/config/written_json.h"
+#include "rules/engine/json_text.h"
 
 namespace causeway::root {
 namespace {
@@ -73,7 +76,45 @@ bool only_before_works(const fs::path& fresh, const fs::path& before, PathKind k
                : !fs::exists(fresh, ignored) && fs::exists(before, ignored);
 }
 
+// `text`: of the file, or an empty object if there is none.
+Result<Config> config_of(const ConfigOptions& options, const std::string& text,
+                         const ConfigVariables& variables) {
+    auto json = parse_written_json(options.file, text);
+    if (!json) {
+        return tl::unexpected(json.error());
+    }
+    Config config;
+    const auto read = variables.read(json->value, options.file, [&](const Json& whole) {
+        config = Config();
+        if (std::string fault = read_config_keys(whole, config); !fault.empty()) {
+            return fault;
+        }
+        config.node.data_dir = options.data_dir.empty() ? config.node.data_dir : options.data_dir;
+        config.rules_dir = options.rules_dir.empty() ? config.rules_dir : options.rules_dir;
+        if (config.node.data_dir.empty()) {
+            return std::string("node.data_dir: is empty; name a folder, or leave the key out");
+        }
+        if (options.file.empty() && config.node.gateway && !whole.contains("listeners")) {
+            config.listeners = default_config(config.node.data_dir).listeners;
+        }
+        return fault_of_config(config);
+    });
+    if (!read) {
+        return tl::unexpected(read.error());
+    }
+    // Not an error: it started before, and may start at night.
+    if (!json->repeated_key.empty()) {
+        config.warnings.push_back(options.file + ": " + json->repeated_key +
+                                  ": is given twice; the last value counts");
+    }
+    return config;
+}
+
 }  // namespace
+
+Result<Config> parse_config(const std::string& file, const std::string& text) {
+    return config_of({file, "", ""}, text, ConfigVariables(Environment()));
+}
 
 std::vector<ConfigPath> paths_of(Config& config) {
     std::vector<ConfigPath> all{
@@ -128,32 +169,28 @@ void resolve_paths(Config& config, const fs::path& beside, const fs::path& here)
     }
 }
 
-Result<Config> load_config(const ConfigOptions& options) {
+Result<Config> load_config(const ConfigOptions& options, const Environment& environment) {
+    const ConfigVariables variables(environment);
     if (options.file.empty()) {
-        Config config = default_config(options.data_dir.empty() ? "data" : options.data_dir);
-        config.rules_dir = options.rules_dir;
-        return config;
+        return config_of(options, "{}", variables);
     }
     const auto text = io::read_text(options.file, kConfigBytesMax);
     if (!text) {
         return tl::unexpected(text.error());
     }
-    auto config = parse_config(options.file, *text);
+    auto config = config_of(options, *text, variables);
     if (!config) {
         return config;
     }
     std::error_code error;
     const fs::path here = fs::current_path(error);
-    // The command line is written where it is run.
-    for (const auto& [said, path] : {std::pair(&options.data_dir, &config->node.data_dir),
-                                     std::pair(&options.rules_dir, &config->rules_dir)}) {
-        if (!said->empty()) {
-            *path = (here / *said).string();
+    // The command line and the variables are written where it is run.
+    for (const ConfigPath& one : paths_of(*config)) {
+        const bool said = (one.kind == PathKind::kData && !options.data_dir.empty()) ||
+                          (one.kind == PathKind::kRules && !options.rules_dir.empty());
+        if (!one.path->empty() && (said || variables.sets(one.key))) {
+            *one.path = (here / *one.path).string();
         }
-    }
-    if (config->node.data_dir.empty()) {
-        return fail(options.file +
-                    ": node.data_dir: is empty; name a folder, or leave the key out");
     }
     // A pipe (/dev/stdin) lies nowhere.
     const bool is_file = fs::is_regular_file(options.file, error);
@@ -161,6 +198,22 @@ Result<Config> load_config(const ConfigOptions& options) {
     config->folder = folder.string();
     resolve_paths(*config, folder, here);
     return config;
+}
+
+LogFormat log_format_of_refused(const ConfigOptions& options, const Environment& environment) {
+    if (const std::string said = ConfigVariables(environment).text_of("log_format");
+        !said.empty()) {
+        return io::equals_ignoring_case(said, "json") ? LogFormat::kJson : LogFormat::kText;
+    }
+    if (std::error_code ignored; !fs::is_regular_file(options.file, ignored)) {
+        return LogFormat::kText;
+    }
+    // It may not even be JSON.
+    std::string text = rules::plain_json(io::read_text(options.file, kConfigBytesMax).value_or(""));
+    std::erase_if(text, [](unsigned char c) { return c <= ' '; });
+    const bool json = text.find(R"("log_format":"json")") != std::string::npos ||
+                      text.find(R"("log_format":"JSON")") != std::string::npos;
+    return json ? LogFormat::kJson : LogFormat::kText;
 }
 
 }  // namespace causeway::root

@@ -9,6 +9,7 @@
 
 #include "core/base/result.h"
 #include "gateway/program/config/config.h"
+#include "gateway/program/config/variables.h"
 
 namespace causeway::root {
 
@@ -35,8 +36,13 @@ struct ConfigOptions {
     std::string rules_dir;
 };
 
-// Effect: reads the file, or takes default_config(); what the command line says counts. Errors: one
-// line that says what to mend.
-Result<Config> load_config(const ConfigOptions& options);
+// Effect: reads the file, or begins with default_config(). The variables go before that, and the
+// command line before both. Errors: one line that says what to mend.
+Result<Config> load_config(const ConfigOptions& options,
+                           const Environment& environment = config_variables());
+
+// The format that a configuration asks for although load_config() refuses it.
+LogFormat log_format_of_refused(const ConfigOptions& options,
+                                const Environment& environment = config_variables());
 
 }  // namespace causeway::root

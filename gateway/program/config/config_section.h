@@ -28,6 +28,10 @@ public:
         }
     }
 
+    // No text parses to this value. In the place of an object it asks which keys that may have:
+    // done() then gives them as its fault, each behind a line end.
+    static Json question() { return Json(Json::value_t::discarded); }
+
     template <typename T>
     void number(const char* key, T& out, std::uint64_t min, std::uint64_t max) {
         const Json* value = take(key);
@@ -122,6 +126,12 @@ public:
     }
     // The fault, or an empty string.
     std::string done() {
+        if (json_.is_discarded()) {
+            fault_.clear();
+            for (const std::string& key : known_) {
+                fault_.append("\n").append(key);
+            }
+        }
         if (fault_.empty()) {
             for (const auto& [key, value] : json_.items()) {
                 if (!known_.contains(key)) {
@@ -146,6 +156,12 @@ private:
     std::string fault_;
     std::set<std::string> known_;
 };
+
+// Effect: reads the whole configuration. Returns the fault, or an empty string.
+std::string read_config_keys(const Json& json, Config& out);
+
+// The fault of a configuration whose keys were all read, or an empty string.
+std::string fault_of_config(const Config& config);
 
 // Effect: reads the array of listeners. Returns the fault, or an empty string.
 std::string read_listeners(const Json& json, std::vector<ListenerConfig>& out);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <future>
+#include <iostream>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -12,6 +13,7 @@
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_color_sinks.h>
 #include <spdlog/spdlog.h>
+#include <nlohmann/json.hpp>
 
 #include "core/base/one_line.h"
 #include "gateway/admin/live/log_ring.h"
@@ -21,18 +23,36 @@ namespace {
 
 constexpr std::chrono::seconds kEndMax{2};
 
-// %*: the text as one line.
+// %*: the text as one line, which in JSON is a string.
 class OneLine final : public spdlog::custom_flag_formatter {
 public:
+    explicit OneLine(LogFormat format) : format_(format) {}
+
     void format(const spdlog::details::log_msg& message, const std::tm&,
                 spdlog::memory_buf_t& out) override {
-        const std::string line = one_line({message.payload.data(), message.payload.size()});
+        std::string line = one_line({message.payload.data(), message.payload.size()});
+        if (format_ == LogFormat::kJson) {
+            line = nlohmann::json(line).dump();
+        }
         out.append(line.data(), line.data() + line.size());
     }
     [[nodiscard]] std::unique_ptr<custom_flag_formatter> clone() const override {
-        return std::make_unique<OneLine>();
+        return std::make_unique<OneLine>(format_);
     }
+
+private:
+    LogFormat format_;
 };
+
+std::unique_ptr<spdlog::formatter> formatter_of(LogFormat format) {
+    const bool json = format == LogFormat::kJson;
+    auto formatter = std::make_unique<spdlog::pattern_formatter>(
+        json ? spdlog::pattern_time_type::utc : spdlog::pattern_time_type::local);
+    formatter->add_flag<OneLine>('*', format)
+        .set_pattern(json ? R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ","level":"%l","message":%*})"
+                          : "%Y-%m-%dT%H:%M:%S.%e %^%l%$ %*");
+    return formatter;
+}
 
 // Standard output. Lines are written and flushed by the log's own thread.
 class Output final : public spdlog::sinks::stdout_color_sink_mt {
@@ -67,15 +87,23 @@ private:
 
 }  // namespace
 
-void start_log(const std::string& level) {
+void start_log(const std::string& level, LogFormat format) {
     spdlog::init_thread_pool(kLogLinesMax, 1);
     spdlog::set_default_logger(std::make_shared<spdlog::async_logger>(
         "", std::make_shared<Output>(), spdlog::thread_pool(),
         spdlog::async_overflow_policy::overrun_oldest));
     spdlog::set_level(spdlog::level::from_str(level));
-    auto formatter = std::make_unique<spdlog::pattern_formatter>();
-    formatter->add_flag<OneLine>('*').set_pattern("%Y-%m-%dT%H:%M:%S.%e %^%l%$ %*");
-    spdlog::set_formatter(std::move(formatter));
+    spdlog::set_formatter(formatter_of(format));
+}
+
+void print_refusal(LogFormat format, const std::string& why) {
+    if (format == LogFormat::kText) {
+        std::cerr << why << std::endl;
+        return;
+    }
+    spdlog::memory_buf_t line;
+    formatter_of(format)->format(spdlog::details::log_msg("", spdlog::level::critical, why), line);
+    std::cerr << std::string_view(line.data(), line.size()) << std::flush;
 }
 
 const live::LogRing& recent_log() {

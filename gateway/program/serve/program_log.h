@@ -6,6 +6,8 @@
 #include <cstddef>
 #include <string>
 
+#include "gateway/program/config/config.h"
+
 namespace causeway::live {
 class LogRing;
 }
@@ -14,10 +16,14 @@ namespace causeway::root {
 
 inline constexpr std::size_t kLogLinesMax = 4096;
 
-// Effect: lines from `level` on are written as "TIME LEVEL TEXT". Whatever a text quotes of
-// clients, files or other servers, it stays one line. kLogLinesMax may wait; further ones take the
-// place of the oldest. Before the first line and the first thread.
-void start_log(const std::string& level);
+// Effect: lines from `level` on are written as "TIME LEVEL TEXT", or as JSON objects with time,
+// level and message. Whatever a text quotes of clients, files or other servers, it stays one line
+// of valid UTF-8. kLogLinesMax may wait; further ones take the place of the oldest. Before the
+// first line and the first thread.
+void start_log(const std::string& level, LogFormat format = LogFormat::kText);
+
+// Effect: says on standard error why the hub does not start. It needs no start_log().
+void print_refusal(LogFormat format, const std::string& why);
 
 // The newest lines that were written. After start_log().
 const live::LogRing& recent_log();

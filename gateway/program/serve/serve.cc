@@ -4,7 +4,6 @@
 #include <cstdlib>
 #include <filesystem>
 #include <functional>
-#include <iostream>
 #include <memory>
 #include <optional>
 #include <thread>
@@ -558,7 +557,7 @@ void Hub::stop() {
 }  // namespace
 
 int serve(const Config& config, const ConfigOptions& options) {
-    start_log(config.log_level);
+    start_log(config.log_level, config.log_format);
     for (const std::string& line : config.warnings) {
         spdlog::warn("{}", line);
     }
@@ -579,7 +578,7 @@ int serve(const Config& config, const ConfigOptions& options) {
                 "; stop the program that has the port (`ss -ltnp` names it), or choose another "
                 "port in the configuration";
         }
-        std::cerr << "causeway: cannot start: " << line << std::endl;
+        print_refusal(config.log_format, "causeway: cannot start: " + line);
         // The node's threads may run; nothing was promised to anyone yet.
         std::_Exit(status);
     }
