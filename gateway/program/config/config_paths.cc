@@ -192,7 +192,7 @@ void resolve_paths(Config& config, const fs::path& beside, const fs::path& here)
 Result<Config> load_config(const ConfigOptions& options, const Environment& environment) {
     const ConfigVariables variables(environment);
     if (options.file.empty()) {
-        return config_of(options, "{}", variables);
+        return config_of(options, "{}", variables).and_then(with_bootstrap);
     }
     const auto text = io::read_text(options.file, kConfigBytesMax);
     if (!text) {
