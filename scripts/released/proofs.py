@@ -21,6 +21,8 @@ def login(hub: Deployment, scheme: str, device: str, secret: str) -> int:
         return int(connect_code(anonymous, device))
     if scheme == "hmac":
         return int(connect_code(plain, device, *signed(device, secret, until_s)))
+    if scheme == "password":
+        return int(connect_code(plain, device, device, secret))
     if scheme == "jwt":
         return int(connect_code(plain, device, device, token(JWT_KEY, sub=device, exp=until_s)))
     if scheme == "scram":

@@ -14,6 +14,17 @@ PASSWORD = "correct hörse"
 PRODUCT_SECRET = "the-first-secret-of-the-meters"
 OWN_TOPICS = {"effect": "allow", "action": "both", "topics": ["${product}/${device}/#"]}
 LISTS = {"products": "products", "devices": "devices?max=1000", "bans": "bans"}
+OTHER_HASHES = {  # from level 6 on; each has its password first
+    "mosquitto6": ("correct horse", "$6$qhIMS9Ay80hyh9if$"
+                   "0UawOqXIpY0bQNY+SB4GTRULX4flIHRI3N/GiPmfzWMttGqXhqlKY/C68s5d4kn5Uu7jQi3F2f98FxeDr9NoMQ=="),
+    "mosquitto7": ("correct horse", "$7$101$sNMNmqts4WO7Bxan$"
+                   "TB7NefrMWzWGPhRAGKtBzQb+mLxyLK7LCDaKInR9a2ISEH/DXw/Kn2m89HLI6CB0kascXNQmtpHlVyPiqXBueg=="),
+    "bcrypt": ("U*U", "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyoeW"),
+    "argon2": ("password", "$argon2id$v=19$m=256,t=2,p=2$c29tZXNhbHQ$bQk8UB/VmZZF4Oo79iDXuL5/0ttZwg2f/5U52iv1cDc"),
+    "salted": ("correct horse", "$sha256$prefix$c2FsdA$jLJYwH64cZQ7StDnVKUCtfw6OJ11/vyRtOAQd47MoBg"),
+    "pbkdf2": ("correct horse", "$pbkdf2-sha256$i=4096$c2FsdA$qGnRaKKkAx39f6A0EExizZE7yjQloXriZ9bdsA3pzhw"),
+    "generated": ("cwp_gggggggggggggggggggggggggggggggg", "$generated$t8Tyrm/TZyjDRhKqhIsVXh4y0WTiTkJnFzmB2i+dxuY"),
+}
 
 
 def _secret(name: str) -> str:
@@ -50,6 +61,8 @@ def fill(hub: Deployment) -> Json:
         "detailed": {"client_id": "its-own", "subject": "CN=detailed", "tags": {"floor": "三"},
                      "limits": {"publish_rate_max": 7}, "permissions": [OWN_TOPICS]},
         **{name: {"secrets": [_secret(name)]} for name in ("psk", "scram", "banned")}}
+    hashes = OTHER_HASHES if hub.ask("GET", "cluster").get("level", 0) >= 6 else {}
+    devices |= {name: {"passwords": [text]} for name, (_, text) in hashes.items()}
     for name, record in devices.items():
         hub.ask("PUT", f"devices/meter/{name}", record)
     hub.ask("DELETE", "devices/meter/deleted")
@@ -61,7 +74,8 @@ def fill(hub: Deployment) -> Json:
     logins = [*([scheme, f"meter/{scheme}", _secret(scheme), 0] for scheme in ("hmac", "psk", "scram", "http")),
               ["x509", "meter/x509", "", 0], ["jwt", "meter/jwt", "", 0], ["hmac", "meter/hmac", _secret("before"), 0],
               ["hmac", "meter/hmac", _secret("another"), 0x86], ["hmac", "meter/disabled", _secret("disabled"), 0x87],
-              ["hmac", "meter/banned", _secret("banned"), 0x8A], ["anonymous", "pest", "", 0x8A]]
+              ["hmac", "meter/banned", _secret("banned"), 0x8A], ["anonymous", "pest", "", 0x8A],
+              *(["password", f"meter/{name}", password, 0] for name, (password, _) in hashes.items())]
     return {"logins": logins, "product_secrets": [PRODUCT_SECRET, rotated],
             **{name: hub.ask("GET", path)[name] for name, path in LISTS.items()}}
 

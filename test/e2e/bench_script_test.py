@@ -116,6 +116,11 @@ def measured(mode, *words):
         return said, json.loads(output.read_text())
 
 
+def test_every_device_with_a_password_returns_without_a_hash():
+    said, figures = measured("passwords", "--devices=200", "--guesses=1", "--lead=1")
+    assert figures["generated_slow_hashes"] == 0 and figures["return_recognized"] == 200, said
+
+
 def test_overload_needs_pauses_a_backlog_and_a_generator_with_time_to_spare():
     twice = {"pauses": 1, "per_s": 50, "offered_per_s": 100, "generator_cores": 0.5}
     assert not overload.doubts(twice, 1) and not overload.doubts(twice | {"generator_cores": 1}, 2)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/message/level.h"
 #include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/secrets.h"
 
@@ -46,13 +47,17 @@ auto new_secret_for(const std::string& key, const Rotation& how, bool useful) {
     };
 }
 
-// `useful`: its product takes passwords.
-auto new_password_for(const std::string& key, const Rotation& how, bool useful) {
-    return [key, how, useful](auth::Device& device, std::uint64_t revision) {
+// `useful`: its product takes passwords. `generated`: the password, if it is to be told.
+auto new_password_for(const std::string& key, const Rotation& how, bool useful,
+                      const std::string& generated) {
+    return [key, how, useful, generated](auth::Device& device, std::uint64_t revision) {
         if (!rotate(device.passwords, how.password, how, revision, now_s())) {
             return error(409, kTwoAreLive);
         }
         Json told{{"key", key}, {"again", revision}};
+        if (!generated.empty()) {
+            told["password"] = generated;
+        }
         if (!useful) {
             told["warning"] = "the \"auth\" of its product has no password: nobody gets in by it";
         }
@@ -91,6 +96,12 @@ io::HttpResponse unavailable() {
     return busy;
 }
 
+io::HttpResponse hashing_is_busy() {
+    io::HttpResponse busy = error(503, "nothing was done: too many passwords wait to be hashed");
+    busy.headers.emplace_back("Retry-After", "1");
+    return busy;
+}
+
 // A page without a part of the devices would look complete to who reads on behind it.
 io::HttpResponse no_answer_of(GroupId set) {
     io::HttpResponse busy =
@@ -119,6 +130,49 @@ io::HttpResponse refusal_of(const RecordClient::Outcome& outcome) {
 }
 
 void DevicesApi::handle(const io::HttpRequest& request, io::HttpResponder responder) {
+    if (level_ >= kLevelOfForeignHashes || request.method == "GET") {
+        route(request, std::move(responder));
+        return;
+    }
+    ask_level_([this, request, to = std::move(responder)](std::uint32_t level) mutable {
+        level_ = std::max(level_, level);
+        route(request, std::move(to));
+    });
+}
+
+tl::expected<auth::PasswordCost, io::HttpResponse> DevicesApi::cost_of(
+    const io::HttpRequest& request) const {
+    const auto cost = auth::password_cost_of(request.query_value("cost").value_or("full"));
+    if (!cost) {
+        return tl::unexpected(error(400, "cost is full, light or none"));
+    }
+    if (*cost == auth::PasswordCost::kNone && level_ < kLevelOfForeignHashes) {
+        return tl::unexpected(error(409, "cost none: " + std::string(kHashNeedsLevel)));
+    }
+    return *cost;
+}
+
+std::string DevicesApi::fault_of(const auth::Device& device) const {
+    return directory_.catalogue()->product(device.product) == nullptr
+               ? "there is no product " + device.product
+               : fault_at_level(device.passwords, level_);
+}
+
+DevicesApi::Generate DevicesApi::settled(Generate wish, const auth::Device& device,
+                                         const std::string& clear_password) const {
+    if (wish != Generate::kUsable) {
+        return wish;
+    }
+    const auto product = directory_.catalogue()->product(device.product);
+    const bool only_password = product != nullptr && product->auth.has(auth::Scheme::kPassword) &&
+                               !takes_secrets(product->auth);
+    return only_password && device.secrets.empty() && device.passwords.empty() &&
+                   clear_password.empty()
+               ? Generate::kPassword
+               : Generate::kSecret;
+}
+
+void DevicesApi::route(const io::HttpRequest& request, io::HttpResponder responder) {
     if (!directory_.documents()) {
         responder.respond(error(503, "the control group has not spoken yet: try again"));
         return;
@@ -255,20 +309,34 @@ void DevicesApi::put(const std::string& key, const io::HttpRequest& request,
     const auto parts = auth::parse_device_key(key);
     json.emplace("product", parts->product);
     json.emplace("name", parts->name);
-    auto device = auth::parse_device(json.dump(-1, ' ', false, Json::error_handler_t::replace));
+    auto device = auth::parse_device(compact_json(json), &replacement->password.text);
     if (!device || device->key() != key) {
         responder.respond(error(
             400, device ? "product, name: are not those in the path" : device.error().message));
         return;
     }
-    if (directory_.catalogue()->product(device->product) == nullptr) {
-        responder.respond(error(409, "there is no product " + device->product));
+    if (const std::string fault = fault_of(*device); !fault.empty()) {
+        responder.respond(error(409, fault));
         return;
+    }
+    const auto cost = cost_of(request);
+    if (!cost) {
+        responder.respond(cost.error());
+        return;
+    }
+    replacement->password.cost = *cost;
+    if (request.query_value("generate") == "password") {
+        replacement->generate = Generate::kPassword;
     }
     replacement->device = std::move(*device);
     replacement->expected = *expected;
     replacement->done = [responder = std::move(responder)](Replacement& self,
                                                            io::HttpResponse answer) mutable {
+        if (answer.status == 200 && !self.secret.empty()) {
+            Json told = Json::parse(answer.body);
+            told["password"] = self.secret;
+            answer = ok(told);
+        }
         if (!self.changes.empty()) {
             answer.notes.emplace_back("changed", self.changes);
         }
@@ -308,12 +376,11 @@ void DevicesApi::act(const std::string& key, std::string_view action,
     if (action == "rotate") {
         const auto product = directory_.catalogue()->product(auth::parse_device_key(key)->product);
         const auth::SchemeSet schemes = product == nullptr ? auth::SchemeSet() : product->auth;
-        if (rotation->password.empty()) {
-            changing->change = new_secret_for(key, *rotation, takes_secrets(schemes));
-        } else {
-            changing->change =
-                new_password_for(key, *rotation, schemes.has(auth::Scheme::kPassword));
+        if (rotation->of_password()) {
+            rotate_password(changing, *rotation, schemes.has(auth::Scheme::kPassword));
+            return;
         }
+        changing->change = new_secret_for(key, *rotation, takes_secrets(schemes));
     } else {
         changing->change = [key, enabled = action == "enable"](auth::Device& device,
                                                                std::uint64_t) {
@@ -322,6 +389,32 @@ void DevicesApi::act(const std::string& key, std::string_view action,
         };
     }
     edit(changing);
+}
+
+void DevicesApi::rotate_password(const std::shared_ptr<Edit>& changing, const Rotation& how,
+                                 bool useful) {
+    ClearPassword clear = how.generate_password ? generate_password() : ClearPassword();
+    auto with_hash = [this, changing, useful, hashed = how,
+                      generated = clear.text](std::string hash) mutable {
+        hashed.password = std::move(hash);
+        changing->change = new_password_for(changing->key, hashed, useful, generated);
+        edit(changing);
+    };
+    if (how.password.empty()) {
+        clear.text += how.clear_password;
+        if (!hash_clear_password(clear, {}, level_, offload_, std::move(with_hash))) {
+            changing->responder.respond(hashing_is_busy());
+        }
+    } else if (const auto hash = auth::parse_password_hash(how.password); !hash) {
+        changing->responder.respond(error(
+            400, how.password.starts_with('$')
+                     ? "password: " + hash.error().message
+                     : "password: must be a hash; give the password itself as \"clear_password\""));
+    } else if (!fault_at_level({{how.password, 0}}, level_).empty()) {
+        changing->responder.respond(error(409, kHashNeedsLevel));
+    } else {
+        with_hash(how.password);
+    }
 }
 
 void DevicesApi::edit(const std::shared_ptr<Edit>& edit) {

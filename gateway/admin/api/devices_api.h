@@ -8,15 +8,19 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <absl/functional/any_invocable.h>
 
 #include "core/io/http_server.h"
 #include "gateway/admin/api/changes.h"
+#include "gateway/admin/api/device_passwords.h"
 #include "gateway/admin/api/record_client.h"
+#include "gateway/admin/api/secrets.h"
 #include "gateway/admin/registry/directory.h"
 #include "gateway/clients/auth/device.h"
 
@@ -27,8 +31,15 @@ inline constexpr std::size_t kImportsMax = 32;         // at once
 
 class DevicesApi {
 public:
-    DevicesApi(const registry::Directory& directory, RecordClient& records)
-        : directory_(directory), records_(records) {}
+    // Effect: the argument gets the format level in force, on the API's loop.
+    using AskLevel = std::function<void(absl::AnyInvocable<void(std::uint32_t level)>)>;
+
+    DevicesApi(const registry::Directory& directory, RecordClient& records, AskLevel ask_level,
+               Offload offload)
+        : directory_(directory),
+          records_(records),
+          ask_level_(std::move(ask_level)),
+          offload_(std::move(offload)) {}
 
     // Effect: answers a request for /v1/devices or below.
     void handle(const io::HttpRequest& request, io::HttpResponder responder);
@@ -42,20 +53,33 @@ private:
     // status than 200: at once, and nothing is.
     using Change = std::function<io::HttpResponse(auth::Device& device, std::uint64_t revision)>;
     struct Edit;
+    // What is generated for a device that has none. kUsable is a password if its product takes no
+    // secret and nothing else was given, and otherwise a secret.
+    enum class Generate : std::uint8_t { kNothing, kSecret, kPassword, kUsable };
     // A device that is to stand where one may be.
     struct Replacement {
         auth::Device device;  // as it was said
         NamedCredentials named;
         std::uint64_t expected = kAnyRevision;
-        bool generate = false;  // a secret, if it has none then
+        Generate generate = Generate::kNothing;  // never kUsable
+        ClearPassword password;
+        std::string hash;  // of that password; empty: not made yet
         // Called once, with the answer to a PUT.
         absl::AnyInvocable<void(Replacement& self, io::HttpResponse answer)> done;
-        std::string secret;   // that was generated, and may be the device's
+        std::string secret;   // or password that was generated, and may be the device's
         bool kept = false;    // none was generated: it had one
         std::string changes;  // for the audit log
         int tries = 0;
     };
 
+    void route(const io::HttpRequest& request, io::HttpResponder responder);
+    // What ?cost= says; else the answer to give.
+    [[nodiscard]] tl::expected<auth::PasswordCost, io::HttpResponse> cost_of(
+        const io::HttpRequest& request) const;
+    // Why the device cannot be stored here; empty: it can.
+    [[nodiscard]] std::string fault_of(const auth::Device& device) const;
+    [[nodiscard]] Generate settled(Generate wish, const auth::Device& device,
+                                   const std::string& clear_password) const;
     void list(const io::HttpRequest& request, io::HttpResponder responder);
     void list_next(const std::shared_ptr<Listing>& listing);
     void finish_list(Listing& listing);
@@ -64,8 +88,13 @@ private:
     void erase(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
     void act(const std::string& key, std::string_view action, const io::HttpRequest& request,
              io::HttpResponder responder);
+    void rotate_password(const std::shared_ptr<Edit>& changing, const Rotation& how, bool useful);
     void edit(const std::shared_ptr<Edit>& edit);
     void replace(const std::shared_ptr<Replacement>& replacement);
+    // Effect: `device` gets what is generated for it, and the hash of its password. False: that
+    // hash is not there yet, and the replacement goes on or ends by itself.
+    bool complete(const std::shared_ptr<Replacement>& replacement, auth::Device& device,
+                  const std::optional<auth::Device>& before);
     // devices_import.cc
     void import(const io::HttpRequest& request, io::HttpResponder responder);
     void go_on(const std::shared_ptr<Import>& import);
@@ -73,15 +102,22 @@ private:
     void submit(const std::shared_ptr<Import>& import, std::string_view line, std::size_t number);
     void submit_over(const std::shared_ptr<Import>& import, std::string_view line,
                      std::size_t number);
+    void submit_replacement(const std::shared_ptr<Import>& import,
+                            const std::shared_ptr<Replacement>& replacement, std::size_t number);
     void settle(const std::shared_ptr<Import>& import);
 
     const registry::Directory& directory_;
     RecordClient& records_;
+    AskLevel ask_level_;
+    Offload offload_;
+    std::uint32_t level_ = 0;  // in force when a change was last asked for; it never falls
     std::list<std::shared_ptr<Import>> imports_;
 };
 
 // 503, to be tried again.
 io::HttpResponse unavailable();
+// 503: too many passwords wait to be hashed.
+io::HttpResponse hashing_is_busy();
 // The status and text for what became of a change.
 io::HttpResponse refusal_of(const RecordClient::Outcome& outcome);
 

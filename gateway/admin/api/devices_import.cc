@@ -15,6 +15,7 @@ constexpr std::size_t kFailuresMax = 100;  // listed of a request; all are count
 // Devices that are read before they are replaced, of an import: those of all together stay below
 // what may be asked at once (Records::kRecordReadsMax).
 constexpr std::size_t kReadsMax = 32;
+constexpr std::string_view kIsThereAlready = "is there already, with other content";
 
 }  // namespace
 
@@ -26,10 +27,12 @@ struct DevicesApi::Import {
     std::size_t at = 0;    // what was read of it
     std::size_t line = 0;  // the last one read, from 1
     bool replace = false;
-    bool generate = false;
+    Generate generate = Generate::kNothing;
+    auth::PasswordCost cost = auth::PasswordCost::kFull;
     bool waits = false;  // for room in the core
     bool reads = false;  // go_on() is at it, and what ends meanwhile needs no other
     std::size_t under_way = 0;
+    std::size_t replacements = 0;  // of them: those whose record is read first
     std::size_t done = 0;
     std::size_t failed = 0;
     std::size_t again = 0;  // of them: their set was lost, the same line may do
@@ -45,9 +48,9 @@ struct DevicesApi::Import {
         }
     }
     // Also when it is not known whether the device has it: nobody could tell it later.
-    void add_secret(std::string_view key, std::string_view secret) {
+    void add_secret(std::string_view key, std::string_view secret, bool password) {
         if (!secret.empty()) {
-            secrets.push_back(Json{{"key", key}, {"secret", secret}});
+            secrets.push_back(Json{{"key", key}, {password ? "password" : "secret", secret}});
         }
     }
     [[nodiscard]] bool over() const { return at >= body.size() && under_way == 0; }
@@ -65,6 +68,11 @@ void DevicesApi::import(const io::HttpRequest& request, io::HttpResponder respon
         responder.respond(error(413, "at most 2000 lines a request"));
         return;
     }
+    const auto cost = cost_of(request);
+    if (!cost) {
+        responder.respond(cost.error());
+        return;
+    }
     if (imports_.size() >= kImportsMax) {
         io::HttpResponse busy = error(503, "32 imports are under way: try again");
         busy.headers.emplace_back("Retry-After", "1");
@@ -73,7 +81,12 @@ void DevicesApi::import(const io::HttpRequest& request, io::HttpResponder respon
     }
     auto made = std::make_shared<Import>(std::move(responder), request.body);
     made->replace = mode == "replace";
-    made->generate = request.query_value("generate").has_value();
+    made->cost = *cost;
+    if (const auto what = request.query_value("generate")) {
+        made->generate = *what == "password" ? Generate::kPassword
+                         : *what == "secret" ? Generate::kSecret
+                                             : Generate::kUsable;
+    }
     imports_.push_back(made);
     go_on(made);
 }
@@ -81,7 +94,7 @@ void DevicesApi::import(const io::HttpRequest& request, io::HttpResponder respon
 // Reads lines while the core has room for what they give.
 void DevicesApi::read_lines(const std::shared_ptr<Import>& import) {
     while (import->at < import->body.size()) {
-        if (import->replace && import->under_way >= kReadsMax) {
+        if (import->replacements >= kReadsMax) {
             return;  // settle() goes on
         }
         const std::size_t end = std::min(import->body.find('\n', import->at), import->body.size());
@@ -122,7 +135,7 @@ void DevicesApi::go_on(const std::shared_ptr<Import>& import) {
                 {"failed", import->failed},
                 {"again", import->again},
                 {"failures", import->failures}};
-    if (import->generate) {
+    if (import->generate != Generate::kNothing) {
         answer["secrets"] = std::move(import->secrets);
         answer["kept"] = import->kept;
     }
@@ -136,18 +149,30 @@ void DevicesApi::go_on(const std::shared_ptr<Import>& import) {
 
 void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view line,
                         std::size_t number) {
-    auto device = auth::parse_device(line);
+    std::string password;
+    auto device = auth::parse_device(line, &password);
     if (!device) {
         import->add_failure(number, "", device.error().message);
         return;
     }
     const std::string key = device->key();
-    if (directory_.catalogue()->product(device->product) == nullptr) {
-        import->add_failure(number, key, "there is no product " + device->product);
+    if (const std::string fault = fault_of(*device); !fault.empty()) {
+        import->add_failure(number, key, fault);
+        return;
+    }
+    const Generate generate = settled(import->generate, *device, password);
+    if (generate == Generate::kPassword || !password.empty()) {
+        // Hashes have a salt, so only the one that is there shows whether the line is a repetition.
+        auto replacement = std::make_shared<Replacement>();
+        replacement->device = std::move(*device);
+        replacement->named = {true, true, true};
+        replacement->expected = kNoRecord;
+        replacement->password.text = std::move(password);
+        submit_replacement(import, replacement, number);
         return;
     }
     std::string secret;
-    if (import->generate && device->secrets.empty()) {
+    if (generate == Generate::kSecret && device->secrets.empty()) {
         secret = new_secret();
         device->secrets.push_back({secret, 0});
     }
@@ -161,14 +186,14 @@ void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view 
                                               const RecordClient::Outcome& outcome) {
         --import->under_way;
         if (outcome.may_be_done()) {
-            import->add_secret(key, secret);
+            import->add_secret(key, secret, false);
         }
         if (outcome.code == ResultCode::kOk) {
             ++import->done;
             import->first = import->first.empty() ? key : import->first;
             import->last = key;
         } else if (outcome.code == ResultCode::kConflict) {
-            import->add_failure(number, key, "is there already, with other content");
+            import->add_failure(number, key, kIsThereAlready);
         } else {
             import->again += outcome.code ? 0 : 1;
             import->add_failure(
@@ -191,28 +216,40 @@ void DevicesApi::submit_over(const std::shared_ptr<Import>& import, std::string_
     if (json.is_object()) {
         replacement->named = take_device_body(json);
     }
-    auto device = auth::parse_device(json.is_object()
-                                         ? json.dump(-1, ' ', false, Json::error_handler_t::replace)
-                                         : std::string(line));
+    auto device = auth::parse_device(json.is_object() ? compact_json(json) : std::string(line),
+                                     &replacement->password.text);
     if (!device) {
         import->add_failure(number, "", device.error().message);
         return;
     }
-    if (directory_.catalogue()->product(device->product) == nullptr) {
-        import->add_failure(number, device->key(), "there is no product " + device->product);
+    if (const std::string fault = fault_of(*device); !fault.empty()) {
+        import->add_failure(number, device->key(), fault);
         return;
     }
     replacement->device = std::move(*device);
-    replacement->generate = import->generate;
+    submit_replacement(import, replacement, number);
+}
+
+void DevicesApi::submit_replacement(const std::shared_ptr<Import>& import,
+                                    const std::shared_ptr<Replacement>& replacement,
+                                    std::size_t number) {
+    replacement->generate =
+        settled(import->generate, replacement->device, replacement->password.text);
+    replacement->password.cost = import->cost;
+    replacement->password.bulk = true;
+    replacement->password.any_cost = !import->replace;
     replacement->done = [this, import, number](Replacement& self, const io::HttpResponse& answer) {
         const std::string key = self.device.key();
         --import->under_way;
-        import->add_secret(key, self.secret);
+        --import->replacements;
+        import->add_secret(key, self.secret, self.generate == Generate::kPassword);
         if (answer.status == 200) {
             ++import->done;
             import->kept += self.kept ? 1 : 0;
             import->first = import->first.empty() ? key : import->first;
             import->last = key;
+        } else if (answer.status == 409 && !import->replace) {
+            import->add_failure(number, key, kIsThereAlready);
         } else {
             import->again += answer.status == 503 ? 1 : 0;
             import->add_failure(number, key,
@@ -221,13 +258,14 @@ void DevicesApi::submit_over(const std::shared_ptr<Import>& import, std::string_
         settle(import);
     };
     ++import->under_way;
+    ++import->replacements;
     replace(replacement);
 }
 
 // One line is done: reads more if that was what it waited for, and answers behind the last.
 void DevicesApi::settle(const std::shared_ptr<Import>& import) {
     const bool read = import->at >= import->body.size();
-    if (!import->waits && !import->reads && (read ? import->under_way == 0 : import->replace)) {
+    if (!import->waits && !import->reads && (!read || import->under_way == 0)) {
         go_on(import);
     }
 }

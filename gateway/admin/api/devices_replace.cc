@@ -18,6 +18,48 @@ Json shown(const auth::Device& device) {
 
 }  // namespace
 
+bool DevicesApi::complete(const std::shared_ptr<Replacement>& replacement, auth::Device& device,
+                          const std::optional<auth::Device>& before) {
+    ClearPassword& password = replacement->password;
+    const bool given = !password.text.empty() && !password.generated;
+    if (replacement->generate == Generate::kPassword && !given) {
+        replacement->kept = !replacement->named.passwords && !device.passwords.empty();
+        if (!device.passwords.empty()) {
+            return true;
+        }
+        if (!password.generated) {
+            const bool bulk = password.bulk;
+            password = generate_password();
+            password.bulk = bulk;
+        }
+    }
+    if (!password.text.empty() && replacement->hash.empty()) {
+        auto held = before && given ? before->passwords : std::vector<auth::Credential>();
+        // The record is read again, since it may change while the hash is made.
+        auto again = [this, replacement](std::string hash) {
+            replacement->hash = std::move(hash);
+            --replacement->tries;
+            replace(replacement);
+        };
+        if (!hash_clear_password(password, std::move(held), level_, offload_, std::move(again))) {
+            replacement->done(*replacement, hashing_is_busy());
+        }
+        return false;
+    }
+    if (!password.text.empty()) {
+        device.passwords = {{replacement->hash, 0}};
+        replacement->secret = password.generated ? password.text : std::string();
+    }
+    if (replacement->generate == Generate::kSecret) {
+        replacement->kept = !replacement->named.secrets && !device.secrets.empty();
+        if (device.secrets.empty()) {
+            replacement->secret = new_secret();
+            device.secrets.push_back({replacement->secret, 0});
+        }
+    }
+    return true;
+}
+
 void DevicesApi::replace(const std::shared_ptr<Replacement>& replacement) {
     const std::string key = replacement->device.key();
     replacement->secret.clear();
@@ -46,11 +88,8 @@ void DevicesApi::replace(const std::shared_ptr<Replacement>& replacement) {
         if (before) {
             keep_credentials(*before, replacement->named, device);
         }
-        replacement->kept =
-            replacement->generate && !replacement->named.secrets && !device.secrets.empty();
-        if (replacement->generate && device.secrets.empty()) {
-            replacement->secret = new_secret();
-            device.secrets.push_back({replacement->secret, 0});
+        if (!complete(replacement, device, before)) {
+            return;
         }
         replacement->changes = changes_of(before ? shown(*before) : Json(), shown(device));
         const std::string value = auth::encode(device);

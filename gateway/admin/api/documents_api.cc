@@ -34,7 +34,6 @@ Json product_json(const control::Document& document) {
 constexpr const char* kRegistration = "registration";
 constexpr const char* kSecrets = "secrets";
 
-
 bool limits_inflight(const Json& product) {
     const auto limits = product.find("limits");
     if (limits == product.end()) {
@@ -251,7 +250,7 @@ void DocumentsApi::rotate_product(const std::string& name, const io::HttpRequest
     const auto rotation = rotation_of(request);
     const control::Document* held = find(registry::kProductDocuments, name);
     auto product = held == nullptr ? tl::unexpected(Error{}) : auth::parse_product(held->text);
-    const bool good = rotation && rotation->password.empty();
+    const bool good = rotation && !rotation->of_password();
     if (!good || !product) {
         responder.respond(good ? error(404, "no such product") : error(400, kRotationForm));
         return;

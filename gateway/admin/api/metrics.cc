@@ -76,6 +76,11 @@ void add_auth(const net::ShardStatus& gateway, Families& out) {
                 "Connections looked at again after a change of devices, products or bans",
                 gateway.auth.rechecked);
     out.counter("causeway_auth_closed_total", "Of them: not let in any more", gateway.auth.closed);
+    out.counter("causeway_password_hashes_total", "Slow hashes that logins have cost",
+                gateway.auth.password_hashes);
+    out.counter("causeway_passwords_recognized_total",
+                "Passwords that were recognized at once, in place of a slow hash",
+                gateway.auth.passwords_recognized);
     const session::Counters& s = gateway.sessions;
     out.counter("causeway_auth_expired_total", "Connections that ended with their credentials",
                 s.credentials_expired);

@@ -35,27 +35,35 @@ std::uint64_t now_s() {
 }
 
 std::optional<Rotation> rotation_of(const io::HttpRequest& request) {
-    const auto body = parse_body(request, {"grace_s", "again", "password"});
+    const auto body =
+        parse_body(request, {"grace_s", "again", "password", "clear_password", "generate"});
     if (!body) {
         return std::nullopt;
     }
-    std::string password;
-    if (const auto given = body->find("password"); given != body->end()) {
-        password = given->is_string() ? given->get<std::string>() : std::string();
-        if (!auth::parse_password_hash(password)) {
-            return std::nullopt;
-        }
-    }
+    const auto text = [&body](const char* key) {
+        const auto given = body->find(key);
+        return given != body->end() && given->is_string() ? given->get<std::string>() : "";
+    };
     const auto grace_s = number(*body, "grace_s", 0, kGraceMaxS, kGraceS);
     const auto again = number(*body, "again", 1, std::numeric_limits<std::uint64_t>::max(), 0);
-    return grace_s && again ? std::optional(Rotation{*grace_s, *again, std::move(password)})
-                            : std::nullopt;
+    if (!grace_s || !again) {
+        return std::nullopt;
+    }
+    Rotation how{*grace_s, *again, text("password"), text("clear_password"),
+                 text("generate") == "password"};
+    const std::size_t given =
+        body->count("password") + body->count("clear_password") + body->count("generate");
+    if (given != (how.of_password() ? 1U : 0U) ||
+        how.clear_password.size() > auth::kPasswordBytesMax) {
+        return std::nullopt;
+    }
+    return how;
 }
 
 io::HttpResponse needs_password() {
     return ok(Json{{"error",
-                    "the device proves itself by a password: say the scrypt hash of its new one as "
-                    "\"password\"; causeway device rotate and device password do"},
+                    "the device proves itself by a password: ask for a new one with \"generate\": "
+                    "\"password\", or give it as \"clear_password\""},
                    {"needs", "password"}},
               409);
 }

@@ -28,16 +28,23 @@ struct Rotation {
     // The revision before a rotation whose secret never arrived where it belongs: that one goes,
     // and the one before it stays. If it is still the revision, nothing was done then. 0: no such.
     std::uint64_t again = 0;
-    // Of a device: the scrypt hash of the password it gets, in place of a new secret. Empty: none.
+    // A device gets a password in place of a secret if one of these is given: its hash, itself, or
+    // the wish for a generated one.
     std::string password = {};
+    std::string clear_password = {};
+    bool generate_password = false;
+
+    [[nodiscard]] bool of_password() const {
+        return !password.empty() || !clear_password.empty() || generate_password;
+    }
 };
 
 // What the body of POST …/rotate asks for; nullopt: it is not kRotationForm.
 [[nodiscard]] std::optional<Rotation> rotation_of(const io::HttpRequest& request);
 inline constexpr std::string_view kRotationForm =
     "for rotate: grace_s, seconds the old secret is still taken, at most 2592000, and again, the "
-    "revision before the rotation that is repeated; for a device also password, the scrypt hash "
-    "($scrypt$ln=14,r=8,p=1$SALT$HASH) of its new one; else nothing";
+    "revision before the rotation that is repeated; for a device also one of password (the hash of "
+    "its new one), clear_password (1 to 1024 bytes) and \"generate\": \"password\"; else nothing";
 
 // Effect: `secret` is the first of `all`, and the one before it is taken for the grace time. False,
 // and nothing is changed: two are live, and one that may be in use would go. `revision`: of what
@@ -50,7 +57,6 @@ inline constexpr std::string_view kTwoAreLive =
     "newer one never arrived, say \"again\" and the revision before it was made, and it alone is "
     "replaced; or grace_s 0, and only the new one is taken";
 // What to answer when a device has passwords and can use no secret: 409, {"needs": "password"}.
-// Hashing takes too long for a loop, and nobody but the device's owner needs to know the password.
 [[nodiscard]] io::HttpResponse needs_password();
 
 }  // namespace causeway::api

@@ -28,10 +28,29 @@ std::string_view check_fingerprint(std::string_view value) {
                : "must be a SHA-256 fingerprint, 64 lower-case hexadecimal digits";
 }
 
-std::string_view check_password(std::string_view value) {
-    return parse_password_hash(value)
-               ? ""
-               : "must be a scrypt hash ($scrypt$ln=14,r=8,p=1$SALT$HASH), never a password";
+// Effect: reads the hashes, and the clear password if the caller takes one.
+void read_passwords(ObjectReader& reader, Device& out, std::string* clear) {
+    const auto any = [](std::string_view) { return std::string_view(); };
+    reader.adopt(read_credentials(reader, "passwords", any, out.passwords));
+    for (std::size_t i = 0; i < out.passwords.size(); ++i) {
+        if (const auto hash = parse_password_hash(out.passwords[i].value); !hash) {
+            reader.fault("passwords[" + std::to_string(i) + "]", hash.error().message);
+        }
+    }
+    if (clear == nullptr || reader.take("password") == nullptr) {
+        return;
+    }
+    reader.text("password", kPasswordBytesMax, *clear);
+    if (clear->empty()) {
+        reader.fault("password", "is empty: leave it out for a device that has none");
+    } else if (!out.passwords.empty()) {
+        reader.fault("password",
+                     "cannot stand beside the hashes of passwords: give one of the two");
+    } else if (parse_password_hash(*clear)) {
+        reader.fault("password",
+                     "is a hash already: put it into the list passwords, or into a table's column "
+                     "password_hash");
+    }
 }
 
 std::string read_tags(ObjectReader& reader, Device& out) {
@@ -123,7 +142,7 @@ void get(ByteReader& reader, std::vector<Permission>& out) {
 
 }  // namespace
 
-Result<Device> parse_device(std::string_view text) {
+Result<Device> parse_device(std::string_view text, std::string* clear_password) {
     if (text.size() > kDeviceJsonBytesMax) {
         return fail("a device is at most 64 KiB of JSON");
     }
@@ -145,7 +164,7 @@ Result<Device> parse_device(std::string_view text) {
     }
     reader.flag("enabled", device.enabled);
     reader.adopt(read_credentials(reader, "secrets", check_secret, device.secrets));
-    reader.adopt(read_credentials(reader, "passwords", check_password, device.passwords));
+    read_passwords(reader, device, clear_password);
     reader.adopt(read_credentials(reader, "certificates", check_fingerprint, device.certificates));
     reader.text("subject", kSubjectBytesMax, device.subject);
     reader.text("client_id", kClientIdBytesMax, device.client_id);

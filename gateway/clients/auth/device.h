@@ -54,7 +54,7 @@ struct Device {
     bool enabled = true;
     // Text as the device has it: HMAC, SCRAM and PSK. 16 to 256 printable ASCII characters.
     std::vector<Credential> secrets;
-    // scrypt hashes (password.h), never passwords.
+    // Hashes (password.h), never passwords.
     std::vector<Credential> passwords;
     // SHA-256 fingerprints, 64 lower-case hexadecimal digits. Empty: any certificate of the CA that
     // names this device; else only these.
@@ -72,7 +72,8 @@ struct Device {
 
 // Effect: reads and checks one device. The error is one line, "secrets[1].value: what is wrong",
 // and never holds a secret. Unknown keys are refused. At most kDeviceJsonBytesMax.
-Result<Device> parse_device(std::string_view json);
+// The key "password" is known only with `clear_password`, which gets it and must be empty before.
+Result<Device> parse_device(std::string_view json, std::string* clear_password = nullptr);
 
 // kHidden: secrets and password hashes appear as how many there are. parse_device() takes kShown
 // only.

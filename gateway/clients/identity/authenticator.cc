@@ -2,6 +2,8 @@
 
 #include <openssl/rand.h>
 
+#include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "core/base/check.h"
@@ -9,7 +11,6 @@
 #include "core/io/address.h"
 #include "gateway/clients/auth/crypto.h"
 #include "gateway/clients/auth/explain.h"
-#include "gateway/clients/auth/password.h"
 
 namespace causeway::identity {
 
@@ -17,10 +18,6 @@ using auth::Denial;
 using auth::Scheme;
 
 namespace {
-
-// Of nobody: verified when there is no such device, so that it takes as long.
-constexpr std::string_view kNobodysHash =
-    "$scrypt$ln=14,r=8,p=1$bm9ib2R5bm9ib2R5bm9ib2Q$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
 std::string random_bytes(std::size_t size) {
     std::string bytes(size, '\0');
@@ -51,6 +48,9 @@ Authenticator::Authenticator(io::Loop& loop, const AuthOptions& options, SlowWor
       host_(host),
       conduct_(options, random),
       memberships_(loop, options_, counts, status_),
+      passwords_(loop, workers, options_, status_,
+                 {[this](std::uint64_t nonce) { host_.on_attempt(nonce); },
+                  std::bind_front(&Authenticator::on_untold_guess, this)}),
       pepper_(random_bytes(32)) {}
 
 void Authenticator::attach(Submitter& submitter) {
@@ -84,6 +84,9 @@ Verdict Authenticator::deny(Denial denial, const auth::Presented& presented,
          why.empty() ? auth::explain(denial) : why);
     if (auth::is_failure(denial)) {
         conduct_.strike(identity, presented.host, loop_.now_ms());
+    }
+    if (denial == Denial::kDisabled || denial == Denial::kBanned) {
+        passwords_.forget(identity);
     }
     Verdict verdict;
     verdict.denial = denial;
@@ -119,8 +122,9 @@ Verdict Authenticator::step(std::uint64_t nonce, const std::shared_ptr<Attempt>&
 std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presented& presented,
                                             const auth::ListenerPolicy& listener) {
     const MonoMs now = loop_.now_ms();
-    if (const std::uint64_t out = conduct_.address_out_ms(presented.host, now); out != 0) {
-        return deny(Denial::kStruckOut, presented, {}, out);
+    const std::uint64_t address_out = conduct_.address_out_ms(presented.host, now);
+    if (address_out != 0 && !PasswordLogins::may_be_one(presented, listener.schemes)) {
+        return deny(Denial::kStruckOut, presented, {}, address_out);
     }
     const auto catalogue = registry_ == nullptr ? nullptr : registry_->catalogue();
     const auto banned = [&](std::string_view device) {
@@ -136,6 +140,9 @@ std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presen
     }
     std::optional<auth::JwtFault> token;
     auto claim = auth::claim_of(presented, listener.schemes, *options_.settings, now_s(), &token);
+    if (!claim && address_out != 0) {
+        return deny(Denial::kStruckOut, presented, {}, address_out);
+    }
     if (!claim) {
         if (claim.error() == Denial::kNone && (listener.anonymous || presented.known)) {
             return grant_nobody(presented, listener);
@@ -148,10 +155,12 @@ std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presen
     attempt.claim = std::move(*claim);
     attempt.claimed = true;
     const std::string& key = attempt.claim.device_key;
-    if (const std::uint64_t out = conduct_.identity_out_ms(
-            key.empty() ? text(presented.user_name) : key, presented.host, now);
-        out != 0) {
-        return deny(Denial::kStruckOut, presented, {}, out);
+    const std::uint64_t identity_out = conduct_.identity_out_ms(
+        key.empty() ? text(presented.user_name) : key, presented.host, now);
+    attempt.login.out_ms = std::max(address_out, identity_out);
+    if (attempt.login.out_ms != 0 &&
+        !passwords_.passes_lockout(attempt, presented, identity_out != 0)) {
+        return deny(Denial::kStruckOut, presented, {}, attempt.login.out_ms);
     }
     if (!key.empty() && banned(key)) {
         return deny(Denial::kBanned, presented, {});
@@ -235,10 +244,11 @@ std::optional<Verdict> Authenticator::ask_workers(std::uint64_t nonce,
         return deny(Denial::kUnavailable, presented, {});
     }
     forget_what_changed(*attempt);
-    std::optional<Verdict> verdict;
     if (attempt->claim.scheme == Scheme::kPassword && !attempt->password) {
-        verdict = check_password(nonce, attempt, presented);
-    } else if (attempt->claim.scheme == Scheme::kScram && !attempt->derived) {
+        return check_password(nonce, attempt, presented);
+    }
+    std::optional<Verdict> verdict;
+    if (attempt->claim.scheme == Scheme::kScram && !attempt->derived) {
         verdict = derive_scram(nonce, attempt, presented.host);
     }
     if (verdict && verdict->kind == Verdict::Kind::kDeny) {
@@ -267,37 +277,27 @@ void Authenticator::forget_what_changed(Attempt& attempt) const {
 std::optional<Verdict> Authenticator::check_password(std::uint64_t nonce,
                                                      const std::shared_ptr<Attempt>& attempt,
                                                      const auth::Presented& presented) {
-    std::vector<std::string> hashes;
-    if (attempt->lookup->device != nullptr) {
-        hashes = auth::live_values(attempt->lookup->device->passwords, now_s());
+    const auth::Device* device = attempt->lookup->device.get();
+    attempt->checked = device == nullptr ? std::vector<std::string>()
+                                         : auth::live_values(device->passwords, now_s());
+    const std::optional<Denial> denial = passwords_.check(nonce, attempt, presented);
+    if (!denial) {
+        return wait();
     }
-    auto fits = std::make_shared<std::string>();
-    attempt->checked = hashes;
-    if (hashes.empty()) {
-        hashes.emplace_back(kNobodysHash);
+    if (*denial == Denial::kNone) {
+        return std::nullopt;
     }
-    auto work = [hashes = std::move(hashes), password = text(presented.password), fits] {
-        for (const std::string& one : hashes) {
-            const auto parsed = auth::parse_password_hash(one);
-            if (parsed && auth::verify_password(*parsed, password)) {
-                *fits = one;
-                return;
-            }
-        }
-    };
-    auto done = [this, nonce, fits, held = std::weak_ptr<Attempt>(attempt),
-                 key = attempt->claim.device_key, host = std::string(presented.host)] {
-        if (const auto alive = held.lock()) {
-            alive->password = *fits;
-            host_.on_attempt(nonce);
-        } else if (fits->empty()) {  // a guess, though it did not wait to hear so
-            proof_failed(key, host);
-        }
-    };
-    return workers_.submit(io::responsible_for(presented.host), std::move(work), loop_,
-                           std::move(done))
-               ? wait()
-               : Verdict{};
+    return deny(
+        *denial, presented, {},
+        *denial == Denial::kBusy ? std::uint64_t{kBusyRetryS} * 1000 : attempt->login.out_ms);
+}
+
+void Authenticator::on_untold_guess(std::string_view device, std::string_view host, bool left) {
+    if (left) {
+        proof_failed(device, host);
+    } else {
+        conduct_.strike(device, host, loop_.now_ms());
+    }
 }
 
 std::optional<Verdict> Authenticator::derive_scram(std::uint64_t nonce,
@@ -406,6 +406,7 @@ Verdict Authenticator::grant(Attempt& attempt, const auth::Presented& presented,
     }
     ++status_.granted[static_cast<std::size_t>(attempt.claim.scheme)];
     conduct_.forgive(attempt.claim.device_key, presented.host, loop_.now_ms());
+    passwords_.welcome(attempt);
     return verdict;
 }
 
@@ -496,6 +497,7 @@ Denial Authenticator::scram_succeeded(std::string_view user, ScramProof& proof) 
 
 void Authenticator::on_devices_changed(const std::vector<std::string>& keys) {
     ++generation_;
+    passwords_.on_devices_changed(keys, *registry_);
     host_.on_recheck(keys, false, false);
 }
 
@@ -505,6 +507,9 @@ void Authenticator::on_all_devices_changed() {
 }
 
 void Authenticator::on_catalogue_changed() {
+    if (const auto catalogue = registry_->catalogue()) {
+        passwords_.on_catalogue_changed(*catalogue, now_s());
+    }
     memberships_.on_catalogue_changed();
     host_.on_recheck({}, false, true);
 }

@@ -15,6 +15,7 @@
 #include "gateway/clients/identity/conduct.h"
 #include "gateway/clients/identity/memberships.h"
 #include "gateway/clients/identity/options.h"
+#include "gateway/clients/identity/password_logins.h"
 #include "gateway/clients/identity/psk_choices.h"
 #include "gateway/clients/identity/refusal_log.h"
 #include "gateway/clients/identity/slow_workers.h"
@@ -86,6 +87,7 @@ private:
     void on_devices_changed(const std::vector<std::string>& keys) override;
     void on_all_devices_changed() override;
     void on_catalogue_changed() override;
+    void on_untold_guess(std::string_view device, std::string_view host, bool left);
 
     [[nodiscard]] std::uint64_t now_s() const { return memberships_.now_s(); }
     // nullopt: go on.
@@ -127,6 +129,7 @@ private:
     AuthStatus status_;
     Conduct conduct_;
     Memberships memberships_;
+    PasswordLogins passwords_;
     std::string pepper_;
     std::uint64_t generation_ = 0;  // changes of devices so far
 };

@@ -20,6 +20,7 @@ class Loop;
 
 namespace causeway::identity {
 
+class KnownLogins;
 class RefusalLog;
 
 struct AuthOptions {
@@ -30,6 +31,9 @@ struct AuthOptions {
     std::uint32_t lookup_timeout_ms = 4'000;
     unsigned slow_threads = 1;
     std::size_t slow_queue_max = 256;
+    // The gateway sets these two.
+    std::shared_ptr<KnownLogins> known_logins;
+    std::size_t delayed_refusals_max = 0;  // of wrong passwords, on each loop
     // Null: there are no devices here, and schemes refuse everybody.
     std::function<std::unique_ptr<auth::Registry>(io::Loop&, Submitter&)> make_registry;
     std::function<std::unique_ptr<auth::Callout>(io::Loop&)> make_callout;  // null: no callback

@@ -16,6 +16,7 @@
 #include "gateway/clients/auth/callout.h"
 #include "gateway/clients/auth/registry.h"
 #include "gateway/clients/auth/scram.h"
+#include "gateway/clients/identity/known_logins.h"
 #include "gateway/clients/identity/product_counts.h"
 
 namespace causeway::identity {
@@ -23,8 +24,10 @@ namespace causeway::identity {
 struct AuthStatus {
     std::array<std::uint64_t, auth::kDenials> denied{};   // CONNECTs, by auth::Denial
     std::array<std::uint64_t, auth::kSchemes> granted{};  // by auth::Scheme
-    std::uint64_t rechecked = 0;  // connections looked at again after a change
-    std::uint64_t closed = 0;     // of them: not let in any more
+    std::uint64_t rechecked = 0;             // connections looked at again after a change
+    std::uint64_t closed = 0;                // of them: not let in any more
+    std::uint64_t password_hashes = 0;       // slow ones, for logins
+    std::uint64_t passwords_recognized = 0;  // at once, in place of one
 };
 
 // What a connection of a device takes up.
@@ -64,6 +67,17 @@ struct Membership {
     Places places;
 };
 
+// What PasswordLogins keeps of a CONNECT.
+struct PasswordAttempt {
+    // What the password may be held against. A lockout leaves less.
+    enum class Reach : std::uint8_t { kGenerated, kQuick, kSlow };
+    Reach reach = Reach::kSlow;
+    bool generated = false;                      // it fits the hash of a generated one
+    auth::Denial delayed = auth::Denial::kNone;  // the answer that it waits for
+    std::uint64_t out_ms = 0;                    // what is left of a lockout
+    LoginOrigin origin;
+};
+
 // One CONNECT, from its first look to its verdict.
 struct Attempt {
     auth::Claim claim;
@@ -75,6 +89,7 @@ struct Attempt {
     std::optional<auth::CalloutAnswer> answer;
     std::optional<auth::DeviceLookup> lookup;
     std::optional<std::string> password;  // the hash it fits; empty: none
+    PasswordAttempt login;
     std::vector<auth::ScramKeys> scram_keys;
     std::shared_ptr<ScramProof> scram;
 };

@@ -68,6 +68,8 @@ void add(ShardStatus& sum, const ShardStatus& one) {
     }
     sum.auth.rechecked += one.auth.rechecked;
     sum.auth.closed += one.auth.closed;
+    sum.auth.password_hashes += one.auth.password_hashes;
+    sum.auth.passwords_recognized += one.auth.passwords_recognized;
 }
 
 }  // namespace
@@ -78,9 +80,13 @@ Result<std::unique_ptr<Gateway>> Gateway::open(const GatewayOptions& options,
     gateway->workers_ = std::make_unique<identity::SlowWorkers>(options.shard.auth.slow_threads,
                                                                 options.shard.auth.slow_queue_max);
     ShardOptions shard_options = options.shard;
+    shard_options.auth.known_logins =
+        std::make_shared<identity::KnownLogins>(identity::Authenticator::random_text());
     shard_options.connections_max = std::max(1U, options.shard.connections_max / options.loops);
     AdmissionOptions& admission = shard_options.admission;
     admission.half_open_max = std::max(1U, admission.half_open_max / options.loops);
+    // They count as half open, and must leave room for others.
+    shard_options.auth.delayed_refusals_max = admission.half_open_max / 2;
     if (admission.accept_rate_max != 0) {
         admission.accept_rate_max = std::max(1U, admission.accept_rate_max / options.loops);
     }

@@ -41,7 +41,6 @@ struct DeviceArguments {
     std::uint32_t password_grace_s = 0;
     std::uint64_t again = 0;  // a revision
     bool disabled = false;
-    bool generate = false;
     bool json = false;
     bool all = false;
     ImportArguments import;
@@ -98,8 +97,7 @@ int add(const DeviceArguments& arguments) {
         return 2;
     }
     const Json answer = ask_api(
-        "POST",
-        arguments.api + "/v1/devices/import?mode=create" + (arguments.generate ? "&generate" : ""),
+        "POST", arguments.api + "/v1/devices/import?mode=create" + import_options(arguments.import),
         device->dump() + "\n");
     if (answer.is_null()) {
         return 2;
@@ -111,7 +109,7 @@ int add(const DeviceArguments& arguments) {
         std::cerr << answer["failures"][0].value("error", "refused") << "\n";
         return 1;
     }
-    if (arguments.generate) {
+    if (arguments.import.generates()) {
         return end_output(
             "the device is there, but nobody knows its secret: causeway device rotate " +
             arguments.key + " makes another");
@@ -216,10 +214,18 @@ CLI::App* command(CLI::App* of, const char* name, const char* help, DeviceArgume
 void add_adding(CLI::App* device, const std::shared_ptr<DeviceArguments>& arguments,
                 int& exit_code) {
     CLI::App* adding = command(device, "add", "Add one device", *arguments, true);
-    adding->add_flag("--generate", arguments->generate, "Make its secret; it is shown once");
+    CLI::Option* generating = adding->add_flag(
+        "--generate", arguments->import.generate,
+        "Make its secret, or a password if its product takes no secret; it is shown once");
+    CLI::Option* generating_password =
+        adding->add_flag("--generate-password", arguments->import.generate_password,
+                         "Make its password; it is shown once");
+    generating_password->excludes(generating);
     adding->add_option("--secret", arguments->secret, "Its secret (16 to 256 characters)");
-    adding->add_option("--password-file", arguments->password_file,
-                       "File with its password in the first line, or -; only a hash is sent");
+    adding
+        ->add_option("--password-file", arguments->password_file,
+                     "File with its password in the first line, or -; only a hash is sent")
+        ->excludes(generating_password);
     adding->add_option("--fingerprint", arguments->fingerprint,
                        "SHA-256 of its certificate, in hexadecimal digits");
     adding->add_option("--subject", arguments->subject, "Subject of its certificate (RFC 2253)");
@@ -244,8 +250,19 @@ void add_importing(CLI::App* device, const std::shared_ptr<DeviceArguments>& arg
     importing->add_flag(
         "--replace", import.replace,
         "Replace devices that are there; credentials that a line does not name stay");
-    importing->add_flag("--generate", import.generate,
-                        "Make secrets for devices without; each is printed once, a line of JSON");
+    CLI::Option* generating = importing->add_flag(
+        "--generate", import.generate,
+        "Make secrets for devices without, or passwords if their product takes no secret; each is "
+        "printed once, a line of JSON");
+    importing
+        ->add_flag("--generate-password", import.generate_password,
+                   "Make passwords for devices without; each is printed once")
+        ->excludes(generating);
+    importing
+        ->add_option("--cost", import.cost,
+                     "Of hashing clear passwords: light is 16 times as fast, also for a thief of "
+                     "the hashes; none is for long, random ones [full]")
+        ->check(CLI::IsMember({"full", "light", "none"}));
     importing->add_flag("--quiet", import.quiet, "No progress");
     importing->callback([arguments, &exit_code] {
         arguments->import.api = arguments->api;
@@ -308,7 +325,7 @@ void add_device_commands(CLI::App& app, int& exit_code) {
         "  causeway device disable pump/p7\n"
         "  causeway device rotate pump/p7 --grace 3600\n"
         "  causeway device password pump/p7\n"
-        "The form of a device: docs/devices.md.\n"
+        "The form of a device: docs/devices.md. Passwords and hashes: docs/passwords.md.\n"
         "Exit code: 0 done, 1 some devices were refused, 2 the request failed.");
     add_adding(device, arguments, exit_code);
     add_importing(device, arguments, exit_code);

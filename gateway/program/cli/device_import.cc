@@ -26,6 +26,10 @@ using Clock = std::chrono::steady_clock;
 constexpr int kTries = 8;  // of a batch the hub has no room for, or no leader
 constexpr std::size_t kBatchBytes = 900U << 10;
 constexpr std::size_t kFailuresShown = 20;
+// Clear passwords in all requests at once, at full cost. One thread of the hub hashes them in a
+// tenth of the time that a request may take.
+constexpr std::size_t kPasswordsAtOnce = 128;
+constexpr std::uint64_t kPasswordsBeforeHint = 1'000;
 
 struct Batch {
     std::uint64_t first = 0;  // line
@@ -43,6 +47,7 @@ public:
 
 private:
     bool next(Batch& batch);
+    void count_password();
     void work();
     bool send(HttpClient& client, const Batch& batch);
     void take(const Batch& batch, const Json& answer);
@@ -63,6 +68,7 @@ private:
     std::set<std::uint64_t> under_way_;  // first lines
     std::uint64_t done_ = 0;
     std::uint64_t failed_ = 0;
+    std::uint64_t passwords_ = 0;  // clear ones that were read
     std::uint64_t kept_ = 0;       // secrets that were there and are not told
     std::uint64_t lost_from_ = 0;  // lines whose secrets did not arrive; 0: none
     std::uint64_t lost_to_ = 0;
@@ -76,8 +82,10 @@ bool Import::next(Batch& batch) {
     const std::lock_guard lock(mutex_);
     batch = {};
     std::string line;
+    const std::uint64_t passwords_end =
+        passwords_ + kPasswordsAtOnce * (arguments_.cost == "full" ? 1 : 16) / arguments_.parallel;
     while (stopped_.empty() && batch.lines < arguments_.batch && batch.text.size() < kBatchBytes &&
-           in_.next(line)) {
+           passwords_ < passwords_end && in_.next(line)) {
         read_bytes_ += line.size() + 1;
         const std::uint64_t number = line_++;
         if (number < arguments_.from_line) {
@@ -85,6 +93,9 @@ bool Import::next(Batch& batch) {
         }
         batch.first = batch.lines == 0 ? number : batch.first;
         ++batch.lines;
+        if (line.find("\"password\"") != std::string::npos) {
+            count_password();
+        }
         batch.text.append(with_tags_as_object(line)).append("\n");
     }
     if (!in_.fault().empty() && stopped_.empty()) {
@@ -97,6 +108,16 @@ bool Import::next(Batch& batch) {
     return batch.lines != 0;
 }
 
+void Import::count_password() {
+    if (++passwords_ == kPasswordsBeforeHint + 1 && arguments_.cost == "full" &&
+        !arguments_.quiet) {
+        std::cerr
+            << (progress_ ? unfiltered("\r\x1b[K") : "")
+            << "Each core of the hub hashes about 20 passwords a second. With --cost light it "
+               "is 16 times as many; you may stop this and repeat it with that.\n";
+    }
+}
+
 void Import::work() {
     HttpClient client;
     Batch batch;
@@ -107,14 +128,14 @@ void Import::work() {
 bool Import::send(HttpClient& client, const Batch& batch) {
     const std::string url =
         arguments_.api + "/v1/devices/import?mode=" + (arguments_.replace ? "replace" : "create") +
-        (arguments_.generate ? "&generate" : "");
+        import_options(arguments_);
     std::string why;
     for (int attempt = 0; attempt < kTries; ++attempt) {
         const HttpAnswer answer = client.request("POST", url, batch.text);
         const Json json = Json::parse(answer.body, nullptr, false);
         const bool answered = answer.error.empty() && answer.status == 200 && json.is_object();
         // Lines whose set was without a leader for a moment; a line that is there is no failure.
-        const bool again = answered && json.value("again", 0) != 0 && !arguments_.generate;
+        const bool again = answered && json.value("again", 0) != 0 && !arguments_.generates();
         if (answered && (!again || attempt + 1 == kTries)) {
             take(batch, json);
             return true;
@@ -123,7 +144,7 @@ bool Import::send(HttpClient& client, const Batch& batch) {
                                     : "HTTP " + std::to_string(answer.status) + ": " +
                                           (json.is_object() ? json.value("error", "") : "");
         // Secrets that were made and whose answer was lost are not made twice.
-        if (arguments_.generate || (answer.error.empty() && answer.status != 503 && !again)) {
+        if (arguments_.generates() || (answer.error.empty() && answer.status != 503 && !again)) {
             break;
         }
         std::this_thread::sleep_for(std::chrono::milliseconds(100 << std::min(attempt, 5)));
@@ -203,7 +224,7 @@ int Import::run() {
     resume_ = resume_ == 0 ? line_ : resume_;
     if (arguments_.json) {
         Json summary{{"done", done_}, {"failed", failed_}, {"seconds", seconds()}};
-        if (arguments_.generate) {
+        if (arguments_.generates()) {
             summary["kept"] = kept_;
         }
         if (!stopped_.empty()) {
@@ -231,6 +252,13 @@ int Import::run() {
 }
 
 }  // namespace
+
+std::string import_options(const ImportArguments& arguments) {
+    const std::string generate = arguments.generate_password ? "&generate=password"
+                                 : arguments.generate        ? "&generate"
+                                                             : "";
+    return generate + (arguments.cost == "full" ? "" : "&cost=" + arguments.cost);
+}
 
 int import_devices(const ImportArguments& arguments) {
     auto in = open_devices(arguments.file);

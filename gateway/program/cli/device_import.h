@@ -15,9 +15,16 @@ struct ImportArguments {
     unsigned parallel = 4;    // requests at once
     bool replace = false;
     bool generate = false;  // secrets for devices that have none; printed, a JSON object a line
-    bool json = false;      // a summary in JSON instead of lines for people
-    bool quiet = false;     // no progress
+    bool generate_password = false;  // the same for passwords
+    std::string cost = "full";       // of the hashes of clear passwords
+    bool json = false;               // a summary in JSON instead of lines for people
+    bool quiet = false;              // no progress
+
+    [[nodiscard]] bool generates() const { return generate || generate_password; }
 };
+
+// What a request for an import adds to its query for these arguments, each part behind an &.
+std::string import_options(const ImportArguments& arguments);
 
 // The exit code: 0 all are there, 1 some were refused (stderr says which), 2 it could not go on;
 // then stderr says from which line to.

@@ -6,6 +6,7 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_join.h>
+#include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 #include <nlohmann/json.hpp>
 
@@ -25,13 +26,15 @@ constexpr std::size_t kTitleBytesMax = 256;  // a longer one means nothing to us
 constexpr std::size_t kTitlesNamedMax = 20;
 constexpr std::string_view kTagPrefix = "tags.";
 constexpr std::string_view kKnownColumns =
-    "product, name, secret, enabled, client_id, subject, tags and tags.NAME";
-constexpr std::array<std::string_view, 7> kColumnKeys = {
-    "product", "name", "secret", "enabled", "client_id", "subject", "tags"};
+    "product, name, secret, password, password_hash, enabled, client_id, subject, tags and "
+    "tags.NAME";
+constexpr std::array<std::string_view, 9> kColumnKeys = {"product",   "name",          "secret",
+                                                         "password",  "password_hash", "enabled",
+                                                         "client_id", "subject",       "tags"};
 // Without these a device might get in, or do more than the table says, so they are not passed over.
-constexpr std::array<std::string_view, 9> kKeysOnlyOfJson = {
-    "secrets",     "password",    "passwords", "certificate", "certificates",
-    "fingerprint", "permissions", "limits",    "disabled"};
+constexpr std::array<std::string_view, 8> kKeysOnlyOfJson = {
+    "secrets",     "passwords",   "certificate", "certificates",
+    "fingerprint", "permissions", "limits",      "disabled"};
 
 std::string stripped(std::string text) {
     absl::StripAsciiWhitespace(&text);
@@ -82,8 +85,9 @@ std::string column_key(const std::string& title) {
     }
     std::erase_if(key, [](char c) { return c == ' ' || c == '_' || c == '-'; });
     constexpr std::pair<std::string_view, std::string_view> kOtherNames[] = {
-        {"productkey", "product"}, {"productid", "product"},   {"device", "name"},
-        {"devicename", "name"},    {"devicesecret", "secret"}, {"clientid", "client_id"}};
+        {"productkey", "product"},        {"productid", "product"},   {"device", "name"},
+        {"devicename", "name"},           {"devicesecret", "secret"}, {"clientid", "client_id"},
+        {"passwordhash", "password_hash"}};
     for (const auto& [other, ours] : kOtherNames) {
         key = key == other ? ours : key;
     }
@@ -115,6 +119,8 @@ Result<> take_cell(const std::string& key, const std::string& cell, nlohmann::js
         device[key] = yes;
     } else if (key == "secret") {
         device["secrets"] = nlohmann::json::array({{{"value", cell}}});
+    } else if (key == "password_hash") {
+        device["passwords"] = nlohmann::json::array({cell});
     } else if ((key == "product" || key == "name") && device.value(key, cell) != cell) {
         return fail("two columns give its " + key + ", and they differ: rename one of them");
     } else {
@@ -123,8 +129,10 @@ Result<> take_cell(const std::string& key, const std::string& cell, nlohmann::js
     return {};
 }
 
-// Effect: as take_csv_record(), with stripped cells. Errors: it is too long; a quote is not closed.
-Result<> take_row(std::string_view& text, char separator, std::vector<std::string>& cells) {
+// Effect: as take_csv_record(), with stripped cells; only a password in quotes keeps the spaces at
+// its ends. `keys`: of the columns. Errors: it is too long; a quote is not closed.
+Result<> take_row(std::string_view& text, char separator, const std::vector<std::string>& keys,
+                  std::vector<std::string>& cells) {
     const std::string_view window = text.substr(0, kDeviceBytesMax + 1);
     std::string_view rest = window;
     const bool closed = take_csv_record(rest, separator, cells);
@@ -136,8 +144,13 @@ Result<> take_row(std::string_view& text, char separator, std::vector<std::strin
     if (size > kDeviceBytesMax || cells.size() > kColumnsMax) {
         return fail("it is longer than 1 MiB or 16,384 cells; is this the right file?");
     }
-    for (std::string& cell : cells) {
-        absl::StripAsciiWhitespace(&cell);
+    const auto in_quotes = [row = window.substr(0, size)](const std::string& cell) {
+        return row.find('"' + absl::StrReplaceAll(cell, {{"\"", "\"\""}}) + '"') != row.npos;
+    };
+    for (std::size_t i = 0; i < cells.size(); ++i) {
+        if (i >= keys.size() || keys[i] != "password" || !in_quotes(cells[i])) {
+            absl::StripAsciiWhitespace(&cells[i]);
+        }
     }
     return {};
 }
@@ -157,7 +170,7 @@ std::optional<DeviceTable> DeviceTable::find(std::string_view text) {
         table.rest_ = text;
         for (std::size_t row = 0; row <= kTitleRowsMax && !table.rest_.empty(); ++row) {
             const std::string_view before = table.rest_;
-            if (!take_row(table.rest_, separator, table.titles_)) {
+            if (!take_row(table.rest_, separator, {}, table.titles_)) {
                 break;
             }
             table.rest_line_ += lines_taken(before, table.rest_);
@@ -210,7 +223,8 @@ Result<bool> DeviceTable::next(std::string& line) {
     }
     const std::string_view before = rest_;
     std::vector<std::string> cells;
-    auto device = take_row(rest_, separator_, cells).and_then([&] { return device_of(cells); });
+    auto device =
+        take_row(rest_, separator_, keys_, cells).and_then([&] { return device_of(cells); });
     if (!device) {
         return fail("line " + std::to_string(line_) + ": " + device.error().message);
     }

@@ -28,10 +28,10 @@ public:
 private:
     HttpAnswer try_once();
     HttpAnswer post();
-    void make_password();
 
     RotateRequest request_;
-    std::string password_;  // that was made here
+    bool generates_ = false;  // the hub is asked for a password
+    std::string password_;    // that was made here
     bool repeats_ = request_.again != 0;
     bool unknown_ = false;  // whether there is a secret that nobody was told
 };
@@ -43,13 +43,18 @@ HttpAnswer Rotation::post() {
     }
     if (!request_.password_hash.empty()) {
         how["password"] = request_.password_hash;
+    } else if (generates_) {
+        how["generate"] = "password";
     }
-    return send_request("POST", request_.url + "/rotate", how.dump());
-}
-
-void Rotation::make_password() {
-    password_ = api::new_secret();
-    request_.password_hash = hash_of(password_);
+    HttpAnswer answer = send_request("POST", request_.url + "/rotate", how.dump());
+    if (answer.status == 400 && how.contains("generate")) {  // hubs before 1.5 make none
+        password_ = api::new_secret();
+        request_.password_hash = hash_of(password_);
+        how.erase("generate");
+        how["password"] = request_.password_hash;
+        answer = send_request("POST", request_.url + "/rotate", how.dump());
+    }
+    return answer;
 }
 
 HttpAnswer Rotation::try_once() {
@@ -65,12 +70,12 @@ HttpAnswer Rotation::try_once() {
     // The API would give it its first secret, and leave the password as it is.
     if (request_.password_hash.empty() && record.contains("passwords") &&
         !record.contains("secrets")) {
-        make_password();
+        generates_ = true;
     }
     HttpAnswer answer = post();
     if (answer.status == 409 && request_.password_hash.empty() &&
         Json::parse(answer.body, nullptr, false).value("needs", "") == "password") {
-        make_password();
+        generates_ = true;
         answer = post();
     }
     if (unanswered(answer) && answer.body.find("nothing was done") == std::string::npos) {

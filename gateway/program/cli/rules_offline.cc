@@ -140,7 +140,8 @@ std::optional<rules::KnownDevices> load_devices(const std::string& path) {
         if (line.find_first_not_of(" \t\r") == std::string::npos) {
             continue;
         }
-        const auto device = auth::parse_device(with_tags_as_object(std::move(line)));
+        std::string password;  // a list for an import may have one, and rules never see it
+        const auto device = auth::parse_device(with_tags_as_object(std::move(line)), &password);
         if (!device) {
             std::cerr << path << ": line " << number << ": " << device.error().message << "\n";
             return std::nullopt;

@@ -12,6 +12,7 @@
 #include <gtest/gtest.h>
 
 #include "core/io/http_connection.h"
+#include "core/message/level.h"
 
 namespace causeway::api {
 namespace {
@@ -137,8 +138,90 @@ protected:
     TestSet set_;
     RecordClient records_;
     registry::Directory directory_;
-    DevicesApi devices_{directory_, records_};
+    std::uint32_t in_force_ = kLevel;
+    bool offload_is_full_ = false;
+    int offloaded_ = 0;
+    DevicesApi devices_{directory_, records_,
+                        [this](absl::AnyInvocable<void(std::uint32_t)> take) { take(in_force_); },
+                        [this](bool, io::Task work, io::Task done) {
+                            if (!offload_is_full_) {
+                                ++offloaded_;
+                                work();
+                                done();
+                            }
+                            return !offload_is_full_;
+                        }};
 };
+
+bool has_password(const auth::Device& device, const Json& password) {
+    const auto hash = auth::parse_password_hash(device.passwords.at(0).value);
+    return hash && auth::verify_password(*hash, password.get<std::string>());
+}
+
+TEST_F(DevicesTest, AClearPasswordIsHashedElsewhereAndCanBeRepeated) {
+    const auto line = [](const char* password) {
+        return Json{{"product", "gate"}, {"name", "g"}, {"password", password}}.dump();
+    };
+    EXPECT_EQ(ask("POST", "import", "cost=light", line("a horse"))["done"], 1);
+    EXPECT_EQ(offloaded_, 1);
+    EXPECT_TRUE(has_password(device("gate/g"), "a horse"));
+    const std::string first = set_.held["gate/g"].value;
+    EXPECT_EQ(first.find("a horse"), std::string::npos);
+    for (const char* query : {"cost=light", "cost=none", "cost=light&mode=replace"}) {
+        EXPECT_EQ(ask("POST", "import", query, line("a horse"))["done"], 1) << query;
+        EXPECT_EQ(set_.held["gate/g"].value, first) << query;
+    }
+    EXPECT_EQ(ask("POST", "import", "cost=light", line("b horse"))["failures"][0]["error"],
+              "is there already, with other content");
+    EXPECT_EQ(ask("PUT", "gate/g", "cost=none", line("b horse"))["status"], 200);
+    EXPECT_TRUE(has_password(device("gate/g"), "b horse"));
+    EXPECT_EQ(ask("PUT", "gate/g", "cost=cheap", line("c horse"))["status"], 400);
+    EXPECT_EQ(ask("PUT", "gate/g", "", line(""))["status"], 400);
+    EXPECT_EQ(ask("PUT", "gate/g", "", line(device("gate/g").passwords[0].value.c_str()))["status"],
+              400);
+    offload_is_full_ = true;
+    EXPECT_EQ(ask("POST", "import", "mode=replace", line("c horse"))["again"], 1);
+    EXPECT_EQ(ask("POST", "gate/g/rotate", "", R"({"clear_password": "c horse"})")["status"], 503);
+    EXPECT_TRUE(has_password(device("gate/g"), "b horse"));
+}
+
+TEST_F(DevicesTest, AGeneratedPasswordIsToldOnce) {
+    const Json made = ask("PUT", "both/b", "generate=password", "{}");
+    EXPECT_TRUE(has_password(device("both/b"), made["password"]));
+    EXPECT_FALSE(ask("PUT", "both/b", "generate=password", "{}").contains("password"));
+    const Json rotated = ask("POST", "both/b/rotate", "", R"({"generate": "password"})");
+    EXPECT_TRUE(has_password(device("both/b"), rotated["password"]));
+    EXPECT_NE(rotated["password"], made["password"]);
+    // Without a word on what to generate, each gets what it can log in with.
+    const std::string lines = R"({"product": "gate", "name": "g"})"
+                              "\n"
+                              R"({"product": "pump", "name": "p"})";
+    const Json told = ask("POST", "import", "generate&mode=replace", lines)["secrets"];
+    ASSERT_EQ(told.size(), 2U);
+    for (const Json& one : told) {
+        EXPECT_TRUE(one["key"] == "gate/g" ? has_password(device("gate/g"), one.at("password"))
+                                           : one.contains("secret"));
+    }
+    EXPECT_EQ(ask("POST", "import", "generate&mode=replace", lines)["kept"], 2);
+    EXPECT_EQ(offloaded_, 0);
+}
+
+TEST_F(DevicesTest, OlderNodesGetOnlyScrypt) {
+    in_force_ = kLevelOfForeignHashes - 1;
+    const std::string bcrypt = "$2b$05$" + std::string(53, '.');
+    const Json line{{"product", "gate"}, {"name", "g"}, {"passwords", {bcrypt}}};
+    EXPECT_EQ(ask("PUT", "gate/g", "", line.dump())["error"], std::string(kHashNeedsLevel));
+    for (const char* query : {"mode=create", "mode=replace"}) {
+        EXPECT_EQ(ask("POST", "import", query, line.dump())["failed"], 1);
+    }
+    EXPECT_EQ(ask("PUT", "gate/g", "cost=none", R"({"password": "a horse"})")["status"], 409);
+    const Json made = ask("PUT", "gate/g", "generate=password", "{}");
+    EXPECT_TRUE(has_password(device("gate/g"), made["password"]));
+    EXPECT_TRUE(device("gate/g").passwords[0].value.starts_with("$scrypt$"));
+    EXPECT_EQ(ask("POST", "gate/g/rotate", "", Json{{"password", bcrypt}}.dump())["status"], 409);
+    in_force_ = kLevelOfForeignHashes;
+    EXPECT_EQ(ask("PUT", "gate/g", "", line.dump())["status"], 200);
+}
 
 TEST_F(DevicesTest, WhatWasReadIsNotPutOverWhatOthersDid) {
     ASSERT_EQ(ask("PUT", "pump/p", "", "{}")["status"], 200);

@@ -108,8 +108,8 @@ INSTANTIATE_TEST_SUITE_P(
         Refused{R"({"product":"p","name":"d","secrets":["a","b","c"]})",
                 "secrets: must be an array of at most 2"},
         Refused{R"({"product":"p","name":"d","passwords":["hunter2"]})",
-                "passwords[0]: must be a scrypt hash ($scrypt$ln=14,r=8,p=1$SALT$HASH), never a "
-                "password"},
+                "passwords[0]: is none of the hashes that docs/passwords.md lists: give one of "
+                "those, or the password itself as \"password\""},
         Refused{R"({"product":"p","name":"d","certificates":["AB"]})",
                 "certificates[0]: must be a SHA-256 fingerprint, 64 lower-case hexadecimal digits"},
         Refused{R"({"product":"p","name":"d","limits":{"publish_rate_max":-1}})",

@@ -1,1 +1,1 @@
-causeway_test(gateway_identity_test THREADS SOURCES refusal_log_test.cc slow_workers_test.cc DEPS gateway_identity)
+causeway_test(gateway_identity_test THREADS SOURCES known_logins_test.cc refusal_log_test.cc slow_workers_test.cc DEPS gateway_identity)

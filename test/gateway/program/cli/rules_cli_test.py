@@ -104,7 +104,7 @@ class Tools(unittest.TestCase):
             path.write_text(text, encoding=encoding, newline="")
             said = self.run_tool("rules", "run", folder, "--input", "-", "--devices", str(path), stdin=message).stdout
             self.assertEqual(json.loads(said)["output"]["body"], {"device": "p1", "site": "Süd"}, text)
-        for text, told in (("product,name,Password\npump,p1,red", "line 2: the column 'Password'"),
+        for text, told in (("product,name,Disabled\npump,p1,yes", "line 2: the column 'Disabled'"),
                            ("product,name,device\npump,p1,p2", "line 2: two columns give its name"),
                            ("product,name\npump,p1\npump,p2,x", "line 3: it has more cells"),
                            ("product,name,tags\npump,p1,north", "write tags as"), ("pump,p1", "line 1")):

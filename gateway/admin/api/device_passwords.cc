@@ -1,0 +1,80 @@
+#include "gateway/admin/api/device_passwords.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "core/message/level.h"
+#include "gateway/admin/api/secrets.h"
+#include "gateway/clients/identity/slow_workers.h"
+
+namespace causeway::api {
+namespace {
+
+constexpr std::size_t kHashingThreadsMax = 16;
+// Half of it holds what all imports can have under way.
+constexpr std::size_t kPasswordsWaitingMax = 2'048;
+
+std::string hash_or_held(const ClearPassword& password, const std::vector<auth::Credential>& held) {
+    for (const auth::Credential& one : held) {
+        const auto hash = auth::parse_password_hash(one.value);
+        if (hash && (password.any_cost || auth::has_cost(*hash, password.cost)) &&
+            auth::verify_password(*hash, password.text)) {
+            return one.value;
+        }
+    }
+    return auth::hash_password(password.text, random_bytes(auth::kPasswordSaltBytes),
+                               password.cost);
+}
+
+}  // namespace
+
+Offload offload_to_threads(io::Loop& loop, std::size_t threads) {
+    const auto count = static_cast<unsigned>(std::min(threads, kHashingThreadsMax));
+    auto workers = std::make_shared<std::optional<identity::SlowWorkers>>();
+    return [&loop, count, workers](bool bulk, io::Task work, io::Task done) {
+        identity::SlowWorkers& started =
+            *workers ? **workers : workers->emplace(count, kPasswordsWaitingMax);
+        return started.submit(bulk ? "bulk" : "", std::move(work), loop,
+                              [alive = std::weak_ptr(workers), then = std::move(done)]() mutable {
+                                  if (!alive.expired()) {
+                                      then();
+                                  }
+                              });
+    };
+}
+
+ClearPassword generate_password() {
+    ClearPassword password;
+    password.text = auth::generated_password(random_bytes(auth::kGeneratedPasswordRandomBytes));
+    password.cost = auth::PasswordCost::kLight;  // the least that older nodes can verify
+    password.generated = true;
+    return password;
+}
+
+bool hash_clear_password(const ClearPassword& password, std::vector<auth::Credential> held,
+                         std::uint32_t level, const Offload& offload,
+                         absl::AnyInvocable<void(std::string hash)> take) {
+    if (password.generated && level >= kLevelOfForeignHashes) {
+        take(auth::hash_generated_password(password.text));
+        return true;
+    }
+    auto hash = std::make_shared<std::string>();
+    return offload(
+        password.bulk,
+        [password, before = std::move(held), hash] { *hash = hash_or_held(password, before); },
+        [hash, then = std::move(take)]() mutable { then(std::move(*hash)); });
+}
+
+std::string fault_at_level(const std::vector<auth::Credential>& passwords, std::uint32_t level) {
+    const auto of_every_level = [](const auth::Credential& one) {
+        const auto hash = auth::parse_password_hash(one.value);
+        return hash && hash->is_of_every_level();
+    };
+    return level >= kLevelOfForeignHashes || std::ranges::all_of(passwords, of_every_level)
+               ? std::string()
+               : std::string(kHashNeedsLevel);
+}
+
+}  // namespace causeway::api

@@ -1,0 +1,51 @@
+// What the API does with the passwords of devices: it generates them, has clear ones hashed before
+// they reach the log, and keeps hashes out of a cluster whose older nodes could not verify them.
+// Inside this module; the API's loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include <absl/functional/any_invocable.h>
+
+#include "core/io/loop.h"
+#include "gateway/clients/auth/device.h"
+#include "gateway/clients/auth/password.h"
+
+namespace causeway::api {
+
+// Effect: `work` runs on another thread, and then `done` on the API's loop. Work that is `bulk`
+// takes turns with the rest. False, and neither runs: too much waits.
+using Offload = std::function<bool(bool bulk, io::Task work, io::Task done)>;
+// On `threads` threads, which are started when the first work comes and end with the last copy of
+// the result. They are not those that check logins, so an import keeps no device waiting.
+[[nodiscard]] Offload offload_to_threads(io::Loop& loop, std::size_t threads);
+
+// A password that is to become a hash.
+struct ClearPassword {
+    std::string text;  // empty: there is none
+    auth::PasswordCost cost = auth::PasswordCost::kFull;
+    bool generated = false;
+    bool bulk = false;      // of an import
+    bool any_cost = false;  // a hash that the device has stays if it fits, whatever its cost
+};
+[[nodiscard]] ClearPassword generate_password();
+
+// Effect: `take` gets the hash, at once for a generated password at kLevelOfForeignHashes. That is
+// one of `held` if it fits, so that repeating a request changes nothing and closes no connection.
+// False, and `take` is not called: too much waits.
+bool hash_clear_password(const ClearPassword& password, std::vector<auth::Credential> held,
+                         std::uint32_t level, const Offload& offload,
+                         absl::AnyInvocable<void(std::string hash)> take);
+
+// Why these hashes cannot be stored at this level; empty: they can.
+[[nodiscard]] std::string fault_at_level(const std::vector<auth::Credential>& passwords,
+                                         std::uint32_t level);
+inline constexpr std::string_view kHashNeedsLevel =
+    "a hash other than scrypt needs level 6: run version 1.5 on every node, then `causeway cluster "
+    "upgrade finish`";
+
+}  // namespace causeway::api
