@@ -101,7 +101,7 @@ void UnloggedOrder::end(std::string& frames) {
 void UnloggedOrder::give(Batch batch) {
     SharedBytes frames = SharedBytes::take(std::move(batch.frames));
     if (batch.stream == 0) {
-        apply_(replica::UnloggedFromPeer{std::move(frames), batch.number});
+        apply_(replica::UnloggedFromPeer{std::move(frames), batch.number, replica_.term()});
     } else {
         apply_(replica::ApplyUnlogged{batch.stream, std::move(frames), replica_.term(),
                                       batch.number, batch.logged_bytes});

@@ -112,6 +112,11 @@ void encode(const CommandHeader& header, const Barrier& command, std::string& ou
 }
 bool decode(ByteReader& in, Barrier& out) { return read_command(in, out); }
 
+void encode(const CommandHeader& header, const Readable& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, Readable& out) { return read_command(in, out); }
+
 void encode(const CommandHeader& header, const SelfPublish& command, std::string& out) {
     write_command(header, command, out);
 }

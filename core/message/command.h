@@ -60,6 +60,7 @@ enum class CommandKind : std::uint8_t {
     kForget,    // an operator clears the state of a rule; from level 5 on
     kNextPage,  // a client has taken a page of retained messages; from level 6 on
     kBarrier,   // a client waits for what it has under way to other sets; from level 6 on
+    kReadable,  // the permissions of a connected client have changed; from level 6 on
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.
@@ -74,7 +75,7 @@ enum class ResultCode : std::uint8_t {
     kNotFound,       // no such packet id, queue or receipt
     kInvalid,        // bytes that are no command (our own fault, or a newer version's)
     kLater,          // other sets must apply something first; StreamOutputs::settled follows
-    kConflict,       // a record has another revision than expected: nothing was done
+    kConflict,       // a record has another revision, or a session another user: nothing was done
 };
 
 struct CommandHeader {
@@ -103,6 +104,17 @@ struct WillView {
 
 inline constexpr std::uint32_t kNeverExpires = 0xFFFFFFFF;
 
+// Who opens a session. Apply ignores it below kLevelOfUsers.
+struct Opener {
+    std::string_view device{};       // its key; empty: it is no registered device
+    std::string_view readable{};     // read_filter.h
+    std::uint32_t sessions_max = 0;  // of a user in one set; 0: no limit
+    bool user = false;               // nobody else may take the session
+    bool own_id = false;             // the device's record gives it this client id
+
+    [[nodiscard]] bool known() const { return !device.empty() || !readable.empty(); }
+};
+
 struct Open {
     std::string_view client_id;
     std::string_view username;
@@ -113,7 +125,10 @@ struct Open {
     bool clean_start = false;
     std::optional<WillView> will;
     std::string_view peer_host{};  // for events; ignored below kLevelOfInsight
+    Opener opener{};
 };
+// The detail of kQuotaExceeded if it is the user that has too many sessions, and not the set.
+inline constexpr std::string_view kUserIsFull = "u";
 
 // The answer to kOpen, in CommandResult::detail.
 struct OpenAnswer {
@@ -144,6 +159,7 @@ struct Publish {
     std::string_view outputs;  // what rules made of it: encoded RouteOutput list
     std::uint64_t rule_version = 0;
     // QoS 0 between sets: only for one member of each of these shared subscriptions, { string }.
+    // A string that begins with NUL goes on with PeerItem::passed for the subscription behind it.
     std::string_view groups;
     // For the router only; cut off before the command is logged. Always the last field.
     std::string_view username;
@@ -221,6 +237,12 @@ struct NextPage {
     std::uint64_t epoch = 0;
 };
 
+// Replaces Opener::readable. Below level 6 it is kInvalid and changes nothing, in every program.
+struct Readable {
+    std::uint64_t epoch = 0;
+    std::string_view filter;
+};
+
 // It is settled when these sets have applied all that this one had for them of this client, or
 // after 5 s. Below level 6 it is kInvalid and changes nothing, in every program.
 struct Barrier {
@@ -289,6 +311,7 @@ inline constexpr std::uint64_t kNoRecord = 0;
 inline constexpr std::uint64_t kAnyRevision = ~std::uint64_t{0};
 inline constexpr std::size_t kRecordKeyBytesMax = 256;
 inline constexpr std::size_t kRecordValueBytesMax = 16U << 10;
+inline constexpr std::size_t kLargeRecordValueBytesMax = 64U << 10;  // from kLevelOfUsers on
 
 struct RecordPut {
     std::string_view key;
@@ -364,6 +387,7 @@ void encode(const CommandHeader& header, const Ack& command, std::string& out);
 void encode(const CommandHeader& header, const Received& command, std::string& out);
 void encode(const CommandHeader& header, const NextPage& command, std::string& out);
 void encode(const CommandHeader& header, const Barrier& command, std::string& out);
+void encode(const CommandHeader& header, const Readable& command, std::string& out);
 // `seq` comes back in the leader's results. `quiet`: of long work only what sends gateways nothing.
 void encode_step(std::uint64_t seq, std::string& out, bool quiet = false);
 void encode(const CommandHeader& header, const QueueDeclare& command, std::string& out);
@@ -394,6 +418,7 @@ bool decode(ByteReader& in, Ack& out);
 bool decode(ByteReader& in, Received& out);
 bool decode(ByteReader& in, NextPage& out);
 bool decode(ByteReader& in, Barrier& out);
+bool decode(ByteReader& in, Readable& out);
 bool decode(ByteReader& in, QueueDeclare& out);
 bool decode(ByteReader& in, QueueSend& out);
 bool decode(ByteReader& in, QueueReceive& out);

@@ -108,7 +108,21 @@ void fields(auto& a, flat::Is<Open> auto& v) {
     bool has_will = v.will.has_value();
     a.boolean("has will", has_will);
     a.optional("has will", has_will, v.will);
-    a.trailing("it is known", !v.peer_host.empty(), [&] { a.string("peer host", v.peer_host); });
+    a.trailing("any of it is known", !v.peer_host.empty() || v.opener.known(), [&] {
+        a.string("peer host", v.peer_host);
+        a.trailing("it is a device or has a read filter", v.opener.known(), [&] {
+            a.string("key of the device", v.opener.device);
+            a.packed(flat::bits<0x01>("it is a user", v.opener.user),
+                     flat::bits<0x02>("the client id is its own", v.opener.own_id));
+            a.varint("sessions max of the user (0: no limit)", v.opener.sessions_max);
+            a.string("read filter", v.opener.readable);
+        });
+    });
+}
+
+void fields(auto& a, flat::Is<Readable> auto& v) {
+    a.varint("epoch", v.epoch);
+    a.string("read filter", v.filter);
 }
 
 void fields(auto& a, flat::Is<Close> auto& v) {
@@ -354,6 +368,7 @@ inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<Forget>(CommandKind::kForget, "forget"),
     flat::Kind<NextPage>(CommandKind::kNextPage, "next page"),
     flat::Kind<Barrier>(CommandKind::kBarrier, "barrier"),
+    flat::Kind<Readable>(CommandKind::kReadable, "readable"),
 };
 
 }  // namespace causeway

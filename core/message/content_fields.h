@@ -148,6 +148,10 @@ void fields(auto& a, flat::Is<PeerItem> auto& v) {
         a.string("body", v.body);
     });
     fields_from_level_6(a, v);
+    a.when("kind 7", v.kind == Kind::kGroup, [&] {
+        a.trailing("there are any, from level 6", !v.passed.empty(),
+                   [&] { a.string("sets that have passed it on (a varint each)", v.passed); });
+    });
 }
 
 }  // namespace causeway

@@ -92,6 +92,9 @@ struct PeerItem {
     std::string_view page{};  // { string }, each an item of kind kMessage
     bool resumed = false;     // the ask is answered even if nothing is found
     Presence presence{};
+    // Groups, { varint set }. A set is named once if none of its connected members may read the
+    // message, and twice if none of those that are away may either.
+    std::string_view passed{};
 };
 
 void encode(const CommandHeader& header, const SetLayout& command, std::string& out);

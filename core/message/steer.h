@@ -84,6 +84,9 @@ struct View {
     std::string stopped_at{};
     std::vector<SessionView> sessions{};
     std::vector<MessageView> retained{};
+    // Of kSession, and of kNamed with one name; from level 6 on.
+    std::string user{};     // the key of the user that the session belongs to; empty: of nobody
+    bool filtered = false;  // the set keeps from it what it may not read
 };
 
 // CommandKind::kSteer. kNotFound: there is no such session or subscription.

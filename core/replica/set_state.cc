@@ -184,7 +184,7 @@ void SetState::perform(ApplyUnlogged& work) {
 }
 
 void SetState::perform(UnloggedFromPeer& work) {
-    unlogged_.push_back(Unlogged{0, std::move(work.frames), Term{}, work.batch});
+    unlogged_.push_back(Unlogged{0, std::move(work.frames), work.term, work.batch});
 }
 
 void SetState::perform(UnloggedFirst& work) { hand_out_first(work, false); }

@@ -158,6 +158,7 @@ struct ReadRecords {
 struct UnloggedFromPeer {
     SharedBytes frames;
     std::uint64_t batch = 0;  // for UnloggedFirst
+    Term term{};              // in which the leader took them, as it may pass some on
 };
 // Says to every attached gateway that nothing is missing, so that it knows its leader lives.
 struct Beat {};

@@ -72,13 +72,13 @@ void Events::opened(const Session& session, const Open& command) {
     }
 }
 
-void Events::refused(const Open& command) {
+void Events::refused(const Open& command, std::string_view why) {
     Event event;
     event.kind = EventKind::kClientConnack;
     event.client_id = command.client_id;
     event.username = command.username;
     event.peer_host = host_of(command);
-    event.reason = "quota_exceeded";
+    event.reason = why;
     event.clean_start = command.clean_start;
     event.session_expiry_interval_s = command.session_expiry_interval_s;
     queues_.emit(event);

@@ -31,7 +31,7 @@ public:
     void forget_login(Session& session);
 
     void opened(const Session& session, const Open& command);
-    void refused(const Open& command);
+    void refused(const Open& command, std::string_view why);
     void detached(const Session& session, std::string_view why);
     void subscription(EventKind kind, const Session& session, std::string_view filter,
                       std::uint8_t qos);

@@ -108,7 +108,7 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
             keys_.take_from_peer(item.body, item.from_event);
             break;
         case PeerItemKind::kGroup:
-            sharing_.deliver_to_group(item.filter, message);
+            sharing_.deliver_to_group(item.filter, message, item.passed);
             break;
         case PeerItemKind::kRetained:
             inboxes_.deliver_retained_from_peer(item.session, item.filter, message);

@@ -85,7 +85,8 @@ void Fanout::merge_targets() {
 
 std::size_t Fanout::deliver(const Outgoing& message) {
     collect(message, ToGroups::kLogged);
-    deliver_collected(message, false);  // [MQTT-4.5.0-1]
+    const std::size_t subscribers = recipients_.size();  // also those that may not read it
+    deliver_collected(message, false);                   // [MQTT-4.5.0-1]
     if (!sets_.empty()) {
         const PeerItem item = peer_item_of(message, PeerItemKind::kMessage);
         for (const GroupId set : sets_) {
@@ -99,7 +100,7 @@ std::size_t Fanout::deliver(const Outgoing& message) {
             ++groups;
         }
     }
-    return recipients_.size() + sets_.size() + groups;
+    return subscribers + sets_.size() + groups;
 }
 
 std::size_t Fanout::deliver_here(const Outgoing& message) {
@@ -110,10 +111,10 @@ std::size_t Fanout::deliver_here(const Outgoing& message) {
 
 Fanout::Elsewhere Fanout::deliver_unlogged(const Outgoing& message) {
     collect(message, ToGroups::kUnlogged);
-    deliver_collected(message, true);
     if (recipients_.empty() && sets_.empty() && chosen_.empty()) {
         steps::unwanted(context_, message.body);
     }
+    deliver_collected(message, true);
     Elsewhere elsewhere;
     elsewhere.sets = sets_;
     for (const Sharing::Chosen& chosen : chosen_) {
@@ -140,6 +141,7 @@ void Fanout::deliver_collected(const Outgoing& message, bool attached_only) {
         to.qos = attached_only ? 0 : std::min(to.qos, message.qos);  // [MQTT-3.8.4-8]
         to.retain = to.retain && message.retain;                     // [MQTT-3.3.1-12]
     }
+    inboxes_.keep_readers(message, recipients_);
     if (!recipients_.empty()) {
         inboxes_.deliver_all(message, recipients_);
     }

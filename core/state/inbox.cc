@@ -118,7 +118,18 @@ void Inboxes::deliver_retained(Session& session, const Outgoing& message,
     if (subscription.identifier != 0) {
         to.ids.push_back(subscription.identifier);
     }
-    deliver(message, to);
+    if (!withholds(message, to)) {
+        deliver(message, to);
+    }
+}
+
+bool Inboxes::withholds(const Outgoing& message, const Recipient& to) const {
+    if (users_.may_read(*to.session, message.topic, to.qos)) {
+        return false;
+    }
+    steps::spared(context_, message.body, steps::subscriber(to.session->client_id),
+                  "its permissions do not allow it to receive this");
+    return true;
 }
 
 void Inboxes::deliver_retained_from_peer(std::uint64_t session_id, std::string_view filter,

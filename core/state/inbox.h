@@ -30,6 +30,7 @@
 #include "core/state/recipient.h"
 #include "core/state/session_table.h"
 #include "core/state/streams.h"
+#include "core/state/users.h"
 #include "core/state/work.h"
 
 namespace causeway::state {
@@ -46,6 +47,7 @@ public:
         Events& events;
         InboxStore& store;
         DropNotices& notices;
+        const Users& users;
     };
     Inboxes(Context& context, const Uses& uses)
         : context_(context),
@@ -56,7 +58,8 @@ public:
           former_owners_(uses.former_owners),
           events_(uses.events),
           store_(uses.store),
-          notices_(uses.notices) {}
+          notices_(uses.notices),
+          users_(uses.users) {}
 
     // Effect: reads the inbox of a session that was loaded. False: a row is damaged.
     bool load(Session& session);
@@ -67,7 +70,13 @@ public:
     void deliver(const Outgoing& message, const Recipient& to, std::uint64_t body_id = 0);
     // The same for each recipient. A message with several durable copies is stored once.
     void deliver_all(const Outgoing& message, const std::vector<Recipient>& recipients);
-    // A retained message for one session and subscription.
+    // Effect: removes those that may not read the message.
+    void keep_readers(const Outgoing& message, std::vector<Recipient>& recipients) const {
+        if (users_.filters_any()) {
+            std::erase_if(recipients, [&](const Recipient& to) { return withholds(message, to); });
+        }
+    }
+    // A retained message for one session and subscription, if the session may read it.
     void deliver_retained(Session& session, const Outgoing& message,
                           const Subscription& subscription, bool paced);
     // The same from a set below level 6, if the session still has the subscription.
@@ -94,6 +103,7 @@ public:
     }
 
 private:
+    [[nodiscard]] bool withholds(const Outgoing& message, const Recipient& to) const;
     // The session that this connection owns, or that waits for its last word: of what its client
     // has received both may speak.
     [[nodiscard]] Session* receiver(std::uint64_t epoch, StreamId stream);
@@ -118,6 +128,7 @@ private:
     Events& events_;
     InboxStore& store_;
     DropNotices& notices_;
+    const Users& users_;
     std::vector<std::uint64_t> caught_up_;
 };
 

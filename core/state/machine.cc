@@ -266,8 +266,13 @@ ResultCode Machine::Parts::perform_session(const CommandHeader& header, ByteRead
                 return sessions.subscriptions.unsubscribe(c, stream, detail);
             });
         case CommandKind::kAck:
-            return with<Ack>(in,
-                             [&](const Ack& c) { return sessions.inboxes.acknowledge(c, stream); });
+            return with<Ack>(in, [&](const Ack& c) {
+                sessions.sharing.take_back(c, stream);
+                return sessions.inboxes.acknowledge(c, stream);
+            });
+        case CommandKind::kReadable:
+            return with<Readable>(
+                in, [&](const Readable& c) { return sessions.life.set_readable(c, stream); });
         case CommandKind::kReceived:
             return with<Received>(
                 in, [&](const Received& c) { return sessions.inboxes.received(c, stream); });

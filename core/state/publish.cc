@@ -328,12 +328,10 @@ void Publisher::publish_unlogged(const Publish& command, bool from_peer) {
     const Outgoing message = qos0_message_of(command, context_.now());
     steps::note(context_, command.body, steps::Kind::kApplied, {}, "at QoS 0, without the log");
     if (from_peer) {
-        ByteReader filters(command.groups);
-        if (filters.at_end()) {
+        if (command.groups.empty()) {
             fanout_.deliver_unlogged_here(message);
-        }
-        while (!filters.at_end()) {
-            sharing_.deliver_unlogged_to_group(filters.string(), message);
+        } else {
+            share_unlogged(command, message);
         }
         return;
     }
@@ -351,6 +349,25 @@ void Publisher::publish_unlogged(const Publish& command, bool from_peer) {
     for (const auto& [set, filters] : elsewhere.groups) {
         bare.groups = filters;
         name_unlogged(bare, {set});
+    }
+}
+
+void Publisher::share_unlogged(const Publish& command, const Outgoing& message) {
+    for (ByteReader in(command.groups); !in.at_end();) {
+        std::string_view filter = in.string();
+        std::string passed;
+        if (filter.starts_with('\0')) {
+            passed = filter.substr(1);
+            filter = in.string();
+        }
+        if (const auto next = sharing_.deliver_unlogged_to_group(filter, message, passed)) {
+            std::string groups;
+            ByteWriter(groups).string('\0' + passed);
+            ByteWriter(groups).string(filter);
+            Publish onward = command;
+            onward.groups = groups;
+            name_unlogged(onward, {*next});
+        }
     }
 }
 

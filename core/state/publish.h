@@ -78,6 +78,8 @@ private:
     // Effect: the sets get the frame of this publish, each with its place in the stream to it.
     void name_unlogged(const Publish& bare, const std::vector<GroupId>& sets);
     // To the set that owns its topic.
+    // QoS 0 that another set has sent for shared subscriptions.
+    void share_unlogged(const Publish& command, const Outgoing& message);
     void forward(const Outgoing& message, bool retain_only);
     // Keeps a retained message, or counts that it did not fit.
     void keep(const Outgoing& message);

@@ -47,8 +47,10 @@ void Records::changed(std::string_view key) {
 }
 
 ResultCode Records::put(const RecordPut& command, std::string& detail) {
+    const std::size_t value_bytes_max =
+        context_.since(kLevelOfUsers) ? kLargeRecordValueBytesMax : kRecordValueBytesMax;
     if (command.key.empty() || command.key.size() > kRecordKeyBytesMax ||
-        command.value.size() > kRecordValueBytesMax) {
+        command.value.size() > value_bytes_max) {
         return ResultCode::kInvalid;
     }
     const Held held = find(command.key);

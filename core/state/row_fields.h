@@ -132,7 +132,8 @@ void fields(auto& a, flat::Is<Session> auto& v) {
              flat::bits<0x04>("has will", has_will), flat::bits<0x08>("has inbox", has_inbox),
              flat::bits<0x10>("was sent QoS 1 or 2 past an inbox", v.direct),
              flat::bits<0x20>("has a login row, from level 4", v.has_login),
-             flat::bits<0x40>("has begun a page, from level 6", has_page));
+             flat::bits<0x40>("has begun a page, from level 6", has_page),
+             flat::bits<0x80>("is a device's under its own id, from level 6", v.of_device));
     a.string("client id", v.client_id);
     a.varint("epoch", v.epoch);
     a.varint("stream", v.stream);
@@ -166,6 +167,12 @@ void fields(auto& a, flat::Is<Subscription> auto& v) {
 void fields(auto& a, flat::Is<LoginRow> auto& v) {
     a.string("username", v.username);
     a.string("peer host", v.peer_host);
+}
+
+void fields(auto& a, flat::Is<UserRow> auto& v) {
+    a.string("key of the user (empty: none)", v.user);
+    a.string("read filter", v.readable);
+    a.varint("tail of the inbox when the filter last changed", v.changed_at);
 }
 
 void fields(auto& a, flat::Is<FormerOwnerRow> auto& v) {

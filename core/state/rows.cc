@@ -40,6 +40,9 @@ bool decode(std::string_view in, KeptRuleRow& out) { return flat::read<kRowsRefu
 void encode(const KeptKeyRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, KeptKeyRow& out) { return flat::read<kRowsRefuse>(in, out); }
 
+void encode(const UserRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, UserRow& out) { return flat::read<kRowsRefuse>(in, out); }
+
 void encode(const Session& session, std::string& out) { flat::write(session, out); }
 bool decode(std::string_view in, Session& out) { return flat::read<kRowsRefuse>(in, out); }
 

@@ -29,6 +29,12 @@ struct LoginRow {
     std::string_view username;
     std::string_view peer_host;
 };
+struct UserRow {
+    std::string user;      // the key of a device; empty: none
+    std::string readable;  // core/message/read_filter.h
+    // The inbox's tail when `readable` last changed: items up to it may be unreadable.
+    std::uint64_t changed_at = 0;
+};
 struct FormerOwnerRow {
     std::uint64_t epoch = 0;
     StreamId stream = 0;
@@ -83,6 +89,7 @@ void encode(const RefusedRow& row, std::string& out);
 void encode(const FenceRow& row, std::string& out);
 void encode(const FormerOwnerRow& row, std::string& out);
 void encode(const LoginRow& row, std::string& out);
+void encode(const UserRow& row, std::string& out);
 void encode(const RecordTotalsRow& row, std::string& out);
 void encode(const RecordRow& row, std::string& out);
 void encode(const RetainedRow& row, std::string& out);
@@ -105,6 +112,7 @@ bool decode(std::string_view in, RefusedRow& out);
 bool decode(std::string_view in, FenceRow& out);
 bool decode(std::string_view in, FormerOwnerRow& out);
 bool decode(std::string_view in, LoginRow& out);
+bool decode(std::string_view in, UserRow& out);
 bool decode(std::string_view in, RecordTotalsRow& out);
 bool decode(std::string_view in, RecordRow& out);
 bool decode(std::string_view in, RetainedRow& out);

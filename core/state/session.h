@@ -7,6 +7,7 @@
 // header has the invariants:
 //   SessionTable   id, client_id, epoch, stream, nonce, attached, dirty, in_backlog, in_dropped
 //   Sessions       expiry_s, expires_at, receive_maximum, present
+//   Users          of_device, has_user, filtered
 //   Wills          will, will_at
 //   Subscriptions  subscriptions
 //   Incoming       incoming
@@ -98,6 +99,7 @@ struct Session {
     bool in_backlog = false;  // these two: session_lists.h; in memory only
     bool in_dropped = false;
     bool has_login = false;  // it has a row in Table::kLogin
+    bool of_device = false;  // a registered device has opened it under its own client id
     std::uint64_t nonce = 0;
     std::uint32_t expiry_s = 0;  // session expiry interval; kNeverExpires: never
     std::uint16_t receive_maximum = 65535;
@@ -105,9 +107,11 @@ struct Session {
     bool present = false;  // what the last OPEN was answered
     bool direct = false;   // it was sent something at QoS 1 or 2 past an inbox
     bool dirty = false;
+    bool has_user = false;  // these two: by its row in Table::kUser
+    bool filtered = false;
     std::uint32_t page_bytes = 0;  // of paced deliveries since its client last asked for more
-    SetMs expires_at = 0;  // when detached; 0: not at all
-    SetMs will_at = 0;     // 0: no will waits
+    SetMs expires_at = 0;          // when detached; 0: not at all
+    SetMs will_at = 0;             // 0: no will waits
     std::unique_ptr<Will> will;
     std::unique_ptr<Inbox> inbox;  // null: it ends with its connection, and is in no group
     SubscriptionSet subscriptions;

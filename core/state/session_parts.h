@@ -18,6 +18,7 @@
 #include "core/state/share.h"
 #include "core/state/subscribe.h"
 #include "core/state/subscription_index.h"
+#include "core/state/users.h"
 #include "core/state/wills.h"
 
 namespace causeway::state {
@@ -36,29 +37,31 @@ struct SessionParts {
         : groups(context),
           former_owners(context),
           table(context),
+          users(context, table),
           incoming(table),
           events(context, uses.items, uses.queues),
           wills(context, table, uses.queues),
           store(context, table, uses.items, uses.work),
           notices(context, table),
           inboxes(context, {table, uses.items, uses.work, uses.streams, former_owners, events,
-                            store, notices}),
+                            store, notices, users}),
           index(context, groups),
           presences(context, groups, uses.peers, uses.work, uses.streams),
           sharing(context, {table, uses.items, uses.work, uses.streams, uses.peers, groups, store,
-                            inboxes, presences}),
+                            inboxes, presences, users}),
           fanout(context, uses.peers, index, inboxes, sharing),
           subscriptions(context, {table, uses.work, uses.peers, uses.interests, events, store,
                                   notices, index, sharing}),
           late_answers(context, {table, uses.streams, uses.peers, uses.interests, subscriptions}),
           life(context, {table, uses.streams, former_owners, events, wills, store, inboxes, sharing,
-                         subscriptions}) {}
+                         subscriptions, users}) {}
     SessionParts(const SessionParts&) = delete;
     SessionParts& operator=(const SessionParts&) = delete;
 
     // After the work list was loaded. False: a row is damaged.
     bool load() {
-        if (!groups.load() || !former_owners.load() || !table.load() || !subscriptions.load()) {
+        if (!groups.load() || !former_owners.load() || !table.load() || !users.load() ||
+            !subscriptions.load()) {
             return false;
         }
         index.load_interests();
@@ -80,6 +83,7 @@ struct SessionParts {
     Groups groups;
     FormerOwners former_owners;
     SessionTable table;
+    Users users;
     Incoming incoming;
     Events events;
     Wills wills;

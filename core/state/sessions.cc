@@ -42,16 +42,35 @@ Session* Sessions::resumable(Session& session, const Open& command) {
     return left;
 }
 
+ResultCode Sessions::claim(const Open& command, std::string& answer) {
+    Session* session = table_.of_client(command.client_id);
+    const Users::Claim judged = users_.judge(session, command.opener);
+    if (judged == Users::Claim::kForeign) {
+        events_.refused(command, "client_identifier_not_valid");
+        return ResultCode::kConflict;
+    }
+    const bool too_many = judged == Users::Claim::kTooMany;
+    if (too_many || (session == nullptr && table_.size() >= context_.meta.limits.sessions_max)) {
+        events_.refused(command, "quota_exceeded");
+        answer.append(too_many ? kUserIsFull : std::string_view{});
+        return ResultCode::kQuotaExceeded;
+    }
+    if (session != nullptr && judged == Users::Claim::kEvicts) {
+        end_now(*session);
+    }
+    return ResultCode::kOk;
+}
+
 // INV-one-owner.
 ResultCode Sessions::open(const Open& command, StreamId stream, std::string& answer) {
     Session* session = table_.of_client(command.client_id);
     const bool again = session != nullptr && session->attached && session->stream == stream &&
                        session->nonce == command.nonce;
-    if (session == nullptr && table_.size() >= context_.meta.limits.sessions_max) {
-        events_.refused(command);
-        return ResultCode::kQuotaExceeded;
-    }
     if (!again) {
+        if (const ResultCode code = claim(command, answer); code != ResultCode::kOk) {
+            return code;
+        }
+        session = table_.of_client(command.client_id);
         const bool owed = session != nullptr && may_owe(*session, stream);
         const std::uint64_t old_epoch = owed ? session->epoch : 0;
         const StreamId old_stream = owed ? session->stream : 0;
@@ -82,6 +101,7 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
 void Sessions::attach(Session& session, const Open& command, StreamId stream) {
     table_.attach(session, stream, command.nonce);
     events_.keep_login(session, command);
+    users_.opened(session, command.opener);
     disarm(session);  // [MQTT-4.1.0-1]
     const std::uint32_t expiry_max = context_.meta.limits.session_expiry_max_s;
     session.expiry_s = std::min(command.session_expiry_interval_s, expiry_max);
@@ -137,6 +157,7 @@ void Sessions::end(Session& session) {
     store_.abandon(session);
     former_owners_.forget(session.id);
     events_.forget_login(session);
+    users_.forget(session);
     table_.erase(session);
 }
 
@@ -151,6 +172,19 @@ void Sessions::end_now(Session& session) {
     }
     session.expiry_s = 0;
     detach(session, CloseReason::kLost, context_.now(), "lost");
+}
+
+ResultCode Sessions::set_readable(const Readable& command, StreamId stream) {
+    if (!context_.since(kLevelOfUsers)) {
+        return ResultCode::kInvalid;
+    }
+    Session* session = table_.owner(command.epoch, stream);
+    if (session == nullptr) {
+        return ResultCode::kStale;
+    }
+    users_.set_readable(*session, command.filter);
+    sharing_.attached(*session);  // it may now read what waits for members that are away
+    return ResultCode::kOk;
 }
 
 // INV-session-end.

@@ -27,6 +27,7 @@
 #include "core/state/share.h"
 #include "core/state/streams.h"
 #include "core/state/subscribe.h"
+#include "core/state/users.h"
 #include "core/state/wills.h"
 
 namespace causeway::state {
@@ -44,6 +45,7 @@ public:
         Inboxes& inboxes;
         Sharing& sharing;
         Subscriptions& subscriptions;
+        Users& users;
     };
     Sessions(Context& context, const Uses& uses)
         : context_(context),
@@ -55,13 +57,17 @@ public:
           store_(uses.store),
           inboxes_(uses.inboxes),
           sharing_(uses.sharing),
-          subscriptions_(uses.subscriptions) {}
+          subscriptions_(uses.subscriptions),
+          users_(uses.users) {}
 
     // Effect: sets the timer of a session that will expire; also for one that was loaded.
     void arm(const Session& session);
 
     // `answer` gets an OpenAnswer. kQuotaExceeded: there is no room for another session.
+    // kConflict: the session is somebody else's (users.h).
     ResultCode open(const Open& command, StreamId stream, std::string& answer);
+    // kStale: it is not from the owner.
+    ResultCode set_readable(const Readable& command, StreamId stream);
     // kStale: it is not from the owner. From the former owner it still counts as the last word.
     ResultCode close(const Close& command, StreamId stream);
     // Effect: the session ends, and its will fires. A connection is told that it has lost it.
@@ -75,6 +81,8 @@ public:
     void on_last_word(std::uint64_t session_id);
 
 private:
+    // kOk: the client may have the session of its id, which is ended first if it was another's.
+    ResultCode claim(const Open& command, std::string& answer);
     // Its owner may have acknowledged something that is not here yet, and comes by another stream.
     [[nodiscard]] bool may_owe(const Session& session, StreamId stream) const;
     // Ends what an earlier connection left. Returns the session to go on with; null: it has ended.
@@ -96,6 +104,7 @@ private:
     Inboxes& inboxes_;
     Sharing& sharing_;
     Subscriptions& subscriptions_;
+    Users& users_;
 };
 
 }  // namespace causeway::state

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/hash.h"
 #include "core/base/seeded_bug.h"
 #include "core/message/topic.h"
 #include "core/state/steps.h"
@@ -28,6 +29,14 @@ bool is_connected(const Member& member) {
                                      : !member.presence || member.presence->connected != 0;
 }
 
+std::size_t times_passed(std::string_view passed, GroupId set) {
+    std::size_t times = 0;
+    for (ByteReader in(passed); !in.at_end() && !in.failed();) {
+        times += in.varint() == set.value() ? 1 : 0;
+    }
+    return times;
+}
+
 }  // namespace
 
 // 3: takes it at once. 2: when its window opens. 1: when it comes back. 0: not at all.
@@ -36,6 +45,9 @@ Sharing::Standing Sharing::standing(const Member& member, const GroupChoice& cho
         return {};
     }
     if (member.session == nullptr) {
+        if (const std::size_t times = times_passed(choice.passed, member.set); times != 0) {
+            return {times == 1 && choice.keep && !choice.own_sessions_only ? 1 : 0};
+        }
         if (choice.own_sessions_only || !member.presence || CAUSEWAY_BUG(kFeedAbsentMembers)) {
             return {choice.own_sessions_only ? 0 : 3};
         }
@@ -64,6 +76,35 @@ bool Sharing::lacks_room(const Member& member) const {
     return member.qos == 0 || !session.inbox ? page_is_full(session) : store_.crowded(session);
 }
 
+bool Sharing::may_read(const Member& member, const Outgoing& message) const {
+    return member.session == nullptr ||
+           users_.may_read(*member.session, message.topic, std::min(member.qos, message.qos));
+}
+
+// One turn cannot serve topics that different members may read: with two such topics in
+// alternation, some members would never be next. The lot comes from what all replicas know.
+const Member* Sharing::draw(const Group& group, const GroupChoice& choice) {
+    const Counters& counters = context_.counters();
+    const std::uint64_t seed = choice.unlogged
+                                   ? ++unlogged_draws_
+                                   : counters.publishes + counters.inbox_made + counters.peer_made +
+                                         counters.peer_accepted + counters.inbox_handed_over;
+    std::vector<const Member*> readiest;
+    int best_readiness = choice.readiness_min;
+    for (const Member& member : group.members) {
+        const int ready = standing(member, choice).readiness;
+        if (ready < best_readiness || !may_read(member, choice.message)) {
+            continue;
+        }
+        if (ready > best_readiness) {
+            readiest.clear();
+            best_readiness = ready;
+        }
+        readiest.push_back(&member);
+    }
+    return readiest.empty() ? nullptr : readiest[hash64(group.filter, seed) % readiest.size()];
+}
+
 const Member* Sharing::choose(Group& group, const GroupChoice& choice) {
     Turns& turns = choice.unlogged ? group.unlogged : group.logged;
     Turn& turn =
@@ -90,7 +131,13 @@ const Member* Sharing::choose(Group& group, const GroupChoice& choice) {
     if (best == nullptr) {
         return nullptr;
     }
-    turn = Turn{best->order(), best == again ? turn.repeats + 1 : 0};
+    if (may_read(*best, choice.message)) {
+        turn = Turn{best->order(), best == again ? turn.repeats + 1 : 0};
+    } else if (best = draw(group, choice); best != nullptr) {
+        best_readiness = standing(*best, choice).readiness;
+    } else {
+        return nullptr;
+    }
     if (!choice.unlogged) {
         groups_.mark(group);
         if (best->session != nullptr) {
@@ -103,9 +150,32 @@ const Member* Sharing::choose(Group& group, const GroupChoice& choice) {
     return best;
 }
 
+// The other sets cannot tell from this set's presence that its members may not read the message.
+void Sharing::note_passing(const Group& group, const Outgoing& message, std::string& passed) const {
+    GroupChoice choice(message);
+    choice.own_sessions_only = true;
+    choice.keep = message.qos != 0;
+    bool any_denied = false;
+    int readiness = 0;
+    for (const Member& member : group.members) {
+        if (may_read(member, message)) {
+            readiness = std::max(readiness, standing(member, choice).readiness);
+        } else {
+            any_denied = true;
+        }
+    }
+    const GroupId self = context_.layout.self();
+    const std::size_t times = !any_denied || readiness > 1 ? 0 : readiness == 1 ? 1 : 2;
+    while (times_passed(passed, self) < times) {
+        ByteWriter(passed).varint(self.value());
+    }
+}
+
 // The sender has chosen this set by what it was told, and that may be old.
-const Member* Sharing::choose_on_arrival(Group& group, const Outgoing& message) {
-    GroupChoice choice;
+const Member* Sharing::choose_on_arrival(Group& group, const Outgoing& message,
+                                         std::string_view passed) {
+    GroupChoice choice(message);
+    choice.passed = passed;
     choice.keep = message.qos != 0;
     if (!context_.since(kLevelOfOneBroker) || CAUSEWAY_BUG(kFeedAbsentMembers)) {
         choice.own_sessions_only = !context_.layout.owns(message.topic);
@@ -129,7 +199,7 @@ const Member* Sharing::choose_on_arrival(Group& group, const Outgoing& message) 
 std::optional<Sharing::Chosen> Sharing::choose_for(std::uint32_t slot, const Outgoing& message,
                                                    bool unlogged) {
     Group& group = groups_.at(slot);
-    GroupChoice choice;
+    GroupChoice choice(message);
     choice.unlogged = unlogged;
     choice.keep = message.qos != 0;
     const Member* member = choose(group, choice);
@@ -151,8 +221,10 @@ Recipient Sharing::recipient_of(const Member& member, std::string_view filter) {
     return to;
 }
 
-void Sharing::send_to_group_of(GroupId set, std::string_view filter, const Outgoing& message) {
+void Sharing::send_to_group_of(GroupId set, std::string_view filter, const Outgoing& message,
+                               std::string_view passed) {
     PeerItem item = peer_item_of(message, PeerItemKind::kGroup);
+    item.passed = passed;
     item.filter = filter;
     peers_.append(set, item);
 }
@@ -170,30 +242,54 @@ void Sharing::hand_to(const Member& member, std::string_view filter, const Outgo
     inboxes_.deliver(message, to);
 }
 
-void Sharing::deliver_to_group(std::string_view filter, const Outgoing& message) {
+void Sharing::deliver_to_group(std::string_view filter, const Outgoing& message,
+                               std::string_view passed) {
     const bool here = context_.layout.owns(message.topic);
     Group* group = groups_.find(filter);
-    const Member* member = group == nullptr ? nullptr : choose_on_arrival(*group, message);
-    if (member != nullptr) {
+    const Member* member = group == nullptr ? nullptr : choose_on_arrival(*group, message, passed);
+    if (member != nullptr && member->session != nullptr) {
         hand_to(*member, filter, message);
+        return;
+    }
+    std::string onward(passed);
+    if (group != nullptr && users_.filters_any()) {
+        note_passing(*group, message, onward);
+    }
+    if (member != nullptr) {
+        send_to_group_of(member->set, filter, message, onward);
     } else if (!here) {
         // Its last member left while the message was on its way; the topic's set has heard so
         // before it gets this.
-        send_to_group_of(context_.layout.owner(message.topic), filter, message);
+        send_to_group_of(context_.layout.owner(message.topic), filter, message, onward);
     } else {
-        steps::dropped(context_, message.body, steps::subscriber(filter), "no member is left");
+        steps::dropped(context_, message.body, steps::subscriber(filter),
+                       onward.empty() ? "no member is left" : "no member may receive this");
     }
 }
 
-void Sharing::deliver_unlogged_to_group(std::string_view filter, const Outgoing& message) {
+std::optional<GroupId> Sharing::deliver_unlogged_to_group(std::string_view filter,
+                                                          const Outgoing& message,
+                                                          std::string& passed) {
     Group* group = groups_.find(filter);
-    GroupChoice choice;
+    if (group == nullptr) {
+        return std::nullopt;
+    }
+    GroupChoice choice(message);
     choice.own_sessions_only = true;
     choice.unlogged = true;
-    const Member* member = group == nullptr ? nullptr : choose(*group, choice);
-    if (member != nullptr) {
+    if (const Member* member = choose(*group, choice)) {
         hand_to(*member, filter, message);
+        return std::nullopt;
     }
+    const std::size_t before = passed.size();
+    note_passing(*group, message, passed);
+    if (passed.size() == before) {
+        return std::nullopt;
+    }
+    choice.own_sessions_only = false;
+    choice.passed = passed;
+    const Member* other = choose(*group, choice);
+    return other == nullptr ? std::nullopt : std::optional(other->set);
 }
 
 void Sharing::regroup(const Session& session) {
@@ -204,6 +300,10 @@ void Sharing::regroup(const Session& session) {
     work.kind = WorkItem::Kind::kRegroup;
     work.id = session.id;
     work.after = store_.before_first(*session.inbox);
+    // What no member of another set may read comes back, and must not be handed over for ever.
+    if (context_.since(kLevelOfUsers)) {
+        ByteWriter(work.after_text).varint(session.inbox->tail);
+    }
     work_.add(std::move(work));
 }
 
@@ -322,7 +422,7 @@ bool Sharing::hand_over(const Item& item, const ItemMessage& message, const Sess
     outgoing.from_event = item.from_event;
     const bool here = context_.layout.owns(message.topic);
     const bool one_broker = context_.since(kLevelOfOneBroker);
-    GroupChoice choice;
+    GroupChoice choice(outgoing);
     choice.own_sessions_only = !here && !one_broker;
     choice.paced = one_broker && from != nullptr;
     choice.keep = from == nullptr;
@@ -341,6 +441,37 @@ bool Sharing::hand_over(const Item& item, const ItemMessage& message, const Sess
     return false;
 }
 
+void Sharing::take_back(const Ack& command, StreamId stream) {
+    if (!users_.filters_any()) {
+        return;
+    }
+    for (const AckRange& range : command.ranges) {
+        const Session* session = table_.owner(range.epoch, stream);
+        const std::uint64_t last =
+            session == nullptr ? 0 : std::min(range.last, users_.doubtful_upto(*session));
+        if (last == 0 || last < range.first || !session->inbox) {
+            continue;
+        }
+        std::vector<std::uint64_t> numbers;
+        for (const InFlight& sent : session->inbox->in_flight) {
+            if (sent.n >= range.first && sent.n <= last && !sent.received) {
+                numbers.push_back(sent.n);
+            }
+        }
+        for (const std::uint64_t n : numbers) {
+            std::string record;
+            std::string body;
+            Item item;
+            ItemMessage message;
+            if (items_.get(session->id, n, record, item) && !item.group.empty() &&
+                items_.message_of(item, body, message) &&
+                !users_.may_read(*session, message.topic, item.qos)) {
+                hand_over(item, message, nullptr);
+            }
+        }
+    }
+}
+
 std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool& more) {
     Session* session = table_.find(work.id);
     more = false;
@@ -351,7 +482,12 @@ std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool&
     const Inbox& inbox = *session->inbox;
     std::vector<std::pair<std::uint64_t, std::string>> found;
     std::uint32_t looked_at = 0;
+    const std::uint64_t last =
+        work.after_text.empty() ? inbox.tail : ByteReader(work.after_text).varint();
     store_.scan(*session, work.after, [&](std::uint64_t n, std::string_view record) {
+        if (n > last) {
+            return false;
+        }
         Item item;
         // Begun at QoS 2, or with a client that is there: finished where it was begun
         // [MQTT-4.8.2-4].

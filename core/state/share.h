@@ -6,6 +6,8 @@
 //
 // Invariants:
 // - A message goes to one member of a group: the next in turn among those that are readiest.
+// - Only a member that may read a message is chosen for it (users.h). A set that was chosen and has
+//   no such member adds itself to PeerItem::passed, and is not chosen for that message again.
 // - A set tells its presence before it passes on what it was sent, so nothing goes round in
 // circles.
 // - Messages that are not in the log have a turn of their own, so they change nothing that is
@@ -17,6 +19,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "core/state/context.h"
@@ -28,6 +31,7 @@
 #include "core/state/presences.h"
 #include "core/state/session_table.h"
 #include "core/state/streams.h"
+#include "core/state/users.h"
 #include "core/state/work.h"
 
 namespace causeway::state {
@@ -45,6 +49,7 @@ public:
         InboxStore& store;
         Inboxes& inboxes;
         Presences& presences;
+        const Users& users;
     };
     Sharing(Context& context, const Uses& uses)
         : context_(context),
@@ -56,7 +61,8 @@ public:
           groups_(uses.groups),
           store_(uses.store),
           inboxes_(uses.inboxes),
-          presences_(uses.presences) {}
+          presences_(uses.presences),
+          users_(uses.users) {}
 
     struct Chosen {
         Member member;
@@ -67,10 +73,18 @@ public:
     // Precondition: the member is a session.
     static Recipient recipient_of(const Member& member, std::string_view filter);
     // Effect: the other set is to choose among its members.
-    void send_to_group_of(GroupId set, std::string_view filter, const Outgoing& message);
+    void send_to_group_of(GroupId set, std::string_view filter, const Outgoing& message,
+                          std::string_view passed = {});
     // A message for one member of a shared subscription, from another set.
-    void deliver_to_group(std::string_view filter, const Outgoing& message);
-    void deliver_unlogged_to_group(std::string_view filter, const Outgoing& message);
+    void deliver_to_group(std::string_view filter, const Outgoing& message,
+                          std::string_view passed);
+    // The same at QoS 0. Returns the set to pass it on to, and has then added this one to `passed`.
+    std::optional<GroupId> deliver_unlogged_to_group(std::string_view filter,
+                                                     const Outgoing& message, std::string& passed);
+    // Before the acknowledgements are performed. A gateway also acknowledges what it has dropped
+    // because the client may no longer read it. Effect: other members get what of that was a
+    // group's.
+    void take_back(const Ack& command, StreamId stream);
 
     // A session has joined the group. Returns the items that its SUBACK must wait for, without
     // which other sets would believe that nobody is connected here.
@@ -98,6 +112,10 @@ public:
 
 private:
     struct GroupChoice {
+        explicit GroupChoice(const Outgoing& of) : message(of) {}
+
+        const Outgoing& message;
+        std::string_view passed;         // as PeerItem has it
         bool own_sessions_only = false;  // another set has chosen this one
         bool unlogged = false;
         bool keep = false;      // who is away may get it when it comes back
@@ -112,7 +130,11 @@ private:
     [[nodiscard]] Standing standing(const Member& member, const GroupChoice& choice) const;
     // The member whose turn it is, of those that are readiest; null: nobody.
     const Member* choose(Group& group, const GroupChoice& choice);
-    const Member* choose_on_arrival(Group& group, const Outgoing& message);
+    [[nodiscard]] bool may_read(const Member& member, const Outgoing& message) const;
+    // One of the readiest members that may read the message, by lot; null: nobody.
+    const Member* draw(const Group& group, const GroupChoice& choice);
+    void note_passing(const Group& group, const Outgoing& message, std::string& passed) const;
+    const Member* choose_on_arrival(Group& group, const Outgoing& message, std::string_view passed);
     void hand_to(const Member& member, std::string_view filter, const Outgoing& message,
                  bool paced = false);
     bool hand_over(const Item& item, const ItemMessage& message, const Session* from);
@@ -133,6 +155,8 @@ private:
     InboxStore& store_;
     Inboxes& inboxes_;
     Presences& presences_;
+    const Users& users_;
+    std::uint64_t unlogged_draws_ = 0;
 };
 
 }  // namespace causeway::state

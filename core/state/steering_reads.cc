@@ -98,6 +98,11 @@ steer::View Steering::read(steer::Query query) const {
             }
             break;
     }
+    if (view.sessions.size() == 1 && query.names.size() <= 1) {
+        const Session& session = *sessions_.table.find(view.sessions.front().id);
+        view.user = sessions_.users.user_of(session);
+        view.filtered = session.filtered;
+    }
     return view;
 }
 

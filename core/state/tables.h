@@ -35,6 +35,7 @@ enum class Table : char {
     kRecordTotals = 'R',
     kAnnounced = 'A',
     kLogin = 'O',  // session id: the user name and address of its last connection
+    kUser = 'Y',   // session id: its user and what it may read; from level 6 on
     // Queues from level 3 on (core/state/queue).
     kPart = 'q',           // name
     kDefinition = 'n',     // name

@@ -27,7 +27,8 @@ struct WorkItem {
         kTrim,        // set: items of the stream to it that were acknowledged
         kFit,         // after: the last session whose interests were fitted to a new layout
         kRegroup,  // id: a session whose messages others of its groups may take; after: the last n;
-                   // set: while it is parked, the one that has no room for them
+                   // set: while it is parked, the one that has no room for them; after_text:
+                   // from level 6 on a varint, the n to end at
         kRetell,   // set: it missed who is present in groups; after_text: the last group told
     };
     enum PeerReplay : std::uint8_t { kAll, kPage, kResumedPage };

@@ -80,6 +80,7 @@ std::string state_rows() {
         row<state::GroupRow>("group"),
         row<state::FormerOwnerRow>("former owner"),
         row<state::LoginRow>("login"),
+        row<state::UserRow>("user"),
         row<state::RecordRow>("record"),
         row<state::RecordTotalsRow>("record totals"),
         row<state::AnnouncedRow>("announced"),

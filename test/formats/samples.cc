@@ -552,6 +552,7 @@ std::vector<Sample> samples() {
     add_trace_samples(all);
     add_keyed_samples(all);
     add_one_broker_samples(all);
+    add_user_samples(all);
     return all;
 }
 

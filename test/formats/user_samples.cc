@@ -1,0 +1,26 @@
+// What users and read filters leave in the log and in the store.
+#include <string>
+#include <vector>
+
+#include "core/message/peer.h"
+#include "core/state/rows.h"
+#include "test/formats/samples.h"
+
+namespace causeway::formats {
+
+void add_user_samples(std::vector<Sample>& all) {
+    Open open;
+    open.client_id = "c";
+    open.opener = {"p/ann", "filter", 300, true, true};
+    all.push_back(command_sample("users/open", open));
+    all.push_back(command_sample("users/readable", Readable{300, "filter"}));
+    PeerItem item;
+    item.kind = PeerItemKind::kGroup;
+    item.filter = "$share/g/#";
+    item.topic = "t";
+    item.passed = "\2\3";
+    all.push_back(record_sample("users/passed_item", item));
+    all.push_back(record_sample("users/row", state::UserRow{"p/ann", "filter", 300}));
+}
+
+}  // namespace causeway::formats
