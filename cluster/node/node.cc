@@ -426,6 +426,9 @@ void Node::watch_rules(io::Loop& loop, absl::AnyInvocable<void(control::RuleVers
 void Node::watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocuments)> take) {
     runtime_->watch_documents(loop, std::move(take));
 }
+void Node::watch_level(io::Loop& loop, absl::AnyInvocable<void(std::uint32_t)> take) {
+    runtime_->watch_level(loop, std::move(take));
+}
 void Node::answer_nodes(io::Loop& loop,
                         absl::AnyInvocable<void(const std::string&, Reply)> answer) {
     runtime_->answer_nodes(loop, std::move(answer));

@@ -226,6 +226,9 @@ public:
     // watchers; before they are destroyed, the node must have stopped.
     using SharedDocuments = std::shared_ptr<const control::Documents>;
     void watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocuments)> take);
+    // Effect: `take` is called on `loop` with the cluster's format level, now and whenever it
+    // rises. One watcher.
+    void watch_level(io::Loop& loop, absl::AnyInvocable<void(std::uint32_t)> take);
     // Effect: the router evaluates this version. A node that does not evaluate the active one does
     // not stand for election.
     void rules_active(std::uint64_t version);

@@ -75,6 +75,7 @@ public:
     void ask_nodes(io::Loop& loop, std::string question,
                    absl::AnyInvocable<void(std::vector<NodeAnswer>)> take);
     void watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocuments)> take);
+    void watch_level(io::Loop& loop, absl::AnyInvocable<void(std::uint32_t)> take);
     void backup(io::Loop& loop, const CutRequest& request, CutAnswered take);
     void set_backup_files(const BackupFiles& files);
     [[nodiscard]] Clock& clock() const { return clock_; }
@@ -282,6 +283,7 @@ private:
     std::vector<absl::AnyInvocable<void(const SharedDocuments&)>> documents_watchers_;
     absl::AnyInvocable<void(const std::string&, Reply)> answerer_;  // empty: nobody answers
     std::uint64_t documents_told_ = 0;
+    absl::AnyInvocable<void(std::uint32_t)> level_watcher_;
     std::unique_ptr<io::Timer> tick_;
     std::unique_ptr<io::Timer> maintenance_;
     io::TurnHook hook_;

@@ -136,6 +136,9 @@ void Node::Runtime::control_changed(const SharedModel& model) {
     }
     control_->on_changed();
     tell_rules(*model);
+    if (level_watcher_) {
+        level_watcher_(model->level);
+    }
     tell_documents(model);
     if (!links_) {
         return;
@@ -310,6 +313,19 @@ void Node::Runtime::watch_documents(io::Loop& loop,
         documents_watchers_.back()(
             std::make_shared<const control::Documents>(control_->model().documents));
         documents_told_ = control_->model().documents_revision;
+    });
+}
+
+void Node::Runtime::watch_level(io::Loop& loop, absl::AnyInvocable<void(std::uint32_t)> take) {
+    auto shared = std::make_shared<decltype(take)>(std::move(take));
+    loop_.post([this, &loop, shared] {
+        level_watcher_ = [&loop, shared,
+                          told = std::optional<std::uint32_t>()](std::uint32_t level) mutable {
+            if (std::exchange(told, level) != level) {
+                loop.post([shared, level] { (*shared)(level); });
+            }
+        };
+        level_watcher_(control_->model().level);
     });
 }
 

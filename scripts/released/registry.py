@@ -20,7 +20,7 @@ def _secret(name: str) -> str:
     return base64.b64encode(f"the secret of device {name}".encode()).decode()
 
 
-def _password_hash() -> str:
+def password_hash() -> str:
     salt = b"sixteen bytes..."
     key = hashlib.scrypt(PASSWORD.encode(), salt=salt, n=1 << 14, r=8, p=1, dklen=32)
     return "$scrypt$ln=14,r=8,p=1$" + (base64.b64encode(salt) + b"$" + base64.b64encode(key)).decode().replace("=", "")
@@ -44,7 +44,7 @@ def fill(hub: Deployment) -> Json:
     hub.ask("PUT", "products/lamp", {"auth": ["hmac"], "enabled": False, "any_client_id": True})
     rotated = hub.ask("POST", "products/meter/rotate")["secret"]
     devices: Json = {
-        "x509": {"certificates": [_issue_certificate(hub)]}, "password": {"passwords": [_password_hash()]},
+        "x509": {"certificates": [_issue_certificate(hub)]}, "password": {"passwords": [password_hash()]},
         "hmac": {"secrets": [_secret("hmac"), {"value": _secret("before"), "until": until_s}]},
         "disabled": {"enabled": False, "secrets": [_secret("disabled")]}, "jwt": {}, "http": {}, "deleted": {},
         "detailed": {"client_id": "its-own", "subject": "CN=detailed", "tags": {"floor": "三"},

@@ -6,9 +6,11 @@ import time
 from pathlib import Path
 
 from folders_test import current_level
+from auth_clients import connect_code
 from hub import run_tests, wait_until
 from released import contents, runs
 from released.archive import BACKUP, copy_of, read_manifest
+from released.registry import PASSWORD, password_hash
 from released.report import Report
 
 PROGRAM, ARCHIVE = sys.argv[1], Path(sys.argv[2])
@@ -135,6 +137,26 @@ def test_a_products_bytes_in_flight_wait_for_level_6():
         assert put(4096)[0] == 200
 
 
+def test_users_wait_for_level_6():
+    def put(path, body):
+        return wait_until("an answer", lambda: (got := hub.nodes[0].send("PUT", path, body))[0] != 503 and got)
+
+    def login():
+        return connect_code(hub.nodes[0].ports()["listeners"][3]["port"], "phone", "alice", PASSWORD)
+
+    filtering = {"auth": ["password"], "filter_deliveries": True}
+    with copy_of(ARCHIVE, PROGRAM) as (hub, _):
+        hub.start()
+        assert put("/v1/products/users", {"auth": ["password"]})[0] == 201
+        assert put("/v1/devices/users/alice", {"passwords": [password_hash()]})[0] == 200
+        for status, answer in (put("/v1/products/users", filtering), put("/v1/devices/users/a%20b", {})):
+            assert status == 409 and "level 6" in answer["error"], answer
+        assert login() == 0x88
+        finish(hub)
+        assert put("/v1/products/users", filtering)[0] == put("/v1/devices/users/a%20b", {})[0] == 200
+        wait_until("the login", lambda: login() == 0)
+
+
 def test_after_the_upgrade():
     with copy_of(ARCHIVE, PROGRAM) as (hub, expected):
         hub.start()
@@ -163,6 +185,7 @@ if __name__ == "__main__":
     if STORED_LEVEL == 5 and ARCHIVE.name == "one-node.tar.xz":
         tests.append(test_earlier_handles_of_sqs_wait_for_level_6)
         tests.append(test_a_products_bytes_in_flight_wait_for_level_6)
+        tests.append(test_users_wait_for_level_6)
     if STORED_LEVEL != current_level():
         tests.append(test_after_the_upgrade)
         if ARCHIVE.name not in ("one-node.tar.xz", BACKUP):  # the other two cover a node alone and a flushed store

@@ -5,7 +5,7 @@ causeway_library(gateway_api COLD
           queue_traffic.cc queue_transactions.cc queues_api.cc
           topic_changes.cc topic_request.cc topics_api.cc sqs_actions.cc sqs_api.cc
           questions.cc marking.cc
-  HEADERS api.h guard.h memory.h messages_api.h metrics.h node_part.h questions.h record_client.h refusals.h register_api.h routes.h secrets.h time_text.h
+  HEADERS user_level.h api.h guard.h memory.h messages_api.h metrics.h node_part.h questions.h record_client.h refusals.h register_api.h routes.h secrets.h time_text.h
           marking.h
   DEPS core_base core_message core_io cluster_node gateway_access gateway_audit gateway_auth gateway_net
        gateway_push gateway_queues gateway_registry gateway_sqs rules_engine rules_runner absl::flat_hash_map

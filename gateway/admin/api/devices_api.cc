@@ -112,7 +112,9 @@ io::HttpResponse refusal_of(const RecordClient::Outcome& outcome) {
         case ResultCode::kQuotaExceeded:
             return error(507, "the set holds as many devices as it may, or the disk is full");
         case ResultCode::kInvalid:
-            return error(413, "too large: a device is at most 16 KiB as it is stored");
+            return error(413,
+                         "too large: a device is at most 64 KiB as it is stored, and 16 KiB "
+                         "below format level 6");
         default:
             return error(503, "the core did not take the request: try again");
     }
@@ -144,13 +146,13 @@ void DevicesApi::handle(const io::HttpRequest& request, io::HttpResponder respon
     const std::size_t slash = rest.find('/');
     const std::size_t end =
         slash == std::string_view::npos ? rest.size() : rest.find('/', slash + 1);
-    const std::string key(rest.substr(0, end));
+    const std::string key = io::percent_decode(rest.substr(0, end)).value_or("");
     const std::string_view action =
         end == std::string_view::npos || end >= rest.size() ? "" : rest.substr(end + 1);
     if (!auth::parse_device_key(key)) {
         responder.respond(error(404,
-                                "use /v1/devices/PRODUCT/DEVICE; each is 1 to 64 of "
-                                "A-Z a-z 0-9 _ . : -"));
+                                "use /v1/devices/PRODUCT/DEVICE; a device's name has 1 to 128 "
+                                "bytes, and is percent-encoded here"));
     } else if (!action.empty()) {
         act(key, action, request, std::move(responder));
     } else if (request.method == "GET") {

@@ -6,6 +6,7 @@
 #include "gateway/admin/api/devices_api.h"
 #include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/secrets.h"
+#include "gateway/admin/api/user_level.h"
 #include "gateway/clients/auth/repeated_key.h"
 
 namespace causeway::api {
@@ -146,14 +147,18 @@ void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view 
         import->add_failure(number, key, "there is no product " + device->product);
         return;
     }
+    if (const std::string early = key_below_level(key, directory_.level()); !early.empty()) {
+        import->add_failure(number, key, early);
+        return;
+    }
     std::string secret;
     if (import->generate && device->secrets.empty()) {
         secret = new_secret();
         device->secrets.push_back({secret, 0});
     }
     const std::string value = auth::encode(*device);
-    if (value.size() > kRecordValueBytesMax) {
-        import->add_failure(number, key, "too large: a device is at most 16 KiB as it is stored");
+    if (value.size() > kLargeRecordValueBytesMax) {
+        import->add_failure(number, key, "too large: a device is at most 64 KiB as it is stored");
         return;
     }
     ++import->under_way;

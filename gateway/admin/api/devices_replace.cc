@@ -6,6 +6,7 @@
 #include "gateway/admin/api/devices_api.h"
 #include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/secrets.h"
+#include "gateway/admin/api/user_level.h"
 
 namespace causeway::api {
 namespace {
@@ -21,6 +22,10 @@ Json shown(const auth::Device& device) {
 void DevicesApi::replace(const std::shared_ptr<Replacement>& replacement) {
     const std::string key = replacement->device.key();
     replacement->secret.clear();
+    if (const std::string early = key_below_level(key, directory_.level()); !early.empty()) {
+        replacement->done(*replacement, error(409, early));
+        return;
+    }
     if (!records_.ready(key) || ++replacement->tries > kReadingsMax) {
         replacement->done(*replacement, unavailable());
         return;

@@ -7,6 +7,7 @@
 #include "gateway/admin/api/changes.h"
 #include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/secrets.h"
+#include "gateway/admin/api/user_level.h"
 #include "gateway/admin/registry/ban.h"
 #include "gateway/clients/auth/crypto.h"
 
@@ -33,7 +34,6 @@ Json product_json(const control::Document& document) {
 
 constexpr const char* kRegistration = "registration";
 constexpr const char* kSecrets = "secrets";
-
 
 bool limits_inflight(const Json& product) {
     const auto limits = product.find("limits");
@@ -217,6 +217,11 @@ void DocumentsApi::replace(const std::shared_ptr<Replacement>& replacement) {
             error(400, product ? "name: is not the one in the path" : product.error().message));
         return;
     }
+    if (const std::string early = product_below_level(*product, directory_.level());
+        !early.empty()) {
+        replacement->responder.respond(error(409, early));
+        return;
+    }
     io::HttpResponse answer = ok(Json::parse(auth::to_json(*product, auth::Secrets::kHidden)),
                                  held == nullptr ? 201 : 200);
     const std::string text = auth::to_json(*product, auth::Secrets::kShown);
@@ -346,6 +351,11 @@ void DocumentsApi::bans(const io::HttpRequest& request, io::HttpResponder respon
     auto ban = registry::parse_ban(request.body);
     if (!ban) {
         responder.respond(error(400, ban.error().message));
+        return;
+    }
+    if (const std::string early = key_below_level(ban->ban.value, directory_.level());
+        ban->ban.kind == auth::Ban::Kind::kDevice && !early.empty()) {
+        responder.respond(error(409, early));
         return;
     }
     const std::string name = registry::name_of(ban->ban);

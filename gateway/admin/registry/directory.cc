@@ -72,9 +72,22 @@ std::vector<std::string> Directory::update(
         }
     }
     documents_ = documents;
-    catalogue_ = std::move(catalogue);
     tokens_ = std::move(tokens);
     products_ = std::move(products);
+    hand_out(std::move(catalogue));
+    return problems;
+}
+
+void Directory::set_level(std::uint32_t level) {
+    level_ = level;
+    if (catalogue_ != nullptr) {
+        hand_out(std::make_shared<auth::Catalogue>(*catalogue_));
+    }
+}
+
+void Directory::hand_out(std::shared_ptr<auth::Catalogue> catalogue) {
+    catalogue->level = level_;
+    catalogue_ = std::move(catalogue);
     for (const Listener& listener : listeners_) {
         listener.loop->post([weak = listener.registry, catalogue = catalogue_] {
             if (const auto registry = weak.lock()) {
@@ -82,7 +95,6 @@ std::vector<std::string> Directory::update(
             }
         });
     }
-    return problems;
 }
 
 std::unique_ptr<auth::Registry> Directory::make(io::Loop& loop, Records& records) {

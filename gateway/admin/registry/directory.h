@@ -30,6 +30,10 @@ public:
     // changed. Returns a line for each that this version cannot read: it counts as absent.
     std::vector<std::string> update(const std::shared_ptr<const control::Documents>& documents);
 
+    // Effect: the catalogue has this format level from now on, and every registry is told.
+    void set_level(std::uint32_t level);
+    [[nodiscard]] std::uint32_t level() const { return level_; }
+
     // A gateway loop's registry. Call on that loop's thread or before it runs, while update() does
     // not run; it must be destroyed before `records`.
     std::unique_ptr<auth::Registry> make(io::Loop& loop, Records& records);
@@ -49,6 +53,7 @@ private:
         std::weak_ptr<LoopRegistry*> registry;
     };
 
+    void hand_out(std::shared_ptr<auth::Catalogue> catalogue);
     // `why`: filled when the document was read and could not be; told once.
     [[nodiscard]] Read read_product(const control::Document& document, std::string& why) const;
 
@@ -57,6 +62,7 @@ private:
     access::Tokens tokens_;
     std::map<std::string, Read> products_;  // unchanged ones are not read again
     std::vector<Listener> listeners_;
+    std::uint32_t level_ = kLevel;
 };
 
 }  // namespace causeway::registry

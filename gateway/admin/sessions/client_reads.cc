@@ -136,6 +136,12 @@ void show_client(const SharedRequest& request) {
     find_session(request, true, [request](const steer::SessionView& session) {
         auto finish = [request, row = request->show.whole(session)](Json said) {
             request->body = joined(*request, row, request->name, std::move(said["connections"][0]));
+            if (!request->user.empty()) {
+                request->body["user"] = request->user;
+            }
+            if (request->filtered) {
+                request->body["filter_deliveries"] = true;
+            }
             request->note_missing_nodes(said);
             request->answer();
         };
@@ -162,8 +168,9 @@ void show_why(const SharedRequest& request) {
             const steer::SessionView& session = reading.views.front().sessions.front();
             facts.connected = session.connected;
             facts.inbox_messages = session.inbox_messages;
+            facts.user = reading.views.front().user;
         }
-        request->desk.presence.why(request->name, facts, pass_on_to(request));
+        request->desk.presence.why(request->name, std::move(facts), pass_on_to(request));
     });
 }
 

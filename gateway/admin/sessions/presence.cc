@@ -220,7 +220,8 @@ void Presence::refusals(const RefusalsQuery& query, Done done) {
 }
 
 void Presence::why(const std::string& id, SessionFacts session, Done done) {
-    auto take = [this, id = id, session, done = std::move(done)](HeardOfClients& heard) mutable {
+    auto take = [this, id = id, session = std::move(session),
+                 done = std::move(done)](HeardOfClients& heard) mutable {
         Evidence& evidence = heard.evidence;
         evidence.client_id = id;
         evidence.session = session;

@@ -79,6 +79,8 @@ void find_session(const SharedRequest& request, bool whole,
         if (reading.views.front().sessions.empty()) {
             request->refuse(404, "the client has no session; `causeway client why` tells more");
         } else {
+            request->user = reading.views.front().user;
+            request->filtered = reading.views.front().filtered;
             take(reading.views.front().sessions.front());
         }
     });

@@ -35,6 +35,9 @@ struct Request {
     std::string filter{};                  // in the path or the query
     steer::Query page{};                   // has `after` and `limit`
     api::Json body = api::Json::object();  // of the answer, so far
+    // What find_session() has found beside the session.
+    std::string user{};
+    bool filtered = false;
 
     [[nodiscard]] std::string query(std::string_view key) const {
         return http.query_value(key).value_or("");

@@ -43,6 +43,18 @@ std::string word_for_shell(const std::string& value) {
     return plain && value.size() <= history::kIdBytesMax && !value.starts_with('-') ? value : "ID";
 }
 
+// The name of a user may hold anything.
+std::string key_for_shell(const std::string& key) {
+    if (auth::is_plain_key(key)) {
+        return key;
+    }
+    std::string word = "'";
+    for (const char c : key) {
+        word += c == '\'' ? std::string("'\\''") : std::string(1, c);
+    }
+    return word + "'";
+}
+
 class Inquiry {
 public:
     explicit Inquiry(const Evidence& evidence)
@@ -118,7 +130,8 @@ private:
     }
 
     [[nodiscard]] Explanation connected(const Evidence::Live& live) const {
-        const std::string state = "has been connected to node " + live.node + " from " +
+        const std::string as = known_.session.user.empty() ? "" : " as " + known_.session.user;
+        const std::string state = "has been connected to node " + live.node + as + " from " +
                                   live.address + " for " +
                                   time_between(live.since_ms, known_.now_ms);
         std::array<std::uint64_t, history::kCauses> ends{};
@@ -150,9 +163,10 @@ private:
         const std::string until =
             ban.until_s == 0 ? ""
                              : " for another " + time_between(known_.now_ms, ban.until_s * 1000);
-        return say(
-            "banned", "cannot connect because its " + what + " is banned" + until,
-            "`causeway ban remove " + kind + " " + word_for_shell(ban.value) + "` lets it in");
+        const std::string word = ban.kind == auth::Ban::Kind::kDevice ? key_for_shell(ban.value)
+                                                                      : word_for_shell(ban.value);
+        return say("banned", "cannot connect because its " + what + " is banned" + until,
+                   "`causeway ban remove " + kind + " " + word + "` lets it in");
     }
 
     // What would refuse it now, whether it has tried or not.
@@ -176,12 +190,13 @@ private:
         }
         if (known_.device.device != nullptr && !known_.device.device->enabled) {
             return say("disabled", "cannot connect because the device is disabled",
-                       "run `causeway device enable " + device_ + "`");
+                       "run `causeway device enable " + key_for_shell(device_) + "`");
         }
-        if (known_.device.status == Status::kNone &&
+        if (known_.device.status == Status::kNone && !product->any_certificate &&
             (last_ == nullptr || last_->cause == Cause::kPsk)) {
-            return say("unknown_device", "is not connected, and no such device is registered",
-                       "check the name, or run `causeway device add " + device_ + "`");
+            return say(
+                "unknown_device", "is not connected, and no such device is registered",
+                "check the name, or run `causeway device add " + key_for_shell(device_) + "`");
         }
         return std::nullopt;
     }
@@ -221,6 +236,10 @@ private:
                      ? ago(end.time_ms)
                      : std::to_string(end.count) + " times, last " + ago(end.time_ms) + ",";
         state += " because " + history::reason(end.cause, end.detail);
+        if (end.cause == Cause::kForeignSession && !under_other_id(end) &&
+            !known_.session.user.empty()) {
+            state += ", namely " + known_.session.user;
+        }
         std::string remedy(history::remedy(end.cause, end.detail));
         if (is_mended(end.cause)) {
             remedy = "that is no longer so, and it only has to connect again";
@@ -290,7 +309,8 @@ std::string device_in_question(const Evidence& evidence) {
     const std::string_view id = evidence.client_id;
     const std::string_view two_levels = id.substr(0, id.find('/', id.find('/') + 1));
     const std::string named = evidence.events.empty() ? "" : evidence.events.front().name;
-    for (const std::string& key : {auth::device_key_of(two_levels), auth::device_key_of(named)}) {
+    for (const std::string& key : {auth::device_key_of(two_levels), auth::Naming{}.key_of(named),
+                                   auth::Naming{}.key_of(id), evidence.session.user}) {
         if (evidence.catalogue != nullptr && auth::is_device_client_id(*evidence.catalogue, key)) {
             return key;
         }

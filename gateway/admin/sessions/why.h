@@ -17,6 +17,7 @@ struct SessionFacts {
     bool exists = false;
     bool connected = false;
     std::uint64_t inbox_messages = 0;
+    std::string user{};  // the key of the user that it belongs to; empty: of nobody
 };
 
 struct Evidence {
@@ -45,7 +46,8 @@ struct Explanation {
     std::string sentence;
 };
 
-// The key of the device of a known product that the client id or its last event names; else empty.
+// The key of the device of a known product that the client id or its last event names, or
+// else the user of its session; else empty.
 [[nodiscard]] std::string device_in_question(const Evidence& evidence);
 [[nodiscard]] Explanation explain(const Evidence& evidence);
 

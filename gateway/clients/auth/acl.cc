@@ -4,6 +4,8 @@
 #include <cstring>
 #include <utility>
 
+#include "core/message/queue_name.h"
+#include "core/message/read_filter.h"
 #include "core/message/topic.h"
 #include "gateway/clients/auth/device.h"
 
@@ -15,6 +17,8 @@ constexpr std::uint8_t bit(std::size_t variable) {
 }
 
 constexpr std::uint8_t kAnyQos = 0b111;
+// It goes into the log with each CONNECT. Long client ids in many rules could make it any size.
+constexpr std::size_t kReadFilterBytesMax = std::size_t{256} * 1024;
 
 std::string_view level_of(std::string_view filter, std::size_t from) {
     return filter.substr(from, filter.find('/', from) - from);
@@ -89,8 +93,9 @@ bool filters_overlap(std::string_view left, std::string_view right) {
     }
 }
 
-std::shared_ptr<const Policy> Policy::compile(std::span<const List> lists) {
+std::shared_ptr<const Policy> Policy::compile(std::span<const List> lists, Mode mode) {
     auto policy = std::make_shared<Policy>();
+    policy->mode_ = mode;
     for (const List& list : lists) {
         for (const Permission& permission : list) {
             for (const std::string& topic : permission.topics) {
@@ -299,6 +304,50 @@ bool Policy::binds(const Values& values) const {
     return true;
 }
 
+Policy::Rules Policy::narrowed(const Rules& rules, const Values& values) const {
+    Rules kept;
+    for (const Rule& rule : rules.rules) {
+        bool usable = true;
+        for (std::size_t i = rule.first; i < std::size_t{rule.first} + rule.count; ++i) {
+            if (pieces_[i].kind != Kind::kVariable) {
+                continue;
+            }
+            const std::string_view value = values[pieces_[i].variable];
+            if (!rule.allow && value.find_first_of("+#") != std::string_view::npos) {
+                return kept;  // without a rule, the answer is no
+            }
+            usable = usable && (rule.allow ? may_substitute(value) : !value.empty());
+        }
+        if (usable) {
+            add_to(kept, rule);
+        }
+    }
+    return kept;
+}
+
+std::shared_ptr<const Policy> Policy::narrowed(const Values& values) const {
+    auto policy = std::make_shared<Policy>(*this);
+    policy->publish_ = narrowed(publish_, values);
+    policy->subscribe_ = narrowed(subscribe_, values);
+    return policy;
+}
+
+std::string Policy::read_filter(const Values& values) const {
+    std::string filter;
+    for (const Rule& rule : subscribe_.rules) {
+        if (const auto topics = expand(rule, values)) {
+            append_read_rule(rule.allow, rule.qos, *topics, filter);
+        }
+        if (filter.size() > kReadFilterBytesMax) {
+            return {};
+        }
+    }
+    if (filter.empty()) {  // which would let everything pass
+        append_read_rule(false, kAnyQos, "#", filter);
+    }
+    return filter;
+}
+
 bool Policy::uses(Variable variable) const {
     return (used_ & bit(static_cast<std::size_t>(variable))) != 0;
 }
@@ -345,8 +394,7 @@ bool Policy::may_subscribe(const Values& values, std::string_view filter, std::u
     return false;
 }
 
-Access::Access(std::shared_ptr<const Policy> policy, Subject subject)
-    : policy_(std::move(policy)), subject_(std::move(subject)) {
+Access::Access(Subject subject) : subject_(std::move(subject)) {
     const auto set = [this](Variable variable, std::string_view value) {
         values_[static_cast<std::size_t>(variable)] = value;
     };
@@ -360,19 +408,31 @@ Access::Access(std::shared_ptr<const Policy> policy, Subject subject)
 }
 
 std::unique_ptr<Access> Access::bind(std::shared_ptr<const Policy> policy, Subject subject) {
-    std::unique_ptr<Access> access(new Access(std::move(policy), std::move(subject)));
-    return access->policy_->binds(access->values_) ? std::move(access) : nullptr;
+    std::unique_ptr<Access> access(new Access(std::move(subject)));
+    return access->replace(std::move(policy)) ? std::move(access) : nullptr;
 }
 
 bool Access::replace(std::shared_ptr<const Policy> policy) {
-    if (!policy->binds(values_)) {
+    if (policy->binds(values_)) {
+        policy_ = std::move(policy);
+    } else if (policy->mode() != Policy::Mode::kStrict) {
+        policy_ = policy->narrowed(values_);
+    } else {
         return false;
     }
-    policy_ = std::move(policy);
     return true;
 }
 
+std::string Access::read_filter() const {
+    return policy_->mode() == Policy::Mode::kFiltering ? policy_->read_filter(values_)
+                                                       : std::string();
+}
+
 bool Access::may_subscribe(std::string_view filter, std::uint8_t qos) const {
+    // The messages of a queue are not checked by their topics.
+    if (policy_->mode() == Policy::Mode::kFiltering && !is_queue_filter(filter)) {
+        return true;
+    }
     if (!is_shared_filter(filter)) {
         return policy_->may_subscribe(values_, filter, qos);
     }

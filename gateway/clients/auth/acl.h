@@ -35,15 +35,29 @@ using Values = std::array<std::string_view, kVariables>;
 class Policy {
 public:
     using List = std::span<const Permission>;
+    enum class Mode : std::uint8_t {
+        kStrict,     // a client whose values do not bind is refused
+        kLenient,    // it gets the narrowed() policy instead
+        kFiltering,  // the same, and every SUBSCRIBE is granted but those of queues
+    };
     // Precondition: each template is one (check_topic_template()).
-    static std::shared_ptr<const Policy> compile(std::span<const List> lists);
+    static std::shared_ptr<const Policy> compile(std::span<const List> lists,
+                                                 Mode mode = Mode::kStrict);
+    [[nodiscard]] Mode mode() const { return mode_; }
+    // For values that do not bind; it allows nothing by them. An "allow" that uses one is left
+    // out. A "deny" takes it as the text that it is, is left out if the value is missing, and
+    // denies all that is still undecided if the value holds a wildcard.
+    [[nodiscard]] std::shared_ptr<const Policy> narrowed(const Values& values) const;
 
     // False: a value could reach beyond its level or make a wildcard, or a "deny" needs one that
     // the client does not have. Such a client is not let in.
     [[nodiscard]] bool binds(const Values& values) const;
     [[nodiscard]] bool uses(Variable variable) const;
 
-    // Preconditions: binds(values); a valid topic name.
+    // may_receive() as core/message/read_filter.h has it.
+    [[nodiscard]] std::string read_filter(const Values& values) const;
+
+    // Preconditions: binds(values), or it was narrowed() for them; a valid topic name.
     [[nodiscard]] bool may_publish(const Values& values, std::string_view topic, std::uint8_t qos,
                                    bool retain) const;
     [[nodiscard]] bool may_receive(const Values& values, std::string_view topic,
@@ -93,6 +107,7 @@ private:
     [[nodiscard]] Front front_of(const Rule& rule) const;
     [[nodiscard]] bool begin_alike(const Rule& a, const Rule& b) const;
     void add_to(Rules& to, const Rule& rule) const;
+    [[nodiscard]] Rules narrowed(const Rules& rules, const Values& values) const;
     // Takes text or a variable off the front of `rest`. False: something else is there.
     [[nodiscard]] bool take(const Piece& piece, const Values& values, std::string_view& rest) const;
     // `rest`: of the topic, behind the begin of the rule.
@@ -111,6 +126,7 @@ private:
     std::string text_;
     std::uint8_t used_ = 0;  // bit n: variable n
     std::uint8_t used_by_deny_ = 0;
+    Mode mode_ = Mode::kStrict;
 };
 
 // Whether every topic that `inner` matches is matched by `outer`; may say no where the answer is
@@ -130,12 +146,12 @@ struct Subject {
 // Not movable: the values are views into its own strings.
 class Access {
 public:
-    // Null: the policy does not bind these values.
+    // Null: the policy is strict, and does not bind these values.
     static std::unique_ptr<Access> bind(std::shared_ptr<const Policy> policy, Subject subject);
     Access(const Access&) = delete;
     Access& operator=(const Access&) = delete;
 
-    // Effect: from now on `policy`. False, and nothing is changed: it does not bind.
+    // Effect: from now on `policy`. False, and nothing is changed: as for bind().
     bool replace(std::shared_ptr<const Policy> policy);
 
     [[nodiscard]] bool may_publish(std::string_view topic, std::uint8_t qos, bool retain) const {
@@ -147,10 +163,13 @@ public:
     }
     // A whole filter as SUBSCRIBE has it, shared ones too.
     [[nodiscard]] bool may_subscribe(std::string_view filter, std::uint8_t qos) const;
+    // For the session's set. Empty: the policy does not filter, or the set is to leave it to the
+    // gateway, because the filter would take more than 256 KiB.
+    [[nodiscard]] std::string read_filter() const;
     [[nodiscard]] const std::string& device_key() const { return subject_.device_key; }
 
 private:
-    Access(std::shared_ptr<const Policy> policy, Subject subject);
+    explicit Access(Subject subject);
 
     std::shared_ptr<const Policy> policy_;
     Subject subject_;

@@ -18,6 +18,14 @@ struct ListenerPolicy {
     // For every session of the listener, behind those of device and product. Null: none; then a
     // session that is no device's may do everything if `anonymous`, else nothing.
     std::shared_ptr<const std::vector<Permission>> permissions;
+    // In their place for a session that is no device's. Null: there are none.
+    std::shared_ptr<const std::vector<Permission>> anonymous_permissions{};
+    bool filter_deliveries = false;  // as a product's, for sessions that are no device's
+    std::string product{};           // whose devices log in here as users; empty: none
+
+    [[nodiscard]] const std::shared_ptr<const std::vector<Permission>>& of_others() const {
+        return anonymous_permissions != nullptr ? anonymous_permissions : permissions;
+    }
 };
 
 [[nodiscard]] inline bool may_connect(const ListenerPolicy& policy, bool certificate_verified) {

@@ -15,22 +15,26 @@ std::string claimed_device(const Presented& presented) {
     return by_user.empty() ? device_key_of(presented.client_id) : by_user;
 }
 
-tl::expected<Claim, Denial> scram_claim(const Presented& presented) {
+tl::expected<Claim, Denial> scram_claim(const Presented& presented, const Naming& naming) {
     Claim claim;
     claim.scheme = Scheme::kScram;
     claim.scram = parse_scram_first(presented.method_data);
-    claim.device_key = claim.scram ? device_key_of(claim.scram->user) : std::string();
+    claim.device_key = claim.scram ? naming.key_of(claim.scram->user) : std::string();
     if (claim.device_key.empty()) {
         return tl::unexpected(Denial::kBadCredentials);
     }
     return claim;
 }
 
-tl::expected<Claim, Denial> x509_claim(const Presented& presented) {
+tl::expected<Claim, Denial> x509_claim(const Presented& presented, const Naming& naming) {
     Claim claim;
     claim.scheme = Scheme::kX509;
     claim.expires_s = presented.certificate->ends_s;
     claim.device_key = named_device(*presented.certificate);
+    const std::string& common_name = presented.certificate->common_name;
+    if (!naming.product.empty() && (claim.device_key.empty() || claim.device_key == common_name)) {
+        claim.device_key = naming.key_of(common_name);
+    }
     claim.certificate_names = !claim.device_key.empty();
     if (claim.device_key.empty()) {
         claim.device_key = claimed_device(presented);
@@ -120,12 +124,12 @@ bool still_proven(const std::string& secret, const std::vector<Credential>& secr
     return secret.empty() ? !live_values(secrets, now_s).empty() : has_live(secrets, secret, now_s);
 }
 
-bool may_have_client_id(std::string_view client_id, const Device& device, const Product& product,
+bool may_have_client_id(std::string_view client_id, const Device& device, bool any,
                         const Catalogue& catalogue) {
     return client_id.empty() ||  // the server assigns one
            (!device.client_id.empty() && client_id == device.client_id) ||
            is_client_id_of(client_id, device.key()) ||
-           (product.any_client_id && !is_device_client_id(catalogue, client_id));
+           (any && !is_device_client_id(catalogue, client_id));
 }
 
 }  // namespace
@@ -148,20 +152,20 @@ bool is_failure(Denial denial) {
 
 tl::expected<Claim, Denial> claim_of(const Presented& presented, SchemeSet schemes,
                                      const Settings& settings, std::uint64_t now_s,
-                                     std::optional<JwtFault>* token_fault) {
+                                     std::optional<JwtFault>* token_fault, const Naming& naming) {
     if (presented.method) {
         if (!schemes.has(Scheme::kScram) || *presented.method != kScramMethod) {
             return tl::unexpected(Denial::kMethod);
         }
-        return scram_claim(presented);
+        return scram_claim(presented, naming);
     }
     if (schemes.has(Scheme::kX509) && presented.certificate != nullptr) {
-        return x509_claim(presented);
+        return x509_claim(presented, naming);
     }
     if (schemes.has(Scheme::kPsk) && !presented.psk_identity.empty()) {
         Claim claim;
         claim.scheme = Scheme::kPsk;
-        claim.device_key = device_key_of(presented.psk_identity);
+        claim.device_key = naming.key_of(presented.psk_identity);
         return claim.device_key.empty()
                    ? tl::expected<Claim, Denial>(tl::unexpected(Denial::kUnknownDevice))
                    : claim;
@@ -181,7 +185,10 @@ tl::expected<Claim, Denial> claim_of(const Presented& presented, SchemeSet schem
     }
     Claim claim;
     claim.scheme = Scheme::kPassword;
-    claim.device_key = parse_device_key(user) ? std::string(user) : std::string();
+    // What is no plain key is the callback's, if there is one.
+    const bool keyed =
+        schemes.has(Scheme::kHttp) ? is_plain_key(user) : parse_device_key(user).has_value();
+    claim.device_key = keyed || !naming.product.empty() ? naming.key_of(user) : std::string();
     if (schemes.has(Scheme::kPassword) && !claim.device_key.empty() && !password.empty()) {
         return claim;
     }
@@ -190,7 +197,9 @@ tl::expected<Claim, Denial> claim_of(const Presented& presented, SchemeSet schem
     if (schemes.has(Scheme::kHttp)) {
         return claim;
     }
-    return tl::unexpected(Denial::kNoCredentials);
+    const bool impossible_user = schemes.has(Scheme::kPassword) && !naming.product.empty() &&
+                                 !user.empty() && !password.empty();
+    return tl::unexpected(impossible_user ? Denial::kUnknownDevice : Denial::kNoCredentials);
 }
 
 std::vector<std::string> live_values(const std::vector<Credential>& credentials,
@@ -243,8 +252,9 @@ Denial admit(const Claim& claim, const Device& device, const Catalogue& catalogu
     if (claim.other_client_id && !product->any_client_id) {
         return Denial::kClientId;
     }
-    return may_have_client_id(client_id, device, *product, catalogue) ? Denial::kNone
-                                                                      : Denial::kClientId;
+    return may_have_client_id(client_id, device, claim.user || product->any_client_id, catalogue)
+               ? Denial::kNone
+               : Denial::kClientId;
 }
 
 bool still_good(const Proof& proof, const Device& device, const Catalogue& catalogue,
@@ -252,7 +262,8 @@ bool still_good(const Proof& proof, const Device& device, const Catalogue& catal
     const auto product = catalogue.product(device.product);
     if (product == nullptr || !product->enabled || !device.enabled ||
         !product->auth.has(proof.scheme) ||
-        !may_have_client_id(proof.client_id, device, *product, catalogue)) {
+        !may_have_client_id(proof.client_id, device, proof.user || product->any_client_id,
+                            catalogue)) {
         return false;
     }
     switch (proof.scheme) {
@@ -310,7 +321,7 @@ const Ban* find_ban(const Catalogue& catalogue, std::string_view host, std::stri
 }
 
 bool is_client_id_of(std::string_view client_id, std::string_view device_key) {
-    if (device_key_of(client_id) == device_key) {
+    if (client_id == device_key || device_key_of(client_id) == device_key) {
         return !device_key.empty();
     }
     return client_id.size() > device_key.size() && client_id.starts_with(device_key) &&
@@ -319,7 +330,7 @@ bool is_client_id_of(std::string_view client_id, std::string_view device_key) {
 
 bool is_own_client_id(std::string_view client_id, const Device& device) {
     return !client_id.empty() &&
-           (client_id == device.client_id || device_key_of(client_id) == device.key());
+           (client_id == device.client_id || Naming{}.key_of(client_id) == device.key());
 }
 
 bool is_device_client_id(const Catalogue& catalogue, std::string_view client_id) {

@@ -19,6 +19,7 @@
 #include "gateway/clients/auth/certificate.h"
 #include "gateway/clients/auth/hmac_login.h"
 #include "gateway/clients/auth/jwt.h"
+#include "gateway/clients/auth/naming.h"
 #include "gateway/clients/auth/product.h"
 #include "gateway/clients/auth/registry.h"
 #include "gateway/clients/auth/scram.h"
@@ -81,6 +82,7 @@ struct Claim {
     std::string token_key;           // kJwt: the mark of the key that signed it
     bool certificate_names = false;  // kX509: the certificate itself, not the client
     bool other_client_id = false;    // kHmac: what was signed was signed for another
+    bool user = false;               // its product is the one that the listener names
 };
 
 // What let a session in, to be held against the record when that changes.
@@ -90,6 +92,8 @@ struct Proof {
     std::string client_id;   // as it was shown, or as the scheme says
     std::string subject;     // kX509: of the certificate
     bool certificate_names = false;
+    bool user = false;
+    bool unregistered = false;  // it has no record, and came by any_certificate
 };
 
 // The first scheme of the listener whose credentials are shown decides; no other is tried after it.
@@ -97,7 +101,8 @@ struct Proof {
 // `token_fault`, if not null, gets what is wrong with a token that is refused.
 [[nodiscard]] tl::expected<Claim, Denial> claim_of(const Presented& presented, SchemeSet schemes,
                                                    const Settings& settings, std::uint64_t now_s,
-                                                   std::optional<JwtFault>* token_fault = nullptr);
+                                                   std::optional<JwtFault>* token_fault = nullptr,
+                                                   const Naming& naming = {});
 
 // Whether the device's credentials bear the claim out. kPassword: kNone means "ask scrypt", with
 // live_passwords(); kScram: "begin the exchange". `credential` gets which one did it (empty: none

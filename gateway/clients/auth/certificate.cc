@@ -20,7 +20,7 @@ std::string named_device(const Certificate& certificate) {
     } else {
         named.remove_prefix(kUrn.size());
     }
-    return parse_device_key(named) ? std::string(named) : std::string();
+    return is_plain_key(named) ? std::string(named) : std::string();
 }
 
 }  // namespace causeway::auth

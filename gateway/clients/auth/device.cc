@@ -136,12 +136,12 @@ Result<Device> parse_device(std::string_view text) {
     reader.require("product");
     reader.require("name");
     reader.text("product", kNameBytesMax, device.product);
-    reader.text("name", kNameBytesMax, device.name);
+    reader.text("name", kDeviceNameBytesMax, device.name);
     if (!is_name(device.product)) {
         reader.fault("product", "must be 1 to 64 of [A-Za-z0-9_.:-]");
     }
-    if (!is_name(device.name)) {
-        reader.fault("name", "must be 1 to 64 of [A-Za-z0-9_.:-]");
+    if (!is_device_name(device.name)) {
+        reader.fault("name", "must be 1 to 128 bytes without control characters");
     }
     reader.flag("enabled", device.enabled);
     reader.adopt(read_credentials(reader, "secrets", check_secret, device.secrets));

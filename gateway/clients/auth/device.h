@@ -16,19 +16,26 @@
 namespace causeway::auth {
 
 inline constexpr std::size_t kNameBytesMax = 64;
+inline constexpr std::size_t kDeviceNameBytesMax = 128;
 inline constexpr std::size_t kDeviceJsonBytesMax = std::size_t{64} * 1024;
 inline constexpr std::size_t kLiveCredentialsMax = 2;
 inline constexpr std::size_t kTagsMax = 16;
 
-// A name of a product or of a device: 1 to 64 of [A-Za-z0-9_.:-].
+// A name of a product or of a tag: 1 to 64 of [A-Za-z0-9_.:-].
 [[nodiscard]] bool is_name(std::string_view name);
+// 1 to 128 bytes of UTF-8 without control characters, as user names are. Below kLevelOfUsers the
+// registry takes only those for which is_name() holds.
+[[nodiscard]] bool is_device_name(std::string_view name);
 
-// "product/name". Views into `key`; nullopt: not of this form.
+// "product/name", split at the first slash. Views into `key`; nullopt: not of this form.
 struct DeviceKey {
     std::string_view product;
     std::string_view name;
 };
 [[nodiscard]] std::optional<DeviceKey> parse_device_key(std::string_view key);
+// A key of two is_name()s. Only that form is looked for in a text that may be something else, such
+// as a client id or the name in a certificate.
+[[nodiscard]] bool is_plain_key(std::string_view key);
 
 // Something a device proves itself with. Two of a kind may be live, so that one can be replaced
 // without a moment in which neither is taken.

@@ -6,6 +6,15 @@
 
 namespace causeway::auth {
 
+std::string_view explain_missing(const Presented& presented, SchemeSet schemes,
+                                 const Naming& naming) {
+    const std::string_view user = presented.user_name.value_or(std::string_view{});
+    if (!schemes.has(Scheme::kPassword) || user.empty()) {
+        return {};
+    }
+    return naming.product.empty() && !parse_device_key(user) ? kWhyPlainUserName : kWhyNoPassword;
+}
+
 std::string_view explain(Denial denial) {
     constexpr std::array<std::string_view, kDenials> kTexts = {
         "",

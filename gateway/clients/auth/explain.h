@@ -9,6 +9,16 @@
 
 namespace causeway::auth {
 
+// For refusals of which their denial alone would say something misleading.
+inline constexpr std::string_view kWhyPlainUserName =
+    "its user name is not PRODUCT/NAME; to take plain user names, set listeners[].product";
+inline constexpr std::string_view kWhyNoPassword = "it sent a user name, but no password";
+inline constexpr std::string_view kWhyUsersNeedLevel =
+    "listeners[].product needs format level 6; causeway cluster upgrade finish";
+
+// Of a client that was refused with kNoCredentials: one of those, or empty.
+[[nodiscard]] std::string_view explain_missing(const Presented& presented, SchemeSet schemes,
+                                               const Naming& naming);
 [[nodiscard]] std::string_view explain(Denial denial);
 [[nodiscard]] std::string_view explain(JwtFault fault);
 // What to do about a TLS handshake that failed; `reason` as io::TlsSession::error() says it. Empty:

@@ -112,7 +112,7 @@ std::optional<HmacLogin> parse_aliyun(std::string_view client_id, std::string_vi
     const std::string_view product = user_name.substr(ampersand + 1);
     HmacLogin login;
     login.device_key = std::string(product) + "/" + std::string(device);
-    if (!parse_device_key(login.device_key)) {
+    if (!is_plain_key(login.device_key)) {
         return std::nullopt;
     }
     // The client id changes with every CONNECT; the session is the device's.
@@ -135,7 +135,7 @@ std::optional<HmacLogin> parse_aliyun(std::string_view client_id, std::string_vi
 
 std::string device_key_of(std::string_view name) {
     if (name.find('/') != std::string_view::npos) {
-        return parse_device_key(name) ? std::string(name) : std::string();
+        return is_plain_key(name) ? std::string(name) : std::string();
     }
     if (name.size() <= kTencentProductBytes) {
         return {};
@@ -143,7 +143,7 @@ std::string device_key_of(std::string_view name) {
     std::string key(name.substr(0, kTencentProductBytes));
     key += '/';
     key += name.substr(kTencentProductBytes);
-    return parse_device_key(key) ? key : std::string();
+    return is_plain_key(key) ? key : std::string();
 }
 
 std::optional<HmacLogin> parse_hmac_login(std::string_view client_id, std::string_view user_name,

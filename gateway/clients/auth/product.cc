@@ -48,6 +48,7 @@ std::string read_limits(const Json& json, ProductLimits& out) {
     ObjectReader reader(json, "limits");
     reader.number("connections_max", out.connections_max);
     reader.number("inflight_bytes_max", out.inflight_bytes_max);
+    reader.number("sessions_max", out.sessions_max);
     read_device_limits(reader, out.device);
     return reader.done();
 }
@@ -84,6 +85,8 @@ Result<Product> parse_product(std::string_view text) {
     reader.flag("enabled", product.enabled);
     reader.adopt(read_schemes(reader, product.auth));
     reader.flag("any_client_id", product.any_client_id);
+    reader.flag("any_certificate", product.any_certificate);
+    reader.flag("filter_deliveries", product.filter_deliveries);
     if (const Json* permissions = reader.take("permissions")) {
         reader.adopt(read_permissions(*permissions, "permissions", product.permissions));
     }
@@ -115,6 +118,12 @@ std::string to_json(const Product& product, Secrets secrets) {
     if (product.any_client_id) {
         json["any_client_id"] = true;
     }
+    if (product.any_certificate) {
+        json["any_certificate"] = true;
+    }
+    if (product.filter_deliveries) {
+        json["filter_deliveries"] = true;
+    }
     if (!product.permissions.empty()) {
         json["permissions"] = json_of(product.permissions);
     }
@@ -125,6 +134,9 @@ std::string to_json(const Product& product, Secrets secrets) {
     }
     if (product.limits.inflight_bytes_max != 0) {  // programs up to 1.4.1 refuse the key
         json["limits"]["inflight_bytes_max"] = product.limits.inflight_bytes_max;
+    }
+    if (product.limits.sessions_max != kUserSessionsDefault) {
+        json["limits"]["sessions_max"] = product.limits.sessions_max;
     }
     if (product.registration != Registration{}) {
         json["registration"] = {

@@ -38,10 +38,13 @@ private:
     std::uint8_t bits_ = 0;
 };
 
+inline constexpr std::uint32_t kUserSessionsDefault = 1'000;
+
 struct ProductLimits {
     std::uint32_t connections_max = 0;     // of its devices on one node; 0: no limit
     DeviceLimits device;                   // of each device that has none of its own
     std::uint32_t inflight_bytes_max = 0;  // unacknowledged by one connection; 0: it sets none
+    std::uint32_t sessions_max = kUserSessionsDefault;  // of one user in one set; 0: no limit
 
     friend bool operator==(const ProductLimits&, const ProductLimits&) = default;
 };
@@ -63,6 +66,10 @@ struct Product {
     // Its devices may take any client id, so they must trust each other; else only their own
     // (docs/devices.md, "Client ids").
     bool any_client_id = false;
+    // A user whose certificate names it needs no record (docs/users.md).
+    bool any_certificate = false;
+    // Every SUBSCRIBE is granted, and the permissions decide on each message instead.
+    bool filter_deliveries = false;
     std::vector<Permission> permissions;
     ProductLimits limits;
     Registration registration;

@@ -15,6 +15,7 @@
 #include <absl/functional/any_invocable.h>
 
 #include "core/base/time.h"
+#include "core/message/level.h"
 #include "gateway/clients/auth/device.h"
 #include "gateway/clients/auth/product.h"
 
@@ -45,6 +46,7 @@ struct Ban {
 struct Catalogue {
     absl::btree_map<std::string, std::shared_ptr<const Product>, std::less<>> products;
     std::vector<Ban> bans;
+    std::uint32_t level = kLevel;  // the format level of the cluster
 
     [[nodiscard]] std::shared_ptr<const Product> product(std::string_view name) const {
         const auto found = products.find(name);

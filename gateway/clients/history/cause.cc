@@ -34,7 +34,8 @@ constexpr Words kWords[] = {
     {Cause::kSchemeNotAllowed, "scheme_not_allowed",
      "its product does not allow this way to log in", "add the scheme to `auth` of the product"},
     {Cause::kClientId, "client_id", "it may not use this client id",
-     "let a device log in as itself, with PRODUCT/NAME as its client id"},
+     "let a device log in as itself, with PRODUCT/NAME as its client id, and give other clients "
+     "ids that begin with no product's name"},
     {Cause::kNotBound, "not_bound", "a value for its permissions is missing or holds a wildcard",
      "check the client id, user name and certificate name that its permissions use"},
     {Cause::kBanned, "banned", "it is banned", "see `causeway ban list` and `causeway ban remove`"},
@@ -80,6 +81,20 @@ constexpr Words kWords[] = {
      "change the will, or allow the topic in its permissions"},
     {Cause::kSessionsFull, "sessions_full", "the hub has as many sessions as it may",
      "end unused sessions, or raise limits.sessions_max"},
+    {Cause::kPlainUserName, "plain_user_name",
+     "its user name is not PRODUCT/NAME, and its listener names no product",
+     "set listeners[].product to take plain user names, or let it log in as PRODUCT/NAME"},
+    {Cause::kNoPassword, "no_password", "it sent a user name, but no password",
+     "give it the password of that user"},
+    {Cause::kUsersNeedLevel, "users_need_level",
+     "its listener names a product, and the cluster is below format level 6",
+     "run version 1.5 on every node, then `causeway cluster upgrade finish`"},
+    {Cause::kForeignSession, "foreign_session",
+     "the session of its client id belongs to another user or device",
+     "give it an id of its own, or end that session with `causeway client end`"},
+    {Cause::kUserFull, "user_full", "its user has as many sessions as it may",
+     "give its clients fixed ids, end unused sessions, or raise limits.sessions_max of the "
+     "product"},
     {Cause::kNoLeader, "no_leader", "the node got no answer from the leader of a set",
      "let it try again, and check `causeway cluster status`"},
     {Cause::kDisconnect, "disconnect", "it said goodbye with DISCONNECT",
@@ -172,6 +187,18 @@ constexpr std::pair<std::string_view, std::string_view> kStatements[] = {
 const Words& words_of(Cause cause) { return kWords[static_cast<std::size_t>(cause)]; }
 
 }  // namespace
+
+std::optional<Cause> cause_told_by(std::string_view why) {
+    for (const auto& [words, cause] :
+         {std::pair(auth::kWhyPlainUserName, Cause::kPlainUserName),
+          std::pair(auth::kWhyNoPassword, Cause::kNoPassword),
+          std::pair(auth::kWhyUsersNeedLevel, Cause::kUsersNeedLevel)}) {
+        if (why == words) {
+            return cause;
+        }
+    }
+    return std::nullopt;
+}
 
 std::string_view name(Cause cause) { return words_of(cause).name; }
 

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -50,6 +51,11 @@ enum class Cause : std::uint8_t {
     kCrowd,
     kWillDenied,
     kSessionsFull,
+    kPlainUserName,
+    kNoPassword,
+    kUsersNeedLevel,
+    kForeignSession,
+    kUserFull,
     // Mostly of a client that was connected.
     kNoLeader,
     kDisconnect,
@@ -76,6 +82,9 @@ enum class Cause : std::uint8_t {
 inline constexpr std::size_t kCauses = static_cast<std::size_t>(Cause::kStopping) + 1;
 
 [[nodiscard]] constexpr Cause cause_of(auth::Denial denial) { return static_cast<Cause>(denial); }
+
+// The cause that stands for what the authenticator says beside a denial; nothing: none does.
+[[nodiscard]] std::optional<Cause> cause_told_by(std::string_view why);
 
 // As the API has it: "keep_alive".
 [[nodiscard]] std::string_view name(Cause cause);

@@ -35,6 +35,11 @@ Verdict wait() {
     return verdict;
 }
 
+// Of a client that has just proven itself. A user must not keep others out by taking their ids.
+std::string flapping_name(bool user, const std::string& device_key, const std::string& client_id) {
+    return user && !client_id.empty() ? device_key + '\0' + client_id : client_id;
+}
+
 std::string text(const std::optional<std::string_view>& value) {
     return std::string(value.value_or(std::string_view{}));
 }
@@ -112,7 +117,18 @@ Verdict Authenticator::step(std::uint64_t nonce, const std::shared_ptr<Attempt>&
     if (auto verdict = ask_workers(nonce, attempt, presented)) {
         return std::move(*verdict);
     }
+    memberships_.note_user(*attempt, listener);
+    if (attempt->claim.user && registry_->catalogue()->level < kLevelOfUsers) {
+        return deny(Denial::kUnavailable, presented, {}, 0, auth::kWhyUsersNeedLevel);
+    }
     return decide(nonce, attempt, presented, listener);
+}
+
+std::string Authenticator::identity_on(const auth::ListenerPolicy& listener,
+                                       std::string_view name) const {
+    const auto catalogue = memberships_.known_catalogue();
+    std::string key = auth::Naming{listener.product, catalogue.get()}.key_of(name);
+    return listener.product.empty() || key.empty() ? std::string(name) : std::move(key);
 }
 
 // What needs nobody's answer: who is kept out, and who it says it is.
@@ -135,7 +151,13 @@ std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presen
         return grant_nobody(presented, listener);
     }
     std::optional<auth::JwtFault> token;
-    auto claim = auth::claim_of(presented, listener.schemes, *options_.settings, now_s(), &token);
+    const auth::Naming naming{listener.product, catalogue.get()};
+    auto claim =
+        auth::claim_of(presented, listener.schemes, *options_.settings, now_s(), &token, naming);
+    if (!claim && claim.error() == Denial::kNoCredentials) {
+        return deny(claim.error(), presented, text(presented.user_name), 0,
+                    auth::explain_missing(presented, listener.schemes, naming));
+    }
     if (!claim) {
         if (claim.error() == Denial::kNone && (listener.anonymous || presented.known)) {
             return grant_nobody(presented, listener);
@@ -394,14 +416,15 @@ Verdict Authenticator::grant(Attempt& attempt, const auth::Presented& presented,
     }
     if (scram) {
         attempt.scram->host = presented.host;
+        attempt.scram->device_key = attempt.claim.device_key;
         verdict.grant.scram = std::make_unique<ScramStart>(
             ScramStart{attempt.claim.scram->user, std::move(attempt.scram_keys), attempt.scram,
                        auth::scram_salt(pepper_, attempt.claim.scram->user), after_proof});
         return verdict;
     }
-    if (const std::uint64_t out =
-            conduct_.flapping_ms(verdict.membership->proof.client_id, loop_.now_ms());
-        out != 0) {
+    const std::string flapper = flapping_name(attempt.claim.user, attempt.claim.device_key,
+                                              verdict.membership->proof.client_id);
+    if (const std::uint64_t out = conduct_.flapping_ms(flapper, loop_.now_ms()); out != 0) {
         return deny(Denial::kFlapping, presented, {}, out);
     }
     ++status_.granted[static_cast<std::size_t>(attempt.claim.scheme)];
@@ -432,7 +455,7 @@ Verdict Authenticator::grant_nobody(const auth::Presented& presented,
 // --- pre-shared keys ----------------------------------------------------------------------------
 
 void Authenticator::find_psk(std::string_view identity, std::string_view host, TakeKey take) {
-    const std::string key = auth::device_key_of(identity);
+    const std::string key = auth::Naming{}.key_of(identity);
     const MonoMs now = loop_.now_ms();
     const bool out =
         conduct_.address_out_ms(host, now) != 0 || conduct_.identity_out_ms(key, host, now) != 0;
@@ -459,21 +482,22 @@ void Authenticator::find_psk(std::string_view identity, std::string_view host, T
 }
 
 void Authenticator::psk_failed(std::string_view identity, std::string_view host) {
-    choices_.failed(hash64(auth::device_key_of(identity)));
+    choices_.failed(hash64(auth::Naming{}.key_of(identity)));
     proof_failed(identity, host);
 }
 
 void Authenticator::proof_failed(std::string_view identity, std::string_view host, Denial why) {
     ++status_.denied[static_cast<std::size_t>(Denial::kBadCredentials)];
     tell(host, identity, auth::explain(why));
-    conduct_.strike(auth::device_key_of(identity), host, loop_.now_ms());
+    conduct_.strike(auth::Naming{}.key_of(identity), host, loop_.now_ms());
 }
 
 Denial Authenticator::scram_succeeded(std::string_view user, ScramProof& proof) {
     if (!proof.places.of_product) {  // else it is in, and proves itself again
         Denial denial = memberships_.enter(proof.entrant, proof.places);
-        if (denial == Denial::kNone &&
-            conduct_.flapping_ms(proof.entrant.client_id, loop_.now_ms()) != 0) {
+        const std::string flapper =
+            flapping_name(proof.entrant.user, proof.device_key, proof.entrant.client_id);
+        if (denial == Denial::kNone && conduct_.flapping_ms(flapper, loop_.now_ms()) != 0) {
             denial = Denial::kFlapping;
         }
         if (denial != Denial::kNone) {
@@ -483,7 +507,7 @@ Denial Authenticator::scram_succeeded(std::string_view user, ScramProof& proof) 
             return denial;
         }
     }
-    const std::string key = auth::device_key_of(user);
+    const std::string& key = proof.device_key;
     ++status_.granted[static_cast<std::size_t>(Scheme::kScram)];
     conduct_.forgive(key, proof.host, loop_.now_ms());
     if (proof.secrets.size() > 1) {

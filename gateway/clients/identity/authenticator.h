@@ -52,12 +52,16 @@ public:
     Verdict step(std::uint64_t nonce, const std::shared_ptr<Attempt>& attempt,
                  const auth::Presented& presented, const auth::ListenerPolicy& listener);
 
+    // The key of the device that a name stands for on this listener; the name itself if of none.
+    [[nodiscard]] std::string identity_on(const auth::ListenerPolicy& listener,
+                                          std::string_view name) const;
+
     struct Psk {
         std::string_view key;      // empty: there is none
         std::string_view secret;   // of the device, that the key comes of
         bool unavailable = false;  // nobody knows
     };
-    // Effect: `take` gets the key for this identity of TLS, now or later.
+    // Effect: `take` gets the key for this identity_on() its listener, now or later.
     using TakeKey = absl::AnyInvocable<void(const Psk& psk)>;
     void find_psk(std::string_view identity, std::string_view host, TakeKey take);
     // Effect: counts a proof that failed elsewhere: in the TLS handshake; in SCRAM, or of a client

@@ -18,6 +18,41 @@ auth::Policy::List list_of(const std::shared_ptr<const std::vector<auth::Permiss
 
 }  // namespace
 
+void Memberships::note_user(Attempt& attempt, const auth::ListenerPolicy& listener) const {
+    auth::Claim& claim = attempt.claim;
+    const std::string_view key = claim.device_key;
+    claim.user = !listener.product.empty() && key.substr(0, key.find('/')) == listener.product;
+    attempt.unregistered = false;
+    if (claim.user && claim.certificate_names && attempt.lookup &&
+        attempt.lookup->status == auth::DeviceLookup::Status::kNone) {
+        attempt.lookup->device = stand_in(key);
+        attempt.unregistered = true;
+    }
+}
+
+std::shared_ptr<const auth::Device> Memberships::stand_in(std::string_view device_key) const {
+    const auto key = auth::parse_device_key(device_key);
+    const auto product = key ? registry_->catalogue()->product(key->product) : nullptr;
+    if (!key || product == nullptr || !product->any_certificate) {
+        return nullptr;
+    }
+    auto device = std::make_shared<auth::Device>();
+    device->product = key->product;
+    device->name = key->name;
+    return device;
+}
+
+std::shared_ptr<const auth::Device> Memberships::device_for(
+    Membership& membership, std::string_view device_key,
+    std::shared_ptr<const auth::Device> found) const {
+    auth::Proof& proof = membership.proof;
+    proof.unregistered = found == nullptr;
+    if (found == nullptr && proof.user && proof.certificate_names) {
+        return stand_in(device_key);
+    }
+    return found;
+}
+
 Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
                              const auth::ListenerPolicy& listener, std::string credential,
                              Verdict& verdict) {
@@ -27,6 +62,8 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
     auth::Proof& proof = membership->proof;
     proof.scheme = attempt.claim.scheme;
     proof.credential = std::move(credential);
+    proof.user = attempt.claim.user;
+    proof.unregistered = attempt.unregistered;
     proof.client_id = attempt.claim.client_id.empty() ? std::string(presented.client_id)
                                                       : attempt.claim.client_id;
     if (presented.certificate != nullptr) {
@@ -41,20 +78,22 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
     auth::Subject subject;
     subject.device_key = device.key();
     subject.client_id = proof.client_id;
-    subject.user_name = presented.user_name.value_or(std::string_view{});
+    subject.user_name = proof.user ? device.name : presented.user_name.value_or(std::string_view{});
     subject.certificate_name =
         presented.certificate == nullptr ? "" : presented.certificate->common_name;
-    verdict.grant.access = auth::Access::bind(
-        policy_for(membership->own.get(), *product, listener.permissions), std::move(subject));
+    verdict.grant.access = auth::Access::bind(policy_for(*membership), std::move(subject));
     if (verdict.grant.access == nullptr) {
         return Denial::kNotBound;
     }
+    verdict.grant.user = proof.user;
+    verdict.grant.own_id = auth::is_own_client_id(proof.client_id, device);
+    verdict.grant.sessions_max = proof.user ? product->limits.sessions_max : 0;
     // Else a device could leave any number of sessions behind, each under a name of its own.
-    const bool further =
-        !product->any_client_id && !auth::is_own_client_id(proof.client_id, device);
+    const bool further = !proof.user && !product->any_client_id && !verdict.grant.own_id;
     verdict.grant.ends_with_connection = further;
     verdict.grant.device = encode_device_facts(device.product, device.name, device.tags);
-    Entrant entrant{device.key(), proof.client_id, product->limits.connections_max, further};
+    Entrant entrant{device.key(), proof.client_id, product->limits.connections_max, further,
+                    proof.user};
     if (attempt.scram != nullptr) {
         if (attempt.scram->secrets.size() == 1) {
             proof.credential = attempt.scram->secrets.front();
@@ -88,7 +127,8 @@ Denial Memberships::enter(const Entrant& entrant, Places& places) {
 
 Denial Memberships::admit_nobody(const auth::Presented& presented,
                                  const auth::ListenerPolicy& listener, Grant& grant) {
-    if (listener.permissions == nullptr && listener.anonymous) {
+    const auto& permissions = listener.of_others();
+    if (permissions == nullptr && listener.anonymous) {
         return Denial::kNone;
     }
     if (presented.certificate != nullptr && !listener.anonymous) {
@@ -99,28 +139,33 @@ Denial Memberships::admit_nobody(const auth::Presented& presented,
     subject.user_name = presented.user_name.value_or(std::string_view{});
     subject.certificate_name =
         presented.certificate == nullptr ? "" : presented.certificate->common_name;
-    auto& kept = policies_[{std::string(), listener.permissions.get()}];
+    const auto mode =
+        listener.filter_deliveries ? auth::Policy::Mode::kFiltering : auth::Policy::Mode::kStrict;
+    auto& kept = policies_[{std::string(), permissions.get(), mode}];
     if (kept.policy == nullptr) {
-        const auth::Policy::List lists[] = {list_of(listener.permissions)};
-        kept.policy = auth::Policy::compile(lists);
+        const auth::Policy::List lists[] = {list_of(permissions)};
+        kept.policy = auth::Policy::compile(lists, mode);
     }
     grant.access = auth::Access::bind(kept.policy, std::move(subject));
     return grant.access == nullptr ? Denial::kNotBound : Denial::kNone;
 }
 
-std::shared_ptr<const auth::Policy> Memberships::policy_for(
-    const auth::Device* own, const auth::Product& product,
-    const std::shared_ptr<const std::vector<auth::Permission>>& listener) {
-    const auth::Policy::List of_listener = list_of(listener);
+std::shared_ptr<const auth::Policy> Memberships::policy_for(const Membership& membership) {
+    using Mode = auth::Policy::Mode;
+    const auth::Device* own = membership.own.get();
+    const auth::Product& product = *membership.product;
+    const Mode unfiltered = membership.proof.user ? Mode::kLenient : Mode::kStrict;
+    const Mode mode = product.filter_deliveries ? Mode::kFiltering : unfiltered;
+    const auth::Policy::List of_listener = list_of(membership.listener);
     if (own != nullptr && !own->permissions.empty()) {
         const auth::Policy::List lists[] = {own->permissions, product.permissions, of_listener};
-        return auth::Policy::compile(lists);
+        return auth::Policy::compile(lists, mode);
     }
     const auto current = registry_->catalogue()->product(product.name);
-    Compiled& kept = policies_[{product.name, listener.get()}];
+    Compiled& kept = policies_[{product.name, membership.listener.get(), mode}];
     if (kept.policy == nullptr || kept.product != current) {
         const auth::Policy::List lists[] = {product.permissions, of_listener};
-        kept = Compiled{current, auth::Policy::compile(lists)};
+        kept = Compiled{current, auth::Policy::compile(lists, mode)};
     }
     return kept.policy;
 }
@@ -180,7 +225,7 @@ Memberships::Rights Memberships::recheck(Membership& membership, std::string_vie
     if (auth::find_ban(*catalogue, membership.host, proof.client_id, device_key, now_s()) !=
         nullptr) {
         rights.denial = Denial::kBanned;
-    } else if (product == nullptr) {
+    } else if (product == nullptr || (proof.unregistered && !product->any_certificate)) {
         rights.denial = Denial::kUnknownDevice;
     } else if (!product->enabled || (device != nullptr && !device->enabled)) {
         rights.denial = Denial::kDisabled;
@@ -200,7 +245,7 @@ Memberships::Rights Memberships::recheck(Membership& membership, std::string_vie
         const bool own = !device->permissions.empty() || device->limits != auth::DeviceLimits{};
         membership.own = own ? std::move(device) : nullptr;
     }
-    rights.policy = policy_for(membership.own.get(), *product, membership.listener);
+    rights.policy = policy_for(membership);
     rights.limits = membership.own != nullptr && membership.own->limits != auth::DeviceLimits{}
                         ? membership.own->limits
                         : product->limits.device;

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -28,6 +29,13 @@ public:
     void set_registry(auth::Registry* registry) { registry_ = registry; }
     void on_catalogue_changed() { policies_.clear(); }
 
+    // Effect: the claim says whether it is a user's, and one who needs no record is given a device.
+    // Precondition: the registry has answered.
+    void note_user(Attempt& attempt, const auth::ListenerPolicy& listener) const;
+    // What a connection lives by, given what the registry has `found`; null: by nothing.
+    [[nodiscard]] std::shared_ptr<const auth::Device> device_for(
+        Membership& membership, std::string_view device_key,
+        std::shared_ptr<const auth::Device> found) const;
     // What an admitted device may, into `verdict`; else why it is not admitted.
     auth::Denial admit_as(Attempt& attempt, const auth::Presented& presented,
                           const auth::ListenerPolicy& listener, std::string credential,
@@ -72,9 +80,9 @@ private:
     [[nodiscard]] MonoMs time_of(std::uint64_t until_s) const;
     // When the first ends of what let it in; 0: nothing does.
     [[nodiscard]] MonoMs end_of(const Membership& membership) const;
-    [[nodiscard]] std::shared_ptr<const auth::Policy> policy_for(
-        const auth::Device* own, const auth::Product& product,
-        const std::shared_ptr<const std::vector<auth::Permission>>& listener);
+    [[nodiscard]] std::shared_ptr<const auth::Policy> policy_for(const Membership& membership);
+    // An empty record for a user that its certificate names; null: the product asks for a real one.
+    [[nodiscard]] std::shared_ptr<const auth::Device> stand_in(std::string_view device_key) const;
     struct Compiled {
         std::shared_ptr<const auth::Product> product;
         std::shared_ptr<const auth::Policy> policy;
@@ -86,7 +94,7 @@ private:
     AuthStatus& status_;
     auth::Registry* registry_ = nullptr;
     // By product and listener; dropped when products change.
-    absl::btree_map<std::pair<std::string, const void*>, Compiled> policies_;
+    absl::btree_map<std::tuple<std::string, const void*, auth::Policy::Mode>, Compiled> policies_;
 };
 
 }  // namespace causeway::identity

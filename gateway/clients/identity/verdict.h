@@ -39,6 +39,7 @@ struct Entrant {
     std::string client_id;   // as it was shown
     std::uint32_t most = 0;  // connections of the product
     bool further = false;
+    bool user = false;
 };
 
 // A client's run of SCRAM: it proves itself only after it was let in to do so, and takes its places
@@ -47,6 +48,7 @@ struct ScramProof {
     std::vector<std::string> secrets;
     std::string proven;  // which of them; empty: none yet
     std::string host;
+    std::string device_key;  // that it claims
     Entrant entrant;
     Places places;
 };
@@ -71,6 +73,7 @@ struct Attempt {
     bool derived = false;              // kScram: keys
     bool cached = false;               // what `lookup` says may be some seconds old
     std::vector<std::string> checked;  // kPassword: the hashes the password was held against
+    bool unregistered = false;         // the device of `lookup` stands in for a record
     std::uint64_t generation = 0;      // of the registry, at the lookup
     std::optional<auth::CalloutAnswer> answer;
     std::optional<auth::DeviceLookup> lookup;
@@ -97,7 +100,11 @@ struct Grant {
     auth::DeviceLimits limits;
     MonoMs expires_at = 0;              // the connection ends then; 0: it need not
     bool ends_with_connection = false;  // it may leave no session behind
-    std::string device{};               // core/message/device_facts.h; empty: it is none
+    // As Opener has them (core/message/command.h).
+    bool user = false;
+    bool own_id = false;
+    std::uint32_t sessions_max = 0;
+    std::string device{};  // core/message/device_facts.h; empty: it is none
 };
 
 struct Verdict {

@@ -32,6 +32,9 @@ session::Admission admission_of(identity::Grant grant, identity::Authenticator& 
     admission.expires_at = grant.expires_at;
     admission.device = std::move(grant.device);
     admission.ends_with_connection = grant.ends_with_connection;
+    admission.user = grant.user;
+    admission.own_id = grant.own_id;
+    admission.sessions_max = grant.sessions_max;
     return admission;
 }
 
@@ -316,11 +319,12 @@ transport::Decision::Kind Connection::admit_connect(const mqtt::Connect& connect
     if (const auto reason = refusal_of(decision)) {
         session_.on_refused(connect, *reason, decision.retry_after_s, shared_.effects);
         if (decision.kind == transport::Decision::Kind::kDenied) {
-            note_end({.cause = history::cause_of(decision.denial),
+            const std::optional<Cause> told = history::cause_told_by(decision.why);
+            note_end({.cause = told.value_or(history::cause_of(decision.denial)),
                       .code = static_cast<std::uint8_t>(*reason),
                       .client_id = decision.client_id,
                       .name = decision.device,
-                      .detail = decision.why});
+                      .detail = told ? std::string_view{} : decision.why});
         }
         shared_.host.perform(*this);
     }

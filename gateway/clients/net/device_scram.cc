@@ -105,7 +105,7 @@ std::unique_ptr<session::AuthExchange> DeviceScram::begin(std::string_view metho
 }
 
 void DeviceScram::failed(Denial why) const {
-    authenticator_.proof_failed(start_.user, start_.proof->host, why);
+    authenticator_.proof_failed(start_.proof->device_key, start_.proof->host, why);
 }
 
 }  // namespace causeway::net

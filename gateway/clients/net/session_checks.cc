@@ -59,6 +59,9 @@ void SessionChecks::check_device(std::uint64_t nonce, std::shared_ptr<const auth
     if (connection == nullptr) {
         return;
     }
+    if (identity::Membership* membership = connection->channel().membership()) {
+        device = memberships_.device_for(*membership, device_of(*connection), std::move(device));
+    }
     if (device == nullptr) {
         memberships_.count_closed();
         connections_.dismiss(*connection, history::Cause::kUnknownDevice);

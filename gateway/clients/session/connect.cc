@@ -145,6 +145,8 @@ void Session::handle(const mqtt::Connect& packet, bool core_available, Effects& 
         admission_ && admission_->ends_with_connection ? 0 : asked_expiry_s_;
     open.receive_maximum = window();  // [MQTT-4.9.0-1]
     open.clean_start = packet.clean_start;
+    std::string readable;
+    open.opener = opener(readable);
     std::string will_body;
     if (packet.will && (!bridge_of(packet.will->topic) ||
                         may_publish(packet.will->topic, packet.will->qos, packet.will->retain))) {
@@ -182,11 +184,7 @@ void Session::opened(ResultCode code, std::string_view detail, Effects& out) {
         return;
     }
     if (!ok) {
-        counters_->limit_sessions += code == ResultCode::kQuotaExceeded ? 1 : 0;
-        refuse_connect(
-            code == ResultCode::kQuotaExceeded ? ReasonCode::kQuotaExceeded
-                                               : ReasonCode::kServerUnavailable,
-            out, code == ResultCode::kQuotaExceeded ? Cause::kSessionsFull : Cause::kNoLeader);
+        refuse_open(code, detail, out);
         return;
     }
     mqtt::Connack packet;
@@ -220,10 +218,23 @@ void Session::opened(ResultCode code, std::string_view detail, Effects& out) {
     }
     phase_ = Phase::kOnline;  // [MQTT-3.1.4-5] [MQTT-3.2.0-1]
     ++counters_->connects_ok;
+    tell_readable(out);
     open_queues(asked_expiry_s_ != 0 || answer.session_present, detail, out);
     if (extras_) {
         extras_->assigned_client_id = {};
         drop_idle_extras();
+    }
+}
+
+void Session::refuse_open(ResultCode code, std::string_view detail, Effects& out) {
+    if (code == ResultCode::kQuotaExceeded) {
+        ++counters_->limit_sessions;
+        refuse_connect(ReasonCode::kQuotaExceeded, out,
+                       detail == kUserIsFull ? Cause::kUserFull : Cause::kSessionsFull);
+    } else if (code == ResultCode::kConflict) {
+        refuse_connect(ReasonCode::kClientIdentifierNotValid, out, Cause::kForeignSession);
+    } else {
+        refuse_connect(ReasonCode::kServerUnavailable, out, Cause::kNoLeader);
     }
 }
 

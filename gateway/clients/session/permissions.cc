@@ -27,6 +27,23 @@ bool Session::will_denied() const {
     return will_ != nullptr && !may_publish(will_->topic, will_->qos, will_->retain);
 }
 
+Opener Session::opener(std::string& readable) const {
+    if (access() == nullptr) {
+        return {};
+    }
+    readable = access()->read_filter();
+    return {access()->device_key(), readable, admission_->sessions_max, admission_->user,
+            admission_->own_id};
+}
+
+void Session::tell_readable(Effects& out) {
+    if (readable_changed_ && online()) {
+        readable_changed_ = false;
+        const std::string filter = access()->read_filter();
+        submit(make_token(Ticket::kReadable, 0), Readable{epoch_, filter}, {}, out);
+    }
+}
+
 bool Session::note_shared(const mqtt::Subscription& subscription) {
     std::vector<SharedFilter>& shared = extras().shared;
     const auto known = std::find_if(shared.begin(), shared.end(), [&](const SharedFilter& one) {
@@ -57,10 +74,13 @@ void Session::on_policy(std::shared_ptr<const auth::Policy> policy, Effects& out
     if (!admission_ || !admission_->access) {
         return;
     }
+    const std::string readable = access()->read_filter();
     if (!admission_->access->replace(std::move(policy))) {
         on_shutdown(ReasonCode::kNotAuthorized, out, Cause::kPermissionsChanged);
         return;
     }
+    readable_changed_ = readable_changed_ || access()->read_filter() != readable;
+    tell_readable(out);
     if (half_open()) {
         return;  // what it asks for is checked behind its proof
     }

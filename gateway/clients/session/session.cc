@@ -205,6 +205,7 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
         case Ticket::kClose:
         case Ticket::kBarrier:
         case Ticket::kNextPage:
+        case Ticket::kReadable:
             break;
     }
 }

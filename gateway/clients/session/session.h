@@ -54,6 +54,10 @@ struct Admission {
     MonoMs expires_at = 0;  // the connection ends then; 0: it need not
     // The session ends with its connection, whatever the client asks for.
     bool ends_with_connection = false;
+    // As Opener has them (core/message/command.h).
+    bool user = false;
+    bool own_id = false;
+    std::uint32_t sessions_max = 0;
     std::string device{};  // core/message/device_facts.h; empty: it is no registered device
 };
 
@@ -298,6 +302,7 @@ private:
     [[nodiscard]] std::optional<mqtt::ReasonCode> refusal(const mqtt::Connect& packet,
                                                           bool core_available) const;
     void opened(ResultCode code, std::string_view detail, Effects& out);
+    void refuse_open(ResultCode code, std::string_view detail, Effects& out);
     void refuse_connect(mqtt::ReasonCode code, Effects& out, Cause cause,
                         const mqtt::ConnackProperties& properties = {});
     void submit_close(CloseReason reason, std::optional<std::uint32_t> expiry, Effects& out);
@@ -390,6 +395,10 @@ private:
     [[nodiscard]] bool may_publish(std::string_view topic, std::uint8_t qos, bool retain) const;
     // It left a will that it may not publish (any more).
     [[nodiscard]] bool will_denied() const;
+    // Its views are of the admission and of `readable`, which it fills.
+    [[nodiscard]] Opener opener(std::string& readable) const;
+    // Effect: the core is told what the client may read now, if that has changed.
+    void tell_readable(Effects& out);
     // False: there are too many.
     bool note_shared(const mqtt::Subscription& subscription);
     // Effect: the session is in none of these groups any more; the client is not told.
@@ -500,6 +509,7 @@ private:
     bool page_ended_ : 1 = false;              // and the next one was not asked for yet
     bool no_problem_information_ : 1 = false;  // it wants no reason texts
     bool bridge_ : 1 = false;                  // mqtt::Connect::bridge
+    bool readable_changed_ : 1 = false;        // since the core was last told
 };
 
 }  // namespace causeway::session

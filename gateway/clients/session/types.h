@@ -57,7 +57,8 @@ enum class Ticket : std::uint8_t {
     kUnsubscribe,
     kReceived,
     kBarrier,
-    kNextPage
+    kNextPage,
+    kReadable
 };
 
 constexpr std::uint64_t make_token(Ticket ticket, std::uint64_t what) {

@@ -114,7 +114,9 @@ public:
                 waiting->step(event::PskFound{found});
             }
         };
-        services_.authenticator.find_psk(psk.name, protocol_.host(), take);
+        const std::string identity = services_.authenticator.identity_on(options_.policy, psk.name);
+        at.named->psk_identity = identity;  // for a failure; a success puts TLS's own back
+        services_.authenticator.find_psk(identity, protocol_.host(), take);
     }
 
     void on(stage::Handshaking& at, const event::PskFound& found) {

@@ -141,6 +141,7 @@ void print_client(Json& client) {
     for (const Names& some :
          {Names{"client_id", "connected", "since_ms", "node", "listener", "address", "protocol"},
           Names{"tls", "websocket", "scheme", "product", "device", "username"},
+          Names{"user", "filter_deliveries"},
           Names{"certificate_end_ms", "keep_alive_s", "messages_in", "messages_out", "bytes_in"},
           Names{"bytes_out", "denied_publishes", "dropped_qos0", "set", "session_expiry_s"},
           Names{"expires_ms", "inbox_messages", "inbox_bytes", "in_flight", "receive_maximum"},

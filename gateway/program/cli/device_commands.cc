@@ -10,6 +10,7 @@
 #include <CLI/CLI.hpp>
 
 #include "core/io/text_file.h"
+#include "gateway/clients/auth/device.h"
 #include "gateway/program/cli/api_json.h"
 #include "gateway/program/cli/commands.h"
 #include "gateway/program/cli/device_import.h"
@@ -47,7 +48,10 @@ struct DeviceArguments {
     ImportArguments import;
 
     [[nodiscard]] std::string url(const char* action = "") const {
-        return api + "/v1/devices/" + key + action;
+        const std::size_t slash = key.find('/');
+        const std::string name = slash == std::string::npos ? "" : key.substr(slash + 1);
+        return api + "/v1/devices/" + escape_url(key.substr(0, slash)) + "/" +
+               (auth::is_name(name) ? name : escape_url(name)) + action;
     }
 };
 
@@ -55,6 +59,10 @@ std::optional<Json> device_of(const DeviceArguments& arguments) {
     const std::size_t slash = arguments.key.find('/');
     if (slash == std::string::npos) {
         std::cerr << "a device is named PRODUCT/DEVICE\n";
+        return std::nullopt;
+    }
+    if (!auth::is_device_name(arguments.key.substr(slash + 1))) {
+        std::cerr << "a device's name has 1 to 128 bytes of UTF-8, and no control characters\n";
         return std::nullopt;
     }
     Json device{{"product", arguments.key.substr(0, slash)},

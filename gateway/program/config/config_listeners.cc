@@ -90,6 +90,31 @@ void read_listener_output(Section& section, ListenerConfig& out) {
     }
 }
 
+void read_listener_users(Section& section, auth::ListenerPolicy& out) {
+    section.text("product", out.product);
+    section.flag("filter_deliveries", out.filter_deliveries);
+    if (!out.product.empty() && !auth::is_name(out.product)) {
+        section.fault("product", "must be a product's name, 1 to 64 of A-Z a-z 0-9 _ . : -");
+    } else if (!out.product.empty() && out.schemes.empty()) {
+        section.fault("product",
+                      "needs to know how its users log in: add \"auth\": [\"password\"]");
+    }
+    if (const Json* permissions = section.take("anonymous_permissions")) {
+        auto parsed = auth::parse_permissions(permissions->dump());
+        if (!parsed) {
+            section.adopt(section.path("anonymous_" + parsed.error().message));
+            return;
+        }
+        out.anonymous_permissions =
+            std::make_shared<std::vector<auth::Permission>>(std::move(*parsed));
+    }
+    if (out.filter_deliveries && out.of_others() == nullptr) {
+        section.fault("filter_deliveries",
+                      "is for clients that are no device, and needs their permissions or "
+                      "anonymous_permissions; for users, set it in their product");
+    }
+}
+
 void read_listener_auth(Section& section, ListenerConfig& out) {
     if (const Json* schemes = section.take("auth")) {
         for (const Json& one : *schemes) {
@@ -132,6 +157,7 @@ std::string read_listener(const Json& json, const std::string& path, ListenerCon
     section.flag("plaintext", out.plaintext);
     read_listener_output(section, out);
     read_listener_auth(section, out);
+    read_listener_users(section, out.policy);
     read_listener_tls(section, out);
     check_listener_tls(section, out);
     if (out.verify != Verify::kNone && out.client_ca.empty()) {

@@ -255,6 +255,7 @@ Result<> Hub::open() {
     if (*loaded) {
         activate(*loaded, true);
     }
+    node_->watch_level(admin_, [this](std::uint32_t level) { directory_.set_level(level); });
     node_->watch_documents(admin_, [this](const node::Node::SharedDocuments& documents) {
         live_->read(*documents);
         for (const std::string& problem : directory_.update(documents)) {

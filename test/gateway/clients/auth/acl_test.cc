@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "core/message/read_filter.h"
 #include "core/message/topic.h"
 #include "gateway/clients/auth/acl.h"
 
@@ -55,6 +56,45 @@ TEST(Acl, ADeviceIsKeptToItsOwnTopics) {
     for (const char* filter : {"#", "+/#", "thermo/#", "thermo/+/up", "+/d1/up", "$SYS/#"}) {
         EXPECT_FALSE(access->may_subscribe(filter, 0)) << filter;
     }
+}
+
+std::unique_ptr<Access> filtering(const std::vector<Permission>& rules, Subject subject) {
+    const Policy::List lists[] = {rules};
+    return Access::bind(Policy::compile(lists, Policy::Mode::kFiltering), std::move(subject));
+}
+
+TEST(Acl, FilteringGrantsEverySubscriptionButThoseOfQueues) {
+    const auto access = filtering({}, kDevice);
+    EXPECT_TRUE(access->may_subscribe("#", 2));
+    EXPECT_TRUE(access->may_subscribe("$share/g/#", 1));
+    EXPECT_FALSE(access->may_subscribe("$queue/q", 1));
+    EXPECT_FALSE(access->may_receive("a", 0));
+    EXPECT_FALSE(read_filter_passes(access->read_filter(), "a", 0));
+    EXPECT_FALSE(read_filter_passes(access->read_filter(), "$SYS/a", 0));
+}
+
+TEST(Acl, AValueThatCannotBePutInAllowsNothing) {
+    const std::vector<Permission> rules = {rule(true, {"c/${clientid}/#", "${clientid}/x", "all"})};
+    for (const char* id : {"+", "#", "bob/x", "$SYS", ""}) {
+        const auto access = filtering(rules, Subject{"", id, "", ""});
+        ASSERT_NE(access, nullptr) << id;
+        for (const char* topic : {"c/bob/x", "c/bob/x/y", "c//x", "$SYS/x", "bob/x/x"}) {
+            EXPECT_FALSE(access->may_publish(topic, 0, false)) << id << " " << topic;
+            EXPECT_FALSE(read_filter_passes(access->read_filter(), topic, 0)) << id << " " << topic;
+        }
+        EXPECT_TRUE(access->may_publish("all", 0, false)) << id;
+    }
+}
+
+TEST(Acl, AValueThatCannotBePutInLiftsNoDenial) {
+    const std::vector<Permission> rules = {rule(true, {"own"}), rule(false, {"c/${clientid}"}),
+                                           rule(true, {"#"})};
+    const auto slashed = filtering(rules, Subject{"", "a/b", "", ""});
+    EXPECT_FALSE(slashed->may_publish("c/a/b", 0, false));
+    EXPECT_TRUE(slashed->may_publish("c/a", 0, false));
+    const auto wild = filtering(rules, Subject{"", "+", "", ""});
+    EXPECT_FALSE(wild->may_publish("c/a", 0, false));
+    EXPECT_TRUE(wild->may_publish("own", 0, false));
 }
 
 // Of the text behind the variables the first eight bytes are compared before the rest.
@@ -252,6 +292,12 @@ TEST(AclProperty, RandomRulesAgreeWithTheNaiveMatcher) {
         }
         const auto access = access_of(rules, Subject{"p/d", "p/d", "", ""});
         ASSERT_NE(access, nullptr);
+        const std::string readable = filtering(rules, {"p/d", "p/d", "", ""})->read_filter();
+        for (const std::string& topic : topics) {
+            const auto qos = static_cast<std::uint8_t>(random() % 3);
+            ASSERT_EQ(read_filter_passes(readable, topic, qos), access->may_receive(topic, qos))
+                << topic;
+        }
         const auto expand = [](std::string text) {
             for (const auto& [from, to] :
                  {std::pair<std::string, std::string>{"${device}", "d"}, {"${product}", "p"}}) {

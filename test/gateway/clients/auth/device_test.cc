@@ -71,11 +71,19 @@ TEST(Device, Keys) {
     ASSERT_TRUE(parse_device_key("a/b"));
     EXPECT_EQ(parse_device_key("a/b")->product, "a");
     EXPECT_EQ(parse_device_key("a/b")->name, "b");
-    for (const char* bad : {"", "a", "/", "a/", "/b", "a/b/c", "a/+", "#/b", "a b/c", "a/\x01"}) {
+    for (const char* bad :
+         {"", "a", "/", "a/", "/b", "a/\xC2\x85", "a/\xFF", "#/b", "a b/c", "a/\x01"}) {
         EXPECT_FALSE(parse_device_key(bad)) << bad;
     }
     EXPECT_FALSE(parse_device_key(std::string("a/b\0", 4)));
     EXPECT_FALSE(parse_device_key(std::string(65, 'x') + "/b"));
+    EXPECT_FALSE(parse_device_key("a/" + std::string(129, 'x')));
+    for (const std::string& name :
+         {std::string("b/c"), std::string("+ 50% \xC2\xA0#"), std::string(128, 'x')}) {
+        const std::string key = "a/" + name;
+        EXPECT_EQ(parse_device_key(key).value_or(DeviceKey{}).name, name);
+        EXPECT_FALSE(is_plain_key(key)) << key;
+    }
 }
 
 struct Refused {
@@ -96,7 +104,8 @@ INSTANTIATE_TEST_SUITE_P(
     testing::Values(
         Refused{"", "is not JSON"}, Refused{"[]", "must be an object"},
         Refused{"{}", "product: is missing"}, Refused{R"({"product":"p"})", "name: is missing"},
-        Refused{R"({"product":"p","name":"+"})", "name: must be 1 to 64 of [A-Za-z0-9_.:-]"},
+        Refused{R"({"product":"p","name":""})",
+                "name: must be 1 to 128 bytes without control characters"},
         Refused{R"({"product":"p/q","name":"d"})", "product: must be 1 to 64 of [A-Za-z0-9_.:-]"},
         Refused{R"({"product":"p","name":"d","s3cret":"x"})",
                 "holds a key that is not known; docs/devices.md lists them"},

@@ -1,0 +1,40 @@
+// What of products, devices and bans older programs cannot read, because it came with plain user
+// names. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/message/level.h"
+#include "gateway/clients/auth/product.h"
+
+namespace causeway::api {
+
+// Each returns the refusal, or an empty text if the cluster at `level` takes it.
+
+inline std::string below_user_level(std::string_view what, std::uint32_t level) {
+    return what.empty() || level >= kLevelOfUsers
+               ? std::string()
+               : std::string(what) +
+                     " needs level 6: run version 1.5 on every node, then `causeway cluster "
+                     "upgrade finish`";
+}
+
+inline std::string key_below_level(std::string_view device_key, std::uint32_t level) {
+    return below_user_level(
+        auth::is_plain_key(device_key) ? "" : "a name other than 1 to 64 of A-Z a-z 0-9 _ . : -",
+        level);
+}
+
+inline std::string product_below_level(const auth::Product& product, std::uint32_t level) {
+    if (product.filter_deliveries || product.any_certificate) {
+        return below_user_level(product.any_certificate ? "any_certificate" : "filter_deliveries",
+                                level);
+    }
+    return below_user_level(
+        product.limits.sessions_max == auth::kUserSessionsDefault ? "" : "limits.sessions_max",
+        level);
+}
+
+}  // namespace causeway::api
