@@ -123,21 +123,12 @@ io::HttpResponse refusal_of(const RecordClient::Outcome& outcome) {
         case ResultCode::kQuotaExceeded:
             return error(507, "the set holds as many devices as it may, or the disk is full");
         case ResultCode::kInvalid:
-            return error(413, "too large: a device is at most 16 KiB as it is stored");
+            return error(413,
+                         "too large: a device is at most 64 KiB as it is stored, and 16 KiB "
+                         "below format level 6");
         default:
             return error(503, "the core did not take the request: try again");
     }
-}
-
-void DevicesApi::handle(const io::HttpRequest& request, io::HttpResponder responder) {
-    if (level_ >= kLevelOfForeignHashes || request.method == "GET") {
-        route(request, std::move(responder));
-        return;
-    }
-    ask_level_([this, request, to = std::move(responder)](std::uint32_t level) mutable {
-        level_ = std::max(level_, level);
-        route(request, std::move(to));
-    });
 }
 
 tl::expected<auth::PasswordCost, io::HttpResponse> DevicesApi::cost_of(
@@ -146,7 +137,7 @@ tl::expected<auth::PasswordCost, io::HttpResponse> DevicesApi::cost_of(
     if (!cost) {
         return tl::unexpected(error(400, "cost is full, light or none"));
     }
-    if (*cost == auth::PasswordCost::kNone && level_ < kLevelOfForeignHashes) {
+    if (*cost == auth::PasswordCost::kNone && directory_.level() < kLevelOfForeignHashes) {
         return tl::unexpected(error(409, "cost none: " + std::string(kHashNeedsLevel)));
     }
     return *cost;
@@ -155,7 +146,7 @@ tl::expected<auth::PasswordCost, io::HttpResponse> DevicesApi::cost_of(
 std::string DevicesApi::fault_of(const auth::Device& device) const {
     return directory_.catalogue()->product(device.product) == nullptr
                ? "there is no product " + device.product
-               : fault_at_level(device.passwords, level_);
+               : fault_at_level(device.passwords, directory_.level());
 }
 
 DevicesApi::Generate DevicesApi::settled(Generate wish, const auth::Device& device,
@@ -172,7 +163,7 @@ DevicesApi::Generate DevicesApi::settled(Generate wish, const auth::Device& devi
                : Generate::kSecret;
 }
 
-void DevicesApi::route(const io::HttpRequest& request, io::HttpResponder responder) {
+void DevicesApi::handle(const io::HttpRequest& request, io::HttpResponder responder) {
     if (!directory_.documents()) {
         responder.respond(error(503, "the control group has not spoken yet: try again"));
         return;
@@ -198,13 +189,13 @@ void DevicesApi::route(const io::HttpRequest& request, io::HttpResponder respond
     const std::size_t slash = rest.find('/');
     const std::size_t end =
         slash == std::string_view::npos ? rest.size() : rest.find('/', slash + 1);
-    const std::string key(rest.substr(0, end));
+    const std::string key = io::percent_decode(rest.substr(0, end)).value_or("");
     const std::string_view action =
         end == std::string_view::npos || end >= rest.size() ? "" : rest.substr(end + 1);
     if (!auth::parse_device_key(key)) {
         responder.respond(error(404,
-                                "use /v1/devices/PRODUCT/DEVICE; each is 1 to 64 of "
-                                "A-Z a-z 0-9 _ . : -"));
+                                "use /v1/devices/PRODUCT/DEVICE; a device's name has 1 to 128 "
+                                "bytes, and is percent-encoded here"));
     } else if (!action.empty()) {
         act(key, action, request, std::move(responder));
     } else if (request.method == "GET") {
@@ -402,7 +393,7 @@ void DevicesApi::rotate_password(const std::shared_ptr<Edit>& changing, const Ro
     };
     if (how.password.empty()) {
         clear.text += how.clear_password;
-        if (!hash_clear_password(clear, {}, level_, offload_, std::move(with_hash))) {
+        if (!hash_clear_password(clear, {}, directory_.level(), offload_, std::move(with_hash))) {
             changing->responder.respond(hashing_is_busy());
         }
     } else if (const auto hash = auth::parse_password_hash(how.password); !hash) {
@@ -410,7 +401,7 @@ void DevicesApi::rotate_password(const std::shared_ptr<Edit>& changing, const Ro
             400, how.password.starts_with('$')
                      ? "password: " + hash.error().message
                      : "password: must be a hash; give the password itself as \"clear_password\""));
-    } else if (!fault_at_level({{how.password, 0}}, level_).empty()) {
+    } else if (!fault_at_level({{how.password, 0}}, directory_.level()).empty()) {
         changing->responder.respond(error(409, kHashNeedsLevel));
     } else {
         with_hash(how.password);

@@ -31,15 +31,8 @@ inline constexpr std::size_t kImportsMax = 32;         // at once
 
 class DevicesApi {
 public:
-    // Effect: the argument gets the format level in force, on the API's loop.
-    using AskLevel = std::function<void(absl::AnyInvocable<void(std::uint32_t level)>)>;
-
-    DevicesApi(const registry::Directory& directory, RecordClient& records, AskLevel ask_level,
-               Offload offload)
-        : directory_(directory),
-          records_(records),
-          ask_level_(std::move(ask_level)),
-          offload_(std::move(offload)) {}
+    DevicesApi(const registry::Directory& directory, RecordClient& records, Offload offload)
+        : directory_(directory), records_(records), offload_(std::move(offload)) {}
 
     // Effect: answers a request for /v1/devices or below.
     void handle(const io::HttpRequest& request, io::HttpResponder responder);
@@ -72,7 +65,6 @@ private:
         int tries = 0;
     };
 
-    void route(const io::HttpRequest& request, io::HttpResponder responder);
     // What ?cost= says; else the answer to give.
     [[nodiscard]] tl::expected<auth::PasswordCost, io::HttpResponse> cost_of(
         const io::HttpRequest& request) const;
@@ -108,9 +100,7 @@ private:
 
     const registry::Directory& directory_;
     RecordClient& records_;
-    AskLevel ask_level_;
     Offload offload_;
-    std::uint32_t level_ = 0;  // in force when a change was last asked for; it never falls
     std::list<std::shared_ptr<Import>> imports_;
 };
 

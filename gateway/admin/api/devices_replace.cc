@@ -6,6 +6,7 @@
 #include "gateway/admin/api/devices_api.h"
 #include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/secrets.h"
+#include "gateway/admin/api/user_level.h"
 
 namespace causeway::api {
 namespace {
@@ -41,7 +42,8 @@ bool DevicesApi::complete(const std::shared_ptr<Replacement>& replacement, auth:
             --replacement->tries;
             replace(replacement);
         };
-        if (!hash_clear_password(password, std::move(held), level_, offload_, std::move(again))) {
+        if (!hash_clear_password(password, std::move(held), directory_.level(), offload_,
+                                 std::move(again))) {
             replacement->done(*replacement, hashing_is_busy());
         }
         return false;
@@ -63,6 +65,10 @@ bool DevicesApi::complete(const std::shared_ptr<Replacement>& replacement, auth:
 void DevicesApi::replace(const std::shared_ptr<Replacement>& replacement) {
     const std::string key = replacement->device.key();
     replacement->secret.clear();
+    if (const std::string early = key_below_level(key, directory_.level()); !early.empty()) {
+        replacement->done(*replacement, error(409, early));
+        return;
+    }
     if (!records_.ready(key) || ++replacement->tries > kReadingsMax) {
         replacement->done(*replacement, unavailable());
         return;

@@ -138,12 +138,9 @@ protected:
     TestSet set_;
     RecordClient records_;
     registry::Directory directory_;
-    std::uint32_t in_force_ = kLevel;
     bool offload_is_full_ = false;
     int offloaded_ = 0;
-    DevicesApi devices_{directory_, records_,
-                        [this](absl::AnyInvocable<void(std::uint32_t)> take) { take(in_force_); },
-                        [this](bool, io::Task work, io::Task done) {
+    DevicesApi devices_{directory_, records_, [this](bool, io::Task work, io::Task done) {
                             if (!offload_is_full_) {
                                 ++offloaded_;
                                 work();
@@ -207,7 +204,7 @@ TEST_F(DevicesTest, AGeneratedPasswordIsToldOnce) {
 }
 
 TEST_F(DevicesTest, OlderNodesGetOnlyScrypt) {
-    in_force_ = kLevelOfForeignHashes - 1;
+    directory_.set_level(kLevelOfForeignHashes - 1);
     const std::string bcrypt = "$2b$05$" + std::string(53, '.');
     const Json line{{"product", "gate"}, {"name", "g"}, {"passwords", {bcrypt}}};
     EXPECT_EQ(ask("PUT", "gate/g", "", line.dump())["error"], std::string(kHashNeedsLevel));
@@ -219,7 +216,7 @@ TEST_F(DevicesTest, OlderNodesGetOnlyScrypt) {
     EXPECT_TRUE(has_password(device("gate/g"), made["password"]));
     EXPECT_TRUE(device("gate/g").passwords[0].value.starts_with("$scrypt$"));
     EXPECT_EQ(ask("POST", "gate/g/rotate", "", Json{{"password", bcrypt}}.dump())["status"], 409);
-    in_force_ = kLevelOfForeignHashes;
+    directory_.set_level(kLevelOfForeignHashes);
     EXPECT_EQ(ask("PUT", "gate/g", "", line.dump())["status"], 200);
 }
 
