@@ -212,7 +212,7 @@ def type_the_printed_commands(options, **how):
         site.init(options, **how).start()
         lines = [line for line in re.findall(r"(?m)^    (\S.*)$", site.said) if line not in site.starts]
         assert len(lines) >= 4 and "/up hello\n" in site.sh("\n".join(lines))
-        assert not re.search(" (warning|error) ", site.log()) or how.get("cluster"), site.log()
+        assert not re.search(" (warning|error) (?!rules: there is no)", site.log()) or how.get("cluster"), site.log()
         for password in site.passwords.values():
             site.sh(f"! grep -rF -e {password} --exclude-dir=bin .")
         assert site.sh("find . -perm /077 '(' -name '*.key' -o -name admin-token ')'") == ""

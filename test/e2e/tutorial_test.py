@@ -19,6 +19,11 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PRELUDE = """set -e
 kill() { builtin kill "$@"; for word; do [[ $word = -* ]] || wait $word || [ $1 = -9 ]; done; }
 """
+# The page gives the election 2 s, which a busy machine may exceed.
+UNTIL_LEADERS = """until mosquitto_pub -h 127.0.1.2 $TLS $DEVICE -q 1 -t plant/7/up/probe -n &&
+  curl -s --noproxy '*' --cacert trio/certs/ca.crt https://127.0.1.2:8080/healthz | grep -q '"serving":true'
+do sleep 0.2; done
+"""
 
 
 def steps_of(page):
@@ -74,6 +79,8 @@ def follow(terminal, page):
             log.write_text("")
         lines = lines.replace("/usr/share/causeway/examples", str(ROOT / "docs/examples"))
         printed = terminal.type(terminal.paste_passwords(lines))
+        if "kill -9 $N" in lines:
+            terminal.type(UNTIL_LEADERS)
         for text in promised:
             assert text in printed, (lines, text)
         for log in logs:

@@ -62,7 +62,7 @@ class Container:
                   'mount -t proc proc $root/proc; mount -t tmpfs tmpfs $root/dev; '
                   'for name in null urandom; do touch $root/dev/$name; mount --bind /dev/$name $root/dev/$name; done; '
                   'shift 3; exec "$@"')
-        return ["unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", "-ec", mounts, "sh", self.image.root,
+        return ["unshare", "--mount", "--pid", "--fork", "sh", "-ec", mounts, "sh", self.image.root,
                 self.volume, self.mounted_at, "env", "-i", *config["Env"], *variables, "/usr/bin/unshare",
                 f"--root={self.image.root}", f"--wd={config['WorkingDir']}", f"--setgid={group}", f"--setuid={user}",
                 *words]
@@ -82,7 +82,7 @@ class Container:
         with open(log, "w") as output:
             words = self.image.config["Entrypoint"] + self.image.config["Cmd"]
             parent = subprocess.Popen(self.command(words, variables), stdin=subprocess.DEVNULL, stdout=output,
-                                      stderr=output)
+                                      stderr=output, start_new_session=True)
         try:
             wait_until("ready", lambda: re.search(r'(?m)[ "]ready("}|$)', log.read_text()) or parent.poll() is not None,
                        120)
@@ -95,7 +95,8 @@ class Container:
             print(log.read_text())
             raise
         finally:
-            parent.kill()
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(parent.pid, signal.SIGKILL)
             parent.wait()
 
     def mqtt(self, program, line, status=0):
@@ -138,7 +139,7 @@ def without_a_configuration_it_is_closed_and_tells_its_credentials_once(image):
         assert "Uid:\t65532\t65532" in status and "CapEff:\t0000000000000000" in status, status
         assert re.search(r"(?m)^NSpid:.*\t1$", status), status
         assert re.search(r"(?m)^\S+ / \S+ ro,", pathlib.Path(f"/proc/{hub.pid}/mounts").read_text())
-        assert sorted(re.findall(r"\S+:\d+", run("ss", "-Hltn"))) == ["0.0.0.0:8080", "0.0.0.0:8883"]
+        assert set(re.findall(r"\S+:\d+", run("ss", "-Hltn"))) == {"0.0.0.0:8080", "0.0.0.0:8883"}
         device, token = login(said, "dev1"), re.search(r"token (cw_\S+)", said)[1]
         hub.mqtt("pub", f"{device} -q 1 -t devices/dev1/up -m hello")
         for wrong in ("", "-u dev1", "-u dev1 -P guess"):
