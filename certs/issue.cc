@@ -287,14 +287,17 @@ Result<IssuedFiles> issue_server(const std::string& dir, const std::vector<std::
 
 Result<IssuedFiles> issue_node(const std::string& dir, std::string_view name,
                                const std::vector<std::string>& hosts, const IssueOptions& options) {
-    if (auto named = check_plain_name(name, kNodePrefix, "a node's"); !named) {
+    const std::string stem = name.size() > 1 && name.ends_with('*')
+                                 ? std::string(name.substr(0, name.size() - 1)) + "_"
+                                 : std::string(name);
+    if (auto named = check_plain_name(stem, kNodePrefix, "a node's"); !named) {
         return tl::unexpected(named.error());
     }
     const auto alternatives = alternative_names(hosts);
     if (!alternatives) {
         return tl::unexpected(alternatives.error());
     }
-    const std::string path = dir + "/nodes/" + std::string(name);
+    const std::string path = dir + "/nodes/" + stem;
     Leaf leaf{std::string(kNodePrefix) + std::string(name),
               leaf_extensions("serverAuth,clientAuth"),
               {path + ".crt", path + ".key"},

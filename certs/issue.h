@@ -68,7 +68,8 @@ inline constexpr std::string_view kOperatorPrefix = "operator:";
 
 // Effect: a certificate for a node towards other nodes (server and client authentication), CN =
 // «node:» and `name`: 1 to 59 letters, digits, '-', '_' and '.', not beginning with '.'. `hosts`:
-// DNS names and IP addresses for who checks them; nodes go by the name.
+// DNS names and IP addresses for who checks them; nodes go by the name. That may end in '*'
+// (core/base/node_name.h), for which the names of the files have '_'.
 Result<IssuedFiles> issue_node(const std::string& dir, std::string_view name,
                                const std::vector<std::string>& hosts,
                                const IssueOptions& options = {});

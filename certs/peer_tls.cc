@@ -6,6 +6,7 @@
 #include "certs/openssl.h"
 #include "certs/trust.h"
 #include "certs/watch.h"
+#include "core/base/node_name.h"
 
 namespace causeway::certs {
 
@@ -89,7 +90,7 @@ Result<> PeerTls::check_fit(const std::string& name) const {
         return tl::unexpected(certified.error());
     }
     const std::string remedy = "; make one with: causeway cert issue-node --name " + name;
-    if (*certified != name) {
+    if (!certifies_node(*certified, name)) {
         return fail("certificate " + config_.certificate + " is that of node " + *certified +
                     ", and this is " + name + ", so other nodes refuse it" + remedy);
     }

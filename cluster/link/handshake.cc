@@ -1,5 +1,6 @@
 #include "cluster/link/handshake.h"
 
+#include "core/base/node_name.h"
 #include "core/io/tls.h"
 
 namespace causeway::link {
@@ -63,7 +64,7 @@ tl::expected<Remote, Refusal> check_hello(const LinkOptions& ours, std::string_v
                       " of the frames and we from " + std::to_string(wire::kVersionMin) + " to " +
                       std::to_string(wire::kVersion));
     }
-    if (hello->name != certified_name) {
+    if (!certifies_node(certified_name, hello->name)) {
         return refuse("it says another name than its certificate, which is " +
                       std::string(certified_name) + "'s");
     }
@@ -89,9 +90,10 @@ std::string hello_of(const LinkOptions& ours, std::uint16_t port) {
     hello.boot = ours.boot;
     hello.name = ours.name;
     hello.features = ours.features;
-    if (!is_any(ours.host)) {
-        hello.host = ours.host;
-        hello.port = port;
+    const Place own = ours.announced.port != 0 ? ours.announced : Place{ours.host, port};
+    if (!is_any(own.host)) {
+        hello.host = own.host;
+        hello.port = own.port;
     }
     std::string frame;
     append(hello, frame);

@@ -45,7 +45,8 @@ struct Place {
 };
 
 // A peer is who its certificate says, wherever it is found. It is looked for where it said itself
-// that it listens, when it last connected, then at `host`, then at `others`, and again.
+// that it listens, when it last connected, then at `host`, then at `others`, and again. A host may
+// be a name, which is looked up for every try; each of its addresses is tried.
 struct PeerAddress {
     // 0 is not allowed. For a seed a number of the caller's choice that no other peer has.
     NodeId id;
@@ -67,6 +68,7 @@ struct LinkOptions {
     std::uint64_t boot = 0;
     std::string host = "127.0.0.1";      // To listen on.
     std::uint16_t port = 0;              // 0: the system picks one, see port().
+    Place announced;                     // Where peers are told that we are; port 0: as above.
     std::vector<std::string> features;   // Words for what this node can do, docs/formats/wire.md.
     std::shared_ptr<ssl_ctx_st> server;  // certs::make_peer_contexts()
     std::shared_ptr<ssl_ctx_st> client;
@@ -118,7 +120,8 @@ public:
     // A node with a good certificate and handshake is about to be refused, because the table of
     // peers does not have it.
     virtual void on_unknown(const Remote&) {}
-    // Someone was refused, by us or us by a peer; one line for the log. At most one per try.
+    // Someone was refused, by us or us by a peer; one line for the log. At most one per try. Or a
+    // peer's name does not resolve, once a minute.
     virtual void on_refused(std::string_view line) = 0;
 };
 

@@ -6,10 +6,14 @@
 
 #include "cluster/link/handshake.h"
 #include "cluster/link/hub.h"
+#include "core/base/node_name.h"
+#include "core/io/address.h"
 
 namespace causeway::link {
 
 using wire::FrameType;
+
+constexpr MonoMs kTellUnresolvedMs = 60'000;
 
 Outgoing::Outgoing(Hub& hub, const PeerAddress& address)
     : hub_(hub),
@@ -41,11 +45,62 @@ void Outgoing::dial() {
     }
     next_ = next_ < all.size() ? next_ : 0;
     place_ = all[next_];
+    if (io::normal_address(place_.host)) {
+        return connect({place_.host});
+    }
+    if (std::exchange(looked_up_, place_.host) != place_.host) {
+        addresses_.clear();
+        lookup_.reset();
+    }
+    if (!lookup_) {
+        lookup_ = std::make_unique<io::NameLookup>(
+            hub_.loop, looked_up_, [this](auto found) { on_resolved(std::move(found)); });
+    }
+    state_ = State::kResolving;
+    timer_.start(hub_.options.handshake_ms);
+}
+
+// A resolver that fails or is slow must not part nodes that have not moved, so the addresses of
+// before are tried then. Whoever answers there shows its certificate all the same.
+void Outgoing::on_resolved(Result<std::vector<std::string>> found) {
+    lookup_.reset();
+    if (found) {
+        addresses_ = std::move(*found);
+        tell_unresolved_at_ = 0;
+    }
+    if (state_ != State::kResolving) {
+        return;
+    }
+    if (found) {
+        return connect(addresses_);
+    }
+    const std::string why = "the name does not resolve (" + found.error().message +
+                            "); it is tried again, and if this lasts, check its spelling and DNS";
+    note_error(why);
+    if (addresses_.empty()) {
+        ++counters_.failures;
+        close(why);
+    } else {
+        connect(addresses_);
+    }
+    if (const MonoMs now = hub_.loop.now_ms(); now >= tell_unresolved_at_) {
+        tell_unresolved_at_ = now + kTellUnresolvedMs;
+        hub_.refused(counters_.last_error);
+    }
+}
+
+void Outgoing::connect(std::vector<std::string> addresses) {
+    untried_ = std::move(addresses);
+    connect_next();
+}
+
+void Outgoing::connect_next() {
     state_ = State::kConnecting;
     // Until it is open the peer sends its hello, or a refusal in words.
     reader_ = wire::FrameReader(wire::kHelloBytesMax + 1);
     io::ConnectOptions options;
-    options.host = place_.host;
+    options.host = std::move(untried_.front());
+    untried_.erase(untried_.begin());
     options.port = place_.port;
     options.tls = hub_.client;
     options.any_server_name = true;  // Who it is: certified_name().
@@ -55,7 +110,9 @@ void Outgoing::dial() {
 
 void Outgoing::on_timer() {
     if (state_ == State::kWaiting) {
-        dial();
+        untried_.empty() ? dial() : connect_next();
+    } else if (state_ == State::kResolving && !addresses_.empty()) {
+        connect(addresses_);  // the lookup goes on, for the next try
     } else if (state_ == State::kConnecting) {
         ++counters_.timeouts;
         close("no answer within " + std::to_string(hub_.options.handshake_ms) + " ms");
@@ -68,7 +125,7 @@ void Outgoing::hurry(const Place& place) {
         next_ = 0;
     }
     const bool elsewhere = told_.port != 0 && place_ != told_;
-    if (state_ == State::kWaiting || (state_ == State::kConnecting && elsewhere)) {
+    if (state_ == State::kWaiting || (!is_open() && elsewhere)) {
         try_again_now();
     }
 }
@@ -83,6 +140,7 @@ void Outgoing::set_address(const PeerAddress& address) {
 
 void Outgoing::try_again_now() {
     stream_.reset();
+    untried_.clear();
     backoff_ms_ = hub_.options.backoff_min_ms;
     dial();
 }
@@ -92,7 +150,7 @@ void Outgoing::on_open(io::TcpStream& stream) {
     if (!name) {
         return refuse(name.error().certificate, name.error().why);
     }
-    if (!address_.name.empty() && *name != address_.name) {
+    if (!address_.name.empty() && !certifies_node(*name, address_.name)) {
         return refuse(true, "its certificate is " + *name + "'s");
     }
     certified_name_ = std::move(*name);
@@ -142,7 +200,12 @@ bool Outgoing::on_hello(const SharedBytes& body) {
         refuse(false, "it says it is node " + std::to_string(remote->id.value()));
         return false;
     }
+    if (!address_.name.empty() && remote->name != address_.name) {
+        refuse(false, "it says it is " + remote->name);
+        return false;
+    }
     remote->id = address_.id;
+    untried_.clear();
     state_ = State::kOpen;
     opened_ms_ = hub_.loop.now_ms();
     timer_.stop();
@@ -228,14 +291,18 @@ void Outgoing::begin_again() {
     try_again_now();
 }
 
-void Outgoing::close(std::string_view why) {
+void Outgoing::note_error(std::string_view why) {
     counters_.last_error = "node " +
                            (address_.name.empty() ? std::string("(seed)") : address_.name) +
                            " at " + place_.host + ":" + std::to_string(place_.port) + ": ";
     counters_.last_error += why;
+}
+
+void Outgoing::close(std::string_view why) {
+    note_error(why);
     stream_.reset();
-    if (state_ == State::kConnecting) {
-        if (++next_ < places().size()) {
+    if (state_ == State::kResolving || state_ == State::kConnecting) {
+        if (!untried_.empty() || ++next_ < places().size()) {
             state_ = State::kWaiting;
             timer_.start(0);
             return;

@@ -1,9 +1,12 @@
-// Our way to one peer: waits, connects, shakes hands, is open, and begins again. Internal to
-// cluster/link; one loop. Destroyed at the end of a turn only, never from its own callbacks.
+// Our way to one peer: waits, looks up its name, connects, shakes hands, is open, and begins again.
+// Internal to cluster/link; one loop. Destroyed at the end of a turn only, never from its own
+// callbacks.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -11,6 +14,7 @@
 
 #include "cluster/link/links.h"
 #include "cluster/wire/frame_reader.h"
+#include "core/io/name_lookup.h"
 #include "core/io/tcp_stream.h"
 #include "core/io/timer.h"
 
@@ -38,7 +42,7 @@ public:
     void fill(PeerStatus& status) const;
 
 private:
-    enum class State : std::uint8_t { kWaiting, kConnecting, kOpen };
+    enum class State : std::uint8_t { kWaiting, kResolving, kConnecting, kOpen };
 
     void on_open(io::TcpStream& stream) override;
     void on_bytes(io::TcpStream& stream, std::string_view bytes) override;
@@ -47,6 +51,9 @@ private:
 
     [[nodiscard]] std::vector<Place> places() const;
     void dial();
+    void on_resolved(Result<std::vector<std::string>> found);
+    void connect(std::vector<std::string> addresses);
+    void connect_next();
     void try_again_now();
     void on_timer();
     bool on_frame(std::uint8_t type, const SharedBytes& body);
@@ -57,13 +64,19 @@ private:
     // Effect: the stream is gone and the next try is set.
     void close(std::string_view why);
     void close_and_tell(std::string_view why);
+    void note_error(std::string_view why);
     void wait();
 
     Hub& hub_;
     PeerAddress address_;
-    Place told_;            // by itself
-    std::size_t next_ = 0;  // in places(): where it is looked for, or was found
-    Place place_;           // of the last try
+    Place told_;                          // by itself
+    std::size_t next_ = 0;                // in places(): where it is looked for, or was found
+    Place place_;                         // of the last try
+    std::string looked_up_;               // the last host that was a name
+    std::vector<std::string> addresses_;  // the last that it had
+    std::unique_ptr<io::NameLookup> lookup_;
+    std::vector<std::string> untried_;  // addresses of place_
+    MonoMs tell_unresolved_at_ = 0;
     State state_ = State::kWaiting;
     io::StreamPtr stream_;
     wire::FrameReader reader_;

@@ -252,7 +252,7 @@ void add_issue(CLI::App* cert, const Arguments& arguments, int& exit_code) {
                     "Make nodes/NAME.crt and nodes/NAME.key, for a node towards other nodes");
     add_issue_options(node, arguments);
     node->add_option("--name", arguments->name,
-                     "The node's name; its certificate's CN is node:NAME")
+                     "The node's name, or 'hub-*' for all that begin so; the CN is node:NAME")
         ->required();
     node->add_option("--host", arguments->names,
                      "DNS name or IP address to put in as well; may be repeated");

@@ -64,7 +64,7 @@ private:
         expired.days = 1;
         expired.backdate_s = std::int64_t{10} * 86'400;
         bool made = certs::init_ca(dir_).has_value() && certs::init_ca(path("other")).has_value();
-        for (const char* node : {"a", "b", "c"}) {
+        for (const char* node : {"a", "b", "c", "pool-*"}) {
             made = made && certs::issue_node(dir_, node, {}).has_value();
         }
         made = made && certs::issue_node(dir_, "expired", {}, expired).has_value() &&
