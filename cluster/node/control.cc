@@ -98,6 +98,7 @@ void Control::on_tick() {
         heard_.clear();
         recording_.clear();
         ordered_.clear();
+        silent_ms_.clear();
         creating_ = false;
     }
     keep_addresses();
@@ -304,6 +305,7 @@ void Control::lead() {
         }
     }
     ask_all();
+    remove_silent_gateways(reports);
     for (const control::SetMembers& members : to_record(model(), reports)) {
         if (now() - recording_[members.group] >= 2 * options_.round_ms) {
             recording_[members.group] = now();
@@ -327,6 +329,25 @@ void Control::lead() {
     }
     if (const auto transfer = balance_.next(model(), reports, now())) {
         order(*transfer);
+    }
+}
+
+// Silence is counted in rounds of this leader, so that a stop of its own is not taken for it.
+void Control::remove_silent_gateways(const Reports& reports) {
+    const auto gone = [this](const auto& item) { return !model().nodes.contains(item.first); };
+    std::erase_if(heard_, gone);
+    std::erase_if(silent_ms_, gone);
+    std::vector<NodeId> due;
+    for (const auto& [id, node] : model().nodes) {
+        if (options_.gateways_leave_ms == 0 || node.roles.core || reports.contains(id)) {
+            silent_ms_.erase(id);
+        } else if ((silent_ms_[id] += options_.round_ms) >= options_.gateways_leave_ms) {
+            due.push_back(id);
+        }
+    }
+    for (const NodeId id : due) {
+        silent_ms_.erase(id);
+        group_.propose(control::RemoveNode{id}, [](const std::optional<control::Outcome>&) {});
     }
 }
 

@@ -41,6 +41,7 @@ struct ControlOptions {
     MonoMs balance_ms = 30'000;    // 0: leaderships are not spread
     std::uint32_t level = kLevel;  // as in NodeOptions
     MonoMs finish_upgrade_ms = 3'600'000;
+    MonoMs gateways_leave_ms = 0;  // as in NodeOptions
     // So often the leader asks for reports and acts on them. An order or a record that had no
     // effect is given again after two rounds.
     MonoMs round_ms = 500;
@@ -137,6 +138,7 @@ private:
     void lead();
     void create();
     void ask_all();
+    void remove_silent_gateways(const Reports& reports);
     void record();
     void order(const Order& order);
     void perform(const Order& order, Answered answered);
@@ -183,6 +185,7 @@ private:
     MonoMs asked_at_ = 0;
     std::map<GroupId, MonoMs> recording_;
     std::map<GroupId, MonoMs> ordered_;
+    std::map<NodeId, MonoMs> silent_ms_;  // of members that are only gateways
 
     bool fetching_ = false;
     Index behind_;  // what the leader had applied a ping ago and is not known here

@@ -61,6 +61,9 @@ Result<> check_data(const NodeOptions& options, bool has_links, wal::Disk& files
     if (!known || !image) {
         return fail(options.data_dir + ": " + (known ? image.error() : known.error()).message);
     }
+    if (!*known && options.members.empty() && !options.seeds.empty() && !*image) {
+        return {};  // it joins when it starts
+    }
     if (auto fits = check_membership(options, *known, has_links, files); !fits) {
         return fits;
     }

@@ -439,4 +439,6 @@ void Node::rules_active(std::uint64_t version) { runtime_->rules_active(version)
 
 std::uint64_t Node::id() const { return runtime_->id(); }
 
+NodeId Node::self() const { return runtime_->self(); }
+
 }  // namespace causeway::node

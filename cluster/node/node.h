@@ -62,6 +62,12 @@ struct NodeOptions {
     std::string name = "node1";      // of this node, as its certificate has it
     std::string host = "127.0.0.1";  // where other nodes reach it
     std::uint16_t port = 0;
+    std::string bind_host;        // where it listens for them
+    std::uint16_t bind_port = 0;  // 0: at `host` and `port`
+    // Members without the role core are removed after so much silence; 0: never.
+    MonoMs gateways_leave_ms = 0;
+    // This node is such a member, and may have been removed. Must end the process. Core loop.
+    std::function<void(const std::string& line)> cut_off;
     bool gateway = true;  // roles
     bool core = true;
     std::string version;                      // of the program
@@ -262,6 +268,8 @@ public:
     // The boot clock and the wall clock the node runs on.
     [[nodiscard]] Clock& clock() const;
     [[nodiscard]] std::uint64_t id() const;
+    // Its number in the cluster.
+    [[nodiscard]] NodeId self() const;
 
 private:
     class Runtime;

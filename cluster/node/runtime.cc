@@ -246,13 +246,20 @@ Result<> Node::Runtime::open_links() {
     options.client = options_.link_client;
     options.seed = options_.random;
     options.name = options_.name;
-    options.host = options_.host;
-    options.port = options_.port;
+    const bool apart = options_.bind_port != 0;
+    options.host = apart ? options_.bind_host : options_.host;
+    options.port = apart ? options_.bind_port : options_.port;
+    options.announced = {options_.host, options_.port};
     options.features = level_features(options_.level);
     add_origin_word(options.features);
     auto links = link::Links::open(loop_, options, *this);
     if (!links) {
-        return tl::unexpected(links.error());
+        const std::string& line = links.error().message;
+        const bool foreign = !apart && !line.ends_with("in use") && !line.ends_with("denied");
+        return fail(foreign ? line +
+                                  "; if others reach this node by a name or an address that this "
+                                  "machine does not have, say where to listen in cluster.bind"
+                            : line);
     }
     links_ = std::move(*links);
     links_->set_peers(peers_of(control_->model()));

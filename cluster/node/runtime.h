@@ -66,6 +66,7 @@ public:
     void status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> take);
     void queues(io::Loop& loop, absl::AnyInvocable<void(std::vector<SetQueues>)> take);
     [[nodiscard]] std::uint64_t id() const { return identity_.id; }
+    [[nodiscard]] NodeId self() const { return options_.self; }
     void view(io::Loop& loop, absl::AnyInvocable<void(ClusterView)> take);
     void propose(io::Loop& loop, control::Command command, absl::AnyInvocable<void(Answer)> take);
     void transfer(io::Loop& loop, GroupId set, NodeId to, absl::AnyInvocable<void(Answer)> take);
@@ -201,6 +202,7 @@ private:
     [[nodiscard]] std::vector<link::PeerAddress> peers_of(const control::Model& model) const;
     [[nodiscard]] bool is_known_by_name() const;
     void watch_links();
+    void watch_membership();
     void seek(bool seeking);
     void look_for(const control::UpdateNode& moved);
     [[nodiscard]] raft::Configuration bootstrap() const;
@@ -260,6 +262,7 @@ private:
     std::map<NodeId, link::Place> moved_to_;  // as operators said here
     bool seeking_ = false;                    // no peer is found: the seeds are asked, too
     MonoMs linked_at_ = 0;                    // a link was open
+    MonoMs led_at_ = 0;                       // the control group had a leader that was heard
     std::shared_ptr<wal::Disk> posix_files_;
     wal::Disk* files_ = nullptr;  // the data directory's own small files
     Membership membership_;

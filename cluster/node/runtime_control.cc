@@ -82,6 +82,7 @@ Result<> Node::Runtime::open_control() {
     options.sets = options_.sets;
     options.voters_per_set = options_.voters_per_set;
     options.balance_ms = options_.balance_ms;
+    options.gateways_leave_ms = options_.gateways_leave_ms;
     for (const Member& member : options_.members) {
         options.founders.push_back({member.name, address_text(member.host, member.port), kBoth});
     }
@@ -168,7 +169,9 @@ std::vector<link::PeerAddress> Node::Runtime::peers_of(const control::Model& mod
     }
     for (std::size_t i = 0; seeking_ && i < options_.seeds.size(); ++i) {
         const auto& [host, port] = options_.seeds[i];
-        peers.push_back(link::PeerAddress{NodeId(kFirstSeed + i), "", host, port});
+        if (host != options_.host || port != options_.port) {
+            peers.push_back(link::PeerAddress{NodeId(kFirstSeed + i), "", host, port});
+        }
     }
     if (model.nodes.empty()) {
         for (const Member& member : options_.members) {
@@ -181,7 +184,7 @@ std::vector<link::PeerAddress> Node::Runtime::peers_of(const control::Model& mod
 // A node that joined knows the others from the control group alone. If it finds none of them where
 // they were, it greets its seeds: they hear where it is, and come.
 void Node::Runtime::watch_links() {
-    if (options_.seeds.empty() || !links_) {
+    if (options_.seeds.empty() || !links_ || control_->model().nodes.empty()) {
         return;
     }
     const auto& nodes = control_->model().nodes;
@@ -191,6 +194,21 @@ void Node::Runtime::watch_links() {
     const MonoMs now = clock_.mono_ms();
     linked_at_ = linked || linked_at_ == 0 ? now : linked_at_;
     seek(now - linked_at_ >= kAloneMs);
+}
+
+// Nobody speaks to a gateway that was removed, so silence is all that it can go by.
+void Node::Runtime::watch_membership() {
+    if (options_.core || options_.gateways_leave_ms == 0 || !options_.cut_off) {
+        return;
+    }
+    const MonoMs now = clock_.mono_ms();
+    led_at_ = control_->leader() || led_at_ == 0 ? now : led_at_;
+    if (now - led_at_ >= options_.gateways_leave_ms) {
+        options_.cut_off("this gateway has heard no leader of the cluster for " +
+                         std::to_string(options_.gateways_leave_ms / 1000) +
+                         " s (cluster.gateways_leave_after_s) and may have been removed; it joins "
+                         "again at its next start");
+    }
 }
 
 void Node::Runtime::seek(bool seeking) {

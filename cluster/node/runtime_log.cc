@@ -65,6 +65,7 @@ void Node::Runtime::note_losses(const replica::Applied& applied) {
 void Node::Runtime::on_maintenance() {
     watch_disk();
     watch_links();
+    watch_membership();
     if (const auto line = control_->founding().line(); line && options_.note) {
         options_.note(*line);
     }

@@ -7,7 +7,7 @@ add_library(gateway_program STATIC
   cli/harmless_output.cc
   serve/alarm_setup.cc cli/alarm_commands.cc
   serve/api_server.cc serve/api_tls.cc serve/auth_setup.cc serve/config_watch.cc serve/data_folder.cc
-  serve/descriptor_budget.cc serve/disk_trouble.cc
+  serve/descriptor_budget.cc serve/disk_trouble.cc serve/joining.cc serve/probes.cc config/config_cluster.cc
   serve/kept_files.cc serve/link_tls.cc serve/listeners_tls.cc serve/missing_rights.cc serve/own_rules.cc
   serve/program_log.cc serve/readiness.cc serve/serve.cc serve/serve_check.cc serve/served_tls.cc
   serve/service_manager.cc serve/sinks.cc serve/standing.cc serve/watchdog.cc

@@ -7,7 +7,7 @@ from typing import Iterator
 ROOT = Path(__file__).resolve().parents[2]
 LIST = ROOT / "test/released/interfaces.txt"
 METHOD = "GET|POST|PUT|PATCH|DELETE"
-WHOLE_PATH = r"/(?:v1/|healthz|metrics|sqs)"
+WHOLE_PATH = r"/(?:v1/|healthz|livez|readyz|metrics|sqs)"
 FLAG = r"--?[a-z][a-z0-9-]*"
 
 

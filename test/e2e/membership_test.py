@@ -184,8 +184,6 @@ def test_a_fourth_node_joins_and_gets_its_share():
     publish_everywhere(cluster.nodes[1], "before", TOPICS)
     node = add_node(4)
     config = str(node.folder / "config.json")
-    refused = subprocess.run([cluster.program, "serve", "--config", config], capture_output=True, text=True)
-    assert refused.returncode == 2 and "cluster join" in refused.stdout + refused.stderr, refused
     code, text, error = cli("join", "--config", config)
     assert code == 0 and "node 4" in text, (text, error)
     assert cli("join", "--config", config)[0] == 0, "asked again, the answer is the same"

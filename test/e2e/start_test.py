@@ -160,8 +160,8 @@ def test_the_check_knows_whose_data_and_certificate_it_is():
         assert checked(hub, node=fresh, cluster=cluster(two))[0] == 0
         expect_refusal(hub, "is that of node node2", node=fresh, cluster=cluster(two, "ours/nodes/node2"))
         expect_refusal(hub, "refuse certificate", node=fresh, cluster=cluster(two, "theirs/nodes/node1"))
-        expect_refusal(hub, "causeway cluster join", node=fresh,
-                       cluster=cluster([], seeds=["127.0.0.1:1"], address=f"127.0.0.1:{reserved_port()}"))
+        joining = cluster([], seeds=["127.0.0.1:1"], address="not-there-yet.invalid:7000")
+        assert checked(hub, node=fresh, cluster=joining | {"bind": f"127.0.0.1:{reserved_port()}"})[0] == 0
         expect_refusal(hub, "has run alone", cluster=cluster(two))
         expect_refusal(hub, "set cluster.sets to 1", cluster=cluster(["node1"], sets=4))
         cert("ours", "revoke", "--name", "node1")

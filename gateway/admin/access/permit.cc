@@ -71,7 +71,8 @@ Principal principal_of(const Token& token) {
 
 RequestNeed need_of(std::string_view method, std::string_view path) {
     const bool get = method == "GET" || method == "HEAD" || method == "OPTIONS";
-    if (path == "/healthz" || (get && (path == "/" || below(path, "/console")))) {
+    if (path == "/healthz" || path == "/livez" || path == "/readyz" ||
+        (get && (path == "/" || below(path, "/console")))) {
         return {Need::kNothing, {}, false};
     }
     if (below(path, kQueues)) {

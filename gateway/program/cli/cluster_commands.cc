@@ -10,16 +10,13 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "certs/context.h"
-#include "cluster/node/join.h"
 #include "gateway/program/cli/api_url.h"
 #include "gateway/program/cli/commands.h"
 #include "gateway/program/cli/http_client.h"
 #include "gateway/program/cli/table.h"
 #include "gateway/program/cli/upgrade_plan.h"
 #include "gateway/program/config/config_paths.h"
-#include "gateway/program/serve/program.h"
-#include "gateway/program/serve/random_number.h"
+#include "gateway/program/serve/joining.h"
 
 namespace causeway::root {
 namespace {
@@ -284,35 +281,19 @@ int join(const ClusterArguments& arguments) {
         std::cerr << line << "\n";
     }
     const node::NodeOptions& own = config->node;
-    node::JoinOptions options;
-    options.level = program_level();
-    options.data_dir = own.data_dir;
-    options.cluster = own.cluster;
-    options.name = own.name;
-    options.address = Endpoint{own.host, own.port}.text();
-    options.gateway = own.gateway;
-    options.core = own.core;
-    options.random = random_number();
-    options.seeds = own.seeds;
-    for (const node::Member& member : own.members) {
-        if (member.name != own.name) {
-            options.seeds.emplace_back(member.host, member.port);
-        }
-    }
-    if (options.seeds.empty() || own.port == 0) {
+    if ((own.seeds.empty() && own.members.size() < 2) || own.port == 0) {
         std::cerr << arguments.config
                   << ": cluster.seeds: to join, the address of a member and "
                      "cluster.address are needed\n";
         return 2;
     }
-    const auto contexts = certs::make_peer_contexts(config->link_tls);
-    if (!contexts) {
-        std::cerr << contexts.error().message << "\n";
+    const auto options = join_options(*config);
+    if (!options) {
+        std::cerr << options.error().message << "\n";
         return 2;
     }
-    options.link_server = contexts->server;
-    options.link_client = contexts->client;
-    const auto id = node::join(options);
+    io::Loop loop;
+    const auto id = node::join(loop, *options);
     if (!id) {
         std::cerr << "not joined: " << id.error().message << "\n";
         return 1;

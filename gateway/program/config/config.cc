@@ -10,6 +10,7 @@
 #include "core/io/loopback.h"
 #include "gateway/admin/access/sign_in.h"
 #include "gateway/program/config/bindings.h"
+#include "gateway/program/config/config_cluster.h"
 #include "gateway/program/config/config_section.h"
 #include "gateway/program/config/written_json.h"
 
@@ -249,6 +250,11 @@ std::string read_cluster(const Json& json, node::NodeOptions& out, certs::PeerTl
         out.host = address.host;
         out.port = address.port;
     }
+    Endpoint bind{"", 0};
+    section.endpoint("bind", bind);
+    out.bind_host = bind.host;
+    out.bind_port = bind.port;
+    section.seconds("gateways_leave_after_s", out.gateways_leave_ms, 0, 86'400);
     section.text("certificate", tls.certificate);
     section.text("private_key", tls.private_key);
     section.text("ca", tls.ca);
@@ -268,53 +274,8 @@ std::string read_cluster(const Json& json, node::NodeOptions& out, certs::PeerTl
             out.seeds.emplace_back(endpoint->host, endpoint->port);
         }
     }
-    if (out.voters_per_set % 2 == 0) {
-        section.fault("replicas", "must be odd: an even number bears no more losses than one less");
-    }
-    if (out.cluster.empty() || (out.members.empty() && out.seeds.empty())) {
-        section.fault("nodes",
-                      "a cluster needs a name and its nodes, the same list on each; one that joins "
-                      "needs seeds instead");
-    }
-    if (out.members.empty() && out.port == 0) {
-        section.fault("address", "a node that joins says where others reach it");
-    }
-    if ((out.members.size() != 1 || !out.seeds.empty()) &&
-        (tls.certificate.empty() || tls.private_key.empty() || tls.ca.empty())) {
-        section.fault("certificate",
-                      "links between nodes need certificate, private_key and ca (PEM files; "
-                      "causeway cert issue-node makes them)");
-    } else if (!tls.certificate.empty() && (tls.private_key.empty() || tls.ca.empty())) {
-        section.fault(tls.ca.empty() ? "ca" : "private_key",
-                      "is needed beside certificate: it is for links to nodes that join");
-    }
+    check_cluster(section, out, tls);
     return section.done();
-}
-
-// Which of the cluster's nodes this one is.
-std::string find_self(node::NodeOptions& own) {
-    constexpr std::size_t kNameBytesMax = 64;
-    const std::string& name = own.name;
-    if (name.empty() || name.size() > kNameBytesMax ||
-        !std::all_of(name.begin(), name.end(), [](unsigned char c) { return c > ' '; })) {
-        return "node.id: must be 1 to 64 characters without spaces";
-    }
-    const bool joins = own.members.empty() && !own.seeds.empty();
-    if (!own.core && !joins) {
-        return "node.roles: only a node that joins (cluster.seeds) may hold no sets";
-    }
-    if (own.members.empty()) {
-        return "";
-    }
-    for (const node::Member& node : own.members) {
-        if (node.name == name) {
-            own.self = node.id;
-            own.host = node.host;
-            own.port = node.port;
-            return "";
-        }
-    }
-    return "node.id: \"" + name + "\" is not the name of any of cluster.nodes";
 }
 
 // As libcurl takes it: without a scheme it is http.

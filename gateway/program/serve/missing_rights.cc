@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "gateway/program/config/bindings.h"
+
 namespace causeway::root {
 namespace {
 
@@ -104,15 +106,8 @@ std::string missing_rights(const Config& config) {
     if (std::string closed = closed_data(config.node.data_dir); !closed.empty()) {
         return closed;
     }
-    std::vector<Endpoint> addresses{Endpoint{config.node.host, config.node.port},
-                                    config.registration.bind};
-    if (config.api_enabled) {
-        addresses.push_back(config.api);
-    }
-    for (const ListenerConfig& listener : config.listeners) {
-        addresses.push_back(listener.bind);
-    }
-    for (const Endpoint& address : addresses) {
+    for (const Binding& binding : bindings_of(config)) {
+        const Endpoint& address = binding.address;
         if (is_refused(address)) {
             return "this user may not listen on " + address.text() +
                    ": a port below 1024 takes CAP_NET_BIND_SERVICE";

@@ -40,11 +40,13 @@
 #include "gateway/program/serve/data_folder.h"
 #include "gateway/program/serve/descriptor_budget.h"
 #include "gateway/program/serve/disk_trouble.h"
+#include "gateway/program/serve/joining.h"
 #include "gateway/program/serve/kept_files.h"
 #include "gateway/program/serve/link_tls.h"
 #include "gateway/program/serve/listeners_tls.h"
 #include "gateway/program/serve/missing_rights.h"
 #include "gateway/program/serve/own_rules.h"
+#include "gateway/program/serve/probes.h"
 #include "gateway/program/serve/program.h"
 #include "gateway/program/serve/program_log.h"
 #include "gateway/program/serve/random_number.h"
@@ -312,6 +314,7 @@ Result<> Hub::open_api() {
     api_ = std::move(*api);
     own_rules_.on_change(std::bind_front(&ApiServer::record_own_rules, api_.get()));
     live_->serve(api_->served(), routes_, api_->public_url());
+    add_probes(admin_, routes_, *node_, *gateway_, *api_);
     console::add_routes(routes_, [this](auto take) { live_->origins(std::move(take)); });
     return {};
 }
@@ -329,6 +332,7 @@ Result<> Hub::open_node(const std::string& restored_from) {
     const std::filesystem::space_info space = std::filesystem::space(options.data_dir, unknown);
     options.limits = state_limits_on(unknown ? 0 : space.capacity, config_);
     options.note = [](const std::string& line) { spdlog::warn("{}", line); };
+    options.cut_off = end_cut_off_gateway;
     options.too_old = [](const std::string& line) {
         spdlog::error("stopping: {}", line);
         end_log();
@@ -544,7 +548,7 @@ void Hub::stop() {
     stop_signals_.reset();
     gateway_->shut_down(kGraceMs);
     sinks_.stop();
-    node_->stop();
+    leave_and_stop(*node_, config_);
     gateway_->stop();
     api_.reset();
     clients_.reset();
@@ -561,6 +565,9 @@ int serve(const Config& config, const ConfigOptions& options) {
     start_log(config.log_level);
     for (const std::string& line : config.warnings) {
         spdlog::warn("{}", line);
+    }
+    if (const auto status = join_by_itself(config)) {
+        return *status;
     }
     Hub hub(config, options);
     if (auto opened = hub.open(); !opened) {

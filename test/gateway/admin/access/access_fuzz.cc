@@ -49,7 +49,8 @@ void paths(std::string_view text) {
         CW_CHECK(!access::may(app, need) && !access::may(reader, need));
     }
     if (need.need == access::Need::kNothing) {
-        CW_CHECK(path == "/healthz" || path == "/" || access::below(path, "/console"));
+        CW_CHECK(path == "/healthz" || path == "/livez" || path == "/readyz" || path == "/" ||
+                 access::below(path, "/console"));
     }
     if (access::may(app, need) && need.need == access::Need::kQueue) {
         CW_CHECK(need.queue == "alarms");

@@ -106,6 +106,8 @@ TEST(Permit, ATokenKeepsToItsAreas) {
 
 TEST(Permit, HealthIsForEverybody) {
     EXPECT_EQ(need_of("GET", "/healthz").need, Need::kNothing);
+    EXPECT_EQ(need_of("GET", "/livez").need, Need::kNothing);
+    EXPECT_EQ(need_of("GET", "/readyz").need, Need::kNothing);
     EXPECT_NE(need_of("GET", "/healthz/x").need, Need::kNothing);
 }
 
