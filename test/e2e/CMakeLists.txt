@@ -104,6 +104,8 @@ causeway_e2e(console operating 160 5 ${downloads}/browser)
 
 causeway_e2e(bench_script tools 60 6)
 
+causeway_e2e(chart containers 300 4)
+
 # These need root for network namespaces and mounts; they say so and are skipped where they may not.
 set(nemesis ${DEBIAN_PYTHON} ${PROJECT_SOURCE_DIR}/scripts/nemesis --program $<TARGET_FILE:causeway>
             --checker $<TARGET_FILE:history_check> --seed 1)

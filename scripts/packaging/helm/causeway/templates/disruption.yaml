@@ -1,0 +1,15 @@
+{{- if .Values.disruptionBudget.enabled }}
+{{- range $role := list "core" (include "causeway.front" .) | uniq }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ include "causeway.name" $ }}-{{ $role }}
+  labels: {{- include "causeway.labels" $ | nindent 4 }}
+spec:
+  # However many core nodes there are, any two may hold the majority of a set.
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- include "causeway.selector" (list $ $role) | nindent 6 }}
+{{- end }}
+{{- end }}

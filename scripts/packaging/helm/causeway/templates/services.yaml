@@ -1,0 +1,47 @@
+{{- $name := include "causeway.name" . -}}
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}
+  labels: {{- include "causeway.labels" . | nindent 4 }}
+  {{- with .Values.service.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  type: {{ .Values.service.type }}
+  {{- with .Values.service.externalTrafficPolicy }}
+  externalTrafficPolicy: {{ . }}
+  {{- end }}
+  {{- with .Values.service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  selector: {{- include "causeway.selector" (list . (include "causeway.front" .)) | nindent 4 }}
+  ports:
+    {{- range $port, $listener := .Values.listeners }}
+    {{- if $listener }}
+    - {name: {{ $port | quote }}, port: {{ int $listener.port }}, targetPort: {{ $port | quote }}}
+    {{- end }}
+    {{- end }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-api
+  labels: {{- include "causeway.labels" . | nindent 4 }}
+spec:
+  selector: {{- include "causeway.selector" (list . "core") | nindent 4 }}
+  ports:
+    - {name: api, port: 8080, targetPort: api, appProtocol: https}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-nodes
+  labels: {{- include "causeway.labels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  # Nodes must find each other in order to become ready.
+  publishNotReadyAddresses: true
+  selector: {{- include "causeway.selector" (list . "core") | nindent 4 }}
+  ports:
+    - {name: nodes, port: 7000, targetPort: nodes}

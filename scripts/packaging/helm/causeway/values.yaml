@@ -1,0 +1,105 @@
+# docs/containers.md in Causeway's repository explains the chart.
+
+image:
+  repository: causeway
+  tag: ""  # empty: the chart's appVersion
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# What all names begin with. Empty: the release's name, with "-causeway" unless it has that word.
+fullnameOverride: ""
+clusterDomain: cluster.local
+# Where pods listen. Use "[::]" where they have IPv6 addresses.
+bindAddress: 0.0.0.0
+
+# The nodes that hold the data.
+core:
+  replicas: 3
+  # So many of them create the cluster, and the others join it. Never change it after the installation.
+  founders: 3
+  # How many sets share the data. Never change it after the installation.
+  sets: 3
+  storage:
+    size: 20Gi
+    className: ""  # empty: the default class
+  resources:
+    requests: {cpu: 500m, memory: 1Gi}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}  # empty: they prefer different machines
+  topologySpreadConstraints: []
+  priorityClassName: ""
+
+# The nodes that hold the connections of clients, and no data.
+gateway:
+  enabled: true  # false: the core nodes serve the clients
+  replicas: 2
+  # A gateway that was killed is removed from the cluster after so many seconds.
+  leaveAfterSeconds: 60
+  autoscaling:
+    enabled: false
+    minReplicas: 2
+    maxReplicas: 10
+    cpuPercent: 60
+  resources:
+    requests: {cpu: 250m, memory: 256Mi}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  topologySpreadConstraints: []
+  priorityClassName: ""
+
+# Each has a `port` and any keys of a listener in docs/configuration.md. Its name is that of the service's port.
+# The chart adds `bind`, and for TLS the certificate. Set one to null to remove it.
+listeners:
+  mqtts:
+    port: 8883
+    type: tls
+    auth: [password]
+
+# The service of the listeners.
+service:
+  type: ClusterIP
+  annotations: {}
+  externalTrafficPolicy: ""  # Local keeps the addresses of clients
+  loadBalancerSourceRanges: []
+
+tls:
+  # A secret with tls.crt, tls.key and ca.crt for the links between nodes and for the API. Empty: FULLNAME-nodes.
+  nodesSecret: ""
+  # A secret with tls.crt and tls.key for the listeners. Empty: FULLNAME-mqtt.
+  mqttSecret: ""
+  certManager:
+    # cert-manager makes and renews both secrets, with a CA that is only this release's.
+    enabled: false
+    # The names by which devices reach the hub.
+    dnsNames: []
+    # Another issuer for the listeners' certificate, as in {name: letsencrypt, kind: ClusterIssuer}.
+    issuerRef: {}
+
+# Rule files by their names, as text or as YAML. A change needs no restart.
+rules: {}
+# A ConfigMap of yours with the rule files, in the place of `rules`.
+rulesConfigMap: ""
+
+# Any keys of docs/configuration.md, which are merged over the chart's own. A change restarts the pods one by one.
+config: {}
+
+disruptionBudget:
+  enabled: true
+
+# So long a pod goes on serving after it was taken out of its services.
+stopDelaySeconds: 5
+podAnnotations: {}
+podLabels: {}
+# Set runAsUser, runAsGroup and fsGroup to null where the platform chooses them.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []

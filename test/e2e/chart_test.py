@@ -1,0 +1,366 @@
+"""The Helm chart and the compose file, by the commands of docs/containers.md.
+
+Usage: chart_test.py PATH_OF_CAUSEWAY [TEST...]
+It needs root, and these in the PATH; without them it skips what it cannot do:
+    micromamba create -p DIR -c conda-forge kubernetes-helm kubernetes-server kubernetes-client etcd docker-compose
+"""
+import contextlib
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import textwrap
+from pathlib import Path
+
+from hub import run_tests, wait_until  # also puts scripts/ on the path
+from local_cluster import ROOT, chosen_tests
+from local_kubernetes import TOOLS, ControlPlane, Kubelet, https
+from namespace_containers import USER, Container, Site, exec_command
+from rig.network_namespaces import Unsupported, network
+
+PROGRAM = Path(sys.argv[1]).resolve()
+CHART = ROOT / "scripts/packaging/helm/causeway"
+COMPOSE = "docker compose -f scripts/packaging/compose.yaml"
+EXEC = f"{sys.executable} {ROOT}/test/e2e/namespace_containers.py"
+CORES = [f"causeway-core-{number}" for number in range(3)]
+LOGIN = "--cafile certs/ca.crt -i thermo/d1 -u thermo/d1 -P 'correct horse battery' -q 1"
+# Added to the page's values, so that the test waits less and writes less.
+BRISK = """gateway: {leaveAfterSeconds: 20}
+stopDelaySeconds: 1
+config: {wal: {segment_bytes: 8388608}, store: {disk_reserve_bytes: 1048576}}
+"""
+PATIENCE_S = 180
+skipped = []
+
+
+def lacks(*tools):
+    missing = [tool for tool in tools if not shutil.which(tool)]
+    if missing:
+        skipped.append(missing)
+        print(f"skipped, since the PATH has no {', '.join(missing)}; the head of {__file__} says where to get them")
+    return missing
+
+
+def blocks_under(heading):
+    """The blocks of commands in a section of the page."""
+    section = (ROOT / "docs/containers.md").read_text().partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    return [textwrap.dedent(block) for block in re.findall(r"(?:^    .*\n)+", section, re.MULTILINE)]
+
+
+class Terminal:
+    """A shell in a folder that looks like the repository. Only `kubectl exec` is not what it seems."""
+
+    def __init__(self, site):
+        self.site, self.folder = site, site.folder / "terminal"
+        self.folder.mkdir()
+        (self.folder / "scripts").symlink_to(ROOT / "scripts")
+
+    def run(self, text):
+        text = re.sub(r"kubectl exec (?:-i )?(\S+) --", rf"{EXEC} {self.site.folder} \1", text)
+        return subprocess.run(["bash", "-eo", "pipefail", "-c", f'causeway() {{ "{PROGRAM}" "$@"; }}\n{text}'], cwd=self.folder,
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=600)
+
+    def type(self, text):
+        done = self.run(text)
+        assert done.returncode == 0, (text, done.stdout, done.stderr)
+        return done.stdout
+
+    def type_section(self, heading):
+        blocks = blocks_under(heading)
+        assert blocks, heading
+        return "".join(map(self.type, blocks))
+
+
+@contextlib.contextmanager
+def fresh_site(addresses):
+    with tempfile.TemporaryDirectory(prefix="causeway-chart-") as folder, network(addresses) as made:
+        site, failed = Site(Path(folder), PROGRAM, made), True
+        try:
+            yield site
+            failed = False
+        finally:
+            site.close(show_logs=failed)
+
+
+def view_of(site, node):
+    done = subprocess.run(exec_command(site.folder, node, "causeway", "cluster", "status", "--json"), capture_output=True)
+    return json.loads(done.stdout) if done.stdout else {"healthy": False, "nodes": []}
+
+
+def wait_for_members(site, count, node):
+    """Their numbers by their names, once all is well and at rest."""
+    def settled():
+        view = view_of(site, node)
+        return view["healthy"] and not view["under_way"] and len(view["nodes"]) == count and view
+    return {one["name"]: one["id"] for one in wait_until(f"{count} members", settled, PATIENCE_S, 1)["nodes"]}
+
+
+class Release:
+    """The page's release, step by step. Each step begins and ends with a healthy cluster."""
+
+    def __init__(self, site, plane, kubelet):
+        self.site, self.plane, self.kubelet, self.terminal = site, plane, kubelet, Terminal(site)
+
+    def members(self, count):
+        return wait_for_members(self.site, count, CORES[0])
+
+    def gateways(self):
+        return [pod for pod in list(self.kubelet.pods.values()) if "-gateway-" in pod.name and pod.term_at is None]
+
+    def wait_ready(self, name, but=None):
+        return wait_until(f"{name} is ready", lambda: (pod := self.kubelet.pod(name)) and pod is not but and pod.ready and pod,
+                          PATIENCE_S, 0.5)
+
+    def mqtt(self, command):
+        """Types it until it works, as devices try again. A name for the service takes the place of port-forward."""
+        hosts = self.terminal.folder / "hosts"
+
+        def once():
+            address, port = self.kubelet.endpoint("causeway", 8883)
+            hosts.write_text(f"{address} localhost\n")
+            (self.terminal.folder / "client.sh").write_text(command.replace("-p 8883", f"-p {port}"))
+            done = self.terminal.run(f"unshare --mount sh -c 'mount --bind {hosts} /etc/hosts && timeout 30 sh client.sh'")
+            return done.returncode == 0 and [done.stdout]
+        return wait_until(command, once, PATIENCE_S, 1)[0]
+
+    def publish(self, payload):
+        self.mqtt(f"mosquitto_pub -h localhost -p 8883 {LOGIN} -r -t thermo/d1/up -m {payload}")
+
+    def retained(self):
+        return self.mqtt(f"mosquitto_sub -h localhost -p 8883 {LOGIN} -t thermo/d1/up -C 1").strip()
+
+    def founding(self):
+        """One founder is late, and every name has a first address at which nobody listens."""
+        secrets, values, install = blocks_under("Install the chart")
+        self.terminal.type("kubectl label namespace default pod-security.kubernetes.io/enforce=restricted")
+        self.terminal.type(secrets + values + f"cat >> values.yaml <<'END'\n{BRISK}END")
+        self.kubelet.held_back = {CORES[2]}
+        self.kubelet.dns = lambda pairs: [("::1", name) for _, name in pairs] + pairs
+        with subprocess.Popen(["bash", "-c", install], cwd=self.terminal.folder, stdout=subprocess.DEVNULL) as helm:
+            try:
+                told = f"{CORES[2]}.causeway-nodes.default.svc.cluster.local:7000: the name does not resolve"
+                first = wait_until("a pod", lambda: self.kubelet.pod(CORES[0]), PATIENCE_S)
+                wait_until("it tells of the name", lambda: told in first.log_text(), PATIENCE_S, 0.5)
+                for pod, why in ((first, "waits for"), (wait_until("a gateway", self.gateways)[0], "not joined yet")):
+                    wait_until(f"{pod.name} is alive", lambda: pod.probe("livenessProbe")[0] == 200, PATIENCE_S, 0.5)
+                    wait_until(f"{pod.name} says why it is not ready", lambda: (answer := pod.probe("readinessProbe"))[0] == 503
+                               and why in answer[1]["waits_for"][0], PATIENCE_S, 0.5)
+                self.kubelet.held_back = set()
+                assert helm.wait(600) == 0
+            finally:
+                helm.kill()
+        self.kubelet.dns = lambda pairs: pairs
+        assert [self.members(5)[name] for name in CORES] == [1, 2, 3]
+        assert all(pod.starts == 1 for pod in self.kubelet.pods.values())
+
+    def first_message(self):
+        setup, forward, publish = blocks_under("A first message")
+        assert "cw_" in self.terminal.type(setup)
+        assert forward == "kubectl port-forward service/causeway 8883\n"
+        self.mqtt(publish)
+        assert self.retained() == "hello"
+        assert https(*self.kubelet.endpoint("causeway-api", 8080), "GET", "/v1/cluster")[0] == 401
+
+    def rules_and_certificates_change_without_a_restart(self):
+        pods = list(self.kubelet.pods.values())
+        self.terminal.type_section("Rules from a ConfigMap")
+        self.terminal.type("causeway cert renew --dir certs --new-key certs/nodes/causeway-_.crt\n"
+                           "kubectl create secret generic causeway-nodes --from-file=ca.crt=certs/ca.crt -o yaml --dry-run=client"
+                           " --from-file=tls.crt=certs/nodes/causeway-_.crt --from-file=tls.key=certs/nodes/causeway-_.key |"
+                           " kubectl replace -f -")
+        for line in ("with 1 rules", "this node's certificate was read again"):
+            wait_until(line, lambda: all(line in pod.log_text() for pod in pods), PATIENCE_S, 0.5)
+        self.publish("ruled")
+        assert "ruled" in self.terminal.type(f"kubectl exec {CORES[0]} -- causeway queue receive readings --wait 20")
+        assert pods == list(self.kubelet.pods.values()) and all(pod.starts == 1 for pod in pods)
+
+    def a_node_changes_its_address(self):
+        """Its machine dies in silence, and DNS is late. Then the cluster needs that node, and DNS fails."""
+        old, other = self.kubelet.pod(CORES[1]), self.kubelet.pod(CORES[2])
+        self.kubelet.dns = lambda pairs: [(old.address if name.startswith(old.name) else one, name) for one, name in pairs]
+        old.plug(False)
+        self.terminal.type(f"kubectl delete pod {old.name} --force")
+        self.publish("without")
+        new = wait_until("its new pod", lambda: (pod := self.kubelet.pod(old.name)) is not old and pod, PATIENCE_S)
+        wait_until("it runs", lambda: new.probe("readinessProbe")[0] == 503, PATIENCE_S, 0.5)
+        self.kubelet.dns = lambda pairs: pairs
+        assert self.wait_ready(old.name).address != old.address
+        assert self.members(5)[old.name] == 2
+        self.kubelet.dns = lambda pairs: []
+        other.plug(False)
+        self.publish("moved")
+        wait_until("it is not ready", lambda: not other.ready and "does not resolve" in other.log_text(), PATIENCE_S, 0.5)
+        other.plug(True)
+        self.wait_ready(other.name)
+        self.kubelet.dns = lambda pairs: pairs
+        self.members(5)
+        assert self.retained() == "moved" and other.starts == 1
+
+    def gateways_come_and_go(self):
+        self.terminal.type_section("Scale the gateways")
+        before, pods = self.members(6), self.gateways()
+        self.terminal.type("kubectl scale deployment causeway-gateway --replicas=2")
+        (gone,) = before.keys() - self.members(5).keys()
+        leaver = next(pod for pod in pods if pod.name == gone)
+        assert leaver.process.wait(PATIENCE_S) == 0 and "has left the cluster" in leaver.log_text()
+
+        killed, cut_off = self.gateways()
+        killed.process.send_signal(signal.SIGSTOP)  # so that it is not started again
+        cut_off.plug(False)
+        self.terminal.type(f"kubectl delete pod {killed.name} --force")
+        assert not {killed.name, cut_off.name} & self.members(4).keys()
+        wait_until("the other ends by itself", lambda: cut_off.starts > 1, PATIENCE_S, 0.5)
+        cut_off.plug(True)
+        again = self.members(5)[cut_off.name]
+        assert again > before[cut_off.name]
+
+        self.wait_ready(cut_off.name)
+        starts = cut_off.starts
+        cut_off.kill()
+        wait_until("it starts again", lambda: cut_off.starts > starts, PATIENCE_S, 0.5)
+        assert self.members(5)[cut_off.name] == again
+        self.terminal.type("helm upgrade causeway scripts/packaging/helm/causeway --reset-then-reuse-values"
+                           " --set gateway.replicas=2 --wait")
+
+    def upgrade(self):
+        before = list(self.kubelet.pods.values())
+        wait_until("all are ready", lambda: all(pod.ready for pod in before), PATIENCE_S, 0.5)
+        self.kubelet.fewest_ready = {}
+        self.terminal.type_section("Upgrade node by node")
+        assert self.kubelet.fewest_ready == {"core": 2, "gateway": 2}, self.kubelet.fewest_ready
+        assert all(pod.process.wait(PATIENCE_S) == 0 for pod in before)
+        assert [self.members(5)[name] for name in CORES] == [1, 2, 3]
+        assert self.retained() == "moved"
+
+    def the_budget_spares_a_majority(self):
+        def may_evict():
+            return self.plane.list("poddisruptionbudgets", "/apis/policy/v1")["causeway-core"]["status"]["disruptionsAllowed"]
+        wait_until("one core node may be evicted", lambda: may_evict() == 1, PATIENCE_S, 0.5)
+
+    def core_nodes_are_added_and_removed(self):
+        add, remove = blocks_under("Add and remove core nodes")
+        self.terminal.type(add)
+        self.members(6)
+        assert all(one["replicas"] > 0 for one in view_of(self.site, CORES[0])["nodes"] if "core" in one["roles"])
+        self.terminal.type(remove)
+        self.members(5)
+
+    def a_volume_is_lost(self):
+        *lose, repair = blocks_under("Replace a lost volume")[0].splitlines()
+        self.terminal.type("\n".join(lose))
+        wait_until("the new pod names the remedy", lambda: (pod := self.kubelet.pod(CORES[2])) and
+                   f"causeway cluster repair {CORES[2]}" in pod.log_text(), PATIENCE_S, 0.5)
+        self.terminal.type(repair)
+        self.wait_ready(CORES[2])
+        assert self.members(5)[CORES[2]] > 3
+        assert self.retained() == "moved"
+
+    def other_values_are_taken(self):
+        """The server knows cert-manager's kinds here, but not their fields."""
+        for kind in ("Certificate", "Issuer"):
+            names = {"kind": kind, "plural": f"{kind.lower()}s"}
+            version = {"name": "v1", "served": True, "storage": True,
+                       "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}
+            assert self.plane.ask("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {
+                "metadata": {"name": f"{names['plural']}.cert-manager.io"},
+                "spec": {"group": "cert-manager.io", "scope": "Namespaced", "names": names, "versions": [version]}})[0] == 201
+        self.terminal.type("kubectl create namespace other; kubectl wait crd --all --for=condition=Established")
+        self.terminal.type("export HELM_NAMESPACE=other\n" + blocks_under("Certificates from cert-manager")[0])
+        for number, values in enumerate(OTHER_VALUES):
+            self.terminal.type(f"helm template r{number} {CHART} -n other --set-json '{json.dumps(values)}' |"
+                               " kubectl create -n other --dry-run=server --validate=strict -f -")
+
+
+OTHER_VALUES = [
+    {"gateway": {"enabled": False}, "core": {"replicas": 1, "founders": 1, "storage": {"className": "fast"}},
+     "listeners": {"mqtts": None, "mqtt": {"port": 1883, "plaintext": True, "auth": ["password"]}},
+     "rulesConfigMap": "mine", "disruptionBudget": {"enabled": False}, "bindAddress": "[::]"},
+    {"gateway": {"autoscaling": {"enabled": True}, "nodeSelector": {"a": "b"}, "priorityClassName": "high"},
+     "service": {"type": "LoadBalancer", "externalTrafficPolicy": "Local", "annotations": {"a": "b"}},
+     "tls": {"certManager": {"enabled": True, "dnsNames": ["a.example"], "issuerRef": {"name": "acme", "kind": "ClusterIssuer"}}},
+     "listeners": {"wss": {"port": 8084, "type": "wss", "auth": ["password"]}}, "rules": {"a.json": []},
+     "extraEnv": [{"name": "A", "value": "b"}], "extraVolumes": [{"name": "more", "emptyDir": {}}],
+     "extraVolumeMounts": [{"name": "more", "mountPath": "/more"}], "podLabels": {"a": "b"}, "podAnnotations": {"a": "b"}},
+]
+
+
+def test_the_files_name_this_version():
+    version = re.search(r"project\(causeway VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
+    assert f"\nversion: {version}\nappVersion: {version}\n" in (CHART / "Chart.yaml").read_text()
+    assert f"causeway:{version}}}" in (ROOT / "scripts/packaging/compose.yaml").read_text()
+
+
+def test_lint():
+    if lacks("helm"):
+        return
+    for values in [{}, *OTHER_VALUES]:
+        subprocess.run(["helm", "lint", "--strict", "--quiet", CHART, "--set-json", json.dumps(values)], check=True)
+    for wrong, told in (("core.replicas=1", "lower core.founders"), ("gateway.replica=1", "replica"),
+                        ("listeners.mqtts=null", "at least one")):
+        done = subprocess.run(["helm", "template", CHART, "--set", wrong], capture_output=True, text=True)
+        assert done.returncode != 0 and told in done.stderr, (wrong, done.stderr)
+
+
+def test_compose():
+    if lacks("docker-compose"):
+        return
+    with fresh_site(4) as site:
+        terminal, (up, rest) = Terminal(site), blocks_under("Three nodes with Compose")
+        assert up == f"{COMPOSE} up --detach\n"
+        model = json.loads(terminal.type(COMPOSE.replace("docker ", "docker-") + " config --format json"))
+        for name in model["volumes"]:
+            (site.folder / name).mkdir()
+            os.chown(site.folder / name, USER, USER)  # as the image's folder is
+        containers = {name: Container(site, name) for name in model["services"]}
+
+        def start(name):
+            service = model["services"][name]
+            containers[name].set_hosts([(one.address, one.name) for one in containers.values()])
+            containers[name].start(["/usr/bin/causeway", *service["command"]], service.get("environment", {}),
+                                   [(site.folder / one["source"], one["target"], one.get("read_only", False))
+                                    for one in service["volumes"]])
+            return containers[name].process
+
+        for _ in range(2):
+            assert start("setup").wait(PATIENCE_S) == 0
+        for name in ("n1", "n2", "n3"):
+            start(name)
+        wait_for_members(site, 3, "n1")
+        said = terminal.type(rest.replace(f"{COMPOSE} logs setup", f"cat {containers['setup'].folder}/log")
+                             .replace(f"{COMPOSE} cp n1:/setup", f"cp {site.folder}/setup")
+                             .replace(f"{COMPOSE} exec", f"{EXEC} {site.folder}"))
+        (token,) = set(re.findall(r"cw_[\w-]+", said))
+        for name in ("n1", "n2", "n3"):
+            _, api = (port["target"] for port in model["services"][name]["ports"])
+            wait_until(f"{name} takes the token", lambda: https(containers[name].address, api, "GET", "/v1/cluster",
+                       headers={"Authorization": f"Bearer {token}"})[0] == 200, PATIENCE_S, 0.5)
+
+
+def test_kubernetes():
+    if lacks(*TOOLS):
+        return
+    with fresh_site(24) as site, ControlPlane(site.folder) as plane, Kubelet(plane, site) as kubelet:
+        release = Release(site, plane, kubelet)
+        for step in (release.founding, release.first_message, release.rules_and_certificates_change_without_a_restart,
+                     release.a_node_changes_its_address, release.gateways_come_and_go, release.upgrade,
+                     release.the_budget_spares_a_majority, release.core_nodes_are_added_and_removed,
+                     release.a_volume_is_lost, release.other_values_are_taken):
+            assert run_tests([step]) == 0
+
+
+def main():
+    try:
+        with network(0):
+            pass
+    except Unsupported as why:
+        print(f"skipped, since it needs network namespaces: {why}")
+        return 77
+    return run_tests(chosen_tests(sys.modules[__name__])) or (77 if skipped else 0)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
