@@ -15,7 +15,6 @@ x-node: &node
     setup: {condition: service_completed_successfully}
 
 x-environment: &environment
-  CAUSEWAY__CLUSTER__BIND: 0.0.0.0:7000
   CAUSEWAY_API_CA: /setup/certs/ca.crt
 
 services:

@@ -61,8 +61,8 @@ class Terminal:
 
     def run(self, text):
         text = re.sub(r"kubectl exec (?:-i )?(\S+) --", rf"{EXEC} {self.site.folder} \1", text)
-        return subprocess.run(["bash", "-eo", "pipefail", "-c", f'causeway() {{ "{PROGRAM}" "$@"; }}\n{text}'], cwd=self.folder,
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=600)
+        return subprocess.run(["bash", "-eo", "pipefail", "-c", f'causeway() {{ "{PROGRAM}" "$@"; }}\n{text}'],
+                              cwd=self.folder, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=600)
 
     def type(self, text):
         done = self.run(text)
@@ -87,7 +87,8 @@ def fresh_site(addresses):
 
 
 def view_of(site, node):
-    done = subprocess.run(exec_command(site.folder, node, "causeway", "cluster", "status", "--json"), capture_output=True)
+    done = subprocess.run(exec_command(site.folder, node, "causeway", "cluster", "status", "--json"),
+                          capture_output=True)
     return json.loads(done.stdout) if done.stdout else {"healthy": False, "nodes": []}
 
 
@@ -111,9 +112,9 @@ class Release:
     def gateways(self):
         return [pod for pod in list(self.kubelet.pods.values()) if "-gateway-" in pod.name and pod.term_at is None]
 
-    def wait_ready(self, name, but=None):
-        return wait_until(f"{name} is ready", lambda: (pod := self.kubelet.pod(name)) and pod is not but and pod.ready and pod,
-                          PATIENCE_S, 0.5)
+    def wait_ready(self, name):
+        return wait_until(f"{name} is ready",
+                          lambda: (pod := self.kubelet.pod(name)) and pod.ready and pod, PATIENCE_S, 0.5)
 
     def mqtt(self, command):
         """Types it until it works, as devices try again. A name for the service takes the place of port-forward."""
@@ -122,8 +123,8 @@ class Release:
         def once():
             address, port = self.kubelet.endpoint("causeway", 8883)
             hosts.write_text(f"{address} localhost\n")
-            (self.terminal.folder / "client.sh").write_text(command.replace("-p 8883", f"-p {port}"))
-            done = self.terminal.run(f"unshare --mount sh -c 'mount --bind {hosts} /etc/hosts && timeout 30 sh client.sh'")
+            (self.terminal.folder / "client").write_text(command.replace("-p 8883", f"-p {port}"))
+            done = self.terminal.run(f"unshare --mount sh -c 'mount --bind {hosts} /etc/hosts && timeout 30 sh client'")
             return done.returncode == 0 and [done.stdout]
         return wait_until(command, once, PATIENCE_S, 1)[0]
 
@@ -147,7 +148,8 @@ class Release:
                 wait_until("it tells of the name", lambda: told in first.log_text(), PATIENCE_S, 0.5)
                 for pod, why in ((first, "waits for"), (wait_until("a gateway", self.gateways)[0], "not joined yet")):
                     wait_until(f"{pod.name} is alive", lambda: pod.probe("livenessProbe")[0] == 200, PATIENCE_S, 0.5)
-                    wait_until(f"{pod.name} says why it is not ready", lambda: (answer := pod.probe("readinessProbe"))[0] == 503
+                    wait_until(f"{pod.name} says why it is not ready",
+                               lambda: (answer := pod.probe("readinessProbe"))[0] == 503
                                and why in answer[1]["waits_for"][0], PATIENCE_S, 0.5)
                 self.kubelet.held_back = set()
                 assert helm.wait(600) == 0
@@ -169,9 +171,10 @@ class Release:
         pods = list(self.kubelet.pods.values())
         self.terminal.type_section("Rules from a ConfigMap")
         self.terminal.type("causeway cert renew --dir certs --new-key certs/nodes/causeway-_.crt\n"
-                           "kubectl create secret generic causeway-nodes --from-file=ca.crt=certs/ca.crt -o yaml --dry-run=client"
-                           " --from-file=tls.crt=certs/nodes/causeway-_.crt --from-file=tls.key=certs/nodes/causeway-_.key |"
-                           " kubectl replace -f -")
+                           "kubectl create secret generic causeway-nodes --from-file=ca.crt=certs/ca.crt"
+                           " --from-file=tls.crt=certs/nodes/causeway-_.crt"
+                           " --from-file=tls.key=certs/nodes/causeway-_.key"
+                           " -o yaml --dry-run=client | kubectl replace -f -")
         for line in ("with 1 rules", "this node's certificate was read again"):
             wait_until(line, lambda: all(line in pod.log_text() for pod in pods), PATIENCE_S, 0.5)
         self.publish("ruled")
@@ -181,11 +184,12 @@ class Release:
     def a_node_changes_its_address(self):
         """Its machine dies in silence, and DNS is late. Then the cluster needs that node, and DNS fails."""
         old, other = self.kubelet.pod(CORES[1]), self.kubelet.pod(CORES[2])
-        self.kubelet.dns = lambda pairs: [(old.address if name.startswith(old.name) else one, name) for one, name in pairs]
+        self.kubelet.dns = lambda pairs: [(old.address if old.name in name else one, name) for one, name in pairs]
         old.plug(False)
         self.terminal.type(f"kubectl delete pod {old.name} --force")
         self.publish("without")
-        new = wait_until("its new pod", lambda: (pod := self.kubelet.pod(old.name)) is not old and pod, PATIENCE_S)
+        new = wait_until("its new pod",
+                         lambda: (pod := self.kubelet.pod(old.name)) is not old and pod, PATIENCE_S)
         wait_until("it runs", lambda: new.probe("readinessProbe")[0] == 503, PATIENCE_S, 0.5)
         self.kubelet.dns = lambda pairs: pairs
         assert self.wait_ready(old.name).address != old.address
@@ -193,7 +197,8 @@ class Release:
         self.kubelet.dns = lambda pairs: []
         other.plug(False)
         self.publish("moved")
-        wait_until("it is not ready", lambda: not other.ready and "does not resolve" in other.log_text(), PATIENCE_S, 0.5)
+        wait_until("it is not ready",
+                   lambda: not other.ready and "does not resolve" in other.log_text(), PATIENCE_S, 0.5)
         other.plug(True)
         self.wait_ready(other.name)
         self.kubelet.dns = lambda pairs: pairs
@@ -238,7 +243,8 @@ class Release:
 
     def the_budget_spares_a_majority(self):
         def may_evict():
-            return self.plane.list("poddisruptionbudgets", "/apis/policy/v1")["causeway-core"]["status"]["disruptionsAllowed"]
+            budget = self.plane.list("poddisruptionbudgets", "/apis/policy/v1")["causeway-core"]
+            return budget["status"]["disruptionsAllowed"]
         wait_until("one core node may be evicted", lambda: may_evict() == 1, PATIENCE_S, 0.5)
 
     def core_nodes_are_added_and_removed(self):
@@ -267,7 +273,8 @@ class Release:
                        "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}
             assert self.plane.ask("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {
                 "metadata": {"name": f"{names['plural']}.cert-manager.io"},
-                "spec": {"group": "cert-manager.io", "scope": "Namespaced", "names": names, "versions": [version]}})[0] == 201
+                "spec": {"group": "cert-manager.io", "scope": "Namespaced", "names": names,
+                         "versions": [version]}})[0] == 201
         self.terminal.type("kubectl create namespace other; kubectl wait crd --all --for=condition=Established")
         self.terminal.type("export HELM_NAMESPACE=other\n" + blocks_under("Certificates from cert-manager")[0])
         for number, values in enumerate(OTHER_VALUES):
@@ -281,10 +288,12 @@ OTHER_VALUES = [
      "rulesConfigMap": "mine", "disruptionBudget": {"enabled": False}, "bindAddress": "[::]"},
     {"gateway": {"autoscaling": {"enabled": True}, "nodeSelector": {"a": "b"}, "priorityClassName": "high"},
      "service": {"type": "LoadBalancer", "externalTrafficPolicy": "Local", "annotations": {"a": "b"}},
-     "tls": {"certManager": {"enabled": True, "dnsNames": ["a.example"], "issuerRef": {"name": "acme", "kind": "ClusterIssuer"}}},
+     "tls": {"certManager": {"enabled": True, "dnsNames": ["a.example"],
+                             "issuerRef": {"name": "acme", "kind": "ClusterIssuer"}}},
      "listeners": {"wss": {"port": 8084, "type": "wss", "auth": ["password"]}}, "rules": {"a.json": []},
      "extraEnv": [{"name": "A", "value": "b"}], "extraVolumes": [{"name": "more", "emptyDir": {}}],
-     "extraVolumeMounts": [{"name": "more", "mountPath": "/more"}], "podLabels": {"a": "b"}, "podAnnotations": {"a": "b"}},
+     "extraVolumeMounts": [{"name": "more", "mountPath": "/more"}],
+     "podLabels": {"a": "b"}, "podAnnotations": {"a": "b"}},
 ]
 
 

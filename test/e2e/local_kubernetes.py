@@ -50,7 +50,8 @@ class ControlPlane:
         config.touch(0o600)
         config.write_text(json.dumps({
             "apiVersion": "v1", "kind": "Config", "current-context": "test",
-            "clusters": [{"name": "test", "cluster": {"server": "https://127.0.0.1:6443", "insecure-skip-tls-verify": True}}],
+            "clusters": [{"name": "test",
+                          "cluster": {"server": "https://127.0.0.1:6443", "insecure-skip-tls-verify": True}}],
             "users": [{"name": "test", "user": {"token": self.token}}],
             "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}]}))
         os.environ.update(KUBECONFIG=str(config), KUBECACHEDIR=str(self.folder / "cache"))
@@ -81,7 +82,8 @@ class ControlPlane:
 
     def ask(self, method, path, body=None):
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
-        return https("127.0.0.1", 6443, method, path, body, {"Authorization": f"Bearer {self.token}", "Content-Type": kind})
+        return https("127.0.0.1", 6443, method, path, body,
+                     {"Authorization": f"Bearer {self.token}", "Content-Type": kind})
 
     def list(self, kind, group="/api/v1"):
         status, answer = self.ask("GET", f"{group}/namespaces/default/{kind}")
@@ -132,18 +134,22 @@ class Pod(Container):
             folder = self.folder / volume["name"]
             if source := volume.get("configMap"):
                 files = objects["configmaps"][source["name"]].get("data", {})
-                project(folder, {name: text.encode() for name, text in files.items()}, source["defaultMode"], group)
+                project(folder, {name: text.encode() for name, text in files.items()},
+                        source["defaultMode"], group)
             elif source := volume.get("secret"):
                 files = objects["secrets"][source["secretName"]]["data"]
-                project(folder, {name: base64.b64decode(text) for name, text in files.items()}, source["defaultMode"], group)
+                project(folder, {name: base64.b64decode(text) for name, text in files.items()},
+                        source["defaultMode"], group)
             else:
                 if source := volume.get("persistentVolumeClaim"):
-                    folder = self.site.folder / objects["persistentvolumeclaims"][source["claimName"]]["metadata"]["uid"]
+                    claim = objects["persistentvolumeclaims"][source["claimName"]]
+                    folder = self.site.folder / claim["metadata"]["uid"]
                 folder.mkdir(exist_ok=True)
                 os.chown(folder, 0, group)
                 folder.chmod(0o2775)
             folders[volume["name"]] = folder
-        return [(folders[one["name"]], one["mountPath"], one.get("readOnly", False)) for one in self.spec["volumeMounts"]]
+        return [(folders[one["name"]], one["mountPath"], one.get("readOnly", False))
+                for one in self.spec["volumeMounts"]]
 
     def port(self, name):
         return next(port["containerPort"] for port in self.spec["ports"] if port["name"] == name)
@@ -151,7 +157,8 @@ class Pod(Container):
     def probe(self, kind):
         get = self.spec[kind]["httpGet"]
         assert get["scheme"] == "HTTPS"
-        return https(self.address, self.port(get["port"]), "GET", get["path"], timeout=self.spec[kind]["timeoutSeconds"])
+        return https(self.address, self.port(get["port"]), "GET", get["path"],
+                     timeout=self.spec[kind]["timeoutSeconds"])
 
     def is_ready_now(self):
         probe = self.spec["readinessProbe"]
@@ -214,7 +221,8 @@ class Kubelet(threading.Thread):
                 self.report(pod["metadata"]["name"], {"phase": "Pending"}, False)
         self.publish_names(objects["services"])
         for role in ("core", "gateway"):
-            ready = sum(bool(pod.ready) for pod in self.pods.values() if f"-{role}-" in pod.name and pod.term_at is None)
+            ready = sum(bool(pod.ready) for pod in self.pods.values()
+                        if f"-{role}-" in pod.name and pod.term_at is None)
             self.fewest_ready[role] = min(ready, self.fewest_ready.get(role, ready))
 
     def may_start(self, pod, objects):
@@ -234,14 +242,16 @@ class Kubelet(threading.Thread):
             pod.ready = ready
 
     def report(self, name, status, ready):
-        condition = {"type": "Ready", "status": str(ready), "lastTransitionTime": time.strftime("%FT%TZ", time.gmtime())}
+        condition = {"type": "Ready", "status": str(ready),
+                     "lastTransitionTime": time.strftime("%FT%TZ", time.gmtime())}
         self.plane.ask("PATCH", f"{CORE}/pods/{name}/status", {"status": status | {"conditions": [condition]}})
 
     def stop_pod(self, pod, uid):
         if pod.term_at is None:
             pod.term_at = time.monotonic() + pod.spec["lifecycle"]["preStop"]["sleep"]["seconds"]
         if not pod.runs():
-            self.plane.ask("DELETE", f"{CORE}/pods/{pod.name}", {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}})
+            self.plane.ask("DELETE", f"{CORE}/pods/{pod.name}",
+                           {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}})
         elif time.monotonic() >= pod.term_at:
             pod.term_at = float("inf")
             pod.process.terminate()
@@ -251,7 +261,8 @@ class Kubelet(threading.Thread):
         for name, service in services.items():
             for pod in self.pods.values():
                 spec = pod.pod["spec"]
-                if (service["spec"]["clusterIP"] == "None" and spec.get("subdomain") == name and pod.is_selected_by(service)
+                if (service["spec"]["clusterIP"] == "None" and spec.get("subdomain") == name
+                        and pod.is_selected_by(service)
                         and (pod.ready or service["spec"].get("publishNotReadyAddresses"))):
                     pairs.append((pod.address, f"{spec['hostname']}.{name}.default.svc.cluster.local"))
         for pod in self.pods.values():
@@ -262,6 +273,6 @@ class Kubelet(threading.Thread):
         service = self.plane.list("services")[service_name]
         target = next(one["targetPort"] for one in service["spec"]["ports"] if one["port"] == port)
         pod = wait_until(f"a ready pod of {service_name}", lambda: next(
-            (pod for pod in list(self.pods.values()) if pod.is_selected_by(service) and pod.ready and pod.term_at is None),
-            None), 120)
+            (pod for pod in list(self.pods.values())
+             if pod.is_selected_by(service) and pod.ready and pod.term_at is None), None), 120)
         return pod.address, pod.port(target)

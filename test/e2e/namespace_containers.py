@@ -13,8 +13,8 @@ from pathlib import Path
 USER = 65532
 VOLUME = "/var/lib/causeway"
 # What the image sets.
-ENVIRONMENT = {"PATH": "/usr/bin", "CAUSEWAY_API": "https://localhost:8080", "CAUSEWAY_API_CA": f"{VOLUME}/certs/ca.crt",
-               "CAUSEWAY_TOKEN": f"@{VOLUME}/data/api-token"}
+ENVIRONMENT = {"PATH": "/usr/bin", "CAUSEWAY_API": "https://localhost:8080",
+               "CAUSEWAY_API_CA": f"{VOLUME}/certs/ca.crt", "CAUSEWAY_TOKEN": f"@{VOLUME}/data/api-token"}
 
 
 def replace(path, text):
@@ -45,7 +45,7 @@ class Container:
         self.folder = site.folder / f"{name}.{self.slot}"
         self.root = self.folder / "root"
         self.process = self.hosts = None
-        for folder in ("etc", "usr/bin"):
+        for folder in ("dev", "etc", "proc", "usr/bin"):
             (self.root / folder).mkdir(parents=True)
         for link in ("lib", "lib64"):
             (self.root / link).symlink_to(f"usr/{link}")
@@ -62,25 +62,29 @@ class Container:
         """`pairs` are of an address and a name."""
         if pairs != self.hosts:
             self.hosts = pairs
-            replace(self.root / "etc/hosts", "".join(f"{a} {name}\n" for a, name in [("127.0.0.1", "localhost"), *pairs]))
+            replace(self.root / "etc/hosts",
+                    "".join(f"{a} {name}\n" for a, name in [("127.0.0.1", "localhost"), *pairs]))
 
     def start(self, command, environment, mounts):
         """`mounts` are triples of a folder, its place in the container, and whether it is read-only."""
-        system = [(path, path, True) for path in ("/usr/lib", "/usr/lib64", "/usr/share/zoneinfo") if os.path.exists(path)]
+        system = [(path, path, True) for path in ("/usr/lib", "/usr/lib64", "/usr/share/zoneinfo")
+                  if os.path.exists(path)]
         lines = [["mount", "--bind", self.site.program, self.root / "usr/bin/causeway"]]
         for source, target, read_only in [*system, *mounts]:
             (self.root / target[1:]).mkdir(parents=True, exist_ok=True)
             lines.append(["mount", "--bind", "-o", "ro" if read_only else "rw", source, self.root / target[1:]])
-        (self.root / "proc").mkdir(exist_ok=True)
+        for device in ("null", "urandom"):
+            (self.root / "dev" / device).touch()
+            lines.append(["mount", "--bind", f"/dev/{device}", self.root / "dev" / device])
         lines.append(["mount", "--rbind", "/proc", self.root / "proc"])
         variables = [f"{name}={value}" for name, value in (ENVIRONMENT | environment).items()]
         lines.append(["exec", "env", "-i", *variables, "unshare", f"--root={self.root}", f"--wd={VOLUME}",
                       f"--setgid={USER}", f"--setuid={USER}", *command])
         script = " && ".join(shlex.join(map(str, line)) for line in lines)
+        words = ["ip", "netns", "exec", self.space, "unshare", "--mount", "sh", "-c", script]
         with open(self.folder / "log", "a") as log:
-            self.process = subprocess.Popen(["ip", "netns", "exec", self.space, "unshare", "--mount", "sh", "-c", script],
-                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        (self.site.folder / f"{self.name}.json").write_text(json.dumps({"pid": self.process.pid, "variables": variables}))
+            self.process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        replace(self.site.folder / f"{self.name}.json", json.dumps({"pid": self.process.pid, "variables": variables}))
 
     def runs(self):
         return self.process is not None and self.process.poll() is None
@@ -104,8 +108,8 @@ class Container:
 def exec_command(site_folder, name, *command):
     """The words that run a command in the container of that name."""
     known = json.loads((Path(site_folder) / f"{name}.json").read_text())
-    return ["env", "-i", *known["variables"], "nsenter", f"--target={known['pid']}", "--net", "--mount", "--root", "--wd",
-            f"--setgid={USER}", f"--setuid={USER}", *command]
+    return ["env", "-i", *known["variables"], "nsenter", f"--target={known['pid']}",
+            "--net", "--mount", "--root", "--wd", f"--setgid={USER}", f"--setuid={USER}", *command]
 
 
 if __name__ == "__main__":
