@@ -66,6 +66,7 @@ public:
     void status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> take);
     void queues(io::Loop& loop, absl::AnyInvocable<void(std::vector<SetQueues>)> take);
     [[nodiscard]] std::uint64_t id() const { return identity_.id; }
+    [[nodiscard]] NodeId self() const { return options_.self; }
     void view(io::Loop& loop, absl::AnyInvocable<void(ClusterView)> take);
     void propose(io::Loop& loop, control::Command command, absl::AnyInvocable<void(Answer)> take);
     void transfer(io::Loop& loop, GroupId set, NodeId to, absl::AnyInvocable<void(Answer)> take);
@@ -75,6 +76,7 @@ public:
     void ask_nodes(io::Loop& loop, std::string question,
                    absl::AnyInvocable<void(std::vector<NodeAnswer>)> take);
     void watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocuments)> take);
+    void watch_level(io::Loop& loop, absl::AnyInvocable<void(std::uint32_t)> take);
     void backup(io::Loop& loop, const CutRequest& request, CutAnswered take);
     void set_backup_files(const BackupFiles& files);
     [[nodiscard]] Clock& clock() const { return clock_; }
@@ -201,6 +203,7 @@ private:
     [[nodiscard]] std::vector<link::PeerAddress> peers_of(const control::Model& model) const;
     [[nodiscard]] bool is_known_by_name() const;
     void watch_links();
+    void watch_membership();
     void seek(bool seeking);
     void look_for(const control::UpdateNode& moved);
     [[nodiscard]] raft::Configuration bootstrap() const;
@@ -260,6 +263,7 @@ private:
     std::map<NodeId, link::Place> moved_to_;  // as operators said here
     bool seeking_ = false;                    // no peer is found: the seeds are asked, too
     MonoMs linked_at_ = 0;                    // a link was open
+    MonoMs led_at_ = 0;                       // the control group had a leader that was heard
     std::shared_ptr<wal::Disk> posix_files_;
     wal::Disk* files_ = nullptr;  // the data directory's own small files
     Membership membership_;
@@ -282,6 +286,7 @@ private:
     std::vector<absl::AnyInvocable<void(const SharedDocuments&)>> documents_watchers_;
     absl::AnyInvocable<void(const std::string&, Reply)> answerer_;  // empty: nobody answers
     std::uint64_t documents_told_ = 0;
+    absl::AnyInvocable<void(std::uint32_t)> level_watcher_;
     std::unique_ptr<io::Timer> tick_;
     std::unique_ptr<io::Timer> maintenance_;
     io::TurnHook hook_;

@@ -1,16 +1,17 @@
 # All of the program but cli/main.cc and serve/program.cc, so that tests link what is compiled already.
 add_library(gateway_program STATIC
   config/config.cc config/config_listeners.cc config/config_paths.cc config/rules_directory.cc
-  config/bindings.cc config/written_json.cc
+  config/bindings.cc config/written_json.cc config/known_keys.cc config/variables.cc
   serve/start_obstacles.cc
   cli/device_table.cc
   cli/harmless_output.cc
   serve/alarm_setup.cc cli/alarm_commands.cc
   serve/api_server.cc serve/api_tls.cc serve/auth_setup.cc serve/config_watch.cc serve/data_folder.cc
-  serve/descriptor_budget.cc serve/disk_trouble.cc
+  serve/descriptor_budget.cc serve/disk_trouble.cc serve/joining.cc serve/probes.cc config/config_cluster.cc
   serve/kept_files.cc serve/link_tls.cc serve/listeners_tls.cc serve/missing_rights.cc serve/own_rules.cc
   serve/program_log.cc serve/readiness.cc serve/serve.cc serve/serve_check.cc serve/served_tls.cc
   serve/service_manager.cc serve/sinks.cc serve/standing.cc serve/watchdog.cc
+  config/bootstrap_file.cc serve/bootstrap.cc cli/init_command.cc cli/init_folder.cc cli/init_plan.cc
   cli/api_json.cc cli/api_url.cc cli/audit_commands.cc cli/backup_commands.cc cli/cert_commands.cc
   bench/cli.cc cli/command_line.cc cli/client_call.cc cli/client_commands.cc
   cli/cluster_commands.cc cli/completion.cc cli/device_commands.cc cli/device_import.cc cli/http_client.cc
@@ -26,7 +27,7 @@ target_link_libraries(gateway_program PUBLIC
   certs cluster_node gateway_access gateway_api gateway_audit gateway_auth gateway_backup gateway_bench gateway_callout gateway_net gateway_registry gateway_router gateway_tracing rules_engine rules_runner
   gateway_alarms gateway_console gateway_live gateway_sessions
   core_curl PkgConfig::json spdlog::spdlog)
-target_link_libraries(gateway_program PUBLIC gateway_rulewatch rules_convert)
+target_link_libraries(gateway_program PUBLIC gateway_rulewatch rules_convert absl::strings)
 # CLI11 takes longer to compile than any of these files, so those that use it are compiled together.
 get_target_property(sources gateway_program SOURCES)
 foreach(source ${sources})

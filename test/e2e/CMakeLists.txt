@@ -26,6 +26,8 @@ causeway_e2e(transports quick 45 2 THREADS)
 causeway_e2e(order quick 10 3)
 causeway_e2e(many_retained quick 10 4 1200 12000)
 causeway_e2e(auth_first quick 15 2 SCRIPT auth --only credentials)
+causeway_e2e(passwords_first quick 10 2 SCRIPT passwords test_a_fleet_returns_behind_the_address_of_a_guesser)
+causeway_e2e(users_first quick 10 2 SCRIPT users test_a_session_belongs_to_its_user)
 causeway_e2e(small_devices_first quick 5 2 SCRIPT small_devices test_answers_do_not_wait_behind_an_inbox)
 causeway_e2e(http quick 10 3 THREADS)
 causeway_e2e(rule_state quick 20 2)
@@ -42,6 +44,7 @@ causeway_e2e(live quick 30 2 THREADS)
 causeway_e2e(sessions_first quick 10 3 SCRIPT sessions test_lists_are_in_order_and_filters_combine
              test_kick_ban_and_why)
 causeway_e2e(device_cli quick 20 3)
+causeway_e2e(init_first quick 10 3 SCRIPT init test_the_printed_commands_work)
 causeway_e2e(console_first quick 20 4 SCRIPT console ${downloads}/browser-first signing_in publish_and_subscribe)
 causeway_add_test(console_bundle SECONDS 10
                   COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/console_bundle_test.py ${downloads}/web)
@@ -64,6 +67,7 @@ causeway_e2e(cluster cluster 45 3 THREADS)
 causeway_e2e(cluster_faults cluster 60 4 THREADS)
 causeway_e2e(membership cluster 90 3)
 causeway_e2e(moving cluster 45 3)
+causeway_e2e(users moving 60 3)
 causeway_e2e(outage cluster 110 3)
 causeway_e2e(recover cluster 85 3)
 causeway_e2e(volume cluster 40 2)
@@ -88,6 +92,8 @@ causeway_e2e(sqs_cluster clients 70 4 SCRIPT sqs ${downloads}/sqs-cluster cluste
 causeway_e2e(queue_cli clients 55 3)
 causeway_e2e(queue_examples clients 30 4)
 
+causeway_e2e(passwords moving 40 3 THREADS)
+
 causeway_e2e(rules rules 55 3 THREADS)
 causeway_e2e(births rules 30 4)
 causeway_e2e(canary rules 20 5)
@@ -102,7 +108,12 @@ causeway_e2e(client_history operating 15 3)
 causeway_e2e(trace_steps operating 40 2)
 causeway_e2e(console operating 160 5 ${downloads}/browser)
 
+causeway_e2e(init moving 150 3)
+causeway_e2e(tutorial moving 30 3)
+
 causeway_e2e(bench_script tools 60 6)
+
+causeway_e2e(chart containers 300 4)
 
 # These need root for network namespaces and mounts; they say so and are skipped where they may not.
 set(nemesis ${DEBIAN_PYTHON} ${PROJECT_SOURCE_DIR}/scripts/nemesis --program $<TARGET_FILE:causeway>

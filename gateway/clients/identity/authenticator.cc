@@ -2,6 +2,8 @@
 
 #include <openssl/rand.h>
 
+#include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "core/base/check.h"
@@ -9,7 +11,6 @@
 #include "core/io/address.h"
 #include "gateway/clients/auth/crypto.h"
 #include "gateway/clients/auth/explain.h"
-#include "gateway/clients/auth/password.h"
 
 namespace causeway::identity {
 
@@ -17,10 +18,6 @@ using auth::Denial;
 using auth::Scheme;
 
 namespace {
-
-// Of nobody: verified when there is no such device, so that it takes as long.
-constexpr std::string_view kNobodysHash =
-    "$scrypt$ln=14,r=8,p=1$bm9ib2R5bm9ib2R5bm9ib2Q$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
 std::string random_bytes(std::size_t size) {
     std::string bytes(size, '\0');
@@ -33,6 +30,11 @@ Verdict wait() {
     Verdict verdict;
     verdict.kind = Verdict::Kind::kWait;
     return verdict;
+}
+
+// Of a client that has just proven itself. A user must not keep others out by taking their ids.
+std::string flapping_name(bool user, const std::string& device_key, const std::string& client_id) {
+    return user && !client_id.empty() ? device_key + '\0' + client_id : client_id;
 }
 
 std::string text(const std::optional<std::string_view>& value) {
@@ -51,6 +53,9 @@ Authenticator::Authenticator(io::Loop& loop, const AuthOptions& options, SlowWor
       host_(host),
       conduct_(options, random),
       memberships_(loop, options_, counts, status_),
+      passwords_(loop, workers, options_, status_,
+                 {[this](std::uint64_t nonce) { host_.on_attempt(nonce); },
+                  std::bind_front(&Authenticator::on_untold_guess, this)}),
       pepper_(random_bytes(32)) {}
 
 void Authenticator::attach(Submitter& submitter) {
@@ -85,6 +90,9 @@ Verdict Authenticator::deny(Denial denial, const auth::Presented& presented,
     if (auth::is_failure(denial)) {
         conduct_.strike(identity, presented.host, loop_.now_ms());
     }
+    if (denial == Denial::kDisabled || denial == Denial::kBanned) {
+        passwords_.forget(identity);
+    }
     Verdict verdict;
     verdict.denial = denial;
     verdict.why = why;
@@ -112,15 +120,27 @@ Verdict Authenticator::step(std::uint64_t nonce, const std::shared_ptr<Attempt>&
     if (auto verdict = ask_workers(nonce, attempt, presented)) {
         return std::move(*verdict);
     }
+    memberships_.note_user(*attempt, listener);
+    if (attempt->claim.user && registry_->catalogue()->level < kLevelOfUsers) {
+        return deny(Denial::kUnavailable, presented, {}, 0, auth::kWhyUsersNeedLevel);
+    }
     return decide(nonce, attempt, presented, listener);
+}
+
+std::string Authenticator::identity_on(const auth::ListenerPolicy& listener,
+                                       std::string_view name) const {
+    const auto catalogue = memberships_.known_catalogue();
+    std::string key = auth::Naming{listener.product, catalogue.get()}.key_of(name);
+    return listener.product.empty() || key.empty() ? std::string(name) : std::move(key);
 }
 
 // What needs nobody's answer: who is kept out, and who it says it is.
 std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presented& presented,
                                             const auth::ListenerPolicy& listener) {
     const MonoMs now = loop_.now_ms();
-    if (const std::uint64_t out = conduct_.address_out_ms(presented.host, now); out != 0) {
-        return deny(Denial::kStruckOut, presented, {}, out);
+    const std::uint64_t address_out = conduct_.address_out_ms(presented.host, now);
+    if (address_out != 0 && !PasswordLogins::may_be_one(presented, listener.schemes)) {
+        return deny(Denial::kStruckOut, presented, {}, address_out);
     }
     const auto catalogue = registry_ == nullptr ? nullptr : registry_->catalogue();
     const auto banned = [&](std::string_view device) {
@@ -135,7 +155,16 @@ std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presen
         return grant_nobody(presented, listener);
     }
     std::optional<auth::JwtFault> token;
-    auto claim = auth::claim_of(presented, listener.schemes, *options_.settings, now_s(), &token);
+    const auth::Naming naming{listener.product, catalogue.get()};
+    auto claim =
+        auth::claim_of(presented, listener.schemes, *options_.settings, now_s(), &token, naming);
+    if (!claim && address_out != 0) {
+        return deny(Denial::kStruckOut, presented, {}, address_out);
+    }
+    if (!claim && claim.error() == Denial::kNoCredentials) {
+        return deny(claim.error(), presented, text(presented.user_name), 0,
+                    auth::explain_missing(presented, listener.schemes, naming));
+    }
     if (!claim) {
         if (claim.error() == Denial::kNone && (listener.anonymous || presented.known)) {
             return grant_nobody(presented, listener);
@@ -148,10 +177,12 @@ std::optional<Verdict> Authenticator::begin(Attempt& attempt, const auth::Presen
     attempt.claim = std::move(*claim);
     attempt.claimed = true;
     const std::string& key = attempt.claim.device_key;
-    if (const std::uint64_t out = conduct_.identity_out_ms(
-            key.empty() ? text(presented.user_name) : key, presented.host, now);
-        out != 0) {
-        return deny(Denial::kStruckOut, presented, {}, out);
+    const std::uint64_t identity_out = conduct_.identity_out_ms(
+        key.empty() ? text(presented.user_name) : key, presented.host, now);
+    attempt.login.out_ms = std::max(address_out, identity_out);
+    if (attempt.login.out_ms != 0 &&
+        !passwords_.passes_lockout(attempt, presented, identity_out != 0)) {
+        return deny(Denial::kStruckOut, presented, {}, attempt.login.out_ms);
     }
     if (!key.empty() && banned(key)) {
         return deny(Denial::kBanned, presented, {});
@@ -235,10 +266,11 @@ std::optional<Verdict> Authenticator::ask_workers(std::uint64_t nonce,
         return deny(Denial::kUnavailable, presented, {});
     }
     forget_what_changed(*attempt);
-    std::optional<Verdict> verdict;
     if (attempt->claim.scheme == Scheme::kPassword && !attempt->password) {
-        verdict = check_password(nonce, attempt, presented);
-    } else if (attempt->claim.scheme == Scheme::kScram && !attempt->derived) {
+        return check_password(nonce, attempt, presented);
+    }
+    std::optional<Verdict> verdict;
+    if (attempt->claim.scheme == Scheme::kScram && !attempt->derived) {
         verdict = derive_scram(nonce, attempt, presented.host);
     }
     if (verdict && verdict->kind == Verdict::Kind::kDeny) {
@@ -267,37 +299,27 @@ void Authenticator::forget_what_changed(Attempt& attempt) const {
 std::optional<Verdict> Authenticator::check_password(std::uint64_t nonce,
                                                      const std::shared_ptr<Attempt>& attempt,
                                                      const auth::Presented& presented) {
-    std::vector<std::string> hashes;
-    if (attempt->lookup->device != nullptr) {
-        hashes = auth::live_values(attempt->lookup->device->passwords, now_s());
+    const auth::Device* device = attempt->lookup->device.get();
+    attempt->checked = device == nullptr ? std::vector<std::string>()
+                                         : auth::live_values(device->passwords, now_s());
+    const std::optional<Denial> denial = passwords_.check(nonce, attempt, presented);
+    if (!denial) {
+        return wait();
     }
-    auto fits = std::make_shared<std::string>();
-    attempt->checked = hashes;
-    if (hashes.empty()) {
-        hashes.emplace_back(kNobodysHash);
+    if (*denial == Denial::kNone) {
+        return std::nullopt;
     }
-    auto work = [hashes = std::move(hashes), password = text(presented.password), fits] {
-        for (const std::string& one : hashes) {
-            const auto parsed = auth::parse_password_hash(one);
-            if (parsed && auth::verify_password(*parsed, password)) {
-                *fits = one;
-                return;
-            }
-        }
-    };
-    auto done = [this, nonce, fits, held = std::weak_ptr<Attempt>(attempt),
-                 key = attempt->claim.device_key, host = std::string(presented.host)] {
-        if (const auto alive = held.lock()) {
-            alive->password = *fits;
-            host_.on_attempt(nonce);
-        } else if (fits->empty()) {  // a guess, though it did not wait to hear so
-            proof_failed(key, host);
-        }
-    };
-    return workers_.submit(io::responsible_for(presented.host), std::move(work), loop_,
-                           std::move(done))
-               ? wait()
-               : Verdict{};
+    return deny(
+        *denial, presented, {},
+        *denial == Denial::kBusy ? std::uint64_t{kBusyRetryS} * 1000 : attempt->login.out_ms);
+}
+
+void Authenticator::on_untold_guess(std::string_view device, std::string_view host, bool left) {
+    if (left) {
+        proof_failed(device, host);
+    } else {
+        conduct_.strike(device, host, loop_.now_ms());
+    }
 }
 
 std::optional<Verdict> Authenticator::derive_scram(std::uint64_t nonce,
@@ -394,18 +416,20 @@ Verdict Authenticator::grant(Attempt& attempt, const auth::Presented& presented,
     }
     if (scram) {
         attempt.scram->host = presented.host;
+        attempt.scram->device_key = attempt.claim.device_key;
         verdict.grant.scram = std::make_unique<ScramStart>(
             ScramStart{attempt.claim.scram->user, std::move(attempt.scram_keys), attempt.scram,
                        auth::scram_salt(pepper_, attempt.claim.scram->user), after_proof});
         return verdict;
     }
-    if (const std::uint64_t out =
-            conduct_.flapping_ms(verdict.membership->proof.client_id, loop_.now_ms());
-        out != 0) {
+    const std::string flapper = flapping_name(attempt.claim.user, attempt.claim.device_key,
+                                              verdict.membership->proof.client_id);
+    if (const std::uint64_t out = conduct_.flapping_ms(flapper, loop_.now_ms()); out != 0) {
         return deny(Denial::kFlapping, presented, {}, out);
     }
     ++status_.granted[static_cast<std::size_t>(attempt.claim.scheme)];
     conduct_.forgive(attempt.claim.device_key, presented.host, loop_.now_ms());
+    passwords_.welcome(attempt);
     return verdict;
 }
 
@@ -432,7 +456,7 @@ Verdict Authenticator::grant_nobody(const auth::Presented& presented,
 // --- pre-shared keys ----------------------------------------------------------------------------
 
 void Authenticator::find_psk(std::string_view identity, std::string_view host, TakeKey take) {
-    const std::string key = auth::device_key_of(identity);
+    const std::string key = auth::Naming{}.key_of(identity);
     const MonoMs now = loop_.now_ms();
     const bool out =
         conduct_.address_out_ms(host, now) != 0 || conduct_.identity_out_ms(key, host, now) != 0;
@@ -459,21 +483,22 @@ void Authenticator::find_psk(std::string_view identity, std::string_view host, T
 }
 
 void Authenticator::psk_failed(std::string_view identity, std::string_view host) {
-    choices_.failed(hash64(auth::device_key_of(identity)));
+    choices_.failed(hash64(auth::Naming{}.key_of(identity)));
     proof_failed(identity, host);
 }
 
 void Authenticator::proof_failed(std::string_view identity, std::string_view host, Denial why) {
     ++status_.denied[static_cast<std::size_t>(Denial::kBadCredentials)];
     tell(host, identity, auth::explain(why));
-    conduct_.strike(auth::device_key_of(identity), host, loop_.now_ms());
+    conduct_.strike(auth::Naming{}.key_of(identity), host, loop_.now_ms());
 }
 
 Denial Authenticator::scram_succeeded(std::string_view user, ScramProof& proof) {
     if (!proof.places.of_product) {  // else it is in, and proves itself again
         Denial denial = memberships_.enter(proof.entrant, proof.places);
-        if (denial == Denial::kNone &&
-            conduct_.flapping_ms(proof.entrant.client_id, loop_.now_ms()) != 0) {
+        const std::string flapper =
+            flapping_name(proof.entrant.user, proof.device_key, proof.entrant.client_id);
+        if (denial == Denial::kNone && conduct_.flapping_ms(flapper, loop_.now_ms()) != 0) {
             denial = Denial::kFlapping;
         }
         if (denial != Denial::kNone) {
@@ -483,7 +508,7 @@ Denial Authenticator::scram_succeeded(std::string_view user, ScramProof& proof) 
             return denial;
         }
     }
-    const std::string key = auth::device_key_of(user);
+    const std::string& key = proof.device_key;
     ++status_.granted[static_cast<std::size_t>(Scheme::kScram)];
     conduct_.forgive(key, proof.host, loop_.now_ms());
     if (proof.secrets.size() > 1) {
@@ -496,6 +521,7 @@ Denial Authenticator::scram_succeeded(std::string_view user, ScramProof& proof) 
 
 void Authenticator::on_devices_changed(const std::vector<std::string>& keys) {
     ++generation_;
+    passwords_.on_devices_changed(keys, *registry_);
     host_.on_recheck(keys, false, false);
 }
 
@@ -505,6 +531,9 @@ void Authenticator::on_all_devices_changed() {
 }
 
 void Authenticator::on_catalogue_changed() {
+    if (const auto catalogue = registry_->catalogue()) {
+        passwords_.on_catalogue_changed(*catalogue, now_s());
+    }
     memberships_.on_catalogue_changed();
     host_.on_recheck({}, false, true);
 }

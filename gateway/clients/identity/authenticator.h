@@ -15,6 +15,7 @@
 #include "gateway/clients/identity/conduct.h"
 #include "gateway/clients/identity/memberships.h"
 #include "gateway/clients/identity/options.h"
+#include "gateway/clients/identity/password_logins.h"
 #include "gateway/clients/identity/psk_choices.h"
 #include "gateway/clients/identity/refusal_log.h"
 #include "gateway/clients/identity/slow_workers.h"
@@ -52,12 +53,16 @@ public:
     Verdict step(std::uint64_t nonce, const std::shared_ptr<Attempt>& attempt,
                  const auth::Presented& presented, const auth::ListenerPolicy& listener);
 
+    // The key of the device that a name stands for on this listener; the name itself if of none.
+    [[nodiscard]] std::string identity_on(const auth::ListenerPolicy& listener,
+                                          std::string_view name) const;
+
     struct Psk {
         std::string_view key;      // empty: there is none
         std::string_view secret;   // of the device, that the key comes of
         bool unavailable = false;  // nobody knows
     };
-    // Effect: `take` gets the key for this identity of TLS, now or later.
+    // Effect: `take` gets the key for this identity_on() its listener, now or later.
     using TakeKey = absl::AnyInvocable<void(const Psk& psk)>;
     void find_psk(std::string_view identity, std::string_view host, TakeKey take);
     // Effect: counts a proof that failed elsewhere: in the TLS handshake; in SCRAM, or of a client
@@ -86,6 +91,7 @@ private:
     void on_devices_changed(const std::vector<std::string>& keys) override;
     void on_all_devices_changed() override;
     void on_catalogue_changed() override;
+    void on_untold_guess(std::string_view device, std::string_view host, bool left);
 
     [[nodiscard]] std::uint64_t now_s() const { return memberships_.now_s(); }
     // nullopt: go on.
@@ -127,6 +133,7 @@ private:
     AuthStatus status_;
     Conduct conduct_;
     Memberships memberships_;
+    PasswordLogins passwords_;
     std::string pepper_;
     std::uint64_t generation_ = 0;  // changes of devices so far
 };

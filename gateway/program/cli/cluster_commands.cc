@@ -10,16 +10,13 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "certs/context.h"
-#include "cluster/node/join.h"
 #include "gateway/program/cli/api_url.h"
 #include "gateway/program/cli/commands.h"
 #include "gateway/program/cli/http_client.h"
 #include "gateway/program/cli/table.h"
 #include "gateway/program/cli/upgrade_plan.h"
 #include "gateway/program/config/config_paths.h"
-#include "gateway/program/serve/program.h"
-#include "gateway/program/serve/random_number.h"
+#include "gateway/program/serve/joining.h"
 
 namespace causeway::root {
 namespace {
@@ -284,41 +281,26 @@ int join(const ClusterArguments& arguments) {
         std::cerr << line << "\n";
     }
     const node::NodeOptions& own = config->node;
-    node::JoinOptions options;
-    options.level = program_level();
-    options.data_dir = own.data_dir;
-    options.cluster = own.cluster;
-    options.name = own.name;
-    options.address = Endpoint{own.host, own.port}.text();
-    options.gateway = own.gateway;
-    options.core = own.core;
-    options.random = random_number();
-    options.seeds = own.seeds;
-    for (const node::Member& member : own.members) {
-        if (member.name != own.name) {
-            options.seeds.emplace_back(member.host, member.port);
-        }
-    }
-    if (options.seeds.empty() || own.port == 0) {
-        std::cerr << arguments.config
-                  << ": cluster.seeds: to join, the address of a member and "
+    if ((own.seeds.empty() && own.members.size() < 2) || own.port == 0) {
+        std::cerr << arguments.config << (arguments.config.empty() ? "" : ": ")
+                  << "cluster.seeds: to join, the address of a member and "
                      "cluster.address are needed\n";
         return 2;
     }
-    const auto contexts = certs::make_peer_contexts(config->link_tls);
-    if (!contexts) {
-        std::cerr << contexts.error().message << "\n";
+    const auto options = join_options(*config);
+    if (!options) {
+        std::cerr << options.error().message << "\n";
         return 2;
     }
-    options.link_server = contexts->server;
-    options.link_client = contexts->client;
-    const auto id = node::join(options);
+    io::Loop loop;
+    const auto id = node::join(loop, *options);
     if (!id) {
         std::cerr << "not joined: " << id.error().message << "\n";
         return 1;
     }
     std::cout << config->node.name << " is node " << id->value() << " of cluster " << own.cluster
-              << "; start it: causeway serve --config " << arguments.config << "\n";
+              << "; start it: causeway serve" << (arguments.config.empty() ? "" : " --config ")
+              << arguments.config << "\n";
     return 0;
 }
 
@@ -375,7 +357,7 @@ void add_cluster_commands(CLI::App& app, int& exit_code) {
     readdressing->callback([arguments, &exit_code] { exit_code = move_address(*arguments); });
     CLI::App* joining = cluster->add_subcommand("join", "Make this machine's node a member");
     joining->add_option("--config", arguments->config, "The configuration it will serve with")
-        ->required();
+        ->required(!has_config_variables());
     joining->callback([arguments, &exit_code] { exit_code = join(*arguments); });
     add_node_command(cluster, arguments, exit_code, "drain",
                      "Move everything a node holds to others", drain);

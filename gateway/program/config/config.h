@@ -22,6 +22,8 @@
 
 namespace causeway::root {
 
+struct BootstrapFile;
+
 struct Endpoint {
     std::string host = "127.0.0.1";
     std::uint16_t port = 0;  // 0: any free one
@@ -31,6 +33,8 @@ struct Endpoint {
 };
 
 enum class Verify : std::uint8_t { kNone, kOptional, kRequired };
+
+enum class LogFormat : std::uint8_t { kText, kJson };
 
 struct CertificateConfig {
     std::string certificate;  // PEM files
@@ -107,11 +111,15 @@ struct Config {
     std::string api_public_url;  // empty: made of the address that it is bound to
     ApiAccessConfig api_access;
     RegistrationConfig registration;
-    std::string rules_dir;  // empty: no rules
+    std::string bootstrap_file;                      // empty: none
+    std::shared_ptr<const BootstrapFile> bootstrap;  // what load_config() found there, or null
+    bool strict_paths = false;  // no relative path leads from the working directory
+    std::string rules_dir;      // empty: no rules
     // What sinks of rules that come by the API may read and write below; empty: nothing.
     std::string rules_secrets_dir;
     std::string rules_output_dir;
     std::string log_level = "info";
+    LogFormat log_format = LogFormat::kText;
     std::uint32_t sys_interval_s = 10;  // between messages under $SYS; 0: none
     AuthConfig auth;
     tracing::Options trace;
@@ -127,8 +135,8 @@ Config default_config(const std::string& data_dir);
 // The limits of each set where the data directory's file system has so many bytes in all.
 StateLimits state_limits_on(std::uint64_t disk_bytes, const Config& config);
 
-// Effect: parses and checks. The error is one line: "FILE: path.of.key: what is wrong and what to
-// do".
+// Effect: parses and checks, without the variables that load_config() adds. The error is one line:
+// "FILE: path.of.key: what is wrong and what to do".
 Result<Config> parse_config(const std::string& file, const std::string& text);
 
 // "127.0.0.1:1883", "[::1]:1883".
