@@ -232,8 +232,9 @@ def test_keys_certificates_and_scram_name_users():
 
     def publishes(user, *words):
         """Under the user name of another, which counts for nothing."""
-        done = subprocess.run(["mosquitto_pub", "-h", "localhost", "-p", str(hub.tls), "-u", "bob", "-V", "5", "-q", "1",
-                               "-t", f"home/{user}/x", "-m", "x", *words], capture_output=True, text=True, timeout=60)
+        done = subprocess.run(["mosquitto_pub", "-h", "localhost", "-p", str(hub.tls), "-u", "bob", "-V", "5",
+                               "-q", "1", "-t", f"home/{user}/x", "-m", "x", *words],
+                              capture_output=True, text=True, timeout=60)
         return done.returncode == 0 and not done.stderr
 
     with hub:

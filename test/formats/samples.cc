@@ -182,9 +182,19 @@ void add_contents(Samples& all) {
 
 void add_sessions_and_items(Samples& all) {
     const auto session = [](bool attached, bool present) {
-        return state::Session{0,      "plant/dev7", 300, 2,        false,   false,     false,
-                              kNonce, 3600,         20,  attached, present, !attached, false,
-                              0,      kTime,        5,   {},       {},      {},        {}};
+        state::Session made;
+        made.client_id = "plant/dev7";
+        made.epoch = 300;
+        made.stream = 2;
+        made.nonce = kNonce;
+        made.expiry_s = 3600;
+        made.receive_maximum = 20;
+        made.attached = attached;
+        made.present = present;
+        made.direct = !attached;
+        made.expires_at = kTime;
+        made.will_at = 5;
+        return made;
     };
     plain(all, "row/session", session(false, false));
     state::Session full = session(true, false);

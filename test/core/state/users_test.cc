@@ -238,6 +238,7 @@ TEST_P(Users, WhatAMemberMayNoLongerReadGoesToAnother) {
     const std::string narrow = reading("p/+/y");
     EXPECT_EQ(sets.run(2, Readable{first.answer.epoch, narrow}).code, ResultCode::kOk);
     sets.run(2, Ack{{{first.answer.epoch, 1, 2}}});  // its gateway has dropped x
+    sets.pump();
     publish("z");
     publish("z");
     EXPECT_THAT(got[first.nonce], ElementsAre("x", "y"));
