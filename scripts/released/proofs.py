@@ -15,7 +15,7 @@ from released.deployment import JWT_KEY, Deployment
 
 def login(hub: Deployment, scheme: str, device: str, secret: str) -> int:
     """Returns CONNACK's code, or -1 if none came."""
-    anonymous, plain, tls = (listener["port"] for listener in hub.next_node().ports()["listeners"])
+    anonymous, plain, tls, *_ = (listener["port"] for listener in hub.next_node().ports()["listeners"])
     until_s = hub.now_s() + 600
     if scheme == "anonymous":
         return int(connect_code(anonymous, device))
