@@ -9,7 +9,7 @@ import json
 import socket
 import subprocess
 import sys
-from concurrent.futures import ThreadPoolExecutor
+import time
 
 from auth_clients import connect_packet
 from hub import Hub, run_tests, wait_until
@@ -205,20 +205,28 @@ def test_a_fleet_returns_behind_the_address_of_a_guesser():
 
 
 def test_tries_are_counted_before_comparing():
+    def unpaid_misses():
+        """Two long hashes fill the thread and this address's part of the queue."""
+        wires = []
+        for _ in range(2):
+            wires.append(hub.begin("long", "guess", source=ELSEWHERE))
+            time.sleep(0.1)
+        wires += [hub.begin("d", "guess", source=ELSEWHERE) for _ in range(TRIES)]
+        return [code_of(wire) for wire in wires][2:] == [BUSY] * TRIES
+
+    def at_once(**more):
+        before = hub.metrics()["causeway_passwords_recognized_total"]
+        assert hub.login("d", "horse", **more) == 0
+        return hub.metrics()["causeway_passwords_recognized_total"] > before
+
     with PasswordHub(identity_failures_max=0, address_failures_max=0, password_queue_max=2) as hub:
-        sha = f"$sha256$prefix$${b64(hashlib.sha256(b'horse').digest())}"
-        hub.load({"slow": {"password": "horse"}, "quick": {"passwords": [sha]}}, "--cost", "light")
-        for name in ("slow", "quick"):
-            assert hub.login(name, "horse") == 0
-            # The queue takes few of these, so most misses are not paid for.
-            with ThreadPoolExecutor(6 * TRIES) as pool:
-                codes = list(pool.map(lambda _: hub.login(name, "guess", source=ELSEWHERE), range(6 * TRIES)))
-            assert set(codes) <= {BAD, BUSY}, codes
-            assert hub.cost(name, "horse") == 0, "strangers have not used up its tries"
-            if name == "slow" and codes.count(BAD) < TRIES:
-                recognized = hub.metrics()["causeway_passwords_recognized_total"]
-                assert hub.login(name, "horse", source=ELSEWHERE) == 0
-                assert hub.metrics()["causeway_passwords_recognized_total"] == recognized, "it has waited its turn"
+        hub.load({"d": {"password": "horse"}, "long": {"passwords": ["$2b$13$" + "." * 53]}}, "--cost", "light")
+        assert hub.login("d", "horse") == 0
+        assert [hub.login("d", "guess", source=ELSEWHERE) for _ in range(TRIES + 1)] == [BAD] * (TRIES + 1)
+        assert at_once(source="127.0.0.3"), "a miss that was paid for gives its try back"
+        wait_until("ten misses that find the queue full", unpaid_misses, 120)
+        assert at_once(), "strangers have not used up the tries of its address"
+        assert not at_once(source="127.0.0.4"), "another stranger has none left, and waits in the queue"
 
 
 def test_devices_that_share_a_password_need_one_hash():

@@ -3,7 +3,6 @@
 #include <openssl/rand.h>
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 
 #include "core/base/check.h"
@@ -55,7 +54,13 @@ Authenticator::Authenticator(io::Loop& loop, const AuthOptions& options, SlowWor
       memberships_(loop, options_, counts, status_),
       passwords_(loop, workers, options_, status_,
                  {[this](std::uint64_t nonce) { host_.on_attempt(nonce); },
-                  std::bind_front(&Authenticator::on_untold_guess, this)}),
+                  [this](std::string_view device, std::string_view from, bool left) {
+                      if (left) {
+                          proof_failed(device, from);
+                      } else {
+                          conduct_.strike(device, from, loop_.now_ms());
+                      }
+                  }}),
       pepper_(random_bytes(32)) {}
 
 void Authenticator::attach(Submitter& submitter) {
@@ -312,14 +317,6 @@ std::optional<Verdict> Authenticator::check_password(std::uint64_t nonce,
     return deny(
         *denial, presented, {},
         *denial == Denial::kBusy ? std::uint64_t{kBusyRetryS} * 1000 : attempt->login.out_ms);
-}
-
-void Authenticator::on_untold_guess(std::string_view device, std::string_view host, bool left) {
-    if (left) {
-        proof_failed(device, host);
-    } else {
-        conduct_.strike(device, host, loop_.now_ms());
-    }
 }
 
 std::optional<Verdict> Authenticator::derive_scram(std::uint64_t nonce,

@@ -91,7 +91,6 @@ private:
     void on_devices_changed(const std::vector<std::string>& keys) override;
     void on_all_devices_changed() override;
     void on_catalogue_changed() override;
-    void on_untold_guess(std::string_view device, std::string_view host, bool left);
 
     [[nodiscard]] std::uint64_t now_s() const { return memberships_.now_s(); }
     // nullopt: go on.
