@@ -19,7 +19,7 @@ OTHER_HASHES = {  # from level 6 on; each has its password first
                    "0UawOqXIpY0bQNY+SB4GTRULX4flIHRI3N/GiPmfzWMttGqXhqlKY/C68s5d4kn5Uu7jQi3F2f98FxeDr9NoMQ=="),
     "mosquitto7": ("correct horse", "$7$101$sNMNmqts4WO7Bxan$"
                    "TB7NefrMWzWGPhRAGKtBzQb+mLxyLK7LCDaKInR9a2ISEH/DXw/Kn2m89HLI6CB0kascXNQmtpHlVyPiqXBueg=="),
-    "bcrypt": ("U*U", "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyoeW"),
+    "bcrypt": ("U*U", "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW"),
     "argon2": ("password", "$argon2id$v=19$m=256,t=2,p=2$c29tZXNhbHQ$bQk8UB/VmZZF4Oo79iDXuL5/0ttZwg2f/5U52iv1cDc"),
     "salted": ("correct horse", "$sha256$prefix$c2FsdA$jLJYwH64cZQ7StDnVKUCtfw6OJ11/vyRtOAQd47MoBg"),
     "pbkdf2": ("correct horse", "$pbkdf2-sha256$i=4096$c2FsdA$qGnRaKKkAx39f6A0EExizZE7yjQloXriZ9bdsA3pzhw"),

@@ -82,7 +82,7 @@ TEST(Password, HashesOfOtherPrograms) {
 
 TEST(Password, PublishedVectorsOfTheOtherKinds) {
     // Openwall's crypt_blowfish, and Argon2's reference implementation.
-    expect_only("$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyoeW", "U*U");
+    expect_only("$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW", "U*U");
     expect_only(
         "$argon2id$v=19$m=256,t=2,p=2$c29tZXNhbHQ$bQk8UB/VmZZF4Oo79iDXuL5/0ttZwg2f/5U52iv1cDc",
         "password");
