@@ -43,7 +43,7 @@ BackupSource::BackupSource(Of node) : node_(std::move(node)) {
     if (!kept || !*kept || !decode(**kept, mark_)) {
         mark_ = {};
     }
-    reader_.start();
+    reader_.start("backup-reader");
 }
 
 void BackupSource::take(const CutRequest& request, CutAnswered answered) {

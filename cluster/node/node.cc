@@ -254,6 +254,7 @@ void Node::Runtime::status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> 
         status.disk_low = core_->view().disk_low;
         status.founding = control_->founding().problem();
         status.log = writer_->status();
+        status.apply_latency = apply_thread_.latency();
         status.store = store_->status();
         status.serving = true;
         if (links_) {

@@ -19,6 +19,7 @@
 
 #include "cluster/node/cluster_view.h"
 #include "cluster/node/queue_declaration.h"
+#include "core/base/latency.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/io/loop.h"
@@ -147,6 +148,7 @@ struct NodeStatus {
     std::uint64_t unlogged_dropped = 0;  // between sets, without room or leader
     std::uint64_t refused_disk = 0;
     wal::WriterStatus log;
+    LatencyCounts apply_latency;
     store::StoreStatus store;
     state::Statistics state;       // of the sets led here
     std::uint64_t ring_bytes = 0;  // outputs kept for gateways, of the same

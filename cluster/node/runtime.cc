@@ -10,6 +10,7 @@
 #include "cluster/node/level_mark.h"
 #include "cluster/node/upgrade.h"
 #include "cluster/wire/codec.h"
+#include "core/io/thread_name.h"
 
 namespace causeway::node {
 namespace {
@@ -124,7 +125,10 @@ Result<> Node::Runtime::open() {
     }
     open_backups();
     apply_thread_.start();
-    thread_ = std::thread([this] { run(); });
+    thread_ = std::thread([this] {
+        io::name_thread("core");
+        run();
+    });
     return {};
 }
 

@@ -36,7 +36,7 @@ void Node::Runtime::close_set(GroupId set) {
 void Node::Runtime::erase_state(GroupId set, std::function<void(bool)> done) {
     if (!eraser_) {
         eraser_ = std::make_unique<replica::ApplyThread>();
-        eraser_->start();
+        eraser_->start("eraser");
     }
     const auto tell = [this, set, done = std::move(done)](const Result<>& freed) {
         applied_->drain();  // nothing of the old replica may reach one that comes back

@@ -9,6 +9,8 @@
 #include <map>
 #include <thread>
 
+#include "core/io/thread_name.h"
+
 namespace causeway::curl {
 namespace {
 
@@ -83,6 +85,7 @@ std::shared_ptr<const Authorities> AuthorityFile::current() {
     }
     stamp_ = std::move(stamp);
     reading_ = std::async(std::launch::async, [path = path_] {
+        io::name_thread("ca-reader");
         std::this_thread::sleep_for(kFileClockTick);
         return std::make_shared<const Authorities>(path);
     });

@@ -17,6 +17,13 @@ std::uint64_t read_ms(clockid_t clock) {
 
 MonoMs boot_ms() { return read_ms(CLOCK_BOOTTIME); }
 
+std::uint64_t boot_us() {
+    timespec now{};
+    ::clock_gettime(CLOCK_BOOTTIME, &now);
+    return static_cast<std::uint64_t>(now.tv_sec) * 1'000'000 +
+           static_cast<std::uint64_t>(now.tv_nsec) / 1000;
+}
+
 MonoMs SystemClock::mono_ms() const { return boot_ms(); }
 
 std::uint64_t SystemClock::wall_ms() const { return read_ms(CLOCK_REALTIME); }

@@ -7,6 +7,8 @@ namespace causeway::io {
 
 // The boot clock (CLOCK_BOOTTIME: monotonic, counts suspend), milliseconds. Any thread.
 [[nodiscard]] MonoMs boot_ms();
+// The same in microseconds.
+[[nodiscard]] std::uint64_t boot_us();
 
 class SystemClock final : public Clock {
 public:

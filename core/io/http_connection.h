@@ -21,6 +21,8 @@ struct HttpExchange {
     Task on_gone;
     HttpResponder::Filter filter;
     absl::AnyInvocable<void(HttpResponse)> local;  // In the place of a connection.
+    LatencyCounts* latency = nullptr;              // Null: it is not timed.
+    std::uint64_t began_us = 0;
 };
 
 // What a connection needs of its server.

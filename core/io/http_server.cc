@@ -45,6 +45,9 @@ void HttpResponder::respond(HttpResponse response) {
         return;
     }
     if (HttpConnection* connection = std::exchange(exchange->connection, nullptr)) {
+        if (exchange->latency != nullptr) {
+            exchange->latency->add(boot_us() - exchange->began_us);
+        }
         connection->answer(std::move(response));
     } else if (exchange->local) {
         exchange->local(std::move(response));
@@ -53,6 +56,7 @@ void HttpResponder::respond(HttpResponse response) {
 
 void HttpResponder::begin_stream(HttpResponse head) {
     if (exchange_ != nullptr && exchange_->connection != nullptr) {
+        exchange_->latency = nullptr;
         exchange_->connection->begin_stream(std::move(head));
     }
 }
@@ -68,6 +72,13 @@ std::size_t HttpResponder::unsent_bytes() const {
 void HttpResponder::filter(Filter filter) {
     if (exchange_ != nullptr) {
         exchange_->filter = std::move(filter);
+    }
+}
+
+void HttpResponder::time(LatencyCounts& counts) {
+    if (exchange_ != nullptr) {
+        exchange_->latency = &counts;
+        exchange_->began_us = boot_us();
     }
 }
 

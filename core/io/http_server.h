@@ -11,6 +11,7 @@
 
 #include <absl/functional/any_invocable.h>
 
+#include "core/base/latency.h"
 #include "core/base/result.h"
 #include "core/io/descriptors.h"
 #include "core/io/http_message.h"
@@ -44,6 +45,9 @@ public:
     // `filter` may do so later.
     using Filter = absl::AnyInvocable<void(HttpResponse response, HttpResponder responder)>;
     void filter(Filter filter);
+    // Effect: the time from now until the answer is sent is added to `counts`, which must outlive
+    // the server. Streams and local requests are not counted.
+    void time(LatencyCounts& counts);
     // True when the client closed its side, so that nobody may be reading the answer, and after
     // respond().
     [[nodiscard]] bool gone() const;

@@ -3,6 +3,8 @@
 #include <chrono>
 #include <utility>
 
+#include "core/io/thread_name.h"
+
 namespace causeway::replica {
 namespace {
 
@@ -16,8 +18,11 @@ void ApplyThread::add(GroupId group, std::unique_ptr<SetState> state) {
     states_[group] = std::move(state);
 }
 
-void ApplyThread::start() {
-    thread_ = std::thread([this] { run(); });
+void ApplyThread::start(const char* name) {
+    thread_ = std::thread([this, name] {
+        io::name_thread(name);
+        run();
+    });
 }
 
 void ApplyThread::stop() {
@@ -65,12 +70,19 @@ std::uint64_t ApplyThread::pulse() {
     return steps;
 }
 
+LatencyCounts ApplyThread::latency() {
+    const std::lock_guard lock(mutex_);
+    return latency_;
+}
+
 void ApplyThread::run() {
     std::vector<Item> items;
+    LatencyCounts latency;
     bool more = false;
     while (true) {
         {
             std::unique_lock lock(mutex_);
+            latency_ = latency;
             if (!more) {
                 wake_.wait(lock, [this] { return stopping_ || woken_ || !queue_.empty(); });
             }
@@ -83,14 +95,24 @@ void ApplyThread::run() {
         }
         resume_parked();
         auto finished = std::chrono::steady_clock::now();
+        auto began = finished;
         for (Item& item : items) {
+            const bool entries =
+                std::get_if<ApplyEntries>(std::get_if<Work>(&item.what)) != nullptr;
             take(item);
+            const auto now = std::chrono::steady_clock::now();
+            if (entries && !parked_.contains(item.group)) {
+                latency.add(
+                    static_cast<std::uint64_t>((now - began) / std::chrono::microseconds(1)));
+            }
+            began = now;
             // A replay, or a long backlog, does not keep what it has done to itself.
-            if (const auto now = std::chrono::steady_clock::now(); now - finished >= kFinishAfter) {
+            if (now - finished >= kFinishAfter) {
                 finished = now;
                 take_beats();
                 resume_parked();
                 finish();
+                began = std::chrono::steady_clock::now();
             }
         }
         items.clear();

@@ -21,6 +21,7 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/functional/any_invocable.h>
 
+#include "core/base/latency.h"
 #include "core/replica/set_state.h"
 
 namespace causeway::replica {
@@ -34,7 +35,8 @@ public:
 
     // Before start(); the Kv behind the machine must outlive this object.
     void add(GroupId group, std::unique_ptr<SetState> state);
-    void start();
+    // `name`: of the thread, a literal.
+    void start(const char* name = "apply");
     // Effect: what is queued is still done and stored; then the thread ends.
     void stop();
 
@@ -61,6 +63,8 @@ public:
     // Returns a number that rises while the thread works, and wakes it, so that an idle one has
     // raised it by the next call. Thread-safe.
     std::uint64_t pulse();
+    // How long a set took for the entries that it was given at once. Thread-safe.
+    [[nodiscard]] LatencyCounts latency();
 
 private:
     struct Item {
@@ -90,11 +94,12 @@ private:
     absl::flat_hash_map<GroupId, std::unique_ptr<SetState>> states_;
     std::map<GroupId, std::deque<Item>> parked_;
     bool ending_ = false;  // The thread has seen stopping_: no set waits any more.
-    std::mutex mutex_;     // Guards queue_, woken_ and stopping_.
+    std::mutex mutex_;     // Guards queue_, woken_, stopping_ and latency_.
     std::condition_variable wake_;
     std::vector<Item> queue_;
     bool woken_ = false;
     bool stopping_ = false;
+    LatencyCounts latency_;
     std::atomic<std::uint64_t> steps_ = 0;  // Items, and times that the thread was woken.
     std::thread thread_;
 };

@@ -1,5 +1,7 @@
 #include "core/store/reclaimer.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <chrono>
 
@@ -30,6 +32,7 @@ bool Reclaimer::must_wait() const {
 }
 
 void Reclaimer::run() {
+    ::pthread_setname_np(::pthread_self(), "reclaimer");
     using Steady = std::chrono::steady_clock;
     constexpr int kPausePerLook = 20;  // However many files there are, looking takes 5 % at most.
     constexpr int kIntervalsAfterFailure = 30;  // Each try may fill the disk that the log is on.

@@ -1,5 +1,7 @@
 #include "core/wal/writer.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -84,6 +86,7 @@ WriterStatus Writer::status() const {
     status.queued_count = pending_count_;
     status.stalled = stalled_;
     status.syncs = syncs_;
+    status.sync_latency = sync_latency_;
     status.sync_us = static_cast<std::uint64_t>(sync_time_ / std::chrono::microseconds(1));
     if (pending_count_ > 0) {
         const auto since = committing_since_ ? *committing_since_ : queue_.front().since;
@@ -95,6 +98,7 @@ WriterStatus Writer::status() const {
 }
 
 void Writer::run() {
+    ::pthread_setname_np(::pthread_self(), "wal-writer");
     while (take()) {
         commit_taken();
     }
@@ -168,6 +172,9 @@ tl::expected<void, LogError> Writer::commit_with_room() {
         std::unique_lock lock(mutex_);
         syncs_ += result ? 1 : 0;
         sync_time_ += took;
+        if (result) {
+            sync_latency_.add(static_cast<std::uint64_t>(took / std::chrono::microseconds(1)));
+        }
         stalled_ = !result && result.error().fault == LogFault::kNoSpace;
         if (!stalled_ || (stopping_ && !task_ && Clock::now() < retry_at_)) {
             return result;
@@ -221,6 +228,7 @@ void Writer::poll_jobs() {
 }
 
 void Writer::run_helper() {
+    ::pthread_setname_np(::pthread_self(), "wal-segments");
     std::unique_lock lock(mutex_);
     while (true) {
         wake_helper_.wait(lock, [&] { return helper_stopping_ || (task_ && !task_outcome_); });

@@ -25,6 +25,7 @@
 #include <absl/functional/any_invocable.h>
 #include <tl/expected.hpp>
 
+#include "core/base/latency.h"
 #include "core/wal/log.h"
 #include "core/wal/prepare.h"
 #include "core/wal/types.h"
@@ -71,6 +72,7 @@ struct WriterStatus {
     bool stalled = false;                 // Waiting for space.
     std::uint64_t syncs = 0;              // Since open: batches with appends, …
     std::uint64_t sync_us = 0;            // … and how long they took to write and sync.
+    LatencyCounts sync_latency;
 };
 
 class Writer {
@@ -134,6 +136,7 @@ private:
     bool stalled_ = false;
     std::uint64_t syncs_ = 0;
     Clock::duration sync_time_{};
+    LatencyCounts sync_latency_;
     std::optional<SegmentTask> task_;  // Being run by the helper, or run and not yet collected.
     std::optional<DiskResult<>> task_outcome_;
     Clock::time_point retry_at_;

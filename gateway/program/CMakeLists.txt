@@ -2,7 +2,7 @@
 add_library(gateway_program STATIC
   config/config.cc config/config_listeners.cc config/config_paths.cc config/rules_directory.cc
   config/bindings.cc config/written_json.cc config/known_keys.cc config/variables.cc
-  serve/start_obstacles.cc
+  serve/resources.cc serve/start_obstacles.cc
   cli/device_table.cc
   cli/harmless_output.cc
   serve/alarm_setup.cc cli/alarm_commands.cc

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/io/thread_name.h"
 #include "rules/sink/http_request.h"
 #include "rules/sink/http_response.h"
 
@@ -253,7 +254,10 @@ Result<std::unique_ptr<FileSink>> FileSink::make(io::Loop& loop, const FileSinkO
         return fail(good.error().message);
     }
     Impl* on = impl.get();
-    impl->writer = std::thread([on] { on->write_all(); });
+    impl->writer = std::thread([on] {
+        io::name_thread("file-sink");
+        on->write_all();
+    });
     return std::unique_ptr<FileSink>(new FileSink(std::move(impl)));
 }
 

@@ -44,7 +44,7 @@ class Api:
             request = urllib.request.Request(self.api + path, headers=self.headers())
             with open_url(request, timeout=40, context=self.context) as answer:
                 text = answer.read().decode()
-                return answer.status, json.loads(text) if path != "/metrics" else text
+                return answer.status, json.loads(text) if not path.startswith("/metrics") else text
         except urllib.error.HTTPError as error:
             return error.code, json.loads(error.read().decode() or "{}")
         except OSError:

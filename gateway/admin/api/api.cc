@@ -10,7 +10,6 @@
 #include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/memory.h"
-#include "gateway/admin/api/metrics.h"
 #include "gateway/admin/api/queue_json.h"
 #include "gateway/admin/api/queues_api.h"
 #include "gateway/admin/api/rules_api.h"
@@ -169,17 +168,21 @@ void Api::set_tls(std::shared_ptr<ssl_ctx_st> api, std::shared_ptr<ssl_ctx_st> r
 
 void Api::serve(io::HttpRequest request, io::HttpResponder responder, std::string_view peer) {
     if (request.path.starts_with(QueuesApi::kRoot)) {
+        responder.time(latencies_.queues);
         queues_->handle(std::move(request), std::move(responder), peer);
         return;
     }
     if (is_topics_path(request.path)) {
+        responder.time(latencies_.publish);
         answer_topics(*queues_, std::move(request), std::move(responder), peer);
         return;
     }
     if (sqs::is_for_sqs(request.method, request.path, request.query)) {
+        responder.time(latencies_.queues);
         answer_sqs(*queues_, std::move(request), std::move(responder), peer, guard_.tls());
         return;
     }
+    responder.time(request.path == "/v1/publish" ? latencies_.publish : latencies_.other);
     if (live_ != nullptr && (request.path == "/v1/session" || request.path == "/v1/stream")) {
         live_->handle(std::move(request), std::move(responder), peer);
         return;
@@ -215,7 +218,7 @@ void Api::handle(io::HttpRequest request, io::HttpResponder responder,
         } else if (path == "/healthz") {
             health(std::move(responder));
         } else if (path == "/metrics") {
-            metrics(std::move(responder));
+            metrics(request, std::move(responder));
         } else if (path == "/v1/memory") {
             memory(std::move(responder));
         } else {
@@ -332,13 +335,18 @@ void Api::health(io::HttpResponder responder) {
     });
 }
 
-void Api::metrics(io::HttpResponder responder) {
-    node_.status(loop_, [this, alive = std::weak_ptr<bool>(alive_),
+void Api::metrics(const io::HttpRequest& request, io::HttpResponder responder) {
+    const std::string asked = request.query_value("old_names").value_or("true");
+    if (asked != "true" && asked != "false") {
+        responder.respond(error(400, "old_names must be true or false"));
+        return;
+    }
+    node_.status(loop_, [this, old_names = asked == "true", alive = std::weak_ptr<bool>(alive_),
                          responder = std::move(responder)](node::NodeStatus node) mutable {
         if (!alive.lock()) {
             return;
         }
-        gateway_.status(loop_, [this, alive, node = std::move(node),
+        gateway_.status(loop_, [this, old_names, alive, node = std::move(node),
                                 responder = std::move(responder)](net::ShardStatus shards) mutable {
             if (!alive.lock()) {
                 return;
@@ -347,7 +355,8 @@ void Api::metrics(io::HttpResponder responder) {
             io::HttpResponse response;
             response.content_type = "text/plain; version=0.0.4";
             response.body =
-                render_metrics(node, shards) + render_push(pusher_->status()) +
+                render_metrics(node, shards) + (old_names ? render_old_names(node) : "") +
+                render_api(latencies_) + render_push(pusher_->status()) +
                 render_access(guard_.refused(),
                               registration_ ? registration_->counters() : RegisterCounters{}) +
                 (more_ ? more_() : std::string{});

@@ -19,6 +19,7 @@
 #include "core/message/submitter.h"
 #include "gateway/admin/api/guard.h"
 #include "gateway/admin/api/messages_api.h"
+#include "gateway/admin/api/metrics.h"
 #include "gateway/admin/api/record_client.h"
 #include "gateway/admin/api/register_api.h"
 #include "gateway/admin/api/routes.h"
@@ -131,7 +132,7 @@ private:
     void start_pushing(const ApiParts& parts);
     [[nodiscard]] bool serves(const node::NodeStatus& node, const net::ShardStatus& shards) const;
     void health(io::HttpResponder responder);
-    void metrics(io::HttpResponder responder);
+    void metrics(const io::HttpRequest& request, io::HttpResponder responder);
     void memory(io::HttpResponder responder);
 
     io::Loop& loop_;
@@ -160,6 +161,7 @@ private:
     std::unique_ptr<push::Pusher> pusher_;
     std::unique_ptr<RegisterApi> registration_;
     MessagesApi messages_;
+    ApiLatencies latencies_;
     std::unique_ptr<io::HttpServer> server_;  // ends first, so that no request meets half an API
     std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

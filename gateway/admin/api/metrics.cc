@@ -1,6 +1,7 @@
 #include "gateway/admin/api/metrics.h"
 
 #include <initializer_list>
+#include <limits>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -21,6 +22,23 @@ struct Sample {
     std::string_view label;  // value of the family's label; empty: none
     std::uint64_t value = 0;
 };
+
+double seconds_of_us(std::uint64_t us) { return static_cast<double>(us) / 1e6; }
+
+ClientMetric series_of(const LatencyCounts& latency, std::vector<ClientMetric::Label> labels = {}) {
+    ClientMetric metric;
+    metric.label = std::move(labels);
+    ClientMetric::Histogram& histogram = metric.histogram;
+    for (std::size_t i = 0; i < latency.counts.size(); ++i) {
+        histogram.sample_count += latency.counts[i];
+        histogram.bucket.push_back(
+            {histogram.sample_count, i < LatencyCounts::kBoundsUs.size()
+                                         ? seconds_of_us(LatencyCounts::kBoundsUs[i])
+                                         : std::numeric_limits<double>::infinity()});
+    }
+    histogram.sample_sum = seconds_of_us(latency.sum_us);
+    return metric;
+}
 
 class Families {
 public:
@@ -50,6 +68,17 @@ public:
     }
     void gauge(const char* name, const char* help, std::uint64_t value) {
         add(MetricType::Gauge, name, help, "", {{"", value}});
+    }
+    // One sample that need not be a whole number.
+    void real(MetricType type, const char* name, const char* help, double value,
+              std::vector<ClientMetric::Label> labels = {}) {
+        ClientMetric metric;
+        metric.label = std::move(labels);
+        (type == MetricType::Counter ? metric.counter.value : metric.gauge.value) = value;
+        families_.push_back({name, help, type, {std::move(metric)}});
+    }
+    void histogram(const char* name, const char* help, std::vector<ClientMetric> series) {
+        families_.push_back({name, help, MetricType::Histogram, std::move(series)});
     }
     [[nodiscard]] std::string text() const {
         return prometheus::TextSerializer().Serialize(families_);
@@ -228,14 +257,13 @@ void add_core(const node::NodeStatus& node, Families& out) {
     out.counter("causeway_core_refused_disk_total", "Commands refused for lack of space",
                 node.refused_disk);
     out.counter("causeway_wal_syncs_total", "Batches made durable", node.log.log.batches);
-    out.counter("causeway_wal_sync_us_total", "Time taken to write and sync them",
-                node.log.sync_us);
     out.counter("causeway_wal_written_bytes_total", "Bytes written to the log",
                 node.log.log.bytes_written);
     out.gauge("causeway_wal_used_bytes", "Log segments that hold something needed",
               node.log.log.used_bytes);
-    out.gauge("causeway_wal_waiting_ms", "How long the oldest append has waited for the disk",
-              node.log.oldest_pending_ms);
+    out.real(MetricType::Gauge, "causeway_wal_waiting_seconds",
+             "How long the oldest append has waited for the disk",
+             seconds_of_us(node.log.oldest_pending_ms * 1000));
     const state::Statistics& state = node.state;
     out.gauge("causeway_sessions", "Sessions", state.sessions);
     out.gauge("causeway_sessions_attached", "Sessions with a connection", state.attached);
@@ -290,7 +318,73 @@ void add_core(const node::NodeStatus& node, Families& out) {
             outboxes);
 }
 
+void add_latencies(const node::NodeStatus& node, const net::ShardStatus& gateway, Families& out) {
+    out.histogram("causeway_publish_duration_seconds",
+                  "From reading a PUBLISH of QoS 1 or 2 to its PUBACK or PUBREC",
+                  {series_of(gateway.publish_latency)});
+    out.histogram("causeway_login_duration_seconds",
+                  "From reading a CONNECT to the CONNACK that accepts it",
+                  {series_of(gateway.login_latency)});
+    out.histogram("causeway_wal_sync_duration_seconds", "Writing and syncing one batch of the log",
+                  {series_of(node.log.sync_latency)});
+    out.histogram("causeway_apply_duration_seconds", "Applying one batch of committed entries",
+                  {series_of(node.apply_latency)});
+}
+
 }  // namespace
+
+std::string render_api(const ApiLatencies& latencies) {
+    Families families;
+    families.histogram("causeway_api_request_duration_seconds",
+                       "From a whole request to its answer",
+                       {series_of(latencies.publish, {{"part", "publish"}}),
+                        series_of(latencies.queues, {{"part", "queues"}}),
+                        series_of(latencies.other, {{"part", "other"}})});
+    return families.text();
+}
+
+std::string render_build(const std::string& version, std::uint32_t level) {
+    Families families;
+    families.real(
+        MetricType::Gauge, "causeway_build_info", "Always 1; the labels name the program", 1,
+        {{"version", version}, {"format_level", std::to_string(level)}, {"compiler", __VERSION__}});
+    return families.text();
+}
+
+std::string render_process(const io::ProcessStatus& process,
+                           std::optional<std::uint64_t> open_descriptors,
+                           const Allowance& allowance) {
+    Families out;
+    out.real(MetricType::Counter, "process_cpu_seconds_total",
+             "Processor time of all threads, in the program and in the kernel",
+             seconds_of_us(process.processor_us));
+    out.real(MetricType::Gauge, "process_start_time_seconds", "When the process began, since 1970",
+             seconds_of_us(process.started_ms * 1000));
+    out.gauge("process_resident_memory_bytes", "Memory in use", process.resident_bytes);
+    out.gauge("process_virtual_memory_bytes", "Address space in use", process.virtual_bytes);
+    out.gauge("process_threads", "Threads of the process", process.threads);
+    if (open_descriptors) {
+        out.gauge("process_open_fds", "File descriptors that are open", *open_descriptors);
+    }
+    out.gauge("process_max_fds", "File descriptors that may be open", process.descriptors_max);
+    out.real(MetricType::Gauge, "causeway_cpu_limit_cores", "Processors that the node may use",
+             allowance.processors);
+    out.gauge("causeway_memory_limit_bytes", "Memory that the node may use",
+              allowance.memory_bytes);
+    out.gauge("causeway_disk_free_bytes", "Room on the file system of the data directory",
+              allowance.disk_free_bytes);
+    out.gauge("causeway_disk_size_bytes", "Size of that file system", allowance.disk_total_bytes);
+    return out.text();
+}
+
+std::string render_old_names(const node::NodeStatus& node) {
+    Families families;
+    families.counter("causeway_wal_sync_us_total",
+                     "Use causeway_wal_sync_duration_seconds_sum instead", node.log.sync_us);
+    families.gauge("causeway_wal_waiting_ms", "Use causeway_wal_waiting_seconds instead",
+                   node.log.oldest_pending_ms);
+    return families.text();
+}
 
 std::string render_access(const RefusedCounters& refused, const RegisterCounters& registered) {
     Families families;
@@ -336,6 +430,7 @@ std::string render_metrics(const node::NodeStatus& node, const net::ShardStatus&
     add_gateway(gateway, families);
     add_auth(gateway, families);
     add_core(node, families);
+    add_latencies(node, gateway, families);
     return families.text();
 }
 

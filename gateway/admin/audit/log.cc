@@ -1,6 +1,7 @@
 #include "gateway/admin/audit/log.h"
 
 #include <fcntl.h>
+#include <pthread.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -245,6 +246,7 @@ void Log::Writer::ask(Asked job) {
 // A page may be far into a file, and changes wait for their record: at most one is read between two
 // writes.
 void Log::Writer::run() {
+    ::pthread_setname_np(::pthread_self(), "audit");
     std::vector<Waiting> batch;
     for (bool stopping = false; !stopping;) {
         std::optional<Asked> asked;

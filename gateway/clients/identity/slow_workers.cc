@@ -3,11 +3,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/io/thread_name.h"
+
 namespace causeway::identity {
 
 SlowWorkers::SlowWorkers(unsigned threads, std::size_t queue_max) : queue_max_(queue_max) {
     for (unsigned i = 0; i < std::max(1U, threads); ++i) {
-        threads_.emplace_back([this] { run(); });
+        threads_.emplace_back([this] {
+            io::name_thread("passwords");
+            run();
+        });
     }
 }
 

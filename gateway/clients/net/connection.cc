@@ -100,6 +100,7 @@ void Connection::note_stage() {
     if (session_.online()) {
         if (in_core) {
             channel_.step(transport::event::Accepted{});
+            shared_.stopwatch.end_login(nonce(), true);
             limit_output(*this);
             if (!end_noted_) {
                 const history::Note note = completed({.kind = history::Kind::kConnected}, *this);
@@ -251,7 +252,7 @@ void Connection::resume() {
 std::size_t Connection::take_packets(std::string_view bytes) {
     std::size_t taken = 0;
     wanted_ = 0;
-    const MonoMs now = shared_.loop.now_ms();
+    const MonoMs now = shared_.stopwatch.begin_packets();
     while (open() && taken < bytes.size()) {
         if (!enforce_output_limit()) {
             return taken;
@@ -281,6 +282,7 @@ std::size_t Connection::take_packets(std::string_view bytes) {
         }
         const auto* connect = std::get_if<mqtt::Connect>(&decoded.packet);
         if (connect != nullptr && session_.half_open()) {
+            shared_.stopwatch.begin_login(nonce());
             const auto decision = admit_connect(*connect, bytes.size() - taken);
             if (decision != transport::Decision::Kind::kGo) {
                 return decision == transport::Decision::Kind::kWait ? taken : bytes.size();

@@ -11,6 +11,7 @@
 #include "gateway/clients/net/options.h"
 #include "gateway/clients/net/roster.h"
 #include "gateway/clients/net/status.h"
+#include "gateway/clients/net/stopwatch.h"
 #include "gateway/clients/session/session.h"
 #include "gateway/clients/transport/channel.h"
 
@@ -40,9 +41,10 @@ public:
         ShardStatus& status;
         history::History history{options.history_events_max, options.random};
         Roster roster{};
-        session::Effects effects{};  // of the step that is being made
+        Stopwatch stopwatch{loop, status};
+        session::Effects effects{};               // of the step that is being made
         const Submitter* several_sets = nullptr;  // null: there is one
-        bool reads = true;           // false: the gateway shuts down
+        bool reads = true;                        // false: the gateway shuts down
     };
 
     // `host`: the peer's address without port.

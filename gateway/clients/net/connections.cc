@@ -61,7 +61,7 @@ bool Connections::submit(Connection& connection) {
     bool full = false;
     for (const auto& submission : effects.submissions) {
         CommandTag own = tag;
-        own.token = submission.token;
+        own.token = shared_.stopwatch.stamped(submission.token);
         full |= !submitter_->submit_to(submission.set_of(session.client_id(), *submitter_),
                                        commands.substr(submission.begin, submission.size), own);
     }
@@ -130,6 +130,7 @@ void Connections::release(Connection& connection) {
         queues_.set_queues(connection.nonce(), {}, shared_.loop.now_ms());
     }
     --shared_.status.connections;
+    shared_.stopwatch.end_login(connection.nonce(), false);
     connection.channel().retire();
     // Its stream's callback may still be on the stack: the memory goes when that has ended.
     shared_.loop.post([gone = slots_.remove(connection.nonce())] {});
@@ -192,7 +193,8 @@ void Connections::on_result(const CommandTag& tag, ResultCode code, std::string_
         return;
     }
     const bool waited = !connection->session().takes_packets();
-    connection->session().on_result(tag.token, code, detail, shared_.effects);
+    shared_.stopwatch.answered(tag.token);
+    connection->session().on_result(Stopwatch::plain(tag.token), code, detail, shared_.effects);
     perform(*connection);
     if (connection->session().finished() && !connection->open()) {
         release(*connection);
@@ -216,7 +218,7 @@ void Connections::resume_if_ready(Connection& connection) {
 
 void Connections::on_result_lost(const CommandTag& tag, bool sent) {
     if (Connection* connection = slots_.find(transport::nonce_of(tag.slot, tag.generation))) {
-        connection->session().on_result_lost(tag.token, sent, shared_.effects);
+        connection->session().on_result_lost(Stopwatch::plain(tag.token), sent, shared_.effects);
         perform(*connection);
         resume_if_ready(*connection);
         release_if_done(*connection);

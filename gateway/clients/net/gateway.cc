@@ -5,6 +5,8 @@
 #include <future>
 #include <utility>
 
+#include "core/io/thread_name.h"
+
 namespace causeway::net {
 namespace {
 
@@ -66,6 +68,8 @@ void add(ShardStatus& sum, const ShardStatus& one) {
     for (std::size_t i = 0; i < auth::kSchemes; ++i) {
         sum.auth.granted[i] += one.auth.granted[i];
     }
+    sum.publish_latency.add(one.publish_latency);
+    sum.login_latency.add(one.login_latency);
     sum.auth.rechecked += one.auth.rechecked;
     sum.auth.closed += one.auth.closed;
 }
@@ -114,7 +118,10 @@ Gateway::~Gateway() { stop(); }
 
 void Gateway::start() {
     for (auto& shard : shards_) {
-        threads_.emplace_back([&shard] { shard->loop().run(); });
+        threads_.emplace_back([&shard, number = threads_.size()] {
+            io::name_thread("gateway-" + std::to_string(number));
+            shard->loop().run();
+        });
     }
 }
 

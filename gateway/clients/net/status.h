@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "core/base/latency.h"
 #include "gateway/clients/identity/verdict.h"
 #include "gateway/clients/session/types.h"
 #include "gateway/clients/transport/status.h"
@@ -17,6 +18,8 @@ struct ShardStatus : transport::AdmissionStatus, transport::ChannelStatus {
     std::uint64_t websocket_refused = 0;  // ended before CONNACK: no upgrade, or bad frames
     std::uint64_t paused = 0;         // how often reading stopped because the core did not keep up
     std::uint64_t paused_unread = 0;  // ... because the client left what it was sent unread
+    LatencyCounts publish_latency;
+    LatencyCounts login_latency;
     // Now.
     std::uint64_t connections = 0;
     std::uint64_t connection_bytes = 0;  // in memory, without TLS and what is on the way

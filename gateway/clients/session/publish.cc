@@ -14,6 +14,7 @@ using mqtt::Version;
 namespace {
 
 constexpr std::uint64_t kQos2Bit = 1U << 16;  // in the token of a publish, beside the packet id
+static_assert(kQos2Bit >> kPublishTokenBits == 0);
 
 }  // namespace
 

@@ -60,6 +60,9 @@ enum class Ticket : std::uint8_t {
     kNextPage
 };
 
+// The `what` of a publish has only so many bits. The driver may borrow those above them.
+inline constexpr unsigned kPublishTokenBits = 17;
+
 constexpr std::uint64_t make_token(Ticket ticket, std::uint64_t what) {
     return static_cast<std::uint64_t>(ticket) << 56 | what;
 }

@@ -97,7 +97,7 @@ struct Config {
     Config();
 
     node::NodeOptions node;       // the sections node, cluster, wal and store; limits of the state
-    net::GatewayOptions gateway;  // without listeners; 0 loops: one a core
+    net::GatewayOptions gateway;  // without listeners; 0 loops: io::usable_processors()
     audit::LogOptions audit;
     certs::PeerTlsConfig link_tls;
     bool keep_last_good = true;  // copies of the files it runs with, for a start with broken ones

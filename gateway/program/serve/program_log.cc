@@ -16,6 +16,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/one_line.h"
+#include "core/io/thread_name.h"
 #include "gateway/admin/live/log_ring.h"
 
 namespace causeway::root {
@@ -88,7 +89,7 @@ private:
 }  // namespace
 
 void start_log(const std::string& level, LogFormat format) {
-    spdlog::init_thread_pool(kLogLinesMax, 1);
+    spdlog::init_thread_pool(kLogLinesMax, 1, [] { io::name_thread("log"); });
     spdlog::set_default_logger(std::make_shared<spdlog::async_logger>(
         "", std::make_shared<Output>(), spdlog::thread_pool(),
         spdlog::async_overflow_policy::overrun_oldest));

@@ -6,7 +6,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <thread>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -16,6 +15,7 @@
 #include "cluster/node/backup_origin.h"
 #include "cluster/node/node.h"
 #include "core/io/clock.h"
+#include "core/io/processors.h"
 #include "core/io/signals.h"
 #include "gateway/admin/api/audit_search.h"
 #include "gateway/admin/api/node_part.h"
@@ -48,6 +48,7 @@
 #include "gateway/program/serve/program_log.h"
 #include "gateway/program/serve/random_number.h"
 #include "gateway/program/serve/readiness.h"
+#include "gateway/program/serve/resources.h"
 #include "gateway/program/serve/served_tls.h"
 #include "gateway/program/serve/service_manager.h"
 #include "gateway/program/serve/sinks.h"
@@ -197,6 +198,7 @@ private:
     std::string unnamed_lists_;  // their stamps at the last warnings
     api::Routes routes_;
     std::optional<api::Questions> questions_;
+    std::optional<Resources> resources_;
     std::optional<sessions::ClientsApi> clients_;
     std::unique_ptr<live::Live> live_;
     std::optional<tracing::Tracing> tracing_;
@@ -269,6 +271,7 @@ Result<> Hub::open() {
                            api::answer_part(admin_, *node_, evaluated(), question,
                                             std::move(reply));
                        });
+    resources_.emplace(admin_, routes_, *questions_, config_.node.data_dir);
     clients_.emplace(sessions::ClientsApi::Parts{admin_, *node_, *gateway_, routes_, *questions_,
                                                  evaluated().active});
     live_ = std::make_unique<live::Live>(admin_, *node_, *gateway_, *questions_, recent_log());
@@ -353,7 +356,7 @@ Result<> Hub::open_node(const std::string& restored_from) {
 Result<> Hub::open_gateway() {
     net::GatewayOptions options = config_.gateway;
     if (options.loops == 0) {
-        options.loops = std::max(1U, std::thread::hardware_concurrency());
+        options.loops = io::usable_processors();
     }
     options.shard.core_wait_ms = core_wait_ms(config_);
     options.shard.random = seed_;
@@ -479,7 +482,7 @@ void Hub::publish_sys() {
 std::string Hub::more_metrics() {
     return router::rule_metrics(router_.statistics()) +
            router::untaken_metric(router_.untaken_recalls()) + standing_metrics(standings()) +
-           tracing_->metrics() + alarms_->metrics();
+           tracing_->metrics() + alarms_->metrics() + process_metrics(config_.node.data_dir);
 }
 
 std::vector<Standing> Hub::standings() const {

@@ -8,6 +8,7 @@
 #include <spdlog/spdlog.h>
 
 #include "certs/watch.h"
+#include "core/io/thread_name.h"
 
 namespace causeway::root {
 namespace {
@@ -97,7 +98,10 @@ void Sinks::retry_now(std::string sink) {
 }
 
 void Sinks::start() {
-    thread_ = std::thread([this] { loop_.run(); });
+    thread_ = std::thread([this] {
+        io::name_thread("sinks");
+        loop_.run();
+    });
 }
 
 void Sinks::stop() {

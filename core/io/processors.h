@@ -1,0 +1,30 @@
+// How much of the machine this process may use. A container sees all processors and all memory of
+// its host, and is held to less by its control groups («cgroups(7)», versions 1 and 2). Any thread
+// that may read small files.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace causeway::io {
+
+// Each is the lowest of the process's group and those above it; nullopt: none has one.
+struct CgroupLimits {
+    std::optional<double> processors;  // the quota; it may be a part of one
+    std::optional<std::uint64_t> memory_bytes;
+};
+
+// `root` is put before the paths of /proc and of the mounts. What cannot be read is no limit.
+[[nodiscard]] CgroupLimits cgroup_limits(const std::string& root = "");
+
+// The processors that the process may run on, or the quota if that is less.
+[[nodiscard]] double processor_share(const CgroupLimits& limits);
+
+// How many threads can be busy at once: that share, rounded up.
+[[nodiscard]] unsigned usable_processors(const CgroupLimits& limits = cgroup_limits());
+
+// The machine's memory, or the limit if that is less.
+[[nodiscard]] std::uint64_t usable_memory_bytes(const CgroupLimits& limits);
+
+}  // namespace causeway::io
