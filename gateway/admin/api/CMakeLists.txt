@@ -4,9 +4,9 @@ causeway_library(gateway_api COLD
           fast_json.cc json_fields.cc queue_backlog.cc queue_definitions.cc queue_errors.cc queue_json.cc queue_request.cc queue_settings.cc
           queue_traffic.cc queue_transactions.cc queues_api.cc
           topic_changes.cc topic_request.cc topics_api.cc sqs_actions.cc sqs_api.cc
-          questions.cc marking.cc
+          questions.cc marking.cc publish_options.cc
   HEADERS api.h guard.h memory.h messages_api.h metrics.h node_part.h questions.h record_client.h refusals.h register_api.h routes.h secrets.h time_text.h
           marking.h
   DEPS core_base core_message core_io cluster_node gateway_access gateway_audit gateway_auth gateway_net
        gateway_push gateway_queues gateway_registry gateway_sqs rules_engine rules_runner absl::flat_hash_map
-  PRIVATE_DEPS gateway_backup absl::hash OpenSSL::Crypto PkgConfig::json prometheus-cpp::core absl::strings absl::time simdjson::simdjson)
+  PRIVATE_DEPS gateway_backup gateway_mqtt absl::hash OpenSSL::Crypto PkgConfig::json prometheus-cpp::core absl::strings absl::time simdjson::simdjson)

@@ -52,9 +52,11 @@ std::optional<trace::Mark> Marking::admit(const trace::Newcomer& message, bool p
 
 // Subscribers would see properties, so of the context only the mark goes on.
 std::string Marking::body_of(const io::HttpRequest& request, std::string_view topic,
-                             std::string_view payload, bool permitted) {
+                             std::string_view properties, std::string_view payload,
+                             bool permitted) {
     const std::string_view parent = request.header(trace::kParentName).value_or("");
-    return body_with(admit({{}, topic, parent, "HTTP", payload.size()}, permitted), {}, payload);
+    return body_with(admit({{}, topic, parent, "HTTP", payload.size()}, permitted), properties,
+                     payload);
 }
 
 void Marking::answered(const std::optional<trace::Mark>& mark, std::string_view detail,

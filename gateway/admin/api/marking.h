@@ -24,7 +24,7 @@ public:
 
     // The body for POST /v1/publish, with a mark if it is traced.
     std::string body_of(const io::HttpRequest& request, std::string_view topic,
-                        std::string_view payload, bool permitted);
+                        std::string_view properties, std::string_view payload, bool permitted);
     // Nothing happens without a mark.
     void answered(const std::optional<trace::Mark>& mark, std::string_view detail,
                   trace::Outcome outcome);

@@ -11,6 +11,7 @@
 #include "core/message/topic.h"
 #include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/marking.h"
+#include "gateway/admin/api/publish_options.h"
 
 namespace causeway::api {
 namespace {
@@ -26,16 +27,23 @@ io::HttpResponse refusal_of(ResultCode code) {
 
 }  // namespace
 
-// A message of nobody's session: QoS 1, through the rules, answered when it is applied.
+// A message of nobody's session: logged at any QoS, through the rules, answered when it is applied.
 void MessagesApi::publish(const io::HttpRequest& request, io::HttpResponder responder,
                           const access::Principal& who) {
     if (request.method != "POST") {
         responder.respond(not_allowed(request, "POST"));
         return;
     }
-    const auto body = parse_body(request, {"topic", "payload", "encoding", "retain"});
+    const auto body = parse_body(
+        request, {"topic", "payload", "encoding", "retain", "qos", "expiry_s", "payload_is_utf8",
+                  "content_type", "response_topic", "correlation_data", "user_properties"});
     if (!body) {
         responder.respond(body.error());
+        return;
+    }
+    const auto options = publish_options_of(*body);
+    if (!options) {
+        responder.respond(error(400, options.error().message));
         return;
     }
     const auto payload = payload_of(*body);
@@ -50,7 +58,8 @@ void MessagesApi::publish(const io::HttpRequest& request, io::HttpResponder resp
         return;
     }
     const bool permitted = access::may_publish(who, name);
-    const std::string message = marking_->body_of(request, name, *payload, permitted);
+    const std::string message =
+        marking_->body_of(request, name, options->properties, *payload, permitted);
     const std::optional<trace::Mark> mark = trace::mark_in(message);
     if (!permitted) {
         marking_->answered(mark, "HTTP 403", trace::Outcome::kFailed);
@@ -68,7 +77,8 @@ void MessagesApi::publish(const io::HttpRequest& request, io::HttpResponder resp
     Publish command;
     command.topic = name;
     command.body = message;
-    command.qos = 1;
+    command.qos = options->qos;
+    command.expiry_s = options->expiry_s;
     command.retain = retain.get<bool>();
     std::string bytes;
     encode(CommandHeader{}, command, bytes);
