@@ -77,7 +77,7 @@ foreach(module
     gateway/clients/net gateway/clients/callout gateway/clients/router
     gateway/admin/backup gateway/admin/api gateway/admin/rulewatch
     gateway/admin/sessions gateway/admin/tracing gateway/admin/alarms gateway/admin/live gateway/admin/console
-    gateway/program/bench gateway/program)
+    gateway/program/bench gateway/program/migrate gateway/program)
   if(EXISTS ${PROJECT_SOURCE_DIR}/${module}/CMakeLists.txt)
     add_subdirectory(${module})
   endif()

@@ -19,6 +19,7 @@ add_library(gateway_program STATIC
   cli/queue_call.cc cli/queue_definitions.cc cli/queue_jobs.cc cli/queue_messages.cc cli/display.cc
   cli/rules_commands.cc cli/rules_offline.cc cli/serve_command.cc cli/standard_output.cc cli/terminal.cc
   cli/token_commands.cc cli/completion_names.cc cli/rules_try_command.cc cli/shell_line.cc cli/sink_commands.cc cli/table.cc
+  cli/migrate_commands.cc cli/retained_copy.cc cli/source_broker.cc
   cli/recover_commands.cc cli/rules_canary.cc cli/rules_state_commands.cc
   cli/rule_files.cc cli/rules_convert_command.cc cli/rules_replay_command.cc cli/saved_lists.cc cli/trace_commands.cc cli/trace_tree.cc cli/upgrade_commands.cc cli/upgrade_plan.cc)
 target_compile_definitions(gateway_program PUBLIC CAUSEWAY_VERSION="${PROJECT_VERSION}")
@@ -26,7 +27,7 @@ target_link_libraries(gateway_program PUBLIC
   certs cluster_node gateway_access gateway_api gateway_audit gateway_auth gateway_backup gateway_bench gateway_callout gateway_net gateway_registry gateway_router gateway_tracing rules_engine rules_runner
   gateway_alarms gateway_console gateway_live gateway_sessions
   core_curl PkgConfig::json spdlog::spdlog)
-target_link_libraries(gateway_program PUBLIC gateway_rulewatch rules_convert)
+target_link_libraries(gateway_program PUBLIC gateway_rulewatch gateway_migrate rules_convert absl::strings)
 # CLI11 takes longer to compile than any of these files, so those that use it are compiled together.
 get_target_property(sources gateway_program SOURCES)
 foreach(source ${sources})

@@ -1,5 +1,5 @@
 // JSON, YAML, HOCON and Terraform's language as one tree of keys and values. It reads what exports
-// of rules hold, and evaluates nothing. Internal to rules/convert.
+// of rules hold, and evaluates nothing. gateway/program/migrate reads EMQX's files with it.
 #pragma once
 
 #include <cstdint>

@@ -1,0 +1,461 @@
+// mosquitto's listeners and who may use them. Listeners that share their files share a product.
+// Where something cannot be carried over, the result lets in fewer clients rather than more.
+#include <deque>
+#include <utility>
+
+#include <absl/strings/str_cat.h>
+
+#include "gateway/clients/auth/crypto.h"
+#include "gateway/program/migrate/mosquitto_conf.h"
+#include "gateway/program/migrate/mosquitto_files.h"
+
+namespace causeway::migrate {
+namespace {
+
+constexpr std::uint16_t kMqttPort = 1883;
+
+// The settings that say who gets in, of all listeners or under per_listener_settings of one.
+struct Realm {
+    std::optional<Setting> password_file, acl_file, psk_file;
+    bool has_plugin = false;
+    std::map<std::string, User> passwords, keys;
+    Acl acl;
+
+    // What its listeners make of them.
+    ProductDraft* product = nullptr;
+    bool takes_keys = false;
+    bool takes_unproven_names = false;
+    bool takes_anonymous_clients = false;
+
+    // A plugin may have had the rules, so with one nothing is allowed by default.
+    [[nodiscard]] bool allows_everything() const { return !acl_file && !has_plugin; }
+};
+
+std::string value_of(const std::optional<Setting>& setting) {
+    return setting ? setting->value : "";
+}
+
+class MosquittoMigration {
+public:
+    MosquittoMigration(const Machine& machine, const std::string& path)
+        : draft_(machine), conf_(read_mosquitto_conf(draft_, path)) {}
+
+    Migration run() && {
+        carry_limits(draft_, conf_);
+        if (const auto window = conf_.global.take(draft_, "max_inflight_bytes")) {
+            inflight_bytes_max_ = std::min<std::uint64_t>(window->number(draft_), 1U << 30U);
+        }
+        // mosquitto acknowledges a forbidden publish of a 3.1.1 client, and drops it.
+        draft_.config["auth"] = {{"on_denied", "ignore"}};
+        Scope& first = conf_.listeners.front();
+        local_only_ = conf_.listeners.size() == 1 && !first.has("port bind_address");
+        has_global_plugin_ = conf_.global.has("plugin auth_plugin global_plugin plugin_load");
+        Realm* shared = conf_.per_listener ? nullptr : &take_realm(conf_.global);
+        const bool anonymous = conf_.global.take_flag(draft_, "allow_anonymous", local_only_);
+        for (Scope& scope : conf_.listeners) {
+            if (&scope == &first && !local_only_ && !opens_default_listener(scope)) {
+                note_unused_default(scope);
+                continue;
+            }
+            Realm& realm = shared != nullptr ? *shared : take_realm(scope);
+            carry_listener(scope, realm, scope.take_flag(draft_, "allow_anonymous", anonymous));
+            note_the_rest(draft_, scope);
+        }
+        note_the_rest(draft_, conf_.global);
+        for (Realm& realm : realms_) {
+            carry_users(realm);
+        }
+        if (!has_listener_) {
+            draft_.error({conf_.path}, "No listener can be carried over. Add one that can.");
+        }
+        return std::move(draft_).finish();
+    }
+
+private:
+    struct Address {
+        Place place;
+        std::string host;
+        std::uint16_t port = kMqttPort;
+    };
+
+    static bool opens_default_listener(const Scope& scope) {
+        return scope.has(
+            "port bind_address bind_interface socket_domain mount_point cafile capath certfile "
+            "keyfile crlfile ciphers psk_hint password_file psk_file plugin auth_plugin");
+    }
+
+    void note_unused_default(const Scope& scope) {
+        for (const Setting& setting : scope.settings) {
+            draft_.not_carried(
+                setting.place,
+                setting.name +
+                    " stands before the first listener of its file, so it holds for "
+                    "none of them. Move it below the listener that it is meant for.");
+        }
+    }
+
+    std::vector<Line> lines_named_by(const std::optional<Setting>& setting) {
+        return setting ? draft_.lines_of(conf_.locate(draft_, *setting), setting->place)
+                       : std::vector<Line>();
+    }
+
+    Realm& take_realm(Scope& scope) {
+        Realm realm;
+        realm.password_file = scope.take(draft_, "password_file");
+        realm.acl_file = scope.take(draft_, "acl_file");
+        realm.psk_file = scope.take(draft_, "psk_file");
+        realm.has_plugin = has_global_plugin_ || scope.has("plugin auth_plugin");
+        for (Realm& known : realms_) {
+            if (value_of(known.password_file) == value_of(realm.password_file) &&
+                value_of(known.acl_file) == value_of(realm.acl_file) &&
+                value_of(known.psk_file) == value_of(realm.psk_file) &&
+                known.has_plugin == realm.has_plugin) {
+                return known;
+            }
+        }
+        realm.passwords = read_passwords(draft_, lines_named_by(realm.password_file));
+        realm.keys = read_pre_shared_keys(draft_, lines_named_by(realm.psk_file));
+        realm.acl = read_acl(draft_, lines_named_by(realm.acl_file));
+        return realms_.emplace_back(std::move(realm));
+    }
+
+    Address take_address(Scope& scope) {
+        Address address{{conf_.path}, local_only_ ? "127.0.0.1" : ""};
+        if (const auto setting = scope.take(draft_, "listener port")) {
+            const std::string host = split_word(split_word(setting->value).second).first;
+            const std::uint64_t port = setting->number(draft_);
+            if (port > UINT16_MAX) {
+                draft_.error(setting->place, "There is no such port. Write one up to 65535.");
+            }
+            address = {setting->place, host.starts_with('#') ? "" : host,
+                       static_cast<std::uint16_t>(port)};
+        }
+        if (const auto setting = scope.take(draft_, "bind_address")) {
+            address.host = setting->first_word();
+        }
+        const auto domain = scope.take(draft_, "socket_domain");
+        if (const auto interface = scope.take(draft_, "bind_interface")) {
+            address.host = address.host.empty() ? "127.0.0.1" : address.host;
+            if (interface->value != "lo") {
+                draft_.not_carried(
+                    interface->place,
+                    "The hub binds to addresses, not interfaces. The listener is on " +
+                        address.host + " until you write another into its \"bind\".");
+            }
+        } else if (domain && address.host.empty()) {
+            address.host = domain->first_word() == "ipv4" ? "0.0.0.0" : "::";
+            if (address.host == "::") {
+                draft_.warn(domain->place,
+                            "On [::] the hub takes IPv4 too. Bind to one address to prevent that.");
+            }
+        }
+        return address;
+    }
+
+    // Empty: there is none.
+    static std::string obstacle_of(const Scope& scope, const Realm& realm, const Address& address) {
+        if (address.port == 0) {
+            return "The hub has no Unix sockets. Let these clients use a listener on 127.0.0.1.";
+        }
+        for (const Setting& setting : scope.settings) {
+            if (setting.name == "mount_point") {
+                return "The hub has no mount_point, and without it these clients would share the "
+                       "topics of all. Give them a hub of their own, or the whole topics.";
+            }
+            if (setting.name == "protocol" && !is_among(setting.first_word(), "mqtt websockets")) {
+                return "A listener of the hub speaks MQTT, directly or over WebSocket. For HTTP, "
+                       "see docs/api.md.";
+            }
+            if (setting.name == "use_subject_as_username" && realm.acl_file &&
+                is_among(setting.first_word(), "true 1")) {
+                return "The hub names a client by its certificate's CN, not its whole subject. "
+                       "Write the ACL file for use_identity_as_username, and migrate again.";
+            }
+        }
+        return "";
+    }
+
+    void carry_listener(Scope& scope, Realm& realm, bool anonymous) {
+        const Address address = take_address(scope);
+        if (const std::string obstacle = obstacle_of(scope, realm, address); !obstacle.empty()) {
+            draft_.not_carried(address.place, "The listener is left out. " + obstacle);
+            for (const Setting& setting : std::exchange(scope.settings, {})) {
+                draft_.not_carried(setting.place,
+                                   setting.name + ": Its listener is left out. " + obstacle);
+            }
+            return;
+        }
+        const auto protocol = scope.take(draft_, "protocol");
+        const bool websocket = protocol && protocol->first_word() == "websockets";
+        const bool psk = scope.take(draft_, "psk_hint").has_value();
+        const bool tls = psk || scope.has("certfile keyfile");
+        const char* const types[2][2] = {{"tcp", "ws"}, {"tls", "wss"}};
+        Json listener{{"type", types[tls ? 1 : 0][websocket ? 1 : 0]}};
+        const bool by_identity = scope.take_flag(draft_, "use_identity_as_username", false);
+        const bool by_subject = scope.take_flag(draft_, "use_subject_as_username", false);
+        carry_tls(scope, tls, listener);
+        realm.takes_keys |= psk;
+        anonymous = scope.take_flag(draft_, "listener_allow_anonymous", anonymous);
+        if (tls && (by_identity || by_subject)) {
+            if (!psk && !listener.contains("verify")) {
+                draft_.not_carried(
+                    address.place,
+                    "The listener is left out. It takes user names from certificates "
+                    "that it does not ask for. Add \"require_certificate true\".");
+                return;
+            }
+            name_product(realm, psk ? "psk" : "x509", address.place, listener);
+        } else {
+            if (psk) {
+                listener["psk_file"] = draft_.add_file("psk.txt", psk_file_of(realm));
+            }
+            carry_logins(realm, anonymous, address.place, listener);
+        }
+        if (scope.take(draft_, "enable_proxy_protocol")) {
+            listener["proxy_protocol"] = true;
+        }
+        if (inflight_bytes_max_ != 0) {
+            listener["inflight_bytes_max"] = inflight_bytes_max_;
+        }
+        draft_.add_listener(address.place, std::move(listener), address.host, address.port);
+        has_listener_ = true;
+    }
+
+    // The hub's user can seldom read mosquitto's key, so the files are copied.
+    std::string copy_of(const Setting& setting) {
+        const std::string path = conf_.locate(draft_, setting);
+        const auto bytes = draft_.machine.read(path);
+        if (!bytes) {
+            draft_.not_carried(setting.place, bytes.error().message +
+                                                  " The configuration names the path as it is.");
+            return path;
+        }
+        std::string copy = draft_.add_file(path.substr(path.rfind('/') + 1), *bytes);
+        if (is_among(setting.name, "certfile crlfile")) {
+            draft_.warn(setting.place, "The hub uses a copy, " + copy +
+                                           ". Let whatever renews the file write there, too.");
+        }
+        return copy;
+    }
+
+    std::string joined_authorities(const std::optional<Setting>& file, const Setting& folder) {
+        const std::string path = conf_.locate(draft_, folder);
+        auto names = draft_.machine.list(path);
+        if (!names) {
+            draft_.error(folder.place, names.error().message);
+            return "";
+        }
+        std::set<std::string> texts;
+        for (const std::string& name : *names) {
+            // OpenSSL trusts only what `openssl rehash` has linked, as 1a2b3c4d.0.
+            if (name.size() == 10 && name[8] == '.' && auth::from_hex(name.substr(0, 8))) {
+                texts.insert(draft_.machine.read(absl::StrCat(path, "/", name)).value_or(""));
+            }
+        }
+        std::string joined;
+        for (const Line& line : lines_named_by(file)) {
+            joined += line.text + "\n";
+        }
+        for (const std::string& text : texts) {
+            joined += text + "\n";
+        }
+        return draft_.add_file("client-cas.pem", joined);
+    }
+
+    void carry_client_certificates(Scope& scope, const Setting& required, Json& listener) {
+        const auto file = scope.take(draft_, "cafile");
+        if (const auto folder = scope.take(draft_, "capath")) {
+            listener["client_ca"] = joined_authorities(file, *folder);
+        } else if (file) {
+            listener["client_ca"] = copy_of(*file);
+        } else {
+            draft_.error(required.place, "No CA is named for the clients. Add a cafile.");
+        }
+        listener["verify"] = "required";
+        if (const auto list = scope.take(draft_, "crlfile")) {
+            listener["crl"] = copy_of(*list);
+        }
+    }
+
+    void carry_tls(Scope& scope, bool tls, Json& listener) {
+        const auto certificate = scope.take(draft_, "certfile");
+        const auto key = scope.take(draft_, "keyfile");
+        const auto required = scope.take(draft_, "require_certificate");
+        const bool verifies = required && required->flag(draft_);
+        if (certificate && key) {
+            listener["certificate"] = copy_of(*certificate);
+            listener["private_key"] = copy_of(*key);
+        } else if (const auto& half = certificate ? certificate : key) {
+            draft_.error(half->place, "TLS needs both certfile and keyfile. Add the other.");
+        }
+        if (verifies && certificate) {
+            carry_client_certificates(scope, *required, listener);
+        } else if (verifies) {
+            draft_.not_needed(required->place, "Without a certfile, mosquitto ignores it too.");
+        }
+        for (const char* name : {"cafile", "capath", "crlfile"}) {
+            if (const auto unused = scope.take(draft_, name)) {
+                draft_.not_needed(unused->place,
+                                  "The listener asks for no client certificates. If clients need "
+                                  "an intermediate CA from here, append it to the certificate.");
+            }
+        }
+        carry_ciphers(scope, tls, listener);
+    }
+
+    void carry_ciphers(Scope& scope, bool tls, Json& listener) {
+        for (const char* name : {"ciphers", "ciphers_tls1.3", "tls_version"}) {
+            const auto setting = scope.take(draft_, name);
+            if (!setting) {
+                continue;
+            }
+            if (!tls) {
+                draft_.not_needed(setting->place, "The listener has no TLS.");
+            } else if (setting->name != "tls_version") {
+                listener[setting->name == "ciphers" ? "ciphers" : "ciphersuites"] = setting->value;
+            } else if (is_among(setting->value, "tlsv1.2 tlsv1.3")) {
+                listener["tls_min"] = setting->value.substr(std::string_view("tlsv").size());
+            } else {
+                draft_.not_carried(setting->place,
+                                   "The hub has only TLS 1.2 and 1.3. Put a proxy in front of it "
+                                   "for older clients.");
+            }
+        }
+    }
+
+    // For a listener on which the key only opens TLS, and does not name the user.
+    std::string psk_file_of(const Realm& realm) {
+        std::string text;
+        for (const auto& [identity, user] : realm.keys) {
+            const bool plain = std::all_of(identity.begin(), identity.end(),
+                                           [](char c) { return c > ' ' && c <= '~'; });
+            if (plain && user.pre_shared_key.size() >= 16 && user.pre_shared_key.size() <= 256) {
+                text += identity + ":" + auth::to_hex(user.pre_shared_key) + "\n";
+            } else {
+                draft_.not_carried(user.place,
+                                   "The hub takes keys of 16 to 256 bytes, for identities in ASCII "
+                                   "without blanks. Give this client such a one.");
+            }
+        }
+        return text;
+    }
+
+    void name_product(Realm& realm, const char* scheme, const Place& place, Json& listener) {
+        if (realm.product == nullptr) {
+            realm.product = &draft_.add_product();
+            realm.product->place = realm.acl_file ? realm.acl_file->place : place;
+        }
+        realm.product->schemes.insert(scheme);
+        listener["auth"] = Json::array({scheme});
+        listener["product"] = realm.product->name;
+    }
+
+    void carry_logins(Realm& realm, bool anonymous, const Place& place, Json& listener) {
+        const bool checks_names = realm.password_file || realm.has_plugin || !anonymous;
+        if (checks_names) {
+            name_product(realm, "password", place, listener);
+        }
+        if (!anonymous && realm.passwords.empty()) {
+            draft_.warn(place,
+                        "This listener has no users and takes no anonymous clients, so nobody gets "
+                        "in. Add users with `causeway device add`.");
+        }
+        if (!anonymous && listener.contains("psk_file")) {
+            draft_.warn(place,
+                        "A client with a key and no user name can connect, but may use no topic. "
+                        "Give each client its user name.");
+        }
+        if (!anonymous) {
+            return;
+        }
+        realm.takes_anonymous_clients = true;
+        realm.takes_unproven_names |= !checks_names;
+        listener["anonymous"] = true;
+        if (!realm.allows_everything()) {
+            listener["anonymous_permissions"] =
+                to_json(realm.acl.of_anonymous_clients(draft_, !checks_names));
+            listener["filter_deliveries"] = true;
+        }
+    }
+
+    void add_key_users(Realm& realm, ProductDraft& product) {
+        for (auto& [name, user] : realm.keys) {
+            if (user.pre_shared_key.size() < 10 || user.pre_shared_key.size() > 192) {
+                draft_.not_carried(user.place, "The hub takes keys of 10 to 192 bytes. Give " +
+                                                   in_quotes(name) + " such a one.");
+                continue;
+            }
+            product.users.try_emplace(name, user).first->second.pre_shared_key =
+                user.pre_shared_key;
+        }
+    }
+
+    void note_what_is_unused(const Realm& realm) {
+        const ProductDraft* product = realm.product;
+        if (realm.password_file && (product == nullptr || !product->schemes.contains("password"))) {
+            draft_.not_needed(realm.password_file->place, "No listener asks for a password.");
+        }
+        if (realm.psk_file && !realm.takes_keys) {
+            draft_.not_needed(realm.psk_file->place, "No listener has a psk_hint.");
+        }
+        if (!realm.takes_anonymous_clients && !realm.acl.anonymous.empty()) {
+            draft_.not_needed(realm.acl.anonymous.front().place,
+                              "The topics before the first user are for anonymous clients, and "
+                              "none get in. Write \"pattern\" if they are meant for all users.");
+        }
+        for (const auto& [name, section] : realm.acl.users) {
+            if (realm.takes_unproven_names) {
+                draft_.not_carried(section.place,
+                                   "Without a password_file anybody can call himself " +
+                                       in_quotes(name) +
+                                       ", and the hub treats such a client as anonymous. Give the "
+                                       "user a password, and migrate again.");
+            } else if (product == nullptr || !product->users.contains(name)) {
+                draft_.warn(section.place, "The user " + in_quotes(name) +
+                                               " has no login, so its topics are left out. Give "
+                                               "it one and migrate again, or delete it.");
+            }
+        }
+    }
+
+    void carry_users(Realm& realm) {
+        if (ProductDraft* product = realm.product) {
+            if (product->schemes.contains("password")) {
+                product->users = realm.passwords;
+            }
+            if (product->schemes.contains("psk")) {
+                add_key_users(realm, *product);
+            }
+            for (const auto& [name, section] : realm.acl.users) {
+                if (product->schemes.contains("x509") && !product->users.contains(name)) {
+                    draft_.add_user(product->users, name, {.place = section.place});
+                }
+            }
+            for (auto& [name, user] : product->users) {
+                user.permissions = realm.acl.of_user(draft_, name);
+            }
+            product->permissions = realm.acl.of_product(draft_);
+            if (realm.allows_everything()) {
+                product->permissions = {allow_everything()};
+                draft_.warn_of_dollar_topics(product->place);
+            }
+        }
+        note_what_is_unused(realm);
+    }
+
+    Draft draft_;
+    MosquittoConf conf_;
+    std::deque<Realm> realms_;
+    std::uint64_t inflight_bytes_max_ = 0;
+    bool local_only_ = false;  // No line opens a listener, so mosquitto has one on loopback.
+    bool has_global_plugin_ = false;
+    bool has_listener_ = false;
+};
+
+}  // namespace
+
+Migration from_mosquitto(const Machine& machine, const std::string& path) {
+    return MosquittoMigration(machine, path).run();
+}
+
+}  // namespace causeway::migrate
