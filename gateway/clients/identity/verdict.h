@@ -16,6 +16,7 @@
 #include "gateway/clients/auth/callout.h"
 #include "gateway/clients/auth/registry.h"
 #include "gateway/clients/auth/scram.h"
+#include "gateway/clients/identity/known_logins.h"
 #include "gateway/clients/identity/product_counts.h"
 
 namespace causeway::identity {
@@ -23,8 +24,10 @@ namespace causeway::identity {
 struct AuthStatus {
     std::array<std::uint64_t, auth::kDenials> denied{};   // CONNECTs, by auth::Denial
     std::array<std::uint64_t, auth::kSchemes> granted{};  // by auth::Scheme
-    std::uint64_t rechecked = 0;  // connections looked at again after a change
-    std::uint64_t closed = 0;     // of them: not let in any more
+    std::uint64_t rechecked = 0;             // connections looked at again after a change
+    std::uint64_t closed = 0;                // of them: not let in any more
+    std::uint64_t password_hashes = 0;       // slow ones, for logins
+    std::uint64_t passwords_recognized = 0;  // at once, in place of one
 };
 
 // What a connection of a device takes up.
@@ -39,6 +42,7 @@ struct Entrant {
     std::string client_id;   // as it was shown
     std::uint32_t most = 0;  // connections of the product
     bool further = false;
+    bool user = false;
 };
 
 // A client's run of SCRAM: it proves itself only after it was let in to do so, and takes its places
@@ -47,6 +51,7 @@ struct ScramProof {
     std::vector<std::string> secrets;
     std::string proven;  // which of them; empty: none yet
     std::string host;
+    std::string device_key;  // that it claims
     Entrant entrant;
     Places places;
 };
@@ -64,6 +69,17 @@ struct Membership {
     Places places;
 };
 
+// What PasswordLogins keeps of a CONNECT.
+struct PasswordAttempt {
+    // What the password may be held against. A lockout leaves less.
+    enum class Reach : std::uint8_t { kGenerated, kQuick, kSlow };
+    Reach reach = Reach::kSlow;
+    bool generated = false;                      // it fits the hash of a generated one
+    auth::Denial delayed = auth::Denial::kNone;  // the answer that it waits for
+    std::uint64_t out_ms = 0;                    // what is left of a lockout
+    LoginOrigin origin;
+};
+
 // One CONNECT, from its first look to its verdict.
 struct Attempt {
     auth::Claim claim;
@@ -71,10 +87,12 @@ struct Attempt {
     bool derived = false;              // kScram: keys
     bool cached = false;               // what `lookup` says may be some seconds old
     std::vector<std::string> checked;  // kPassword: the hashes the password was held against
+    bool unregistered = false;         // the device of `lookup` stands in for a record
     std::uint64_t generation = 0;      // of the registry, at the lookup
     std::optional<auth::CalloutAnswer> answer;
     std::optional<auth::DeviceLookup> lookup;
     std::optional<std::string> password;  // the hash it fits; empty: none
+    PasswordAttempt login;
     std::vector<auth::ScramKeys> scram_keys;
     std::shared_ptr<ScramProof> scram;
 };
@@ -97,7 +115,11 @@ struct Grant {
     auth::DeviceLimits limits;
     MonoMs expires_at = 0;              // the connection ends then; 0: it need not
     bool ends_with_connection = false;  // it may leave no session behind
-    std::string device{};               // core/message/device_facts.h; empty: it is none
+    // As Opener has them (core/message/command.h).
+    bool user = false;
+    bool own_id = false;
+    std::uint32_t sessions_max = 0;
+    std::string device{};  // core/message/device_facts.h; empty: it is none
 };
 
 struct Verdict {
