@@ -35,6 +35,11 @@ std::string body_of(const mqtt::Will& will) {
     return make_body(properties, will.payload);
 }
 
+// Such a client gets in without a will that it may not publish, as it does at mosquitto.
+bool filters_deliveries(const auth::Access* access) {
+    return access != nullptr && !access->read_filter().empty();
+}
+
 WillView view_of(const mqtt::Will& will, std::string_view body) {
     WillView view;
     view.topic = will.topic;
@@ -82,7 +87,8 @@ std::optional<ReasonCode> Session::refusal(const mqtt::Connect& packet, bool cor
     const bool proven = !packet.properties.authentication_method;
     if (packet.will && !bridge_of(packet.will->topic) &&
         (proven ? !may_publish(packet.will->topic, packet.will->qos, packet.will->retain)
-                : is_own_topic(packet.will->topic))) {
+                : is_own_topic(packet.will->topic)) &&
+        !filters_deliveries(access())) {
         return ReasonCode::kNotAuthorized;
     }
     if (packet.will && (packet.will->topic.size() > limits_->topic_bytes_max ||
@@ -148,7 +154,7 @@ void Session::handle(const mqtt::Connect& packet, bool core_available, Effects& 
     std::string readable;
     open.opener = opener(readable);
     std::string will_body;
-    if (packet.will && (!bridge_of(packet.will->topic) ||
+    if (packet.will && ((!bridge_of(packet.will->topic) && readable.empty()) ||
                         may_publish(packet.will->topic, packet.will->qos, packet.will->retain))) {
         will_body = body_of(*packet.will);
         open.will = view_of(*packet.will, will_body);  // [MQTT-3.1.2-7]
