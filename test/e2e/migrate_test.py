@@ -71,7 +71,7 @@ class Desk(contextlib.ExitStack):
                                             stdout=log, stderr=log)
             return wait_until("the hub", lambda: self.api.get("/healthz")[0] == 200 and self.has_logged("ready"), 60)
         done = subprocess.run(["bash", "-c", command], cwd=self.folder, env=self.environment, text=True, timeout=600,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+                              errors="replace", stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         assert done.returncode == status, f"{command} ended with {done.returncode}:\n{done.stdout[-4000:]}"
         return done.stdout
 
@@ -272,18 +272,18 @@ def test_retained_messages_pass_a_small_queue_over_tls():
     messages += [Message("ü/ x", bytes(range(256)) * 1000, 0, True, PROPERTIES)]
     with Desk() as desk, Hub(options.program) as hub:
         Certificates(options.program, desk.folder)
-        desk.hash_passwords("passwd", {"ann@example.com": "p:w", "some": "s"})
+        desk.hash_passwords("passwd", {"ann@example.com": "p@w", "some": "s"})
         desk.write("acl", "user ann@example.com\ntopic #\ntopic $thing/#\nuser some\ntopic read a/#\n"
                           "pattern read $SYS/#\n")
         desk.start_mosquitto("max_queued_messages 20\nmax_inflight_bytes 20\nsys_interval 1\npassword_file passwd\n"
                              "acl_file acl\nlistener 1883\nlistener 8883\ncertfile certs/server.crt\n"
                              "keyfile certs/server.key\ncafile certs/ca.crt\nrequire_certificate true\n", 8883)
-        source = Client(1883, "ann@example.com", "p:w")
+        source = Client(1883, "ann@example.com", "p@w")
         for message in [*messages, Message("$thing/1", b"x", 1, True),
                         Message("expires", b"x", 1, True, EXPIRY + struct.pack(">I", 5000))]:
             source.publish(message)
         command = f"causeway migrate retained --api {hub.api} --wait 1 --from "
-        tls = command + "mqtts://ann%40example.com:p:w@localhost --cert certs/devices/dev7.crt " \
+        tls = command + "mqtts://ann%40example.com:p@w@localhost --cert certs/devices/dev7.crt " \
                         "--key certs/devices/dev7.key --topic '#' --topic '$thing/#' "
         assert "--ca" in desk.type(tls, 2)
         assert "refuses the login" in desk.type(command + "mqtt://localhost", 2)
@@ -344,7 +344,7 @@ def main():
         return subprocess.run([*unshare, sys.executable, *sys.argv],
                               env=os.environ | {"CAUSEWAY_OWN_NETWORK": "1"}).returncode
     subprocess.run([shutil.which("ip") or "/usr/sbin/ip", "link", "set", "lo", "up"], check=True)
-    return run_tests(test for name, test in globals().items()
+    return run_tests(test for name, test in list(globals().items())
                      if name.startswith("test_") and (not options.tests or name in options.tests))
 
 

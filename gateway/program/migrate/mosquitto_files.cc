@@ -172,14 +172,13 @@ std::map<std::string, User> read_pre_shared_keys(Draft& draft, const std::vector
         if (!pair) {
             continue;
         }
-        // mosquitto reads the key as a number, which loses the zeros at its front.
+        // mosquitto reads the key as a number, so it may have an odd count of digits.
         auto key = auth::from_hex((pair->value.size() % 2 == 0 ? "" : "0") + pair->value);
         if (!key) {
             draft.not_carried(line.place, "The key of " + in_quotes(pair->name) +
                                               " is not hexadecimal. Write only its digits.");
             continue;
         }
-        key->erase(0, key->find_first_not_of('\0'));
         draft.add_user(users, pair->name, {.place = line.place, .pre_shared_key = std::move(*key)});
     }
     return users;
