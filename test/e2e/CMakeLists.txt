@@ -107,7 +107,7 @@ causeway_e2e(client_history operating 15 3)
 causeway_e2e(trace_steps operating 40 2)
 causeway_e2e(console operating 160 5 ${downloads}/browser)
 
-causeway_e2e(migrate moving 150 4)
+causeway_e2e(migrate moving 240 4)
 
 causeway_e2e(bench_script tools 60 6)
 

@@ -114,8 +114,8 @@ class Client:
         while self.unreleased:
             self.read()
         self.unsubscribe()
-        # A second CONNECT is an error, at which both brokers close the connection and publish the will.
-        self.socket.sendall(packet(CONNECT << 4 if with_will else DISCONNECT << 4, b""))
+        # No packet has the type 0, so both brokers close the connection and publish the will.
+        self.socket.sendall(packet(0 if with_will else DISCONNECT << 4, b""))
         try:
             self.answer(None)
         except (Closed, ConnectionError, ssl.SSLError):
