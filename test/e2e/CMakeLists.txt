@@ -112,6 +112,7 @@ causeway_e2e(console operating 160 5 ${downloads}/browser)
 
 causeway_e2e(init moving 150 3)
 causeway_e2e(tutorial moving 30 3)
+causeway_e2e(migrate moving 240 4)
 
 causeway_e2e(bench_script tools 60 6)
 
