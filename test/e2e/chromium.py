@@ -45,9 +45,13 @@ class Browser:
     def click(self, name, row=None):
         self.do("click", name, row)
 
-    def submit(self, button, fields):
+    def fill(self, fields, row=None):
+        """Types into each field, or chooses its option with that text."""
         for label, text in fields.items():
-            self.do("fill", label, text)
+            self.do("fill", label, text, row)
+
+    def submit(self, button, fields):
+        self.fill(fields)
         self.click(button)
 
     def ask(self, button, row=None):

@@ -47,7 +47,7 @@ def test_memory_is_read_and_forgotten(walk, page):
         sensor.publish(f"fan/{MARKUP}\u202e&all=true", json.dumps({"mode": MARKUP}))
         sensor.publish("fan/2", '{"mode": "eco"}')
         walk.open("rules")
-        page.inspect("rules-memory", "Remembered", "Kept by")
+        page.inspect("rules-memory", "State updates", "Triggered by state", "Kept by")
 
         page.click("Memory of door")
         page.click("Next page")

@@ -12,6 +12,7 @@ import traceback
 import types
 
 import chromium
+import console_form_walks
 import console_rule_walks
 import node_clients
 from client import Client
@@ -306,6 +307,7 @@ def test_a_rule_is_edited_tried_activated_and_rolled_back(walk, page):
     walk.open("rules")
     page.inspect("rules", "sensor-7")
     page.click("hot")
+    page.click("Open its file")
     write(HOT.replace("WHERE", "WHEER"))
     page.see("hot.json:4:")
     page.do("wait", ".fault:text-is('WHEER')", "visible")
@@ -524,12 +526,12 @@ def test_it_goes_on_at_another_node(walk, page):
     walk.role = None
     walk.open("queues/mail-failed")
     page.see("for the alarm")
-    page.do("wait", ".person:has-text('can go on at')", "visible")
+    page.do("wait", ".person:has-text('Failover to')", "visible")
     page.ask("Send")  # what is being typed holds the page here
     walk.node.kill()
     page.see("Node n1 does not answer")
     page.do("press", "Escape")
-    page.see("the console went on at node", "Sign out")
+    page.see("the console failed over to node", "Sign out")
     assert page.do("evaluate", "location.href") in [f"{n.api}/#/queues/mail-failed" for n in walk.cluster.nodes[1:]]
     page.click("Overview")
     page.inspect("overview-failover", "silent")
@@ -579,7 +581,7 @@ def main():
     options = parser.parse_args()
     folder = node_clients.install_or_skip(options.folder, chromium.install, "the browser")
     *first, fatal = [test for name, test in globals().items() if name.startswith("test_")]  # the last kills a node
-    tests = [test for test in (*first, *console_rule_walks.TESTS, fatal)
+    tests = [test for test in (*first, *console_rule_walks.TESTS, *console_form_walks.TESTS, fatal)
              if any(part in test.__name__ for part in options.tests or [""])]
     assert tests, "no test has such a name"
     for may_repeat in True, True, False:

@@ -18,6 +18,7 @@ class Endpoint:
         self.slow_s, self.poison = slow_s, poison
         self.mode = "ok"
         self.received, self.accepted = [], []
+        self.last_head = None  # in lower case
         self.answers = collections.Counter()
         self.loop = asyncio.new_event_loop()
         self.connections = set()
@@ -63,6 +64,7 @@ class Endpoint:
         head = (await reader.readuntil(b"\r\n\r\n")).decode().lower()
         size = int(head.split("content-length:")[1].split("\r\n")[0])
         body = (await reader.readexactly(size)).decode()
+        self.last_head = head
         self.received.append(body)
         mode, status = self.mode, 200
         if mode == "reset" and random.random() < 0.7:

@@ -9,11 +9,13 @@ const faults = [];
 let browser;
 let page;
 
-// An open dialog is all that a person can reach. `row` narrows it to the row of a table with that text.
+// An open dialog is all that a person can reach. `row` narrows it to the row of a table with that text, or to the
+// group of fields with that name.
 async function scope(row) {
   const dialog = page.locator("dialog[open]");
   const reach = (await dialog.count()) ? dialog : page;
-  return row ? reach.locator("tr", { hasText: row }) : reach;
+  if (!row) return reach;
+  return reach.locator("tr", { hasText: row }).or(reach.getByRole("group", { name: row, exact: true }));
 }
 
 const painted = () =>
@@ -70,10 +72,14 @@ const commands = {
   async click(name, row) {
     const within = await scope(row);
     const named = (role) => within.getByRole(role, { name, exact: true });
-    await named("button").or(named("link")).or(named("checkbox")).first().click();
+    await named("button").or(named("link")).or(named("checkbox")).or(named("switch")).first().click();
     await painted().catch(() => page.waitForLoadState()); // the click may have left the page
   },
-  fill: async (label, text) => (await scope()).getByLabel(label, { exact: true }).fill(text),
+  async fill(label, text, row) {
+    const field = (await scope(row)).getByLabel(label, { exact: true });
+    if (await field.evaluate((control) => control.tagName === "SELECT")) await field.selectOption({ label: text });
+    else await field.fill(text);
+  },
   focus: (label) => page.getByLabel(label, { exact: true }).focus(),
   press: (key) => page.keyboard.press(key),
   type: (text) => page.keyboard.insertText(text),
@@ -105,6 +111,11 @@ const commands = {
         });
     }
     faults.push(...found.map((text) => `${page.url().slice(0, 100)}: ${text}`));
+  },
+  async picture(path, viewport) {
+    await page.setViewportSize(viewport);
+    await painted();
+    await page.screenshot({ path, caret: "initial" });
   },
   faults: () => faults.splice(0),
 };

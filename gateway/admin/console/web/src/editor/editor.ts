@@ -26,13 +26,14 @@ export interface Options {
 const look = EditorView.theme({
   "&": { maxHeight: "60vh", fontSize: "0.8125rem" },
   ".cm-scroller": { fontFamily: "var(--mono)", lineHeight: "1.55" },
-  ".cm-content": { minHeight: "14rem", caretColor: "var(--text) !important" },
+  ".cm-content": { minHeight: "var(--editor-height, 14rem)", caretColor: "var(--text) !important" },
   ".cm-gutters": { background: "var(--sunken)", color: "var(--muted)", border: "0" },
-  ".cm-gutter": { minHeight: "14rem" },
+  ".cm-gutter": { minHeight: "var(--editor-height, 14rem)" },
   ".key": { color: "var(--accent)" },
   ".string": { color: "var(--good)" },
   ".literal": { color: "var(--warn)" },
   ".keyword": { color: "var(--second)", fontWeight: "600" },
+  ".comment": { color: "var(--muted)" },
   ".fault": { textDecoration: "underline wavy var(--bad)", background: "var(--bad-ground)" },
 });
 

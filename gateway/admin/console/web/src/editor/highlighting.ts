@@ -3,8 +3,8 @@ import { Decoration, MatchDecorator, ViewPlugin, type ViewUpdate } from "@codemi
 
 // The name of a group is the class of what it matches.
 const TOKENS = {
-  sql: /(?<string>'[^']*')|(?<![\w.])(?:(?<literal>\d[\d.]*|true|false|null)|(?<keyword>select|value|from|where|foreach|do|incase|as|and|or|not|in|is|like|between|case|when|then|else|end))\b/gi,
-  json: /(?<sql>(?<="sql"\s*:\s*)"(?:\\.|[^"\\])*")|(?<key>"(?:\\.|[^"\\])*"(?=\s*:))|(?<string>"(?:\\.|[^"\\])*")|(?<literal>-?\d[\d.]*|true|false|null)/g,
+  sql: /(?<string>'[^']*')|(?<comment>--.*?(?=\\n|$))|(?<![\w.])(?:(?<literal>\d[\d.]*|true|false|null)|(?<keyword>select|value|from|where|foreach|do|incase|as|and|or|not|in|is|like|between|case|when|then|else|end))\b/gi,
+  json: /(?<comment>\/\/.*|\/\*.*?\*\/)|(?<sql>(?<="sql"\s*:\s*)"(?:\\.|[^"\\])*")|(?<key>"(?:\\.|[^"\\])*"(?=\s*:))|(?<string>"(?:\\.|[^"\\])*")|(?<literal>-?\d[\d.]*|true|false|null)/g,
 };
 
 function paint(add: (from: number, to: number, mark: Decoration) => void, from: number, match: RegExpExecArray): void {

@@ -33,7 +33,7 @@ function NodeNotice({ node }: { node: string }) {
   }
   return moved ? (
     <div class="notice warn head" role="status">
-      Your node stopped answering, so the console went on at node {node}.
+      Your node stopped answering, so the console failed over to node {node}.
       <button onClick={() => movedHere.set(false)}>Dismiss</button>
     </div>
   ) : null;

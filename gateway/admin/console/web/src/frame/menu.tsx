@@ -51,7 +51,7 @@ export function Menu({ person, current }: { person: Session; current?: Entry }) 
           <br />
           {person.role} on node <Text of={person.node} />
           <br />
-          {others && <Text of={`can go on at ${others}`} max={60} />}
+          {others && <Text of={`Failover to ${others}`} max={60} />}
         </small>
         <div class="actions">
           <button onClick={switchTheme}>{useStore(theme) === "dark" ? "Light" : "Dark"}</button>

@@ -10,7 +10,7 @@ import { Messages } from "../views/messages";
 import { Overview } from "../views/overview/overview";
 import { Queues } from "../views/queues/queues";
 import { Rules } from "../views/rules/rules";
-import { Sinks } from "../views/sinks";
+import { Sinks } from "../views/sinks/sinks";
 import { Topics } from "../views/topics";
 import { Trace } from "../views/trace/trace";
 

@@ -10,6 +10,7 @@ import { Text, shown } from "./text";
 export interface Question {
   title: string;
   body?: ComponentChildren;
+  parts?: ComponentChildren;
   fields?: Field[];
   submit?: string;
   danger?: boolean;
@@ -29,6 +30,9 @@ export function tell(text: string): void {
   clearTimeout(toldTimer);
   toldTimer = setTimeout(() => told.set(""), 6000);
 }
+
+/** Says what was done, or opens the dialog that comes next. */
+export const show = (outcome: string | Question) => (typeof outcome === "string" ? tell(outcome) : asked.set(outcome));
 
 /** A button that opens a dialog. `ask` may first fetch what the dialog has to say. */
 export function Action({
@@ -55,11 +59,12 @@ export function Action({
 }
 
 function Dialog({ question }: { question: Question }) {
-  const { title, body, fields, submit = "", danger, wide, run } = question;
+  const { title, body, parts, fields, submit = "", danger, wide, run } = question;
   const element = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
     const dialog = element.current;
     dialog?.showModal();
+    if (parts) dialog?.querySelector<HTMLElement>(".field :enabled")?.focus();
     return () => dialog?.close(); // gives the focus back
   }, []);
   const close = () => asked.value === question && asked.set(null);
@@ -84,7 +89,7 @@ function Dialog({ question }: { question: Question }) {
       </h2>
       {shown(body)}
       {run ? (
-        <Form fields={fields} submit={submit} danger={danger} run={answer}>
+        <Form parts={parts} fields={fields} submit={submit} danger={danger} run={answer}>
           {leave}
         </Form>
       ) : (

@@ -37,16 +37,22 @@ export function jsonOf(label: string, text?: string): object | undefined {
   }
 }
 
-function Input({ name, label, type, options, value = "", example, hint, required, disabled }: Field) {
+/** `onInput` gets what the form would: the text, or "true" for a checked box. */
+export function Input(props: Field & { onInput?(text: string): void }) {
+  const { name, label, type, options, value = "", example, hint, required, disabled } = props;
   const id = useId();
   const box = useRef<HTMLDivElement>(null);
   // Only a new `value` replaces what was typed; the updates of the stream do not.
   useLayoutEffect(() => {
-    const control = box.current?.querySelector<HTMLInputElement>("[name]");
+    const control = box.current?.querySelector<HTMLInputElement>("input, select, textarea");
     if (control && type === "checkbox") control.checked = value === "true";
     else if (control) control.value = value || (options?.[0]?.[0] ?? "");
   }, [value]);
-  const any = { id, name, required, disabled, "aria-describedby": hint && `${id}-hint` };
+  function onInput(event: Event) {
+    const control = event.target as HTMLInputElement;
+    props.onInput?.(type === "checkbox" && !control.checked ? "" : control.value);
+  }
+  const any = { id, name, required, disabled, onInput, "aria-describedby": hint && `${id}-hint` };
   const typed = {
     ...any,
     placeholder: example,
@@ -57,17 +63,19 @@ function Input({ name, label, type, options, value = "", example, hint, required
   const controls = {
     text: <input {...typed} />,
     number: <input {...typed} type="number" min={0} />,
-    password: <input {...typed} type="password" />,
+    password: <input {...typed} type="password" autocomplete="new-password" />,
     checkbox: <input {...any} type="checkbox" value="true" />,
-    lines: <textarea {...typed} rows={Math.min(18, value.split("\n").length + 2)} />,
+    lines: <textarea {...typed} rows={Math.min(18, value.split("\n").length + (props.onInput ? 1 : 2))} />,
   };
   return (
-    <div class={`field ${type ?? ""}`} ref={box}>
+    <div class={`field ${options ? "choice" : (type ?? "")}`} ref={box}>
       <label for={id}>{label}</label>
       {options ? (
         <select {...any}>
           {options.map(([key, text]) => (
-            <option value={key}>{text}</option>
+            <option key={key} value={key}>
+              {text}
+            </option>
           ))}
         </select>
       ) : (
@@ -79,6 +87,8 @@ function Input({ name, label, type, options, value = "", example, hint, required
 }
 
 interface Props {
+  /** What stands before the fields. Its named controls are among the values too. */
+  parts?: ComponentChildren;
   fields?: Field[];
   submit: string;
   danger?: boolean;
@@ -89,7 +99,7 @@ interface Props {
   children?: ComponentChildren;
 }
 
-export function Form({ fields = [], submit, danger, inline, run, children }: Props) {
+export function Form({ parts, fields = [], submit, danger, inline, run, children }: Props) {
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState("");
   async function onSubmit(event: Event) {
@@ -99,14 +109,16 @@ export function Form({ fields = [], submit, danger, inline, run, children }: Pro
     setBusy(true);
     setProblem("");
     try {
-      await run(Object.fromEntries(fields.map(({ name }) => [name, (data.get(name) as string) || undefined])));
+      const names = [...fields.map(({ name }) => name), ...data.keys()];
+      await run(Object.fromEntries(names.map((name) => [name, (data.get(name) as string) || undefined])));
     } catch (thrown) {
       setProblem(messageOf(thrown));
     }
     setBusy(false);
   }
   return (
-    <form class={inline ? "inline" : ""} onSubmit={onSubmit}>
+    <form class={inline ? "inline" : ""} onSubmit={onSubmit} onInput={() => setProblem("")}>
+      {parts}
       {fields.map((field) => (
         <Input key={field.name} {...field} />
       ))}

@@ -1,5 +1,7 @@
 // What views are built from.
+export * from "./controls";
 export * from "./dialog";
+export * from "./document";
 export * from "./form";
 export * from "./layout";
 export * from "./payload";

@@ -30,6 +30,8 @@ const BALANCES = {
   sinks: ["made", "delivered", "pending", "evicted", "dead_lettered"],
 };
 
+const LABELS: Record<string, string> = { qos0_passed: "Passed at QoS 0", made: "Enqueued" };
+
 function Health({ health, alarms }: Summary) {
   const [tone, word] = HEALTH[health.status];
   return (
@@ -72,7 +74,7 @@ function Charts({ time_ms, received, delivered, refused, dropped, connections, f
 function Balance({ balance, nodes }: Summary) {
   const off = Object.values(balance).some((counts) => counts.unaccounted);
   const whole = nodes.every((node) => node.rates);
-  const label = (key: string) => (key === "qos0_passed" ? "Passed at QoS 0" : words(key));
+  const label = (key: string) => LABELS[key] ?? words(key);
   return (
     <Card
       title="Loss balance"
@@ -125,8 +127,8 @@ export function Overview() {
               }}
             />
             {samples && <Charts {...samples} />}
-            <Balance {...all} />
             <Nodes {...all} />
+            <Balance {...all} />
             <Sets {...all} />
           </>
         )}

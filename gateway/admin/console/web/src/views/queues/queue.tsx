@@ -1,6 +1,8 @@
 import { useWatch } from "../../hub/hooks";
+import { may } from "../../hub/session";
 import { bytes } from "../../text/format";
-import { Action, Facts, Loaded, Time, View } from "../../ui";
+import { Action, Card, Facts, Loaded, Text, Time, View } from "../../ui";
+import type { Sink } from "../sinks/sinks";
 import { purge, remove, rewind, send } from "./actions";
 import { Browse } from "./browse";
 import { Jobs } from "./jobs";
@@ -39,9 +41,26 @@ function Counts({ queue: { counts, oldest_sent_at_ms, dead_letter } }: { queue: 
   );
 }
 
+/** A queue that a sink, a rule or another queue names comes into being with its first message. */
+function Unborn({ name }: { name: string }) {
+  const { data, error } = useWatch<{ sinks: Sink[] }>(may("read") && "/v1/sinks");
+  const sink = data?.sinks.find((one) => one.dead_letter === name);
+  const text = sink
+    ? `There are no dead letters. What the sink ${sink.id} gives up will be here.`
+    : "No queue has this name yet. It appears when it is created or gets its first message.";
+  return (
+    <View title={name} parent={["Queues", "#/queues"]}>
+      <Card>
+        <p class="empty">{may("read") && !data && !error ? "Loading…" : <Text of={text} />}</p>
+      </Card>
+    </View>
+  );
+}
+
 export function OneQueue({ name, tab }: { name: string; tab?: string }) {
   const answer = useWatch<Queue>(pathOf(name));
   const link = linkOf(name);
+  if (answer.error?.status === 404) return <Unborn name={name} />;
   return (
     <View
       title={name}

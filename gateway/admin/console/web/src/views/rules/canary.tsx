@@ -57,7 +57,8 @@ function Comparison({ version, base, messages = 0, rules = [] }: Canary) {
           ],
           pair("Matched", "matched"),
           pair("Fired", "passed"),
-          rules.some((rule) => rule.active?.remembered || rule.canary?.remembered) && pair("Remembered", "remembered"),
+          rules.some((rule) => rule.active?.remembered || rule.canary?.remembered) &&
+            pair("State updates", "remembered"),
           pair("Failed", "failed"),
         ]}
       />

@@ -16,9 +16,18 @@ interface Draft {
 }
 
 export const draft = new Store<Draft | null>(null);
-draft.listen(() => unsaved.set(draft.value !== null));
 
-export const check = (files: RuleFile[]) => request<Check>("POST", "/v1/rules/check", { files });
+/** What was typed into the forms of rules, by their ids, and the text that each began as. */
+export const typed = new Store(new Map<string | undefined, { before?: string; text: string }>());
+for (const store of [typed, draft]) store.listen(() => unsaved.set(typed.value.size > 0 || draft.value !== null));
+
+/** The tests of a rule that is switched off cannot pass, and are left out. */
+export async function check(files: RuleFile[]): Promise<Check> {
+  const { tests, ...rest } = await request<Check>("POST", "/v1/rules/check", { files });
+  const results = tests?.results.filter(({ difference }) => !difference.startsWith("the rule is disabled")) ?? [];
+  const skipped = (tests?.results.length ?? 0) - results.length;
+  return { ...rest, tests: tests && { passed: tests.passed, failed: tests.failed - skipped, results } };
+}
 
 const COMMENT: Field = { name: "comment", label: "Comment", example: "why, for those who come after you" };
 

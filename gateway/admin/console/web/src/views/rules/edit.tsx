@@ -4,7 +4,7 @@ import { here, replace, useRoute } from "../../route";
 import { useStore } from "../../store";
 import { count, visible } from "../../text/format";
 import { type Question, type Tone, Action, Card, Notice, Text } from "../../ui";
-import { Code, useChecked } from "./code";
+import { Code, useChecked } from "../../ui/code";
 import { check, draft, review, reviewCanary } from "./draft";
 import { type Check, type Diagnostic, type RuleFile, type RuleSets, activeFiles } from "./model";
 import { Trial } from "./trial";
@@ -20,16 +20,19 @@ const exampleFor = (id: string) => `[
 ]
 `;
 
-function Findings({ of: { errors, hints = [], tests }, show }: { of: Check; show(place: Diagnostic): void }) {
+/** Without `show`, the places are left out. */
+export function Findings({ of: { errors, hints = [], tests }, show }: { of: Check; show?(place: Diagnostic): void }) {
   const failed = (tests?.results ?? [])
     .filter((test) => !test.passed)
     .map((test) => ({ ...test, column: 1, message: `Test ${test.test} of ${test.rule} fails: ${test.difference}` }));
   const list = (tone: Tone, all: Diagnostic[]) =>
     all.slice(0, FINDINGS_MAX).map((one) => (
       <Notice tone={tone}>
-        <button class="link" onClick={() => show({ ...one })}>
-          {visible(one.file)}:{one.line}:{one.column}
-        </button>{" "}
+        {show && (
+          <button class="link" onClick={() => show({ ...one })}>
+            {visible(one.file)}:{one.line}:{one.column}
+          </button>
+        )}{" "}
         <Text of={one.message} />
       </Notice>
     ));

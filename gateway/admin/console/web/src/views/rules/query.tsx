@@ -1,11 +1,13 @@
 // One query by itself, without the JSON of a rule file around it.
 import { Store, useStore } from "../../store";
 import { Card, Notice } from "../../ui";
-import { Code, useChecked } from "./code";
+import { Code, useChecked } from "../../ui/code";
 import type { Diagnostic } from "./model";
 import { Trial, explain } from "./trial";
 
-const query = new Store("SELECT topic(2) AS device, payload.temp AS t\nFROM 'plant/+/up'\nWHERE payload.temp > 30\n");
+export const EXAMPLE_SQL = "SELECT topic(2) AS device, payload.temp AS t\nFROM 'plant/+/up'\nWHERE payload.temp > 30\n";
+
+const query = new Store(EXAMPLE_SQL);
 
 export function TryQuery() {
   const sql = useStore(query);

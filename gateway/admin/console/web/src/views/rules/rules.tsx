@@ -8,6 +8,7 @@ import { Edit } from "./edit";
 import { Memory } from "./memory";
 import type { RuleSets } from "./model";
 import { TryQuery } from "./query";
+import { Rule } from "./rule";
 import { Status } from "./status";
 import { Versions } from "./versions";
 
@@ -21,6 +22,8 @@ export function Rules() {
   }
   function content(sets: RuleSets) {
     if (writes && tab === "edit") return <Edit sets={sets} />;
+    if (writes && tab === "new") return <Rule sets={sets} />;
+    if (writes && tab === "rule" && rule) return <Rule sets={sets} id={decode(rule)} />;
     if (writes && tab === "query") return <TryQuery />;
     return tab === "versions" ? <Versions sets={sets} /> : <Status sets={sets} />;
   }
@@ -37,6 +40,11 @@ export function Rules() {
         <>
           {useStore(draft) && <Badge tone="warn">Your edits are not active yet</Badge>}
           {answer.data && <Badge>{answer.data.active ? `Version ${answer.data.active}` : "From rules_dir"}</Badge>}
+          {writes && !tab && (
+            <a class="button primary" href="#/rules/new">
+              New rule
+            </a>
+          )}
         </>
       }
     >

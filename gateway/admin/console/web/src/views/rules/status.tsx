@@ -7,6 +7,7 @@ import { clientLink } from "../clients/model";
 import { CanaryCard, useCanary } from "./canary";
 import { Memories, memoryLink } from "./memory";
 import { type RuleSets, activeFiles } from "./model";
+import { RuleSwitch } from "./switch";
 
 type Counters = { id: string; actions: { failed: number }[] } & Record<
   "matched" | "passed" | "no_result" | "failed" | "cut" | "outputs" | "remembered" | "recalled",
@@ -27,8 +28,8 @@ interface Failure {
   sql: { excerpt?: string; caret: number } | null;
 }
 
-function editLink(sets: RuleSets, id: string, member = "id"): string {
-  const pattern = new RegExp(`"${member}"\\s*:\\s*"${id.replaceAll(".", "\\.")}"`);
+function decoderLink(sets: RuleSets, id: string): string {
+  const pattern = new RegExp(`"product"\\s*:\\s*"${id.replaceAll(".", "\\.")}"`);
   const file = activeFiles(sets).find(({ text }) => pattern.test(text));
   return withQuery("#/rules/edit", { file: file?.name, line: file?.text.split(pattern)[0]?.split("\n").length });
 }
@@ -61,7 +62,7 @@ function Decoders({ sets }: { sets: RuleSets }) {
         id={(one) => one.product}
         empty=""
         columns={[
-          ["Product", ({ product }) => <Name of={product} to={may("rules") && editLink(sets, product, "product")} />],
+          ["Product", ({ product }) => <Name of={product} to={may("rules") && decoderLink(sets, product)} />],
           ["Decoder", (one) => <Name of={one.decoder} />],
         ]}
       />
@@ -79,8 +80,8 @@ export function Status({ sets }: { sets: RuleSets }) {
   const topical = [canary.data?.base, canary.data?.version].includes(sets.active);
   const describe = ({ id }: Counters) => (
     <>
-      <Name of={id} to={may("rules") && editLink(sets, id)} />{" "}
-      {known.get(id)?.enabled === false && <Badge>disabled</Badge>}
+      <Name of={id} to={may("rules") && `#/rules/rule/${encodeURIComponent(id)}`} />{" "}
+      {!may("rules") && known.get(id)?.enabled === false && <Badge>disabled</Badge>}
       {failed.data?.suspended.some(({ rule }) => rule === id) && <Badge tone="bad">suspended</Badge>}
       {known.get(id)?.has_memory && (
         <a class="badge plain" href={memoryLink(id)} aria-label={`Memory of ${id}`}>
@@ -104,12 +105,16 @@ export function Status({ sets }: { sets: RuleSets }) {
             <Table
               rows={rules}
               id={(rule) => rule.id}
-              empty="There is no rule yet. A rule routes messages to queues, topics and sinks. Operators write one under Edit."
+              empty="There is no rule yet. A rule routes messages to queues, topics and sinks. Operators make one with New rule."
               columns={[
                 ["Rule", describe, "wide"],
+                may("rules") && [
+                  "Enabled",
+                  ({ id }) => <RuleSwitch id={id} enabled={known.get(id)?.enabled !== false} />,
+                ],
                 ["Matched", (rule) => rule.matched, "number"],
-                remembers && ["Remembered", (rule) => rule.remembered, "number"],
-                remembers && ["Recalled", (rule) => rule.recalled, "number"],
+                remembers && ["State updates", (rule) => rule.remembered, "number"],
+                remembers && ["Triggered by state", (rule) => rule.recalled, "number"],
                 ["Fired", (rule) => rule.passed, "number"],
                 ["Did not fire", (rule) => rule.no_result, "number"],
                 ["Failed or cut", (rule) => alarming(rule.failed + rule.cut, "bad"), "number"],

@@ -9,6 +9,7 @@ import { Replay } from "./replay";
 
 const LIVE_KEPT_MAX = 20;
 const LIVE_PAUSE_MS = 500;
+const UNREAD = "No rule that is tried here reads this topic.";
 const VERDICTS = {
   fired: ["good", "fires"],
   no_result: ["warn", "does not fire"],
@@ -17,7 +18,8 @@ const VERDICTS = {
   disabled: ["plain", "disabled"],
 } as const;
 
-type Tried = { files: RuleFile[] } | { sql: string };
+/** `only` is the id of the one rule that is of interest. */
+type Tried = ({ files: RuleFile[] } | { sql: string }) & { only?: string };
 
 interface Explanation {
   rule: string;
@@ -27,13 +29,13 @@ interface Explanation {
   outputs: unknown[];
 }
 
-export const explain = async (rules: Tried, message: object) =>
+export const explain = async ({ only, ...rules }: Tried, message: object) =>
   (
     await request<{ rules: Explanation[] }>("POST", "/v1/rules/explain", {
       ...rules,
       message: { now: Date.now(), timestamp: Date.now(), ...message },
     })
-  ).rules;
+  ).rules.filter(({ rule }) => only === undefined || rule === only);
 
 function Verdict({ rule, verdict, reason }: Explanation) {
   const [tone, label] = VERDICTS[verdict];
@@ -47,7 +49,7 @@ function Verdict({ rule, verdict, reason }: Explanation) {
 function Explained({ all }: { all: Explanation[] }) {
   return (
     <>
-      <Notice>{!all.length && "No rule reads this topic."}</Notice>
+      <Notice>{!all.length && UNREAD}</Notice>
       {all.map((one) => (
         <>
           <Verdict {...one} />
@@ -151,7 +153,7 @@ function Live({ rules }: { rules: Tried }) {
                 <span class="muted">
                   <Time ms={one.time_ms} />
                 </span>
-                {one.all.length ? one.all.map(Verdict) : <p>No rule reads this topic.</p>}
+                {one.all.length ? one.all.map(Verdict) : <p>{UNREAD}</p>}
               </>
             ),
             "wide",

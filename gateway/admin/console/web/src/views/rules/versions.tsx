@@ -58,7 +58,7 @@ export function Versions({ sets: { active, versions } }: { sets: RuleSets }) {
               </>
             ),
           ],
-          ["Made", (one) => <Time ms={one.at_ms} />],
+          ["Created", (one) => <Time ms={one.at_ms} />],
           ["Comment", (one) => one.comment, "wide"],
           ["Files", (one) => one.files.length, "number"],
           may("rules") && ["Actions", buttons, "buttons"],

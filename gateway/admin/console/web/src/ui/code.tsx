@@ -1,9 +1,9 @@
 // The editor as a component, and the checking of its text.
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Editor, Options, Place, mount } from "../../editor/editor";
-import type { Answer } from "../../hub/hooks";
-import type { Refusal } from "../../hub/request";
-import { Notice } from "../../ui";
+import type { Editor, Options, Place, mount } from "../editor/editor";
+import type { Answer } from "../hub/hooks";
+import type { Refusal } from "../hub/request";
+import { Notice } from "./layout";
 
 const PAUSE_MS = 400;
 

@@ -1,12 +1,13 @@
-import { useWatch } from "../hub/hooks";
-import { change } from "../hub/request";
-import { may } from "../hub/session";
-import { encode } from "../route";
-import { bytes, count, duration, time, words } from "../text/format";
-import { Action, Badge, Card, Facts, Loaded, Notice, View } from "../ui";
-import { queueLink } from "./queues/model";
+import { useWatch } from "../../hub/hooks";
+import { change } from "../../hub/request";
+import { may } from "../../hub/session";
+import { encode } from "../../route";
+import { bytes, count, duration, time, words } from "../../text/format";
+import { Action, Badge, Card, Facts, Loaded, Notice, View } from "../../ui";
+import { queueLink } from "../queues/model";
+import { addSink, editSink, removeSink } from "./form";
 
-interface Sink {
+export interface Sink {
   id: string;
   kind: string;
   target: string;
@@ -39,6 +40,12 @@ function SinkCard({ sink }: { sink: Sink }) {
         <>
           <Badge tone={sink.state === "ok" ? "good" : "bad"}>{sink.state.replace("_", " ")}</Badge>
           {may("rules") && sink.state === "failing" && <Action label="Retry now" ask={retry} />}
+          {may("rules") && (
+            <>
+              <Action label="Edit" ask={() => editSink(sink.id)} />
+              <Action label="Delete" look="danger" ask={() => removeSink(sink.id)} />
+            </>
+          )}
         </>
       }
     >
@@ -72,17 +79,14 @@ function SinkCard({ sink }: { sink: Sink }) {
 
 export function Sinks() {
   return (
-    <View title="Sinks">
+    <View title="Sinks" actions={may("rules") && <Action label="New sink" look="primary" ask={addSink} />}>
       <Loaded from={useWatch<{ sinks: Sink[] }>("/v1/sinks")}>
         {({ sinks }) =>
           sinks.length ? (
             sinks.map((sink) => <SinkCard key={sink.id} sink={sink} />)
           ) : (
             <Card>
-              <p class="empty">
-                A sink is an HTTP endpoint or a file to which rules deliver. Declare one in a file of the{" "}
-                <a href="#/rules">rules</a>.
-              </p>
+              <p class="empty">A sink is an HTTP endpoint or a file to which rules deliver. There is none yet.</p>
             </Card>
           )
         }

@@ -1,0 +1,71 @@
+// The actions of a rule as fields (docs/formats/rule-file.md, "Actions").
+import { type Path, withValue } from "../../text/json";
+import { Action, Bound, Input, Repeat, useDocument } from "../../ui";
+import { addSink } from "../sinks/form";
+import type { Entry } from "./entries";
+
+const KINDS: [string, string][] = [
+  ["queue", "Put into a queue"],
+  ["republish", "Publish to a topic"],
+  ["http", "Send to an HTTP sink"],
+  ["file", "Write to a file sink"],
+  ["console", "Print to a console sink"],
+];
+
+function Target({ at, kind, sinks }: { at: Path; kind: string; sinks: Entry[] }) {
+  if (kind === "queue")
+    return (
+      <>
+        <Bound at={[...at, "name"]} label="Queue" required />
+        <Bound at={[...at, "key"]} label="Key" example="${device}" />
+      </>
+    );
+  if (kind === "republish")
+    return (
+      <>
+        <Bound at={[...at, "topic"]} label="To topic" example="alarm/${device}" required />
+        <Bound at={[...at, "qos"]} label="QoS" kind="number" />
+        <Bound at={[...at, "retain"]} label="Retain" kind="flag" />
+      </>
+    );
+  const names = sinks.filter(({ value }) => (value.type ?? "http") === kind).map(({ name }) => name);
+  return (
+    <>
+      <Bound
+        at={[...at, "sink"]}
+        label="Sink"
+        options={[
+          ["", names.length ? "Choose one" : "There is none yet"],
+          ...names.map((name): [string, string] => [name, name]),
+        ]}
+        required
+      />
+      {kind === "http" && <Bound at={[...at, "path"]} label="Path behind its URL" example="/hot/${device}" />}
+      <div class="beside">
+        <Action label="New sink" ask={() => addSink(kind)} />
+      </div>
+    </>
+  );
+}
+
+function OneAction({ at, sinks }: { at: Path; sinks: Entry[] }) {
+  const { get, reshape } = useDocument();
+  const kind = KINDS.find(([key]) => get([...at, key]))?.[0];
+  if (!kind) return <p>Only the JSON shows this action.</p>;
+  const become = (key: string) => reshape((text) => withValue(text, at, { [key]: {} }));
+  return (
+    <>
+      <Input name="" label="Action" options={KINDS} value={kind} onInput={become} />
+      <Target at={[...at, kind]} kind={kind} sinks={sinks} />
+      <Bound at={[...at, kind, "body"]} label="Body" kind="lines" example="the whole output, as JSON" />
+    </>
+  );
+}
+
+export function Actions({ list, label, noun, sinks }: { list: string; label: string; noun: string; sinks: Entry[] }) {
+  return (
+    <Repeat at={[list]} label={label} noun={noun} fresh={{ queue: {} }}>
+      {(at) => <OneAction at={at} sinks={sinks} />}
+    </Repeat>
+  );
+}
