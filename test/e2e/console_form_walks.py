@@ -1,11 +1,19 @@
 """The walks of console_test.py through the forms, each as far as a real client's login or message."""
+import base64
+import hashlib
+import hmac
 import json
+import time
+import types
 
+from client import Client
 from console_rule_walks import in_force
 from endpoint import Endpoint
 from local_cluster import ROOT, LocalCluster
 from rig.cluster import own_hosts
 
+DEVICE_PORT = 1884
+FLEET = 100_000
 # As people write them: with a byte order mark, CRLF, comments, trailing commas, and what no field shows.
 BY_HAND = "\ufeff" + """// the rules of hall 7
 [
@@ -20,6 +28,26 @@ BY_HAND = "\ufeff" + """// the rules of hall 7
    "breaker": {"failures": 9}}, // the last
 ]
 """.replace("\n", "\r\n")
+
+
+def attempt(walk, user, password, client_id=None):
+    """The client if it got in."""
+    device = Client(client_id or user)
+    device.mqtt.username_pw_set(user, password)
+    device.connect(types.SimpleNamespace(host=walk.cluster.node(3).host, tcp=DEVICE_PORT), expect=None)
+    if device.connack[0] != 0:
+        return device.drop()
+    walk.stack.callback(device.mqtt.disconnect)
+    return device
+
+
+def log_in(walk, *credentials):
+    return walk.until("the login", lambda: attempt(walk, *credentials))
+
+
+def take_secret(page):
+    page.see("never shown again")
+    return page.texts("dialog pre")[0]
 
 
 def write(page, label, text):
@@ -43,7 +71,109 @@ def activated(walk, page, click):
     walk.rules_run(newest + 1)
 
 
+def test_forms_make_a_device_that_logs_in(walk, page):
+    walk.open("products")
+    page.ask("New product")
+    page.fill({"Name": "boiler", "Description": "In the cellars"})
+    page.click("Add permission")
+    page.fill({"Effect": "Deny", "Topics, one on each line": "boiler/+/up/secret\n"}, row="permission 3")
+    page.click("Move up permission 3")
+    page.click("Move up permission 2")
+    page.inspect("form-product")
+    page.click("JSON")
+    page.inspect("form-product-json", '"In the cellars"')
+    page.answer("Create")
+    assert [one["effect"] for one in walk.api("GET", "/v1/products/boiler")["permissions"]] == ["deny", "allow", "allow"]
+
+    page.ask("New device")
+    page.fill({"Name": "b1", "Tags, one on each line": "site: Lyon\nfloor=-1"})
+    page.inspect("form-device")
+    page.click("Create")
+    first = take_secret(page)
+    page.click("Copy")
+    page.inspect("form-password", "boiler/b1", "Copied")
+    page.answer("Close")
+    page.see("offline", "1 password", "floor: -1")
+    app = walk.client("boiler-app")
+    app.subscribe("boiler/#")
+    device = log_in(walk, "boiler/b1", first)
+    for level in "secret", "heat":
+        device.publish(f"boiler/b1/up/{level}", level)
+    app.expect("heat")
+    page.inspect("device-online", "online")
+
+    page.ask("New secret")
+    page.fill({"The old one stays valid": "No longer"})
+    page.inspect("form-secret")
+    page.click("New secret")
+    second = take_secret(page)
+    page.answer("Close")
+    walk.until("the old password's connection ends", lambda: device.disconnected is not None)
+    device.drop()
+    log_in(walk, "boiler/b1", second).disconnect()
+    page.act("New secret", fields={"Logs in with": "A password that I choose", "Password": "correct horse"})
+    for password in "correct horse", second:
+        log_in(walk, "boiler/b1", password).disconnect()
+    assert not attempt(walk, "boiler/b1", first)
+
+    walk.open("devices?product=boiler")
+    page.ask("New device")
+    page.submit("Create", {"Name": "b1"})
+    page.see("boiler/b1 exists already")
+    page.answer("Cancel")
+
+
+def test_forms_take_a_user_of_any_name(walk, page):
+    name = "ann b/100%41@example.com"
+    walk.api("PUT", "/v1/products/people", {"auth": ["password"]})
+    walk.open("products/people")
+    page.act("New device", "Create", {"Name": name, "Logs in with": "A password that I choose", "Password": "pä ss%"})
+    walk.shows("h1", [f"people/{name}"])
+    user = log_in(walk, name, "pä ss%", "her-phone")
+    walk.open("devices?product=people&online=true")
+    page.click(f"people/{name}")
+    page.see("online", "her-phone")
+    user.disconnect()
+    page.see("offline")
+    page.act("Delete")
+    assert not walk.api("GET", "/v1/devices?product=people")["devices"]
+
+
+def test_forms_give_a_secret_that_signs(walk, page):
+    def signs_in(secret):
+        user = f"valve/v1;1;1;{int(time.time()) + 3600}"
+        signature = hmac.new(base64.b64decode(secret), user.encode(), hashlib.sha256).hexdigest()
+        log_in(walk, user, f"{signature};hmacsha256", "valve/v1").disconnect()
+    walk.api("PUT", "/v1/products/valve", {"auth": ["hmac"]})
+    walk.open("products/valve")
+    for button, submit, fields in ("New device", "Create", {"Name": "v1"}), ("New secret", "New secret", {}):
+        page.ask(button)
+        page.submit(submit, fields)
+        signs_in(take_secret(page))
+        page.answer("Close")
+
+
 def test_forms_keep_what_they_do_not_know(walk, page):
+    def saved(path, fields):
+        before = walk.api("GET", f"/v1/{path}")
+        walk.open(path)
+        page.act("Edit", "Save", fields)
+        after = walk.api("GET", f"/v1/{path}")
+        return {key: after.get(key) for key in before | after if before.get(key) != after.get(key) and key != "revision"}
+    narrow = [{"effect": "allow", "action": "publish", "topics": ["a", " b"], "qos": [1], "retain": False}]
+    walk.api("PUT", "/v1/products/lift", {"auth": ["x509", "hmac"], "permissions": narrow,
+                                          "limits": {"inflight_bytes_max": 70000},
+                                          "registration": {"enabled": True, "create": True, "secrets": ["s" * 16]}})
+    walk.api("PUT", "/v1/devices/lift/l1", {"subject": "CN=l1", "secrets": ["s" * 16], "certificates": ["a" * 64],
+                                            "enabled": False, "tags": {"note": " in: out "}})
+    assert saved("products/lift", {"Action": "Publish and subscribe"}) == {
+        "permissions": [{**narrow[0], "action": "both"}]}
+    walk.open("devices/lift/l1")
+    page.ask("Edit")
+    page.see("Change this in the JSON")
+    page.answer("Cancel")
+    assert saved("devices/lift/l1", {}) == {}
+
     with in_force(walk):
         walk.rules_run(walk.api("PUT", "/v1/rules", {"files": [{"name": "hall.json", "text": BY_HAND}]})["active"])
         walk.open("rules")
@@ -147,6 +277,38 @@ def test_forms_take_over_from_rules_dir(walk, page):
         assert {file["name"]: file["text"].replace(',\n    "enabled": false', "")
                 for file in rules["versions"][0]["files"]} == {f.name: f.read_text() for f in examples.glob("*.json")}
         page.fresh()
+
+
+def test_a_device_is_found_in_a_fleet(walk, page):
+    def found(query):
+        keys, after = [], ""
+        while after is not None:
+            answer = walk.api("GET", f"/v1/devices?product=meter&after={after}&{query}")
+            assert answer.get("examined", 0) <= 21_000
+            keys, after = keys + [device["name"] for device in answer["devices"]], answer.get("next")
+        return keys
+    walk.api("PUT", "/v1/products/meter", {"auth": ["password"], "any_client_id": True})
+    for begin in range(0, FLEET, 2000):
+        lines = [{"product": "meter", "name": f"m{n:06}", "tags": {"site": "Oslo" if n % 997 else "Lyon"}}
+                 for n in range(begin, begin + 2000)]
+        body = "\n".join(map(json.dumps, lines))
+        walk.until("the import", lambda: json.loads(walk.fetch(
+            "POST", "/v1/devices/import?mode=create", body, walk.node.headers()).body).get("done") == 2000)
+    last = f"m{FLEET - 1:06}"
+    for name, client_id in ("m000002", None), (last, "any id"):
+        password = walk.api("POST", f"/v1/devices/meter/{name}/rotate", {"generate": "password"})["password"]
+        log_in(walk, f"meter/{name}", password, client_id)
+    assert found("search=LYON+site%3D&max=7") == [f"m{n:06}" for n in range(0, FLEET, 997)]
+    assert found("prefix=m00000&online=false&max=4") == [f"m00000{n}" for n in range(10) if n != 2]
+    for query in "online=yes", f"search={'x' * 257}":
+        assert walk.fetch("GET", f"/v1/devices?{query}", headers=walk.node.headers()).status == 400
+
+    walk.open("devices?product=meter")
+    page.inspect("devices-fleet", "meter/m000049", "online")
+    page.submit("Search", {"Name or tag contains": last[1:]})
+    walk.shows("td a, td .badge", [f"meter/{last}", "online"])
+    walk.open("devices?product=meter&online=true")
+    walk.shows("td a", ["meter/m000002", f"meter/{last}"])
 
 
 TESTS = [test for name, test in list(globals().items()) if name.startswith("test_")]

@@ -16,10 +16,10 @@ import console_form_walks
 import console_rule_walks
 import node_clients
 from client import Client
+from console_form_walks import DEVICE_PORT
 from hub import wait_until
 from local_cluster import ROOT, STEADY_LEADERS, LocalCluster
 
-DEVICE_PORT = 1884
 MARKUP = "<img src=x onerror=document.title=1>"
 HOSTILE = f"{MARKUP}\u202eevil%2F?&"
 LONGEST = "w" * 65535
@@ -191,15 +191,17 @@ def test_a_refused_device_and_why(walk, page):
     page.act("New product", "Create", {"Name": "thermo"})
     page.inspect("product", "${product}/${device}/up/#")
     page.click("All")
-    page.act("New device", "Create", {"Name": "dev7"})
-    page.act("Edit", "Save", {"Definition": '{"tags": {"site": "Lyon"}}'})
+    page.act("New device", "Create", {"Name": "dev7", "Logs in with": "Nothing that is stored here"})
+    page.ask("Edit")
+    page.click("JSON")
+    page.answer("Save", {"Definition": '{"tags": {"site": "Lyon"}}'})
     page.ask("New secret")
     page.click("New secret")
     page.see("never shown again")
     page.answer("Close")
-    page.inspect("device", "site: Lyon", "1 secret")
+    page.inspect("device", "site: Lyon", "1 password")
     walk.api("PUT", "/v1/devices/thermo/dev6", {"enabled": True})
-    walk.open("devices?product=thermo&from=dev7")
+    walk.open("devices?product=thermo&search=dev7")
     page.inspect("devices", "thermo/dev7")
     page.miss("dev6")
 
@@ -453,6 +455,8 @@ def test_what_is_watched(walk, page):
     walk.open("overview")
     page.do("wait", "canvas", "visible")
     page.inspect("overview", "Every message is accounted for", "Control group")
+    walk.until("processor, memory and disk of each node", lambda: len(page.texts(".usage meter")) == 9)
+    assert all(page.do("evaluate", "[...document.querySelectorAll('meter[aria-label^=Memory]')].map(m => m.value)"))
     page.do("evaluate", "(f => { window.asked = []; window.fetch = (...a) => (asked.push(a[0]), f(...a)) })(fetch)")
     before = page.texts(".sums")
     walk.client("counted").publish("anything", "")
@@ -544,7 +548,7 @@ def make_cluster(program):
         config["api"]["auth"] = "required"
         config["alarms"] = {"raise_after_s": 0}
         config["listeners"].append({"type": "tcp", "bind": f"{node.host}:{DEVICE_PORT}", "plaintext": True,
-                                    "auth": ["password"]})
+                                    "auth": ["password", "hmac"], "product": "people"})
         (node.folder / "config.json").write_text(json.dumps(config))
     return cluster
 

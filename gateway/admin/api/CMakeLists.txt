@@ -1,5 +1,5 @@
 causeway_library(gateway_api COLD
-  SOURCES api.cc audit_api.cc audit_search.cc rule_notes.cc backup_api.cc canary.cc changes.cc cluster_api.cc device_passwords.cc devices_api.cc devices_import.cc devices_replace.cc documents_api.cc guard.cc json_body.cc
+  SOURCES api.cc audit_api.cc audit_search.cc rule_notes.cc backup_api.cc canary.cc changes.cc cluster_api.cc device_passwords.cc devices_api.cc devices_import.cc devices_list.cc devices_replace.cc documents_api.cc guard.cc json_body.cc
           memory.cc messages_api.cc metrics.cc node_part.cc record_client.cc refusals.cc register_api.cc rules_api.cc rules_trial.cc secrets.cc time_text.cc whole_lists.cc
           fast_json.cc json_fields.cc queue_backlog.cc queue_definitions.cc queue_errors.cc queue_json.cc queue_request.cc queue_settings.cc
           queue_traffic.cc queue_transactions.cc queues_api.cc

@@ -74,8 +74,9 @@ Api::Api(io::Loop& loop, const ApiOptions& options, const ApiParts& parts, MoreM
       marking_(std::make_unique<Marking>(loop, parts.recorder)),
       guard_(loop, options.access, parts.directory, parts.log),
       documents_(std::make_unique<DocumentsApi>(loop, parts.node, parts.directory, records_)),
-      devices_(std::make_unique<DevicesApi>(
-          parts.directory, records_, offload_to_threads(loop, parts.gateway.shards().size()))),
+      devices_(std::make_unique<DevicesApi>(parts.directory, records_,
+                                            offload_to_threads(loop, parts.gateway.shards().size()),
+                                            parts.questions)),
       queue_timer_(loop, [this] { queue_client_->calls.on_timer(); }) {}
 
 void Api::attach() {

@@ -59,6 +59,7 @@ struct EvaluatedRules {
 };
 
 class ClusterApi;
+class Questions;
 class RulesApi;
 class WholeLists;
 class DocumentsApi;
@@ -89,6 +90,7 @@ struct ApiParts {
     // Takes lines for the program's log.
     std::function<void(const std::string&)> warn = [](const std::string&) {};
     trace::Recorder* recorder = nullptr;  // null: nothing is traced
+    Questions* questions = nullptr;       // null: no device is listed as online
 };
 
 class Api final : public SubmitterEvents {

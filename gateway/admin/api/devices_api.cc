@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/message/level.h"
+#include "gateway/admin/api/devices_list.h"
 #include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/secrets.h"
 
@@ -11,17 +12,7 @@ namespace causeway::api {
 namespace {
 
 constexpr std::string_view kDevices = "/v1/devices";
-constexpr std::uint32_t kListMax = 1'000;
 constexpr int kEditTries = 4;
-
-Json device_json(const Record& record) {
-    const auto device = auth::decode_device(record.key, record.value);
-    Json json = device ? Json::parse(auth::to_json(*device, auth::Secrets::kHidden))
-                       : Json{{"problem", "of a version this program cannot read"}};
-    json["key"] = record.key;
-    json["revision"] = record.revision;
-    return json;
-}
 
 bool takes_secrets(const auth::SchemeSet& schemes) {
     return schemes.has(auth::Scheme::kHmac) || schemes.has(auth::Scheme::kPsk) ||
@@ -69,18 +60,6 @@ auto new_password_for(const std::string& key, const Rotation& how, bool useful,
 
 }  // namespace
 
-// Asks every set in turn and merges what they have.
-struct DevicesApi::Listing {
-    io::HttpResponder responder;
-    RecordQuery query;
-    std::uint32_t max = 0;
-    std::size_t asked = 0;
-    std::vector<Record> records;
-    // Behind the least of these a set may hold more than it said.
-    std::string complete_to;
-    bool more = false;
-};
-
 // Reads a device, changes it and writes it back if nobody else did; else again.
 struct DevicesApi::Edit {
     std::string key;
@@ -90,6 +69,15 @@ struct DevicesApi::Edit {
     int tries = 0;
 };
 
+Json device_json(const Record& record) {
+    const auto device = auth::decode_device(record.key, record.value);
+    Json json = device ? Json::parse(auth::to_json(*device, auth::Secrets::kHidden))
+                       : Json{{"problem", "of a version this program cannot read"}};
+    json["key"] = record.key;
+    json["revision"] = record.revision;
+    return json;
+}
+
 io::HttpResponse unavailable() {
     io::HttpResponse busy = error(503, "the device's set has no leader: try again");
     busy.headers.emplace_back("Retry-After", "1");
@@ -98,14 +86,6 @@ io::HttpResponse unavailable() {
 
 io::HttpResponse hashing_is_busy() {
     io::HttpResponse busy = error(503, "nothing was done: too many passwords wait to be hashed");
-    busy.headers.emplace_back("Retry-After", "1");
-    return busy;
-}
-
-// A page without a part of the devices would look complete to who reads on behind it.
-io::HttpResponse no_answer_of(GroupId set) {
-    io::HttpResponse busy =
-        error(503, "set " + std::to_string(set.value()) + " does not answer: try again");
     busy.headers.emplace_back("Retry-After", "1");
     return busy;
 }
@@ -171,7 +151,7 @@ void DevicesApi::handle(const io::HttpRequest& request, io::HttpResponder respon
     std::string_view rest = std::string_view(request.path).substr(kDevices.size());
     if (rest.empty()) {
         if (request.method == "GET") {
-            list(request, std::move(responder));
+            list_devices(records_, questions_, request, std::move(responder));
         } else {
             responder.respond(not_allowed(request, "GET", "use GET, or POST /v1/devices/import"));
         }
@@ -208,68 +188,6 @@ void DevicesApi::handle(const io::HttpRequest& request, io::HttpResponder respon
         responder.respond(not_allowed(request, "GET, PUT, DELETE",
                                       "use GET, PUT or DELETE, or POST …/enable, disable, rotate"));
     }
-}
-
-// --- lists -------------------------------------------------------------------------------------
-
-void DevicesApi::list(const io::HttpRequest& request, io::HttpResponder responder) {
-    const auto max = number_of(request, "max", 100);
-    const std::string product = request.query_value("product").value_or("");
-    if (!max || *max == 0 || *max > kListMax || (!product.empty() && !auth::is_name(product))) {
-        responder.respond(error(400, "max is 1 to 1000; product is a product's name"));
-        return;
-    }
-    auto listing =
-        std::make_shared<Listing>(Listing{std::move(responder), {}, 0, 0, {}, {}, false});
-    listing->max = static_cast<std::uint32_t>(*max);
-    listing->query.key = product.empty() ? "" : product + "/";
-    listing->query.prefix = true;
-    listing->query.after = request.query_value("after").value_or("");
-    listing->query.max = listing->max;
-    list_next(listing);
-}
-
-void DevicesApi::list_next(const std::shared_ptr<Listing>& listing) {
-    if (listing->asked == records_.sets().size()) {
-        finish_list(*listing);
-        return;
-    }
-    const GroupId set = records_.sets()[listing->asked++];
-    records_.scan(set, listing->query, [this, listing, set](const RecordsFound* found) {
-        if (found == nullptr) {
-            listing->responder.respond(no_answer_of(set));
-            return;
-        }
-        if (found->more && !found->records.empty()) {
-            const std::string& last = found->records.back().key;
-            listing->complete_to = listing->more ? std::min(listing->complete_to, last) : last;
-            listing->more = true;
-        }
-        listing->records.insert(listing->records.end(), found->records.begin(),
-                                found->records.end());
-        list_next(listing);
-    });
-}
-
-void DevicesApi::finish_list(Listing& listing) {
-    std::sort(listing.records.begin(), listing.records.end(),
-              [](const Record& a, const Record& b) { return a.key < b.key; });
-    Json devices = Json::array();
-    bool more = listing.more;
-    std::string last;
-    for (const Record& record : listing.records) {
-        if (devices.size() == listing.max || (listing.more && record.key > listing.complete_to)) {
-            more = true;
-            break;
-        }
-        devices.push_back(device_json(record));
-        last = record.key;
-    }
-    Json body{{"devices", std::move(devices)}};
-    if (more && !last.empty()) {
-        body["next"] = last;
-    }
-    listing.responder.respond(ok(body));
 }
 
 // --- one device --------------------------------------------------------------------------------

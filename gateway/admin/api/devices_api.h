@@ -1,7 +1,7 @@
 // Devices by HTTP: records of the sets (docs/api.md, "Devices"). Inside this module; the API's
 // loop.
 //
-// devices_api.cc lists and single devices · devices_import.cc many at once · devices_replace.cc one
+// devices_api.cc single devices · devices_import.cc many at once · devices_replace.cc one
 // over the one that is there.
 #pragma once
 
@@ -29,10 +29,16 @@ namespace causeway::api {
 inline constexpr std::size_t kImportLinesMax = 2'000;  // of a request
 inline constexpr std::size_t kImportsMax = 32;         // at once
 
+class Questions;
+
 class DevicesApi {
 public:
-    DevicesApi(const registry::Directory& directory, RecordClient& records, Offload offload)
-        : directory_(directory), records_(records), offload_(std::move(offload)) {}
+    DevicesApi(const registry::Directory& directory, RecordClient& records, Offload offload,
+               Questions* questions = nullptr)
+        : directory_(directory),
+          records_(records),
+          questions_(questions),
+          offload_(std::move(offload)) {}
 
     // Effect: answers a request for /v1/devices or below.
     void handle(const io::HttpRequest& request, io::HttpResponder responder);
@@ -40,7 +46,6 @@ public:
     void on_room();
 
 private:
-    struct Listing;
     struct Import;
     // Changes a device that has this revision. The answer to give when that is stored; with another
     // status than 200: at once, and nothing is.
@@ -72,9 +77,6 @@ private:
     [[nodiscard]] std::string fault_of(const auth::Device& device) const;
     [[nodiscard]] Generate settled(Generate wish, const auth::Device& device,
                                    const std::string& clear_password) const;
-    void list(const io::HttpRequest& request, io::HttpResponder responder);
-    void list_next(const std::shared_ptr<Listing>& listing);
-    void finish_list(Listing& listing);
     void show(const std::string& key, io::HttpResponder responder);
     void put(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
     void erase(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
@@ -100,6 +102,7 @@ private:
 
     const registry::Directory& directory_;
     RecordClient& records_;
+    Questions* questions_;  // null: nobody is online
     Offload offload_;
     std::list<std::shared_ptr<Import>> imports_;
 };

@@ -19,6 +19,9 @@ namespace {
 using api::Json;
 
 constexpr std::size_t kUsernameBytesMax = 256;
+// Of one device in an answer, which then stays small for 1,024 devices.
+constexpr std::size_t kIdsOfADeviceMax = 5;
+constexpr std::size_t kIdOfADeviceBytesMax = 128;
 
 // The details of any of the questions, and who answers.
 struct ClientQuestion {
@@ -150,6 +153,7 @@ Json live_json(const LiveFacts& facts, const std::string& node) {
 // What one loop says to any of the questions.
 struct LoopSays {
     std::vector<LiveFacts> connections;
+    std::vector<std::pair<std::string, std::string>> devices;  // keys and client ids
     bool more = false;
     Events events;
     std::uint64_t forgotten_ms = 0;
@@ -160,6 +164,17 @@ LoopSays loop_finds(net::Connections& all, const ClientQuestion& asked) {
     for (const std::string& id : asked.ids) {
         if (net::Connection* connection = all.roster().find(id)) {
             says.connections.push_back(live_facts(*connection));
+        }
+    }
+    return says;
+}
+
+LoopSays loop_finds_devices(net::Connections& all, const ClientQuestion& asked) {
+    LoopSays says;
+    for (const std::string& key : asked.ids) {
+        for (net::Connection* one : all.roster().of_device(key, kIdsOfADeviceMax)) {
+            says.devices.emplace_back(key,
+                                      one->session().client_id().substr(0, kIdOfADeviceBytesMax));
         }
     }
     return says;
@@ -212,7 +227,13 @@ std::string node_answer(std::vector<LoopSays> loops, const ClientQuestion& asked
     std::vector<ConnectedPage<LiveFacts>> pages;
     Events events;
     std::uint64_t forgotten_ms = 0;
+    Json devices = Json::object();
     for (LoopSays& one : loops) {
+        for (const auto& [key, client_id] : one.devices) {
+            if (Json& ids = devices[key]; ids.size() < kIdsOfADeviceMax) {
+                ids.push_back(client_id);
+            }
+        }
         pages.push_back({std::move(one.connections), one.more});
         events.insert(events.end(), one.events.begin(), one.events.end());
         forgotten_ms = std::max(forgotten_ms, one.forgotten_ms);
@@ -221,6 +242,7 @@ std::string node_answer(std::vector<LoopSays> loops, const ClientQuestion& asked
     events.resize(std::min(events.size(), asked.limit));
     const auto page = merge_connected(std::move(pages), asked.limit);
     Json answer{{"connections", Json::array()},
+                {"devices", std::move(devices)},
                 {"more", page.more},
                 {"events", pack_events(events)},
                 {"forgotten_ms", forgotten_ms},
@@ -275,6 +297,7 @@ void answer_about_clients(io::Loop& loop, api::Questions& questions, net::Gatewa
         });
     };
     add("client-find", loop_finds);
+    add("device-find", loop_finds_devices);
     add("client-list", loop_lists);
     add("client-kick", loop_kicks);
     add("client-history", loop_remembers);

@@ -23,6 +23,11 @@ bool is_stray(Connection& connection) {
            !id_of(&connection).starts_with(device.substr(0, device.find('/') + 1));
 }
 
+bool is_aliased(Connection& connection) {
+    const std::string_view device = device_of(connection);
+    return !device.empty() && id_of(&connection) != device;
+}
+
 }  // namespace
 
 std::string_view device_of(Connection& connection) {
@@ -34,12 +39,16 @@ std::string_view device_of(Connection& connection) {
 }
 
 Roster::Place Roster::Order::place_of(Connection* connection) const {
-    return {by_product ? product_of(connection) : std::string_view{}, id_of(connection)};
+    if (by == By::kId) {
+        return {{}, id_of(connection)};
+    }
+    return {by == By::kProduct ? product_of(connection) : device_of(*connection),
+            id_of(connection)};
 }
 
 int Roster::Order::compare(const Place& a, const Place& b) const {
-    const int products = by_product ? a.product.compare(b.product) : 0;
-    return products != 0 ? products : a.client_id.compare(b.client_id);
+    const int owners = by == By::kId ? 0 : a.owner.compare(b.owner);
+    return owners != 0 ? owners : a.client_id.compare(b.client_id);
 }
 
 bool Roster::Order::operator()(Connection* a, Connection* b) const {
@@ -55,6 +64,9 @@ void Roster::add(Connection& connection) {
     if (is_stray(connection)) {
         strays_.insert(&connection);
     }
+    if (is_aliased(connection)) {
+        aliased_.insert(&connection);
+    }
 }
 
 void Roster::remove(Connection& connection) {
@@ -62,11 +74,26 @@ void Roster::remove(Connection& connection) {
     if (is_stray(connection)) {
         CW_CHECK(strays_.erase(&connection) == 1, "a connection keeps its place");
     }
+    if (is_aliased(connection)) {
+        CW_CHECK(aliased_.erase(&connection) == 1, "a connection keeps its place");
+    }
 }
 
 Connection* Roster::find(std::string_view client_id) const {
     const auto at = all_.lower_bound(Place{{}, client_id});
     return at != all_.end() && id_of(*at) == client_id ? *at : nullptr;
+}
+
+std::vector<Connection*> Roster::of_device(std::string_view key, std::size_t limit) const {
+    std::vector<Connection*> found;
+    if (Connection* own = find(key); own != nullptr && limit > 0 && device_of(*own) == key) {
+        found.push_back(own);
+    }
+    for (auto at = aliased_.lower_bound(Place{key, {}});
+         at != aliased_.end() && found.size() < limit && device_of(**at) == key; ++at) {
+        found.push_back(*at);
+    }
+    return found;
 }
 
 std::vector<Connection*> Roster::walk(const Index& index, std::string_view product,

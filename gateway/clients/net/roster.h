@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string_view>
 #include <vector>
 
@@ -27,17 +28,20 @@ public:
     // `product`: only its devices, and whoever has an id below "PRODUCT/"; empty: any client.
     [[nodiscard]] std::vector<Connection*> page(std::string_view product, std::string_view prefix,
                                                 std::string_view after, std::size_t limit) const;
+    // The first `limit` connections of the device with this key, whatever their ids.
+    [[nodiscard]] std::vector<Connection*> of_device(std::string_view key, std::size_t limit) const;
 
 private:
     // In front of all connections of this id.
     struct Place {
-        std::string_view product;
+        std::string_view owner;  // the product or the device, if the order has one
         std::string_view client_id;
     };
-    // By product if asked for, by id, and then the newest first.
+    enum class By : std::uint8_t { kId, kProduct, kDevice };
+    // By product or device if asked for, by id, and then the newest first.
     struct Order {
         using is_transparent = void;
-        bool by_product;
+        By by;
 
         [[nodiscard]] Place place_of(Connection* connection) const;
         [[nodiscard]] int compare(const Place& a, const Place& b) const;
@@ -53,9 +57,11 @@ private:
                                          std::string_view prefix, std::string_view after,
                                          std::size_t limit);
 
-    Index all_{Order{false}};
+    Index all_{Order{By::kId}};
     // The devices whose ids do not begin with "PRODUCT/". The others stand together in all_.
-    Index strays_{Order{true}};
+    Index strays_{Order{By::kProduct}};
+    // The devices whose ids are not their keys. The others are found in all_.
+    Index aliased_{Order{By::kDevice}};
 };
 
 }  // namespace causeway::net

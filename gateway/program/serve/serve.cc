@@ -306,7 +306,8 @@ Result<> Hub::open_api() {
     auto api = ApiServer::open(
         admin_, config_, api_tls_,
         {*node_, *gateway_, directory_, routes_, nullptr,
-         [this] { return problems_of(standings()); }, nullptr, &ring_},
+         [this] { return problems_of(standings()); }, nullptr, &ring_,
+         questions_ ? &*questions_ : nullptr},
         [this] { return more_metrics(); }, evaluated());
     if (!api) {
         exit_status_ = api.error().damaged ? kExitDisk : kExitNotNow;

@@ -1,85 +1,67 @@
 // The registry (docs/devices.md).
 import { useWatch } from "../../hub/hooks";
-import { change } from "../../hub/request";
 import { may } from "../../hub/session";
-import { decode, encode, go, useRoute, withQuery } from "../../route";
-import { type Question, Action, Card, Filters, Loaded, Name, Pager, Table, View, jsonOf } from "../../ui";
-import { type Device, type Product, Enabled, Entry, credentialsOf, pathOf, tagsOf } from "./entry";
+import { decode, useRoute } from "../../route";
+import { count } from "../../text/format";
+import { Action, Badge, Card, Filters, Loaded, Name, Notice, Pager, Table, View } from "../../ui";
+import { Enabled, Entry, Online, credentialsOf, tagsOf } from "./entry";
+import { addDevice, addProduct } from "./forms";
+import { type Product, namesOf, pathOf } from "./model";
+import { useDevices } from "./search";
 
-const NEW_PRODUCT = `{
-  "auth": ["x509", "hmac", "password"],
-  "permissions": [
-    {"effect": "allow", "action": "publish", "topics": ["\${product}/\${device}/up/#"]},
-    {"effect": "allow", "action": "subscribe", "topics": ["\${product}/\${device}/down/#"]}
-  ]
-}`;
-
-const addProduct = (): Question => ({
-  title: "New product",
-  submit: "Create",
-  wide: true,
-  fields: [
-    { name: "name", label: "Name", required: true },
-    { name: "text", label: "Definition", type: "lines", value: NEW_PRODUCT, required: true },
-  ],
-  async run({ name = "", text }) {
-    await change("PUT", `/v1/products/${pathOf([name])}?revision=0`, jsonOf("The definition", text));
-    go(`#/products/${encode(name)}`);
-    return "The product is created.";
-  },
-});
-
-const addDevice = (options: [string, string][], value?: string): Question => ({
-  title: "New device",
-  submit: "Create",
-  fields: [
-    { name: "product", label: "Product", options, value },
-    { name: "name", label: "Name", required: true },
-  ],
-  async run({ product = "", name = "" }) {
-    await change("PUT", `/v1/devices/${pathOf([product, name])}?revision=0`, {});
-    go(`#/devices/${pathOf([product, name])}`);
-    return "The device is created. Give it a secret, unless it has a certificate.";
-  },
-});
-
-/** The list begins behind a key. This one lies just before those that begin with `start`. */
-const justBefore = (start: string) =>
-  `${start.slice(0, -1)}${String.fromCharCode(start.charCodeAt(start.length - 1) - 1)}~`;
-
-function DeviceList({ options }: { options: [string, string][] }) {
-  const { product, from, after } = useRoute().query;
-  const start = from && justBefore(product && !from.includes("/") ? `${product}/${from}` : from);
-  const list = useWatch<{ devices: Device[] }>(withQuery("/v1/devices", { product, after: after ?? start, max: 50 }));
+function DeviceList({ products }: { products: Product[] }) {
+  const { product, search, online, after } = useRoute().query;
+  const list = useDevices({ product, search, online, after });
+  function whyEmpty() {
+    if (list.searching) return "None so far.";
+    if (search || online) return "No device matches.";
+    return products.length
+      ? "There is no device here. Add one, or many with the command causeway device import."
+      : "Every device belongs to a product, so create a product first.";
+  }
   return (
     <>
       <Filters
         fields={[
-          { name: "product", label: "Product", options: [["", "All"], ...options] },
-          { name: "from", label: "Begin at", example: product ? "name" : "product/name" },
+          { name: "search", label: "Name or tag contains" },
+          {
+            name: "product",
+            label: "Product",
+            options: [["", "All"], ...products.map(({ name }): [string, string] => [name, name])],
+          },
+          {
+            name: "online",
+            label: "Status",
+            options: [
+              ["", "Any"],
+              ["true", "Online"],
+              ["false", "Offline"],
+            ],
+          },
         ]}
       />
       <Card>
+        <Notice>{list.searching && `Searching. ${count(list.data?.examined ?? 0, "device")} so far…`}</Notice>
         <Loaded from={list}>
           {({ devices }) => (
             <Table
               rows={devices}
               id={(device) => device.key}
-              empty={
-                options.length
-                  ? "There is no device here. Add one, or many with the command causeway device import."
-                  : "Every device belongs to a product, so create a product first."
-              }
+              empty={whyEmpty()}
               columns={[
-                ["Device", (device) => <Name of={device.key} to={`#/devices/${device.key}`} />, "wide"],
-                ["State", (device) => <Enabled {...device} />],
+                ["Device", ({ key }) => <Name of={key} to={`#/devices/${pathOf(namesOf(key))}`} />, "wide"],
+                [
+                  "Status",
+                  (device) =>
+                    device.enabled === false ? <Badge tone="warn">disabled</Badge> : <Online online={device.online} />,
+                ],
                 ["Credentials", credentialsOf],
                 ["Tags", tagsOf, "wide"],
               ]}
             />
           )}
         </Loaded>
-        <Pager next={list.data?.next} />
+        {!list.searching && <Pager next={list.data?.next} />}
       </Card>
     </>
   );
@@ -108,7 +90,7 @@ export function Devices() {
   const area = parts[0] === "products" ? "products" : "devices";
   const list = useWatch<{ products: Product[] }>(!parts[1] && "/v1/products");
   if (parts[1]) return <Entry area={area} names={parts.slice(1, 3).map(decode)} />;
-  const options = (list.data?.products ?? []).map(({ name }): [string, string] => [name, name]);
+  const products = list.data?.products ?? [];
   return (
     <View
       title="Devices"
@@ -119,16 +101,14 @@ export function Devices() {
       actions={
         <>
           {may("products") && <Action label="New product" ask={addProduct} />}
-          {may("devices") && options.length > 0 && (
-            <Action label="New device" look="primary" ask={() => addDevice(options, query.product)} />
+          {may("devices") && products.length > 0 && (
+            <Action label="New device" look="primary" ask={() => addDevice(products, query.product)} />
           )}
         </>
       }
     >
       <Loaded from={list}>
-        {({ products }) =>
-          area === "products" ? <ProductList products={products} /> : <DeviceList options={options} />
-        }
+        {() => (area === "products" ? <ProductList products={products} /> : <DeviceList products={products} />)}
       </Loaded>
     </View>
   );

@@ -1,39 +1,14 @@
 // One device or one product. The API treats the two alike.
 import { useWatch } from "../../hub/hooks";
-import { Refusal, change } from "../../hub/request";
+import { change } from "../../hub/request";
 import { may } from "../../hub/session";
-import { encode, go, withQuery } from "../../route";
+import { go, withQuery } from "../../route";
 import { count, words } from "../../text/format";
-import { type Question, Action, Badge, Block, Card, Facts, Loaded, Name, Notice, Table, View, jsonOf } from "../../ui";
+import { type Question, Action, Badge, Card, Facts, Loaded, Name, Notice, Table, View } from "../../ui";
 import { clientLink } from "../clients/model";
-
-interface Registered {
-  name: string;
-  revision: number;
-  enabled: boolean;
-  problem?: string;
-  permissions?: { effect: string; action: string; topics?: string[]; qos?: number[] }[];
-  limits?: Record<string, number>;
-}
-
-export interface Product extends Registered {
-  description?: string;
-  auth?: string[];
-  registration?: { enabled: boolean };
-}
-
-export interface Device extends Registered {
-  key: string;
-  product: string;
-  client_id?: string;
-  secrets?: number;
-  passwords?: number;
-  certificates?: number;
-  tags?: Record<string, string>;
-}
-
-/** The registry takes the colon of a name as it is. */
-export const pathOf = (names: string[]) => names.map(encode).join("/").replaceAll("%3A", ":");
+import { renewDevice, renewProduct } from "./credentials";
+import { addDevice, edit } from "./forms";
+import { type Device, type DevicePage, type Product, type Registered, pathOf } from "./model";
 
 export const tagsOf = ({ tags = {} }: Device) =>
   Object.entries(tags)
@@ -53,57 +28,21 @@ export function Enabled({ enabled }: Registered) {
   return enabled ? <Badge tone="good">enabled</Badge> : <Badge tone="warn">disabled</Badge>;
 }
 
-const edit = (path: string, title: string, { revision, ...record }: Registered): Question => ({
-  title: `Edit ${title}`,
-  submit: "Save",
-  wide: true,
-  fields: [
-    {
-      name: "text",
-      label: "Definition",
-      type: "lines",
-      required: true,
-      value: JSON.stringify(record, null, 2),
-      hint: "Secrets stay as they are while their count stands in their place.",
-    },
-  ],
-  run: ({ text }) => change("PUT", withQuery(path, { revision }), jsonOf("The definition", text)).then(() => "Saved."),
-});
+/** Undefined: the node is too old to say. */
+export function Online({ online }: { online?: boolean }) {
+  return online ? <Badge tone="good">online</Badge> : online === false && <Badge>offline</Badge>;
+}
 
-function rotate(path: string, title: string, revision: number): Question {
-  let again: number | undefined; // docs/api.md, "Rotate a secret"
-  return {
-    title: `Make a new secret for ${title}?`,
-    fields: [
-      {
-        name: "grace_s",
-        label: "The old secret stays valid",
-        options: [
-          ["86400", "For a day"],
-          ["604800", "For a week"],
-          ["0", "No longer"],
-        ],
-      },
-    ],
-    async run({ grace_s }) {
-      const { secret } = await change<{ secret: string }>("POST", `${path}/rotate`, {
-        grace_s: Number(grace_s),
-        again,
-      }).catch((problem: Refusal) => {
-        if ([0, 503].includes(problem.status) && !problem.message.startsWith("nothing was done")) again = revision;
-        throw problem;
-      });
-      return {
-        title: "The new secret",
-        body: (
-          <>
-            <p>Copy it now. It is never shown again.</p>
-            <Block text={secret} />
-          </>
-        ),
-      };
-    },
-  };
+function Connections({ of: { key: own, client_id } }: { of: Device }) {
+  const path = withQuery("/v1/devices", { prefix: own, presence: "true", max: 1 });
+  const listed = useWatch<DevicePage>(path).data?.devices.find(({ key }) => key === own);
+  const ids = listed?.online ? listed.client_ids : [own, client_id];
+  return (
+    <div class="actions">
+      <Online online={listed?.online} />
+      {ids?.map(clientLink)}
+    </div>
+  );
 }
 
 const toggle = (path: string, title: string, enabled: boolean): Question => ({
@@ -127,7 +66,7 @@ function factsOf(record: Device | Product) {
   if ("key" in record) {
     return {
       Product: <Name of={record.product} to={`#/products/${record.product}`} />,
-      "Connection and history": <div class="actions">{[record.key, record.client_id].map(clientLink)}</div>,
+      "Connection and history": <Connections of={record} />,
       Credentials: credentialsOf(record),
       Tags: tagsOf(record),
     };
@@ -140,7 +79,7 @@ function factsOf(record: Device | Product) {
     Devices: (
       <>
         <a href={withQuery("#/devices", { product })}>All</a> ·{" "}
-        <a href={withQuery("#/clients", { product })}>Connected</a>
+        <a href={withQuery("#/devices", { product, online: "true" })}>Online</a>
       </>
     ),
   };
@@ -159,9 +98,12 @@ export function Entry({ area, names }: { area: "devices" | "products"; names: st
         known &&
         may(area) && (
           <>
+            {!("key" in known) && may("devices") && (
+              <Action label="New device" look="primary" ask={() => addDevice([known])} />
+            )}
             <Action label="Edit" ask={() => edit(path, title, known)} />
             {("key" in known || known.registration?.enabled) && (
-              <Action label="New secret" ask={() => rotate(path, title, known.revision)} />
+              <Action label="New secret" ask={() => ("key" in known ? renewDevice(known) : renewProduct(known))} />
             )}
             <Action
               label={known.enabled ? "Disable" : "Enable"}

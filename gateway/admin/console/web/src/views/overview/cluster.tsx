@@ -1,6 +1,7 @@
+import { useWatch } from "../../hub/hooks";
 import { withQuery } from "../../route";
-import { duration, number } from "../../text/format";
-import { Badge, Card, Name, Table } from "../../ui";
+import { bytes, count, duration, number } from "../../text/format";
+import { type Column, Badge, Card, Name, Table, Text } from "../../ui";
 
 export interface Fsync {
   mean_ms: number | null;
@@ -47,7 +48,42 @@ function stateOf(node: Node) {
   return node.draining ? <Badge tone="warn">draining</Badge> : <Badge tone="good">up</Badge>;
 }
 
+type Resources = { name: string } & Record<
+  "cpu_cores_used" | "cpu_cores" | "memory_bytes" | "memory_limit_bytes" | "disk_free_bytes" | "disk_total_bytes",
+  number
+>;
+
+const FULL = 0.9;
+
+function Usage({ what, share, text }: { what: string; share: number; text: string }) {
+  return (
+    <div class="usage">
+      {number(Math.round(100 * (share || 0)))} %<meter aria-label={what} value={share || 0} high={FULL} optimum={0} />
+      <small>{text}</small>
+    </div>
+  );
+}
+
+const USAGES: Record<string, (of: Resources) => [share: number, text: string]> = {
+  CPU: (of) => [of.cpu_cores_used / of.cpu_cores, `of ${count(of.cpu_cores, "core")}`],
+  Memory: (of) => [
+    of.memory_bytes / of.memory_limit_bytes,
+    `${bytes(of.memory_bytes)} of ${bytes(of.memory_limit_bytes)}`,
+  ],
+  Disk: (of) => [1 - of.disk_free_bytes / of.disk_total_bytes, `${bytes(of.disk_free_bytes)} free`],
+};
+
 export function Nodes({ nodes }: Cluster) {
+  const resources = useWatch<{ nodes: Resources[] }>("/v1/cluster/resources").data?.nodes;
+  const usages = Object.entries(USAGES).map(([what, read]): Column<Node> => [
+    what,
+    (node) => {
+      const figures = resources?.find(({ name }) => name === node.name);
+      if (!figures) return "–";
+      const [share, text] = read(figures);
+      return <Usage what={`${what} of ${node.name}`} share={share} text={text} />;
+    },
+  ]);
   return (
     <Card title="Nodes">
       <Table
@@ -60,11 +96,14 @@ export function Nodes({ nodes }: Cluster) {
             (node) => (
               <>
                 <Name of={node.name} to={withQuery("#/log", { node: node.name })} /> {stateOf(node)}
+                <small>
+                  <Text of={node.address} />
+                </small>
               </>
             ),
             "wide",
           ],
-          ["Address", (node) => node.address, "wide"],
+          ...usages,
           ["Version", (node) => node.version],
           ["Up for", (node) => node.uptime_s && duration(node.uptime_s), "number"],
           ["Leads", (node) => `${node.leads} of ${node.replicas}`, "number"],

@@ -1,0 +1,25 @@
+// GET /v1/devices: a page of the devices of all sets, searched and with who is online (docs/api.md,
+// "List and search"). Inside this module; the API's loop.
+#pragma once
+
+#include <cstddef>
+
+#include "core/io/http_server.h"
+#include "gateway/admin/api/json_body.h"
+#include "gateway/admin/api/record_client.h"
+
+namespace causeway::api {
+
+class Questions;
+
+// A search answers when it has looked at so many devices, even if its page is not full.
+inline constexpr std::size_t kDevicesExaminedMax = 20'000;
+
+// Effect: answers, later. Without `questions` nobody is online. Both must outlive the loop's run.
+void list_devices(RecordClient& records, Questions* questions, const io::HttpRequest& request,
+                  io::HttpResponder responder);
+
+// As the API shows it, without its secrets. In devices_api.cc.
+[[nodiscard]] Json device_json(const Record& record);
+
+}  // namespace causeway::api

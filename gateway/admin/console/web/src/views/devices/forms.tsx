@@ -1,0 +1,181 @@
+// The forms of a product and of a device.
+import { useState } from "preact/hooks";
+import { change } from "../../hub/request";
+import { go, withQuery } from "../../route";
+import { pretty } from "../../text/json";
+import { type Question, Bound, Choices, Document, Input, More, Repeat, objectOf } from "../../ui";
+import { type Told, CredentialFields, reveal, waysOf } from "./credentials";
+import { type Device, type Product, pathOf } from "./model";
+
+const NEW_PRODUCT = `{
+  "auth": ["password"],
+  "permissions": [
+    {"effect": "allow", "action": "publish", "topics": ["\${product}/\${device}/up/#"]},
+    {"effect": "allow", "action": "subscribe", "topics": ["\${product}/\${device}/down/#"]}
+  ]
+}`;
+
+const SCHEMES: [string, string][] = [
+  ["password", "Password"],
+  ["x509", "Certificate"],
+  ["psk", "Pre-shared key"],
+  ["hmac", "Signed user name"],
+  ["scram", "SCRAM"],
+  ["jwt", "JWT"],
+  ["http", "HTTP callback"],
+];
+
+const EFFECTS: [string, string][] = [
+  ["allow", "Allow"],
+  ["deny", "Deny"],
+];
+
+const ACTIONS: [string, string][] = [
+  ["publish", "Publish"],
+  ["subscribe", "Subscribe"],
+  ["both", "Publish and subscribe"],
+];
+
+function Permissions({ hint }: { hint: string }) {
+  return (
+    <Repeat
+      at={["permissions"]}
+      label="Permissions"
+      noun="permission"
+      hint={`${hint} Topics may hold \${product}, \${device} and \${username}.`}
+      fresh={{ effect: "allow", action: "publish", topics: [] }}
+    >
+      {(at) => (
+        <>
+          <Bound at={[...at, "effect"]} label="Effect" options={EFFECTS} />
+          <Bound at={[...at, "action"]} label="Action" options={ACTIONS} />
+          <Bound at={[...at, "topics"]} label="Topics, one on each line" kind="list" required />
+        </>
+      )}
+    </Repeat>
+  );
+}
+
+function Limit({ name, label, unset = "no limit" }: { name: string; label: string; unset?: string }) {
+  return <Bound at={["limits", name]} label={label} kind="number" example={unset} />;
+}
+
+function ProductFields() {
+  return (
+    <>
+      <Bound at={["description"]} label="Description" />
+      <Choices at={["auth"]} label="Its devices log in with" options={SCHEMES} />
+      <Permissions hint="The first that applies decides, and without one the answer is no." />
+      <More label="Limits and options" keys={["limits", "filter_deliveries", "any_client_id", "registration"]}>
+        <Limit name="connections_max" label="Connections to one node" />
+        <Limit name="sessions_max" label="Sessions of a user in each set" unset="1000" />
+        <Limit name="publish_rate_max" label="Messages a second" />
+        <Limit name="publish_bytes_rate_max" label="Bytes a second" />
+        <Bound at={["filter_deliveries"]} kind="flag" label="Grant every subscription, and filter its messages" />
+        <Bound at={["any_client_id"]} kind="flag" label="Allow any client id, even that of another's session" />
+        <Bound at={["registration", "enabled"]} kind="flag" label="Devices may fetch their own secret" />
+      </More>
+    </>
+  );
+}
+
+function DeviceFields() {
+  return (
+    <>
+      <Bound at={["tags"]} label="Tags, one on each line" kind="pairs" example="site: Lyon" />
+      <More label="Its own client id, limits and permissions" keys={["client_id", "limits", "permissions"]}>
+        <Bound at={["client_id"]} label="A further client id" />
+        <Limit name="publish_rate_max" label="Messages a second" unset="as its product" />
+        <Limit name="publish_bytes_rate_max" label="Bytes a second" unset="as its product" />
+        <Permissions hint="These come before those of its product." />
+      </More>
+    </>
+  );
+}
+
+/** The name that stands in the form or in its JSON. */
+function nameIn({ name }: Record<string, unknown>): string {
+  if (typeof name !== "string" || !name) throw new Error('The JSON needs a "name".');
+  if (/^\.\.?$/.test(name)) throw new Error("A browser cannot send this name. Choose another one.");
+  return name;
+}
+
+async function create<T>(area: string, names: string[], query: string, record: object): Promise<T> {
+  const told = await change<T>("PUT", `/v1/${area}/${pathOf(names)}?revision=0${query}`, record).catch((problem) => {
+    const taken = problem.status === 409 && problem.message.includes("revision");
+    throw taken ? new Error(`${names.join("/")} exists already. Choose another name.`) : problem;
+  });
+  // A change of the view closes the dialog, so it must be over before the next one opens.
+  await new Promise((done) => {
+    addEventListener("hashchange", done, { once: true });
+    go(`#/${area}/${pathOf(names)}`);
+  });
+  return told;
+}
+
+export const addProduct = (): Question => ({
+  title: "New product",
+  submit: "Create",
+  wide: true,
+  parts: (
+    <Document text={NEW_PRODUCT}>
+      <Bound at={["name"]} label="Name" example="thermo" required />
+      <ProductFields />
+    </Document>
+  ),
+  async run({ document }) {
+    const record = objectOf(document);
+    await create("products", [nameIn(record)], "", record);
+    return "The product is created.";
+  },
+});
+
+function NewDevice({ products, first }: { products: Product[]; first?: string }) {
+  const [chosen, choose] = useState(first);
+  const product = products.find(({ name }) => name === chosen) ?? products[0];
+  return (
+    <>
+      <Input
+        name="product"
+        label="Product"
+        options={products.map(({ name }) => [name, name])}
+        value={product?.name}
+        onInput={choose}
+      />
+      <CredentialFields key={product?.name} ways={[...waysOf(product), ["none", "Nothing that is stored here"]]} />
+      <Document text="{}">
+        <Bound at={["name"]} label="Name" example="d1 or ann@example.com" required />
+        <DeviceFields />
+      </Document>
+    </>
+  );
+}
+
+export const addDevice = (products: Product[], first?: string): Question => ({
+  title: "New device",
+  submit: "Create",
+  parts: <NewDevice products={products} first={first} />,
+  async run({ product = "", way, password, document }) {
+    const record = objectOf(document);
+    const name = nameIn(record);
+    const secret = way === "secret" && !record.secrets ? newSecret() : undefined;
+    const told = await create<Told>("devices", [product, name], way === "password" ? "&generate=password" : "", {
+      ...record,
+      ...(password && { password }),
+      ...(secret && { secrets: [secret] }),
+    });
+    return told.password || secret ? reveal({ ...told, secret }, product, name) : "The device is created.";
+  },
+});
+
+/** As the hub makes them: 256 bits in base64. It is sent with the new device, so that one request does all. */
+const newSecret = () => btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(32))));
+
+export const edit = (path: string, title: string, { revision, ...record }: Device | Product): Question => ({
+  title: `Edit ${title}`,
+  submit: "Save",
+  wide: true,
+  body: "key" in record && <small>Secrets stay as they are while the JSON has their count in their place.</small>,
+  parts: <Document text={pretty(record)}>{"key" in record ? <DeviceFields /> : <ProductFields />}</Document>,
+  run: ({ document }) => change("PUT", withQuery(path, { revision }), objectOf(document)).then(() => "Saved."),
+});
