@@ -97,7 +97,8 @@ def test_forms_make_a_rule_and_a_sink(walk, page):
         page.do("wait", ".fault:text-is('WHEER')", "visible")
         write(page, "SQL", sql)
         page.fill({"Name": "ovens"})
-        page.fill({"Action": "Send to an HTTP sink", "Sink": "pager", "Path behind its URL": "/${oven}"}, row="action 1")
+        page.fill({"Action": "Send to an HTTP sink", "Sink": "pager",
+                   "Path behind its URL": "/${oven}"}, row="action 1")
         page.click("Add action")
         page.fill({"Action": "Publish to a topic", "To topic": "fire/${oven}", "QoS": "1"}, row="action 2")
         page.click("Queues")  # what was typed waits
