@@ -83,7 +83,8 @@ def test_forms_make_a_device_that_logs_in(walk, page):
     page.click("JSON")
     page.inspect("form-product-json", '"In the cellars"')
     page.answer("Create")
-    assert [one["effect"] for one in walk.api("GET", "/v1/products/boiler")["permissions"]] == ["deny", "allow", "allow"]
+    permissions = walk.api("GET", "/v1/products/boiler")["permissions"]
+    assert [one["effect"] for one in permissions] == ["deny", "allow", "allow"]
 
     page.ask("New device")
     page.fill({"Name": "b1", "Tags, one on each line": "site: Lyon\nfloor=-1"})
@@ -159,7 +160,8 @@ def test_forms_keep_what_they_do_not_know(walk, page):
         walk.open(path)
         page.act("Edit", "Save", fields)
         after = walk.api("GET", f"/v1/{path}")
-        return {key: after.get(key) for key in before | after if before.get(key) != after.get(key) and key != "revision"}
+        return {key: after.get(key) for key in before | after
+                if before.get(key) != after.get(key) and key != "revision"}
     narrow = [{"effect": "allow", "action": "publish", "topics": ["a", " b"], "qos": [1], "retain": False}]
     walk.api("PUT", "/v1/products/lift", {"auth": ["x509", "hmac"], "permissions": narrow,
                                           "limits": {"inflight_bytes_max": 70000},
