@@ -66,7 +66,7 @@ include(scripts/cmake/precompiled.cmake)
 include(scripts/cmake/units.cmake)
 
 foreach(module
-    core/base core/message core/keyed core/raft core/state core/tlsrecord
+    core/base core/message core/keyed core/raft core/state core/tlsrecord core/keyring
     core/io core/curl core/wal core/store core/replica
     cluster/wire cluster/control cluster/placement cluster/link cluster/node
     certs
@@ -75,7 +75,7 @@ foreach(module
     gateway/admin/access gateway/admin/audit gateway/admin/registry
     gateway/clients/identity gateway/clients/transport gateway/clients/queues gateway/clients/push gateway/clients/sqs
     gateway/clients/net gateway/clients/callout gateway/clients/router
-    gateway/admin/backup gateway/admin/api gateway/admin/rulewatch
+    gateway/admin/backup gateway/admin/api gateway/admin/rulewatch gateway/admin/sealing
     gateway/admin/sessions gateway/admin/tracing gateway/admin/alarms gateway/admin/live gateway/admin/console
     gateway/program/bench gateway/program)
   if(EXISTS ${PROJECT_SOURCE_DIR}/${module}/CMakeLists.txt)

@@ -96,8 +96,15 @@ struct RaiseLevel {
     bool operator==(const RaiseLevel&) const = default;
 };
 
-using Command = std::variant<CreateCluster, AddNode, UpdateNode, DrainNode, RemoveNode, SetMembers,
-                             PutRules, ActivateRules, PutDocument, DeleteDocument, RaiseLevel>;
+// Replaces the files of a version by the same ones under another seal. From kLevelOfSealing on.
+struct ResealRules {
+    std::uint64_t version = 0;
+    std::vector<RuleFile> files;
+};
+
+using Command =
+    std::variant<CreateCluster, AddNode, UpdateNode, DrainNode, RemoveNode, SetMembers, PutRules,
+                 ActivateRules, PutDocument, DeleteDocument, RaiseLevel, ResealRules>;
 
 std::string encode(const Command& command);
 

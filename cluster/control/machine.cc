@@ -8,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/base/seeded_bug.h"
+#include "core/message/level.h"
 
 namespace causeway::control {
 namespace {
@@ -354,6 +355,25 @@ void Machine::trim_rules() {
         bytes -= bytes_of(*oldest);
         oldest = model_.rules.erase(oldest);
     }
+}
+
+// No version is dropped for the few bytes by which a seal grows.
+Outcome Machine::on(const ResealRules& command) {
+    if (model_.level < kLevelOfSealing) {
+        return refuse(Code::kInvalid);
+    }
+    for (RuleVersion& held : model_.rules) {
+        if (held.version == command.version) {
+            RuleVersion again = held;
+            again.files = command.files;
+            if (again.files.size() != held.files.size() || !sound(again)) {
+                return refuse(Code::kInvalid);
+            }
+            held = std::move(again);
+            return {};
+        }
+    }
+    return refuse(Code::kUnknownVersion);
 }
 
 Outcome Machine::on(const ActivateRules& command) {

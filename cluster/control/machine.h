@@ -89,6 +89,7 @@ private:
     Outcome on(const PutDocument& command);
     Outcome on(const DeleteDocument& command);
     Outcome on(const RaiseLevel& command);
+    Outcome on(const ResealRules& command);
     [[nodiscard]] bool is_member(NodeId node) const;
     [[nodiscard]] bool is_created_by(const CreateCluster& command) const;
     void note_removed(const Node& node);

@@ -160,6 +160,11 @@ void fields(auto& a, flat::Is<RaiseLevel> auto& v) {
     a.field(2, "in force", v.in_force);
 }
 
+void fields(auto& a, flat::Is<ResealRules> auto& v) {
+    a.field(1, "version", v.version);
+    a.repeated(2, "rule file", v.files, kRuleFilesMax);
+}
+
 inline constexpr flat::Kinds kControlKinds{
     flat::Kind<CreateCluster>(1, "CreateCluster"),
     flat::Kind<AddNode>(2, "AddNode"),
@@ -173,6 +178,7 @@ inline constexpr flat::Kinds kControlKinds{
     flat::Kind<PutDocument>(10, "PutDocument"),
     flat::Kind<DeleteDocument>(11, "DeleteDocument"),
     flat::Kind<RaiseLevel>(12, "RaiseLevel"),
+    flat::Kind<ResealRules>(13, "ResealRules"),
 };
 
 }  // namespace causeway::control

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/node/sealed_control.h"
 #include "core/base/seeded_bug.h"
 #include "core/replica/snapshot_install.h"
 
@@ -128,7 +129,8 @@ void ControlGroup::drain() {
     }
     // At once who the nodes are and where. The log does not do: a node that starts again needs them
     // to find a leader, and a leader to learn how much of its log is committed. Likewise which
-    // rules are active: what waits in its sets must not be given to earlier ones.
+    // rules are active: what waits in its sets must not be given to earlier ones. And which keys
+    // a start needs.
     if (save_at_once_ && !saving_ && !to_install_) {
         save("");
     }
@@ -141,6 +143,7 @@ bool ControlGroup::apply_committed() {
     }
     const auto addresses = addresses_in(machine_.model());
     const std::uint64_t rules = machine_.model().active_rules;
+    const keyring::Agreement keys = agreement_in(machine_.model());
     for (const raft::Entry& entry : std::exchange(committed_, {})) {
         if (entry.kind == raft::EntryKind::kCommand) {
             answer(entry, machine_.apply(entry.index, entry.payload.view()));
@@ -150,7 +153,8 @@ bool ControlGroup::apply_committed() {
     }
     replica_->on_applied(machine_.model().applied);
     save_at_once_ = save_at_once_ || addresses != addresses_in(machine_.model()) ||
-                    rules != machine_.model().active_rules;
+                    rules != machine_.model().active_rules ||
+                    keys != agreement_in(machine_.model());
     changed_at_ = changed_at_ == 0 ? clock_.mono_ms() : changed_at_;
     publish(machine_);
     return true;

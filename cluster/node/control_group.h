@@ -60,6 +60,10 @@ public:
     [[nodiscard]] bool serving() const { return serving_; }
     // Whether the state is on its way to the disk: an orderly stop waits for it.
     [[nodiscard]] bool saving() const { return saving_ || save_at_once_; }
+    // Effect: what the replica has applied is saved without the usual delay.
+    void save_soon() {
+        save_at_once_ = save_at_once_ || (!saving_ && machine_.model().applied > saved_);
+    }
     // The log may be compacted up to here and no further.
     [[nodiscard]] Index compaction_limit() const;
     // The newest known.

@@ -51,6 +51,18 @@ std::string encode(const ControlImage& image) {
     return seal(std::move(out));
 }
 
+std::optional<ControlImage> decode_control_image(std::string_view bytes) {
+    const auto sealed = unseal(bytes);
+    ByteReader reader(sealed.value_or(""));
+    const std::uint8_t format = reader.u8();
+    ControlImage image;
+    image.replica = reader.u8() == 1;
+    image.applied = Index(reader.u64());
+    image.origin = reader.string();
+    image.state = reader.string();
+    return reader.done() && format == kFormat ? std::optional(std::move(image)) : std::nullopt;
+}
+
 Result<std::optional<ControlImage>> load_control(wal::Disk& disk) {
     auto bytes = read_whole(disk, kControlFile);
     if (!bytes) {
@@ -59,15 +71,8 @@ Result<std::optional<ControlImage>> load_control(wal::Disk& disk) {
     if (!*bytes) {
         return std::nullopt;
     }
-    const auto sealed = unseal(**bytes);
-    ByteReader reader(sealed.value_or(""));
-    const std::uint8_t format = reader.u8();
-    ControlImage image;
-    image.replica = reader.u8() == 1;
-    image.applied = Index(reader.u64());
-    image.origin = reader.string();
-    image.state = reader.string();
-    if (!reader.done() || format != kFormat) {
+    auto image = decode_control_image(**bytes);
+    if (!image) {
         return damaged(kControlFile);
     }
     return image;

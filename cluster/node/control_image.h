@@ -24,6 +24,8 @@ struct ControlImage {
     std::string state;   // control::Machine::snapshot()
 };
 std::string encode(const ControlImage& image);
+// nullopt: the bytes are damaged.
+std::optional<ControlImage> decode_control_image(std::string_view bytes);
 
 // The node this data directory is. `joined`: it came after the cluster was created, so it never
 // begins a group.

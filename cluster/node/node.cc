@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/node/runtime.h"
+#include "cluster/node/sealed_control.h"
 #include "core/base/check.h"
 
 namespace causeway::node {
@@ -364,6 +365,9 @@ Node::~Node() = default;
 
 tl::expected<std::unique_ptr<Node>, OpenError> Node::open(NodeOptions options, Clock& clock,
                                                           Router& router, Fatal fatal) {
+    if (!options.keys) {
+        options.keys = std::make_shared<keyring::Keyring>();
+    }
     auto runtime = std::make_unique<Runtime>(std::move(options), clock, router, std::move(fatal));
     if (auto opened = runtime->open(); !opened) {
         return tl::unexpected(OpenError{opened.error(), runtime->open_fault()});
@@ -410,10 +414,15 @@ void Node::queues(io::Loop& loop, absl::AnyInvocable<void(std::vector<SetQueues>
 }
 
 void Node::view(io::Loop& loop, absl::AnyInvocable<void(ClusterView)> take) {
-    runtime_->view(loop, std::move(take));
+    runtime_->view(loop,
+                   [ring = runtime_->keys(), take = std::move(take)](ClusterView view) mutable {
+                       open_secrets(*ring, view.model);
+                       take(std::move(view));
+                   });
 }
 void Node::propose(io::Loop& loop, control::Command command,
                    absl::AnyInvocable<void(Answer)> take) {
+    seal_secrets(keys(), command);
     runtime_->propose(loop, std::move(command), std::move(take));
 }
 void Node::transfer(io::Loop& loop, GroupId set, NodeId to, absl::AnyInvocable<void(Answer)> take) {
@@ -421,10 +430,17 @@ void Node::transfer(io::Loop& loop, GroupId set, NodeId to, absl::AnyInvocable<v
 }
 
 void Node::watch_rules(io::Loop& loop, absl::AnyInvocable<void(control::RuleVersion)> take) {
-    runtime_->watch_rules(loop, std::move(take));
+    runtime_->watch_rules(loop, [ring = runtime_->keys(),
+                                 take = std::move(take)](control::RuleVersion rules) mutable {
+        open_secrets(*ring, rules);
+        take(std::move(rules));
+    });
 }
 void Node::watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocuments)> take) {
-    runtime_->watch_documents(loop, std::move(take));
+    runtime_->watch_documents(
+        loop, [ring = runtime_->keys(), take = std::move(take)](SharedDocuments stored) mutable {
+            take(with_open_secrets(*ring, std::move(stored)));
+        });
 }
 void Node::answer_nodes(io::Loop& loop,
                         absl::AnyInvocable<void(const std::string&, Reply)> answer) {

@@ -22,6 +22,7 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/io/loop.h"
+#include "core/keyring/keyring.h"
 #include "core/message/outbox.h"
 #include "core/message/router.h"
 #include "core/message/submitter.h"
@@ -75,8 +76,10 @@ struct NodeOptions {
     std::uint32_t level = kLevel;  // the highest that the program knows
     // So long after its start this node agrees that the level rises by itself; 0: never.
     MonoMs finish_upgrade_ms = 3'600'000;
-    // The cluster requires a higher level. Must end the process; empty: the node's Fatal does.
+    // The cluster requires a higher level, or a key that `keys` lacks. Must end the process; empty:
+    // the node's Fatal does.
     std::function<void(const std::string& line)> too_old;
+    std::shared_ptr<keyring::Keyring> keys;  // null: the node has no sealing key
     std::uint32_t sets = 1;    // fixed for the life of the cluster
     std::uint64_t random = 1;  // for a new node's identity and the election timeouts
     wal::LogOptions log;
@@ -252,6 +255,16 @@ public:
     void survey_queues(io::Loop& loop, const state::QueueSurvey& survey, Surveyed take);
     // Effect: SetReplica::announce() of each, which are in ascending order, in its topic's set.
     void announce(std::shared_ptr<const std::vector<Announcement>> all);
+
+    // --- sealing (sealed_control.h), any thread; answers on `loop` -----------------------------
+    // They follow the cluster's agreement. propose() seals with them, and view() and the watchers
+    // are given opened values. The values of the sets are left to those who submit and read them.
+    [[nodiscard]] const keyring::Keyring& keys() const;
+    // As view(), but sealed values stay sealed.
+    void stored_view(io::Loop& loop, absl::AnyInvocable<void(ClusterView)> take);
+    // Effect: `take` gets what Scrub::advance() returns.
+    void scrub(io::Loop& loop, std::vector<std::uint64_t> upto,
+               absl::AnyInvocable<void(std::string)> take);
 
     // --- backups (backup_cut.h), any thread ----------------------------------------------------
     // Effect: `take` is called on `loop` with what BackupTaker::take() answers.

@@ -28,6 +28,7 @@
 #include "cluster/node/node.h"
 #include "cluster/node/peer_gate.h"
 #include "cluster/node/recovery.h"
+#include "cluster/node/scrub.h"
 #include "core/io/mailbox.h"
 #include "core/io/scheduling.h"
 #include "core/io/timer.h"
@@ -85,6 +86,10 @@ public:
     [[nodiscard]] Vitals vitals() const;
     void survey_on(const std::shared_ptr<Surveying>& all);
     void announce(const std::vector<Announcement>& all);
+
+    // runtime_sealing.cc. The first from any thread, the second on the core loop.
+    [[nodiscard]] const std::shared_ptr<keyring::Keyring>& keys() const { return options_.keys; }
+    std::string scrub(const std::vector<std::uint64_t>& upto);
 
     // Ports, core loop.
     void append(GroupId group, std::uint64_t seq, wal::Batch batch) override;
@@ -181,6 +186,8 @@ private:
     Result<> open_level_mark();
     void end_if_too_old(const control::Model& model);
     void keep_level_mark();
+    // runtime_sealing.cc
+    void follow_agreement(const control::Model& model);
     // runtime_backup.cc
     void open_backups();
     void on_backup_call(link::ConnectionId connection, const wire::Call& call);
@@ -217,6 +224,8 @@ private:
     void watch_disk();
     void watch_loops();
     void watch_departures();
+    // Effect: `task` runs on a thread that may wait long, once the store has all that is applied.
+    void run_on_eraser(std::function<void()> task);
     void note_losses(const replica::Applied& applied);
     void on_flushed(GroupId group, Index applied);
     // Replicas whose log has entries that only others may need, each with the last of them.
@@ -251,7 +260,7 @@ private:
     std::unique_ptr<store::Store> store_;
     std::map<GroupId, Held> held_;
     replica::ApplyThread apply_thread_;
-    std::unique_ptr<replica::ApplyThread> eraser_;  // made when the first set is moved away
+    std::unique_ptr<replica::ApplyThread> eraser_;  // made by run_on_eraser()
 
     io::Loop loop_;
     std::thread thread_;
@@ -275,6 +284,7 @@ private:
     std::unique_ptr<Departures> departures_;
     std::unique_ptr<BackupSource> backup_source_;
     std::unique_ptr<BackupTaker> backup_taker_;
+    std::unique_ptr<Scrub> scrub_;  // made when it is first asked for
     std::unique_ptr<io::Timer> save_again_;
     absl::AnyInvocable<void(const control::RuleVersion&)> rules_watcher_;
     std::map<GroupId, absl::AnyInvocable<void(bool)>> role_watchers_;

@@ -131,6 +131,7 @@ void Node::Runtime::write_image(const std::string& bytes, Index applied, bool re
 
 void Node::Runtime::control_changed(const SharedModel& model) {
     end_if_too_old(*model);
+    follow_agreement(*model);
     if (!control_) {
         return;  // it is being made
     }

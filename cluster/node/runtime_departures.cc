@@ -32,12 +32,16 @@ void Node::Runtime::close_set(GroupId set) {
     apply_thread_.run_there([held = held_.extract(set)]() mutable { held = {}; });
 }
 
-// By way of the apply thread, which has then let go of the table.
-void Node::Runtime::erase_state(GroupId set, std::function<void(bool)> done) {
+void Node::Runtime::run_on_eraser(std::function<void()> task) {
     if (!eraser_) {
         eraser_ = std::make_unique<replica::ApplyThread>();
         eraser_->start();
     }
+    apply_thread_.run_there([this, task = std::move(task)] { eraser_->run_there(task); });
+}
+
+// By way of the apply thread, which has then let go of the table.
+void Node::Runtime::erase_state(GroupId set, std::function<void(bool)> done) {
     const auto tell = [this, set, done = std::move(done)](const Result<>& freed) {
         applied_->drain();  // nothing of the old replica may reach one that comes back
         if (options_.note) {
@@ -48,10 +52,8 @@ void Node::Runtime::erase_state(GroupId set, std::function<void(bool)> done) {
         }
         done(freed.has_value());
     };
-    apply_thread_.run_there([this, set, tell] {
-        eraser_->run_there([this, set, tell] {
-            loop_.post([tell, freed = store_->free_group(set)] { tell(freed); });
-        });
+    run_on_eraser([this, set, tell] {
+        loop_.post([tell, freed = store_->free_group(set)] { tell(freed); });
     });
 }
 

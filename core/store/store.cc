@@ -16,6 +16,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <set>
 #include <thread>
 #include <utility>
 
@@ -149,6 +150,28 @@ std::uint64_t property(rocksdb::DB& db, const rocksdb::Slice& name) {
     return db.GetIntProperty(name, &value) ? value : 0;
 }
 
+// Null: from the first key, or to the last.
+Result<> compact_range(Store::Impl& impl, const rocksdb::Slice* from, const rocksdb::Slice* to) {
+    rocksdb::CompactRangeOptions how;
+    how.exclusive_manual_compaction = false;
+    how.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+    how.canceled = &impl.stopping;
+    if (const auto status = impl.db->CompactRange(how, from, to); !status.ok()) {
+        return fail("the store cannot rewrite its files: " + status.ToString());
+    }
+    return {};
+}
+
+std::set<std::string> live_table_files(rocksdb::DB& db) {
+    std::vector<rocksdb::LiveFileMetaData> files;
+    db.GetLiveFilesMetaData(&files);
+    std::set<std::string> paths;
+    for (const rocksdb::LiveFileMetaData& file : files) {
+        paths.insert(file.db_path + file.name);
+    }
+    return paths;
+}
+
 }  // namespace
 
 void Store::Impl::require(const rocksdb::Status& status, std::string_view operation) {
@@ -271,14 +294,34 @@ Result<> Store::free_group(GroupId group) {
     const std::string end = group_prefix(group, Part::kEnd);
     const rocksdb::Slice from(first);
     const rocksdb::Slice to(end);
-    rocksdb::CompactRangeOptions how;
-    how.exclusive_manual_compaction = false;
-    how.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
-    how.canceled = &impl_->stopping;
-    if (const auto status = impl_->db->CompactRange(how, &from, &to); !status.ok()) {
-        return fail("the store cannot rewrite its files: " + status.ToString());
+    return compact_range(*impl_, &from, &to);
+}
+
+Result<> Store::rewrite_files() {
+    const auto kept = [] { return fail("a snapshot or a backup still reads the store's files"); };
+    if (impl_->stopping || property(*impl_->db, rocksdb::DB::Properties::kNumSnapshots) != 0) {
+        return kept();
     }
-    return {};
+    auto done = flush();
+    const std::set<std::string> before = live_table_files(*impl_->db);
+    const auto is_old = [&before](const std::string& path) { return before.contains(path); };
+    // A compaction may only move a file to the last level, where the next one rewrites it.
+    for (int tries = 0;
+         done && tries < 3 && std::ranges::any_of(live_table_files(*impl_->db), is_old); ++tries) {
+        done = compact_range(*impl_, nullptr, nullptr);
+    }
+    // RocksDB removes a file a moment after its last reader has let go of it.
+    const auto is_there = [](const std::string& path) {
+        std::error_code ignored;
+        return std::filesystem::exists(path, ignored);
+    };
+    for (int looks = 0; done && std::ranges::any_of(before, is_there); ++looks) {
+        if (looks == kFlushAttempts || impl_->stopping) {
+            return kept();
+        }
+        std::this_thread::sleep_for(kFlushRetry);
+    }
+    return done;
 }
 
 std::unique_ptr<state::SnapshotReader> Store::snapshot_reader(GroupId group) {

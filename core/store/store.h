@@ -87,6 +87,10 @@ public:
     // Effect: the same durably, and the files are rewritten without the set, which may take long.
     // Error: no space, or stop_waiting(); try again.
     Result<> free_group(GroupId group);
+    // Effect: what was committed before the call is durable, and no file holds a value that had
+    // been overwritten or erased by then. Every file is written anew, which may take long. Errors:
+    // no space, stop_waiting(), or a reader keeps old values; try again.
+    Result<> rewrite_files();
 
     // The table of a set as it is now, at one commit. It keeps what is overwritten since from being
     // freed: do not hold it longer than a transfer takes.

@@ -175,7 +175,7 @@ tl::expected<void, LogError> Log::commit() {
     if (auto moved = collect_moves(); !moved) {
         return tl::unexpected(fail_with(moved.error()));
     }
-    if (staged_.size() == 0 && front_.size() == 0) {
+    if (staged_.size() == 0 && front_.size() == 0 && !leaves_segment()) {
         return {};
     }
     if (auto placed = place_batch(); !placed) {
@@ -193,6 +193,11 @@ tl::expected<void, LogError> Log::commit() {
     return {};
 }
 
+bool Log::leaves_segment() const {
+    return written_ > 0 && written_ < segments_.size() &&
+           segments_[written_ - 1].seq <= retired_upto_.load(std::memory_order_relaxed);
+}
+
 // Chooses where the batch goes and completes its bytes in staged_. Nothing has changed after an
 // error.
 tl::expected<void, LogError> Log::place_batch() {
@@ -204,7 +209,7 @@ tl::expected<void, LogError> Log::place_batch() {
     if (!fits() && !next_ready) {
         drop_moves();
     }
-    if (fits()) {
+    if (fits() && !leaves_segment()) {
         staged_.prepend(front_.view());
         return {};
     }

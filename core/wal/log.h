@@ -7,9 +7,11 @@
 // oldest first. Format and reasons: docs/formats/wal.md. It keeps INV-whole-recovery, INV-no-gaps
 // and INV-fail-stop; its caller keeps INV-index-order and INV-safe-truncation.
 //
-// Threads: read(), term() and status() from any; everything else from one thread at a time.
+// Threads: read(), term(), status(), groups() and the two on retiring from any; everything else
+// from one thread at a time.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -72,6 +74,12 @@ public:
     // Runs the jobs there are, here and now, until none is left or one fails.
     void run_jobs();
 
+    // Effect: the commits and jobs that follow replace every segment there is now, spare ones too,
+    // by files that never held anything else. Living entries are moved, so what was compacted or
+    // truncated before this call is then in no file. A restart forgets it.
+    void retire_segments();
+    [[nodiscard]] bool has_retired_segments() const;
+
     // Entries from `from` on, in order, while their payloads stay within max_bytes, but at least
     // one if there is one. Empty: `from` is beyond the last. Errors: kNotFound (compacted, or no
     // such group), kCorrupt, kIo.
@@ -105,6 +113,8 @@ private:
     void stage_entries(const Batch& batch, Tail& tail);
     void stage_state(const Batch& batch, Tail& tail);
 
+    // The current segment is retired, and the next one is ready.
+    [[nodiscard]] bool leaves_segment() const;
     tl::expected<void, LogError> place_batch();
     tl::expected<void, LogError> write_batch();
     void apply_batch();
@@ -142,9 +152,11 @@ private:
     std::vector<EntryId> moving_;  // What moving_segment_ held when moving began, …
     std::size_t moved_ = 0;        // … how many of them are done, …
     std::size_t moved_after_ = 0;  // … and how many will be when front_ is written.
-    bool job_active_ = false;
     // Shared with readers.
+    std::atomic<std::uint32_t> retired_upto_ = 0;  // The last segment that must not be used again.
     mutable std::mutex mutex_;
+    bool job_active_ = false;
+    std::uint32_t job_source_ = 0;  // The segment that the active job recycles or removes.
     GroupTable table_;
     std::deque<Segment> segments_;
     std::size_t written_ = 0;   // Leading segments that hold batches; the last of them is current.

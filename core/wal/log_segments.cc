@@ -115,8 +115,9 @@ std::optional<SegmentJob> Log::next_job(bool keep_spare) {
                    .slice_bytes = options_.fill_slice_bytes};
     const std::size_t spare = free_segments();
     const bool wants_more = segments_.size() - written_ < options_.reserve_segments;
-    // A spare of another size, or more than one beyond the reserve, goes away.
-    const bool unfit = spare > 0 && segments_.front().bytes != options_.segment_bytes;
+    // A spare that is retired or of another size, or more than one beyond the reserve, goes away.
+    const bool unfit = spare > 0 && (segments_.front().bytes != options_.segment_bytes ||
+                                     segments_.front().seq <= retired_upto_);
     if (wants_more && !unfit) {
         job.target = segments_.empty() ? 1 : segments_.back().seq + 1;
     } else if (!unfit && (spare <= 1 || keep_spare)) {
@@ -128,12 +129,14 @@ std::optional<SegmentJob> Log::next_job(bool keep_spare) {
         written_ -= 1;
     }
     job_active_ = true;
+    job_source_ = job.source ? job.source->seq : 0;
     return job;
 }
 
 void Log::finish_job(const SegmentTask& task, const DiskResult<>& outcome) {
     const std::lock_guard lock(mutex_);
     job_active_ = false;
+    job_source_ = 0;
     const SegmentJob& job = task.job();
     if (!outcome) {
         status_.prepare_error = outcome.error().message;
@@ -174,6 +177,21 @@ void Log::run_jobs() {
     }
 }
 
+// An active job may be giving an old segment the next number.
+void Log::retire_segments() {
+    const std::lock_guard lock(mutex_);
+    if (written_ == 0) {
+        return;  // It has only zeros, and no batch may ever come: a gateway's log stays so.
+    }
+    retired_upto_ = (segments_.empty() ? 0 : segments_.back().seq) + (job_source_ != 0 ? 1U : 0U);
+}
+
+bool Log::has_retired_segments() const {
+    const std::lock_guard lock(mutex_);
+    return (job_source_ != 0 && job_source_ <= retired_upto_) ||
+           (!segments_.empty() && segments_.front().seq <= retired_upto_);
+}
+
 // Emptying a segment that is mostly alive writes more than it frees, for the time being; it pays in
 // the end as long as most of the log is dead, because what was moved comes round again only after
 // all the others.
@@ -194,7 +212,7 @@ std::optional<Segment> Log::segment_to_empty() {
     if (oldest + 1 >= written_) {
         return std::nullopt;
     }
-    if (nearly_dead(segments_[oldest])) {
+    if (nearly_dead(segments_[oldest]) || segments_[oldest].seq <= retired_upto_) {
         return segments_[oldest];
     }
     if (used_bytes() <= options_.bytes_max) {

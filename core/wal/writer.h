@@ -90,6 +90,9 @@ public:
     // no space left then, the rest completes with kNoSpace. Idempotent.
     void stop();
 
+    // Effect: Log::retire_segments(), which goes on also while nothing is appended. Any thread.
+    void retire_segments() { log_->retire_segments(); }
+
     // For read() and term(), from any thread.
     [[nodiscard]] const Log& log() const { return *log_; }
     [[nodiscard]] WriterStatus status() const;

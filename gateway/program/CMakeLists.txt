@@ -5,6 +5,8 @@ add_library(gateway_program STATIC
   serve/start_obstacles.cc
   cli/device_table.cc
   cli/harmless_output.cc
+  config/config_sealing.cc serve/key_source.cc serve/sealing_keys.cc cli/sealing_commands.cc
+  serve/declared_queues.cc
   serve/alarm_setup.cc cli/alarm_commands.cc
   serve/api_server.cc serve/api_tls.cc serve/auth_setup.cc serve/config_watch.cc serve/data_folder.cc
   serve/descriptor_budget.cc serve/disk_trouble.cc
@@ -26,7 +28,7 @@ target_link_libraries(gateway_program PUBLIC
   certs cluster_node gateway_access gateway_api gateway_audit gateway_auth gateway_backup gateway_bench gateway_callout gateway_net gateway_registry gateway_router gateway_tracing rules_engine rules_runner
   gateway_alarms gateway_console gateway_live gateway_sessions
   core_curl PkgConfig::json spdlog::spdlog)
-target_link_libraries(gateway_program PUBLIC gateway_rulewatch rules_convert)
+target_link_libraries(gateway_program PUBLIC gateway_rulewatch gateway_sealing rules_convert)
 # CLI11 takes longer to compile than any of these files, so those that use it are compiled together.
 get_target_property(sources gateway_program SOURCES)
 foreach(source ${sources})

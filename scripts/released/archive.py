@@ -1,17 +1,21 @@
 """An archive: the data directories of a hub or its backup, and a manifest that says what they hold."""
 import contextlib
+import hashlib
 import json
 import subprocess
 import tarfile
 from pathlib import Path
 from typing import Iterator
 
+from hub import wait_until
 from released import contents, load, queues
 from released.deployment import Deployment, deployment
 from released.report import Json
 
 SHAPES = {"one-node": 1, "one-node-killed": 1, "three-nodes": 3}
 BACKUP = "three-nodes-backup.tar.xz"
+LEVEL_OF_SEALING = 6
+SEALING = {"CAUSEWAY_SEALING_KEY": hashlib.sha256(b"the sealing key of test/released").hexdigest()}
 
 
 def _pack(hub: Deployment, manifest: Json, archive: Path, *folders: Path) -> None:
@@ -25,8 +29,12 @@ def _pack(hub: Deployment, manifest: Json, archive: Path, *folders: Path) -> Non
 def make(program: str, shape: str, archive: Path) -> None:
     with deployment(program, SHAPES[shape]) as hub:
         hub.configure()
+        hub.environment.update(SEALING if shape == "three-nodes" else {})  # earlier programs do not read it
         hub.start()
-        manifest: Json = {"level": hub.ask("GET", "cluster").get("level"), "contents": contents.fill(hub)}
+        level = hub.ask("GET", "cluster").get("level")
+        sealed = shape == "three-nodes" and (level or 0) >= LEVEL_OF_SEALING
+        wait_until("the sealing", lambda: not sealed or hub.ask("GET", "sealing")["state"] == "sealed", 180)
+        manifest: Json = {"level": level, "sealed": sealed, "contents": contents.fill(hub)}
         if shape == "one-node-killed":
             manifest["contents"]["load"] = load.fill_and_kill(hub)
         else:
@@ -45,6 +53,7 @@ def make_backup(program: str, source: Path, archive: Path) -> None:
         expected["queues"]["now"]["increment"] = [queues.send(hub, "increment", b"behind the full backup")]
         hub.run(*create)
         manifest = {"level": hub.ask("GET", "cluster")["level"], "contents": expected,
+                    "sealed": read_manifest(source).get("sealed", False),
                     "backup_by": subprocess.check_output([program, "--version"], text=True).strip()}
         hub.stop()
         _pack(hub, manifest, archive, folder)
@@ -65,6 +74,7 @@ def copy_of(archive: Path, program: str) -> Iterator[tuple[Deployment, Json]]:
     with deployment(program, manifest["nodes"]) as hub:
         subprocess.run(["tar", "-xJmf", archive, "-C", hub.folder], check=True)
         hub.set_clock(manifest["made_s"] + 600)
+        hub.environment.update(SEALING if manifest.get("sealed") else {})
         hub.configure()
         if "backup_by" in manifest:
             for node in hub.nodes:

@@ -22,6 +22,7 @@ set(downloads ${CMAKE_CURRENT_BINARY_DIR})
 
 # One for each capability. A name that ends in _first is the main case of a long test below.
 causeway_e2e(clients quick 60 2 THREADS)
+causeway_e2e(sealing_first quick 10 2 THREADS SCRIPT sealing test_a_new_hub_seals_from_the_start)
 causeway_e2e(transports quick 45 2 THREADS)
 causeway_e2e(order quick 10 3)
 causeway_e2e(many_retained quick 10 4 1200 12000)
@@ -101,6 +102,8 @@ causeway_e2e(registry operating 60 4)
 causeway_e2e(client_history operating 15 3)
 causeway_e2e(trace_steps operating 40 2)
 causeway_e2e(console operating 160 5 ${downloads}/browser)
+
+causeway_e2e(sealing moving 120 3)
 
 causeway_e2e(bench_script tools 60 6)
 

@@ -442,6 +442,7 @@ void add_control(Samples& all) {
     apply("control/create_cluster_level_2", control::CreateCluster{"other", 4, 3, {first}, 2});
     apply("control/raise_level", control::RaiseLevel{2, false});
     snapshot("control/snapshot_level_2");
+    apply("control/reseal_rules", control::ResealRules{1, {{"a.sql", "sealed"}}});
 }
 
 template <typename Row>

@@ -14,6 +14,11 @@ causeway_released(folders folders_test.py)
 causeway_released(checker checker_test.py $<TARGET_FILE:causeway>)
 causeway_released(interfaces interfaces_test.py $<TARGET_FILE:causeway>)
 
+causeway_add_test(released_sealing LONG moving SECONDS 120 QUARTERS 4 LABELS e2e
+                  COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sealing_test.py $<TARGET_FILE:causeway>)
+set_tests_properties(released_sealing PROPERTIES RESOURCE_LOCK released_link_addresses
+                     ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/scripts:${PROJECT_SOURCE_DIR}/test/e2e)
+
 file(GLOB archives CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} level-*/*.tar.xz)
 foreach(archive ${archives})
   string(REPLACE .tar.xz "" name ${archive})

@@ -46,7 +46,7 @@ bool is_for_readers(std::string_view path) {
     constexpr std::array kRoots = {"/v1/cluster",  "/v1/rules",  "/v1/products", "/v1/devices",
                                    "/v1/bans",     "/v1/audit",  "/v1/clients",  "/v1/subscribers",
                                    "/v1/retained", "/v1/traces", "/v1/alarms",   "/v1/sinks",
-                                   "/v1/overview", "/v1/log",    "/v1/refusals"};
+                                   "/v1/overview", "/v1/log",    "/v1/refusals", "/v1/sealing"};
     return path == "/metrics" || path == "/v1/memory" ||
            std::any_of(kRoots.begin(), kRoots.end(),
                        [path](const char* root) { return below(path, root); });

@@ -7,6 +7,6 @@ causeway_library(gateway_api COLD
           questions.cc marking.cc
   HEADERS api.h guard.h memory.h messages_api.h metrics.h node_part.h questions.h record_client.h refusals.h register_api.h routes.h secrets.h time_text.h
           marking.h
-  DEPS core_base core_message core_io cluster_node gateway_access gateway_audit gateway_auth gateway_net
+  DEPS core_base core_message core_io core_keyring cluster_node gateway_access gateway_audit gateway_auth gateway_net
        gateway_push gateway_queues gateway_registry gateway_sqs rules_engine rules_runner absl::flat_hash_map
   PRIVATE_DEPS gateway_backup absl::hash OpenSSL::Crypto PkgConfig::json prometheus-cpp::core absl::strings absl::time simdjson::simdjson)

@@ -80,10 +80,11 @@ Api::Api(io::Loop& loop, const ApiOptions& options, const ApiParts& parts, MoreM
 
 void Api::attach() {
     submitter_ = node_.link(loop_, *this);
-    records_.attach(submitter_.get());
+    records_.attach(submitter_.get(), &node_.keys());
     messages_.attach(submitter_.get(), marking_.get());
     queue_client_ =
         std::make_unique<queues::Client>(*submitter_, [this] { return loop_.now_ms(); });
+    queue_client_->calls.seal_with(node_.keys());
     queues_ = std::make_unique<QueuesApi>(
         QueuesApi{*queue_client_, *submitter_, guard_, evaluated_.active, *marking_});
     hook_ = loop_.at_turn_end([this] { end_turn(); });

@@ -17,7 +17,25 @@ void RecordClient::submit(const Command& command, Done done) {
     submitter_->submit(command.key, scratch_, CommandTag{kSlot, 1, id});
 }
 
-void RecordClient::put(const RecordPut& command, Done done) { submit(command, std::move(done)); }
+void RecordClient::put(const RecordPut& command, Done done) {
+    const std::string stored = keys_->seal_within(
+        kRecordValueBytesMax, keyring::place_of_record(command.key), command.value);
+    submit(RecordPut{command.key, command.expected, stored}, std::move(done));
+}
+
+Records::Take RecordClient::opening(Records::Take take) const {
+    return [keys = keys_, take = std::move(take)](const RecordsFound* found) mutable {
+        if (found == nullptr) {
+            take(nullptr);
+            return;
+        }
+        RecordsFound opened = *found;
+        for (Record& record : opened.records) {
+            keys->open(keyring::place_of_record(record.key), record.value);
+        }
+        take(&opened);
+    };
+}
 
 void RecordClient::erase(const RecordDelete& command, Done done) {
     submit(command, std::move(done));

@@ -1,5 +1,5 @@
-// Changes and reads of device records for the handlers of the API, over the API's own Submitter.
-// Inside this module; the API's loop.
+// Changes and reads of device records for the handlers of the API, over the API's own Submitter. It
+// seals what it puts and opens what it reads. Inside this module; the API's loop.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,7 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/functional/any_invocable.h>
 
+#include "core/keyring/keyring.h"
 #include "core/message/submitter.h"
 
 namespace causeway::api {
@@ -29,7 +30,10 @@ public:
     };
     using Done = absl::AnyInvocable<void(const Outcome& outcome)>;
 
-    void attach(Submitter* submitter) { submitter_ = submitter; }
+    void attach(Submitter* submitter, const keyring::Keyring* keys) {
+        submitter_ = submitter;
+        keys_ = keys;
+    }
 
     // The set of the key has a leader. A command of one request is small and may wait for room;
     // whoever has many asks has_room().
@@ -38,10 +42,10 @@ public:
     void put(const RecordPut& command, Done done);
     void erase(const RecordDelete& command, Done done);
     void find(std::string_view key, Records::Take take) {
-        submitter_->records()->find(key, std::move(take));
+        submitter_->records()->find(key, opening(std::move(take)));
     }
     void scan(GroupId set, const RecordQuery& query, Records::Take take) {
-        submitter_->records()->read(set, query, std::move(take));
+        submitter_->records()->read(set, query, opening(std::move(take)));
     }
     [[nodiscard]] const std::vector<GroupId>& sets() const { return submitter_->sets(); }
 
@@ -51,8 +55,11 @@ public:
 private:
     template <typename Command>
     void submit(const Command& command, Done done);
+    // A record that cannot be opened stays sealed, and so does not decode.
+    [[nodiscard]] Records::Take opening(Records::Take take) const;
 
     Submitter* submitter_ = nullptr;
+    const keyring::Keyring* keys_ = nullptr;
     absl::flat_hash_map<std::uint64_t, Done>
         waiting_;  // bounded by the server's connections and the windows
     std::uint64_t next_ = 1;

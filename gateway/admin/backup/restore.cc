@@ -9,6 +9,7 @@
 #include "cluster/node/backup_origin.h"
 #include "cluster/node/control_image.h"
 #include "cluster/node/level_mark.h"
+#include "cluster/node/sealed_control.h"
 #include "cluster/node/whole_file.h"
 #include "gateway/admin/backup/certificates.h"
 #include "gateway/admin/backup/restore_sets.h"
@@ -86,7 +87,9 @@ public:
         : chain_(chain),
           options_(options),
           data_(data),
-          sets_(options.data_dir + "/store", chain.back().head.cut, options.nodes) {}
+          sets_(options.data_dir + "/store", chain.back().head.cut, options.nodes) {
+        keys_.give(options.keys);
+    }
 
     Result<> run() {
         auto done = sets_.open(options_.fatal);
@@ -165,6 +168,9 @@ private:
             machine.model().sets + 1 != chain_.back().head.cut.sets.size()) {
             return fail("this program cannot read the control group in the backup");
         }
+        if (const auto opens = keys_.follow(node::agreement_in(machine.model())); !opens) {
+            return fail("the backup " + opens.error().message + "; then restore it again");
+        }
         machine.forget_cluster();
         const Index applied = machine.model().applied;
         const node::ControlImage image{true, applied, origin_at(applied.value(), options_.nodes),
@@ -190,13 +196,23 @@ private:
         if (from.empty()) {
             return {};
         }
-        return read_texts(from).map([&](const Texts& rules) { options_.take_rules(rules, from); });
+        return read_texts(from).and_then([&](Texts rules) -> Result<> {
+            for (auto& [name, text] : rules) {
+                if (!keys_.open(keyring::place_of_backed_up_rules(name), text)) {
+                    return fail("the rule file " + name + " in the backup is sealed with key " +
+                                keyring::key_id_of(text) + ": add that key, and restore again");
+                }
+            }
+            options_.take_rules(rules, from);
+            return {};
+        });
     }
 
     const std::vector<Stored>& chain_;
     const RestoreOptions& options_;
     wal::Disk& data_;
     SetsRestorer sets_;
+    keyring::Keyring keys_;
     std::optional<NewFile> file_;
     std::string gathered_;
 };

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/keyring/key.h"
 #include "gateway/admin/backup/files.h"
 #include "gateway/admin/backup/folder.h"
 
@@ -18,16 +19,18 @@ struct RestoreOptions {
     std::size_t nodes = 1;         // that the new cluster begins with
     std::string certificates_dir;  // empty: they stay in the backup
     std::string passphrase;
+    std::vector<keyring::Key> keys;  // that the node will run with
     Progress progress;
     // Puts in place the rule files that the old nodes read from a folder, if they did. A copy is in
-    // `kept_in`. Called last, before the restore counts as finished.
+    // `kept_in`, sealed if they were. Called last, before the restore counts as finished.
     std::function<void(const Texts& rules, const std::string& kept_in)> take_rules;
     // The disk has failed. Any thread; must end the process.
     std::function<void(const std::string& line)> fatal;
 };
 
 // `chain`: as chain_of() gives it. Errors that leave the directory as it is: it holds data, is in
-// use or is another user's; the backup is of a later level. After any other error, and after a
+// use or is another user's; the backup is of a later level. After any other error, such as
+// a missing sealing key, and after a
 // crash, no hub starts there, and a restore begins anew.
 Result<> restore(const std::vector<Stored>& chain, const RestoreOptions& options);
 

@@ -86,7 +86,7 @@ std::vector<std::string> Directory::update(
 }
 
 std::unique_ptr<auth::Registry> Directory::make(io::Loop& loop, Records& records) {
-    auto made = std::make_unique<LoopRegistry>(loop, records, LoopRegistryOptions{});
+    auto made = std::make_unique<LoopRegistry>(loop, records, LoopRegistryOptions{.keys = keys_});
     listeners_.push_back({&loop, made->handle()});
     made->set_catalogue(catalogue_);
     return made;

@@ -14,6 +14,7 @@
 
 #include "cluster/control/model.h"
 #include "core/io/loop.h"
+#include "core/keyring/keyring.h"
 #include "core/message/records.h"
 #include "gateway/admin/access/token.h"
 #include "gateway/clients/auth/registry.h"
@@ -26,6 +27,10 @@ class LoopRegistry;
 
 class Directory {
 public:
+    Directory() = default;
+    // `keys` opens the records of devices, and must outlive all registries.
+    explicit Directory(const keyring::Keyring& keys) : keys_(&keys) {}
+
     // Effect: takes the documents over; every registry is told if a product, ban or token has
     // changed. Returns a line for each that this version cannot read: it counts as absent.
     std::vector<std::string> update(const std::shared_ptr<const control::Documents>& documents);
@@ -52,6 +57,7 @@ private:
     // `why`: filled when the document was read and could not be; told once.
     [[nodiscard]] Read read_product(const control::Document& document, std::string& why) const;
 
+    const keyring::Keyring* keys_ = nullptr;
     std::shared_ptr<const control::Documents> documents_;
     std::shared_ptr<const auth::Catalogue> catalogue_;
     access::Tokens tokens_;

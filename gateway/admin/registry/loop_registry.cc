@@ -96,7 +96,10 @@ void LoopRegistry::on_found(std::uint64_t question, MonoMs deadline, const Recor
     if (answer != nullptr && answer->records.empty()) {
         lookup.status = Status::kNone;
     } else if (answer != nullptr) {
-        const Record& record = answer->records.front();
+        Record record = answer->records.front();
+        if (options_.keys != nullptr) {
+            options_.keys->open(keyring::place_of_record(record.key), record.value);
+        }
         // A record of a newer version is not let in as somebody else, nor taken for none.
         if (auto device = auth::decode_device(record.key, record.value)) {
             lookup.status = Status::kFound;

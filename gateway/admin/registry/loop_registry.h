@@ -17,6 +17,7 @@
 #include "core/base/hash.h"
 #include "core/io/loop.h"
 #include "core/io/timer.h"
+#include "core/keyring/keyring.h"
 #include "core/message/records.h"
 #include "gateway/clients/auth/registry.h"
 
@@ -25,6 +26,7 @@ namespace causeway::registry {
 struct LoopRegistryOptions {
     std::size_t cached_max = 32'768;  // devices
     MonoMs age_max_ms = 4'000;
+    const keyring::Keyring* keys = nullptr;  // opens sealed records, and outlives the registry
 };
 
 class LoopRegistry final : public auth::Registry {

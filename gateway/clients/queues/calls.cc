@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "core/keyring/keyring.h"
 #include "gateway/clients/queues/older_level.h"
 
 namespace causeway::queues {
@@ -36,6 +37,23 @@ mq::View view_in(const RecordsFound* found) {
 }
 
 }  // namespace
+
+mq::Settings Calls::stored_settings(std::string_view queue, mq::Settings settings) const {
+    if (keys_ != nullptr && settings.called) {
+        settings.document = keys_->seal(keyring::place_of_queue(queue), settings.document);
+    }
+    return settings;
+}
+
+// A document that cannot be opened stays unreadable, and so grants nothing and names no endpoint.
+mq::View Calls::opened(mq::View view) const {
+    for (mq::QueueView& queue : view.queues) {
+        if (keys_ != nullptr && queue.settings.called) {
+            keys_->open(keyring::place_of_queue(queue.name), queue.settings.document);
+        }
+    }
+    return view;
+}
 
 std::uint64_t Calls::call(GroupId set, const mq::Command& command, Done done) {
     std::string bytes;
@@ -228,7 +246,7 @@ void Calls::read_next() {
             [this, seen = std::move(next.seen)](const RecordsFound* found) mutable {
                 --reading_;
                 read_next();
-                seen(view_in(found));
+                seen(opened(view_in(found)));
             });
     }
 }

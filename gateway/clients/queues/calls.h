@@ -22,6 +22,10 @@
 #include "core/message/submitter.h"
 #include "gateway/clients/queues/message_parts.h"
 
+namespace causeway::keyring {
+class Keyring;
+}
+
 namespace causeway::queues {
 
 class Calls {
@@ -33,6 +37,11 @@ public:
     using Alarm = std::pair<MonoMs, std::uint64_t>;
 
     Calls(Submitter& submitter, Now now) : submitter_(submitter), now_(std::move(now)) {}
+
+    // Effect: the document of a queue with an endpoint is sealed by stored_settings(), and opened
+    // in every view. `keys` must outlive this.
+    void seal_with(const keyring::Keyring& keys) { keys_ = &keys; }
+    [[nodiscard]] mq::Settings stored_settings(std::string_view queue, mq::Settings settings) const;
 
     [[nodiscard]] GroupId home(std::string_view name) const { return submitter_.home(name); }
     [[nodiscard]] const std::vector<GroupId>& sets() const { return submitter_.sets(); }
@@ -85,6 +94,7 @@ private:
     void refuse_soon(std::uint64_t id, mq::Fault fault);
     void try_older(std::uint64_t id);
     void read_next();
+    [[nodiscard]] mq::View opened(mq::View view) const;
 
     struct Read {
         GroupId set;
@@ -94,6 +104,7 @@ private:
 
     Submitter& submitter_;
     Now now_;
+    const keyring::Keyring* keys_ = nullptr;
     std::uint64_t last_id_ = 0;
     absl::flat_hash_map<std::uint64_t, Call> calls_;
     std::map<GroupId, std::set<std::uint64_t>> held_;

@@ -206,7 +206,8 @@ void Catalog::define(const std::shared_ptr<Change>& change) {
         change->end(mq::Fault::kTooLarge);
         return;
     }
-    calls_.call({change->queue, mq::Define{wanted.revision.number, wanted.settings}},
+    const mq::Settings stored = calls_.stored_settings(change->queue, wanted.settings);
+    calls_.call({change->queue, mq::Define{wanted.revision.number, stored}},
                 [this, change](const mq::Answer& answer) {
                     cache_.erase(change->queue);
                     if (answer.fault == mq::Fault::kConflict && ++change->tries < kChangeTries) {

@@ -25,6 +25,7 @@
 #include "gateway/program/cli/table.h"
 #include "gateway/program/config/config_paths.h"
 #include "gateway/program/config/rules_directory.h"
+#include "gateway/program/serve/key_source.h"
 #include "gateway/program/serve/program.h"
 
 namespace causeway::root {
@@ -296,6 +297,17 @@ std::string how_to_place_rules(const std::string& kept_in, const std::string& di
            ", and run, as root if need be:\n\n    mkdir -p " + to + " && " + copy + to + "\n";
 }
 
+// Returns a folder from which the operator can copy the rules. Those in `kept_in` may be sealed.
+std::string folder_with_open_rules(const backup::Texts& rules, const std::string& kept_in) {
+    if (backup::read_texts(kept_in).value_or(rules) == rules) {
+        return kept_in;
+    }
+    if (const auto placed = backup::place_texts(kept_in + "-opened", rules); !placed) {
+        warn_of_backup(placed.error().message);
+    }
+    return kept_in + "-opened";
+}
+
 int restore_backup(const BackupArguments& arguments) {
     static constexpr std::string_view kNone = "nothing was restored";
     const auto config = load_config(arguments.config);
@@ -314,7 +326,12 @@ int restore_backup(const BackupArguments& arguments) {
     if (!chain) {
         return backup_failed(kNone, chain.error());
     }
+    const auto keys = read_sealing_keys(*config);
+    if (!keys) {
+        return backup_failed(kNone, keys.error());
+    }
     backup::RestoreOptions options;
+    options.keys = *keys;
     options.data_dir = config->node.data_dir;
     options.program = program_version();
     options.level = program_level();
@@ -327,8 +344,9 @@ int restore_backup(const BackupArguments& arguments) {
     std::string rules_left;
     options.take_rules = [&](const backup::Texts& rules, const std::string& kept_in) {
         if (const auto placed = restore_rules(config->rules_dir, rules); !placed) {
-            rules_left = placed.error().message + "\nDo not start the hub yet. " +
-                         how_to_place_rules(kept_in, config->rules_dir);
+            rules_left =
+                placed.error().message + "\nDo not start the hub yet. " +
+                how_to_place_rules(folder_with_open_rules(rules, kept_in), config->rules_dir);
         }
     };
     if (const auto restored = backup::restore(*chain, options); !restored) {
@@ -373,7 +391,8 @@ void add_backup_commands(CLI::App& app, int& exit_code) {
         "  causeway backup create - --token @DATA/api-token | gzip > hub.cwb.gz\n"
         "  causeway backup verify /srv/backups\n"
         "  causeway backup restore /srv/backups --config /etc/causeway/causeway.json\n"
-        "A backup holds the secrets of devices in the clear. Unless api.auth is required, create\n"
+        "A backup holds secrets in the clear unless the hub seals them. Then restore needs the\n"
+        "sealing key, and no other command does. Unless api.auth is required, create\n"
         "takes only the token in the node's data directory, or an operator's certificate.\n"
         "Exit code: 0 done, 1 list or verify found no backup or a bad one, or restore left the\n"
         "rule files for you to copy, 2 it was not done.");

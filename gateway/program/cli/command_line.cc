@@ -51,6 +51,7 @@ int run_command_line(int argc, char** argv) {
     add_cluster_commands(app, exit_code);
     add_alarm_commands(app, exit_code);
     add_backup_commands(app, exit_code);
+    add_sealing_commands(app, exit_code);
     bench::add_bench_commands(app, exit_code, fetch);
     add_completion_command(app, exit_code);
     try {

@@ -32,6 +32,7 @@ void add_audit_commands(CLI::App& app, int& exit_code);
 void add_live_commands(CLI::App& app, int& exit_code);
 void add_alarm_commands(CLI::App& app, int& exit_code);
 void add_backup_commands(CLI::App& app, int& exit_code);
+void add_sealing_commands(CLI::App& app, int& exit_code);
 // Queues and their topics.
 void add_queue_commands(CLI::App& app, int& exit_code);
 // After those, because it adds to `causeway topic`.

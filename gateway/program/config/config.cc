@@ -425,6 +425,7 @@ std::string read_config(const Json& json, Config& out) {
     inner("registration",
           [&](const Json& value) { return read_registration(value, out.registration); });
     inner("audit", [&](const Json& value) { return read_audit(value, out.audit); });
+    inner("sealing", [&](const Json& value) { return read_sealing(value, out.sealing); });
     inner("sys", [&](const Json& value) { return read_sys(value, out); });
     inner("cluster",
           [&](const Json& value) { return read_cluster(value, out.node, out.link_tls); });

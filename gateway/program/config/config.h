@@ -89,6 +89,13 @@ struct RegistrationConfig {
     std::uint32_t address_rate_max = 10;  // requests a second of one address; 0: any
 };
 
+// Where the sealing keys come from. At most one is not empty.
+struct SealingConfig {
+    std::string key_file;
+    std::string key_env;  // the name of a variable
+    std::string key_command;
+};
+
 // Keys are read straight into the options of the module that uses them. What no key can say, such
 // as seeds, callbacks and TLS contexts, is added when the module is opened.
 struct Config {
@@ -107,6 +114,7 @@ struct Config {
     std::string api_public_url;  // empty: made of the address that it is bound to
     ApiAccessConfig api_access;
     RegistrationConfig registration;
+    SealingConfig sealing;
     std::string rules_dir;  // empty: no rules
     // What sinks of rules that come by the API may read and write below; empty: nothing.
     std::string rules_secrets_dir;

@@ -81,6 +81,7 @@ std::vector<ConfigPath> paths_of(Config& config) {
         {"rules_dir", PathKind::kRules, &config.rules_dir},
         {"rules_secrets_dir", PathKind::kFolder, &config.rules_secrets_dir},
         {"rules_output_dir", PathKind::kFolder, &config.rules_output_dir},
+        {"sealing.key_file", PathKind::kFile, &config.sealing.key_file},
         {"auth.jwks_file", PathKind::kFile, &config.auth.jwks_file},
         {"auth.http_ca_file", PathKind::kFile, &config.auth.http.ca_file},
         {"trace.otlp_ca_file", PathKind::kFile, &config.trace.otlp_ca_file},

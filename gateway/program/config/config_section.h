@@ -149,5 +149,7 @@ private:
 
 // Effect: reads the array of listeners. Returns the fault, or an empty string.
 std::string read_listeners(const Json& json, std::vector<ListenerConfig>& out);
+// The same for the section "sealing".
+std::string read_sealing(const Json& json, SealingConfig& out);
 
 }  // namespace causeway::root

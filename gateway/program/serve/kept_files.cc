@@ -1,6 +1,8 @@
 #include "gateway/program/serve/kept_files.h"
 
+#include <sys/mman.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
@@ -53,18 +55,66 @@ tl::unexpected<Error> unwritten(const std::string& path) {
     return fail("cannot write " + path + ": " + std::generic_category().message(errno));
 }
 
+std::string place_of_copy(const std::string& name) { return "last-good " + name; }
+
+// Null: the system refuses.
+std::shared_ptr<std::FILE> file_in_memory(const std::string& bytes) {
+    const int fd = ::memfd_create("last-good", MFD_CLOEXEC);
+    std::FILE* opened = fd < 0 ? nullptr : ::fdopen(fd, "w");
+    if (opened == nullptr) {
+        ::close(fd);
+        return nullptr;
+    }
+    const std::shared_ptr<std::FILE> file(opened, [](std::FILE* one) { std::fclose(one); });
+    const bool written = ::fchmod(fd, 0600) == 0 &&
+                         std::fwrite(bytes.data(), 1, bytes.size(), opened) == bytes.size() &&
+                         std::fflush(opened) == 0;
+    return written ? file : nullptr;
+}
+
 }  // namespace
+
+std::optional<std::string> KeptFiles::read_copy(const std::string& name) const {
+    auto bytes = read(folder_ + "/" + name);
+    if (bytes && keys_ != nullptr && !keys_->open(place_of_copy(name), *bytes)) {
+        return std::nullopt;
+    }
+    return bytes;
+}
+
+std::string KeptFiles::path_of_copy(const std::string& name) {
+    const auto stored = read(folder_ + "/" + name);
+    if (!stored || !keyring::is_sealed(*stored)) {
+        return stored ? folder_ + "/" + name : "";
+    }
+    InMemory& held = in_memory_[name];
+    if (held.sealed != *stored) {
+        const auto clear = read_copy(name);
+        held = {*stored, clear ? file_in_memory(*clear) : nullptr};
+    }
+    return held.file ? "/proc/self/fd/" + std::to_string(::fileno(held.file.get())) : "";
+}
+
+void KeptFiles::seal_anew() {
+    for (const std::string& name : used_) {
+        const auto bytes = read_copy(name);
+        if (std::error_code ignored; !bytes || !write(name, *bytes)) {
+            fs::remove(folder_ + "/" + name, ignored);
+        }
+    }
+}
 
 Result<> KeptFiles::write(const std::string& name, const std::string& bytes) {
     const std::string path = folder_ + "/" + name;
     used_.insert(name);
-    if (read(path) == bytes) {
+    const std::string stored = keys_ == nullptr ? bytes : keys_->seal(place_of_copy(name), bytes);
+    if (read(path) == stored) {
         return {};
     }
     if (::mkdir(folder_.c_str(), 0700) != 0 && errno != EEXIST) {
         return unwritten(folder_);
     }
-    return write_private(path, bytes);
+    return write_private(path, stored);
 }
 
 Result<> KeptFiles::keep(const std::vector<std::string>& files) {
@@ -94,8 +144,8 @@ std::optional<std::vector<std::string>> KeptFiles::copies_of(
     for (std::size_t i = 0; i < files.size(); ++i) {
         const std::string one = name + "." + std::to_string(i);
         used_.insert(one);
-        copies.push_back(folder_ + "/" + one);
-        if (std::error_code ignored; !fs::exists(copies.back(), ignored)) {
+        copies.push_back(path_of_copy(one));
+        if (copies.back().empty()) {
             return std::nullopt;
         }
     }
@@ -133,7 +183,7 @@ std::optional<std::vector<rules::SourceFile>> KeptFiles::rules_of(const std::str
     }
     const std::string name = name_of(kRules, {dir});
     used_.insert(name);
-    const auto text = read(folder_ + "/" + name);
+    const auto text = read_copy(name);
     const Json files = text ? Json::parse(*text, nullptr, false) : Json();
     if (!files.is_array()) {
         return std::nullopt;

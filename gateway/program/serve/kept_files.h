@@ -1,12 +1,16 @@
 // Copies of the files that the hub last ran with: rules, certificates with their keys, lists, keys
 // of tokens. While it runs, a file that is broken leaves the one before it in force; the next start
-// finds that one here. In the data directory, for its owner only. Main thread.
+// finds that one here. In the data directory, for its owner only. They are sealed while
+// the hub seals its secrets. Main thread.
 //
 // A copy is written when its file changes, not at every start, and each is whole. Of several that
 // belong together a crash can leave an old one beside a new one: they are refused like broken
 // files, and the start ends as it would without them.
 #pragma once
 
+#include <cstdio>
+#include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -14,6 +18,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "core/keyring/keyring.h"
 #include "rules/engine/rule_set.h"
 
 namespace causeway::root {
@@ -21,12 +26,15 @@ namespace causeway::root {
 class KeptFiles {
 public:
     // `enabled` false: nothing is kept, nothing is found, and forget_others() removes all.
-    KeptFiles(std::string folder, bool enabled) : folder_(std::move(folder)), enabled_(enabled) {}
+    // `keys` may be null, and must outlive it.
+    KeptFiles(std::string folder, bool enabled, const keyring::Keyring* keys = nullptr)
+        : folder_(std::move(folder)), enabled_(enabled), keys_(keys) {}
 
     // Effect: there are copies of `files`, which belong together, as they are now. Errors: one
     // cannot be read or written; then there may be copies of some only.
     Result<> keep(const std::vector<std::string>& files);
-    // The copies in the order of `files`; nullopt: there are none of just these.
+    // The copies in the order of `files`; nullopt: there are none of just these. A sealed copy
+    // is opened into a file in memory, which lives until that copy is asked for with other content.
     [[nodiscard]] std::optional<std::vector<std::string>> copies_of(
         const std::vector<std::string>& files);
 
@@ -42,13 +50,26 @@ public:
     // Effect: removes copies that this object was not asked for: the configuration does not name
     // their files any more.
     void forget_others();
+    // Effect: every copy is sealed with the agreed key. One that cannot be is removed.
+    void seal_anew();
 
 private:
     // Effect: writes `bytes` if the copy of this name has others.
     Result<> write(const std::string& name, const std::string& bytes);
+    // nullopt: there is none, or it cannot be opened.
+    [[nodiscard]] std::optional<std::string> read_copy(const std::string& name) const;
+    // A path at which the copy can be read in the clear; empty: there is none.
+    [[nodiscard]] std::string path_of_copy(const std::string& name);
+
+    struct InMemory {
+        std::string sealed;
+        std::shared_ptr<std::FILE> file;
+    };
 
     std::string folder_;
     bool enabled_;
+    const keyring::Keyring* keys_;
+    std::map<std::string, InMemory> in_memory_;
     std::set<std::string> used_;  // names in it
 };
 

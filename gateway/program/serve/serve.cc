@@ -25,6 +25,7 @@
 #include "gateway/admin/live/live.h"
 #include "gateway/admin/registry/directory.h"
 #include "gateway/admin/rulewatch/rule_watch.h"
+#include "gateway/admin/sealing/keeper.h"
 #include "gateway/admin/sessions/clients_api.h"
 #include "gateway/admin/tracing/ring.h"
 #include "gateway/admin/tracing/tracing.h"
@@ -38,6 +39,7 @@
 #include "gateway/program/serve/auth_setup.h"
 #include "gateway/program/serve/config_watch.h"
 #include "gateway/program/serve/data_folder.h"
+#include "gateway/program/serve/declared_queues.h"
 #include "gateway/program/serve/descriptor_budget.h"
 #include "gateway/program/serve/disk_trouble.h"
 #include "gateway/program/serve/kept_files.h"
@@ -49,6 +51,7 @@
 #include "gateway/program/serve/program_log.h"
 #include "gateway/program/serve/random_number.h"
 #include "gateway/program/serve/readiness.h"
+#include "gateway/program/serve/sealing_keys.h"
 #include "gateway/program/serve/served_tls.h"
 #include "gateway/program/serve/service_manager.h"
 #include "gateway/program/serve/sinks.h"
@@ -85,23 +88,6 @@ int exit_status_of(node::OpenFault fault) {
                                                       : kExitNotNow;
 }
 
-// Those of `set`, and those that only `canary` declares, which may be null.
-std::vector<node::QueueDeclaration> declared_queues(const rules::RuleSet& set,
-                                                    const rules::RuleSet* canary) {
-    std::vector<node::QueueDeclaration> queues;
-    for (const rules::RuleSet* from : {&set, canary}) {
-        for (const auto& queue :
-             from == nullptr ? std::span<const rules::QueueConfig>() : from->queues()) {
-            if (from == &set || set.find_queue(queue.name) == nullptr) {
-                queues.push_back({queue.name, queue.max_messages, queue.max_bytes,
-                                  queue.visibility_timeout_s, queue.retention_s,
-                                  queue.max_receive_count, queue.dead_letter});
-            }
-        }
-    }
-    return queues;
-}
-
 // The parts in the order they are made; destroyed in the opposite one.
 class Hub {
 public:
@@ -111,7 +97,7 @@ public:
           config_watch_(std::move(options)),
           seed_(random_number()),
           router_(config.node.name, seed_),
-          kept_(config.node.data_dir + "/last-good", config.keep_last_good),
+          kept_(config.node.data_dir + "/last-good", config.keep_last_good, keys_.ring().get()),
           own_rules_(config.rules_dir, kept_),
           rules_timer_(admin_, [this] { reload_rules(false); }),
           files_timer_(admin_, [this] { refresh_files(false); }),
@@ -130,6 +116,7 @@ private:
     Result<> open_node(const std::string& restored_from);
     Result<> open_gateway();
     Result<> open_api();
+    void open_sealing();
     // `own_files`: they are those of rules_dir.
     void activate(const std::shared_ptr<const rules::RuleSet>& set, bool own_files);
     [[nodiscard]] rules::SinkReach reach(bool own_files) const {
@@ -151,6 +138,7 @@ private:
         link_tls_.refresh(*node_, now_s(), always);
         tls_.refresh(*gateway_, now_s(), always);
         sinks_.refresh(always);
+        keys_.refresh(always);
         config_watch_.refresh();
         descriptors_.tell_refusals(admin_.now_ms());
         tell_lost_lines();
@@ -182,6 +170,7 @@ private:
     io::SystemClock clock_;
     tracing::Ring ring_{config_.trace, random_number()};
     router::RulesRouter router_;
+    SealingKeys keys_{config_};
     KeptFiles kept_;
     OwnRules own_rules_;
     io::Loop admin_;  // the main thread: API, signals, rule files
@@ -192,7 +181,7 @@ private:
     ListenersTls tls_;
     LinkTls link_tls_;
     std::unique_ptr<net::Gateway> gateway_;
-    registry::Directory directory_;
+    registry::Directory directory_{*keys_.ring()};
     AuthSetup auth_;
     ApiTls api_tls_;
     std::string unnamed_lists_;  // their stamps at the last warnings
@@ -202,6 +191,7 @@ private:
     std::unique_ptr<live::Live> live_;
     std::optional<tracing::Tracing> tracing_;
     std::unique_ptr<alarms::Alarms> alarms_;
+    std::optional<sealing::Keeper> sealing_;
     std::unique_ptr<ApiServer> api_;
     io::Timer rules_timer_;
     io::Timer files_timer_;
@@ -227,6 +217,10 @@ Result<> Hub::open() {
     }
     if (!open_to_others->empty()) {
         spdlog::warn("{}", *open_to_others);
+    }
+    if (auto opened = keys_.open(); !opened) {
+        exit_status_ = keys_.may_open_later() ? kExitNotNow : kExitConfiguration;
+        return opened;
     }
     exit_status_ = kExitConfiguration;
     const auto origin = node::read_backup_origin(config_.node.data_dir);
@@ -278,6 +272,7 @@ Result<> Hub::open() {
                                     [](const std::string& line) { spdlog::warn("{}", line); }});
     alarms_ = open_alarms({admin_, *node_, *gateway_, routes_, *questions_}, config_.alarms,
                           router_, sinks_, [this] { return standings(); });
+    open_sealing();
     if (config_.api_enabled) {
         if (auto opened = open_api(); !opened) {
             return opened;
@@ -292,6 +287,16 @@ Result<> Hub::open() {
     kept_.forget_others();
     readiness_.note_ports(*gateway_, api_.get());
     return {};
+}
+
+void Hub::open_sealing() {
+    const auto seal_own_copies = [this] {
+        kept_.seal_anew();
+        offer_to_backups(cluster_rules_ == 0);
+    };
+    sealing_.emplace(sealing::Keeper::Parts{
+        admin_, *node_, routes_, *questions_, seal_own_copies, [this] { return keys_.leftovers(); },
+        [](const std::string& line) { spdlog::info("sealing: {}", line); }});
 }
 
 Result<> Hub::open_api() {
@@ -321,6 +326,7 @@ Result<> Hub::open_node(const std::string& restored_from) {
     options.restored_from = restored_from;
     options.store_files_max = descriptors_.store_files();
     options.random = seed_;
+    options.keys = keys_.ring();
     options.recorder = &ring_;
     router_.set_recorder(&ring_);
     options.version = program_version();
@@ -424,7 +430,8 @@ void Hub::offer_to_backups(bool own_rules) {
     node::BackupFiles files{{}, config_.node.data_dir + "/audit"};
     if (own_rules) {
         for (const rules::SourceFile& file : own_rules_.named_sources()) {
-            files.rules.push_back({file.path, file.text});
+            const std::string place = keyring::place_of_backed_up_rules(file.path);
+            files.rules.push_back({file.path, keys_.ring()->seal(place, file.text)});
         }
     }
     node_->set_backup_files(files);
@@ -480,11 +487,11 @@ void Hub::publish_sys() {
 std::string Hub::more_metrics() {
     return router::rule_metrics(router_.statistics()) +
            router::untaken_metric(router_.untaken_recalls()) + standing_metrics(standings()) +
-           tracing_->metrics() + alarms_->metrics();
+           tracing_->metrics() + alarms_->metrics() + (sealing_ ? sealing_->metrics() : "");
 }
 
 std::vector<Standing> Hub::standings() const {
-    std::vector<Standing> all{config_watch_.standing(), sinks_.standing()};
+    std::vector<Standing> all{config_watch_.standing(), sinks_.standing(), keys_.standing()};
     if (cluster_rules_ != 0 || !cluster_rules_fault_.empty()) {
         all.push_back({"rules", cluster_rules_fault_,
                        "this node refuses the cluster's version and has the one before it; the log "
@@ -548,6 +555,7 @@ void Hub::stop() {
     gateway_->stop();
     api_.reset();
     clients_.reset();
+    sealing_.reset();
     rule_watch_.detach();
     gateway_.reset();
     sinks_.close();

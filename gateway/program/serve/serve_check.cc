@@ -20,6 +20,7 @@
 #include "gateway/program/serve/kept_files.h"
 #include "gateway/program/serve/link_tls.h"
 #include "gateway/program/serve/listeners_tls.h"
+#include "gateway/program/serve/sealing_keys.h"
 #include "gateway/program/serve/start_obstacles.h"
 #include "rules/runner/runner.h"
 
@@ -42,6 +43,7 @@ public:
         check_api();
         check_links();
         check_collector();
+        check_sealing();
         std::cout << (refused_ == 0 ? "a start would take the configuration and its files as they "
                                       "are; data in "
                                     : "a start would refuse something, and fail or use what was "
@@ -110,6 +112,12 @@ private:
         }
         if (const auto read = certs::list_file(config_.trace.otlp_ca_file, 0); !read) {
             warn("trace", read.error().message + "; no span would reach the collector");
+        }
+    }
+    void check_sealing() {
+        SealingKeys keys(config_);
+        if (take(keys.open(), "sealing")) {
+            std::cout << keys.outlook() << "\n";
         }
     }
     void check_machine() {

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "core/message/level.h"
 #include "test/cluster/control/support.h"
 
 namespace causeway::control::test {
@@ -32,6 +33,18 @@ TEST(ControlMachine, FoundersGetTheirIdsInOrderAndEverySlotAnOwner) {
     EXPECT_EQ(rig.model().next_node, NodeId(4));
     EXPECT_EQ(rig.model().groups.size(), 5U) << "the control group and four sets";
     EXPECT_EQ(rig.model().slots, SlotMap::even(GroupId(1), 4));
+}
+
+TEST(ControlMachine, ResealingReplacesOnlyTheFilesOfAVersion) {
+    Rig rig = created();
+    EXPECT_EQ(rig.code(rules(1)), Code::kOk);
+    const std::vector<RuleFile> sealed{{"plant.json", "sealed"}};
+    EXPECT_EQ(rig.code(ResealRules{1, sealed}), Code::kInvalid) << "older programs refuse it, too";
+    EXPECT_EQ(rig.code(RaiseLevel{kLevelOfSealing, true}), Code::kOk);
+    EXPECT_EQ(rig.code(ResealRules{2, sealed}), Code::kUnknownVersion);
+    EXPECT_EQ(rig.code(ResealRules{1, {}}), Code::kInvalid);
+    EXPECT_EQ(rig.code(ResealRules{1, sealed}), Code::kOk);
+    EXPECT_THAT(rig.model().rules, ElementsAre(rules(1, "sealed").rules));
 }
 
 TEST(ControlMachine, CreatingTwiceIsTheSameOrRefused) {

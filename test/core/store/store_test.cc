@@ -4,8 +4,10 @@
 #include <rocksdb/perf_context.h>
 #include <rocksdb/perf_level.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 #include <thread>
 
 #include "core/base/random.h"
@@ -55,6 +57,36 @@ TEST(Store, WhatIsFlushedIsThereAndTheRestIsNot) {
     EXPECT_TRUE(kv->get("a", value));
     EXPECT_EQ(value, "1");
     EXPECT_FALSE(kv->get("b", value));
+}
+
+// A reader keeps the old value in the file that is flushed meanwhile, beside the new one.
+TEST(Store, RewrittenFilesHaveNothingThatWasOverwritten) {
+    const TempDir dir;
+    const auto store = open(dir);
+    const auto kv = store->kv(GroupId(1));
+    const std::string secret = "q7Zk2VfX9wLr4TbN";  // nothing in it repeats, so LZ4 leaves it whole
+    const auto is_in_a_file = [&] {
+        return std::ranges::any_of(std::filesystem::directory_iterator(dir.path()),
+                                   [&](const auto& file) {
+                                       std::ostringstream bytes;
+                                       bytes << std::ifstream(file.path()).rdbuf();
+                                       return bytes.str().find(secret) != std::string::npos;
+                                   });
+    };
+    kv->put("a", secret);
+    kv->commit(Index(1));
+    auto reader = store->snapshot_reader(GroupId(1));
+    kv->put("a", "sealed");
+    kv->commit(Index(2));
+    ASSERT_TRUE(store->flush());
+    EXPECT_FALSE(store->rewrite_files());
+    reader.reset();
+    EXPECT_TRUE(is_in_a_file());
+    EXPECT_TRUE(store->rewrite_files());
+    EXPECT_FALSE(is_in_a_file());
+    std::string value;
+    EXPECT_TRUE(kv->get("a", value));
+    EXPECT_EQ(value, "sealed");
 }
 
 // Messages that compress well: the index of a file is far larger than what a small cache has for

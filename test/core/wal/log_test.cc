@@ -143,6 +143,52 @@ TEST(Log, CompactedSegmentsAreRecycled) {
     EXPECT_EQ(model_of(*bench.log), before);
 }
 
+// Returns the files of the log that hold the text.
+std::vector<std::string> files_with(sim::SimDisk& disk, const LogOptions& options,
+                                    std::string_view text) {
+    std::vector<std::string> found;
+    const std::vector<std::string> names = disk.list().value();
+    for (const std::string& name : names) {
+        std::string bytes(options.segment_bytes, '\0');
+        EXPECT_TRUE(disk.open(name).value()->read(0, bytes.data(), bytes.size()));
+        if (bytes.find(text) != std::string::npos) {
+            found.push_back(name);
+        }
+    }
+    return found;
+}
+
+// The power is cut after each number of turns, and the segments are then retired once more.
+TEST(Log, RetiredSegmentsLeaveNothingOfWhatWasCompacted) {
+    for (int turns_before_cut = 0; turns_before_cut < 6; ++turns_before_cut) {
+        Bench bench;
+        ASSERT_TRUE(bench.append(entries(2, 1, {"alive"})));
+        for (std::uint64_t index = 1; index <= 40; ++index) {
+            ASSERT_TRUE(bench.append(entries(1, index, {"secret" + std::string(300, 'x')})));
+            ASSERT_TRUE(bench.append(compaction(1, index)));
+        }
+        const Model before = model_of(*bench.log);
+        ASSERT_EQ(files_with(*bench.disk, bench.options, "secret").back(),
+                  bench.disk->list()->back())
+            << "the segment that is kept ready has been recycled";
+        const auto retire = [&bench](int turns) {
+            bench.log->retire_segments();
+            for (; turns > 0 && bench.log->has_retired_segments(); --turns) {
+                ASSERT_TRUE(bench.log->commit());
+                bench.log->run_jobs();
+            }
+        };
+        retire(turns_before_cut);
+        bench.power_loss();
+        EXPECT_EQ(model_of(*bench.log), before);
+        retire(20);
+        EXPECT_FALSE(bench.log->has_retired_segments());
+        bench.power_loss();
+        EXPECT_TRUE(files_with(*bench.disk, bench.options, "secret").empty());
+        EXPECT_EQ(model_of(*bench.log), before);
+    }
+}
+
 TEST(Log, AQuietGroupDoesNotPinSegments) {
     Bench bench;
     ASSERT_TRUE(bench.append(entries(2, 1, {"kept", "kept too"})));

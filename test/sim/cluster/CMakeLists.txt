@@ -18,7 +18,7 @@ function(simulate group)
   foreach(module ${ARGN})
     get_target_property(sources ${module} causeway_sources)
     list(FILTER sources EXCLUDE REGEX
-         "/(posix_disk|apply_thread|data_fit|hello|gateway_link|identity|node|runtime[a-z_]*|backup_[a-z]*|join)\\.cc$")
+         "/(posix_disk|apply_thread|data_fit|hello|gateway_link|identity|node|runtime[a-z_]*|backup_[a-z]*|join|scrub)\\.cc$")
     if(module STREQUAL gateway_queues)
       list(FILTER sources INCLUDE REGEX "/(calls|older_level|polls)\\.cc$")
     elseif(module STREQUAL gateway_auth)  # what a session may, and its base64
@@ -31,6 +31,7 @@ function(simulate group)
 endfunction()
 simulate(core core_base core_message core_keyed core_wal core_raft)
 simulate(state core_state)
+simulate(keyring core_keyring)
 simulate(cluster core_replica cluster_wire cluster_control cluster_placement cluster_node)
 simulate(clients gateway_mqtt gateway_auth gateway_queues gateway_session)
 add_library(sim_fast STATIC EXCLUDE_FROM_ALL ${product} ${simulator} ${apps} ${judge})
@@ -41,7 +42,7 @@ target_compile_options(sim_fast PUBLIC -fno-sanitize=all -O2)
 target_link_options(sim_fast PUBLIC -fno-sanitize=all)
 target_link_libraries(sim_fast PUBLIC PkgConfig::xxhash absl::any_invocable absl::btree absl::flat_hash_map
   absl::flat_hash_set absl::function_ref absl::hash absl::inlined_vector absl::span absl::strings
-  OpenSSL::Crypto)
+  OpenSSL::Crypto ZLIB::ZLIB)
 
 add_executable(cluster_sim cluster_sim.cc)
 target_link_libraries(cluster_sim PRIVATE sim_fast)

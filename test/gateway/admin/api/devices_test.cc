@@ -100,7 +100,7 @@ private:
 class DevicesTest : public testing::Test {
 protected:
     DevicesTest() {
-        records_.attach(&set_);
+        records_.attach(&set_, &keys_);
         control::Documents documents;
         documents[{"product", "pump"}] = {"product", "pump", 1,
                                           R"({"name": "pump", "auth": ["hmac"]})", ""};
@@ -135,6 +135,7 @@ protected:
     }
 
     TestSet set_;
+    keyring::Keyring keys_;
     RecordClient records_;
     registry::Directory directory_;
     DevicesApi devices_{directory_, records_};

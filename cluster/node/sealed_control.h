@@ -1,0 +1,37 @@
+// Which values of the control group are sealed, and for which places: products, tokens and the
+// files of rule versions (docs/formats/sealing.md). Node seals them on their way in and opens them
+// on their way out, so its callers see only clear text. Any thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "cluster/control/command.h"
+#include "core/keyring/keyring.h"
+
+namespace causeway::node {
+
+// It has no ids if the cluster has never sealed.
+[[nodiscard]] keyring::Agreement agreement_in(const control::Model& model);
+// The command that replaces the agreement of `model`, unless somebody else is faster.
+[[nodiscard]] control::PutDocument put_agreement(const control::Model& model,
+                                                 const keyring::Agreement& agreement);
+// Reads DATA/control, also beside a running hub. A file that is missing or damaged has no
+// agreement; the start of the node says what is wrong with it.
+[[nodiscard]] keyring::Agreement stored_agreement(const std::string& data_dir);
+
+void seal_secrets(const keyring::Keyring& keys, control::Command& command);
+// What cannot be opened stays sealed, and its reader then takes it for unreadable.
+void open_secrets(const keyring::Keyring& keys, control::RuleVersion& rules);
+void open_secrets(const keyring::Keyring& keys, control::Model& model);
+[[nodiscard]] std::shared_ptr<const control::Documents> with_open_secrets(
+    const keyring::Keyring& keys, std::shared_ptr<const control::Documents> documents);
+
+// Returns the commands that store again what `stored` does not hold under the agreed key. They are
+// in the clear, for Node::propose(). The error names a value that cannot be opened.
+Result<std::vector<control::Command>> commands_to_seal(const keyring::Keyring& keys,
+                                                       const control::Model& stored);
+
+}  // namespace causeway::node

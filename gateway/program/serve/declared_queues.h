@@ -1,0 +1,15 @@
+// The queues that rule files declare, as the node takes them. Any thread.
+#pragma once
+
+#include <vector>
+
+#include "cluster/node/queue_declaration.h"
+#include "rules/engine/rule_set.h"
+
+namespace causeway::root {
+
+// Those of `set`, and those that only `canary` declares, which may be null.
+std::vector<node::QueueDeclaration> declared_queues(const rules::RuleSet& set,
+                                                    const rules::RuleSet* canary);
+
+}  // namespace causeway::root

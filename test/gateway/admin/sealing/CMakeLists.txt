@@ -1,0 +1,1 @@
+causeway_test(gateway_sealing_test SOURCES progress_test.cc DEPS gateway_sealing)

@@ -1,0 +1,120 @@
+"""sealing_test.py PROGRAM [--old PROGRAM] [CASE...]: data of version 1.3 is sealed, and then holds no secret.
+
+The data is that of test/released/level-5. The kinds of secret that it lacks are added before the upgrade is finished,
+so in the formats of that level. With --old, that released program writes all of it instead.
+"""
+import contextlib
+import json
+import sys
+import tempfile
+from pathlib import Path
+
+from hub import run_tests, wait_until
+from local_cluster import chosen_tests
+from released import access, archive, registry
+from released.report import Report
+from stored_secrets import Planted, found_in, new_key, wait_for_sealing
+
+PROGRAM, OLD = sys.argv[1], None
+if sys.argv[2:3] == ["--old"]:
+    OLD = sys.argv[3]
+    del sys.argv[2:4]
+
+
+@contextlib.contextmanager
+def old_hub(shape):
+    """A running hub of level 5, what it holds, and all its secrets by name."""
+    with tempfile.TemporaryDirectory() as folder:
+        path = Path(folder if OLD else Path(__file__).parent / "level-5", f"{shape}.tar.xz")
+        if OLD:
+            archive.make(OLD, shape, path)
+        with archive.copy_of(path, OLD or PROGRAM) as (hub, expected):
+            for node in hub.nodes:
+                node.config["store"]["flush_interval_s"] = 1
+            hub.start()
+            planted = Planted().plant(hub.nodes[0])
+            lamps = {f"lamp {n}": registry._secret(str(n)) for n in (0, 50, 99)}
+            meters = {name: registry._secret(name) for name in ("hmac", "before", "psk", "scram", "disabled")}
+            products = {f"product {n}": one for n, one in enumerate(expected["registry"]["product_secrets"])}
+            kept = {"JWT key": json.loads((hub.folder / "keys.jwks").read_text())["keys"][0]["k"],
+                    "TLS key": (hub.folder / "certs/server.key").read_text().splitlines()[2]}
+            yield hub, expected, planted, planted.secrets | lamps | meters | products | kept
+
+
+def back_up(hub, folder):
+    node = hub.nodes[0]
+    hub.run("backup", "create", folder, "--incremental", "--api", node.api, "--token", node.token())
+    return max((hub.folder / folder).iterdir())
+
+
+def names_in(found, prefix=""):
+    return {name for file, names in found.items() if file.startswith(prefix) for name in names}
+
+
+def find_all_and_upgrade(hub, secrets):
+    """The search must work: before sealing it finds every secret, on every node and in a backup."""
+    stored = secrets.keys() - {"JWT key", "TLS key"}
+    assert names_in(found_in(back_up(hub, "backups"), secrets)) == stored
+    hub.stop()
+    hub.program = str(Path(PROGRAM).resolve())
+    new_key(hub.folder / "sealing.key")
+    for node in hub.nodes:
+        found = found_in(node.data, secrets)
+        assert names_in(found) == secrets.keys(), found
+        assert {"hmac", "lamp 50", "push secret"} <= names_in(found, "store/"), found
+        assert {"SQS key", "sink key", "product 0"} <= names_in(found, "control"), found
+        node.config["sealing"] = {"key_file": str(hub.folder / "sealing.key")}
+    hub.start()
+    wait_for_sealing(hub.nodes[0], "waiting", says="upgrade finish")
+    hub.run("cluster", "upgrade", "finish", "--api", hub.nodes[0].api, "--token", hub.nodes[0].token(), "--wait", "60")
+
+
+def find_none_and_use_all(hub, expected, planted, secrets):
+    for node in hub.nodes:
+        wait_for_sealing(node)
+    hub.kill()  # an orderly stop would rewrite files
+    for node in hub.nodes:
+        assert found_in(node.data, secrets) == {}
+    hub.start()
+    assert found_in(back_up(hub, "backups"), secrets) == {}  # it must not go on from the one in the clear
+    for kind in ("products", "devices"):
+        for one in expected["registry"][kind]:
+            del one["revision"]  # sealing is a change
+    report = Report()
+    registry.check(hub, expected["registry"], report)
+    assert not report.faults, str(report)
+    for secret, status in expected["access"]["bearers"]:
+        assert access.Bearer(hub.nodes[-1], secret).get("/v1/products")[0] == status
+    planted.check(hub.nodes[-1])
+    planted.check_sqs(hub.nodes[-1], hub.now_s())
+    hub.ask("POST", "rules/activate", {"version": 2})
+    wait_until("an earlier version", lambda: {one["active"] for one in hub.ask("GET", "rules")["nodes"]} == {2}, 60)
+
+
+def test_one_node_with_recycled_segments():
+    with old_hub("one-node") as (hub, expected, planted, secrets), hub.connect() as publisher:
+        def spare_segment_has_secrets():
+            for _ in range(4):
+                publisher.publish("filling", bytes(250_000), retain=True)
+            return found_in(max((hub.nodes[0].data / "wal").glob("*.log")), {"": planted.secrets["push secret"]})
+        wait_until("a recycled segment", spare_segment_has_secrets, 180)
+        find_all_and_upgrade(hub, secrets)
+        find_none_and_use_all(hub, expected, planted, secrets)
+
+
+def test_three_nodes_that_lose_power_on_the_way():
+    with old_hub("three-nodes") as (hub, expected, planted, secrets):
+        hub.environment["CAUSEWAY_WRITE_BEHIND"] = "1"
+        find_all_and_upgrade(hub, secrets)
+        for step in ("stored values", "files of its store", "segments of its log"):
+            def reached():
+                status = hub.ask("GET", "sealing")
+                return status["state"] == "sealed" or step in "".join(status["waits"])
+            wait_until(step, reached, 180)
+            hub.kill()
+            hub.start()
+        find_none_and_use_all(hub, expected, planted, secrets)
+
+
+if __name__ == "__main__":
+    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
