@@ -137,7 +137,8 @@ def test_rotation_by_a_command_and_old_backups():
         write_keys(file, both.splitlines()[0])
         planted.check(hub.start())
 
-        again = Hub(PROGRAM, config={"listeners": LISTENERS, "rules_dir": "rules"})
+        again = Hub(PROGRAM, config={"listeners": LISTENERS})
+        again.config["rules_dir"] = str(again.rules)
         restore(old, again, code=2, says=f"sealed with key {first}, and no sealing key is given")
         again.config["sealing"] = {"key_env": "KEYS"}
         restore(old, again, code=2, says="not among the given keys", environment={"KEYS": file.read_text()})

@@ -1,12 +1,11 @@
-"""sealing_test.py PROGRAM [--old PROGRAM] [CASE...]: data of version 1.3 is sealed, and then holds no secret.
+"""sealing_test.py PROGRAM [--old PROGRAM FOLDER] [CASE...]: old data is sealed, and then holds no secret.
 
 The data is that of test/released/level-5. The kinds of secret that it lacks are added before the upgrade is finished,
-so in the formats of that level. With --old, that released program writes all of it instead.
+so in the formats of that level. With --old, a released program adds them, to the archives in that folder.
 """
 import contextlib
 import json
 import sys
-import tempfile
 from pathlib import Path
 
 from hub import run_tests, wait_until
@@ -15,30 +14,26 @@ from released import access, archive, registry
 from released.report import Report
 from stored_secrets import Planted, found_in, new_key, wait_for_sealing
 
-PROGRAM, OLD = sys.argv[1], None
+PROGRAM, OLD, ARCHIVES = sys.argv[1], None, Path(__file__).parent / "level-5"
 if sys.argv[2:3] == ["--old"]:
-    OLD = sys.argv[3]
-    del sys.argv[2:4]
+    OLD, ARCHIVES = sys.argv[3], Path(sys.argv[4])
+    del sys.argv[2:5]
 
 
 @contextlib.contextmanager
 def old_hub(shape):
     """A running hub of level 5, what it holds, and all its secrets by name."""
-    with tempfile.TemporaryDirectory() as folder:
-        path = Path(folder if OLD else Path(__file__).parent / "level-5", f"{shape}.tar.xz")
-        if OLD:
-            archive.make(OLD, shape, path)
-        with archive.copy_of(path, OLD or PROGRAM) as (hub, expected):
-            for node in hub.nodes:
-                node.config["store"]["flush_interval_s"] = 1
-            hub.start()
-            planted = Planted().plant(hub.nodes[0])
-            lamps = {f"lamp {n}": registry._secret(str(n)) for n in (0, 50, 99)}
-            meters = {name: registry._secret(name) for name in ("hmac", "before", "psk", "scram", "disabled")}
-            products = {f"product {n}": one for n, one in enumerate(expected["registry"]["product_secrets"])}
-            kept = {"JWT key": json.loads((hub.folder / "keys.jwks").read_text())["keys"][0]["k"],
-                    "TLS key": (hub.folder / "certs/server.key").read_text().splitlines()[2]}
-            yield hub, expected, planted, planted.secrets | lamps | meters | products | kept
+    with archive.copy_of(ARCHIVES / f"{shape}.tar.xz", OLD or PROGRAM) as (hub, expected):
+        for node in hub.nodes:
+            node.config["store"]["flush_interval_s"] = 1
+        hub.start()
+        planted = Planted().plant(hub.nodes[0])
+        lamps = {f"lamp {n}": registry._secret(str(n)) for n in (0, 50, 99)}
+        meters = {name: registry._secret(name) for name in ("hmac", "before", "psk", "scram", "disabled")}
+        products = {f"product {n}": one for n, one in enumerate(expected["registry"]["product_secrets"])}
+        kept = {"JWT key": json.loads((hub.folder / "keys.jwks").read_text())["keys"][0]["k"],
+                "TLS key": (hub.folder / "certs/server.key").read_text().splitlines()[2]}
+        yield hub, expected, planted, planted.secrets | lamps | meters | products | kept
 
 
 def back_up(hub, folder):
