@@ -34,8 +34,6 @@ inline constexpr std::uint32_t kLevelOfUsers = 6;
 inline constexpr std::uint32_t kLevelOfForeignHashes = 6;
 // From this level on secrets may be sealed.
 inline constexpr std::uint32_t kLevelOfSealing = 6;
-// From this level on a member's address may be a name, and a gateway leaves when it is stopped.
-inline constexpr std::uint32_t kLevelOfNamedPeers = 6;
 
 // The highest level of these sources. They perform every level below it, too.
 inline constexpr std::uint32_t kLevel = 6;

@@ -22,6 +22,7 @@ set(downloads ${CMAKE_CURRENT_BINARY_DIR})
 
 # One for each capability. A name that ends in _first is the main case of a long test below.
 causeway_e2e(clients quick 60 2 THREADS)
+causeway_e2e(sealing_first quick 10 2 THREADS SCRIPT sealing test_a_new_hub_seals_from_the_start)
 causeway_e2e(transports quick 45 2 THREADS)
 causeway_e2e(order quick 10 3)
 causeway_e2e(many_retained quick 10 4 1200 12000)
@@ -113,6 +114,7 @@ causeway_e2e(console operating 160 5 ${downloads}/browser)
 causeway_e2e(init moving 150 3)
 causeway_e2e(tutorial moving 30 3)
 causeway_e2e(migrate moving 240 4)
+causeway_e2e(sealing moving 120 3)
 
 causeway_e2e(bench_script tools 60 6)
 

@@ -98,7 +98,7 @@ void Directory::hand_out(std::shared_ptr<auth::Catalogue> catalogue) {
 }
 
 std::unique_ptr<auth::Registry> Directory::make(io::Loop& loop, Records& records) {
-    auto made = std::make_unique<LoopRegistry>(loop, records, LoopRegistryOptions{});
+    auto made = std::make_unique<LoopRegistry>(loop, records, LoopRegistryOptions{.keys = keys_});
     listeners_.push_back({&loop, made->handle()});
     made->set_catalogue(catalogue_);
     return made;

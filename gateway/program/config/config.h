@@ -93,6 +93,13 @@ struct RegistrationConfig {
     std::uint32_t address_rate_max = 10;  // requests a second of one address; 0: any
 };
 
+// Where the sealing keys come from. At most one is not empty.
+struct SealingConfig {
+    std::string key_file;
+    std::string key_env;  // the name of a variable
+    std::string key_command;
+};
+
 // Keys are read straight into the options of the module that uses them. What no key can say, such
 // as seeds, callbacks and TLS contexts, is added when the module is opened.
 struct Config {
@@ -114,7 +121,8 @@ struct Config {
     std::string bootstrap_file;                      // empty: none
     std::shared_ptr<const BootstrapFile> bootstrap;  // what load_config() found there, or null
     bool strict_paths = false;  // no relative path leads from the working directory
-    std::string rules_dir;      // empty: no rules
+    SealingConfig sealing;
+    std::string rules_dir;  // empty: no rules
     // What sinks of rules that come by the API may read and write below; empty: nothing.
     std::string rules_secrets_dir;
     std::string rules_output_dir;

@@ -294,6 +294,7 @@ std::string Draft::config_text(bool beside) const {
         ++api_port;
     }
     whole["api"] = {{"bind", absl::StrCat("127.0.0.1:", api_port)}};
+    whole["strict_paths"] = true;
     whole.update(config);
     return json_text(whole, 2);
 }

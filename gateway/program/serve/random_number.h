@@ -2,14 +2,15 @@
 #pragma once
 
 #include <cstdint>
-#include <fstream>
+#include <cstring>
+
+#include "gateway/admin/api/secrets.h"
 
 namespace causeway::root {
 
 inline std::uint64_t random_number() {
     std::uint64_t number = 0;
-    std::ifstream("/dev/urandom", std::ios::binary)
-        .read(reinterpret_cast<char*>(&number), sizeof(number));
+    std::memcpy(&number, api::random_bytes(sizeof(number)).data(), sizeof(number));
     return number;
 }
 

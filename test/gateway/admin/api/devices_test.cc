@@ -101,7 +101,7 @@ private:
 class DevicesTest : public testing::Test {
 protected:
     DevicesTest() {
-        records_.attach(&set_);
+        records_.attach(&set_, &keys_);
         control::Documents documents;
         documents[{"product", "pump"}] = {"product", "pump", 1,
                                           R"({"name": "pump", "auth": ["hmac"]})", ""};
@@ -136,6 +136,7 @@ protected:
     }
 
     TestSet set_;
+    keyring::Keyring keys_;
     RecordClient records_;
     registry::Directory directory_;
     bool offload_is_full_ = false;
