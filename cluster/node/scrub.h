@@ -1,6 +1,6 @@
 // Gets values that were overwritten off one node's disk. Once they have been sealed anew, their
 // earlier bytes are still in the store's files, in DATA/control and in the log's segments, spare
-// ones included (docs/decisions/0043-sealing.md). Nothing of it is durable: after a crash it is
+// ones included (docs/decisions/0044-sealing.md). Nothing of it is durable: after a crash it is
 // asked for again, and begins anew.
 //
 // Core loop.

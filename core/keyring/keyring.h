@@ -1,6 +1,6 @@
 // The sealing keys of a node, and which of them its cluster has agreed on. Whoever proposes a value
 // with a secret seals it here first, and whoever reads one opens it, so apply never needs a key
-// (docs/decisions/0043-sealing.md). Thread-safe.
+// (docs/decisions/0044-sealing.md). Thread-safe.
 #pragma once
 
 #include <cstddef>

@@ -133,7 +133,7 @@ def test_clear_passwords_never_reach_the_disk():
             hub.load(many, "--cost", "none")
         assert hub.send("PUT", "/v1/devices/p/e?cost=light", {"password": "clear-four"})[0] == 200
         assert hub.post("/v1/devices/p/e/rotate", {"clear_password": "clear-five"})[0] == 200
-        made = json.loads(hub.device("add", "p/g", "--generate").stdout)["password"]
+        made = json.loads(hub.device("add", "p/g", "--generate-password").stdout)["password"]
         rotated = json.loads(hub.device("rotate", "p/g").stdout)["password"]
         for name, password in (("a", "clear-one"), ("b", ' clear;"two" '), ("c", "clear-three"), ("m299", "clear-299"),
                                ("e", "clear-four"), ("e", "clear-five"), ("g", made), ("g", rotated)):

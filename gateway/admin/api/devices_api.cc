@@ -129,20 +129,6 @@ std::string DevicesApi::fault_of(const auth::Device& device) const {
                : fault_at_level(device.passwords, directory_.level());
 }
 
-DevicesApi::Generate DevicesApi::settled(Generate wish, const auth::Device& device,
-                                         const std::string& clear_password) const {
-    if (wish != Generate::kUsable) {
-        return wish;
-    }
-    const auto product = directory_.catalogue()->product(device.product);
-    const bool only_password = product != nullptr && product->auth.has(auth::Scheme::kPassword) &&
-                               !takes_secrets(product->auth);
-    return only_password && device.secrets.empty() && device.passwords.empty() &&
-                   clear_password.empty()
-               ? Generate::kPassword
-               : Generate::kSecret;
-}
-
 void DevicesApi::handle(const io::HttpRequest& request, io::HttpResponder responder) {
     if (!directory_.documents()) {
         responder.respond(error(503, "the control group has not spoken yet: try again"));

@@ -51,15 +51,14 @@ private:
     // status than 200: at once, and nothing is.
     using Change = std::function<io::HttpResponse(auth::Device& device, std::uint64_t revision)>;
     struct Edit;
-    // What is generated for a device that has none. kUsable is a password if its product takes no
-    // secret and nothing else was given, and otherwise a secret.
-    enum class Generate : std::uint8_t { kNothing, kSecret, kPassword, kUsable };
+    // What is generated for a device that has none.
+    enum class Generate : std::uint8_t { kNothing, kSecret, kPassword };
     // A device that is to stand where one may be.
     struct Replacement {
         auth::Device device;  // as it was said
         NamedCredentials named;
         std::uint64_t expected = kAnyRevision;
-        Generate generate = Generate::kNothing;  // never kUsable
+        Generate generate = Generate::kNothing;
         ClearPassword password;
         std::string hash;  // of that password; empty: not made yet
         // Called once, with the answer to a PUT.
@@ -75,8 +74,6 @@ private:
         const io::HttpRequest& request) const;
     // Why the device cannot be stored here; empty: it can.
     [[nodiscard]] std::string fault_of(const auth::Device& device) const;
-    [[nodiscard]] Generate settled(Generate wish, const auth::Device& device,
-                                   const std::string& clear_password) const;
     void show(const std::string& key, io::HttpResponder responder);
     void put(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
     void erase(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);

@@ -84,9 +84,7 @@ void DevicesApi::import(const io::HttpRequest& request, io::HttpResponder respon
     made->replace = mode == "replace";
     made->cost = *cost;
     if (const auto what = request.query_value("generate")) {
-        made->generate = *what == "password" ? Generate::kPassword
-                         : *what == "secret" ? Generate::kSecret
-                                             : Generate::kUsable;
+        made->generate = *what == "password" ? Generate::kPassword : Generate::kSecret;
     }
     imports_.push_back(made);
     go_on(made);
@@ -161,7 +159,7 @@ void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view 
         import->add_failure(number, key, fault);
         return;
     }
-    const Generate generate = settled(import->generate, *device, password);
+    const Generate generate = import->generate;
     if (generate == Generate::kPassword || !password.empty()) {
         // Hashes have a salt, so only the one that is there shows whether the line is a repetition.
         auto replacement = std::make_shared<Replacement>();
@@ -238,8 +236,7 @@ void DevicesApi::submit_over(const std::shared_ptr<Import>& import, std::string_
 void DevicesApi::submit_replacement(const std::shared_ptr<Import>& import,
                                     const std::shared_ptr<Replacement>& replacement,
                                     std::size_t number) {
-    replacement->generate =
-        settled(import->generate, replacement->device, replacement->password.text);
+    replacement->generate = import->generate;
     replacement->password.cost = import->cost;
     replacement->password.bulk = true;
     replacement->password.any_cost = !import->replace;

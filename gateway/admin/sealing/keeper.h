@@ -1,4 +1,4 @@
-// Brings a cluster's secrets under the first key of its nodes (docs/decisions/0043-sealing.md).
+// Brings a cluster's secrets under the first key of its nodes (docs/decisions/0044-sealing.md).
 // Every node has a keeper, which answers for it. That of the control group's leader also acts:
 //
 //   1. When all nodes have the same first key, it logs the agreement on it.

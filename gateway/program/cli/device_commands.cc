@@ -222,9 +222,8 @@ CLI::App* command(CLI::App* of, const char* name, const char* help, DeviceArgume
 void add_adding(CLI::App* device, const std::shared_ptr<DeviceArguments>& arguments,
                 int& exit_code) {
     CLI::App* adding = command(device, "add", "Add one device", *arguments, true);
-    CLI::Option* generating = adding->add_flag(
-        "--generate", arguments->import.generate,
-        "Make its secret, or a password if its product takes no secret; it is shown once");
+    CLI::Option* generating = adding->add_flag("--generate", arguments->import.generate,
+                                               "Make its secret; it is shown once");
     CLI::Option* generating_password =
         adding->add_flag("--generate-password", arguments->import.generate_password,
                          "Make its password; it is shown once");
@@ -260,8 +259,7 @@ void add_importing(CLI::App* device, const std::shared_ptr<DeviceArguments>& arg
         "Replace devices that are there; credentials that a line does not name stay");
     CLI::Option* generating = importing->add_flag(
         "--generate", import.generate,
-        "Make secrets for devices without, or passwords if their product takes no secret; each is "
-        "printed once, a line of JSON");
+        "Make secrets for devices without; each is printed once, a line of JSON");
     importing
         ->add_flag("--generate-password", import.generate_password,
                    "Make passwords for devices without; each is printed once")

@@ -1,6 +1,11 @@
 #include "gateway/program/serve/disk_trouble.h"
 
+#include <cstdlib>
+
+#include <spdlog/spdlog.h>
+
 #include "core/base/shortage.h"
+#include "gateway/program/serve/program_log.h"
 
 namespace causeway::root {
 
@@ -20,6 +25,24 @@ std::string remedy_for_damage(const std::string& data_dir, bool in_cluster) {
     return "check the disk; if the fault stays, move " + data_dir + " away, keep it, and " +
            (in_cluster ? "refill this node from the others: causeway cluster repair --help"
                        : "restore a backup: causeway backup restore --help");
+}
+
+void end_process(const std::string& damage_remedy, const std::string& line) {
+    const std::string shortage = remedy_for_shortage(line);
+    if (shortage.empty()) {
+        spdlog::critical("{}; stopping: what cannot be trusted must not serve; {}", line,
+                         damage_remedy);
+    } else {
+        spdlog::critical("{}; stopping: {}", line, shortage);
+    }
+    end_log();
+    std::_Exit(shortage.empty() ? kExitDisk : kExitNotNow);
+}
+
+int exit_status_of(node::OpenFault fault) {
+    return fault == node::OpenFault::kDamage          ? kExitDisk
+           : fault == node::OpenFault::kConfiguration ? kExitConfiguration
+                                                      : kExitNotNow;
 }
 
 }  // namespace causeway::root

@@ -1,10 +1,21 @@
-// What the hub tells the operator to do when its files make it end, at the start or later.
+// What the hub tells the operator to do when its files make it end, at the start or later, and
+// the status with which it ends.
 #pragma once
 
 #include <string>
 #include <string_view>
 
+#include "cluster/node/node.h"
+
 namespace causeway::root {
+
+inline constexpr int kExitConfiguration = 2;
+inline constexpr int kExitDisk = 3;
+inline constexpr int kExitNotNow = 4;
+
+[[nodiscard]] int exit_status_of(node::OpenFault fault);
+// Effect: logs `line` with its remedy, and ends the process at once.
+[[noreturn]] void end_process(const std::string& damage_remedy, const std::string& line);
 
 // Returns what to do if `line` says that disk space or file descriptors ran out, and else nothing.
 // That is never damage, whichever part met it, and another start may succeed.

@@ -12,6 +12,7 @@
 #include "core/io/clock.h"
 #include "core/io/signals.h"
 #include "gateway/program/serve/api_tls.h"
+#include "gateway/program/serve/disk_trouble.h"
 #include "gateway/program/serve/probes.h"
 #include "gateway/program/serve/program.h"
 #include "gateway/program/serve/program_log.h"
@@ -20,8 +21,6 @@
 namespace causeway::root {
 namespace {
 
-constexpr int kExitCannotJoin = 2;
-constexpr int kExitStartAgain = 4;
 constexpr std::uint64_t kFounderAsksMs = 5'000;
 // After each round the certificates are read again, and the log repeats what is in the way.
 constexpr std::uint64_t kJoinRoundMs = 60'000;
@@ -57,7 +56,7 @@ public:
                 return std::nullopt;  // the hub may have copies of the files
             }
             if (!options) {
-                return refuse_to_join(options.error().message, kExitCannotJoin);
+                return refuse_to_join(options.error().message, kExitConfiguration);
             }
             options->limit_ms = may_found_ ? kFounderAsksMs : kJoinRoundMs;
             options->waiting = [this](const std::string& why) { tell(why); };
@@ -76,7 +75,7 @@ public:
             }
             may_found_ = false;
             if (const auto mended = mend(id.error()); !mended) {
-                return refuse_to_join(mended.error().message, kExitStartAgain);
+                return refuse_to_join(mended.error().message, kExitNotNow);
             }
         }
     }
@@ -191,7 +190,7 @@ void leave_and_stop(node::Node& node, const Config& config) {
 void end_cut_off_gateway(const std::string& line) {
     spdlog::error("stopping: {}", line);
     end_log();
-    std::_Exit(kExitStartAgain);
+    std::_Exit(kExitNotNow);
 }
 
 }  // namespace causeway::root

@@ -63,32 +63,11 @@
 namespace causeway::root {
 namespace {
 
-constexpr int kExitConfiguration = 2;
-constexpr int kExitDisk = 3;
-constexpr int kExitNotNow = 4;
 constexpr std::uint64_t kGraceMs = 2'000;
 constexpr std::uint64_t kRulesPollMs = 500;
 constexpr std::uint64_t kAuthPollMs = 1'000;
 constexpr std::uint64_t kFilesPollMs = 2'000;
 constexpr std::uint64_t kTlsWarnMs = 12ULL * 3600 * 1000;
-
-[[noreturn]] void end_process(const std::string& damage_remedy, const std::string& line) {
-    const std::string shortage = remedy_for_shortage(line);
-    if (shortage.empty()) {
-        spdlog::critical("{}; stopping: what cannot be trusted must not serve; {}", line,
-                         damage_remedy);
-    } else {
-        spdlog::critical("{}; stopping: {}", line, shortage);
-    }
-    end_log();
-    std::_Exit(shortage.empty() ? kExitDisk : kExitNotNow);
-}
-
-int exit_status_of(node::OpenFault fault) {
-    return fault == node::OpenFault::kDamage          ? kExitDisk
-           : fault == node::OpenFault::kConfiguration ? kExitConfiguration
-                                                      : kExitNotNow;
-}
 
 // The parts in the order they are made; destroyed in the opposite one.
 class Hub {

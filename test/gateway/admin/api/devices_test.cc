@@ -190,17 +190,13 @@ TEST_F(DevicesTest, AGeneratedPasswordIsToldOnce) {
     const Json rotated = ask("POST", "both/b/rotate", "", R"({"generate": "password"})");
     EXPECT_TRUE(has_password(device("both/b"), rotated["password"]));
     EXPECT_NE(rotated["password"], made["password"]);
-    // Without a word on what to generate, each gets what it can log in with.
-    const std::string lines = R"({"product": "gate", "name": "g"})"
-                              "\n"
-                              R"({"product": "pump", "name": "p"})";
-    const Json told = ask("POST", "import", "generate&mode=replace", lines)["secrets"];
-    ASSERT_EQ(told.size(), 2U);
-    for (const Json& one : told) {
-        EXPECT_TRUE(one["key"] == "gate/g" ? has_password(device("gate/g"), one.at("password"))
-                                           : one.contains("secret"));
-    }
-    EXPECT_EQ(ask("POST", "import", "generate&mode=replace", lines)["kept"], 2);
+    const std::string line = R"({"product": "gate", "name": "g"})";
+    const Json told = ask("POST", "import", "generate=password&mode=replace", line)["secrets"];
+    EXPECT_TRUE(has_password(device("gate/g"), told.at(0).at("password")));
+    EXPECT_EQ(ask("POST", "import", "generate=password&mode=replace", line)["kept"], 1);
+    // A bare `generate` makes a secret, whatever the product takes.
+    const Json bare = ask("POST", "import", "generate", R"({"product": "gate", "name": "h"})");
+    EXPECT_TRUE(bare.at("secrets").at(0).contains("secret"));
     EXPECT_EQ(offloaded_, 0);
 }
 
