@@ -210,3 +210,8 @@ class Hub(Api):
 
     def log_text(self) -> str:
         return (self.folder / "log").read_text()
+
+    def await_logged(self, words: str) -> str:
+        """The log, once it has these words. A thread of its own writes it, so a line can come behind an answer."""
+        wait_until(f"{words!r} in the log", lambda: words in self.log_text())
+        return self.log_text()

@@ -508,8 +508,8 @@ def test_node_certificates_are_replaced_under_load():
         pass
     publisher.publish("rotated/all", b"x", 1)
     for one in cluster.nodes:
-        read_again = [line for line in one.log_text().splitlines() if "this node's certificate was read again" in line]
-        assert read_again, one.number
+        wait_until(f"node {one.number} says so",
+                   lambda one=one: "this node's certificate was read again" in one.log_text())
     publisher.disconnect()
 
 

@@ -562,7 +562,7 @@ def test_slow_subscriber_is_bounded_and_nobody_else_notices():
         assert grown < 48, grown
         assert dropped > 5000, dropped
         assert closed_total(hub)["slow_client"] == 1, closed_total(hub)
-        assert "(slow1): it did not read what it was sent" in hub.log_text()
+        hub.await_logged("(slow1): it did not read what it was sent")
         assert witness.payloads() == [str(i) for i in range(echoed)] and echoed >= 5
         assert worst < 5, worst
 

@@ -115,7 +115,7 @@ def test_what_the_hub_asks_does_not_go_through_a_proxy():
     with hub:
         assert connect_code(hub.tcp, "c", "ann", "open sesame") == 0x88
         assert len(door.calls) == 1 and "open sesame" in door.calls[0][1], door.calls
-        assert "auth.http_url: " + door.url in hub.log_text() and "open sesame" not in hub.log_text()
+        assert "open sesame" not in hub.await_logged("auth.http_url: " + door.url)
         assert hub.post("/v1/publish", {"topic": "in", "payload": "1"})[0] == 200
         wait_until("the sink is asked", lambda: sink.calls)
         done = subprocess.run([PROGRAM, "queue", "list", "--api", hub.api], capture_output=True, text=True, timeout=60,

@@ -84,7 +84,8 @@ def test_a_crowd_leaves_the_hub_its_descriptors():
         with contextlib.ExitStack() as stack:
             inside = connect_crowd(hub, stack)
             flush(hub, inside[0])
-            cap = int(re.search(r"1024 open files leaves room for about (\d+) connections", hub.log_text())[1])
+            log = hub.await_logged("open files leaves room")
+            cap = int(re.search(r"1024 open files leaves room for about (\d+) connections", log)[1])
             assert 600 < cap < 1024 and abs(len(inside) - cap) < 20, (cap, len(inside))
             assert hub.get("/healthz")[0] == 200
             wait_until("the log says why", lambda: "the limit of 1024 open files is reached" in hub.log_text(), 60)

@@ -238,7 +238,7 @@ def test_the_data_is_found_from_everywhere():
             os.chdir(before)
         assert (hub.data / "identity").read_bytes()[:8] == identity
         assert not os.listdir(elsewhere)
-        assert f"data in {hub.data}" in hub.log_text()
+        hub.await_logged(f"data in {hub.data}")
 
 
 def test_the_data_is_for_its_owner_alone():

@@ -216,7 +216,7 @@ def test_ports_are_told_when_clients_are_served():
             hub.api = f"http://127.0.0.1:{ports['api']}"
             assert hub.get("/healthz")[1]["serving"]
             assert hub.post("/v1/publish", {"topic": "t", "payload": "x"})[0] == 200
-            assert hub.log_text().count(" ready\n") == starts
+            wait_until("the log says so", lambda starts=starts: hub.log_text().count(" ready\n") == starts)
             stream.close()
 
 
