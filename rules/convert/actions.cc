@@ -144,6 +144,8 @@ private:
         }
         if (given.find("${") != std::string::npos) {
             notes_.differs("the name of a queue cannot come from a template, so it is " + name);
+        } else if (given.find(kUnresolved) == std::string::npos) {
+            made_.queues.emplace(name, given);
         }
         return queue(name);
     }

@@ -19,7 +19,8 @@ namespace causeway::rules {
 struct NativeActions {
     std::vector<std::string> actions;
     std::vector<std::string> error_actions;
-    std::map<std::string, std::string> sinks;  // by id
+    std::map<std::string, std::string> sinks;        // by id
+    std::multimap<std::string, std::string> queues;  // by name: the URLs or names that became it
 };
 
 // A rule that has no action gets one that fills a queue of the name `id`. The statement may be made

@@ -157,6 +157,7 @@ private:
             std::size_t levels = depth;
             do {
                 inner->kind = Block::Kind::kObject;
+                blocks_ += levels == depth ? 0 : 1;
                 inner = &inner->children.emplace_back();
                 inner->key =
                     at("\"") ? quoted()
@@ -177,6 +178,8 @@ private:
         blanks();
         if (depth > kBlockDepthMax) {
             expected("less nesting");
+        } else if (++blocks_ > kBlocksMax) {
+            expected("at most 200,000 values, so convert it in parts");
         } else if (terraform_ && at_comprehension()) {
             out.text = bare();
         } else if (take("{")) {
@@ -299,12 +302,15 @@ private:
     bool terraform_;
     bool interpolates_ = false;  // also in Terraform's JSON
     std::size_t at_ = 0;
+    std::size_t blocks_ = 0;
     std::string fault_;
 };
 
 }  // namespace
 
-bool Block::is(std::string_view name) const { return plain_key(key) == plain_key(name); }
+bool Block::is(std::string_view name) const {
+    return key.empty() ? name.empty() : plain_key(key) == plain_key(name);
+}
 
 bool Block::is_among(std::string_view words) const {
     return (" " + plain_key(words) + " ").find(" " + plain_key(key) + " ") != std::string::npos &&

@@ -16,6 +16,7 @@ namespace causeway::rules {
 // Begins each value, or part of a string, that only a tool such as Terraform can know.
 inline constexpr std::string_view kUnresolved = "‹computed ";
 inline constexpr std::size_t kBlockDepthMax = 64;
+inline constexpr std::size_t kBlocksMax = 200'000;  // values of one input
 
 struct Block {
     enum class Kind : std::uint8_t { kText, kObject, kList };

@@ -125,6 +125,12 @@ private:
         } else if (Statement statement(dialect_, theirs.sql, notes); !notes.refused()) {
             ours.actions = convert_actions(dialect_, from_, theirs, ours.id, statement, notes);
             ours.sql = statement.text();
+            for (const auto& [name, given] : ours.actions.queues) {
+                if (const auto first = queues_.emplace(name, given).first; first->second != given) {
+                    notes.differs(first->second + " and " + given + " are both the queue '" + name +
+                                  "' now: rename one");
+                }
+            }
             finish(ours, statement, theirs.enabled, notes);
         }
         made_.rules.push_back({ours.id, !notes.refused(), notes.all()});
@@ -202,6 +208,7 @@ private:
     std::string_view name_;
     std::set<std::string> ids_;
     Objects definitions_;  // the sinks and schemas of all rules
+    Objects queues_;       // what each was first made of
     Conversion made_;
 };
 

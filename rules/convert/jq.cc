@@ -371,9 +371,9 @@ private:
             {"ceil", "ceil($1)", StaticType::kNumber},
             {"round", "round($1)", StaticType::kNumber},
             {"sqrt", "sqrt($1)", StaticType::kNumber},
-            {"tostring", "coalesce(str($1), 'null')", StaticType::kText},
+            {"tostring", "coalesce(str($1), 'null')", StaticType::kText, true},
             {"tonumber", "number($1)", StaticType::kNumber},
-            {"tojson", "json_encode(coalesce($1, NULL))", StaticType::kText},
+            {"tojson", "json_encode(coalesce($1, NULL))", StaticType::kText, true},
             {"fromjson", "json_decode($1)", StaticType::kAny},
             {"ascii_upcase", "upper($1)", StaticType::kText},
             {"ascii_downcase", "lower($1)", StaticType::kText}};
@@ -429,7 +429,8 @@ Sql rewrite_jq(std::string_view program, const Sql& input, bool for_each, Notes&
     if (rewriter.may_differ()) {
         notes.check(
             "unlike in jq, a member in arithmetic must be a number, keys need an object, only "
-            "numbers or texts have an order, null has no length, and ? hides no wrong type");
+            "numbers or texts have an order, null and numbers have no length, the sum of nothing "
+            "is 0, a whole quotient is written as 4.0, and ? hides no wrong type");
     }
     if (for_each && !results.many && results.sql.type == StaticType::kArray) {
         notes.check("FOREACH goes through the elements of the one array that the jq program makes");

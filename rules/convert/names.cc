@@ -260,6 +260,13 @@ Sql Rewriter::emqx_reason() {
         notes_.check(
             "reason keeps EMQX's words, but kicked, keepalive_timeout and the like are all "
             "tcp_closed, and discarded is takenover");
+        for (const sql::Expr& node : query_.nodes) {
+            if (node.kind == sql::ExprKind::kString &&
+                (node.text == "kicked" || node.text == "keepalive_timeout" ||
+                 node.text == "not_authorized" || node.text == "discarded")) {
+                notes_.differs("reason is never " + node.text + " here");
+            }
+        }
         cases =
             " WHEN 'with_will' THEN 'normal' WHEN 'lost' THEN 'tcp_closed' WHEN 'taken_over' THEN "
             "'takenover' WHEN 'gateway_lost' THEN 'internal_error'";

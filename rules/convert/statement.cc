@@ -71,9 +71,11 @@ std::vector<std::string> sources_for(const std::string& filter, Notes& notes) {
         notes.refuse("the hub has no source " + filter + "; docs/rules.md lists its events");
     } else if (filter.find("${") != std::string::npos) {
         notes.refuse("the source " + filter + " has a variable: write its value in");
-    } else if (filter.starts_with("$aws/") || filter.starts_with("$SYS/") ||
-               filter.starts_with("/as/") || filter.starts_with("$state/") ||
-               filter.starts_with("$shadow/")) {
+    } else if (filter.starts_with("$SYS/")) {
+        notes.differs("nothing is published to " + filter +
+                      "; docs/rules.md lists the hub's events");
+    } else if (filter.starts_with("$aws/") || filter.starts_with("/as/") ||
+               filter.starts_with("$state/") || filter.starts_with("$shadow/")) {
         notes.check("the hub itself publishes nothing to " + filter + ", so a client must");
     }
     return {filter};

@@ -78,6 +78,8 @@ private:
         std::string tag;
         if (depth > kBlockDepthMax) {
             stop(event_.start_mark, "expected less nesting");
+        } else if (++nodes_ > 2 * kBlocksMax) {  // a key is a node, too
+            stop(event_.start_mark, "expected at most 200,000 values, so convert it in parts");
         } else if (event_.type == YAML_ALIAS_EVENT) {
             const auto found = anchors_.find(yaml_text(event_.data.alias.anchor));
             if (found == anchors_.end()) {
@@ -152,6 +154,7 @@ private:
     yaml_event_t event_{};
     std::map<std::string, Block> anchors_;
     std::size_t copied_bytes_ = 0;
+    std::size_t nodes_ = 0;
     std::string fault_;
 };
 

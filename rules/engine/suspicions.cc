@@ -412,6 +412,11 @@ std::string bracket_advice(std::string_view text, std::uint32_t offset) {
     std::string_view path = text.substr(text.find_last_not_of(kOfPaths, offset) + 1);
     path = path.substr(0, path.find_first_not_of(kOfPaths));
     std::size_t dot = path.find('.');
+    if (dot != std::string_view::npos && path.find('-') == std::string_view::npos &&
+        text[offset] >= '0' && text[offset] <= '9') {
+        return ". A name with a dot or a digit in front needs brackets, as in payload['PM2.5'], "
+               "and so does an element, as in payload.list[1]";
+    }
     if (dot == std::string_view::npos || path.find('-') < dot ||
         path.find('-') >= path.size() - 1) {
         return {};

@@ -18,7 +18,7 @@ namespace causeway::rules {
 [[nodiscard]] std::vector<OtherMeaning> suspicions(std::string_view text, const sql::Query& query,
                                                    const Program& program);
 
-// If `offset` is where a path breaks because a member's name seems to have a minus, a
+// If `offset` is where a path breaks because a member's name seems to have a minus or a dot, a
 // sentence with the path as it must be written; else nothing.
 [[nodiscard]] std::string bracket_advice(std::string_view text, std::uint32_t offset);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <utility>
 
 #include <absl/strings/ascii.h>
@@ -32,9 +33,19 @@ constexpr std::array<std::string_view, 9> kColumnKeys = {"product",   "name",   
                                                          "password",  "password_hash", "enabled",
                                                          "client_id", "subject",       "tags"};
 // Without these a device might get in, or do more than the table says, so they are not passed over.
-constexpr std::array<std::string_view, 8> kKeysOnlyOfJson = {
-    "secrets",     "passwords",   "certificate", "certificates",
-    "fingerprint", "permissions", "limits",      "disabled"};
+constexpr std::array<std::string_view, 13> kKeysOnlyOfJson = {
+    "secrets", "passwords", "certificate", "certificates", "fingerprint", "permissions", "limits",
+    "expires", "expiresat", "expiry",      "expirydate",   "validuntil",  "notafter"};
+// The same holds for these, as a column or in one that is called status or state.
+constexpr std::array<std::string_view, 12> kWordsOfExclusion = {
+    "disabled", "inactive",  "deactivated", "blocked", "banned",  "locked",
+    "revoked",  "suspended", "expired",     "retired", "deleted", "decommissioned"};
+
+bool bears_on_logins(const std::string& key, const std::string& cell) {
+    const bool state = key == "status" || key == "state";
+    return std::ranges::count(kKeysOnlyOfJson, key) != 0 ||
+           std::ranges::count(kWordsOfExclusion, state ? absl::AsciiStrToLower(cell) : key) != 0;
+}
 
 std::string stripped(std::string text) {
     absl::StripAsciiWhitespace(&text);
@@ -85,9 +96,16 @@ std::string column_key(const std::string& title) {
     }
     std::erase_if(key, [](char c) { return c == ' ' || c == '_' || c == '-'; });
     constexpr std::pair<std::string_view, std::string_view> kOtherNames[] = {
-        {"productkey", "product"},        {"productid", "product"},   {"device", "name"},
-        {"devicename", "name"},           {"devicesecret", "secret"}, {"clientid", "client_id"},
-        {"passwordhash", "password_hash"}};
+        {"productkey", "product"},
+        {"productid", "product"},
+        {"device", "name"},
+        {"devicename", "name"},
+        {"devicesecret", "secret"},
+        {"clientid", "client_id"},
+        {"passwordhash", "password_hash"},
+        {"active", "enabled"},
+        {"isactive", "enabled"},
+        {"isenabled", "enabled"}};
     for (const auto& [other, ours] : kOtherNames) {
         key = key == other ? ours : key;
     }
@@ -121,8 +139,6 @@ Result<> take_cell(const std::string& key, const std::string& cell, nlohmann::js
         device["secrets"] = nlohmann::json::array({{{"value", cell}}});
     } else if (key == "password_hash") {
         device["passwords"] = nlohmann::json::array({cell});
-    } else if ((key == "product" || key == "name") && device.value(key, cell) != cell) {
-        return fail("two columns give its " + key + ", and they differ: rename one of them");
     } else {
         device[key] = cell;
     }
@@ -188,6 +204,7 @@ std::optional<DeviceTable> DeviceTable::find(std::string_view text) {
 // Empty for a row that has nothing in the columns that are read.
 Result<std::string> DeviceTable::device_of(const std::vector<std::string>& cells) const {
     nlohmann::json device = nlohmann::json::object();
+    std::map<std::string_view, std::string_view> taken_cells;  // by key
     for (std::size_t i = 0; i < cells.size(); ++i) {
         if (cells[i].empty()) {
             continue;
@@ -195,7 +212,7 @@ Result<std::string> DeviceTable::device_of(const std::vector<std::string>& cells
         if (i >= keys_.size()) {
             return fail("it has more cells than the header; put a cell with separators in quotes");
         }
-        if (std::ranges::count(kKeysOnlyOfJson, keys_[i]) != 0) {
+        if (bears_on_logins(keys_[i], cells[i])) {
             return fail("the column " + quoted_title(titles_[i]) +
                         " bears on who gets in, and is none of " + std::string(kKnownColumns) +
                         ": import JSON, or remove or rename it");
@@ -205,6 +222,11 @@ Result<std::string> DeviceTable::device_of(const std::vector<std::string>& cells
         }
         if (!valid_utf8(cells[i])) {
             return fail("it is not UTF-8: save the table as CSV UTF-8");
+        }
+        if (keys_[i] != "tags" &&
+            taken_cells.emplace(keys_[i], cells[i]).first->second != cells[i]) {
+            return fail("two columns give its " + keys_[i] +
+                        ", and they differ: rename one of them");
         }
         if (const auto taken = take_cell(keys_[i], cells[i], device); !taken) {
             return tl::unexpected(taken.error());

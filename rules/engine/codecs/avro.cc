@@ -303,9 +303,9 @@ public:
                               std::string(rules::name(value.type())) +
                               (value.absent() ? "" : " with this value") + remedy(type, value));
         } else if (type.kind == AvroKind::kUnion) {
-            const auto branch = branch_for(type, value);
-            integer(branch - type.parts.begin());
-            datum(types_[*branch], value, name);
+            const std::size_t branch = branch_for(type, value);
+            integer(static_cast<std::int64_t>(branch));
+            datum(types_[type.parts[branch]], value, name);
         } else if (type.kind == AvroKind::kRecord) {
             for (std::size_t i = 0; i < type.parts.size(); ++i) {
                 datum(types_[type.parts[i]], value.member(type.names[i]), type.names[i]);
@@ -318,6 +318,9 @@ public:
     }
 
 private:
+    static constexpr std::int64_t kMemberLost = 1 << 20;
+    static constexpr std::int64_t kNoFit = std::int64_t{1} << 60;
+
     void integer(std::int64_t n) {
         out_.varint(static_cast<std::uint64_t>(n) << 1 ^ static_cast<std::uint64_t>(n >> 63));
     }
@@ -329,8 +332,9 @@ private:
         const auto is_decimal = [this](std::size_t part) { return types_[part].precision != 0; };
         const bool exact = type.precision != 0 || (type.kind == AvroKind::kUnion &&
                                                    std::ranges::any_of(type.parts, is_decimal));
-        return exact && value.number() ? "; it has too many digits, so round() it to the scale"
-                                       : "";
+        return exact && value.number()
+                   ? "; it has too many digits, so round() it to the scale or raise the precision"
+                   : "";
     }
     // How much a type that fits changes the value.
     static int loss(const AvroType& type, const Value& value) {
@@ -352,16 +356,48 @@ private:
                 return 0;
         }
     }
-    // The first of those that keep the value best.
-    [[nodiscard]] std::vector<std::size_t>::const_iterator branch_for(const AvroType& type,
-                                                                      const Value& value) const {
-        auto best = type.parts.end();
-        for (auto part = type.parts.begin(); part != type.parts.end(); ++part) {
-            if ((best == type.parts.end() ||
-                 loss(types_[*part], value) < loss(types_[*best], value)) &&
-                fits(types_[*part], value)) {
-                best = part;
+    // The same with all that lies in the value; kNoFit or more if something of it does not fit.
+    [[nodiscard]] std::int64_t whole_loss(const AvroType& type, const Value& value) const {
+        if (!machine_.charge(1) || (type.kind != AvroKind::kUnion && !fits(type, value))) {
+            return kNoFit;
+        }
+        std::int64_t sum = 0;
+        if (type.kind == AvroKind::kUnion) {
+            sum = kNoFit;
+            for (const std::size_t part : type.parts) {
+                sum = std::min(sum, whole_loss(types_[part], value));
             }
+        } else if (type.kind == AvroKind::kRecord) {
+            sum = kMemberLost * std::ssize(value.members());
+            for (std::size_t i = 0; i < type.parts.size() && sum < kNoFit; ++i) {
+                const Value member = value.member(type.names[i]);
+                sum += whole_loss(types_[type.parts[i]], member);
+                sum += member.undefined() ? 1 : -kMemberLost;
+            }
+        } else if (type.kind == AvroKind::kMap) {
+            for (const auto& member : value.members()) {
+                sum = std::min(kNoFit, sum + whole_loss(types_[type.parts[0]], member.value));
+            }
+        } else if (type.kind == AvroKind::kArray) {
+            for (const Value& item : value.items()) {
+                sum = std::min(kNoFit, sum + whole_loss(types_[type.parts[0]], item));
+            }
+        }
+        return std::min(kNoFit, sum + loss(type, value));
+    }
+    // The first of those that keep the value best. Precondition: one fits.
+    [[nodiscard]] std::size_t branch_for(const AvroType& type, const Value& value) const {
+        const auto fitting = [&](std::size_t part) { return fits(types_[part], value); };
+        const bool alone = std::ranges::count_if(type.parts, fitting) == 1;
+        std::size_t best = 0;
+        std::int64_t least = kNoFit + 1;
+        for (std::size_t i = 0; i < type.parts.size(); ++i) {
+            if (!fitting(type.parts[i])) {
+                continue;
+            }
+            const std::int64_t lost = alone ? 0 : whole_loss(types_[type.parts[i]], value);
+            best = lost < least ? i : best;
+            least = std::min(least, lost);
         }
         return best;
     }
@@ -392,7 +428,8 @@ private:
             case AvroKind::kMap:
                 return value.is(Type::kObject);
             case AvroKind::kUnion:
-                return branch_for(type, value) != type.parts.end();
+                return std::ranges::any_of(
+                    type.parts, [&](std::size_t part) { return fits(types_[part], value); });
             default:
                 return value.text_like() || avro_decimal(type, value);
         }

@@ -354,6 +354,8 @@ TEST(Convert, ReportsWhatOfEmqxIsLostOrMeansSomethingElse) {
         {kEmqx, "SELECT disconnected_at - connected_at AS d" + gone, "no field connected_at"},
         {kEmqx, "SELECT connected_at" + gone + R"(, "$events/client_connected")",
          "connected_at is undefined when"},
+        {kEmqx, "SELECT clientid" + gone + " WHERE reason = 'kicked'", "reason is never kicked"},
+        {kEmqx, R"(SELECT topic FROM "$SYS/brokers/#")", "nothing is published to"},
         {kEmqx, "SELECT peername" + gone, "without its port"},
         {kEmqx, "SELECT client_attrs.a" + gone, "no field client_attrs"},
         {kEmqx, R"(SELECT id FROM "$events/message_acked")", "no field id"},
@@ -402,6 +404,9 @@ TEST(Convert, ReportsWhatOfTheCloudsIsLostOrMeansSomethingElse) {
         {kAws, terraform_rule("for_each = toset([])"), "whether and how often"},
         {kAws, terraform_rule("republish {\ntopic = \"a\"\nqos = var.qos\n}"), "the QoS of"},
         {kAws, terraform_rule("republish { topic = \"%{ if a }b%{ endif }\" }"), "computes a part"},
+        {kAws, aws_rule(R"("actions": [{"sqs": {"queueUrl": "https://a.example/1/q"}},
+                                       {"sqs": {"queueUrl": "https://b.example/2/q"}}])"),
+         "are both the queue 'q'"},
         {kAws, aws_rule(R"("ruleDisabled": "perhaps")"), "neither true nor false"},
         {kAws, aws_rule(R"("actions": [{"sqs": {"queueUrl": "q", "useBase64": true}}])"), "base64"},
         {kAws, aws_rule(R"("actions": [{"http": {"url": "https://${a}/b"}}])"), "host of a sink"},
@@ -424,6 +429,7 @@ TEST(Convert, AsksForACheckWhereOnlySomeValuesDiffer) {
         {kEmqx, R"(SELECT trim('a\n') AS a FROM "t")", "a backslash"},
         {kEmqx, R"(SELECT payload.qos AS qos, qos AS q FROM "t")", "if the item qos is missing"},
         {kEmqx, R"(SELECT jq('.a | keys', payload) AS r FROM "t")", "unlike in jq"},
+        {kEmqx, R"(SELECT jq('4 / 2 | tostring', payload) AS r FROM "t")", "unlike in jq"},
         {kAws, "SELECT topic() AS t, * FROM 't'", "an item before *"},
         {kAws, "SELECT a / 10 AS a FROM 't'", "two integers are divided"},
         {kAws, terraform_rule("") + R"(
@@ -603,6 +609,16 @@ TEST(Convert, RefusesYamlThatIsBrokenOrGrowsWithoutEnd) {
         const auto made = convert(kAws, input, "r");
         ASSERT_FALSE(made) << error;
         EXPECT_THAT(made.error().message, HasSubstr(error));
+    }
+}
+
+TEST(Convert, RefusesMoreValuesThanARuleFileMayHave) {
+    for (const std::string_view begin : {"[", "all:\n  - ["}) {
+        std::string input(begin);
+        for (int i = 0; i < 400'001; ++i) {
+            input += "0,";
+        }
+        EXPECT_THAT(convert(kAws, input + "0]", "r").error().message, HasSubstr("200,000 values"));
     }
 }
 

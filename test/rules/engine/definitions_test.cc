@@ -176,6 +176,19 @@ TEST(Schemas, AnAvroUnionTakesTheBranchThatKeepsTheValue) {
     EXPECT_THAT(written("100", cents), HasSubstr("too many digits"));
 }
 
+TEST(Schemas, AnAvroUnionOfRecordsTakesTheOneThatLosesNoMember) {
+    const std::string schema = avro(R"([
+        {"type": "record", "name": "T", "fields": [{"name": "t", "type": ["null", "double"]}]},
+        {"type": "record", "name": "Door", "fields": [{"name": "open", "type": "boolean"}]},
+        {"type": "record", "name": "Wide", "fields": [{"name": "t", "type": "double"},
+            {"name": "all", "type": {"type": "array", "items": "int"}}]},
+        {"type": "map", "values": "string"}])");
+    for (const char* json : {R"({"t":1.5})", R"({"open":true})", R"({"t":1.5,"all":[1]})",
+                             R"({"t":"warm"})", R"({"open":"wide"})"}) {
+        EXPECT_EQ(value_of("decode(encode(payload, 's'), 's')", json, schema), json);
+    }
+}
+
 TEST(Schemas, ProtobufKeepsLargeIntegersAlsoAsKeys) {
     const std::string schema = R"({"schema": "s", "type": "protobuf", "source":
         "syntax = 'proto3'; message M { map<uint64, fixed64> m = 1; double d = 2; }"})";

@@ -152,6 +152,7 @@ TEST(Suspicions, SpareEveryCallThatCanWork) {
 TEST(Suspicions, AMinusInANameIsExplainedAlsoWhereItIsAnError) {
     for (const auto& [path, form] : {std::pair("payload.room-temp", "payload['room-temp']"),
                                      {"payload.DS18B20-1A.T", "payload['DS18B20-1A'].T"},
+                                     {"payload.PM2.5", "payload['PM2.5']"},
                                      {"payload.28-0316.T", "payload['28-0316'].T"}}) {
         const SourceFile file{
             "f", std::string(R"({"id": "r", "sql": "SELECT )") + path + R"( AS v FROM 'a'"})"};

@@ -105,6 +105,10 @@ class Tools(unittest.TestCase):
             said = self.run_tool("rules", "run", folder, "--input", "-", "--devices", str(path), stdin=message).stdout
             self.assertEqual(json.loads(said)["output"]["body"], {"device": "p1", "site": "Süd"}, text)
         for text, told in (("product,name,Disabled\npump,p1,yes", "line 2: the column 'Disabled'"),
+                           ("product,name,Revoked\npump,p1,yes", "line 2: the column 'Revoked'"),
+                           ("product,name,Status\npump,p1,online\npump,p2,Blocked", "line 3: the column 'Status'"),
+                           ("product,name,Active\npump,p1,perhaps", "enabled must be true or false"),
+                           ("product,name,Tags.Site,tags.site\npump,p1,n,s", "two columns give its tags.site"),
                            ("product,name,device\npump,p1,p2", "line 2: two columns give its name"),
                            ("product,name\npump,p1\npump,p2,x", "line 3: it has more cells"),
                            ("product,name,tags\npump,p1,north", "write tags as"), ("pump,p1", "line 1")):
