@@ -40,7 +40,7 @@ function SinkCard({ sink }: { sink: Sink }) {
         <>
           <Badge tone={sink.state === "ok" ? "good" : "bad"}>{sink.state.replace("_", " ")}</Badge>
           {may("rules") && sink.state === "failing" && <Action label="Retry now" ask={retry} />}
-          {may("rules") && (
+          {may("rules") && sink.kind && (
             <>
               <Action label="Edit" ask={() => editSink(sink.id)} />
               <Action label="Delete" look="danger" ask={() => removeSink(sink.id)} />
