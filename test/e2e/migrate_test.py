@@ -222,6 +222,7 @@ def test_listeners_with_their_own_logins():
                 (1883, "-u bob -P b", "up/bob", False), (1883, "", "up/x", False),
                 (1884, "-u carl", "up/carl", True), (1884, "", "public/x", False),
                 (1885, "-u bob -P b", "any", True), (1885, "-u alice -P a", "any", False),
+                (1885, "-u users/alice -P a", "up/alice", False),
                 (8883, shown, f"up/{name}", True), (8883, shown, "up/other", False), (8883, trust, "up/x", False),
                 (8884, f"{shown} -u bob -P b", "any", True), (8884, shown, "any", False),
                 (8884, f"{trust} -u bob -P b", "any", False),

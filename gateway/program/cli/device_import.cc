@@ -161,9 +161,12 @@ void Import::take(const Batch& batch, const Json& answer) {
     const std::uint64_t failed = answer.value("failed", std::uint64_t{0});
     for (const Json& failure : answer.value("failures", Json::array())) {
         if (failed_++ < kFailuresShown && !arguments_.json) {
+            const std::string error = failure.value("error", "");
             std::cerr << (progress_ ? unfiltered("\r\x1b[K") : "") << "line "
                       << batch.first + failure.value("line", std::uint64_t{1}) - 1 << ": "
-                      << failure.value("key", "") << " " << failure.value("error", "") << "\n";
+                      << failure.value("key", "") << " " << error
+                      << (error.starts_with("is there already") ? "; --replace changes it" : "")
+                      << "\n";
         }
     }
     const std::uint64_t listed = answer.value("failures", Json::array()).size();

@@ -120,9 +120,11 @@ int finish_migration(const migrate::Migration& made, const MigrateArguments& arg
                   << "\n";
     }
     if (made.user_count != 0) {
-        std::cout << "  causeway device import " << in_folder("devices.jsonl") << "\n";
+        std::cout << "  causeway device import " << in_folder("devices.jsonl")
+                  << (arguments.force ? " --replace\n" : "\n");
     }
-    std::cout << "  causeway migrate retained --from mqtt://localhost\n"
+    std::cout << "  causeway migrate retained --from mqtt://HOST:PORT --user NAME "
+                 "--password-file FILE\n"
               << "Then stop both, and start the hub on the old ports:\n"
               << "  causeway serve --config " << in_folder("causeway.json") << "\n";
     return made.count(Kind::kNotCarried) == 0 ? 0 : 1;

@@ -170,6 +170,9 @@ public:
         if (gone_ != 0) {
             std::cout << " The broker no longer had " << gone_ << ".";
         }
+        if (sizes_.empty()) {
+            std::cout << " If the broker has some, give a --user who may read them.";
+        }
         std::cout << "\n";
         return copied.map([this] { return is_incomplete_ ? 1 : 0; });
     }
@@ -358,7 +361,7 @@ private:
         if (answer && said > own.size() + sizes_.size()) {
             doubt("The broker counts " + std::to_string(said - own.size() - sizes_.size()) +
                   " more than it sent. Either this user may not read them, their topics begin with "
-                  "\"$\" and need --topic, or they were cleared in the last seconds.");
+                  "\"$\" and need --topic, or they have just expired or been cleared.");
         }
     }
 

@@ -299,6 +299,30 @@ std::string Draft::config_text(bool beside) const {
     return json_text(whole, 2);
 }
 
+void Draft::note_clashes(const ProductDraft& product) {
+    for (const ProductDraft& other : products_) {
+        bool is_told = other.name >= product.name;  // once for each pair
+        for (const auto& [name, user] : product.users) {
+            if (name.starts_with(other.name + "/")) {
+                not_carried(user.place,
+                            absl::StrCat("The name ", in_quotes(name),
+                                         " begins like a key of the product ", other.name,
+                                         ", so its user cannot log in by it. Rename that product "
+                                         "in all files, or the user."));
+            }
+            if (!is_told && other.users.contains(name)) {
+                is_told = true;
+                warn(user.place, absl::StrCat("Names such as ", in_quotes(name), " are in both ",
+                                              other.name, " and ", product.name,
+                                              ", whose listeners have different files. Each is two "
+                                              "users, with passwords, "
+                                              "bans and sessions of their own. Give the listeners "
+                                              "the same files to have one."));
+            }
+        }
+    }
+}
+
 void Draft::write_product(const ProductDraft& product, std::string& devices) {
     Json json{{"name", product.name}, {"auth", product.schemes}};
     if (product.schemes.contains("x509")) {
@@ -339,6 +363,7 @@ void Draft::write_product(const ProductDraft& product, std::string& devices) {
 Migration Draft::finish() && {
     std::string devices;
     for (const ProductDraft& product : products_) {
+        note_clashes(product);
         write_product(product, devices);
     }
     sort_notes(made_.notes);

@@ -89,6 +89,7 @@ private:
     };
 
     [[nodiscard]] std::string config_text(bool beside) const;
+    void note_clashes(const ProductDraft& product);
     void write_product(const ProductDraft& product, std::string& devices);
 
     std::vector<Listener> listeners_;

@@ -1,5 +1,6 @@
 // mosquitto's listeners and who may use them. Listeners that share their files share a product.
 // Where something cannot be carried over, the result lets in fewer clients rather than more.
+#include <algorithm>
 #include <deque>
 #include <utility>
 
@@ -18,6 +19,7 @@ constexpr std::uint16_t kMqttPort = 1883;
 struct Realm {
     std::optional<Setting> password_file, acl_file, psk_file;
     bool has_plugin = false;
+    bool minds_passwords = false, minds_keys = false;  // some listener of it would read the file
     std::map<std::string, User> passwords, keys;
     Acl acl;
 
@@ -50,20 +52,25 @@ public:
         Scope& first = conf_.listeners.front();
         local_only_ = conf_.listeners.size() == 1 && !first.has("port bind_address");
         has_global_plugin_ = conf_.global.has("plugin auth_plugin global_plugin plugin_load");
-        Realm* shared = conf_.per_listener ? nullptr : &take_realm(conf_.global);
+        Realm* shared = conf_.per_listener ? nullptr : &take_realm(conf_.global, true, true);
         const bool anonymous = conf_.global.take_flag(draft_, "allow_anonymous", local_only_);
         for (Scope& scope : conf_.listeners) {
             if (&scope == &first && !local_only_ && !opens_default_listener(scope)) {
                 note_unused_default(scope);
                 continue;
             }
-            Realm& realm = shared != nullptr ? *shared : take_realm(scope);
+            Realm& realm = shared != nullptr ? *shared
+                                             : take_realm(scope, !names_by_identity(scope),
+                                                          scope.has("psk_hint"));
             carry_listener(scope, realm, scope.take_flag(draft_, "allow_anonymous", anonymous));
             note_the_rest(draft_, scope);
         }
         note_the_rest(draft_, conf_.global);
         for (Realm& realm : realms_) {
             carry_users(realm);
+        }
+        for (const Realm& realm : realms_) {
+            note_what_is_unused(realm);
         }
         if (!has_listener_) {
             draft_.error({conf_.path}, "No listener can be carried over. Add one that can.");
@@ -99,24 +106,47 @@ private:
                        : std::vector<Line>();
     }
 
-    Realm& take_realm(Scope& scope) {
-        Realm realm;
-        realm.password_file = scope.take(draft_, "password_file");
-        realm.acl_file = scope.take(draft_, "acl_file");
-        realm.psk_file = scope.take(draft_, "psk_file");
-        realm.has_plugin = has_global_plugin_ || scope.has("plugin auth_plugin");
-        for (Realm& known : realms_) {
-            if (value_of(known.password_file) == value_of(realm.password_file) &&
-                value_of(known.acl_file) == value_of(realm.acl_file) &&
-                value_of(known.psk_file) == value_of(realm.psk_file) &&
-                known.has_plugin == realm.has_plugin) {
-                return known;
-            }
+    static bool names_by_identity(const Scope& scope) {
+        return scope.has("psk_hint certfile keyfile") &&
+               std::ranges::any_of(scope.settings, [](const Setting& setting) {
+                   return is_among(setting.name,
+                                   "use_identity_as_username use_subject_as_username") &&
+                          is_among(setting.first_word(), "true 1");
+               });
+    }
+
+    // Listeners share a realm unless they differ in a file that both of them read.
+    Realm& take_realm(Scope& scope, bool minds_passwords, bool minds_keys) {
+        const auto password_file = scope.take(draft_, "password_file");
+        const auto acl_file = scope.take(draft_, "acl_file");
+        const auto psk_file = scope.take(draft_, "psk_file");
+        const bool has_plugin = has_global_plugin_ || scope.has("plugin auth_plugin");
+        const auto known = std::ranges::find_if(realms_, [&](const Realm& one) {
+            return value_of(one.acl_file) == value_of(acl_file) && one.has_plugin == has_plugin &&
+                   (!minds_passwords || !one.minds_passwords ||
+                    value_of(one.password_file) == value_of(password_file)) &&
+                   (!minds_keys || !one.minds_keys || value_of(one.psk_file) == value_of(psk_file));
+        });
+        const bool is_new = known == realms_.end();
+        Realm& realm = is_new ? realms_.emplace_back() : *known;
+        if (is_new) {
+            realm.acl_file = acl_file;
+            realm.has_plugin = has_plugin;
+            realm.acl = read_acl(draft_, lines_named_by(acl_file));
         }
-        realm.passwords = read_passwords(draft_, lines_named_by(realm.password_file));
-        realm.keys = read_pre_shared_keys(draft_, lines_named_by(realm.psk_file));
-        realm.acl = read_acl(draft_, lines_named_by(realm.acl_file));
-        return realms_.emplace_back(std::move(realm));
+        if (minds_passwords && !std::exchange(realm.minds_passwords, true)) {
+            realm.password_file = password_file;
+            realm.passwords = read_passwords(draft_, lines_named_by(password_file));
+        } else if (!minds_passwords && password_file) {
+            draft_.not_needed(password_file->place, "Its listener asks for no password.");
+        }
+        if (minds_keys && !std::exchange(realm.minds_keys, true)) {
+            realm.psk_file = psk_file;
+            realm.keys = read_pre_shared_keys(draft_, lines_named_by(psk_file));
+        } else if (!minds_keys && psk_file) {
+            draft_.not_needed(psk_file->place, "Its listener has no psk_hint.");
+        }
+        return realm;
     }
 
     Address take_address(Scope& scope) {
@@ -398,7 +428,13 @@ private:
         if (realm.psk_file && !realm.takes_keys) {
             draft_.not_needed(realm.psk_file->place, "No listener has a psk_hint.");
         }
-        if (!realm.takes_anonymous_clients && !realm.acl.anonymous.empty()) {
+        const auto anywhere = [&](const auto& holds) {  // that the ACL file is read
+            return std::ranges::any_of(realms_, [&](const Realm& one) {
+                return value_of(one.acl_file) == value_of(realm.acl_file) && holds(one);
+            });
+        };
+        if (!realm.acl.anonymous.empty() &&
+            !anywhere([](const Realm& one) { return one.takes_anonymous_clients; })) {
             draft_.not_needed(realm.acl.anonymous.front().place,
                               "The topics before the first user are for anonymous clients, and "
                               "none get in. Write \"pattern\" if they are meant for all users.");
@@ -410,7 +446,9 @@ private:
                                        in_quotes(name) +
                                        ", and the hub treats such a client as anonymous. Give the "
                                        "user a password, and migrate again.");
-            } else if (product == nullptr || !product->users.contains(name)) {
+            } else if (!anywhere([&user = name](const Realm& one) {
+                           return one.product != nullptr && one.product->users.contains(user);
+                       })) {
                 draft_.warn(section.place, "The user " + in_quotes(name) +
                                                " has no login, so its topics are left out. Give "
                                                "it one and migrate again, or delete it.");
@@ -440,7 +478,6 @@ private:
                 draft_.warn_of_dollar_topics(product->place);
             }
         }
-        note_what_is_unused(realm);
     }
 
     Draft draft_;

@@ -167,6 +167,29 @@ TEST(FromMosquitto, WhatHasNoLikeIsListed) {
     EXPECT_THAT(file_of(made, "products/users.json"), HasSubstr("\"permissions\": []"));
 }
 
+TEST(FromMosquitto, ListenersShareTheirUsersUnlessAFileThatTheyReadDiffers) {
+    const std::string conf =
+        std::string("per_listener_settings true\n") + kConf +
+        "listener 8883\npsk_hint h\npsk_file keys\nacl_file acl\nuse_identity_as_username true\n"
+        "listener 8884\npsk_hint h\npsk_file keys\nacl_file acl\npassword_file passwd\n";
+    Files files{{"conf", conf},
+                {"passwd", "ann:" + hash('a') + "\nbob:" + hash('b')},
+                {"others", "ann:" + hash('c') + "\nusers/eve:" + hash('d')},
+                {"keys", "sensor:00112233445566778899aabbccddeeff"},
+                {"acl", "user bob\ntopic a\nuser sensor\ntopic b\n"}};
+    const Migration one = mosquitto(files);
+    EXPECT_THAT(one.products, ElementsAre("users"));
+    EXPECT_EQ(one.user_count, 3U);
+
+    files["conf"] += "listener 1884\npassword_file others\nacl_file acl\n";
+    const Migration two = mosquitto(files);
+    EXPECT_THAT(two.products, ElementsAre("users", "users2"));
+    EXPECT_THAT(notes_of(two, Note::Kind::kWarning),
+                ElementsAre(HasSubstr("a key and no user name"), HasSubstr("\"ann\" are in both")));
+    EXPECT_THAT(notes_of(two, Note::Kind::kNotCarried),
+                ElementsAre(AllOf(StartsWith("others:2"), HasSubstr("cannot log in"))));
+}
+
 TEST(FromMosquitto, WithoutAListenerItStaysOnLoopback) {
     EXPECT_THAT(file_of(mosquitto({{"conf", ""}}), "causeway.json"),
                 AllOf(HasSubstr("127.0.0.1:1883"), HasSubstr("\"anonymous\": true")));
