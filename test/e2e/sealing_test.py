@@ -192,7 +192,7 @@ def test_values_at_their_limits():
     bodies = {
         "/v1/products/pump": (lambda size: {"auth": ["hmac"], "permissions": permissions(size),
                                             "registration": {"secrets": [secret]}}, 64 << 10),
-        "/v1/devices/pump/one": (lambda size: {"secrets": [secret], "permissions": permissions(size)}, 16 << 10),
+        "/v1/devices/pump/one": (lambda size: {"secrets": [secret], "permissions": permissions(size)}, 64 << 10),
         "/v1/queues/large": (lambda size: {"push": {"url": "http://127.0.0.1/", "secret": secret},
                                            "labels": {str(n): one for n, one in enumerate(pieces(size, 250))}},
                              32 << 10),
@@ -209,6 +209,7 @@ def test_values_at_their_limits():
         for path, (body_of, _) in bodies.items():
             assert hub.send("PUT", path, body_of(sizes[path] + 1))[0] >= 400, path
             assert hub.send("PUT", path, body_of(sizes[path]))[0] < 300, path
+        assert hub.get("/v1/devices/pump/one")[0] == 200 and logs_in(hub.tcp, secret)
         hub.kill()
         assert found_in(hub.data, {"secret": secret}) == {}
 

@@ -19,7 +19,7 @@ void RecordClient::submit(const Command& command, Done done) {
 
 void RecordClient::put(const RecordPut& command, Done done) {
     const std::string stored = keys_->seal_within(
-        kRecordValueBytesMax, keyring::place_of_record(command.key), command.value);
+        kLargeRecordValueBytesMax, keyring::place_of_record(command.key), command.value);
     submit(RecordPut{command.key, command.expected, stored}, std::move(done));
 }
 
