@@ -133,7 +133,7 @@ void fields(auto& a, flat::Is<Session> auto& v) {
              flat::bits<0x10>("was sent QoS 1 or 2 past an inbox", v.direct),
              flat::bits<0x20>("has a login row, from level 4", v.has_login),
              flat::bits<0x40>("has begun a page, from level 6", has_page),
-             flat::bits<0x80>("is a device's under its own id, from level 6", v.of_device));
+             flat::bits<0x80>("is a device's, from level 6", v.of_device));
     a.string("client id", v.client_id);
     a.varint("epoch", v.epoch);
     a.varint("stream", v.stream);

@@ -99,7 +99,7 @@ struct Session {
     bool in_backlog = false;  // these two: session_lists.h; in memory only
     bool in_dropped = false;
     bool has_login = false;  // it has a row in Table::kLogin
-    bool of_device = false;  // a registered device has opened it under its own client id
+    bool of_device = false;  // a registered device that is no user has opened it
     std::uint64_t nonce = 0;
     std::uint32_t expiry_s = 0;  // session expiry interval; kNeverExpires: never
     std::uint16_t receive_maximum = 65535;

@@ -49,7 +49,8 @@ Users::Claim Users::judge(const Session* session, const Opener& opener) const {
 
 void Users::opened(Session& session, const Opener& opener) {
     if (context_.since(kLevelOfUsers)) {
-        session.of_device = session.of_device || opener.own_id;
+        session.of_device =
+            session.of_device || opener.own_id || (!opener.device.empty() && !opener.user);
         change(session, opener.user ? opener.device : user_of(session), opener.readable);
     }
 }

@@ -3,7 +3,7 @@
 //
 // Invariants:
 // - A session that has a user keeps it to its end, and only that user resumes it.
-// - No user resumes or ends a session that another device has opened under its own client id.
+// - No user resumes or ends a session that a registered device has opened.
 // - A session has a row here exactly if Session::has_user or Session::filtered is set.
 #pragma once
 

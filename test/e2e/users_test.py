@@ -145,6 +145,10 @@ def test_ids_of_devices_stay_closed_and_sessions_are_bounded():
         wait_until("the takeover", lambda: squatter.disconnected is not None)
         device.disconnect()
         assert code(hub, "legacy", "alice") == IDENTIFIER
+        put(hub, "products/apps", {"auth": ["password"], "any_client_id": True})
+        put(hub, "devices/apps/a1", {"passwords": [HASH]})
+        login(hub, "apps/a1", "billing").disconnect()
+        assert code(hub, "billing", "alice") == IDENTIFIER
         assert code(hub, "any", "thermo/d1") == IDENTIFIER, "only the listener's product chooses its ids"
         for client_id in ("one", "users/alice", "a/b+#"):
             login(hub, "alice", client_id).disconnect()
@@ -255,6 +259,25 @@ def test_keys_certificates_and_scram_name_users():
         wait_until("its end", lambda: carol.disconnected is not None)
 
 
+def test_users_stay_on_the_listeners_of_their_product():
+    hub = users_hub()
+    plain = {key: value for key, value in listener().items() if key != "product"}
+    hub.config["listeners"] += [listener(product="guests"), plain]
+    with hub:
+        put_product(hub)
+        put(hub, "products/guests", {"auth": ["password"]})
+        put_user(hub, "alice")
+        own, of_guests, of_devices = (one["port"] for one in
+                                      json.loads((hub.data / "ports.json").read_text())["listeners"])
+        assert connect_code(own, "", "users/alice", PASSWORD) == 0
+        assert connect_code(of_guests, "", "users/alice", PASSWORD) == BAD
+        hub.await_logged("it is a user of another listener's product")
+        # As a device, it has the name that it has proven, and not the text of its CONNECT.
+        done = subprocess.run(["mosquitto_pub", "-p", str(of_devices), "-u", "users/alice", "-P", PASSWORD, "-V", "5",
+                               "-q", "1", "-t", "home/alice/x", "-m", "x"], capture_output=True, text=True, timeout=60)
+        assert done.returncode == 0 and not done.stderr, done
+
+
 def test_why_names_what_is_missing():
     with Hub(PROGRAM, config={"listeners": [{"type": "tcp", "bind": "127.0.0.1:0", "auth": ["password"]}]}) as hub:
         assert code(hub, "phone", "alice") == DENIED
@@ -267,6 +290,9 @@ def test_why_names_what_is_missing():
         says(hub, "one", "no password")
         says(hub, "two", "password, secret, certificate or token is wrong")
         says(hub, "three", "not registered")
+        put_user(hub, "alice/x", enabled=False)
+        assert code(hub, "four", "alice/x") == DENIED
+        says(hub, "users/alice/x", "disabled", "causeway device enable users/alice/x")
     with tempfile.NamedTemporaryFile("w") as config:
         json.dump({"listeners": [{"anonymous": True, "product": "users"}]}, config)
         config.flush()

@@ -1,6 +1,7 @@
 """archive_test.py PROGRAM ARCHIVE: the program finds all that the archive holds, at each step of an upgrade."""
 import concurrent.futures
 import json
+import subprocess
 import sys
 import time
 from pathlib import Path
@@ -151,6 +152,9 @@ def test_users_wait_for_level_6():
         assert put("/v1/devices/users/alice", {"passwords": [password_hash()]})[0] == 200
         for status, answer in (put("/v1/products/users", filtering), put("/v1/devices/users/a%20b", {})):
             assert status == 409 and "level 6" in answer["error"], answer
+        added = subprocess.run([PROGRAM, "device", "add", "users/a b", "--password-file", "-",
+                                "--api", hub.nodes[0].api], input=PASSWORD, capture_output=True, text=True, timeout=60)
+        assert added.returncode == 1 and "level 6" in added.stderr, added
         assert login() == 0x88
         finish(hub)
         assert put("/v1/products/users", filtering)[0] == put("/v1/devices/users/a%20b", {})[0] == 200

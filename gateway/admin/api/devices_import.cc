@@ -159,6 +159,10 @@ void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view 
         import->add_failure(number, key, fault);
         return;
     }
+    if (const std::string early = key_below_level(key, directory_.level()); !early.empty()) {
+        import->add_failure(number, key, early);
+        return;
+    }
     const Generate generate = import->generate;
     if (generate == Generate::kPassword || !password.empty()) {
         // Hashes have a salt, so only the one that is there shows whether the line is a repetition.
@@ -168,10 +172,6 @@ void DevicesApi::submit(const std::shared_ptr<Import>& import, std::string_view 
         replacement->expected = kNoRecord;
         replacement->password.text = std::move(password);
         submit_replacement(import, replacement, number);
-        return;
-    }
-    if (const std::string early = key_below_level(key, directory_.level()); !early.empty()) {
-        import->add_failure(number, key, early);
         return;
     }
     std::string secret;

@@ -2,8 +2,10 @@
 // it asks for. Pure.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "gateway/clients/auth/permission.h"
@@ -20,9 +22,13 @@ struct ListenerPolicy {
     std::shared_ptr<const std::vector<Permission>> permissions;
     // In their place for a session that is no device's. Null: there are none.
     std::shared_ptr<const std::vector<Permission>> anonymous_permissions{};
-    bool filter_deliveries = false;  // as a product's, for sessions that are no device's
-    std::string product{};           // whose devices log in here as users; empty: none
+    bool filter_deliveries = false;            // as a product's, for sessions that are no device's
+    std::string product{};                     // whose devices log in here as users; empty: none
+    std::vector<std::string> user_products{};  // those that any listener of the node names
 
+    [[nodiscard]] bool is_of_users(std::string_view name) const {
+        return std::ranges::find(user_products, name) != user_products.end();
+    }
     [[nodiscard]] const std::shared_ptr<const std::vector<Permission>>& of_others() const {
         return anonymous_permissions != nullptr ? anonymous_permissions : permissions;
     }

@@ -15,6 +15,7 @@ inline constexpr std::string_view kWhyPlainUserName =
 inline constexpr std::string_view kWhyNoPassword = "it sent a user name, but no password";
 inline constexpr std::string_view kWhyUsersNeedLevel =
     "listeners[].product needs format level 6; causeway cluster upgrade finish";
+inline constexpr std::string_view kWhyUserOfAnother = "it is a user of another listener's product";
 
 // Of a client that was refused with kNoCredentials: one of those, or empty.
 [[nodiscard]] std::string_view explain_missing(const Presented& presented, SchemeSet schemes,

@@ -129,6 +129,11 @@ Verdict Authenticator::step(std::uint64_t nonce, const std::shared_ptr<Attempt>&
     if (attempt->claim.user && registry_->catalogue()->level < kLevelOfUsers) {
         return deny(Denial::kUnavailable, presented, {}, 0, auth::kWhyUsersNeedLevel);
     }
+    const std::string_view key = attempt->claim.device_key;
+    if (!attempt->claim.user && !listener.product.empty() &&
+        listener.is_of_users(key.substr(0, key.find('/')))) {
+        return deny(Denial::kUnknownDevice, presented, key, 0, auth::kWhyUserOfAnother);
+    }
     return decide(nonce, attempt, presented, listener);
 }
 

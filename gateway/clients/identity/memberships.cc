@@ -78,7 +78,9 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
     auth::Subject subject;
     subject.device_key = device.key();
     subject.client_id = proof.client_id;
-    subject.user_name = proof.user ? device.name : presented.user_name.value_or(std::string_view{});
+    subject.user_name = proof.user || listener.is_of_users(device.product)
+                            ? device.name
+                            : presented.user_name.value_or(std::string_view{});
     subject.certificate_name =
         presented.certificate == nullptr ? "" : presented.certificate->common_name;
     verdict.grant.access = auth::Access::bind(policy_for(*membership), std::move(subject));

@@ -189,6 +189,12 @@ std::string read_listeners(const Json& json, std::vector<ListenerConfig>& out) {
             return fault;
         }
     }
+    for (ListenerConfig& listener : out) {
+        for (const ListenerConfig& other : out) {
+            listener.policy.user_products.push_back(other.policy.product);
+        }
+        std::erase(listener.policy.user_products, "");
+    }
     return "";
 }
 

@@ -127,6 +127,9 @@ TEST_P(Users, AUserAdoptsASessionOfNobodyButNotADevices) {
     EXPECT_EQ(open("anonymous", {}).code, ResultCode::kConflict);
     open("legacy", {.device = "p/d", .own_id = true});
     EXPECT_EQ(open("legacy", user("u/alice")).code, ResultCode::kConflict);
+    open("chosen", {.device = "p/any"});
+    EXPECT_EQ(open("chosen", user("u/alice"), true).code, ResultCode::kConflict);
+    EXPECT_TRUE(open("chosen", {.device = "p/other"}).answer.session_present);
 }
 
 TEST_P(Users, ADeviceGetsItsOwnIdBackWithoutTheSession) {
