@@ -103,11 +103,15 @@ TEST(PeerItem, ComesBackAndMayGrow) {
         std::string bytes;
         encode(item, bytes);
         PeerItem out;
-        for (const std::string& more : {std::string(), std::string("of a later version")}) {
-            const std::string whole = bytes + more;
-            // The last field of all is a string: what follows it is not part of it.
-            ASSERT_TRUE(decode(whole, out)) << kind;
-        }
+        // What a later version adds comes behind the last field that this one knows.
+        PeerItem longest = item;
+        longest.passed = "\x02";
+        std::string grown;
+        encode(longest, grown);
+        grown += "of a later version";
+        ASSERT_TRUE(decode(grown, out)) << kind;
+        EXPECT_EQ(out.passed, kind == 7 ? longest.passed : "");
+        out = {};
         ASSERT_TRUE(decode(bytes, out));
         EXPECT_EQ(out.kind, item.kind);
         const bool message = kind == 1 || kind == 2 || kind == 6 || kind == 7;

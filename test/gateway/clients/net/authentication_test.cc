@@ -552,7 +552,7 @@ TEST_F(AuthenticationTest, TheLogSaysWhoIsRefusedAndWhy) {
         {token(R"("iss":"me","aud":"hub","exp":1700000100)"), "auth.jwt_claim"},
         {login("thermo/d1", "guess"), "(thermo/d1): its password, secret"},
         {connect("nobody"), "(thermo/nobody): there is no such device"},
-        {login("ann", "x"), "(c): it shows nothing that its listener takes"},
+        {login("ann", "x"), "(c): its user name is not PRODUCT/NAME"},
     };
     for (std::size_t i = 0; i < cases.size(); ++i) {
         EXPECT_NE(come(cases[i].first), 0) << cases[i].second;

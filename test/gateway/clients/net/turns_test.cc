@@ -12,6 +12,7 @@
 #include <gtest/gtest.h>
 
 #include "core/message/body.h"
+#include "gateway/clients/identity/known_logins.h"
 #include "gateway/clients/identity/slow_workers.h"
 #include "gateway/clients/net/shard.h"
 #include "test/gateway/clients/net/client.h"
@@ -66,10 +67,17 @@ private:
     std::vector<GroupId> sets_{GroupId(1)};
 };
 
+// With what the gateway adds to them.
+ShardOptions completed(ShardOptions options) {
+    options.auth.known_logins = std::make_shared<identity::KnownLogins>("key");
+    return options;
+}
+
 class Turns : public testing::Test {
 protected:
     explicit Turns(const ShardOptions& options = {}, bool core_away = false)
-        : core_away_(core_away), shard_(options, workers_, counts_, choices_, consumers_) {
+        : core_away_(core_away),
+          shard_(completed(options), workers_, counts_, choices_, consumers_) {
         ListenerOptions listener;
         listener.policy.anonymous = true;
         port_ = *shard_.listen(listener);
