@@ -92,7 +92,7 @@ void Users::add(Session& session, UserRow row) {
     if (session.has_user) {
         ++counts_[row.user];
     }
-    rows_.emplace(session.id, std::move(row));
+    rows_[session.id] = std::move(row);
 }
 
 void Users::remove(Session& session) {

@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include <absl/strings/str_cat.h>
+
 #include "core/message/topic.h"
 #include "rules/convert/actions.h"
 #include "rules/convert/exports.h"
@@ -127,8 +129,8 @@ private:
             ours.sql = statement.text();
             for (const auto& [name, given] : ours.actions.queues) {
                 if (const auto first = queues_.emplace(name, given).first; first->second != given) {
-                    notes.differs(first->second + " and " + given + " are both the queue '" + name +
-                                  "' now: rename one");
+                    notes.differs(absl::StrCat(first->second, " and ", given,
+                                               " are both the queue '", name, "' now: rename one"));
                 }
             }
             finish(ours, statement, theirs.enabled, notes);

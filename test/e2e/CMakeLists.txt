@@ -118,7 +118,7 @@ causeway_e2e(sealing moving 120 3)
 
 causeway_e2e(bench_script tools 60 6)
 
-causeway_e2e(chart containers 300 4)
+causeway_e2e(chart containers 180 4)
 
 # These need root for network namespaces and mounts; they say so and are skipped where they may not.
 set(nemesis ${DEBIAN_PYTHON} ${PROJECT_SOURCE_DIR}/scripts/nemesis --program $<TARGET_FILE:causeway>

@@ -180,7 +180,7 @@ void add_contents(Samples& all) {
         from_front([](ByteReader& in, auto& v) { return next_peer_item(in, v.first, v.second); }));
 }
 
-void add_sessions_and_items(Samples& all) {
+void add_sessions(Samples& all) {
     const auto session = [](bool attached, bool present) {
         state::Session made;
         made.client_id = "plant/dev7";
@@ -211,7 +211,9 @@ void add_sessions_and_items(Samples& all) {
     plain(all, "row/login", state::LoginRow{"user", "127.0.0.1"});
     plain(all, "row/subscription", state::Subscription{"", 300, 1, true, false, 0});
     plain(all, "row/subscription_waiting", state::Subscription{"", 0, 2, false, true, 300});
+}
 
+void add_items(Samples& all) {
     state::Item item;
     item.message = {"plant/dev7/up", "plant/dev7", kBody, kTime};
     item.qos = 1;
@@ -553,7 +555,8 @@ std::vector<Sample> samples() {
     add_commands(all);
     add_steering(all);
     add_contents(all);
-    add_sessions_and_items(all);
+    add_sessions(all);
+    add_items(all);
     add_rows(all);
     add_stored(all);
     add_raft_frames(all);

@@ -196,7 +196,7 @@ private:
         if (from.empty()) {
             return {};
         }
-        return read_texts(from).and_then([&](Texts rules) -> Result<> {
+        return read_texts(from).and_then([&](Texts&& rules) -> Result<> {
             for (auto& [name, text] : rules) {
                 if (!keys_.open(keyring::place_of_backed_up_rules(name), text)) {
                     return fail("the rule file " + name + " in the backup is sealed with key " +

@@ -142,6 +142,12 @@ std::optional<auth::Denial> PasswordLogins::check(std::uint64_t nonce,
     return std::nullopt;
 }
 
+// One try serves all passwords of a device.
+bool PasswordLogins::take_try(const Attempt& attempt, std::optional<std::uint64_t>& taken) {
+    taken = taken ? taken : known_.take_try(attempt.login.origin);
+    return taken.has_value();
+}
+
 bool PasswordLogins::compare_at_once(Attempt& attempt, const auth::Presented& presented,
                                      std::optional<std::uint64_t>& taken) {
     const std::string& device = attempt.claim.device_key;
@@ -158,8 +164,7 @@ bool PasswordLogins::compare_at_once(Attempt& attempt, const auth::Presented& pr
                 (!quick && !known_.remembers(device, text))) {
                 continue;
             }
-            taken = taken ? taken : known_.take_try(attempt.login.origin);
-            if (!taken) {
+            if (!take_try(attempt, taken)) {
                 continue;
             }
         }

@@ -65,6 +65,7 @@ private:
         std::weak_ptr<Attempt> attempt;
     };
 
+    bool take_try(const Attempt& attempt, std::optional<std::uint64_t>& taken);
     // True: it fits. `taken` gets the try that a miss has used.
     bool compare_at_once(Attempt& attempt, const auth::Presented& presented,
                          std::optional<std::uint64_t>& taken);

@@ -163,7 +163,7 @@ std::vector<Line> Draft::lines_of(const std::string& path, const Place& named_at
     const std::string unified = absl::StrReplaceAll(*text, {{"\r\n", "\n"}, {"\r", "\n"}});
     for (const auto piece : absl::StrSplit(unified, '\n')) {
         // Files that were joined have a byte order mark in their middle.
-        std::string line(without_mark(std::string(piece)));
+        std::string line(without_mark({piece.data(), piece.size()}));
         absl::StripAsciiWhitespace(&line);
         ++number;
         if (!line.empty() && !line.starts_with('#')) {

@@ -253,7 +253,7 @@ private:
 
     // The hub's user can seldom read mosquitto's key, so the files are copied.
     std::string copy_of(const Setting& setting) {
-        const std::string path = conf_.locate(draft_, setting);
+        std::string path = conf_.locate(draft_, setting);
         const auto bytes = draft_.machine.read(path);
         if (!bytes) {
             draft_.not_carried(setting.place, bytes.error().message +
