@@ -60,8 +60,10 @@ class PasswordHub(Hub):
 
 
 def code_of(wire):
+    """-1: no CONNACK came, as when the login ends while its session is being opened."""
     with wire, wire.makefile("rb") as answer:
-        return answer.read(4)[3]
+        head = answer.read(4)
+        return head[3] if head else -1
 
 
 def output(*words, given=None):
@@ -166,6 +168,7 @@ def test_what_ends_a_known_login():
         before = hub.hashes()
         change(method, path, body, 0)
         assert hub.hashes() > before, path
+        hub.login("d", "one")  # one that was checked while the device was still disabled is not remembered
         assert hub.cost("d", "one") == 0
 
     with PasswordHub(identity_failures_max=0) as hub:

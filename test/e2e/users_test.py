@@ -292,7 +292,7 @@ def test_why_names_what_is_missing():
         says(hub, "three", "not registered")
         put_user(hub, "alice/x", enabled=False)
         assert code(hub, "four", "alice/x") == DENIED
-        says(hub, "users/alice/x", "disabled", "causeway device enable users/alice/x")
+        says(hub, "users/alice/x", "disabled", "causeway device enable 'users/alice/x'")
     with tempfile.NamedTemporaryFile("w") as config:
         json.dump({"listeners": [{"anonymous": True, "product": "users"}]}, config)
         config.flush()

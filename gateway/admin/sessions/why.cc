@@ -309,10 +309,11 @@ std::string device_in_question(const Evidence& evidence) {
     const std::string_view id = evidence.client_id;
     const std::string_view two_levels = id.substr(0, id.find('/', id.find('/') + 1));
     const std::string named = evidence.events.empty() ? "" : evidence.events.front().name;
-    const std::string by_name = auth::Naming{}.key_of(named);
     // A user's name may hold a slash, which in a device's client id would begin a tail.
-    for (const std::string& key : {by_name == id ? by_name : auth::device_key_of(two_levels),
-                                   by_name, auth::Naming{}.key_of(id), evidence.session.user}) {
+    const bool whole = named == id || named == id.substr(id.find('/') + 1);
+    for (const std::string& key :
+         {auth::Naming{}.key_of(whole ? id : std::string_view{}), auth::device_key_of(two_levels),
+          auth::Naming{}.key_of(named), auth::Naming{}.key_of(id), evidence.session.user}) {
         if (evidence.catalogue != nullptr && auth::is_device_client_id(*evidence.catalogue, key)) {
             return key;
         }
