@@ -81,7 +81,8 @@ void FanOut::begin_round() {
 }
 
 void FanOut::hand_out_late(TurnShare share) {
-    std::size_t to_this_one = 0;  // bytes
+    const MonoMs now = clock_.now_ms();  // once, since a reading costs a twentieth of a delivery
+    std::size_t to_this_one = 0;         // bytes
     while (any_late() && share.deliveries != 0 && share.connections != 0 &&
            to_this_one < share.bytes_to_one) {
         if (due_next_ == due_.size()) {
@@ -90,7 +91,7 @@ void FanOut::hand_out_late(TurnShare share) {
         const Due due = due_[due_next_++];
         const Late& from = round_[due.outputs];
         const Delivery& delivery = from.deliveries[due.delivery];
-        host_.hand_out(delivery, from.messages, from.time + (clock_.now_ms() - from.since));
+        host_.hand_out(delivery, from.messages, from.time + (now - from.since));
         --share.deliveries;
         to_this_one += delivery.release ? 0 : from.messages[delivery.message].body.size();
         if (due_next_ == due_.size()) {
