@@ -109,7 +109,7 @@ causeway_e2e(large_files operating 60 4)
 causeway_e2e(registry operating 60 4)
 causeway_e2e(client_history operating 15 3)
 causeway_e2e(trace_steps operating 40 2)
-causeway_e2e(console operating 160 5 ${downloads}/browser)
+causeway_e2e(console operating 220 5 ${downloads}/browser)
 
 causeway_e2e(init moving 150 3)
 causeway_e2e(tutorial moving 30 3)

@@ -7,7 +7,7 @@ import time
 import types
 
 from client import Client
-from console_rule_walks import in_force
+from console_rule_walks import files_in_force, in_force
 from endpoint import Endpoint
 from local_cluster import ROOT, LocalCluster
 from rig.cluster import own_hosts
@@ -55,12 +55,6 @@ def write(page, label, text):
     page.do("press", "Control+a")
     page.do("press", "Delete")  # or Chromium tries to carry the first word's colour over, against the CSP
     page.do("type", text)
-
-
-def files_in_force(walk):
-    rules = walk.api("GET", "/v1/rules")
-    version = next(one for one in rules["versions"] if one["version"] == rules["active"])
-    return {file["name"]: file["text"] for file in version["files"]}
 
 
 def activated(walk, page, click):

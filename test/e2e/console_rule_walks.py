@@ -15,15 +15,21 @@ def frame(tenths):
     return b"\x01" + tenths.to_bytes(2, "big", signed=True) + (2 ** 63 - 1).to_bytes(8, "big")
 
 
+def files_in_force(walk):
+    rules = walk.api("GET", "/v1/rules")
+    version = next(one for one in rules["versions"] if one["version"] == rules["active"])
+    return {file["name"]: file["text"] for file in version["files"]}
+
+
 @contextlib.contextmanager
 def in_force(walk, *entries):
     """These rules alone, and afterwards those of before."""
-    before = walk.api("GET", "/v1/rules")["active"]
+    before = [{"name": name, "text": text} for name, text in files_in_force(walk).items()]  # its version may be dropped
     text = json.dumps(entries, indent=2)
     walk.rules_run(walk.api("PUT", "/v1/rules", {"files": [{"name": "site.json", "text": text}]})["active"])
     walk.role = None  # a new window has no draft, and reads the versions anew
     yield text
-    walk.rules_run(walk.api("POST", "/v1/rules/activate", {"version": before})["active"])
+    walk.rules_run(walk.api("PUT", "/v1/rules", {"files": before})["active"])
     walk.role = None
 
 

@@ -215,7 +215,7 @@ def test_a_node_that_is_behind_brings_no_secret_back():
 def test_what_is_wrong_is_refused_and_says_where():
     add_product("valve")
     answer = good(node(1), "POST", "/v1/devices/import", lines([
-        {"product": "valve", "name": "ok"}, {"product": "valve", "name": "not/ok"}, {"product": "none", "name": "x"},
+        {"product": "valve", "name": "ok"}, {"product": "valve", "name": "not\tok"}, {"product": "none", "name": "x"},
         {"product": "valve", "name": "y", "secrets": [{"value": "short"}]}, {"name": "z"}]) + b"\n{no json}\n")
     assert answer["done"] == 1 and answer["failed"] == 5, answer
     assert [failure["line"] for failure in answer["failures"]] == [2, 3, 4, 5, 7], answer

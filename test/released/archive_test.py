@@ -153,7 +153,8 @@ def test_users_wait_for_level_6():
         for status, answer in (put("/v1/products/users", filtering), put("/v1/devices/users/a%20b", {})):
             assert status == 409 and "level 6" in answer["error"], answer
         added = subprocess.run([PROGRAM, "device", "add", "users/a b", "--password-file", "-",
-                                "--api", hub.nodes[0].api], input=PASSWORD, capture_output=True, text=True, timeout=60)
+                                "--api", hub.nodes[0].api, "--token", hub.nodes[0].token()],
+                               input=PASSWORD, capture_output=True, text=True, timeout=60)
         assert added.returncode == 1 and "level 6" in added.stderr, added
         assert login() == 0x88
         finish(hub)
