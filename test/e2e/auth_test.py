@@ -442,9 +442,8 @@ def test_permissions(program):
             body = text("MQTT") + bytes([4, 0xC6]) + b"\0\x3c" + text("thermo/d2") + text("thermo/d1/up/will") + text("w")
             wire.send(packet(0x10, body + text(user) + text(password)))
             assert wire.connack() == 5
-        # The client that is named like a wildcard is no device, and cannot be made one.
-        status, _ = hub.send("PUT", "/v1/devices/thermo/+", {"product": "thermo", "name": "+"})
-        assert status >= 400
+        # A name may be like a wildcard, as a user's is. Such a device does not get in here.
+        assert hub.send("PUT", "/v1/devices/thermo/%2B", {"secrets": [SECRET]})[0] == 200
         assert connect_code(hub.tcp, "thermo/+", *auth.signed("thermo/+", SECRET)) in (BAD, DENIED)
         assert connect_code(hub.tcp, "+", *auth.signed("thermo/d1", SECRET)) == IDENTIFIER
         metrics = hub.metrics()

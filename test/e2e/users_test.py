@@ -278,6 +278,14 @@ def test_users_stay_on_the_listeners_of_their_product():
         assert done.returncode == 0 and not done.stderr, done
 
 
+def test_the_name_of_a_device_widens_no_permission():
+    with users_hub() as hub:
+        put(hub, "products/thermo", {"auth": ["password"], "permissions": [allow("both", "thermo/${device}/#")]})
+        for name, expected in (("+", DENIED), ("#", DENIED), ("d1/x", DENIED), ("$a", DENIED), ("d1", 0)):
+            put(hub, "devices/thermo/" + urllib.parse.quote(name, safe=""), {"passwords": [HASH]})
+            assert code(hub, "", "thermo/" + name) == expected, name
+
+
 def test_why_names_what_is_missing():
     with Hub(PROGRAM, config={"listeners": [{"type": "tcp", "bind": "127.0.0.1:0", "auth": ["password"]}]}) as hub:
         assert code(hub, "phone", "alice") == DENIED
