@@ -6,6 +6,7 @@ each message that the hub accepts into a queue, with its time, and that is the i
 import collections
 import json
 import random
+import re
 import subprocess
 import time
 from pathlib import Path
@@ -108,9 +109,13 @@ class MemoryAudit:
         capture = self._save("memory-capture.jsonl", sorted(accepted, key=lambda one: int(one["timestamp"])))
         done = subprocess.run([self.cluster.program, "rules", "run", self.folder / "rules", "--input", capture,
                                "--then", "1h"], capture_output=True, text=True)
-        assert done.returncode == 0, f"`rules run` ended with {done.returncode}: {done.stderr[-2000:]}"
+        # Some readings are late on purpose, and those alone may fail a rule.
+        failed, late = (dict(re.findall(rf"^ +(\S+): .*, {word} ([1-9]\d*),", done.stderr, re.MULTILINE))
+                        for word in ("failed", "late"))
+        assert done.returncode == bool(failed) and failed == late, (
+            f"`rules run` ended with {done.returncode}: {done.stderr[-2000:]}")
         outputs = [json.loads(line)["output"] for line in done.stdout.splitlines()]
-        return [one["body"] for one in outputs if one["name"] == OUTPUTS]
+        return [one["body"] for one in outputs if one.get("name") == OUTPUTS]
 
     def _save(self, name: str, lines: list[Json]) -> Path:
         (self.folder / name).write_text("".join(json.dumps(line) + "\n" for line in lines))
