@@ -312,4 +312,28 @@ void ControlGroup::install_received() {
     publish(machine_);
 }
 
+tl::expected<std::unique_ptr<replica::WalReader>, RecoveryError> recover_control(
+    Recovery& recovery, const replica::ReplicaOptions& options,
+    const std::optional<ControlImage>& image, ControlGroup& group) {
+    control::Machine machine;
+    if (image && !machine.restore(image->state)) {
+        return tl::unexpected(RecoveryError{{"control is of a version this program cannot read"},
+                                            RecoveryFault::kTooNew});
+    }
+    const bool own = image && image->replica;
+    if (image && !own) {
+        group.adopt(std::exchange(machine, control::Machine()));
+    }
+    if (!own && !recovery.holds(control::kControlGroup)) {
+        return nullptr;
+    }
+    auto recovered =
+        recovery.open_replica(options, machine.model().applied, own ? image->origin : "");
+    if (!recovered) {
+        return tl::unexpected(recovered.error());
+    }
+    group.hold(options, recovered->start, *recovered->reader, std::move(machine));
+    return std::move(recovered->reader);
+}
+
 }  // namespace causeway::node

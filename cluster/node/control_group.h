@@ -20,6 +20,7 @@
 #include "cluster/node/control_image.h"
 #include "cluster/node/control_snapshots.h"
 #include "cluster/node/ports.h"
+#include "cluster/node/recovery.h"
 #include "cluster/node/snapshot_exchange.h"
 #include "core/replica/replica.h"
 
@@ -133,5 +134,11 @@ private:
     std::optional<raft::SnapshotMeta> to_install_;  // by raft, and not saved yet
     std::optional<std::string> received_;  // the state of to_install_, until its save begins
 };
+
+// Effect: `group` knows what the image says, and holds its replica if this node has one. Returns
+// the reader of that replica's log, or null.
+tl::expected<std::unique_ptr<replica::WalReader>, RecoveryError> recover_control(
+    Recovery& recovery, const replica::ReplicaOptions& options,
+    const std::optional<ControlImage>& image, ControlGroup& group);
 
 }  // namespace causeway::node

@@ -45,27 +45,4 @@ tl::expected<RecoveredReplica, RecoveryError> Recovery::open_replica(
     return RecoveredReplica{std::move(*start), std::move(reader)};
 }
 
-tl::expected<std::unique_ptr<replica::WalReader>, RecoveryError> Recovery::open_control(
-    const replica::ReplicaOptions& options, const std::optional<ControlImage>& image,
-    ControlGroup& group) {
-    control::Machine machine;
-    if (image && !machine.restore(image->state)) {
-        return not_recovered(RecoveryFault::kTooNew,
-                             Error{"control is of a version this program cannot read"});
-    }
-    const bool own = image && image->replica;
-    if (image && !own) {
-        group.adopt(std::exchange(machine, control::Machine()));
-    }
-    if (!own && !holds(control::kControlGroup)) {
-        return nullptr;
-    }
-    auto recovered = open_replica(options, machine.model().applied, own ? image->origin : "");
-    if (!recovered) {
-        return tl::unexpected(recovered.error());
-    }
-    group.hold(options, recovered->start, *recovered->reader, std::move(machine));
-    return std::move(recovered->reader);
-}
-
 }  // namespace causeway::node

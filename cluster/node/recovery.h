@@ -3,12 +3,11 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <string_view>
 
 #include <absl/functional/any_invocable.h>
 
-#include "cluster/node/control_group.h"
+#include "core/replica/replica.h"
 #include "core/replica/wal_reader.h"
 
 namespace causeway::node {
@@ -43,12 +42,6 @@ public:
     // before a crash. `applied` and `origin` are those of the group's durable state.
     tl::expected<RecoveredReplica, RecoveryError> open_replica(
         const replica::ReplicaOptions& options, Index applied, std::string_view origin);
-
-    // Effect: `group` knows what the image says, and holds its replica if this node has one.
-    // Returns the reader of that replica's log, or null.
-    tl::expected<std::unique_ptr<replica::WalReader>, RecoveryError> open_control(
-        const replica::ReplicaOptions& options, const std::optional<ControlImage>& image,
-        ControlGroup& group);
 
 private:
     const wal::Log& log_;

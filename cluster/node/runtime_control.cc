@@ -95,8 +95,9 @@ Result<> Node::Runtime::open_control() {
     if (!image) {
         return refuse(OpenFault::kDamage, options_.data_dir + ": " + image.error().message);
     }
+    Recovery from = recovery();
     auto reader =
-        recovery().open_control(replica_options(control::kControlGroup), *image, control_->group());
+        recover_control(from, replica_options(control::kControlGroup), *image, control_->group());
     if (!reader) {
         return refuse(reader.error());
     }

@@ -102,7 +102,7 @@ bool SimNode::open_control(node::Recovery& recovery) {
     process_->control = std::make_unique<node::Control>(options, core, *this, *this, *this);
     process_->gate = std::make_unique<node::PeerGate>(core, *process_->control, "");
     auto reader =
-        recovery.open_control(replica_options(control::kControlGroup),
+        node::recover_control(recovery, replica_options(control::kControlGroup),
                               node::load_control(*files_).value(), process_->control->group());
     if (!reader) {
         world_.fail("INV-whole-recovery: the control group cannot start: " +
