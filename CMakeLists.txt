@@ -68,7 +68,8 @@ include(scripts/cmake/units.cmake)
 foreach(module
     core/base core/message core/keyed core/raft core/state core/tlsrecord core/keyring
     core/io core/curl core/wal core/store core/replica
-    cluster/wire cluster/control cluster/placement cluster/link cluster/node
+    cluster/wire cluster/control cluster/placement cluster/link
+    cluster/streams cluster/sets cluster/members cluster/backup cluster/node
     certs
     rules/sql rules/zones rules/engine rules/convert rules/sink rules/runner
     gateway/clients/mqtt gateway/clients/history gateway/clients/session gateway/clients/auth

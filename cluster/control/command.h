@@ -89,7 +89,7 @@ struct DeleteDocument {
 };
 
 // A level is first required of every member's program, and comes into force when every member has
-// written that into its data directory (cluster/node/upgrade.h). Levels never fall.
+// written that into its data directory (cluster/members/upgrade.h). Levels never fall.
 struct RaiseLevel {
     std::uint32_t level = 0;
     bool in_force = false;

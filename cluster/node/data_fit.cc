@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "cluster/node/admission.h"
-#include "cluster/node/identity.h"
+#include "cluster/members/admission.h"
+#include "cluster/members/identity.h"
 
 namespace causeway::node {
 namespace {

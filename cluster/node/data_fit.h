@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "cluster/node/control_image.h"
+#include "cluster/members/control_image.h"
 #include "cluster/node/node.h"
 #include "core/base/result.h"
 #include "core/wal/disk.h"

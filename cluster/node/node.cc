@@ -5,8 +5,8 @@
 #include <unordered_map>
 #include <utility>
 
+#include "cluster/members/sealed_control.h"
 #include "cluster/node/runtime.h"
-#include "cluster/node/sealed_control.h"
 #include "core/base/check.h"
 
 namespace causeway::node {

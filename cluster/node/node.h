@@ -17,8 +17,8 @@
 
 #include <absl/functional/any_invocable.h>
 
-#include "cluster/node/cluster_view.h"
-#include "cluster/node/queue_declaration.h"
+#include "cluster/members/cluster_view.h"
+#include "cluster/sets/queue_declaration.h"
 #include "core/base/latency.h"
 #include "core/base/result.h"
 #include "core/base/time.h"

@@ -5,10 +5,10 @@
 #include <future>
 #include <utility>
 
-#include "cluster/node/admission.h"
+#include "cluster/members/admission.h"
+#include "cluster/members/level_mark.h"
+#include "cluster/members/upgrade.h"
 #include "cluster/node/disk_layers.h"
-#include "cluster/node/level_mark.h"
-#include "cluster/node/upgrade.h"
 #include "cluster/wire/codec.h"
 #include "core/io/thread_name.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/node/address.h"
-#include "cluster/node/admission.h"
+#include "cluster/members/address.h"
+#include "cluster/members/admission.h"
 #include "cluster/node/data_fit.h"
 #include "cluster/node/runtime.h"
 

@@ -2,9 +2,9 @@
 // program that is too old (docs/formats/levels.md).
 #include <utility>
 
-#include "cluster/node/level_mark.h"
+#include "cluster/members/level_mark.h"
+#include "cluster/members/whole_file.h"
 #include "cluster/node/runtime.h"
-#include "cluster/node/whole_file.h"
 
 namespace causeway::node {
 

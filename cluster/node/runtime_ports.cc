@@ -1,12 +1,12 @@
 // What the core asks of the outside and hears from it: gateway loops, links, applied sides. Each
 // function runs on the thread that runtime.h names for it.
-#include "cluster/node/address.h"
+#include "cluster/members/address.h"
 #include "cluster/node/runtime.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "cluster/node/upgrade.h"
+#include "cluster/members/upgrade.h"
 #include "cluster/wire/codec.h"
 
 namespace causeway::node {

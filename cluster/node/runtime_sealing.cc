@@ -1,8 +1,8 @@
 // The runtime's part in sealing: it follows the cluster's agreement on keys, and scrubs its disk.
 #include <utility>
 
+#include "cluster/members/sealed_control.h"
 #include "cluster/node/runtime.h"
-#include "cluster/node/sealed_control.h"
 
 namespace causeway::node {
 

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/members/vitals.h"
 #include "cluster/node/runtime.h"
-#include "cluster/node/vitals.h"
 #include "core/state/queue_survey.h"
 
 namespace causeway::node {

@@ -1,5 +1,5 @@
 // Messages that were dropped because an inbox was full, by whose it was: from apply to the
-// program's log (cluster/node/loss_log.h).
+// program's log (cluster/sets/loss_log.h).
 #pragma once
 
 #include <cstdint>

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/node/vitals.h"
+#include "cluster/members/vitals.h"
 #include "core/state/queue_survey.h"
 #include "gateway/admin/alarms/alarm.h"
 #include "gateway/admin/alarms/options.h"

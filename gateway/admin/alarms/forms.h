@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/node/vitals.h"
+#include "cluster/members/vitals.h"
 #include "gateway/admin/alarms/alarm.h"
 
 namespace causeway::alarms {

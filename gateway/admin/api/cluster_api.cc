@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/node/address.h"
-#include "cluster/node/problems.h"
-#include "cluster/node/upgrade.h"
+#include "cluster/members/address.h"
+#include "cluster/members/problems.h"
+#include "cluster/members/upgrade.h"
 #include "gateway/admin/api/json_body.h"
 
 namespace causeway::api {

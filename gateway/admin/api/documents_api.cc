@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "cluster/node/vitals.h"
+#include "cluster/members/vitals.h"
 #include "core/message/level.h"
 #include "gateway/admin/api/changes.h"
 #include "gateway/admin/api/json_body.h"

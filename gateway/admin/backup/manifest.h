@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/node/backup_cut.h"
+#include "cluster/backup/backup_cut.h"
 
 namespace causeway::backup {
 

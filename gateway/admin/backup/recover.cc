@@ -5,12 +5,12 @@
 #include <memory>
 #include <utility>
 
-#include "cluster/node/address.h"
-#include "cluster/node/control.h"
-#include "cluster/node/control_image.h"
+#include "cluster/members/address.h"
+#include "cluster/members/control.h"
+#include "cluster/members/control_image.h"
+#include "cluster/members/identity.h"
+#include "cluster/members/level_mark.h"
 #include "cluster/node/disk_layers.h"
-#include "cluster/node/identity.h"
-#include "cluster/node/level_mark.h"
 #include "core/replica/snapshot_install.h"
 #include "gateway/admin/backup/files.h"
 #include "gateway/admin/backup/replacement.h"

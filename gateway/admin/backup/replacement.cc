@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "cluster/node/backup_origin.h"
+#include "cluster/backup/backup_origin.h"
 #include "core/wal/posix_disk.h"
 #include "gateway/admin/backup/files.h"
 

@@ -5,12 +5,12 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/backup/backup_origin.h"
 #include "cluster/control/machine.h"
-#include "cluster/node/backup_origin.h"
-#include "cluster/node/control_image.h"
-#include "cluster/node/level_mark.h"
-#include "cluster/node/sealed_control.h"
-#include "cluster/node/whole_file.h"
+#include "cluster/members/control_image.h"
+#include "cluster/members/level_mark.h"
+#include "cluster/members/sealed_control.h"
+#include "cluster/members/whole_file.h"
 #include "gateway/admin/backup/certificates.h"
 #include "gateway/admin/backup/restore_sets.h"
 

@@ -1,6 +1,6 @@
 #include "gateway/admin/backup/restore_sets.h"
 
-#include "cluster/node/backup_parts.h"
+#include "cluster/backup/backup_parts.h"
 #include "core/base/encoding.h"
 #include "core/replica/snapshot_install.h"
 #include "gateway/admin/backup/files.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "cluster/node/backup_cut.h"
+#include "cluster/backup/backup_cut.h"
 #include "gateway/admin/backup/new_store.h"
 
 namespace causeway::backup {

@@ -3,10 +3,10 @@
 #include <optional>
 #include <utility>
 
-#include "cluster/node/control_image.h"
-#include "cluster/node/identity.h"
-#include "cluster/node/level_mark.h"
-#include "cluster/node/whole_file.h"
+#include "cluster/members/control_image.h"
+#include "cluster/members/identity.h"
+#include "cluster/members/level_mark.h"
+#include "cluster/members/whole_file.h"
 #include "core/replica/snapshot_install.h"
 #include "core/replica/wal_reader.h"
 #include "gateway/admin/backup/files.h"

@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "cluster/members/vitals.h"
 #include "cluster/node/node.h"
-#include "cluster/node/vitals.h"
 
 namespace causeway::rulewatch {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/members/vitals.h"
 #include "cluster/node/node.h"
-#include "cluster/node/vitals.h"
 #include "gateway/admin/api/json_body.h"
 #include "rules/engine/codecs/births.h"
 #include "rules/engine/failure_place.h"

@@ -7,8 +7,8 @@
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 
-#include "cluster/node/sealed_control.h"
-#include "cluster/node/vitals.h"
+#include "cluster/members/sealed_control.h"
+#include "cluster/members/vitals.h"
 #include "gateway/admin/api/json_body.h"
 
 namespace causeway::sealing {

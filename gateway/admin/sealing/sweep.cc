@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "cluster/node/sealed_control.h"
+#include "cluster/members/sealed_control.h"
 #include "core/message/queue_command.h"
 #include "core/message/queue_query.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/node/vitals.h"
+#include "cluster/members/vitals.h"
 #include "core/message/level.h"
 #include "core/message/topic.h"
 #include "gateway/admin/api/json_body.h"

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "cluster/node/queue_declaration.h"
+#include "cluster/sets/queue_declaration.h"
 #include "rules/engine/rule_set.h"
 
 namespace causeway::root {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "cluster/node/join.h"
+#include "cluster/members/join.h"
 #include "gateway/program/config/config.h"
 
 namespace causeway::root {

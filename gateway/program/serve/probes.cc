@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "cluster/node/problems.h"
+#include "cluster/members/problems.h"
 #include "gateway/admin/api/json_body.h"
 
 namespace causeway::root {

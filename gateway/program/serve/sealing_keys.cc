@@ -7,7 +7,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "cluster/node/sealed_control.h"
+#include "cluster/members/sealed_control.h"
 #include "gateway/program/serve/key_source.h"
 
 namespace causeway::root {

@@ -11,8 +11,8 @@
 #include <spdlog/spdlog.h>
 
 #include "certs/context.h"
-#include "cluster/node/backup_cut.h"
-#include "cluster/node/backup_origin.h"
+#include "cluster/backup/backup_cut.h"
+#include "cluster/backup/backup_origin.h"
 #include "cluster/node/node.h"
 #include "core/io/clock.h"
 #include "core/io/processors.h"

@@ -18,9 +18,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "cluster/node/backup_origin.h"
+#include "cluster/backup/backup_origin.h"
+#include "cluster/members/level_mark.h"
 #include "cluster/node/data_fit.h"
-#include "cluster/node/level_mark.h"
 #include "core/io/text_file.h"
 #include "core/wal/disk.h"
 #include "gateway/program/config/bindings.h"

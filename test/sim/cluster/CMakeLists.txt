@@ -18,7 +18,7 @@ function(simulate group)
   foreach(module ${ARGN})
     get_target_property(sources ${module} causeway_sources)
     list(FILTER sources EXCLUDE REGEX
-         "/(posix_disk|apply_thread|data_fit|hello|gateway_link|identity|node|runtime[a-z_]*|backup_[a-z]*|join|scrub)\\.cc$")
+         "/(posix_disk|apply_thread|hello|gateway_link|identity|join)\\.cc$")
     if(module STREQUAL gateway_queues)
       list(FILTER sources INCLUDE REGEX "/(calls|older_level|polls)\\.cc$")
     elseif(module STREQUAL gateway_auth)  # what a session may, and its base64
@@ -32,7 +32,8 @@ endfunction()
 simulate(core core_base core_message core_keyed core_wal core_raft)
 simulate(state core_state)
 simulate(keyring core_keyring)
-simulate(cluster core_replica cluster_wire cluster_control cluster_placement cluster_node)
+simulate(cluster core_replica cluster_wire cluster_control cluster_placement cluster_streams cluster_sets
+         cluster_members)
 simulate(clients gateway_mqtt gateway_auth gateway_queues gateway_session)
 add_library(sim_fast STATIC EXCLUDE_FROM_ALL ${product} ${simulator} ${apps} ${judge})
 set_target_properties(sim_fast PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
@@ -65,7 +66,7 @@ add_executable(cluster_sim_sanitized cluster_sim.cc ${simulator} ${apps} ${judge
 set_target_properties(cluster_sim_sanitized PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 causeway_compile_as(cluster_sim_sanitized hot)
 target_include_directories(cluster_sim_sanitized PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(cluster_sim_sanitized PRIVATE cluster_node gateway_session gateway_mqtt gateway_queues
+target_link_libraries(cluster_sim_sanitized PRIVATE cluster_members gateway_session gateway_mqtt gateway_queues
   absl::strings)
 causeway_add_test(cluster_sim_sanitized_first SECONDS 15 COMMAND cluster_sim_sanitized --seeds 9)
 causeway_add_test(cluster_sim_sanitized LONG simulation SECONDS 70 COMMAND cluster_sim_sanitized --first 10 --seeds 50)

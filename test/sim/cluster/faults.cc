@@ -322,7 +322,7 @@ void Faults::put_clocks_right() {
 // said before. A node alone has nothing to compare its clock with when it starts: there an hour
 // that the clock jumps has passed.
 void Faults::jump_clock() {
-    // Longer than cluster/node's Core goes by what a node said.
+    // Longer than cluster/sets' Core goes by what a node said.
     constexpr TimeUs kClocksForgotten = 2'500 * kMs;
     constexpr std::uint64_t kHourMs = 3'600'000;
     Random& random = world_.random;

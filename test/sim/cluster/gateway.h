@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/node/streams.h"
+#include "cluster/streams/streams.h"
 #include "gateway/clients/queues/polls.h"
 #include "gateway/clients/session/session.h"
 #include "test/sim/cluster/world.h"

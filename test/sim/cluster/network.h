@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/node/peer_gate.h"
+#include "cluster/members/peer_gate.h"
 #include "core/base/tagged.h"
 #include "test/sim/cluster/world.h"
 

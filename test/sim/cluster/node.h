@@ -14,11 +14,11 @@
 #include <variant>
 #include <vector>
 
-#include "cluster/node/admission.h"
-#include "cluster/node/core.h"
-#include "cluster/node/departures.h"
-#include "cluster/node/disk_watch.h"
-#include "cluster/node/recovery.h"
+#include "cluster/members/admission.h"
+#include "cluster/members/departures.h"
+#include "cluster/sets/core.h"
+#include "cluster/sets/disk_watch.h"
+#include "cluster/sets/recovery.h"
 #include "core/replica/wal_reader.h"
 #include "core/wal/log.h"
 #include "test/sim/cluster/checker.h"

@@ -2,8 +2,8 @@
 // the router, links and calls.
 #include <absl/strings/str_cat.h>
 
-#include "cluster/node/level_mark.h"
-#include "cluster/node/whole_file.h"
+#include "cluster/members/level_mark.h"
+#include "cluster/members/whole_file.h"
 #include "cluster/wire/codec.h"
 #include "cluster/wire/frame_reader.h"
 #include "core/base/check.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "cluster/node/upgrade.h"
+#include "cluster/members/upgrade.h"
 
 namespace causeway::sim {
 

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cluster/node/backup_taker.h"
+#include "cluster/backup/backup_taker.h"
 #include "gateway/admin/backup/certificates.h"
 #include "gateway/admin/backup/folder.h"
 

@@ -1,0 +1,36 @@
+// The parts of a cut that a node holds, read piece by piece (docs/formats/backup.md, "Parts").
+// Reading waits for the disk; a part belongs to one thread at a time.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+
+#include <absl/functional/any_invocable.h>
+
+#include "cluster/backup/backup_cut.h"
+#include "core/state/machine.h"
+#include "core/state/snapshot.h"
+#include "core/wal/log.h"
+
+namespace causeway::node {
+
+struct CutPiece {
+    std::string bytes;       // about 256 KiB, or one larger record
+    std::uint64_t next = 0;  // where the next piece is; 0: this is the last
+};
+// The first piece is at 0. The piece that was read last may be read again.
+using CutPart = absl::AnyInvocable<Result<CutPiece>(std::uint64_t at)>;
+using CutParts = std::map<std::string, CutPart>;
+
+CutPart text_part(std::string text);
+CutPart state_part(std::unique_ptr<state::SnapshotReader> reader);
+// The entries behind `set.since` up to `set.index`. `log` must outlive it.
+CutPart log_part(const wal::Log& log, const CutSet& set);
+// The files of the node of this name, as long as they are now. Error: they cannot be listed.
+Result<CutParts> file_parts(const BackupFiles& files, const std::string& node);
+
+CutContent content_of(const state::Machine& machine);
+
+}  // namespace causeway::node

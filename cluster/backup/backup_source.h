@@ -1,0 +1,85 @@
+// One node's share in backups. At the word of the node that takes a cut (backup_taker.h) it lets
+// the sets it leads stand still for a moment, keeps their state of that moment, and hands it out
+// piece by piece. Between incremental backups it keeps the log from being compacted.
+//
+// Core loop. Pieces are read on a thread of its own, so that apply does not wait for them.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "cluster/backup/backup_parts.h"
+#include "cluster/members/control.h"
+#include "core/io/loop.h"
+#include "core/replica/apply_thread.h"
+#include "core/store/store.h"
+
+namespace causeway::node {
+
+// The call between nodes; its body is a CutRequest.
+inline constexpr std::string_view kBackupMethod = "backup";
+// A cut keeps the store from freeing what is overwritten, so one that nobody reads is given up.
+inline constexpr MonoMs kCutIdleMs = 120'000;
+inline constexpr std::size_t kCutsMax = 8;
+
+using CutAnswered = absl::AnyInvocable<void(Result<std::string>)>;
+
+class BackupSource {
+public:
+    // All must outlive it.
+    struct Of {
+        Core& core;
+        Control& control;
+        io::Loop& loop;
+        replica::ApplyThread& apply;
+        store::Store& store;
+        const wal::Log& log;
+        wal::Disk& files;
+        std::string name;                  // of the node
+        std::uint64_t kept_bytes_max = 0;  // a log that is larger keeps nothing for backups
+    };
+    // Before the loop runs: it reads a file.
+    explicit BackupSource(Of node);
+
+    void set_files(BackupFiles files) { files_ = std::move(files); }
+    // Effect: performs a step. The answer to kRead is u64 next and the piece, that to the others is
+    // this node's share of the Cut. It may come from within.
+    void take(const CutRequest& request, CutAnswered answered);
+    // Effect: gives up cuts that are idle.
+    void on_tick();
+    [[nodiscard]] bool busy() const { return !shares_.empty(); }
+    // The log of the set may be compacted up to here.
+    [[nodiscard]] Index compaction_limit(const SetReplica& held) const;
+
+private:
+    struct Gate;
+    struct Share {
+        CutRequest opened;
+        MonoMs used_at = 0;
+        std::shared_ptr<Gate> gate;
+        std::shared_ptr<CutParts> parts = std::make_shared<CutParts>();  // the reader thread's
+    };
+
+    void open(const CutRequest& request, CutAnswered answered);
+    void hold(Share& share, CutAnswered answered);
+    Result<std::string> release(Share& share);
+    void read(const Share& share, const CutRequest& request, CutAnswered answered);
+    void mark(const CutRequest& request, CutAnswered answered);
+    void drop(const std::string& id);
+    void add_part(std::shared_ptr<CutParts> parts, std::string name, CutPart part);
+    void on_reader(absl::AnyInvocable<Result<std::string>()> task, CutAnswered answered);
+    // Where the last incremental backup ended, if the log goes back to there; else 0.
+    [[nodiscard]] std::uint64_t marked(const SetReplica& held) const;
+    [[nodiscard]] CutSet led(const replica::Replica& replica) const;
+
+    Of node_;
+    BackupFiles files_;
+    CutRequest mark_;  // the kEnd of the last incremental backup
+    std::map<std::string, Share> shares_;
+    std::size_t tasks_ = 0;
+    replica::ApplyThread reader_;  // without sets: it only runs tasks
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,445 @@
+#include "cluster/members/control.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/members/address.h"
+#include "cluster/members/upgrade.h"
+#include "core/base/seeded_bug.h"
+
+namespace causeway::node {
+namespace {
+
+constexpr MonoMs kCallMs = 1'000;
+// A node whose last report is older is not counted on.
+constexpr MonoMs kReportMs = 2'000;
+constexpr MonoMs kKeepMs = 5'000;
+
+// A node can be removed until the record names it, so it gets no vote before that.
+bool waits_for_record(const placement::Step& step, const control::Model& model) {
+    const control::Members& recorded = model.groups.at(step.group);
+    return step.kind == placement::StepKind::kPromote &&
+           !placement::contains(recorded.learners, step.node);
+}
+
+}  // namespace
+
+std::string uuid_text(std::uint64_t uuid) {
+    constexpr std::string_view kDigits = "0123456789abcdef";
+    std::string text;
+    for (int shift = 60; shift >= 0; shift -= 4) {
+        text.push_back(kDigits[uuid >> shift & 0xF]);
+    }
+    return text;
+}
+
+Control::Control(const ControlOptions& options, Core& core, Clock& clock, Ports& ports,
+                 ControlPorts& control)
+    : options_(options),
+      core_(core),
+      clock_(clock),
+      ports_(ports),
+      control_(control),
+      group_(options.self, clock, ports, control),
+      calls_(ports, clock),
+      founding_(options.founders, core, calls_, group_),
+      balance_(options.balance_ms) {
+    if (split_address(options.address).second != 0) {
+        said_[options.self] = Said{options.address, options.boot};
+    }
+    core.attach(*this);
+}
+
+void Control::begin() {
+    // A group's only voter need not wait for an election.
+    const auto alone = [this](const replica::Replica& replica) {
+        const auto& voters = replica.raft().configuration().voters;
+        return voters.size() == 1 && voters.front() == options_.self;
+    };
+    replica::Replica* own = group_.replica();
+    if (own != nullptr && alone(*own)) {
+        own_log_end_ = own->status().last;
+    }
+    on_changed();
+    if (core_.options().nodes > 1) {
+        core_.view().wall_at_boot_ms = 0;  // Core may have taken this node for the only one
+    }
+    if (own != nullptr && alone(*own)) {
+        own->campaign();
+    }
+    for (const auto& [id, held] : core_.sets()) {
+        if (alone(held->replica())) {
+            held->replica().campaign();
+        }
+    }
+}
+
+bool Control::belongs(NodeId id, std::uint64_t uuid) const {
+    if (model().cluster_id.empty()) {
+        return true;  // nobody has led anything yet: see settle_elections()
+    }
+    const auto node = model().nodes.find(id);
+    return node != model().nodes.end() &&
+           (node->second.uuid == uuid_text(uuid) || CAUSEWAY_BUG(kHearEmptiedDisk));
+}
+
+// --- the turn ----------------------------------------------------------------------------------
+
+void Control::on_tick() {
+    founding_.tick();
+    group_.hold_elections(founding_.waits());
+    group_.tick();
+    calls_.on_tick();
+    nudge();
+    try_proposals();
+    if (group_.serving()) {
+        lead();
+    } else {
+        heard_.clear();
+        recording_.clear();
+        ordered_.clear();
+        silent_ms_.clear();
+        creating_ = false;
+    }
+    keep_addresses();
+}
+
+void Control::end_turn() {
+    group_.drain();
+    settle_awaited();
+}
+
+void Control::step(GroupId group, raft::Message message) {
+    if (group == control::kControlGroup && group_.replica() != nullptr) {
+        if (!founding_.waits() || !std::holds_alternative<raft::VoteRequest>(message.body)) {
+            group_.step(std::move(message));
+        }
+        return;
+    }
+    // Only a leader calls a replica to life: it knows who belongs to the group.
+    const bool leads = std::holds_alternative<raft::AppendRequest>(message.body) ||
+                       std::holds_alternative<raft::Heartbeat>(message.body);
+    const bool known = group == control::kControlGroup || model().groups.contains(group);
+    if (leads && known && options_.roles.core &&
+        belongs(message.from, core_.uuid_of(message.from))) {
+        control_.open_group(group);
+        settle_elections();
+    }
+}
+
+NodeId Control::leader() const {
+    if (group_.serving()) {
+        return options_.self;
+    }
+    return led_.node == options_.self ? NodeId{} : led_.node;
+}
+
+void Control::on_ping(NodeId from, const wire::Ping& ping) {
+    if (led_.node == from) {
+        led_.node = NodeId{};  // unless it says so again
+    }
+    for (const wire::Led& led : ping.led) {
+        if (led.group != control::kControlGroup || led.term < led_.term) {
+            continue;
+        }
+        led_ = LeaderIs{led.group, from, led.term};
+        // A replica is told by its log; what it was not told since the ping before, it asks for.
+        if (behind_.value() != 0 && model().applied < behind_) {
+            fetch(from);
+        }
+        behind_ = model().applied < led.applied ? led.applied : Index{};
+    }
+    // The leader may have joined while this node was away. Then its links are refused here until
+    // another node tells of it.
+    if (!leader() && !CAUSEWAY_BUG(kStateOnlyFromLeader)) {
+        calls_.call(from, "report", "", kCallMs, [this, from](bool ok, std::string_view body) {
+            const auto report = ok ? report_from(from, body) : std::nullopt;
+            if (report && !leader() && report->control_applied > model().applied) {
+                fetch(from);
+            }
+        });
+    }
+}
+
+void Control::add_led(wire::Ping& ping) const {
+    if (group_.serving()) {
+        ping.led.push_back(
+            wire::Led{control::kControlGroup, group_.replica()->term(), group_.model().applied});
+    }
+}
+
+void Control::on_connected(NodeId peer) { group_.on_peer_reset(peer); }
+
+void Control::on_disconnected(NodeId peer) {
+    calls_.on_disconnected(peer);
+    if (const auto heard = heard_.find(peer); heard != heard_.end()) {
+        heard->second.report.finish_in_ms.reset();  // it may come back with another program
+    }
+    if (led_.node == peer) {
+        led_.node = NodeId{};
+    }
+}
+
+// --- the state ---------------------------------------------------------------------------------
+
+void Control::fetch(NodeId from) {
+    if (std::exchange(fetching_, true)) {
+        return;
+    }
+    calls_.call(from, "state", "", kCallMs, [this](bool ok, std::string_view body) {
+        fetching_ = false;
+        control::Machine machine;
+        if (ok && machine.restore(body)) {
+            group_.adopt(std::move(machine));
+        }
+    });
+}
+
+void Control::on_changed() {
+    core_.view().level = model().level;
+    core_.view().router.keep_to_level(model().level);
+    const auto cores = std::count_if(model().nodes.begin(), model().nodes.end(),
+                                     [](const auto& node) { return node.second.roles.core; });
+    if (cores != 0) {
+        core_.set_nodes(static_cast<std::size_t>(cores));
+    }
+    settle_elections();
+}
+
+void Control::set_rules_active(std::uint64_t version) {
+    rules_active_ = version;
+    settle_elections();
+}
+
+// Nobody leads a set before all founders have met and the control group has written down their
+// data directories: whoever comes with another one later is told apart from the start. Nor does a
+// node whose router does not evaluate the active rules: what it led would be routed by others. A
+// node alone knows which those are only when it has replayed its log. And
+// who is no member of a group any more has no reason to stand.
+void Control::settle_elections() {
+    const bool fit = !model().cluster_id.empty() && model().applied >= own_log_end_ &&
+                     (rules_active_ == model().active_rules || CAUSEWAY_BUG(kStandWithOldRules));
+    for (const auto& [id, own] : core_.sets()) {
+        bool held = !fit;
+        const auto known = model().groups.find(id);
+        if (known != model().groups.end() && !known->second.voters.empty() &&
+            known->second.at >= own->replica().raft().configuration_index()) {
+            const auto& voters = known->second.voters;
+            held = held || std::find(voters.begin(), voters.end(), options_.self) == voters.end();
+        }
+        own->hold(held);
+    }
+}
+
+// After a change of who belongs, an entry behind it shows that the new majority holds all there is.
+void Control::nudge() {
+    if (now() - nudged_at_ < options_.round_ms) {
+        return;
+    }
+    nudged_at_ = now();
+    const auto waits = [](const replica::Replica& replica) {
+        const raft::Raft& raft = replica.raft();
+        return raft.leads() && raft.log().commit() == raft.configuration_index() &&
+               raft.log().last() == raft.log().commit();
+    };
+    for (const auto& [id, held] : core_.sets()) {
+        if (waits(held->replica())) {
+            held->nudge();
+        }
+    }
+    if (group_.serving() && waits(*group_.replica())) {
+        (void)group_.replica()->propose(SharedBytes{});
+    }
+}
+
+void Control::hear_address(NodeId peer, std::uint64_t boot, std::string address) {
+    if (std::exchange(said_boot_[peer], boot) != boot) {
+        said_[peer] = Said{std::move(address), boot};
+        kept_at_ = 0;
+    }
+}
+
+// A node knows best where it listens, so what it says when it starts replaces what was known. Not
+// every node may reach the leader at first: who hears it tells.
+void Control::keep_addresses() {
+    if (kept_at_ != 0 && now() - kept_at_ < kKeepMs) {
+        return;
+    }
+    kept_at_ = now();
+    settle_elections();
+    for (const auto& [id, said] : std::map(said_)) {  // a copy: an answer takes its own out
+        const auto node = model().nodes.find(id);
+        if (node == model().nodes.end()) {
+            continue;
+        }
+        if (node->second.boot < said.boot) {
+            propose(control::UpdateNode{id, said.address, said.boot},
+                    [this, id = id, boot = said.boot](const Answer& answer) {
+                        const auto told = said_.find(id);
+                        if (answer.ok && told != said_.end() && told->second.boot == boot) {
+                            said_.erase(told);
+                        }
+                    });
+        } else if (leader()) {
+            said_.erase(id);  // written down, and an operator may have said otherwise since
+        }
+    }
+}
+
+// --- the leader --------------------------------------------------------------------------------
+
+void Control::lead() {
+    if (model().cluster_id.empty()) {
+        create();
+        return;
+    }
+    if (now() - asked_at_ < options_.round_ms) {
+        return;
+    }
+    asked_at_ = now();
+    Reports reports;
+    heard_[options_.self] = Heard{own_report(), now()};
+    for (const auto& [id, heard] : heard_) {
+        if (now() - heard.at <= kReportMs && model().nodes.contains(id)) {
+            reports.emplace(id, heard.report);
+        }
+    }
+    ask_all();
+    remove_silent_gateways(reports);
+    for (const control::SetMembers& members : to_record(model(), reports)) {
+        if (now() - recording_[members.group] >= 2 * options_.round_ms) {
+            recording_[members.group] = now();
+            propose(members, [](const Answer&) {});
+        }
+    }
+    std::vector<Order> orders = off_full_disks(model(), reports);
+    for (const Order& step : steps(model(), reports)) {
+        orders.push_back(step);
+    }
+    for (const Order& step : orders) {
+        if (!waits_for_record(step.step, model()) &&
+            now() - ordered_[step.step.group] >= 2 * options_.round_ms) {
+            ordered_[step.step.group] = now();
+            order(step);
+        }
+    }
+    // Not by propose(), which tries again when these reports are old.
+    if (const auto raise = raise_due(model(), reports)) {
+        group_.propose(*raise, [](const std::optional<control::Outcome>&) {});
+    }
+    if (const auto transfer = balance_.next(model(), reports, now())) {
+        order(*transfer);
+    }
+}
+
+// Silence is counted in rounds of this leader, so that a stop of its own is not taken for it.
+void Control::remove_silent_gateways(const Reports& reports) {
+    const auto gone = [this](const auto& item) { return !model().nodes.contains(item.first); };
+    std::erase_if(heard_, gone);
+    std::erase_if(silent_ms_, gone);
+    std::vector<NodeId> due;
+    for (const auto& [id, node] : model().nodes) {
+        if (options_.gateways_leave_ms == 0 || node.roles.core || reports.contains(id)) {
+            silent_ms_.erase(id);
+        } else if ((silent_ms_[id] += options_.round_ms) >= options_.gateways_leave_ms) {
+            due.push_back(id);
+        }
+    }
+    for (const NodeId id : due) {
+        silent_ms_.erase(id);
+        group_.propose(control::RemoveNode{id}, [](const std::optional<control::Outcome>&) {});
+    }
+}
+
+void Control::ask_all() {
+    for (const auto& [id, node] : model().nodes) {
+        if (id == options_.self) {
+            continue;
+        }
+        calls_.call(id, "report", "", kCallMs, [this, id = id](bool ok, std::string_view body) {
+            auto report = ok ? report_from(id, body) : std::nullopt;
+            if (report) {
+                heard_[id] = Heard{std::move(*report), now()};
+            }
+        });
+    }
+}
+
+// When every founder is heard: from then on it is known by its data directory.
+void Control::create() {
+    control::CreateCluster command;
+    command.cluster_id = options_.cluster.empty() ? "alone" : options_.cluster;
+    command.sets = options_.sets;
+    command.voters_per_set = options_.voters_per_set;
+    command.level = options_.level;
+    std::uint64_t id = 0;
+    for (const Founder& founder : options_.founders) {
+        const std::uint64_t uuid = core_.uuid_of(NodeId(++id));
+        if (uuid == 0 || !core_.hears(NodeId(id)) || founding_.waits()) {
+            return;
+        }
+        command.level = std::min(command.level, level_of(NodeId(id)));
+        command.founders.push_back(
+            control::NewNode{uuid_text(uuid), founder.name, founder.address, founder.roles, ""});
+    }
+    command.level = command.level < kLevelOfClusterLevels ? 0 : command.level;
+    if (!command.founders.empty() && !std::exchange(creating_, true)) {
+        group_.propose(command,
+                       [this](const std::optional<control::Outcome>&) { creating_ = false; });
+    }
+}
+
+void Control::order(const Order& order) {
+    if (order.leader == options_.self) {
+        perform(order, [](const Answer&) {});
+    } else {
+        calls_.call(order.leader, "order", encode(order), kCallMs, [](bool, std::string_view) {});
+    }
+}
+
+std::uint32_t Control::level_of(NodeId node) const {
+    if (node == options_.self) {
+        return options_.level;
+    }
+    const auto said = core_.view().levels.find(node);
+    return said == core_.view().levels.end() ? 0 : said->second;
+}
+
+std::optional<NodeReport> Control::report_from(NodeId node, std::string_view body) const {
+    auto report = decode_report(body);
+    if (!report || report->id != node) {
+        return std::nullopt;
+    }
+    if (report->level == 0) {  // a program of level 1 says so only in its handshake
+        report->level = std::min(level_of(node), kLevelOfClusterLevels - 1);
+    }
+    return report;
+}
+
+NodeReport Control::own_report() const {
+    NodeReport report;
+    report.id = options_.self;
+    report.name = options_.name;
+    report.version = options_.version;
+    report.boot = options_.boot;
+    report.disk_low = core_.view().disk_low;
+    report.control_applied = model().applied;
+    report.rules_active = rules_active_;
+    report.level = options_.level;
+    report.level_marked = level_marked_;
+    if (const MonoMs wait_ms = options_.finish_upgrade_ms; wait_ms != 0) {
+        report.finish_in_ms = wait_ms - std::min(wait_ms, now() - started_at_);
+    }
+    const auto hears = [this](NodeId id) { return core_.hears(id); };
+    if (group_.replica() != nullptr) {
+        report.groups.push_back(report_of(control::kControlGroup, *group_.replica(), hears));
+        report.groups.back().level = model().level;
+    }
+    for (const auto& [id, held] : core_.sets()) {
+        report.groups.push_back(report_of(id, held->replica(), hears));
+        report.groups.back().level = held->level();
+    }
+    return report;
+}
+
+}  // namespace causeway::node

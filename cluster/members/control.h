@@ -1,0 +1,205 @@
+// The control group at work on this node: brings commands to whoever leads it, answers the calls of
+// other nodes, fetches the control state where no replica brings it, and, on the leader, sees to
+// the cluster (steward.h).
+//
+// control.cc the turn, the state, the leader's work · control_calls.cc calls and requests ·
+// control_spread.cc a change is known everywhere before it is answered.
+// Deterministic; core loop only.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <absl/functional/any_invocable.h>
+
+#include "cluster/members/calls.h"
+#include "cluster/members/cluster_view.h"
+#include "cluster/members/control_group.h"
+#include "cluster/members/founding.h"
+#include "cluster/sets/core.h"
+
+namespace causeway::node {
+
+struct ControlOptions {
+    NodeId self;
+    std::uint64_t uuid = 0;
+    std::uint64_t boot = 0;
+    std::string name;     // of this node
+    std::string address;  // ADDRESS:PORT where others reach it
+    control::Roles roles;
+    std::string version;  // of the program
+    std::string cluster;
+    // Those the cluster begins with, in order of their ids 1, 2, 3 …; empty on a node that joined.
+    std::vector<Founder> founders;
+    std::uint32_t sets = 1;
+    std::uint32_t voters_per_set = 3;
+    MonoMs balance_ms = 30'000;    // 0: leaderships are not spread
+    std::uint32_t level = kLevel;  // as in NodeOptions
+    MonoMs finish_upgrade_ms = 3'600'000;
+    MonoMs gateways_leave_ms = 0;  // as in NodeOptions
+    // So often the leader asks for reports and acts on them. An order or a record that had no
+    // effect is given again after two rounds.
+    MonoMs round_ms = 500;
+};
+
+// The call by which the programs of two nodes speak, beside the control group.
+inline constexpr std::string_view kAskMethod = "ask";
+
+// The name of a data directory among the nodes: its random number.
+std::string uuid_text(std::uint64_t uuid);
+
+class Control final : public ControlEnd {
+public:
+    Control(const ControlOptions& options, Core& core, Clock& clock, Ports& ports,
+            ControlPorts& control);
+
+    [[nodiscard]] ControlGroup& group() { return group_; }
+    [[nodiscard]] Calls& calls() { return calls_; }
+    [[nodiscard]] Founding& founding() { return founding_; }
+    [[nodiscard]] const control::Model& model() const { return group_.model(); }
+    // Effect: what the disk held is known, and who may lead is settled. Once, before any event.
+    void begin();
+    // Whether a node that shows this name, id and data directory is the one we know. A wiped disk
+    // has another number, so what it says is not heard: it once said things it has forgotten.
+    [[nodiscard]] bool belongs(NodeId id, std::uint64_t uuid) const;
+    // Of the control group; 0: none is known.
+    [[nodiscard]] NodeId leader() const;
+    [[nodiscard]] NodeReport own_report() const;
+    // Effect: asks that node for the control state, and takes it if it is newer.
+    void fetch(NodeId from);
+
+    // --- from Core -----------------------------------------------------------------------------
+    void on_tick() override;
+    void end_turn() override;
+    void on_appended(std::uint64_t seq) override { group_.on_appended(seq); }
+    void step(GroupId group, raft::Message message) override;
+    void take(NodeId from, wire::SnapshotChunk& chunk) override { group_.take(from, chunk); }
+    void take(NodeId from, const wire::SnapshotAck& ack) override { group_.take(from, ack); }
+    void on_ping(NodeId from, const wire::Ping& ping) override;
+    void add_led(wire::Ping& ping) const override;
+    void on_connected(NodeId peer) override;
+    void on_disconnected(NodeId peer) override;
+    void on_peer_down(NodeId peer) override { group_.on_peer_down(peer); }
+    void on_peer_restarted(NodeId peer) override { group_.on_peer_restarted(peer); }
+
+    // --- from ControlPorts and the links -------------------------------------------------------
+    void on_saved(Index applied, bool replica) { group_.on_saved(applied, replica); }
+    // Effect: the cluster looks otherwise: who may lead, how many nodes there are.
+    void on_changed();
+    // `from` 0: a node that joins; `name` and `uuid` are what its certificate and hello say.
+    void on_call(std::uint64_t connection, NodeId from, std::string_view name, std::uint64_t uuid,
+                 const wire::Call& call);
+    void on_reply(NodeId from, const wire::Reply& reply) { calls_.on_reply(from, reply); }
+
+    // Effect: the control group is told where the peer, at its `boot`-th start, says that it
+    // listens. Once: an operator may say something else afterwards (UpdateNode).
+    void hear_address(NodeId peer, std::uint64_t boot, std::string address);
+
+    // --- from an operator ----------------------------------------------------------------------
+    using Answered = absl::AnyInvocable<void(Answer)>;
+    // Effect: the command is applied, by way of the leader, within 5 s. A change of documents or
+    // of the active rules is known to the nodes that the leader hears when it is answered.
+    void propose(const control::Command& command, Answered answered);
+    // Effect: asks the leader of the set to hand over to a voter of it.
+    void transfer(GroupId group, NodeId to, Answered answered);
+    // Effect: asks every node. At most 1 s.
+    void view(absl::AnyInvocable<void(ClusterView)> take);
+    // Effect: puts the question to every other node's program. At most 1 s; one that is not heard
+    // is not waited for.
+    void ask_nodes(const std::string& question,
+                   absl::AnyInvocable<void(std::vector<NodeAnswer>)> take);
+    void set_rules_active(std::uint64_t version);
+    // The data directory takes no program below this level any more.
+    void set_level_marked(std::uint32_t level) { level_marked_ = level; }
+
+private:
+    struct Proposal {
+        control::Command command;
+        Answered answered;
+        MonoMs until = 0;
+        bool under_way = false;
+    };
+    // Somebody waits until the state here has reached `index`, as that of `from` has.
+    struct Awaited {
+        Index index;
+        NodeId from;
+        MonoMs since = 0;
+        absl::AnyInvocable<void(bool known)> done;
+    };
+
+    [[nodiscard]] MonoMs now() const { return clock_.mono_ms(); }
+    [[nodiscard]] std::uint32_t level_of(NodeId node) const;
+    [[nodiscard]] std::optional<NodeReport> report_from(NodeId node, std::string_view body) const;
+    void lead();
+    void create();
+    void ask_all();
+    void remove_silent_gateways(const Reports& reports);
+    void record();
+    void order(const Order& order);
+    void perform(const Order& order, Answered answered);
+    [[nodiscard]] Answer change(const Order& order, replica::Replica& replica,
+                                const GroupReport& report) const;
+    void keep_addresses();
+    void nudge();
+    void settle_elections();
+    void try_proposals();
+    void try_proposal(std::uint64_t id);
+    void finish(std::uint64_t id, Answer answer);
+    // On the leader: ControlGroup::propose, and then spread() where the command asks for it.
+    void decide(const control::Command& command, ControlGroup::Done done);
+    void spread(Index index, absl::AnyInvocable<void()> done);
+    void on_await(std::uint64_t connection, NodeId from, const wire::Call& call);
+    void await(Index index, NodeId from, absl::AnyInvocable<void(bool known)> done);
+    void settle_awaited();
+    void on_join(std::uint64_t connection, std::string_view name, std::uint64_t uuid,
+                 const wire::Call& call);
+    void reply(std::uint64_t connection, std::uint64_t id, const Answer& answer);
+
+    ControlOptions options_;
+    Core& core_;
+    Clock& clock_;
+    Ports& ports_;
+    ControlPorts& control_;
+    ControlGroup group_;
+    Calls calls_;
+    Founding founding_;
+    Balance balance_;
+    LeaderIs led_;  // the control group, as its leader says itself
+    std::uint64_t rules_active_ = 0;
+    Index own_log_end_;  // at the start, if this node is the control group's only voter
+    std::uint32_t level_marked_ = 0;
+    MonoMs started_at_ = now();
+
+    // The leader's.
+    bool creating_ = false;
+    struct Heard {
+        NodeReport report;
+        MonoMs at = 0;
+    };
+    std::map<NodeId, Heard> heard_;
+    MonoMs asked_at_ = 0;
+    std::map<GroupId, MonoMs> recording_;
+    std::map<GroupId, MonoMs> ordered_;
+    std::map<NodeId, MonoMs> silent_ms_;  // of members that are only gateways
+
+    bool fetching_ = false;
+    Index behind_;  // what the leader had applied a ping ago and is not known here
+    MonoMs kept_at_ = 0;
+    struct Said {
+        std::string address;
+        std::uint64_t boot = 0;
+    };
+    std::map<NodeId, Said> said_;                // where nodes are, and not written down yet
+    std::map<NodeId, std::uint64_t> said_boot_;  // of the start they said it at
+    MonoMs nudged_at_ = 0;
+    std::map<std::uint64_t, Proposal> proposals_;
+    std::uint64_t next_proposal_ = 1;
+    std::vector<Awaited> awaited_;
+};
+
+}  // namespace causeway::node

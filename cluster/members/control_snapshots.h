@@ -1,0 +1,44 @@
+// The control state as a store of snapshots. It is in memory, so everything is done at once; only
+// the answers wait, until answer(), so that the exchange is not re-entered.
+//
+// Deterministic; core loop only.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "cluster/control/machine.h"
+#include "cluster/members/control_image.h"
+#include "cluster/sets/snapshot_exchange.h"
+
+namespace causeway::node {
+
+class ControlSnapshots final : public SnapshotStore {
+public:
+    explicit ControlSnapshots(const control::Machine& applied) : applied_(applied) {}
+
+    // Effect: gives the exchange the answers to all it has asked, and to what it asks meanwhile.
+    void answer(SnapshotExchange& exchange);
+    // The state that the added chunks make; empty if there is none. It is here no longer.
+    std::string take_received();
+
+    void open_snapshot(GroupId group) override;
+    void close_snapshot(GroupId group) override;
+    void read_snapshot(GroupId group, NodeId to, replica::TransferId transfer,
+                       const replica::SnapshotRead& read) override;
+    void take_snapshot(GroupId group, bool begin) override;
+    void add_snapshot(GroupId group, replica::TransferId transfer, std::uint64_t number,
+                      const SharedBytes& bytes) override;
+
+private:
+    const control::Machine& applied_;
+    std::optional<StateReader> reader_;
+    StateTaker taker_;
+    // Of one turn: the exchange has one question open for each transfer.
+    std::deque<std::function<void(SnapshotExchange&)>> answers_;
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,122 @@
+// A change of documents or rules is answered when the nodes know of it, not when it is committed:
+// the next request of who made it may go to any node, which would else say "there is no such
+// product". The leader asks each node that it hears, and waits for a second at most.
+#include <algorithm>
+#include <utility>
+
+#include "cluster/control/fields.h"
+#include "cluster/members/control.h"
+
+namespace causeway::node {
+namespace {
+
+constexpr MonoMs kSpreadMs = 1'000;
+// So long a replica leaves it to its log to bring the change; then it asks for the whole state.
+constexpr MonoMs kByLogMs = 200;
+constexpr std::size_t kAwaitedMax = 2'048;
+
+// Not changes of who belongs: a node that is removed would lose its links before its answer.
+bool is_awaited_everywhere(const control::Command& command) {
+    return std::holds_alternative<control::PutDocument>(command) ||
+           std::holds_alternative<control::DeleteDocument>(command) ||
+           std::holds_alternative<control::ActivateRules>(command);
+}
+
+// The founders hold every group from the start, before that is recorded.
+bool removes_too_early(const control::Command& command, const control::Model& model,
+                       const std::vector<GroupId>& sets) {
+    const auto unrecorded = [&model](GroupId id) {
+        const auto group = model.groups.find(id);
+        return group != model.groups.end() && group->second.voters.empty();
+    };
+    const auto* remove = std::get_if<control::RemoveNode>(&command);
+    return remove != nullptr && model.nodes.contains(remove->node) &&
+           (unrecorded(control::kControlGroup) ||
+            std::any_of(sets.begin(), sets.end(), unrecorded));
+}
+
+}  // namespace
+
+void Control::decide(const control::Command& command, ControlGroup::Done done) {
+    if (removes_too_early(command, model(), core_.options().sets)) {
+        done(control::Outcome{control::Code::kStillMember, {}, 0});
+        return;
+    }
+    if (!is_awaited_everywhere(command)) {
+        group_.propose(command, std::move(done));
+        return;
+    }
+    group_.propose(command, [this, done = std::move(done)](
+                                const std::optional<control::Outcome>& outcome) mutable {
+        if (!outcome || outcome->code != control::Code::kOk) {
+            done(outcome);
+            return;
+        }
+        spread(group_.replica()->raft().log().commit(),
+               [outcome, done = std::move(done)]() mutable { done(outcome); });
+    });
+}
+
+void Control::spread(Index index, absl::AnyInvocable<void()> done) {
+    struct Spreading {
+        std::size_t missing = 1;
+        absl::AnyInvocable<void()> done;
+    };
+    auto all = std::make_shared<Spreading>();
+    all->done = std::move(done);
+    const auto one_less = [all](bool) {
+        if (--all->missing == 0) {
+            all->done();
+        }
+    };
+    control::FieldWriter out;
+    out.number(1, index.value());
+    const std::string body = out.take();
+    for (const auto& [id, node] : model().nodes) {
+        if (id != options_.self && core_.hears(id)) {
+            ++all->missing;
+            calls_.call(id, "await", body, kSpreadMs,
+                        [one_less](bool known, std::string_view) { one_less(known); });
+        }
+    }
+    await(index, options_.self, one_less);
+}
+
+void Control::on_await(std::uint64_t connection, NodeId from, const wire::Call& call) {
+    std::uint64_t index = 0;
+    const bool sound = control::read_fields(call.body, nullptr, [&](const control::Field& field) {
+        return field.tag == 1 ? control::took(field.number(index)) : control::Took::kUnknown;
+    });
+    if (!sound) {
+        control_.reply(connection, wire::Reply{call.id, false, "a malformed index"});
+        return;
+    }
+    await(Index(index), from, [this, connection, id = call.id](bool known) {
+        control_.reply(connection, wire::Reply{id, known, known ? "" : "not known here yet"});
+    });
+}
+
+void Control::await(Index index, NodeId from, absl::AnyInvocable<void(bool known)> done) {
+    if (awaited_.size() >= kAwaitedMax) {
+        done(false);
+        return;
+    }
+    awaited_.push_back(Awaited{index, from, now(), std::move(done)});
+}
+
+void Control::settle_awaited() {
+    for (Awaited& one : std::exchange(awaited_, {})) {
+        const bool known = model().applied >= one.index;
+        const MonoMs waited = now() - one.since;
+        if (known || waited >= kSpreadMs) {
+            one.done(known);
+            continue;
+        }
+        if (one.from != options_.self && (group_.replica() == nullptr || waited >= kByLogMs)) {
+            fetch(one.from);
+        }
+        awaited_.push_back(std::move(one));
+    }
+}
+
+}  // namespace causeway::node

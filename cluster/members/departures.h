@@ -1,0 +1,80 @@
+// Frees the log and the state of replicas that were moved away from this node, and keeps of each
+// what makes it safe to come back empty: its term, its vote and where its log ended
+// (docs/decisions/0027).
+//
+// The steps, each durable before the next: the record says "erasing"; the log forgets the set; the
+// store erases it; the record says "erased". A node that starts and finds "erasing" does them
+// again.
+//
+// Deterministic; core loop only.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "cluster/members/steward.h"
+#include "cluster/sets/core.h"
+#include "core/base/result.h"
+
+namespace causeway::node {
+
+// Every call returns at once; `done` comes in a later turn.
+class DeparturePorts {
+public:
+    virtual ~DeparturePorts() = default;
+    // Effect: appends to the node's log, in order with Ports::append; `done` when it is synced.
+    virtual void record(wal::Batch batch, std::function<void()> done) = 0;
+    // Core holds the set no more. Effect: its applied side ends, behind the work it was given.
+    virtual void close_set(GroupId set) = 0;
+    // Effect: the store has nothing of the closed set, durably. `done(false)`: not now.
+    virtual void erase_state(GroupId set, std::function<void(bool)> done) = 0;
+};
+
+class Departures {
+public:
+    Departures(Core& core, DeparturePorts& ports) : core_(core), ports_(ports) {}
+
+    // Effect: takes the records out of the recovered log. Before any set is opened. Error: damage.
+    Result<> recover(const std::vector<wal::GroupSummary>& log);
+    // The set was moved away and has not come back: a node that starts must not open it.
+    [[nodiscard]] bool is_away(GroupId set) const;
+    // For ReplicaOptions::erased.
+    [[nodiscard]] replica::LogEnd erased_end(GroupId set) const;
+    // A leader calls for a set that is not held. Returns what its empty replica starts with, or
+    // nullopt while that is being prepared: the leader calls again.
+    std::optional<raft::Start> welcome(GroupId set);
+
+    // Call a few times a second. Effect: goes on with erasures that were interrupted. True: ask all
+    // nodes for their reports now, and give those that come to on_reports().
+    [[nodiscard]] bool tick(const control::Model& model);
+    void on_reports(const Reports& reports);
+
+    // The number under which the log keeps the record of a set; no set has such a number.
+    static constexpr GroupId record_of(GroupId set) { return GroupId(set.value() | 1U << 31U); }
+
+private:
+    enum class Stage : std::uint8_t { kInterrupted, kErasing, kErased, kReturning, kBack };
+    struct Departure {
+        Stage stage = Stage::kInterrupted;
+        raft::HardState said;
+        replica::LogEnd end;
+    };
+
+    void depart(GroupId set, const raft::Raft& raft);
+    void erase(GroupId set);
+    void on_erased(GroupId set, bool erased);
+    [[nodiscard]] wal::Batch record(GroupId set, bool erased) const;
+
+    Core& core_;
+    DeparturePorts& ports_;
+    std::map<GroupId, Departure> departures_;
+    // Replicas that seem to have left, with how many messages each had heard when it was noticed.
+    std::map<GroupId, std::uint64_t> suspects_;
+    MonoMs looked_at_ = 0;
+    bool asking_ = false;
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,96 @@
+#include "cluster/members/peer_gate.h"
+
+#include <utility>
+
+#include "core/base/seeded_bug.h"
+
+namespace causeway::node {
+
+void PeerGate::on_connected(NodeId peer, std::uint64_t uuid) {
+    if (control_.belongs(peer, uuid)) {
+        core_.on_connected(peer);
+        return;
+    }
+    strangers_.insert(peer);
+    if (control_.model().nodes.contains(peer)) {
+        control_.founding().tell_exists(peer);
+    }
+}
+
+void PeerGate::on_disconnected(NodeId peer) {
+    if (strangers_.erase(peer) == 0) {
+        core_.on_disconnected(peer);
+    }
+}
+
+bool PeerGate::on_unknown(const Greeting& peer) {
+    const control::Model& model = control_.model();
+    if (peer.id < model.next_node || control_.leader() || CAUSEWAY_BUG(kStateOnlyFromLeader) ||
+        model.cluster_id.empty() ||
+        (newcomers_.size() >= control::kNodesMax && !newcomers_.contains(peer.id))) {
+        return false;
+    }
+    const bool changed = std::exchange(newcomers_[peer.id], peer.address) != peer.address;
+    if (strangers_.contains(peer.id)) {  // our way is open since one of its earlier tries
+        control_.fetch(peer.id);
+    }
+    return changed;
+}
+
+std::vector<NodeId> PeerGate::forget_newcomers() {
+    std::vector<NodeId> known;
+    while (!newcomers_.empty() && newcomers_.begin()->first < control_.model().next_node) {
+        known.push_back(newcomers_.begin()->first);
+        newcomers_.erase(newcomers_.begin());
+    }
+    return known;
+}
+
+std::optional<std::string> PeerGate::why_refused(const Greeting& peer) const {
+    if (!control_.belongs(peer.id, peer.uuid)) {
+        return peer.name +
+               " has another data directory than the one it had in this cluster; mount its volume, "
+               "or if that is lost: "
+               "causeway cluster repair " +
+               peer.name;
+    }
+    return why_too_old(peer);
+}
+
+// A member is heard until the level is in force, so that it learns that it is too old.
+std::optional<std::string> PeerGate::why_too_old(const Greeting& peer) const {
+    const control::Model& model = control_.model();
+    const std::uint32_t required = peer.id ? model.level : model.level_required;
+    if (peer.level >= required) {
+        return std::nullopt;
+    }
+    return "the program of " + peer.name + " knows levels up to " + std::to_string(peer.level) +
+           " and the cluster requires level " + std::to_string(required) + ": install version " +
+           version_ + " there";
+}
+
+void PeerGate::admit(const Greeting& peer) {
+    admitted_[peer.id] = peer.uuid;
+    if (!peer.address.empty()) {
+        control_.hear_address(peer.id, peer.boot, peer.address);
+    }
+    core_.on_peer_up(peer.id, peer.uuid, peer.boot, peer.level);
+}
+
+void PeerGate::on_peer_down(NodeId peer) {
+    if (admitted_.erase(peer) != 0) {
+        core_.on_peer_down(peer);
+    }
+}
+
+std::vector<NodeId> PeerGate::former_members() const {
+    std::vector<NodeId> former;
+    for (const auto& [peer, uuid] : admitted_) {
+        if (!control_.belongs(peer, uuid)) {
+            former.push_back(peer);
+        }
+    }
+    return former;
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,106 @@
+#include "cluster/members/problems.h"
+
+#include <algorithm>
+
+#include "core/raft/quorum.h"
+
+namespace causeway::node {
+namespace {
+
+using Problems = std::vector<std::string>;
+
+std::string seconds_text(MonoMs ms) { return std::to_string(ms / 1000) + " s"; }
+
+// For how long a node's replica of the group has been stuck, by its own word.
+MonoMs stuck_ms_of(const ClusterView& view, NodeId id, GroupId group) {
+    const auto node = view.reports.find(id);
+    if (node == view.reports.end()) {
+        return 0;
+    }
+    const auto& groups = node->second.groups;
+    const auto own = std::find_if(groups.begin(), groups.end(),
+                                  [group](const GroupReport& one) { return one.group == group; });
+    return own == groups.end() || own->applied >= own->commit ? 0 : own->stuck_ms;
+}
+
+void add_group_problems(const ClusterView& view, const GroupReport& leader, Problems& lines) {
+    const std::string group = group_text(leader.group);
+    const bool stuck = leader.stuck_ms >= kTroubleMs;
+    if (stuck) {
+        lines.push_back(group + " has completed nothing for " + seconds_text(leader.stuck_ms) +
+                        " although entries wait: look at the disks of its nodes");
+    }
+    for (const MemberReport& member : leader.members) {
+        const std::string replica = group + ": the replica of " + name_of(view, member.id);
+        const MonoMs stuck_ms = stuck_ms_of(view, member.id, leader.group);
+        if (!member.heard) {
+            lines.push_back(replica + " is not there");
+        } else if (stays_behind(leader, member)) {
+            lines.push_back(replica + " has been behind for " + seconds_text(member.behind_ms) +
+                            ": if it was away, let it catch up; else look at its disk and its log");
+        } else if (stuck && member.match < leader.last) {
+            lines.push_back(replica + " confirms none of the entries that wait");
+        } else if (stuck_ms >= kTroubleMs && !member.refilled) {
+            lines.push_back(replica + " has applied nothing for " + seconds_text(stuck_ms) +
+                            ": look at its disk and its log");
+        }
+    }
+}
+
+bool lacks_majority(const ClusterView& view, const control::Members& members) {
+    // The voters of a new cluster are not recorded at once, and are all its nodes until then.
+    if (members.voters.empty()) {
+        return !raft::is_majority(view.reports.size(), view.model.nodes.size());
+    }
+    const auto answer = std::count_if(members.voters.begin(), members.voters.end(),
+                                      [&view](NodeId id) { return view.reports.contains(id); });
+    return !raft::is_majority(static_cast<std::size_t>(answer), members.voters.size());
+}
+
+}  // namespace
+
+std::string name_of(const ClusterView& view, NodeId id) {
+    const auto found = view.model.nodes.find(id);
+    return found == view.model.nodes.end() ? "node " + std::to_string(id.value())
+                                           : found->second.name;
+}
+
+std::string group_text(GroupId group) {
+    return group == control::kControlGroup ? "the control group"
+                                           : "set " + std::to_string(group.value());
+}
+
+std::vector<std::string> problems_of(const ClusterView& view) {
+    Problems lines;
+    if (!view.founding.empty()) {
+        lines.push_back(view.founding);
+    }
+    for (const auto& [id, node] : view.model.nodes) {
+        const auto report = view.reports.find(id);
+        if (report == view.reports.end()) {
+            lines.push_back(node.name + " does not answer; it is looked for at " + node.address);
+        } else if (report->second.disk_low) {
+            lines.push_back(node.name +
+                            " is low on disk space, so the sets it leads refuse publishes: free "
+                            "space on the file system of its node.data_dir");
+        }
+    }
+    bool majority_lost = false;
+    for (const auto& [group, members] : view.model.groups) {
+        if (const GroupReport* leader = leading(view.reports, group)) {
+            add_group_problems(view, *leader, lines);
+            continue;
+        }
+        lines.push_back(group_text(group) + " has no leader that answers");
+        majority_lost = majority_lost || lacks_majority(view, members);
+    }
+    if (majority_lost) {
+        lines.emplace_back(
+            "a majority of the voters does not answer: bring those nodes back with their volumes; "
+            "only if those are "
+            "gone for good, go on from one survivor with `causeway cluster recover`");
+    }
+    return lines;
+}
+
+}  // namespace causeway::node

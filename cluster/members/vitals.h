@@ -1,0 +1,48 @@
+// What a node knows of its own health and of the cluster's without asking anybody, and what it is
+// given to announce. Plain data, for gateway/admin/alarms.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/members/report.h"
+#include "core/wal/writer.h"
+
+namespace causeway::node {
+
+struct Vitals {
+    struct Member {
+        std::string name;
+        bool heard = false;  // true of this node
+        // By its last ping, so less the time that this took; nullopt: there was none lately.
+        std::optional<std::int64_t> clock_ahead_ms;
+    };
+    struct Group {
+        NodeId leader;  // 0: none is known, or it is not heard
+        std::vector<NodeId> voters;
+    };
+
+    NodeId self;
+    std::uint32_t level = 0;  // in force
+    std::uint32_t voters_wanted = 0;
+    std::map<NodeId, Member> members;  // empty until the cluster is created
+    std::map<GroupId, Group> groups;   // the control group and all sets
+    std::vector<GroupReport> replicas;
+    bool disk_low = false;
+    std::uint64_t disk_free_bytes = 0;
+    std::uint64_t disk_reserve_bytes = 0;
+    wal::WriterStatus log;
+};
+
+// An Announce that owns its bytes.
+struct Announcement {
+    std::uint64_t number = 0;
+    bool cleared = false;
+    std::string topic;
+    std::string body;
+};
+
+}  // namespace causeway::node

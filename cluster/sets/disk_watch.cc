@@ -1,0 +1,39 @@
+#include "cluster/sets/disk_watch.h"
+
+namespace causeway::node {
+namespace {
+
+constexpr MonoMs kTellAgainMs = 60'000;
+
+std::string mib(std::uint64_t bytes) { return std::to_string(bytes >> 20U) + " MiB"; }
+
+}  // namespace
+
+std::optional<std::string> DiskWatch::look(std::optional<std::uint64_t> free_bytes,
+                                           const wal::WriterStatus& log, MonoMs now,
+                                           bool store_waits) {
+    free_bytes_ = free_bytes.value_or(free_bytes_);
+    // Twice the reserve ends the shortage, so that it does not flicker.
+    const bool little = free_bytes_ < (low_ ? reserve_bytes_ * 2 : reserve_bytes_);
+    // A quota, or a disk that was filled since the last look: the rest is for what frees space.
+    const bool log_ends = !log.log.prepare_error.empty() &&
+                          (log.stalled || log.log.free_reserve_bytes < segment_bytes_ / 4);
+    low_ = little || log_ends || store_waits;
+    if (low_ ? told_at_ && now - *told_at_ < kTellAgainMs : !told_) {
+        return std::nullopt;
+    }
+    told_ = low_;
+    if (!low_) {
+        return "there is room on the disk again, " + mib(free_bytes_) + ": publishes are taken";
+    }
+    told_at_ = now;
+    const std::string why =
+        little ? "store.disk_reserve_bytes keeps " + mib(reserve_bytes_) +
+                     " and ends this at twice as much"
+        : log_ends ? "the write-ahead log gets no new segment (" + log.log.prepare_error + ")"
+                   : "the store cannot write its files, as when a quota is used up";
+    return "publishes and queue sends are refused for lack of disk space: " + mib(free_bytes_) +
+           " are free, " + why + "; free space on the file system of the data directory";
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,152 @@
+// The stream of this set to each other one, as its leader moves it: read what is owed, send it to
+// whoever leads there, and when that set has applied it, have it deleted here. The two state
+// machines number and deduplicate; here anything may be lost or sent twice.
+#include <utility>
+
+#include "cluster/sets/set_replica.h"
+#include "core/message/peer.h"
+
+namespace causeway::node {
+namespace {
+
+constexpr MonoMs kRetryMs = 300;
+
+}  // namespace
+
+void SetReplica::propose_layout() {
+    if (view_.leaders.size() < 2) {
+        return;  // one set owns every topic, which is what a state without a layout does
+    }
+    std::string command;
+    encode(CommandHeader{}, SetLayout{id(), view_.slots}, command);
+    propose(command);
+}
+
+void SetReplica::pump(GroupId set) {
+    Exchange& exchange = exchanges_[set];
+    if (!serving_ || exchange.reading || !exchange.more || exchange.sent > exchange.acked) {
+        return;
+    }
+    exchange.reading = true;
+    exchange.more = false;
+    view_.ports.apply(id(), replica::ReadPeer{set, exchange.acked, view_.exchange.batch_bytes});
+}
+
+void SetReplica::send_items(replica::PeerRead& read) {
+    Exchange& exchange = exchanges_[read.set];
+    exchange.reading = false;
+    exchange.more = exchange.more || read.batch.last != 0;  // there may be more behind a batch
+    // It has nothing, or only what was acknowledged during the read: no answer would follow it.
+    if (read.batch.last <= exchange.acked) {
+        pump(read.set);
+        return;
+    }
+    exchange.sent = read.batch.last;
+    exchange.sent_at = view_.clock.mono_ms();
+    const auto leader = view_.leaders.find(read.set);
+    if (leader != view_.leaders.end() && leader->second.node) {
+        view_.ports.send(leader->second.node,
+                         wire::PeerItems{id(), read.set, read.batch.first,
+                                         std::move(read.batch.items), replica_.term()});
+    }
+}
+
+void SetReplica::retry_exchanges(MonoMs now_ms) {
+    if (!serving_) {
+        return;
+    }
+    for (auto& [set, exchange] : exchanges_) {
+        if (exchange.sent > exchange.acked && now_ms - exchange.sent_at >= kRetryMs) {
+            exchange.sent = exchange.acked;
+            exchange.more = true;
+            pump(set);
+        }
+    }
+}
+
+void SetReplica::take(const wire::PeerItemsAck& ack) {
+    if (!serving_) {
+        return;
+    }
+    Exchange& exchange = exchanges_[ack.to];
+    if (ack.accepted <= exchange.acked) {
+        return;
+    }
+    exchange.acked = ack.accepted;
+    std::string command;
+    encode(CommandHeader{}, PeerAcked{ack.to, ack.accepted}, command);
+    propose(command);
+    pump(ack.to);
+}
+
+void SetReplica::take(const Sender& from, wire::PeerItems& items) {
+    if (!serving_) {
+        return;  // sent again, to whoever leads then
+    }
+    if (items.first == 0) {
+        // Of a leader that was frozen or cut off: behind what its successor sent meanwhile.
+        const auto leader = view_.leaders.find(items.from);
+        if (leader != view_.leaders.end() && items.term < leader->second.term) {
+            return;
+        }
+        if (from_peers_bytes_ + order_.peer_bytes() + arrivals_.waiting_bytes() >=
+            view_.exchange.from_peers_bytes_max) {
+            ByteReader in(items.items);
+            std::string_view command;
+            while (next_frame(in, command)) {
+                ++counters_.unlogged_dropped;
+            }
+            return;
+        }
+        counters_.unlogged_dropped += arrivals_.take_unlogged(items);
+        return;
+    }
+    const std::uint64_t seq = next_seq_++;
+    waiting_[seq] = [this, node = from.node, set = items.from](const CommandResult& result) {
+        const std::uint64_t accepted = ByteReader(result.detail).varint();
+        view_.ports.send(node, wire::PeerItemsAck{set, id(), accepted});
+    };
+    arrivals_.take_items(items, seq, now());
+}
+
+// In frames of about ExchangeLimits::batch_bytes. What a link has no room for is dropped: a full
+// one is reset, with everything on it.
+void SetReplica::send_unlogged(std::vector<state::UnloggedPeers>& all) {
+    struct Batch {
+        std::string frames;
+        std::uint64_t publishes = 0;
+    };
+    std::map<GroupId, Batch> batches;
+    const auto send_to = [this](GroupId set, Batch& batch) {
+        const auto leader = view_.leaders.find(set);
+        const NodeId node = leader == view_.leaders.end() ? NodeId{} : leader->second.node;
+        if (!node || !view_.ports.link_has_room(node)) {
+            counters_.unlogged_dropped += batch.publishes;
+        } else {
+            view_.ports.send(
+                node, wire::PeerItems{id(), set, 0, std::move(batch.frames), replica_.term()});
+        }
+        batch = Batch{};
+    };
+    for (const state::UnloggedPeers& one : all) {
+        if (one.term != replica_.term()) {
+            counters_.unlogged_dropped += one.sets.size();
+            continue;  // apply stood still, and another led meanwhile
+        }
+        for (const GroupId set : one.sets) {
+            Batch& batch = batches[set];
+            append_frame(one.frame, batch.frames);
+            ++batch.publishes;
+            if (batch.frames.size() >= view_.exchange.batch_bytes) {
+                send_to(set, batch);
+            }
+        }
+    }
+    for (auto& [set, batch] : batches) {
+        if (batch.publishes != 0) {
+            send_to(set, batch);
+        }
+    }
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,118 @@
+#include "cluster/sets/peer_arrivals.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/message/command_parts.h"
+#include "core/message/peer.h"
+
+namespace causeway::node {
+namespace {
+
+// Calls visit(command, the item it comes behind, its client) for each publish.
+void each_copy(std::string_view frames, auto visit) {
+    ByteReader in(frames);
+    for (std::string_view command; next_frame(in, command);) {
+        ByteReader fields(command);
+        CommandHeader header;
+        if (Publish publish; decode_header(fields, header) && decode(fields, publish)) {
+            const UnloggedOrder::Key key = UnloggedOrder::key_of(publish.client_id);
+            visit(command, header.seq, UnloggedOrder::Keys{key, key});
+        }
+    }
+}
+
+}  // namespace
+
+void PeerArrivals::reset() {
+    senders_.clear();
+    waiting_bytes_ = 0;
+    begun_ = false;
+}
+
+void PeerArrivals::begin(const std::map<GroupId, std::uint64_t>& accepted) {
+    begun_ = true;
+    for (const auto& [set, n] : accepted) {
+        release(senders_[set], n);
+    }
+}
+
+std::uint64_t PeerArrivals::take_unlogged(wire::PeerItems& publishes) {
+    std::uint64_t dropped = 0;
+    Sender& sender = senders_[publishes.from];
+    if (publishes.term != sender.term) {  // the next leader may name earlier items
+        sender.term = publishes.term;
+        for (const auto& [n, frames] : std::exchange(sender.waiting, {})) {
+            waiting_bytes_ -= frames.size();
+            each_copy(frames, [&](auto&&...) { ++dropped; });
+        }
+    }
+    order_.begin(0);
+    each_copy(publishes.items, [&](std::string_view command, std::uint64_t behind,
+                                   const UnloggedOrder::Keys& client) {
+        if (behind <= sender.proposed) {
+            order_.place(client, command);
+            return;
+        }
+        const std::string_view frame = order_.take_out(command);
+        if (begun_) {
+            sender.waiting[behind].append(frame);
+            waiting_bytes_ += frame.size();
+        } else {
+            ++dropped;
+        }
+    });
+    order_.end(publishes.items);
+    return dropped;
+}
+
+void PeerArrivals::release(Sender& sender, std::uint64_t n) {
+    sender.proposed = std::max(sender.proposed, n);
+    while (!sender.waiting.empty() && sender.waiting.begin()->first <= n) {
+        std::string frames = std::move(sender.waiting.extract(sender.waiting.begin()).mapped());
+        waiting_bytes_ -= frames.size();
+        order_.begin(0);
+        each_copy(frames,
+                  [this](std::string_view command, std::uint64_t,
+                         const UnloggedOrder::Keys& client) { order_.place(client, command); });
+        order_.end(frames);
+    }
+}
+
+// Nothing else is put into the entry meanwhile, so a part can be added to it after its items were
+// noted.
+void PeerArrivals::take_items(const wire::PeerItems& items, std::uint64_t seq, SetMs now) {
+    Sender& sender = senders_[items.from];
+    std::string* entry = &replica_.open_entry(now);
+    PeerItems part{items.from, items.first, items.items};
+    const auto add_part = [&](std::size_t bytes, std::uint64_t answer_seq) {
+        frame_in_place(*entry, [&](std::string& out) {
+            encode(CommandHeader{CommandKind::kPeerItems, 0, answer_seq},
+                   PeerItems{part.from, part.first, part.items.substr(0, bytes)}, out);
+        });
+        part.items.remove_prefix(bytes);
+    };
+    ByteReader in(items.items);
+    std::uint64_t n = 0;
+    std::uint64_t next = items.first;
+    std::string_view bytes;
+    for (std::size_t left = in.rest().size(); next_peer_item(in, n, bytes);
+         left = in.rest().size()) {
+        release(sender, n - 1);  // those between were evicted
+        if (PeerItem item; n > sender.proposed && decode(bytes, item)) {
+            const UnloggedOrder::Key client = UnloggedOrder::key_of(item.client_id);
+            if (order_.waits_for_last_entry(client)) {
+                add_part(part.items.size() - left, 0);
+                part.first = next;
+                replica_.close_entry();
+                entry = &replica_.open_entry(now);
+            }
+            order_.note_logged(client);
+        }
+        release(sender, n);
+        next = n + 1;
+    }
+    add_part(part.items.size(), seq);
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,51 @@
+// What other sets send to the leader of this one: the numbered items of their streams, and QoS 0
+// beside them. A QoS 0 publish may name the item that it must come behind, and waits here until
+// that is proposed. The items are then proposed in parts, so that it gets exactly its place
+// (INV-in-turn). Deterministic; core loop only.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "cluster/sets/unlogged_order.h"
+#include "cluster/wire/frames.h"
+
+namespace causeway::node {
+
+class PeerArrivals {
+public:
+    PeerArrivals(replica::Replica& replica, UnloggedOrder& order)
+        : replica_(replica), order_(order) {}
+
+    // Effect: what waits is dropped, because the replica has begun or ceased to lead.
+    void reset();
+    // How far each stream was applied when it began to lead. Until then nothing can wait.
+    void begin(const std::map<GroupId, std::uint64_t>& accepted);
+
+    // Returns how many publishes were dropped.
+    std::uint64_t take_unlogged(wire::PeerItems& publishes);
+    // Effect: proposes them. The result for the last of them has the number `seq`.
+    void take_items(const wire::PeerItems& items, std::uint64_t seq, SetMs now);
+
+    [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
+
+private:
+    struct Sender {
+        std::uint64_t proposed = 0;                    // its last item that this leader knows of
+        Term term;                                     // of the leader that sent what waits
+        std::map<std::uint64_t, std::string> waiting;  // frames, by the item they come behind
+    };
+    // Effect: what waits for items up to `n` goes on.
+    void release(Sender& sender, std::uint64_t n);
+
+    replica::Replica& replica_;
+    UnloggedOrder& order_;
+    std::map<GroupId, Sender> senders_;
+    std::size_t waiting_bytes_ = 0;
+    bool begun_ = false;
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,245 @@
+// One set on this node: its replica, and, while it leads, everything a leader does: it takes the
+// commands of the gateways' streams, routes publishes through the rules, refuses what the disk has
+// no room for, proposes the steps that let time pass, and declares silent gateways dead.
+//
+// set_replica.cc the replica and who leads · commands.cc what becomes of commands · exchange.cc the
+// streams to other sets.
+// Deterministic; core loop only.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include <absl/container/btree_set.h>
+#include <absl/container/flat_hash_map.h>
+#include <absl/functional/any_invocable.h>
+
+#include "cluster/sets/peer_arrivals.h"
+#include "cluster/sets/ports.h"
+#include "cluster/sets/queue_declaration.h"
+#include "cluster/sets/snapshot_exchange.h"
+#include "cluster/sets/unlogged_order.h"
+#include "core/message/router.h"
+#include "core/replica/replica.h"
+
+namespace causeway::node {
+
+// Of the streams between sets.
+struct ExchangeLimits {
+    std::uint64_t batch_bytes = 256U << 10;  // of one frame; a single item may exceed it
+    // QoS 0 of other sets that apply has not handed out: nothing holds those sets back.
+    std::size_t from_peers_bytes_max = 16U << 20;
+};
+
+// What all groups of a node share. Belongs to Core, which keeps it true.
+struct NodeView {
+    Clock& clock;
+    Router& router;
+    Ports& ports;
+    NodeId self;
+    bool disk_low = false;
+    // Wall clock less boot clock, of the node in the middle; 0: no majority was within 10 s of it
+    // for a day.
+    std::uint64_t wall_at_boot_ms = 0;
+    StateLimits limits;
+    std::vector<QueueDeclaration> queues;
+    SlotMap slots;
+    std::map<GroupId, LeaderIs> leaders;          // of every set, as far as known
+    absl::btree_set<std::string> ready_queues{};  // the other nodes are told at the next tick
+    // Records changed in sets led here; told at the next tick.
+    struct Changed {
+        Index index;
+        absl::btree_set<std::string> keys;
+        bool all = false;  // too many to name
+    };
+    std::map<GroupId, Changed> changed_records{};
+    std::map<NodeId, std::uint32_t> levels{};  // the highest that each peer that is there knows
+    std::uint32_t level = kLevel;              // in force in the cluster: sets rise to it
+    ExchangeLimits exchange{};
+};
+
+// Who speaks: a gateway loop, of the node whose random number and boot these are.
+struct Sender {
+    NodeId node;
+    std::uint64_t uuid = 0;
+    std::uint64_t boot = 0;
+};
+
+struct SetCounters {
+    std::uint64_t commands = 0;
+    std::uint64_t publishes = 0;
+    std::uint64_t unlogged = 0;
+    std::uint64_t unlogged_dropped = 0;  // for other sets, or from them
+    std::uint64_t refused_disk = 0;
+    std::uint64_t detached_commands = 0;  // of an attachment that a newer one replaced
+    std::uint64_t gateways_down = 0;
+};
+
+class SetReplica final : public replica::ReplicaPorts {
+public:
+    SetReplica(const replica::ReplicaOptions& options, const raft::Start& start,
+               const raft::LogReader& reader, NodeView& view, const state::Machine& machine);
+
+    [[nodiscard]] GroupId id() const { return options_.group; }
+    replica::Replica& replica() { return replica_; }
+    [[nodiscard]] const replica::Replica& replica() const { return replica_; }
+    [[nodiscard]] bool serving() const { return serving_; }
+    [[nodiscard]] const SetCounters& counters() const { return counters_; }
+    // Who leads as far as the replica knows: 0 nobody.
+    [[nodiscard]] LeaderIs leader() const;
+    [[nodiscard]] MonoMs serving_since() const { return serving_since_; }
+    [[nodiscard]] std::uint32_t level() const { return applied_limits_.level; }
+    // The set's time at this moment, which may be long after its last entry. Leader only.
+    [[nodiscard]] SetMs now();
+
+    void tick(MonoMs now);
+    // Effect: proposes what waits, and performs what raft asks for. At the end of each turn.
+    void drain();
+    void on_applied(replica::Applied& applied);
+
+    // From gateway loops.
+    void take(const Sender& from, const wire::OpenStream& open);
+    void take(const Sender& from, const wire::AttachStream& attach);
+    void take(const Sender& from, wire::Commands& commands);
+    void take(const Sender& from, wire::ReadRecords& read);
+
+    // Between replicas.
+    void step(raft::Message message);
+    [[nodiscard]] std::uint64_t messages_heard() const { return messages_heard_; }
+    SnapshotExchange& snapshots() { return snapshots_; }
+    // The log may be compacted up to here and no further.
+    [[nodiscard]] Index compaction_limit() const { return snapshots_.compaction_limit(); }
+
+    // Between sets.
+    void take(const Sender& from, wire::PeerItems& items);
+    void take(const wire::PeerItemsAck& ack);
+
+    // Effect: proposes a command of the node's own; dropped when this node does not lead.
+    void propose(std::string_view command);
+    void propose_queues();
+    // Effect: proposes it if this node leads, and has not proposed it since it does.
+    void announce(const Announce& command);
+    void declare_dead(StreamId stream);
+    void beat();
+    void check_time();
+
+    // Effect: while held this replica votes and does not stand for election.
+    void hold(bool held);
+    // Effect: proposes something that changes nothing, so that there is an entry behind the last.
+    void nudge() { propose_step(); }
+    // The node's program performs entries as this replica does: it knows the level applied here.
+    // Who does not would drift apart, so the set neither tells it anything nor hears it.
+    [[nodiscard]] bool performs_alike(NodeId node) const;
+    // Nothing of the leader's waits to be committed or applied.
+    [[nodiscard]] bool idle() const;
+    // The state comes over as a whole, or is being put in place.
+    [[nodiscard]] bool receives_snapshot() const { return snapshots_.receives(); }
+
+    // ReplicaPorts.
+    void append(GroupId group, std::uint64_t seq, wal::Batch batch) override;
+    void apply(GroupId group, std::vector<raft::Entry> entries) override;
+    void send(GroupId group, const raft::Message& message) override;
+    void send_snapshot(GroupId group, raft::Message message) override;
+    void install(GroupId group, const raft::SnapshotMeta& meta) override;
+    void on_role(GroupId group, bool serving) override;
+
+private:
+    using Done = absl::AnyInvocable<void(const CommandResult&)>;
+    struct Attached {
+        // Of the process that attached: attachments of one are numbered upwards.
+        std::uint64_t uuid = 0;
+        std::uint64_t boot = 0;
+        wire::Attachment attachment = 0;
+        StreamId stream = 0;
+
+        [[nodiscard]] bool newer_than(const Sender& from, wire::Attachment other) const {
+            return uuid == from.uuid &&
+                   (boot > from.boot || (boot == from.boot && attachment > other));
+        }
+    };
+    // The stream of this set to another one, as far as this leader has got.
+    struct Exchange {
+        std::uint64_t acked = 0;  // applied there up to here
+        std::uint64_t sent = 0;
+        MonoMs sent_at = 0;
+        bool reading = false;
+        bool more = false;  // there was something new meanwhile
+    };
+    // Commands of a gateway that wait for what was born before they were asked for.
+    struct Behind {
+        Sender from;
+        wire::Commands commands;
+    };
+    // exchange.cc
+    void pump(GroupId set);
+    void send_items(replica::PeerRead& read);
+    void send_unlogged(std::vector<state::UnloggedPeers>& all);
+    void retry_exchanges(MonoMs now);
+    void propose_layout();
+
+    void give_to_apply(replica::Work work);
+    void note_changed(std::vector<std::string>& keys);
+    void refuse(const Sender& from, wire::LoopId loop, wire::Attachment attachment);
+    void perform(const Sender& from, wire::Commands& commands);
+    void take_command(std::string_view command, StreamId stream, SetMs arrived);
+    // `fields`: the command behind its header.
+    void add_publish(std::string_view command, ByteReader fields, SetMs arrived);
+    void add_refusal(const CommandHeader& header, ByteReader fields, std::string& entry);
+    void take_unlogged(ByteReader& unlogged, std::string_view next);
+    void route_unlogged(std::string_view command);
+    void propose_step();
+    void go_on_with_work();
+    // Long work that sends gateways something waits for the links and the loops.
+    [[nodiscard]] bool sending_waits() const;
+    void propose_in_order();
+    void propose_self(const state::SelfItem& item);
+    std::uint64_t route_self(const state::SelfItem& item);
+    std::uint64_t route_event(const state::SelfItem& item);
+    [[nodiscard]] bool all_know(std::uint32_t level) const;
+    // What apply decides by: the limits, and the events that the rules ask for.
+    void propose_limits();
+
+    replica::ReplicaOptions options_;
+    NodeView& view_;
+    replica::Replica replica_;
+    SnapshotExchange snapshots_;
+    UnloggedOrder order_{replica_, [this](replica::Work work) { give_to_apply(std::move(work)); }};
+    PeerArrivals arrivals_{replica_, order_};
+    bool serving_ = false;
+    bool held_ = false;
+    std::uint64_t messages_heard_ = 0;
+    MonoMs serving_since_ = 0;
+    // The newest attachment of each gateway loop, by {node, loop}.
+    absl::flat_hash_map<std::pair<NodeId, wire::LoopId>, Attached> attached_;
+    absl::flat_hash_map<std::uint64_t, Done> waiting_;  // of the leader's own commands
+    std::uint64_t next_seq_ = 1;
+    std::map<GroupId, Exchange> exchanges_;
+    std::size_t from_peers_bytes_ = 0;  // QoS 0 given to apply, not handed out
+    MonoMs handed_over_at_ = 0;         // because the log stalls or there is no time
+    MonoMs had_time_at_ = 0;            // see Replica::lacks_time()
+    MonoMs started_at_ = 0;
+    bool step_under_way_ = false;
+    SetMs step_at_ = 0;        // 0: no timer
+    MonoMs work_since_ = 0;    // long work waits for the links; 0: none does
+    bool quiet_work_ = false;  // some of it sends gateways nothing
+    StateLimits applied_limits_;
+    // To be proposed in this order: items of the set's stream to itself, as many as the state has,
+    // and what gateways asked for behind them, as much as their windows let.
+    std::deque<std::variant<state::SelfItem, Behind>> in_order_;
+    std::uint64_t reign_ = 0;                     // counts how often the role changed
+    std::optional<StateLimits> proposed_limits_;  // by this leader
+    std::uint32_t proposed_level_ = 0;            // in this term; it may not be applied yet
+    std::uint64_t announced_ = 0;                 // by this leader
+    SetCounters counters_;
+    std::string scratch_;
+    std::string outputs_;
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,225 @@
+#include "cluster/sets/snapshot_exchange.h"
+
+#include <utility>
+#include <variant>
+
+namespace causeway::node {
+namespace {
+
+// An offer nobody takes is closed: it keeps the log from being compacted.
+constexpr MonoMs kOfferIdleMs = 3'000;
+
+}  // namespace
+
+SnapshotExchange::SnapshotExchange(replica::Replica& replica, SnapshotStore& store, Ports& network,
+                                   CanRead can_read)
+    : replica_(replica), store_(store), network_(network), can_read_(std::move(can_read)) {}
+
+// --- the leader --------------------------------------------------------------------------------
+
+void SnapshotExchange::send(raft::Message install) {
+    const replica::TransferId transfer = replica::transfer_id(install.term, ++transfers_);
+    const NodeId to = install.to;
+    senders_.erase(to);
+    senders_.emplace(
+        to, replica::SnapshotSender(replica_.options().snapshots, transfer, std::move(install)));
+}
+
+void SnapshotExchange::tick(MonoMs now) {
+    if (!stepped_) {  // else the replica is about to install what a tick might give up
+        replica::SnapshotReceiver::Actions actions;
+        receiver_.tick(actions);
+        perform(actions);
+    }
+    if (!replica_.raft().leads()) {
+        if (offer_.state != Offer::State::kNone) {
+            close_offer();
+        }
+        return;
+    }
+    settle_offer(now);
+    for (auto at = senders_.begin(); at != senders_.end();) {
+        replica::SnapshotSender& sender = at->second;
+        sender.tick();
+        if (sender.state() == replica::TransferState::kSending) {
+            read_next(sender);
+            ++at;
+            continue;
+        }
+        const bool delivered = sender.state() == replica::TransferState::kDelivered;
+        if (delivered) {
+            network_.send(at->first, wire::RaftFrame{replica_.group(), sender.install()});
+        }
+        replica_.report_snapshot(at->first, delivered);
+        at = senders_.erase(at);
+        offer_.used_at = now;
+    }
+}
+
+void SnapshotExchange::settle_offer(MonoMs now) {
+    const raft::Raft& raft = replica_.raft();
+    switch (offer_.state) {
+        case Offer::State::kNone:
+            if (replica_.take_snapshot_wish()) {
+                offer_.state = Offer::State::kOpening;
+                ++opening_;
+                store_.open_snapshot(replica_.group());
+            }
+            break;
+        case Offer::State::kOpening:
+            break;
+        case Offer::State::kOpen:
+            if (raft.configuration_index() > offer_.applied) {
+                close_offer();  // the configuration there is not known any more: read it again
+            } else if (const auto term = raft.log().term_at(offer_.applied);
+                       term && replica_.applied() >= offer_.applied) {
+                offer_.state = Offer::State::kOffered;
+                offer_.used_at = now;
+                replica_.offer_snapshot(
+                    raft::SnapshotMeta{offer_.applied, *term, raft.configuration()});
+            }
+            break;
+        case Offer::State::kOffered:
+            if (senders_.empty() && now - offer_.used_at >= kOfferIdleMs) {
+                close_offer();
+            }
+            break;
+    }
+}
+
+void SnapshotExchange::close_offer() {
+    replica_.offer_snapshot(std::nullopt);
+    senders_.clear();
+    offer_ = Offer{};
+    store_.close_snapshot(replica_.group());
+}
+
+void SnapshotExchange::on_opened(Index applied) {
+    if (--opening_ == 0 && offer_.state == Offer::State::kOpening) {
+        offer_.state = Offer::State::kOpen;
+        offer_.applied = applied;
+    }
+}
+
+Index SnapshotExchange::compaction_limit() const {
+    switch (offer_.state) {
+        case Offer::State::kNone:
+            return replica_.applied();
+        case Offer::State::kOpening:
+            return Index{};
+        default:
+            return offer_.applied;
+    }
+}
+
+void SnapshotExchange::read_next(replica::SnapshotSender& sender) {
+    if (!network_.link_has_room(sender.to())) {
+        return;  // the transfers of many sets together would overflow it
+    }
+    if (const auto read = sender.next_read()) {
+        store_.read_snapshot(replica_.group(), sender.to(), sender.transfer(), *read);
+    }
+}
+
+void SnapshotExchange::on_pieces(NodeId to, replica::TransferId transfer,
+                                 const replica::SnapshotPieces& pieces) {
+    const auto found = senders_.find(to);
+    if (found == senders_.end() || found->second.transfer() != transfer) {
+        return;
+    }
+    for (const replica::SnapshotChunk& chunk : found->second.on_pieces(pieces)) {
+        if (can_read_(to) && network_.link_has_room(to)) {
+            network_.send(to, wire::SnapshotChunk{replica_.group(), chunk.meta, chunk.transfer,
+                                                  chunk.number, chunk.last, chunk.bytes});
+        }
+    }
+    read_next(found->second);
+}
+
+void SnapshotExchange::take(NodeId from, const wire::SnapshotAck& ack) {
+    const auto found = senders_.find(from);
+    if (found != senders_.end()) {
+        found->second.on_ack(replica::SnapshotAck{ack.transfer, ack.next, ack.refused});
+        read_next(found->second);
+    }
+}
+
+void SnapshotExchange::on_peer_reset(NodeId peer) {
+    if (const auto found = senders_.find(peer); found != senders_.end()) {
+        found->second.on_reset();
+    }
+}
+
+// --- the follower ------------------------------------------------------------------------------
+
+void SnapshotExchange::take(NodeId from, wire::SnapshotChunk& chunk) {
+    if (stepped_) {
+        return;  // it might replace what the replica is about to install, and is sent again
+    }
+    receiving_from_ = from;
+    replica::SnapshotReceiver::Actions actions;
+    receiver_.on_chunk(replica::SnapshotChunk{std::move(chunk.meta), chunk.transfer, chunk.number,
+                                              chunk.last, std::move(chunk.bytes)},
+                       actions);
+    perform(actions);
+}
+
+void SnapshotExchange::on_added(replica::TransferId transfer, std::uint64_t number, bool added) {
+    replica::SnapshotReceiver::Actions actions;
+    receiver_.on_added(transfer, number, added, actions);
+    perform(actions);
+}
+
+void SnapshotExchange::perform(const replica::SnapshotReceiver::Actions& actions) {
+    using Receiver = replica::SnapshotReceiver;
+    for (const Receiver::Action& action : actions) {
+        if (std::holds_alternative<Receiver::Begin>(action)) {
+            store_.take_snapshot(replica_.group(), true);
+        } else if (std::holds_alternative<Receiver::Abandon>(action)) {
+            store_.take_snapshot(replica_.group(), false);
+        } else if (const auto* add = std::get_if<Receiver::Add>(&action)) {
+            store_.add_snapshot(replica_.group(), add->transfer, add->number, add->bytes);
+        } else {
+            const auto& ack = std::get<replica::SnapshotAck>(action);
+            network_.send(receiving_from_,
+                          wire::SnapshotAck{replica_.group(), ack.transfer, ack.next, ack.refused});
+        }
+    }
+    replica_.hold_elections(receiver_.coming() || held_);
+}
+
+void SnapshotExchange::step(raft::Message message) {
+    if (const auto* install = std::get_if<raft::InstallSnapshot>(&message.body)) {
+        const bool holds = receiver_.holds(install->meta);
+        if (!holds && install->meta.index > replica_.raft().status().commit) {
+            return;
+        }
+        stepped_ = stepped_ || holds;
+    }
+    replica_.step(std::move(message));
+}
+
+void SnapshotExchange::after_drain() {
+    if (std::exchange(stepped_, false) && !replica_.installing()) {
+        abandon();
+    }
+}
+
+void SnapshotExchange::abandon() {
+    replica::SnapshotReceiver::Actions actions;
+    receiver_.abandon(actions);
+    perform(actions);
+}
+
+void SnapshotExchange::hold_elections(bool held) {
+    held_ = held;
+    replica_.hold_elections(receiver_.coming() || held_);
+}
+
+void SnapshotExchange::on_installed() {
+    receiver_.installed();
+    replica_.hold_elections(receiver_.coming() || held_);
+    replica_.on_installed();
+}
+
+}  // namespace causeway::node

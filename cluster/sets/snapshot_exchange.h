@@ -1,0 +1,86 @@
+// Carries the state of a set, or of the control group, to replicas that lag behind the compacted
+// log, and receives it from a leader. The order of the steps is that of
+// core/replica/snapshot_install.h. Where the state is kept is behind SnapshotStore.
+//
+// Deterministic; core loop only.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+
+#include "cluster/sets/ports.h"
+#include "core/replica/replica.h"
+#include "core/replica/snapshot_receiver.h"
+
+namespace causeway::node {
+
+class SnapshotExchange {
+public:
+    // Whether the program of a node can read this state. One that cannot is sent no chunk.
+    using CanRead = std::function<bool(NodeId)>;
+
+    // Of `network` only send() is used.
+    SnapshotExchange(replica::Replica& replica, SnapshotStore& store, Ports& network,
+                     CanRead can_read);
+
+    void tick(MonoMs now);
+    // Effect: gives the message to the replica, unless it names a snapshot that has not arrived.
+    void step(raft::Message message);
+    // Call after Replica::drain(). Effect: drops a snapshot that the replica did not want.
+    void after_drain();
+    // Effect: begins the transfer that ReplicaPorts::send_snapshot asks for.
+    void send(raft::Message install);
+    // Effect: drops what has been received, as when this replica begins to lead.
+    void abandon();
+    // Effect: keeps the replica from standing for election, as arriving chunks do too.
+    void hold_elections(bool held);
+
+    // From other nodes.
+    void take(NodeId from, wire::SnapshotChunk& chunk);
+    void take(NodeId from, const wire::SnapshotAck& ack);
+    void on_peer_reset(NodeId peer);
+
+    // The answers of the store.
+    void on_opened(Index applied);
+    void on_pieces(NodeId to, replica::TransferId transfer, const replica::SnapshotPieces& pieces);
+    void on_added(replica::TransferId transfer, std::uint64_t number, bool added);
+    // What ReplicaPorts::install asked for is the state now, durably.
+    void on_installed();
+
+    // The log may be compacted up to here and no further.
+    [[nodiscard]] Index compaction_limit() const;
+    // The state is arriving, or is being put in place.
+    [[nodiscard]] bool receives() const { return receiver_.busy() || replica_.installing(); }
+
+private:
+    // The snapshot this leader can send: one reader, for all followers that need it.
+    struct Offer {
+        enum class State : std::uint8_t { kNone, kOpening, kOpen, kOffered };
+        State state = State::kNone;
+        Index applied;
+        MonoMs used_at = 0;
+    };
+    void settle_offer(MonoMs now);
+    void close_offer();
+    void read_next(replica::SnapshotSender& sender);
+    void perform(const replica::SnapshotReceiver::Actions& actions);
+
+    replica::Replica& replica_;
+    SnapshotStore& store_;
+    Ports& network_;
+    CanRead can_read_;
+    bool held_ = false;
+
+    Offer offer_;
+    std::uint32_t opening_ = 0;  // readers asked for and not yet answered; the last one counts
+    std::map<NodeId, replica::SnapshotSender> senders_;
+    std::uint32_t transfers_ = 0;
+
+    replica::SnapshotReceiver receiver_{replica::SnapshotReceiverOptions{}};
+    NodeId receiving_from_;
+    bool stepped_ = false;  // the replica was told of the received snapshot in this turn
+};
+
+}  // namespace causeway::node

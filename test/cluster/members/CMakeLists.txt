@@ -1,0 +1,2 @@
+causeway_test(cluster_steward_test SOURCES steward_test.cc DEPS cluster_members)
+causeway_test(cluster_members_test SOURCES control_test.cc upgrade_test.cc departures_test.cc DEPS cluster_members)

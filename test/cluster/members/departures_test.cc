@@ -1,0 +1,197 @@
+// Node 1 holds a replica that the others have moved away. Its disk finishes one step at a time.
+#include "cluster/members/departures.h"
+
+#include <gtest/gtest.h>
+
+#include "test/cluster/members/control_world.h"
+#include "test/sim/kv/memory_kv.h"
+
+namespace causeway::node {
+namespace {
+
+constexpr GroupId kMoved{1};
+
+struct LeftNode final : DeparturePorts {
+    LeftNode() {
+        model.level = kLevel;
+        model.groups[kMoved].voters = {NodeId(2), NodeId(3), NodeId(4)};
+        leader.group = kMoved;
+        leader.leads = leader.settled = true;
+        leader.term = Term(5);
+        leader.voters = model.groups[kMoved].voters;
+        log[kMoved].group = kMoved;
+        wal::Batch held;
+        held.compaction = wal::CompactionPoint{Index(40), Term(4)};
+        entries->append(held);
+        boot();
+    }
+    // What was not finished is lost.
+    void boot() {
+        disk.clear();
+        CoreOptions options;
+        options.self = NodeId(1);
+        options.sets = {kMoved};
+        core.emplace(options, world.node(1), rules, world.node(1));
+        departures.emplace(*core, *this);
+        std::vector<wal::GroupSummary> recovered;
+        recovered.reserve(log.size());
+        for (const auto& [group, summary] : log) {
+            recovered.push_back(summary);
+        }
+        EXPECT_TRUE(departures->recover(recovered));
+        if (!departures->is_away(kMoved)) {
+            open({{Term(5), NodeId(2), Index{}}, entries->last_index(), {}});
+        }
+    }
+    // As a voter: the configuration that it finds in the first entries of the log.
+    void open(raft::Start start) {
+        start.configurations.emplace_back().configuration.voters = {NodeId(1), NodeId(2),
+                                                                    NodeId(3)};
+        replica::ReplicaOptions options;
+        options.group = kMoved;
+        options.raft.id = NodeId(1);
+        options.erased = departures->erased_end(kMoved);
+        core->add_set(options, start, *entries, state::Machine(kv));
+    }
+    void look(const std::function<void()>& meanwhile = [] {}) {
+        world.run(2'000);
+        if (departures->tick(model)) {
+            meanwhile();
+            Reports reports;
+            reports[NodeId(2)].groups = {leader};
+            departures->on_reports(reports);
+        }
+    }
+    void finish(int steps = 10) {
+        for (; steps > 0 && !disk.empty(); --steps, disk.pop_front()) {
+            disk.front()();
+        }
+    }
+    void come_back() {
+        EXPECT_FALSE(departures->welcome(kMoved));
+        finish();
+        const auto start = departures->welcome(kMoved);
+        ASSERT_TRUE(start);
+        EXPECT_EQ(start->hard_state, (raft::HardState{Term(5), NodeId(2), Index{}}));
+        open(*start);
+    }
+    bool votes_for(std::uint64_t last) {
+        SetReplica& group = *core->find_set(kMoved);
+        group.step(
+            {NodeId(3), NodeId(1), Term(6), raft::VoteRequest{Index(last), Term(4), false, true}});
+        return group.replica().status().vote == NodeId(3);
+    }
+    bool holds() { return core->find_set(kMoved) != nullptr; }
+
+    void record(wal::Batch batch, std::function<void()> done) override {
+        disk.emplace_back([this, batch = std::move(batch), done = std::move(done)] {
+            if (batch.remove) {
+                log.erase(batch.group);
+                entries = std::make_unique<test::MemoryLog>();
+            } else {
+                log[batch.group].group = batch.group;
+                log[batch.group].hard_state = batch.hard_state->view();
+            }
+            done();
+        });
+    }
+    void close_set(GroupId) override {}
+    void erase_state(GroupId, std::function<void(bool)> done) override {
+        disk.emplace_back([this, done = std::move(done)] {
+            has_state = has_state && disk_full;
+            done(!disk_full);
+        });
+    }
+
+    test::World world{1};  // for its clock; its node does not run
+    test::NoRules rules;
+    sim::MemoryKv kv;
+    std::unique_ptr<test::MemoryLog> entries = std::make_unique<test::MemoryLog>();
+    std::map<GroupId, wal::GroupSummary> log;
+    bool has_state = true;
+    bool disk_full = false;
+    std::deque<std::function<void()>> disk;
+    control::Model model;
+    GroupReport leader;
+    std::optional<Core> core;
+    std::optional<Departures> departures;
+};
+
+void crash_after(int steps) {
+    SCOPED_TRACE(steps);
+    LeftNode node;
+    node.look();
+    node.finish(steps);
+    node.boot();
+    EXPECT_EQ(node.holds(), node.log.size() == 1 && node.log.contains(kMoved));
+    node.look();
+    node.finish();
+    EXPECT_FALSE(node.holds() || node.has_state || node.log.contains(kMoved));
+    node.come_back();
+    node.boot();
+    ASSERT_TRUE(node.holds());
+    EXPECT_FALSE(node.votes_for(39));
+    EXPECT_TRUE(node.votes_for(40));
+}
+
+TEST(Departures, ACrashAtAnyStepEndsWithTheSpaceFreeAndTheVoteBound) {
+    for (int steps = 0; steps <= 4; ++steps) {
+        crash_after(steps);
+    }
+}
+
+TEST(Departures, NothingIsErasedWhileThereIsADoubt) {
+    const std::vector<std::function<void(LeftNode&)>> doubts{
+        [](LeftNode& node) { node.model.level = kLevelOfDepartures - 1; },
+        [](LeftNode& node) { node.leader.leads = false; },
+        [](LeftNode& node) { node.leader.settled = false; },
+        [](LeftNode& node) { node.leader.term = Term(4); },
+        [](LeftNode& node) { node.leader.learners = {NodeId(1)}; },
+        [](LeftNode& node) { node.leader.voters.front() = NodeId(1); }};
+    for (const auto& doubt : doubts) {
+        LeftNode node;
+        doubt(node);
+        node.look();
+        EXPECT_TRUE(node.holds()) << &doubt - doubts.data();
+    }
+    LeftNode called;
+    called.look([&] {
+        called.core->find_set(kMoved)->step({NodeId(2), NodeId(1), Term(5), raft::Heartbeat{}});
+    });
+    EXPECT_TRUE(called.holds());
+}
+
+TEST(Departures, AReplicaComesBackOnlyWhenItsOldStateIsGone) {
+    LeftNode node;
+    node.disk_full = true;
+    node.look();
+    node.finish();
+    EXPECT_FALSE(node.departures->welcome(kMoved));
+    EXPECT_TRUE(node.disk.empty());
+    node.disk_full = false;
+    node.look();
+    node.finish();
+    EXPECT_FALSE(node.has_state);
+    node.come_back();
+}
+
+TEST(Departures, AnEmptyReplicaDoesNotStandHoweverOftenItHasLeft) {
+    LeftNode node;
+    for (int round = 0; round < 2; ++round) {
+        node.look();
+        node.finish();
+        node.come_back();
+    }
+    replica::Replica& replica = node.core->find_set(kMoved)->replica();
+    replica.step({NodeId(2), NodeId(1), Term(5), raft::Heartbeat{}});
+    replica.step({NodeId(2), NodeId(1), Term(5), raft::TimeoutNow{}});
+    replica.campaign();
+    for (int tick = 0; tick < 1'000; ++tick) {
+        replica.tick();
+    }
+    EXPECT_EQ(replica.status().soft_state.role, raft::Role::kFollower);
+    EXPECT_FALSE(node.votes_for(39));
+}
+
+}  // namespace
+}  // namespace causeway::node

@@ -1,0 +1,148 @@
+// What a set's leader sends to other sets and takes from them.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <random>
+
+#include "core/message/body.h"
+#include "core/message/peer.h"
+#include "test/cluster/sets/core_world.h"
+
+namespace causeway::node {
+namespace {
+
+// The set owes the other one a backlog of several batches, and nothing more is published.
+class OwedItems : public CoreTest {
+protected:
+    static constexpr std::uint64_t kItems = 5'000;
+
+    void SetUp() override {
+        lead_beside_another();
+        attach();
+        std::string topic = "t";
+        while (options_.slots.set_of(topic) != kOther) {
+            topic += "t";
+        }
+        const std::string body = make_body({}, "x");
+        Publish publish;
+        publish.topic = topic;
+        publish.body = body;
+        std::string frames;
+        for (std::uint64_t i = 0; i < kItems; ++i) {
+            add(publish, frames);
+        }
+        send(frames);
+        run(10);
+    }
+    // The other set takes the oldest batch that is on its way, and says how far it is.
+    void acknowledge() {
+        ASSERT_FALSE(to_other_.empty());
+        ByteReader in(to_other_.front().items);
+        std::string_view item;
+        for (std::uint64_t n = 0; next_peer_item(in, n, item);) {
+            accepted_ += n == accepted_ + 1 ? 1 : 0;
+        }
+        to_other_.erase(to_other_.begin());
+        wire::Frame frame = wire::PeerItemsAck{kSet, kOther, accepted_};
+        core_->on_frame(NodeId(2), frame);
+    }
+    void pass_without_apply(MonoMs ms) {
+        now_ += ms;
+        core_->on_tick();
+    }
+    void expect_all_to_arrive() {
+        for (run(kSecondMs); !to_other_.empty(); run(10)) {
+            acknowledge();
+        }
+        EXPECT_EQ(accepted_, kItems);
+        EXPECT_EQ(state_->machine().peers().at(0).messages, 0U);
+    }
+
+    std::uint64_t accepted_ = 0;
+};
+
+TEST_F(OwedItems, GoOnWhenABatchIsAcknowledgedWhileItIsReadAgain) {
+    pass_without_apply(kSecondMs);
+    acknowledge();
+    expect_all_to_arrive();
+}
+
+class OwedItemsBySeed : public OwedItems, public ::testing::WithParamInterface<unsigned> {};
+
+TEST_P(OwedItemsBySeed, ArriveWhateverIsLateOrLost) {
+    std::mt19937 random(GetParam());
+    for (int event = 0; event < 12; ++event) {
+        const auto choice = random() % 4;
+        if (choice == 0) {
+            pass_without_apply(kSecondMs);
+        } else if (choice == 1 || to_other_.empty()) {
+            run(10);
+        } else if (choice == 2) {
+            acknowledge();
+        } else {
+            to_other_.pop_back();
+        }
+    }
+    expect_all_to_arrive();
+}
+INSTANTIATE_TEST_SUITE_P(Seeds, OwedItemsBySeed, ::testing::Range(0U, 20U));
+
+// QoS 0 from a set that has another leader by now would come behind its successor's.
+TEST_F(CoreTest, QoS0OfAReplacedLeaderIsDropped) {
+    lead_beside_another();
+    unlogged(2, 5);
+    EXPECT_EQ(unlogged_taken_, 1);
+    ping(3, 0, {{kOther, Term(6), Index(11)}});
+    unlogged(2, 5);
+    EXPECT_EQ(unlogged_taken_, 1);
+    unlogged(3, 6);
+    EXPECT_EQ(unlogged_taken_, 2);
+    // Also when nobody is known to lead any more, and when it leads again.
+    ping(3, 0);
+    unlogged(2, 5);
+    EXPECT_EQ(unlogged_taken_, 2);
+    unlogged(2, 7);  // before its ping
+    EXPECT_EQ(unlogged_taken_, 3);
+    unlogged(3, 6);
+    EXPECT_EQ(unlogged_taken_, 3);
+}
+
+// Apply may stand still for long, to install a snapshot say, and nothing holds the other set back.
+TEST_F(CoreTest, QoS0OfAnotherSetThatApplyDoesNotHandOutIsDropped) {
+    lead_beside_another();
+    const std::string one(1U << 20, 'x');
+    for (int i = 0; i < 20; ++i) {
+        unlogged(2, 5, one);
+    }
+    EXPECT_EQ(unlogged_taken_, 16);
+    EXPECT_EQ(core_->find_set(kSet)->counters().unlogged_dropped, 4U);
+    replica::Applied applied;
+    applied.group = kSet;
+    applied.index = core_->find_set(kSet)->replica().applied();
+    applied.from_peers_done = one.size() + 10;
+    core_->on_applied(applied);
+    unlogged(2, 5, one);
+    unlogged(2, 5, one);
+    EXPECT_EQ(unlogged_taken_, 17);
+    EXPECT_EQ(core_->find_set(kSet)->counters().unlogged_dropped, 5U);
+}
+
+// Raft's messages are on the same link: a full one is reset.
+TEST_F(CoreTest, QoS0ForAnotherSetGoesInFramesOfABoundedSizeWhileTheLinkHasRoom) {
+    lead_beside_another();
+    constexpr std::size_t kLarge = 1U << 20;
+    replica::Applied applied;
+    applied.group = kSet;
+    applied.index = core_->find_set(kSet)->replica().applied();
+    for (int i = 0; i < 70; ++i) {
+        applied.unlogged_peers.push_back(state::UnloggedPeers{
+            {kOther}, std::string(kLarge, 'x'), core_->find_set(kSet)->replica().term()});
+    }
+    core_->on_applied(applied);
+    EXPECT_EQ(items_sent_.size(), 16U);
+    EXPECT_LE(*std::max_element(items_sent_.begin(), items_sent_.end()), kLarge + 100);
+    EXPECT_EQ(core_->find_set(kSet)->counters().unlogged_dropped, 54U);
+}
+
+}  // namespace
+}  // namespace causeway::node
