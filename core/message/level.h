@@ -34,8 +34,12 @@ inline constexpr std::uint32_t kLevelOfUsers = 6;
 inline constexpr std::uint32_t kLevelOfForeignHashes = 6;
 // From this level on secrets may be sealed.
 inline constexpr std::uint32_t kLevelOfSealing = 6;
+// From this level on what one connection published in a turn may be one command.
+inline constexpr std::uint32_t kLevelOfRuns = 7;
+// From this level on wills, subscriptions and dead streams take less work.
+inline constexpr std::uint32_t kLevelOfStorms = 7;
 
 // The highest level of these sources. They perform every level below it, too.
-inline constexpr std::uint32_t kLevel = 6;
+inline constexpr std::uint32_t kLevel = 7;
 
 }  // namespace causeway
