@@ -365,11 +365,12 @@ Node::Node(std::unique_ptr<Runtime> runtime) : runtime_(std::move(runtime)) {}
 Node::~Node() = default;
 
 tl::expected<std::unique_ptr<Node>, OpenError> Node::open(NodeOptions options, Clock& clock,
-                                                          Router& router, Fatal fatal) {
+                                                          const Routers& routers, Fatal fatal) {
     if (!options.keys) {
         options.keys = std::make_shared<keyring::Keyring>();
     }
-    auto runtime = std::make_unique<Runtime>(std::move(options), clock, router, std::move(fatal));
+    auto runtime =
+        std::make_unique<Runtime>(std::move(options), clock, routers(), std::move(fatal));
     if (auto opened = runtime->open(); !opened) {
         return tl::unexpected(OpenError{opened.error(), runtime->open_fault()});
     }
@@ -387,6 +388,9 @@ std::unique_ptr<Outbox> Node::outbox(io::Loop& loop, GroupId set) {
 }
 
 const std::vector<GroupId>& Node::sets() const { return runtime_->sets(); }
+
+std::size_t Node::lanes() const { return 1; }
+std::size_t Node::lane_of(GroupId) const { return 0; }
 
 void Node::declare_queues(std::vector<QueueDeclaration> queues) {
     runtime_->declare_queues(std::move(queues));

@@ -87,8 +87,8 @@ struct NodeOptions {
     // the node's Fatal does.
     std::function<void(const std::string& line)> too_old;
     std::shared_ptr<keyring::Keyring> keys;  // null: the node has no sealing key
-    std::uint32_t sets = 1;    // fixed for the life of the cluster
-    std::uint64_t random = 1;  // for a new node's identity and the election timeouts
+    std::uint32_t sets = 1;                  // fixed for the life of the cluster
+    std::uint64_t random = 1;                // for a new node's identity and the election timeouts
     wal::LogOptions log;
     wal::WriterOptions writer;
     StateLimits limits;
@@ -175,9 +175,11 @@ struct OpenError : Error {
 class Node {
 public:
     // Effect: recovers log and store and starts the threads. Errors: one line that says what to do.
-    // `clock`, `router` and what `options` points to must outlive the node.
+    // `routers` is called once for each lane. What it returns, `clock` and what `options` points to
+    // must outlive the node.
+    using Routers = std::function<Router&()>;
     static tl::expected<std::unique_ptr<Node>, OpenError> open(NodeOptions options, Clock& clock,
-                                                               Router& router, Fatal fatal);
+                                                               const Routers& routers, Fatal fatal);
     ~Node();
     Node(const Node&) = delete;
     Node& operator=(const Node&) = delete;
@@ -193,6 +195,9 @@ public:
     // The sink loop's way in; same rules.
     std::unique_ptr<Outbox> outbox(io::Loop& loop, GroupId set);
     [[nodiscard]] const std::vector<GroupId>& sets() const;
+    // How many lanes the sets are spread over, and which of them, from 0, has this set.
+    [[nodiscard]] std::size_t lanes() const;
+    [[nodiscard]] std::size_t lane_of(GroupId set) const;
 
     // Effect: the queues exist with these limits once the set serves; repeated whenever the rule
     // set changes. Any thread.

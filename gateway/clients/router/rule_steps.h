@@ -1,5 +1,5 @@
 // Tracing around one evaluation of the rules: the step of each rule, and what their outputs inherit
-// from the message. Core loop.
+// from the message. A lane's loop.
 #pragma once
 
 #include <optional>

@@ -1,98 +1,72 @@
 #include "gateway/clients/router/rules_router.h"
 
 #include <algorithm>
-#include <array>
-#include <chrono>
 #include <utility>
-
-#include "core/base/hash.h"
-#include "core/message/body.h"
-#include "core/message/device_facts.h"
-#include "gateway/clients/mqtt/property.h"
-#include "rules/engine/codecs/births.h"
-#include "rules/engine/memory/kept_message.h"
-#include "rules/sink/http_request.h"
 
 namespace causeway::router {
 namespace {
 
-// A published body's forwarded properties, as rules see them. Views into the body.
-struct Properties {
-    mqtt::ForwardProperties forward;
-    std::vector<rules::UserProperty> user;
-};
+void add_counts(std::vector<rules::ActionCounters>& sum,
+                const std::vector<rules::ActionCounters>& one) {
+    sum.resize(std::max(sum.size(), one.size()));
+    for (std::size_t i = 0; i < one.size(); ++i) {
+        sum[i].sent += one[i].sent;
+        sum[i].failed += one[i].failed;
+        sum[i].cut += one[i].cut;
+    }
+}
 
-void parse(std::string_view wire, Properties& out) {
-    if (wire.empty() || !mqtt::parse_forward_properties(wire, out.forward)) {
+void add_counts(rules::RuleCounters& sum, const rules::RuleCounters& one) {
+    using Counters = rules::RuleCounters;
+    for (const auto count :
+         {&Counters::matched, &Counters::passed, &Counters::no_result, &Counters::failed,
+          &Counters::cut, &Counters::suspended, &Counters::remembered, &Counters::recalled,
+          &Counters::outputs, &Counters::not_json, &Counters::number_as_text, &Counters::unborn}) {
+        sum.*count += one.*count;
+    }
+    for (std::size_t i = 0; i < one.failed_by_reason.size(); ++i) {
+        sum.failed_by_reason[i] += one.failed_by_reason[i];
+    }
+    add_counts(sum.actions, one.actions);
+    add_counts(sum.error_actions, one.error_actions);
+    sum.over_budget_in_row = std::max(sum.over_budget_in_row, one.over_budget_in_row);
+}
+
+// Both are of the same rule set, unless one of them is empty.
+void add_counts(std::vector<rules::RuleStatistics>& sum, std::vector<rules::RuleStatistics> one) {
+    if (sum.empty()) {
+        sum = std::move(one);
         return;
     }
-    for (const mqtt::UserProperty& property : out.forward.user_properties) {
-        out.user.push_back(rules::UserProperty{property.name, property.value});
+    for (std::size_t i = 0; i < std::min(sum.size(), one.size()); ++i) {
+        add_counts(sum[i].counters, one[i].counters);
     }
-}
-
-std::array<char, 32> hex_id(std::uint64_t a, std::uint64_t b) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    std::array<char, 32> id{};
-    for (std::size_t i = 0; i < 16; ++i) {
-        id[i] = kDigits[(a >> (60 - 4 * i)) & 15U];
-        id[16 + i] = kDigits[(b >> (60 - 4 * i)) & 15U];
-    }
-    return id;
-}
-
-// `counters`: empty until the first message under a new set.
-std::vector<rules::RuleStatistics> statistics_of(const rules::RuleSet* set,
-                                                 std::span<const rules::RuleCounters> counters) {
-    std::vector<rules::RuleStatistics> all;
-    for (std::size_t i = 0; set != nullptr && i < set->rules().size(); ++i) {
-        const rules::RuleInfo& rule = set->rules()[i];
-        rules::RuleStatistics& one = all.emplace_back();
-        one.id = rule.id;
-        one.enabled = rule.enabled;
-        for (const rules::ActionInfo& action : rule.actions) {
-            one.actions.push_back(action.kind);
-        }
-        for (const rules::ActionInfo& action : rule.error_actions) {
-            one.error_actions.push_back(action.kind);
-        }
-        if (!counters.empty()) {
-            one.counters = counters[i];
-        }
-    }
-    return all;
 }
 
 }  // namespace
 
-RulesRouter::InUse::InUse(Set rules) : set(std::move(rules)) {
-    sampler.reset(set);
-    if (set) {
-        counters = set->make_counters();
+Router& RulesRouter::add_lane() {
+    const std::lock_guard lock(mutex_);
+    LaneRouter& lane = lanes_.emplace_back(node_id_, seeds_.next());
+    lane.set_recorder(recorder_);
+    lane.on_failure(tell_);
+    lane.activate(active_);
+    return lane;
+}
+
+void RulesRouter::activate(const Set& rules) {
+    const std::lock_guard lock(mutex_);
+    active_ = rules;
+    for (LaneRouter& lane : lanes_) {
+        lane.activate(rules);
     }
 }
 
-RulesRouter::RulesRouter(std::string node_id, std::uint64_t seed)
-    : node_id_(std::move(node_id)), random_(seed) {}
-
-void RulesRouter::activate(Set rules) {
+void RulesRouter::try_canary(const Set& rules, std::uint32_t share) {
     const std::lock_guard lock(mutex_);
-    active_ = std::move(rules);
-    canary_ = nullptr;
-    activated_ = true;
-    changed_.store(true, std::memory_order_release);
-}
-
-void RulesRouter::try_canary(Set rules, std::uint32_t share) {
-    const std::lock_guard lock(mutex_);
-    canary_ = std::move(rules);
-    share_ = share;
-    changed_.store(true, std::memory_order_release);
-}
-
-std::uint64_t RulesRouter::version() const {
-    const std::lock_guard lock(mutex_);
-    return active_ ? active_->version() : 0;
+    for (LaneRouter& lane : lanes_) {
+        lane.try_canary(rules, share);
+    }
 }
 
 RulesRouter::Set RulesRouter::active() const {
@@ -102,312 +76,42 @@ RulesRouter::Set RulesRouter::active() const {
 
 std::vector<rules::RuleStatistics> RulesRouter::statistics() const {
     const std::lock_guard lock(mutex_);
-    return statistics_of(active_.get(),
-                         std::span(using_.counters).first(activated_ ? 0 : using_.counters.size()));
+    std::vector<rules::RuleStatistics> sum;
+    for (const LaneRouter& lane : lanes_) {
+        add_counts(sum, lane.statistics());
+    }
+    return sum;
 }
 
 CanaryCounts RulesRouter::canary_counts() const {
     const std::lock_guard lock(mutex_);
-    if (trying_.set != canary_) {
-        return {0, statistics_of(canary_.get(), {}), statistics_of(active_.get(), {})};
+    CanaryCounts sum;
+    for (const LaneRouter& lane : lanes_) {
+        CanaryCounts one = lane.canary_counts();
+        sum.messages += one.messages;
+        add_counts(sum.canary, std::move(one.canary));
+        add_counts(sum.active, std::move(one.active));
     }
-    return {tried_, statistics_of(canary_.get(), trying_.counters),
-            statistics_of(compared_.set.get(), compared_.counters)};
+    return sum;
+}
+
+std::uint64_t RulesRouter::untaken_recalls() const {
+    const std::lock_guard lock(mutex_);
+    std::uint64_t sum = 0;
+    for (const LaneRouter& lane : lanes_) {
+        sum += lane.untaken_recalls();
+    }
+    return sum;
 }
 
 std::vector<std::string> RulesRouter::suspended() const {
-    const std::lock_guard lock(mutex_);
     std::vector<std::string> ids;
-    for (std::size_t i = 0; !activated_ && i < using_.counters.size(); ++i) {
-        if (is_suspended(using_.counters[i])) {
-            ids.push_back(active_->rules()[i].id);
+    for (rules::RuleStatistics& rule : statistics()) {
+        if (is_suspended(rule.counters)) {
+            ids.push_back(std::move(rule.id));
         }
     }
     return ids;
-}
-
-// Without the lock, since only this thread writes the counters. The sets' times may be far apart.
-void RulesRouter::tell_failures(InUse& rules, const rules::MessageView& message) {
-    const auto now = static_cast<MonoMs>(std::chrono::steady_clock::now().time_since_epoch() /
-                                         std::chrono::milliseconds(1));
-    for (FailedRule& one : rules.sampler.pick(evaluation_.failures, rules.counters, message, now)) {
-        tell_(std::move(one));
-    }
-}
-
-void RulesRouter::adopt() const {
-    if (!changed_.load(std::memory_order_acquire)) {
-        return;
-    }
-    const std::lock_guard lock(mutex_);
-    if (trying_.set != canary_) {
-        if (trying_.set && trying_.set->has_memory()) {
-            former_ = std::move(trying_);
-        }
-        trying_ = InUse(canary_);
-        compared_ = InUse(canary_ ? active_ : nullptr);
-        tried_ = 0;
-    }
-    if (std::exchange(activated_, false)) {
-        if (using_.set && using_.set->has_memory()) {
-            former_ = std::move(using_);
-        }
-        using_ = InUse(active_);
-    }
-    trying_share_ = share_;
-    changed_.store(false, std::memory_order_release);
-}
-
-bool RulesRouter::interested(std::string_view topic) const {
-    adopt();
-    return (using_.set && using_.set->interested(topic)) ||
-           (trying_.set && trying_.set->interested(topic)) || rules::is_birth_topic(topic);
-}
-
-EventMask RulesRouter::events() const {
-    const std::lock_guard lock(mutex_);
-    return (active_ ? active_->events() : 0) | (canary_ ? canary_->events() : 0);
-}
-
-// The version is the seed, so that it is not always the same clients who try new rules.
-RulesRouter::InUse& RulesRouter::in_charge_of(const rules::MessageView& message) {
-    const bool tried =
-        trying_.set && hash64(message.clientid.empty() ? message.topic : message.clientid,
-                              trying_.set->version()) %
-                               kWholeShare <
-                           trying_share_;
-    return tried ? trying_ : using_;
-}
-
-std::uint64_t RulesRouter::route(const Publish& publish, SetMs now, std::string& outputs) {
-    adopt();
-    if (!using_.set) {
-        return 0;
-    }
-    rules::MessageView message;
-    message.clientid = publish.client_id;
-    if (!publish.username.empty()) {
-        message.username = publish.username;
-    }
-    message.topic = publish.topic;
-    message.qos = publish.qos;
-    message.retain = publish.retain;
-    message.timestamp_ms = now;
-    if (!publish.peer_host.empty()) {
-        message.peerhost = publish.peer_host;
-    }
-    if (!publish.device.empty()) {
-        const DeviceFacts device = decode_device_facts(publish.device);
-        message.product = device.product;
-        message.device = device.name;
-        message.device_tags = device.tags;
-    }
-    if (publish.expiry_s != 0) {
-        message.message_expiry_s = publish.expiry_s;
-    }
-    message.session_epoch = publish.epoch;
-    return evaluate(message, publish.body, now, outputs);
-}
-
-namespace {
-
-std::optional<std::string_view> given(std::string_view text) {
-    return text.empty() ? std::nullopt : std::optional(text);
-}
-
-rules::EventView view_of(const Event& event) {
-    rules::EventView view;
-    view.kind = event.kind;
-    view.reason = given(event.reason);
-    view.from_clientid = given(event.from_client_id);
-    view.key = given(event.key);
-    switch (event.kind) {
-        case EventKind::kClientConnected:
-        case EventKind::kClientConnack:
-            view.session_present = event.session_present;
-            view.clean_start = event.clean_start;
-            view.session_expiry_s = event.session_expiry_interval_s;
-            break;
-        case EventKind::kClientDisconnected:
-            view.session_expiry_s = event.session_expiry_interval_s;
-            break;
-        case EventKind::kQueueDeadLetter:
-            (event.is_sink ? view.sink : view.queue) = event.queue;
-            view.dead_letter = given(event.dead_letter);
-            view.has_message = true;
-            break;
-        case EventKind::kMessageDelivered:
-        case EventKind::kMessageAcked:
-        case EventKind::kMessageDropped:
-        case EventKind::kAlarmRaised:
-        case EventKind::kAlarmCleared:
-            view.has_message = true;
-            break;
-        default:
-            break;
-    }
-    return view;
-}
-
-}  // namespace
-
-std::uint64_t RulesRouter::route_event(const Event& event, SetMs now, std::string& outputs) {
-    adopt();
-    const auto wants = [&](const InUse& one) {
-        return one.set && (one.set->events() & mask_of(event.kind)) != 0;
-    };
-    if (!wants(using_) && !wants(trying_)) {
-        return 0;
-    }
-    const rules::EventView view = view_of(event);
-    rules::MessageView message;
-    message.event = &view;
-    message.clientid = event.client_id;
-    message.username = given(event.username);
-    message.peerhost = given(event.peer_host);
-    message.topic = event.topic;
-    message.qos = event.qos;
-    message.retain = event.retain;
-    message.timestamp_ms = event.at;
-    message.session_epoch = event.session_epoch;
-    return evaluate(message, event.body, now, outputs);
-}
-
-std::uint64_t RulesRouter::evaluate(rules::MessageView& message, std::string_view wire_body,
-                                    SetMs now, std::string& outputs) {
-    const BodyView body = parse_body(wire_body);
-    Properties properties;
-    parse(body.properties, properties);
-    const std::uint64_t first = random_.next();
-    const std::array<char, 32> id = hex_id(first, random_.next());
-    message.id = std::string_view(id.data(), id.size());
-    message.trace_id = message.id;
-    message.payload = body.payload;
-    message.received_at_ms = now;
-    message.node = node_id_;
-    message.user_properties = properties.user;
-    message.content_type = properties.forward.content_type;
-    message.response_topic = properties.forward.response_topic;
-    message.correlation_data = properties.forward.correlation_data;
-    message.mark = wire_body.substr(0, wire_body.size() - unmarked(wire_body).size());
-    return run(in_charge_of(message), message, nullptr, {now, random_}, outputs);
-}
-
-// A message is seen through by the rules that have observed it. A timer is for those of today.
-std::uint64_t RulesRouter::route_recall(std::string_view bytes, SetMs /*now*/,
-                                        std::string& outputs) {
-    adopt();
-    keyed::Recall recall;
-    rules::KeptMessage message;
-    if (!decode(bytes, recall) || !rules::read_kept_message(recall.message, message)) {
-        return 0;
-    }
-    const bool timer = recall.occasion == keyed::Occasion::kTimer;
-    message.view.mark = timer ? std::string_view() : message.view.mark;
-    const auto takes_it = [&](const InUse* one) { return one->set && one->set->rule_for(recall); };
-    InUse* chosen = &in_charge_of(message.view);
-    if (!takes_it(chosen)) {
-        chosen = takes_it(&using_) ? &using_ : !timer && takes_it(&former_) ? &former_ : nullptr;
-    }
-    if (chosen == nullptr) {
-        untaken_.fetch_add(1, std::memory_order_relaxed);
-        return 0;
-    }
-    return run(*chosen, message.view, &recall, {recall.at, random_}, outputs);
-}
-
-void RulesRouter::count(InUse& rules, const rules::MessageView& message,
-                        const keyed::Recall* recall, const rules::EvalContext& context) {
-    if (recall == nullptr) {
-        evaluator_.evaluate(*rules.set, message, context, rules.counters, evaluation_);
-    } else if (const auto rule = rules.set->rule_for(*recall)) {
-        evaluator_.recall(*rules.set, {*rule, *recall, message}, context, rules.counters,
-                          evaluation_);
-    }
-}
-
-std::uint64_t RulesRouter::run(InUse& rules, const rules::MessageView& message,
-                               const keyed::Recall* recall, rules::EvalContext context,
-                               std::string& outputs) {
-    context.level = recall == nullptr ? level_ : std::max(level_, kLevelOfRuleState);
-    {
-        const std::lock_guard lock(mutex_);
-        if (&rules == &trying_) {
-            Random same = random_;
-            tried_ += recall == nullptr ? 1 : 0;
-            count(compared_, message, recall,
-                  {.now_ms = context.now_ms, .random = same, .level = context.level});
-        }
-        steps_.begin(*rules.set, message, context, recall != nullptr);
-        count(rules, message, recall, context);
-    }
-    for (const rules::Output& output : evaluation_.outputs) {
-        append(output, outputs);
-    }
-    for (const rules::Remembered& one : evaluation_.remembered) {
-        RouteOutput route;
-        route.kind = RouteKind::kObservation;
-        route.target = one.key;
-        route.body = one.observation;
-        append_route_output(route, outputs);
-    }
-    steps_.end();
-    if (!evaluation_.failures.empty() && tell_) {
-        tell_failures(rules, message);
-    }
-    return rules.set->version();
-}
-
-void RulesRouter::append(const rules::Output& output, std::string& outputs) {
-    RouteOutput route;
-    route.target = output.target;
-    route.key = output.key;
-    route.delay_s = output.delay_s;
-    route.qos = output.qos;
-    route.retain = output.retain;
-    body_ = steps_.mark();
-    tags_.clear();
-    switch (output.kind) {
-        case rules::ActionKind::kQueue:
-            route.kind = RouteKind::kQueue;
-            append_body(steps_.carried(), output.body, body_);
-            for (const std::string& tag : output.tags) {
-                ByteWriter(tags_).string(tag);
-            }
-            route.tags = tags_;
-            break;
-        case rules::ActionKind::kRepublish: {
-            route.kind = RouteKind::kRepublish;
-            mqtt::ForwardProperties forward;
-            for (const rules::Property& property : output.properties) {
-                forward.user_properties.push_back(
-                    mqtt::UserProperty{property.name, property.value});
-            }
-            properties_.clear();
-            // The engine has bounded names and values; one that does not fit is left out whole.
-            if (!mqtt::append_forward_properties(forward, properties_)) {
-                properties_.clear();
-            }
-            append_body(properties_, output.body, body_);
-            break;
-        }
-        case rules::ActionKind::kHttp:
-        case rules::ActionKind::kFile:
-        case rules::ActionKind::kConsole: {
-            route.kind = RouteKind::kSink;
-            rules::HttpRequestView request;
-            request.method = output.method;
-            request.path = output.path;
-            request.body = output.body;
-            for (const rules::Property& header : output.properties) {
-                request.headers.push_back(rules::HttpHeaderView{header.name, header.value});
-            }
-            rules::append_http_request(request, body_, steps_.carried());
-            break;
-        }
-    }
-    route.body = body_;
-    append_route_output(route, outputs);
 }
 
 }  // namespace causeway::router

@@ -331,8 +331,9 @@ Result<> Hub::open_node(const std::string& restored_from) {
         return opened;
     }
     const std::string remedy = remedy_for_damage(options.data_dir, options.link_server != nullptr);
-    auto node =
-        node::Node::open(std::move(options), clock_, router_, std::bind_front(end_process, remedy));
+    auto node = node::Node::open(
+        std::move(options), clock_, [this]() -> Router& { return router_.add_lane(); },
+        std::bind_front(end_process, remedy));
     if (!node) {
         exit_status_ = exit_status_of(node.error().fault);
         const std::string& line = node.error().message;

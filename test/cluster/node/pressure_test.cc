@@ -165,7 +165,7 @@ protected:
             const std::lock_guard lock(notes_mutex_);
             notes_.push_back(line);
         };
-        auto opened = Node::open(std::move(options), clock_, rules_, [](const std::string& line) {
+        auto opened = Node::open(std::move(options), clock_, [this]() -> Router& { return rules_; }, [](const std::string& line) {
             ADD_FAILURE() << line;
             std::abort();
         });

@@ -14,7 +14,7 @@ namespace {
 using ::testing::HasSubstr;
 using Verdict = CanaryVerdict::Kind;
 
-router::RulesRouter::Set set_with(const std::string& sql, const std::string& queue) {
+router::LaneRouter::Set set_with(const std::string& sql, const std::string& queue) {
     const api::Json rule{{"id", "r"}, {"sql", sql}, {"actions", {{{"queue", {{"name", queue}}}}}}};
     const rules::SourceFile file{"r.json", rule.dump()};
     return rules::RuleSet::compile({&file, 1}).value();
@@ -56,7 +56,7 @@ protected:
         return judge_canary(api::Canary{}, counts, now_ms);
     }
 
-    router::RulesRouter router{"n1", 1};
+    router::LaneRouter router{"n1", 1};
 };
 
 TEST_F(CanaryTrial, ItsShareOfClientsStaysTheSame) {

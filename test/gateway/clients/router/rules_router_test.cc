@@ -52,7 +52,7 @@ struct Routed {
     std::vector<Made> made;
 };
 
-Routed route(RulesRouter& router, std::string_view topic, std::string_view payload,
+Routed route(Router& router, std::string_view topic, std::string_view payload,
              std::uint64_t mark = 0) {
     const std::string body = trace::marked_body(mark, payload);
     Publish publish;
@@ -67,7 +67,7 @@ Routed route(RulesRouter& router, std::string_view topic, std::string_view paylo
 }
 
 TEST(RulesRouterTest, EveryKindOfActionBecomesARoute) {
-    RulesRouter router("n1", 1);
+    LaneRouter router("n1", 1);
     EXPECT_EQ(route(router, "t", "{}").version, 0U);
     const auto set = compiled(
         R"([{"sink": "web", "url": "http://127.0.0.1/"}, {"sink": "log", "type": "file", "path": "/tmp/x"},
@@ -104,8 +104,8 @@ TEST(RulesRouterTest, EachRuleTellsOfATracedMessageAndDoesWhatItWouldHaveDone) {
         {"id": "d", "sql": "SELECT uuid_v4() AS u FROM 'u'", "actions": [{"queue": {"name": "q"}}]},
         {"id": "e", "sql": "SELECT traceid() AS t, 1 div payload.v AS v FROM 'v'", "actions": [{"queue": {"name": "q", "key": "${t}"}}]}])");
     trace::KeptSteps kept;
-    RulesRouter plain("n1", 1);
-    RulesRouter traced("n1", 1);
+    LaneRouter plain("n1", 1);
+    LaneRouter traced("n1", 1);
     traced.set_recorder(&kept);
     plain.activate(set);
     traced.activate(set);
@@ -126,7 +126,7 @@ TEST(RulesRouterTest, EachRuleTellsOfATracedMessageAndDoesWhatItWouldHaveDone) {
 }
 
 TEST(RulesRouterTest, EventsGoToTheRulesThatAskForThem) {
-    RulesRouter router("n1", 1);
+    LaneRouter router("n1", 1);
     EXPECT_EQ(router.events(), 0U);
     std::string none;
     Event event;
@@ -165,7 +165,7 @@ TEST(RulesRouterTest, EventsGoToTheRulesThatAskForThem) {
     EXPECT_EQ(none, "");
 }
 
-// One thread routes, as the core loop does; another activates 100 sets meanwhile. A message's
+// One thread routes, as a lane does; another activates 100 sets meanwhile. A message's
 // outputs all come from the version that is said to have made them.
 TEST(RulesRouterTest, EachMessageIsEvaluatedByExactlyOneSet) {
     constexpr int kSets = 100;
@@ -179,7 +179,7 @@ TEST(RulesRouterTest, EachMessageIsEvaluatedByExactlyOneSet) {
         names[sets.back()->version()] = name;
     }
     ASSERT_EQ(names.size(), static_cast<std::size_t>(kSets));
-    RulesRouter router("n1", 1);
+    LaneRouter router("n1", 1);
     router.activate(sets[0]);
     std::map<std::uint64_t, int> seen;
     ++seen[route(router, "t", "{}").version];  // Before the next set can take its place.
@@ -210,15 +210,18 @@ TEST(RulesRouterTest, EachMessageIsEvaluatedByExactlyOneSet) {
     EXPECT_EQ(router.version(), sets.back()->version());
 }
 
-TEST(RulesRouterTest, MetricsAddUp) {
+TEST(RulesRouterTest, MetricsAddUpOverLanes) {
     RulesRouter router("n1", 1);
+    Router& first = router.add_lane();
     router.activate(compiled(
         R"({"id": "r-1", "sql": "FOREACH payload.l AS e DO 10 / e AS v FROM 't'", "actions": [{"queue": {"name": "q"}},
             {"republish": {"topic": "to/${v}"}}], "error_actions": [{"queue": {"name": "e"}}]})"));
-    route(router, "t", R"({"l": [1, 2, 5]})");
-    route(router, "t", R"({"l": []})");
-    route(router, "t", R"({"l": [0]})");
-    route(router, "t", "no json");
+    Router& second = router.add_lane();
+    router.add_lane();  // It has no message.
+    route(second, "t", R"({"l": [1, 2, 5]})");
+    route(first, "t", R"({"l": []})");
+    route(second, "t", R"({"l": [0]})");
+    route(first, "t", "no json");
     const std::string text = rule_metrics(router.statistics());
     for (const char* line :
          {"causeway_rule_matched_total{rule=\"r-1\"} 4\n",
