@@ -137,6 +137,7 @@ void SetReplica::perform(const Sender& from, wire::Commands& commands) {
         }
         return;
     }
+    notice_new_rules();
     ByteReader in(commands.frames);
     ByteReader unlogged(commands.unlogged);
     std::string_view command;
@@ -300,6 +301,7 @@ void SetReplica::propose_step() {
     if (!serving_ || step_under_way_) {
         return;
     }
+    notice_new_rules();
     const bool quiet = sending_waits();
     step_under_way_ = true;
     step_at_ = 0;
@@ -312,22 +314,23 @@ void SetReplica::propose_step() {
 }
 
 // Some items a turn: a new leader may find tens of thousands, and each may be evaluated by the
-// rules. What is proposed brings the next turn.
+// rules. What is proposed brings the next turn. A will that no rule wants costs next to nothing, so
+// thousands of them keep no command waiting beyond this turn.
 void SetReplica::propose_in_order() {
-    constexpr std::size_t kTurn = 256;
+    constexpr std::size_t kTurn = 8'192;
+    constexpr std::size_t kEvaluated = 32;  // counts for so many
     std::size_t items = 0;
     while (serving_ && items < kTurn && !in_order_.empty()) {
         if (auto* behind = std::get_if<Behind>(&in_order_.front())) {
             perform(behind->from, behind->commands);
         } else {
-            propose_self(std::get<state::SelfItem>(in_order_.front()));
-            ++items;
+            items += propose_self(std::get<state::SelfItem>(in_order_.front())) ? kEvaluated : 1;
         }
         in_order_.pop_front();
     }
 }
 
-void SetReplica::propose_self(const state::SelfItem& item) {
+bool SetReplica::propose_self(const state::SelfItem& item) {
     SelfPublish command;
     command.n = item.n;
     outputs_.clear();
@@ -336,6 +339,7 @@ void SetReplica::propose_self(const state::SelfItem& item) {
     scratch_.clear();
     encode(CommandHeader{}, command, scratch_);
     propose(scratch_);
+    return command.rule_version != 0 || !item.event.empty();
 }
 
 // The version of the rules that were asked; 0: none.
@@ -403,6 +407,14 @@ bool SetReplica::performs_alike(NodeId node) const {
     return known != view_.levels.end() && known->second >= applied_limits_.level;
 }
 
+// Without waiting for a tick: a rule sees every will of what is proposed after it became active.
+void SetReplica::notice_new_rules() {
+    const StateLimits& limits = proposed_limits_ ? *proposed_limits_ : applied_limits_;
+    if (limits.wills_skip_rules && view_.router.reads_messages()) {
+        propose_limits();
+    }
+}
+
 void SetReplica::propose_limits() {
     StateLimits wanted = view_.limits;
     wanted.events = view_.router.events();
@@ -411,6 +423,7 @@ void SetReplica::propose_limits() {
     if (wanted.level < in_force && all_know(in_force)) {
         wanted.level = in_force;
     }
+    wanted.wills_skip_rules = wanted.level >= kLevelOfStorms && !view_.router.reads_messages();
     if (wanted.level == 0) {
         wanted.all_inboxes_bytes_max = StateLimits{}.all_inboxes_bytes_max;
     }

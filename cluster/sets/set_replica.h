@@ -199,12 +199,14 @@ private:
     // Long work that sends gateways something waits for the links and the loops.
     [[nodiscard]] bool sending_waits() const;
     void propose_in_order();
-    void propose_self(const state::SelfItem& item);
+    // True: rules were evaluated.
+    bool propose_self(const state::SelfItem& item);
     std::uint64_t route_self(const state::SelfItem& item);
     std::uint64_t route_event(const state::SelfItem& item);
     [[nodiscard]] bool all_know(std::uint32_t level) const;
     // What apply decides by: the limits, and the events that the rules ask for.
     void propose_limits();
+    void notice_new_rules();
 
     replica::ReplicaOptions options_;
     NodeView& view_;

@@ -109,8 +109,12 @@ void UnloggedOrder::give(Batch batch) {
 }
 
 void UnloggedOrder::committed(std::vector<raft::Entry> entries) {
+    // Apply sends beats only between two runs, and gateways give up a leader that sends none.
+    constexpr std::size_t kRunBytes = 8U << 10;
     replica::ApplyEntries run;
-    const auto end_run = [this, &run] {
+    std::size_t run_bytes = 0;
+    const auto end_run = [this, &run, &run_bytes] {
+        run_bytes = 0;
         if (!run.entries.empty()) {
             apply_(std::exchange(run, {}));
         }
@@ -123,6 +127,10 @@ void UnloggedOrder::committed(std::vector<raft::Entry> entries) {
             end_run();
             apply_(replica::UnloggedFirst{around.mapped().first});
         }
+        if (run_bytes >= kRunBytes) {
+            end_run();
+        }
+        run_bytes += entry.payload.size();
         run.entries.push_back(std::move(entry));
         if (!around) {
             continue;

@@ -74,6 +74,9 @@ enum class SeededBug : std::uint8_t {
     kWillOnlyToItsSet,        // core/state: the next connection waits only for the will's own set.
     kReplayUnpaced,           // core/state: retained messages do not wait for their receiver.
     kFeedAbsentMembers,       // core/state: another set counts as ready, whoever is there.
+    // In the pacing of storms, for the same simulation.
+    kNormalCloseHeld,      // cluster/streams: the CLOSE of a DISCONNECT waits like a lost one.
+    kPassesHeldSubscribe,  // cluster/streams: a publish passes a SUBSCRIBE that is held back.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)

@@ -370,6 +370,7 @@ struct StateLimits {
     std::uint32_t level = 0;  // at which the entries behind it are performed (level.h)
     // Of the set's inboxes together. Only in levels from 1.
     std::uint64_t all_inboxes_bytes_max = ~std::uint64_t{0};
+    bool wills_skip_rules = false;  // no rule reads messages. Only from kLevelOfStorms on.
 
     friend bool operator==(const StateLimits&, const StateLimits&) = default;
 };

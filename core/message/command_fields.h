@@ -84,6 +84,7 @@ void fields(auto& a, flat::Is<StateLimits> auto& v) {
         a.varint("level", v.level);
         a.varint("all inboxes bytes max", v.all_inboxes_bytes_max);
     });
+    a.since(7, [&] { a.boolean("wills skip the rules", v.wills_skip_rules); });
 }
 
 // --- sessions -----------------------------------------------------------------------------------

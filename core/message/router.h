@@ -37,6 +37,9 @@ public:
     // The events that the rules ask for. Any thread.
     [[nodiscard]] virtual EventMask events() const { return 0; }
 
+    // False: no rule has a topic of messages among its sources. Any thread.
+    [[nodiscard]] virtual bool reads_messages() const { return true; }
+
     // False: no rule can match this topic; route() need not be called.
     [[nodiscard]] virtual bool interested(std::string_view topic) const = 0;
 };

@@ -23,6 +23,16 @@ struct CommandTag {
     bool operator==(const CommandTag&) const = default;
 };
 
+// What a loop holds back so as not to swamp the sets, over all sets.
+struct Pacing {
+    std::uint64_t opens = 0;
+    std::uint64_t subscribes = 0;
+    std::uint64_t closes = 0;
+    std::uint64_t window = 0;     // so many of them may be under way
+    std::uint64_t slowdowns = 0;  // how often a window was halved
+    bool crowded = false;         // so many OPENs wait that newcomers should stay outside
+};
+
 // Receives what comes back, on the loop's thread, never from inside a call of the Submitter.
 class SubmitterEvents {
 public:
@@ -87,6 +97,12 @@ public:
 
     // The records of the same sets, for the same loop; null: this core keeps none.
     [[nodiscard]] virtual Records* records() { return nullptr; }
+
+    // An OPEN, a SUBSCRIBE and the CLOSE of a lost connection may be held back, and then the
+    // commands of other connections pass them.
+    [[nodiscard]] virtual Pacing pacing() const { return {}; }
+    // Effect: nothing is held back any more, because the loop is about to end.
+    virtual void end_pacing() {}
 
     // Effect: hands what was queued to the core. Call at the end of the loop turn.
     virtual void flush() = 0;

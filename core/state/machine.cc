@@ -240,8 +240,8 @@ ResultCode Machine::Parts::set_limits(const StateLimits& limits) {
 
 // With the command that ended the connection: whoever is told of its end comes behind the will.
 void Machine::Parts::publish_wills() {
-    for (const std::uint64_t n : sessions.wills.take_fired()) {
-        publisher.publish_will(n);
+    for (std::string& will : sessions.wills.take_fired()) {
+        publisher.publish_will(std::move(will));
     }
 }
 
@@ -411,8 +411,10 @@ void Machine::Parts::gateway_down(StreamId stream) {
     context.out->closed.push_back(stream);
     WorkItem detach;
     detach.kind = WorkItem::Kind::kDetach;
-    detach.id = stream;
-    work.add(std::move(detach));
+    detach.id = context.since(kLevelOfStorms) ? 0 : stream;
+    if (detach.id != 0 || !work.detaches_all()) {
+        work.add(std::move(detach));
+    }
 }
 
 std::uint32_t Machine::Parts::work_slice(WorkItem item, std::uint32_t budget) {

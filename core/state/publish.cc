@@ -413,14 +413,9 @@ Outgoing outgoing_of(const Item& item) {
 }  // namespace
 
 // Every subscriber shares this copy of the record.
-void Publisher::publish_will(std::uint64_t n) {
-    const Queue* queue = queues_.find(QueueKind::kSelf, "self");
-    std::string record;
-    Item item;
-    if (queue == nullptr || !queues_.get(*queue, n, record, item)) {
-        return;
-    }
+void Publisher::publish_will(std::string record) {
     const SharedBytes shared = SharedBytes::take(std::move(record));
+    Item item;
     decode(shared.view(), item);
     Outgoing message = outgoing_of(item);
     message.will = context_.since(kLevelOfOneBroker);

@@ -49,9 +49,9 @@ public:
     // A publish the leader could not take. kOk for one of QoS 2 whose packet id is known: it was
     // accepted when it was sent first, and a refusal would give the id to another message.
     ResultCode refuse(const Refused& command, StreamId stream);
-    // Effect: publishes the will that is this item of the set's stream to itself; the item stays
-    // for the rules. Never refused: what does not fit is evicted and counted.
-    void publish_will(std::uint64_t n);
+    // Effect: publishes a will, which is an encoded Item. Never refused: what does not fit is
+    // evicted and counted.
+    void publish_will(std::string record);
     // The rules have seen an item of the set's stream to itself: what they made of it, never
     // refused either.
     ResultCode self_publish(const SelfPublish& command);

@@ -35,7 +35,19 @@ bool is_paced(const Context& context) {
 
 }  // namespace
 
+bool Replays::is_needless(const WorkItem& item) const {
+    const bool here = item.kind == WorkItem::Kind::kReplay ? item.set.value() == 0
+                                                           : item.options == WorkItem::kPage;
+    return here && context_.since(kLevelOfStorms) && retained_.lacks(item.text);
+}
+
 std::uint32_t Replays::go_on(WorkItem item, std::uint32_t budget) {
+    if (is_needless(item)) {
+        if (item.kind == WorkItem::Kind::kReplay) {
+            end(item.id);
+        }
+        return 1;
+    }
     if (budget == 0 || context_.replay_left == 0) {
         work_.add(std::move(item));
         return 0;

@@ -53,6 +53,8 @@ public:
     void take_page(GroupId from, const PeerItem& page);
 
 private:
+    // It is about a single topic of this set, which has no retained message.
+    [[nodiscard]] bool is_needless(const WorkItem& item) const;
     std::uint32_t deliver_slice(Session& session, WorkItem& item, std::uint32_t budget, bool& more);
     void ask_page(const WorkItem& item);
     std::uint32_t answer(WorkItem item, std::uint32_t budget);

@@ -145,6 +145,12 @@ void Retained::put(const Outgoing& message) {
     }
 }
 
+bool Retained::lacks(std::string_view filter) const {
+    std::string row;
+    return !has_wildcard(filter) && (context_.meta.retained_messages == 0 ||
+                                     !context_.kv.get(key_of(Table::kRetained, filter), row));
+}
+
 void Retained::scan(std::string_view filter, std::string_view after, Kv::Visitor visitor) const {
     const std::string prefix = key_of(Table::kRetained, literal_prefix(filter));
     if (!has_wildcard(filter)) {

@@ -34,6 +34,8 @@ public:
     void put(const Outgoing& message);
     // False: nothing was kept under the topic.
     bool erase(std::string_view topic);
+    // True: the filter names one topic, and nothing is kept under it.
+    [[nodiscard]] bool lacks(std::string_view filter) const;
     // Visits, in order, the topics behind `after` that may match the filter, with their rows.
     void scan(std::string_view filter, std::string_view after, Kv::Visitor visitor) const;
     // Effect: the timer is due: forgets up to `budget` messages that are over.

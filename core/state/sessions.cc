@@ -213,25 +213,42 @@ void Sessions::on_last_word(std::uint64_t session_id) {
 }
 
 std::uint32_t Sessions::detach_slice(WorkItem& item, std::uint32_t budget, bool& more) {
-    const auto stream = static_cast<StreamId>(item.id);
-    const SetMs died_at = streams_.died_at(stream);
+    const bool for_all = item.id == 0;
+    if (for_all && item.text.empty()) {
+        for (const StreamId stream : streams_.dead()) {
+            ByteWriter(item.text).varint(stream);
+        }
+    }
     std::uint32_t looked_at = 0;
     while (looked_at < budget) {
         const auto next = table_.all().upper_bound(item.after);
         if (next == table_.all().end()) {
-            streams_.forget(stream);
-            more = false;
+            more = end_walk(item);
             return looked_at;
         }
         ++looked_at;
         item.after = next->first;
         Session& session = *next->second;
-        if (session.attached && session.stream == stream) {
-            detach(session, CloseReason::kLost, died_at, "gateway_lost");
+        if (session.attached &&
+            (for_all ? !streams_.alive(session.stream) : session.stream == item.id)) {
+            detach(session, CloseReason::kLost, streams_.died_at(session.stream), "gateway_lost");
         }
     }
     more = true;
     return looked_at;
+}
+
+bool Sessions::end_walk(WorkItem& item) {
+    if (item.id != 0) {
+        streams_.forget(static_cast<StreamId>(item.id));
+        return false;
+    }
+    for (ByteReader in(item.text); !in.at_end();) {
+        streams_.forget(static_cast<StreamId>(in.varint()));
+    }
+    item.text.clear();
+    item.after = 0;
+    return !streams_.dead().empty();  // it may have passed their sessions before they died
 }
 
 }  // namespace causeway::state

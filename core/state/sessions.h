@@ -73,7 +73,7 @@ public:
     // Effect: the session ends, and its will fires. A connection is told that it has lost it.
     void end_now(Session& session);
 
-    // A slice of detaching the sessions of a dead stream; returns the units done and sets `more`.
+    // A slice of detaching the sessions of dead streams; returns the units done and sets `more`.
     std::uint32_t detach_slice(WorkItem& item, std::uint32_t budget, bool& more);
     // A session's timer is due: its will, its end, or neither any more.
     void on_timer(std::uint64_t session_id);
@@ -93,6 +93,8 @@ private:
     // Precondition: it is detached.
     void end(Session& session);
     void disarm(Session& session);
+    // Effect: forgets the streams that the walk was for. True: it begins again, for others.
+    bool end_walk(WorkItem& item);
 
     Context& context_;
     SessionTable& table_;

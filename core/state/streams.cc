@@ -102,6 +102,16 @@ std::vector<LiveStream> Streams::live() const {
     return live;
 }
 
+std::vector<StreamId> Streams::dead() const {
+    std::vector<StreamId> dead;
+    for (const auto& [id, stream] : by_id_) {
+        if (stream.died_at != 0) {
+            dead.push_back(id);
+        }
+    }
+    return dead;
+}
+
 SetMs Streams::died_at(StreamId id) const {
     const auto found = by_id_.find(id);
     return found == by_id_.end() ? context_.now() : found->second.died_at;

@@ -60,6 +60,8 @@ public:
     [[nodiscard]] static bool follows_refusal(const Stream& stream, const CommandHeader& header,
                                               std::uint64_t publisher);
     [[nodiscard]] std::vector<LiveStream> live() const;
+    // Those that are not forgotten yet, ascending.
+    [[nodiscard]] std::vector<StreamId> dead() const;
     // A dead stream none of whose sessions is attached any more.
     void forget(StreamId id);
 

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "core/base/seeded_bug.h"
+#include "core/message/level.h"
 
 namespace causeway::state {
 
@@ -65,11 +66,19 @@ void Wills::fire(Session& session) {
     item.qos = will.qos;
     item.retain = will.retain;
     item.published = context_.since(1) && !CAUSEWAY_BUG(kWillAfterTheRules);
-    const std::uint64_t n = queues_.send(queues_.open(QueueKind::kSelf, "self"), item, 0);
-    context_.out->self_items.push_back(SelfItem{
-        n, will.topic, will.body, session.client_id, will.qos, will.retain, {}, context_.now()});
     if (item.published) {
-        fired_.push_back(n);
+        encode(item, fired_.emplace_back());
+    }
+    if (!context_.since(kLevelOfStorms) || !context_.meta.limits.wills_skip_rules) {
+        const std::uint64_t n = queues_.send(queues_.open(QueueKind::kSelf, "self"), item, 0);
+        context_.out->self_items.push_back(SelfItem{n,
+                                                    will.topic,
+                                                    will.body,
+                                                    session.client_id,
+                                                    will.qos,
+                                                    will.retain,
+                                                    {},
+                                                    context_.now()});
     }
     session.will.reset();
     disarm(session);

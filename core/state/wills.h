@@ -1,5 +1,5 @@
 // The wills of sessions (MQTT 5.0 §3.1.2.5). A will that fires becomes an item of the set's stream
-// to itself, where the rules see it. Apply thread only.
+// to itself, where the rules see it, unless none of them reads messages. Apply thread only.
 //
 // Invariants:
 // - A will fires at most once, and never after a normal DISCONNECT.
@@ -7,10 +7,10 @@
 //   then a timer is set for that time. If the session expires at the same time, they share the
 //   timer.
 // - Firing delivers nothing, so it is safe while a session is half ended. The machine publishes
-//   what take_fired() names before it performs the next command.
+//   what take_fired() gives before it performs the next command.
 #pragma once
 
-#include <cstdint>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -35,9 +35,9 @@ public:
     void fire(Session& session);
     // The same, if it waits and its delay is over.
     void fire_if_due(Session& session);
-    // The wills that fired since the last call, by their number in the set's stream to itself.
+    // The wills that fired since the last call, each as an encoded Item.
     // There are none at level 0, where a will is published after the rules have seen it.
-    [[nodiscard]] std::vector<std::uint64_t> take_fired() { return std::exchange(fired_, {}); }
+    [[nodiscard]] std::vector<std::string> take_fired() { return std::exchange(fired_, {}); }
 
 private:
     void disarm(Session& session);
@@ -45,7 +45,7 @@ private:
     Context& context_;
     SessionTable& table_;
     Queues& queues_;
-    std::vector<std::uint64_t> fired_;
+    std::vector<std::string> fired_;
 };
 
 }  // namespace causeway::state

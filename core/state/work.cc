@@ -64,6 +64,12 @@ std::deque<WorkItem>& WorkList::list_of(WorkItem::Kind kind) {
     return quiet ? quiet_ : sending_;
 }
 
+bool WorkList::detaches_all() const {
+    return std::ranges::any_of(quiet_, [](const WorkItem& item) {
+        return item.kind == WorkItem::Kind::kDetach && item.id == 0;
+    });
+}
+
 const WorkItem& WorkList::front() const {
     const bool quiet =
         sending_.empty() || (!quiet_.empty() && quiet_.front().seq < sending_.front().seq);

@@ -16,7 +16,8 @@ namespace causeway::state {
 
 struct WorkItem {
     enum class Kind : std::uint8_t {
-        kDetach = 1,  // id: a dead stream; after: the last session id looked at
+        kDetach = 1,  // id: a dead stream, or from level 7 on 0 for all; after: the last session id
+                      // looked at; text: varints, those that were dead when the walk for all began
         kPump,        // id: a session with more to push
         kReplay,  // id: a session; text: a filter; options; after_text: the last topic looked at;
                   // set: the other set that has the topics, if it is not this one
@@ -51,6 +52,8 @@ public:
     [[nodiscard]] bool empty() const { return quiet_.empty() && sending_.empty(); }
     // Some of it is quiet: it sends gateways nothing.
     [[nodiscard]] bool has_quiet() const { return !quiet_.empty(); }
+    // It has the walk that serves all dead streams.
+    [[nodiscard]] bool detaches_all() const;
     // The oldest, quiet or not.
     [[nodiscard]] const WorkItem& front() const;
     [[nodiscard]] const WorkItem& front_quiet() const { return quiet_.front(); }

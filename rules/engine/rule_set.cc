@@ -334,6 +334,7 @@ private:
     void add_source(const std::string& filter, std::uint32_t rule) {
         if (!is_event_source(filter)) {
             set_->trie.insert(filter, rule);
+            set_->reads_messages = true;
             return;
         }
         const EventMask mask = events_matching(filter);
@@ -533,6 +534,8 @@ bool RuleSet::interested(std::string_view topic) const {
 }
 
 EventMask RuleSet::events() const { return impl_->events; }
+
+bool RuleSet::reads_messages() const { return impl_->reads_messages; }
 
 std::vector<RuleCounters> RuleSet::make_counters() const {
     std::vector<RuleCounters> counters(impl_->rules.size());

@@ -211,6 +211,8 @@ public:
 
     // The events that enabled rules have among their sources.
     [[nodiscard]] EventMask events() const;
+    // Some enabled rule has a source that is no event.
+    [[nodiscard]] bool reads_messages() const;
 
     // Zeroed counters with the shape of this set, one per rule.
     [[nodiscard]] std::vector<RuleCounters> make_counters() const;

@@ -131,6 +131,7 @@ void add_commands(Samples& all) {
     command(all, "command/limits_level_0", StateLimits{});
     command(all, "command/limits_level_1",
             StateLimits{2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 1, 20});
+    command(all, "command/limits_level_7", StateLimits{.level = 7, .wills_skip_rules = true});
     SetLayout layout{GroupId(2), SlotMap::even(GroupId(1), 1)};
     layout.slots.assign(Slot(500), GroupId(2));
     command(all, "command/layout", layout);

@@ -153,6 +153,11 @@ EventMask LaneRouter::events() const {
     return (active_ ? active_->events() : 0) | (canary_ ? canary_->events() : 0);
 }
 
+bool LaneRouter::reads_messages() const {
+    const std::lock_guard lock(mutex_);
+    return (active_ && active_->reads_messages()) || (canary_ && canary_->reads_messages());
+}
+
 // The version is the seed, so that it is not always the same clients who try new rules.
 LaneRouter::InUse& LaneRouter::in_charge_of(const rules::MessageView& message) {
     const bool tried =

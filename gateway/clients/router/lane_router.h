@@ -64,6 +64,7 @@ public:
     std::uint64_t route_recall(std::string_view recall, SetMs now, std::string& outputs) override;
     void keep_to_level(std::uint32_t level) override { level_ = level; }
     [[nodiscard]] EventMask events() const override;
+    [[nodiscard]] bool reads_messages() const override;
     [[nodiscard]] bool interested(std::string_view topic) const override;
 
 private:

@@ -105,6 +105,9 @@ private:
 
 class NoRules final : public Router {
 public:
+    bool reading = true;
+
+    [[nodiscard]] bool reads_messages() const override { return reading; }
     [[nodiscard]] bool interested(std::string_view) const override { return false; }
     std::uint64_t route(const Publish&, SetMs, std::string&) override { return 0; }
 };

@@ -303,7 +303,7 @@ TEST_F(CoreTest, WhatQoS0LeavesInTheLogHasItsPlaceAmongTheCommands) {
 // However many items wait for the rules: what a gateway asks for because of the entry that made
 // them comes behind them.
 TEST_F(CoreTest, WhatFollowsFromAnEntryComesBehindWhatItLeftForTheRules) {
-    constexpr std::uint64_t kDevices = 600;
+    constexpr std::uint64_t kDevices = 9'000;  // more than a turn takes
     lead_the_set();
     ping(2, 0);
     run(2 * kSecondMs);
@@ -338,6 +338,28 @@ TEST_F(CoreTest, WhatFollowsFromAnEntryComesBehindWhatItLeftForTheRules) {
     const auto publish = std::find(applied_.begin(), applied_.end(), CommandKind::kPublish);
     EXPECT_EQ(std::count(applied_.begin(), publish, CommandKind::kSelfPublish), kDevices);
     EXPECT_TRUE(core_->find_set(kSet)->idle());
+}
+
+TEST_F(CoreTest, AWillWaitsForTheRulesFromTheMomentThatOneReadsMessages) {
+    rules_.reading = false;
+    lead_the_set();
+    ping(2, 0);
+    run(2 * kSecondMs);
+    attach();
+    const std::string body = make_body({}, "gone");
+    for (const std::uint64_t epoch : {1U, 2U}) {
+        Open open;
+        open.client_id = "d";
+        open.nonce = epoch;
+        open.will = WillView{"status", body, 0, 0, 1, true};
+        std::string frames;
+        add(open, frames);
+        add(Close{epoch, CloseReason::kLost, std::nullopt}, frames);
+        rules_.reading = epoch == 2;
+        send(frames);  // before the next tick
+        run(100);
+        EXPECT_EQ(std::ranges::count(applied_, CommandKind::kSelfPublish), epoch == 2 ? 1 : 0);
+    }
 }
 
 }  // namespace

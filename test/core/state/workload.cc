@@ -313,6 +313,7 @@ void Workload::refused(std::string& out) {
 void Workload::limits(std::string& out) {
     StateLimits command;
     command.level = random_.chance(1, 4) ? 0 : random_.chance(1, 3) ? 2 : kLevel;
+    command.wills_skip_rules = now_ % 2 == 0;
     if (!large_) {
         command.sessions_max = 4 + random_.below(4);
         command.subscriptions_per_session_max = 2 + random_.below(4);

@@ -1,0 +1,133 @@
+// What kLevelOfStorms saves when many devices leave and come back, beside the level before it.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "core/message/level.h"
+#include "core/state/tables.h"
+#include "test/core/state/rig.h"
+
+namespace causeway::state::storms_test {
+
+using ::testing::ElementsAre;
+using ::testing::SizeIs;
+
+class StormTest : public StateTest {
+protected:
+    void set_level(std::uint32_t level, bool wills_skip_rules = false) {
+        rig.limits(StateLimits{.level = level, .wills_skip_rules = wills_skip_rules});
+    }
+    Open with_will(std::string_view client) {
+        Open open;
+        open.client_id = client;
+        open.nonce = ++nonce;
+        open.will = WillView{"will", body, 0, 0, 1, true};
+        return open;
+    }
+    // Each of so many new streams gets 100 sessions, in one entry.
+    std::vector<StreamId> populate(std::size_t count) {
+        std::vector<StreamId> streams;
+        while (streams.size() < count) {
+            streams.push_back(rig.hello(++nonce));
+            std::vector<std::string> opens(100);
+            for (std::string& open : opens) {
+                open = rig.numbered(streams.back(), with_will("d" + std::to_string(nonce)));
+            }
+            rig.entry(opens);
+        }
+        return streams;
+    }
+    int steps_until_done() {
+        int steps = 0;
+        for (; rig.machine().has_work() && steps < 1'000; ++steps) {
+            rig.step();
+        }
+        return steps;
+    }
+
+    std::uint64_t nonce = 10;
+    std::string body = make_body("", "gone");
+    StreamId s = rig.hello(1);
+};
+
+CAUSEWAY_STATE_TESTS_OF(Storms, StormTest);
+
+TEST_P(Storms, AWillThatNoRuleCanWantIsPublishedAndMakesNoItem) {
+    const StreamId watcher = rig.hello(2);
+    const std::uint64_t watch = rig.open(watcher, "watcher", 9);
+    rig.subscribe(watcher, watch, "will", 0);
+    const auto items_of_a_will = [&](std::uint32_t level, bool skip) {
+        set_level(level, skip);
+        rig.close(s, rig.open(s, with_will("c")).epoch);
+        EXPECT_THAT(rig.delivered(watcher), ElementsAre("9 n0 q0 will=gone"));
+        return rig.out().self_items.size();
+    };
+    EXPECT_EQ(items_of_a_will(kLevelOfStorms - 1, true), 1U);
+    EXPECT_EQ(items_of_a_will(kLevelOfStorms, false), 1U);
+    EXPECT_EQ(items_of_a_will(kLevelOfStorms, true), 0U);
+    EXPECT_EQ(rig.counters().self_made, 2U);
+}
+
+TEST_P(Storms, ATopicWithoutARetainedMessageMakesNoWork) {
+    rig.publish("large", std::string(kReplayAtOnceBytes, 'x'), 0, true);
+    rig.publish("kept", "1", 0, true);
+    const std::uint64_t first = rig.open(s, "first", 1);
+    const std::uint64_t second = rig.open(s, "second", 2);
+    // The first of the entry takes all that it may replay.
+    const auto makes_work = [&](std::uint32_t level, std::string_view filter) {
+        set_level(level);
+        rig.settle();
+        rig.run(s, NextPage{first});
+        Subscribe large{first, {}};
+        large.filters.emplace_back().filter = "large";
+        Subscribe other{second, {}};
+        other.filters.emplace_back().filter = filter;
+        rig.entry({rig.numbered(s, large), rig.numbered(s, other)});
+        EXPECT_THAT(rig.delivered(s), SizeIs(1));
+        const std::string prefix = key_of(Table::kWork);
+        int rows = 0;
+        rig.kv().scan(prefix, after_prefix(prefix), [&](std::string_view, std::string_view row) {
+            rows += row.find(filter) == std::string_view::npos ? 0 : 1;
+            return true;
+        });
+        return rows != 0;
+    };
+    EXPECT_TRUE(makes_work(kLevelOfStorms - 1, "none"));
+    EXPECT_FALSE(makes_work(kLevelOfStorms, "none"));
+    EXPECT_TRUE(makes_work(kLevelOfStorms, "kept"));
+    rig.step();
+    EXPECT_THAT(rig.delivered(s), ElementsAre("2 n0 q0 kept=1 retain"));
+}
+
+TEST_P(Storms, OneWalkServesAllDeadStreams) {
+    const auto steps_after_deaths = [&](std::uint32_t level) {
+        set_level(level);
+        for (const StreamId stream : populate(4)) {
+            rig.gateway_down(stream);
+        }
+        return steps_until_done();
+    };
+    populate(6);
+    EXPECT_GE(steps_after_deaths(kLevelOfStorms - 1), 4 * 600 / 256);
+    EXPECT_EQ(rig.statistics().sessions, 600U);
+    EXPECT_EQ(steps_after_deaths(kLevelOfStorms), 1000 / 256 + 1);
+    EXPECT_EQ(rig.statistics().sessions, 600U);
+    EXPECT_EQ(rig.counters().self_made, 800U);
+}
+
+TEST_P(Storms, AStreamThatDiesBehindTheWalkGetsAnother) {
+    for (const std::uint32_t began_at : {kLevelOfStorms - 1, kLevelOfStorms}) {
+        set_level(began_at);
+        const std::vector<StreamId> streams = populate(4);
+        rig.gateway_down(streams.back());
+        rig.step();
+        set_level(kLevelOfStorms);
+        rig.gateway_down(streams.front());
+        rig.settle();
+        EXPECT_EQ(rig.statistics().sessions, began_at == kLevelOfStorms ? 400U : 200U);
+    }
+}
+
+}  // namespace causeway::state::storms_test
