@@ -16,25 +16,48 @@ constexpr auto kStandStillMax = std::chrono::milliseconds(500);
 constexpr std::size_t kReaderTasksMax = 16;
 constexpr std::string_view kMarkFile = "backup-mark";
 
+CutSet led_set(const replica::Replica& replica) {
+    CutSet set;
+    set.set = replica.group().value();
+    set.node = replica.raft().id().value();
+    set.term = replica.term().value();
+    for (const NodeId voter : replica.raft().configuration().voters) {
+        set.voters.push_back(voter.value());
+    }
+    return set;
+}
+
 }  // namespace
 
-// Where the apply thread waits. It opens by itself, so that no other node can keep this one still.
+// Where the apply threads wait. It opens by itself, so that no other node can keep this one still.
 struct BackupSource::Gate {
     void wait() {
         std::unique_lock lock(mutex);
         opened.wait_for(lock, kStandStillMax, [this] { return is_open; });
         is_open = true;
+        opened.notify_all();
     }
     // False: it was open already.
     bool open() {
         const std::lock_guard lock(mutex);
-        opened.notify_one();
+        opened.notify_all();
         return !std::exchange(is_open, true);
     }
 
     std::mutex mutex;
     std::condition_variable opened;
     bool is_open = false;
+};
+
+// The lanes on their way to a gate.
+struct BackupSource::Holding {
+    std::shared_ptr<Gate> gate;
+    std::shared_ptr<CutParts> parts;
+    bool incremental = false;
+    // The core loop's.
+    std::size_t missing = 0;
+    Cut own;
+    CutAnswered answered;
 };
 
 // A mark that cannot be read costs one full copy. Whether a mark is right, the backup checks.
@@ -52,8 +75,8 @@ void BackupSource::take(const CutRequest& request, CutAnswered answered) {
         return;
     }
     if (request.step == CutStep::kEnd) {
-        drop(request.id);
         request.keep_log ? mark(request, std::move(answered)) : answered(std::string());
+        drop(request.id);  // Behind the mark, so that no lane compacts in between.
         return;
     }
     const auto found = shares_.find(request.id);
@@ -62,7 +85,7 @@ void BackupSource::take(const CutRequest& request, CutAnswered answered) {
         return;
     }
     Share& share = found->second;
-    share.used_at = node_.core.view().clock.mono_ms();
+    share.used_at = node_.core.clock().mono_ms();
     switch (request.step) {
         case CutStep::kHold:
             return hold(share, std::move(answered));
@@ -85,10 +108,11 @@ void BackupSource::open(const CutRequest& request, CutAnswered answered) {
     }
     Share& share = shares_[request.id];
     share.opened = request;
-    share.used_at = node_.core.view().clock.mono_ms();
+    note_shares();
+    share.used_at = node_.core.clock().mono_ms();
     on_reader(
         [parts = share.parts, files = files_, name = node_.name,
-         self = node_.core.view().self]() -> Result<std::string> {
+         self = node_.core.options().self]() -> Result<std::string> {
             auto found = file_parts(files, name);
             if (!found) {
                 return tl::unexpected(found.error());
@@ -103,43 +127,50 @@ void BackupSource::open(const CutRequest& request, CutAnswered answered) {
         std::move(answered));
 }
 
-CutSet BackupSource::led(const replica::Replica& replica) const {
-    CutSet set;
-    set.set = replica.group().value();
-    set.node = node_.core.view().self.value();
-    set.term = replica.term().value();
-    for (const NodeId voter : replica.raft().configuration().voters) {
-        set.voters.push_back(voter.value());
-    }
-    return set;
+void BackupSource::hold(Share& share, CutAnswered answered) {
+    share.gate = std::make_shared<Gate>();
+    const auto holding = std::make_shared<Holding>(Holding{share.gate,
+                                                           share.parts,
+                                                           share.opened.base == mark_.id,
+                                                           node_.core.options().lanes,
+                                                           {},
+                                                           std::move(answered)});
+    node_.core.tell_lanes([this, holding](Lane& lane) { hold_lane(lane, holding); });
 }
 
-// Only this loop gives the apply thread entries, so none comes between the first set and the gate.
-void BackupSource::hold(Share& share, CutAnswered answered) {
-    auto own = std::make_shared<Cut>();
-    for (const auto& [id, held] : node_.core.sets()) {
+// Only the lane gives its apply thread entries, so none comes between the first set and the gate.
+void BackupSource::hold_lane(Lane& lane, const std::shared_ptr<Holding>& holding) {
+    replica::ApplyThread& apply = node_.apply_of(lane.own_sets().front());
+    auto sets = std::make_shared<std::vector<CutSet>>();
+    for (const auto& [id, held] : lane.sets()) {
         if (!held->serving()) {
             continue;
         }
-        CutSet set = led(held->replica());
-        set.since = share.opened.base == mark_.id ? marked(*held) : 0;
-        node_.apply.ask(
-            id, [this, id = id, own, set, parts = share.parts](replica::SetState& state) mutable {
-                state.finish();
-                state.store();
-                set.index = state.machine().applied().value();
-                set.content = content_of(state.machine());
-                add_part(std::move(parts), part_of(set),
-                         set.since == 0 ? state_part(node_.store.snapshot_reader(id))
-                                        : log_part(node_.log, set));
-                own->sets.push_back(std::move(set));
-            });
+        CutSet set = led_set(held->replica());
+        set.since = holding->incremental ? marked(*held) : 0;
+        apply.ask(id, [this, id = id, sets, set,
+                       parts = holding->parts](replica::SetState& state) mutable {
+            state.finish();
+            state.store();
+            set.index = state.machine().applied().value();
+            set.content = content_of(state.machine());
+            add_part(std::move(parts), part_of(set),
+                     set.since == 0 ? state_part(node_.store.snapshot_reader(id))
+                                    : log_part(node_.log, set));
+            sets->push_back(std::move(set));
+        });
     }
-    share.gate = std::make_shared<Gate>();
-    node_.apply.run_there([this, own, gate = share.gate, answered = std::move(answered)]() mutable {
-        node_.loop.post(
-            [own, answered = std::move(answered)]() mutable { answered(encode(*own)); });
-        gate->wait();
+    apply.run_there([this, holding, sets] {
+        node_.loop.post([holding, sets] {
+            std::vector<CutSet>& all = holding->own.sets;
+            all.insert(all.end(), sets->begin(), sets->end());
+            if (--holding->missing == 0) {
+                std::sort(all.begin(), all.end(),
+                          [](const CutSet& a, const CutSet& b) { return a.set < b.set; });
+                std::exchange(holding->answered, nullptr)(encode(holding->own));
+            }
+        });
+        holding->gate->wait();
     });
 }
 
@@ -150,7 +181,7 @@ Result<std::string> BackupSource::release(Share& share) {
     }
     Cut own;
     if (ControlGroup& group = node_.control.group(); group.serving()) {
-        CutSet& set = own.sets.emplace_back(led(*group.replica()));
+        CutSet& set = own.sets.emplace_back(led_set(*group.replica()));
         set.index = group.model().applied.value();
         set.content.level = group.model().level_required;
         add_part(share.parts, part_of(set), text_part(group.newest().snapshot()));
@@ -176,7 +207,10 @@ void BackupSource::read(const Share& share, const CutRequest& request, CutAnswer
 }
 
 void BackupSource::mark(const CutRequest& request, CutAnswered answered) {
-    mark_ = request;
+    {
+        const std::lock_guard lock(mutex_);
+        mark_ = request;
+    }
     on_reader(
         [this, bytes = encode(request)] {
             return write_whole(node_.files, kMarkFile, bytes).map([] { return std::string(); });
@@ -191,10 +225,17 @@ void BackupSource::drop(const std::string& id) {
         }
         reader_.run_there([parts = std::move(share.mapped().parts)] { parts->clear(); });
     }
+    note_shares();
+}
+
+void BackupSource::note_shares() {
+    const std::lock_guard lock(mutex_);
+    mark_comes_ = std::any_of(shares_.begin(), shares_.end(),
+                              [](const auto& share) { return share.second.opened.keep_log; });
 }
 
 void BackupSource::on_tick() {
-    const MonoMs now = node_.core.view().clock.mono_ms();
+    const MonoMs now = node_.core.clock().mono_ms();
     const auto idle = std::find_if(shares_.begin(), shares_.end(), [now](const auto& share) {
         return now - share.second.used_at >= kCutIdleMs;
     });
@@ -224,19 +265,19 @@ void BackupSource::on_reader(absl::AnyInvocable<Result<std::string>()> task, Cut
 }
 
 std::uint64_t BackupSource::marked(const SetReplica& held) const {
+    const std::lock_guard lock(mutex_);
     const std::size_t set = held.id().value();
     const std::uint64_t index = set < mark_.indexes.size() ? mark_.indexes[set] : 0;
     return held.replica().raft().log().compacted().value() <= index ? index : 0;
 }
 
-Index BackupSource::compaction_limit(const SetReplica& held) const {
+Index BackupSource::compaction_limit(const SetReplica& held, bool disk_low) const {
     const Index all = held.replica().applied();
-    if (node_.core.view().disk_low || node_.log.status().used_bytes > node_.kept_bytes_max) {
+    if (disk_low || node_.log.status().used_bytes > node_.kept_bytes_max) {
         return all;
     }
-    if (std::any_of(shares_.begin(), shares_.end(),
-                    [](const auto& share) { return share.second.opened.keep_log; })) {
-        return Index{};  // a mark is about to come
+    if (const std::lock_guard lock(mutex_); mark_comes_) {
+        return Index{};
     }
     const std::uint64_t index = marked(held);
     return index == 0 ? all : Index(index);

@@ -6,8 +6,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 
 #include "cluster/backup/backup_parts.h"
@@ -33,7 +35,7 @@ public:
         Core& core;
         Control& control;
         io::Loop& loop;
-        replica::ApplyThread& apply;
+        std::function<replica::ApplyThread&(GroupId)> apply_of;
         store::Store& store;
         const wal::Log& log;
         wal::Disk& files;
@@ -50,11 +52,12 @@ public:
     // Effect: gives up cuts that are idle.
     void on_tick();
     [[nodiscard]] bool busy() const { return !shares_.empty(); }
-    // The log of the set may be compacted up to here.
-    [[nodiscard]] Index compaction_limit(const SetReplica& held) const;
+    // The log of the set may be compacted up to here. On the set's lane.
+    [[nodiscard]] Index compaction_limit(const SetReplica& held, bool disk_low) const;
 
 private:
     struct Gate;
+    struct Holding;
     struct Share {
         CutRequest opened;
         MonoMs used_at = 0;
@@ -64,6 +67,8 @@ private:
 
     void open(const CutRequest& request, CutAnswered answered);
     void hold(Share& share, CutAnswered answered);
+    void hold_lane(Lane& lane, const std::shared_ptr<Holding>& holding);
+    void note_shares();
     Result<std::string> release(Share& share);
     void read(const Share& share, const CutRequest& request, CutAnswered answered);
     void mark(const CutRequest& request, CutAnswered answered);
@@ -72,11 +77,12 @@ private:
     void on_reader(absl::AnyInvocable<Result<std::string>()> task, CutAnswered answered);
     // Where the last incremental backup ended, if the log goes back to there; else 0.
     [[nodiscard]] std::uint64_t marked(const SetReplica& held) const;
-    [[nodiscard]] CutSet led(const replica::Replica& replica) const;
 
     Of node_;
     BackupFiles files_;
-    CutRequest mark_;  // the kEnd of the last incremental backup
+    mutable std::mutex mutex_;  // Guards the next two, which only the core loop writes.
+    CutRequest mark_;           // the kEnd of the last incremental backup
+    bool mark_comes_ = false;
     std::map<std::string, Share> shares_;
     std::size_t tasks_ = 0;
     replica::ApplyThread reader_;  // without sets: it only runs tasks

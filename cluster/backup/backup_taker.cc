@@ -44,7 +44,7 @@ bool led_throughout(const CutSet& set, const Reports& reports) {
 }
 
 void BackupTaker::take(CutRequest request, CutAnswered answered) {
-    std::erase_if(taken_, [now = core_.view().clock.mono_ms()](const auto& one) {
+    std::erase_if(taken_, [now = core_.clock().mono_ms()](const auto& one) {
         return now - one.second->used_at >= kCutIdleMs;
     });
     if (request.step == CutStep::kOpen) {
@@ -75,7 +75,8 @@ void BackupTaker::take(CutRequest request, CutAnswered answered) {
 
 void BackupTaker::open(const CutRequest& request, CutAnswered answered) {
     std::set<NodeId> leaders;
-    for (const auto& [set, leader] : core_.view().leaders) {
+    for (const GroupId set : core_.options().sets) {
+        const LeaderIs leader = core_.leader_of(set);
         if (!leader.node || !core_.hears(leader.node)) {
             answered(fail("set " + std::to_string(set.value()) + " has no leader"));
             return;
@@ -102,11 +103,11 @@ void BackupTaker::open(const CutRequest& request, CutAnswered answered) {
 
 // When the last leader has answered, all stand still: that is the instant of the cut.
 void BackupTaker::hold(const Shared& taking, const std::set<NodeId>& leaders) {
-    taking->cut.at_ms = core_.view().clock.wall_ms();
-    taking->used_at = core_.view().clock.mono_ms();
+    taking->cut.at_ms = core_.clock().wall_ms();
+    taking->used_at = core_.clock().mono_ms();
     ask_each(taking, leaders, step_of(taking->cut, CutStep::kHold), [this, taking] {
         ask_each(taking, taking->nodes, step_of(taking->cut, CutStep::kRelease), [this, taking] {
-            taking->cut.held_ms = core_.view().clock.mono_ms() - taking->used_at;
+            taking->cut.held_ms = core_.clock().mono_ms() - taking->used_at;
             if (!gave_up(taking)) {
                 control_.view([this, taking](const ClusterView& view) { confirm(taking, view); });
             }
@@ -145,7 +146,7 @@ bool BackupTaker::gave_up(const Shared& taking) {
 }
 
 void BackupTaker::read(const Shared& taking, const CutRequest& request, CutAnswered answered) {
-    taking->used_at = core_.view().clock.mono_ms();
+    taking->used_at = core_.clock().mono_ms();
     if (taking->used_at - taking->touched_at >= kCutTouchMs) {  // for those whose turn is to come
         taking->touched_at = taking->used_at;
         ask_each(taking, taking->nodes, step_of(taking->cut, CutStep::kTouch), [] {});
@@ -164,7 +165,7 @@ void BackupTaker::ask(NodeId node, const CutRequest& request, CutAnswered answer
                          answered = std::move(answered)](Result<std::string> answer) mutable {
         answered(answer ? std::move(answer) : fail("node " + name + ": " + answer.error().message));
     };
-    if (node == core_.view().self) {
+    if (node == core_.options().self) {
         source_.take(request, std::move(named));
         return;
     }

@@ -4,14 +4,47 @@
 #include <utility>
 
 namespace causeway::node {
+namespace {
 
-std::string Scrub::advance(const std::vector<std::uint64_t>& upto) {
+Index index_for(GroupId group, const std::vector<std::uint64_t>& upto) {
+    return Index(group.value() < upto.size() ? upto[group.value()] : 0);
+}
+
+}  // namespace
+
+// Entries that are kept for replicas that are away, or for an incremental backup, go too. Those get
+// the whole state instead.
+void Scrub::advance(const std::vector<std::uint64_t>& upto,
+                    absl::AnyInvocable<void(std::string)> take) {
     if (upto != upto_ && stage_ != Stage::kRewriting) {
         upto_ = upto;
         stage_ = Stage::kApplying;
     }
+    const bool compacts = stage_ == Stage::kCompacting && !node_.backups.busy();
+    const auto on_lane = [wanted = upto_, compacts](Lane& lane) {
+        GroupId behind;
+        for (const auto& [id, held] : lane.sets()) {
+            replica::Replica& replica = held->replica();
+            const Index index = index_for(id, wanted);
+            behind = replica.applied() < index || held->receives_snapshot() ? id : behind;
+            auto batch = compacts ? replica.compact(std::min(held->compaction_limit(), index))
+                                  : std::nullopt;
+            if (batch) {
+                lane.view().ports.append(id, 0, std::move(*batch));
+            }
+        }
+        return behind;
+    };
+    node_.core.ask_lanes(on_lane, [this, upto, asked = upto_, take = std::move(take)](
+                                      const std::vector<GroupId>& behind) mutable {
+        take(asked == upto_ && upto == upto_ ? step(*std::max_element(behind.begin(), behind.end()))
+                                             : "it is busy with another request");
+    });
+}
+
+std::string Scrub::step(GroupId behind) {
     if (stage_ == Stage::kApplying) {
-        if (std::string why = obstacle(); !why.empty()) {
+        if (std::string why = obstacle(behind); !why.empty()) {
             return why;
         }
         rewrite_store();
@@ -33,23 +66,17 @@ std::string Scrub::advance(const std::vector<std::uint64_t>& upto) {
     return "it replaces the segments of its log" + (error.empty() ? "" : ": " + error);
 }
 
-Index Scrub::upto(GroupId group) const {
-    return Index(group.value() < upto_.size() ? upto_[group.value()] : 0);
-}
-
-std::string Scrub::obstacle() const {
-    for (const auto& [id, held] : node_.core.sets()) {
-        if (held->replica().applied() < upto(id) || held->receives_snapshot()) {
-            return "its replica of set " + std::to_string(id.value()) + " has to catch up";
-        }
+std::string Scrub::obstacle(GroupId behind) const {
+    if (behind) {
+        return "its replica of set " + std::to_string(behind.value()) + " has to catch up";
     }
     if (node_.backups.busy()) {
         return "it waits for the end of a backup";
     }
-    if (node_.core.view().disk_low) {
+    if (node_.core.disk_low()) {
         return "its disk has no room to rewrite the store: free some";
     }
-    return node_.core.view().clock.mono_ms() < retry_at_ ? failure_ : std::string();
+    return node_.core.clock().mono_ms() < retry_at_ ? failure_ : std::string();
 }
 
 void Scrub::rewrite_store() {
@@ -59,36 +86,28 @@ void Scrub::rewrite_store() {
         stage_ = rewritten ? Stage::kCompacting : Stage::kApplying;
         if (!rewritten) {
             failure_ = rewritten.error().message + "; it will try again";
-            retry_at_ = node_.core.view().clock.mono_ms() + kRetryMs;
+            retry_at_ = node_.core.clock().mono_ms() + kRetryMs;
         }
     });
 }
 
-// Entries that are kept for replicas that are away, or for an incremental backup, go too. Those get
-// the whole state instead.
 bool Scrub::compact_logs() {
-    const auto compact = [this](replica::Replica& replica, Index limit) {
-        if (auto batch = replica.compact(std::min(limit, upto(replica.group())))) {
-            node_.ports.append(replica.group(), 0, std::move(*batch));
-        }
-    };
     if (node_.backups.busy()) {
         return false;
     }
-    for (const auto& [id, held] : node_.core.sets()) {
-        compact(held->replica(), held->compaction_limit());
-    }
     ControlGroup& group = node_.control.group();
-    const Index wanted = upto(control::kControlGroup);
+    const Index wanted = index_for(control::kControlGroup, upto_);
     bool saved = group.model().applied >= wanted && !group.saving();
     if (group.replica() != nullptr) {
         group.save_soon();
-        compact(*group.replica(), group.compaction_limit());
+        if (auto batch = group.replica()->compact(std::min(group.compaction_limit(), wanted))) {
+            node_.ports.append(control::kControlGroup, 0, std::move(*batch));
+        }
         saved = group.compaction_limit() >= wanted;
     }
     const std::vector<wal::GroupSummary> durable = node_.writer.log().groups();
     return saved && std::all_of(durable.begin(), durable.end(), [this](const auto& log) {
-               return log.compaction.index >= std::min(log.last, upto(log.group));
+               return log.compaction.index >= std::min(log.last, index_for(log.group, upto_));
            });
 }
 

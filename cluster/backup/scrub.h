@@ -23,7 +23,7 @@ public:
     struct Of {
         Core& core;
         Control& control;
-        Ports& ports;
+        NodePorts& ports;
         wal::Writer& writer;
         const BackupSource& backups;
         // Effect: Store::rewrite_files() with all that is applied. It answers on the core loop.
@@ -32,15 +32,17 @@ public:
     explicit Scrub(Of node) : node_(std::move(node)) {}
 
     // `upto` has an index for each group, the control group first. Effect: takes the next step
-    // towards a disk that has nothing which the entries up to there have replaced. Returns what it
-    // waits for, or nothing when it is done. Call it again until then.
-    std::string advance(const std::vector<std::uint64_t>& upto);
+    // towards a disk that has nothing which the entries up to there have replaced. `take` gets what
+    // it waits for, or nothing when it is done. Call it again until then.
+    void advance(const std::vector<std::uint64_t>& upto,
+                 absl::AnyInvocable<void(std::string)> take);
 
 private:
     enum class Stage : std::uint8_t { kApplying, kRewriting, kCompacting, kRetiring };
 
-    [[nodiscard]] Index upto(GroupId group) const;
-    [[nodiscard]] std::string obstacle() const;
+    // `behind`: a set that has not applied what it should; 0: none.
+    std::string step(GroupId behind);
+    [[nodiscard]] std::string obstacle(GroupId behind) const;
     void rewrite_store();
     // True: the durable log and DATA/control begin behind `upto_`.
     bool compact_logs();

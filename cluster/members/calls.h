@@ -21,7 +21,7 @@ public:
     // empty when nothing came.
     using Done = absl::AnyInvocable<void(bool ok, std::string_view body)>;
 
-    Calls(Ports& ports, Clock& clock) : ports_(ports), clock_(clock) {}
+    Calls(NodePorts& ports, Clock& clock) : ports_(ports), clock_(clock) {}
 
     // `done` is called later, never from within.
     void call(NodeId to, std::string method, std::string body, MonoMs limit_ms, Done done);
@@ -39,7 +39,7 @@ private:
     template <typename Over>
     void end_all(Over over);
 
-    Ports& ports_;
+    NodePorts& ports_;
     Clock& clock_;
     std::map<std::uint64_t, Pending> pending_;
     std::uint64_t next_ = 1;

@@ -33,7 +33,7 @@ std::string uuid_text(std::uint64_t uuid) {
     return text;
 }
 
-Control::Control(const ControlOptions& options, Core& core, Clock& clock, Ports& ports,
+Control::Control(const ControlOptions& options, Core& core, Clock& clock, NodePorts& ports,
                  ControlPorts& control)
     : options_(options),
       core_(core),
@@ -52,9 +52,9 @@ Control::Control(const ControlOptions& options, Core& core, Clock& clock, Ports&
 
 void Control::begin() {
     // A group's only voter need not wait for an election.
-    const auto alone = [this](const replica::Replica& replica) {
+    const auto alone = [self = options_.self](const replica::Replica& replica) {
         const auto& voters = replica.raft().configuration().voters;
-        return voters.size() == 1 && voters.front() == options_.self;
+        return voters.size() == 1 && voters.front() == self;
     };
     replica::Replica* own = group_.replica();
     if (own != nullptr && alone(*own)) {
@@ -62,16 +62,18 @@ void Control::begin() {
     }
     on_changed();
     if (core_.options().nodes > 1) {
-        core_.view().wall_at_boot_ms = 0;  // Core may have taken this node for the only one
+        core_.distrust_clocks();  // Core may have taken this node for the only one
     }
     if (own != nullptr && alone(*own)) {
         own->campaign();
     }
-    for (const auto& [id, held] : core_.sets()) {
-        if (alone(held->replica())) {
-            held->replica().campaign();
+    core_.tell_lanes([alone](Lane& lane) {
+        for (const auto& [id, held] : lane.sets()) {
+            if (alone(held->replica())) {
+                held->replica().campaign();
+            }
         }
-    }
+    });
 }
 
 bool Control::belongs(NodeId id, std::uint64_t uuid) const {
@@ -196,8 +198,10 @@ void Control::fetch(NodeId from) {
 }
 
 void Control::on_changed() {
-    core_.view().level = model().level;
-    core_.view().router.keep_to_level(model().level);
+    core_.tell_lanes([level = model().level](Lane& lane) {
+        lane.view().level = level;
+        lane.view().router.keep_to_level(level);
+    });
     const auto cores = std::count_if(model().nodes.begin(), model().nodes.end(),
                                      [](const auto& node) { return node.second.roles.core; });
     if (cores != 0) {
@@ -219,16 +223,19 @@ void Control::set_rules_active(std::uint64_t version) {
 void Control::settle_elections() {
     const bool fit = !model().cluster_id.empty() && model().applied >= own_log_end_ &&
                      (rules_active_ == model().active_rules || CAUSEWAY_BUG(kStandWithOldRules));
-    for (const auto& [id, own] : core_.sets()) {
-        bool held = !fit;
-        const auto known = model().groups.find(id);
-        if (known != model().groups.end() && !known->second.voters.empty() &&
-            known->second.at >= own->replica().raft().configuration_index()) {
-            const auto& voters = known->second.voters;
-            held = held || std::find(voters.begin(), voters.end(), options_.self) == voters.end();
+    std::map<GroupId, Index> left_at;
+    for (const auto& [id, known] : model().groups) {
+        if (!known.voters.empty() && !placement::contains(known.voters, options_.self)) {
+            left_at[id] = known.at;
         }
-        own->hold(held);
     }
+    core_.tell_lanes([fit, left_at](Lane& lane) {
+        for (const auto& [id, own] : lane.sets()) {
+            const auto left = left_at.find(id);
+            own->hold(!fit || (left != left_at.end() &&
+                               left->second >= own->replica().raft().configuration_index()));
+        }
+    });
 }
 
 // After a change of who belongs, an entry behind it shows that the new majority holds all there is.
@@ -242,11 +249,13 @@ void Control::nudge() {
         return raft.leads() && raft.log().commit() == raft.configuration_index() &&
                raft.log().last() == raft.log().commit();
     };
-    for (const auto& [id, held] : core_.sets()) {
-        if (waits(held->replica())) {
-            held->nudge();
+    core_.tell_lanes([waits](Lane& lane) {
+        for (const auto& [id, held] : lane.sets()) {
+            if (waits(held->replica())) {
+                held->nudge();
+            }
         }
-    }
+    });
     if (group_.serving() && waits(*group_.replica())) {
         (void)group_.replica()->propose(SharedBytes{});
     }
@@ -293,12 +302,22 @@ void Control::lead() {
         create();
         return;
     }
-    if (now() - asked_at_ < options_.round_ms) {
+    if (reporting_ || now() - asked_at_ < options_.round_ms) {
         return;
     }
     asked_at_ = now();
+    reporting_ = true;
+    own_report([this](NodeReport own) {
+        reporting_ = false;
+        if (group_.serving()) {
+            steer(std::move(own));
+        }
+    });
+}
+
+void Control::steer(NodeReport own) {
     Reports reports;
-    heard_[options_.self] = Heard{own_report(), now()};
+    heard_[options_.self] = Heard{std::move(own), now()};
     for (const auto& [id, heard] : heard_) {
         if (now() - heard.at <= kReportMs && model().nodes.contains(id)) {
             reports.emplace(id, heard.report);
@@ -398,11 +417,7 @@ void Control::order(const Order& order) {
 }
 
 std::uint32_t Control::level_of(NodeId node) const {
-    if (node == options_.self) {
-        return options_.level;
-    }
-    const auto said = core_.view().levels.find(node);
-    return said == core_.view().levels.end() ? 0 : said->second;
+    return node == options_.self ? options_.level : core_.level_of(node);
 }
 
 std::optional<NodeReport> Control::report_from(NodeId node, std::string_view body) const {
@@ -416,13 +431,13 @@ std::optional<NodeReport> Control::report_from(NodeId node, std::string_view bod
     return report;
 }
 
-NodeReport Control::own_report() const {
+void Control::own_report(absl::AnyInvocable<void(NodeReport)> take) {
     NodeReport report;
     report.id = options_.self;
     report.name = options_.name;
     report.version = options_.version;
     report.boot = options_.boot;
-    report.disk_low = core_.view().disk_low;
+    report.disk_low = core_.disk_low();
     report.control_applied = model().applied;
     report.rules_active = rules_active_;
     report.level = options_.level;
@@ -430,16 +445,29 @@ NodeReport Control::own_report() const {
     if (const MonoMs wait_ms = options_.finish_upgrade_ms; wait_ms != 0) {
         report.finish_in_ms = wait_ms - std::min(wait_ms, now() - started_at_);
     }
-    const auto hears = [this](NodeId id) { return core_.hears(id); };
+    const auto hears = core_.heard_now();
     if (group_.replica() != nullptr) {
         report.groups.push_back(report_of(control::kControlGroup, *group_.replica(), hears));
         report.groups.back().level = model().level;
     }
-    for (const auto& [id, held] : core_.sets()) {
-        report.groups.push_back(report_of(id, held->replica(), hears));
-        report.groups.back().level = held->level();
-    }
-    return report;
+    using Groups = std::vector<GroupReport>;
+    const auto of_lane = [hears](Lane& lane) {
+        Groups groups;
+        for (const auto& [id, held] : lane.sets()) {
+            groups.push_back(report_of(id, held->replica(), hears));
+            groups.back().level = held->level();
+        }
+        return groups;
+    };
+    core_.ask_lanes(of_lane, [report = std::move(report),
+                              take = std::move(take)](const std::vector<Groups>& lanes) mutable {
+        for (const Groups& groups : lanes) {
+            report.groups.insert(report.groups.end(), groups.begin(), groups.end());
+        }
+        std::sort(report.groups.begin(), report.groups.end(),
+                  [](const GroupReport& a, const GroupReport& b) { return a.group < b.group; });
+        take(std::move(report));
+    });
 }
 
 }  // namespace causeway::node

@@ -55,7 +55,7 @@ std::string uuid_text(std::uint64_t uuid);
 
 class Control final : public ControlEnd {
 public:
-    Control(const ControlOptions& options, Core& core, Clock& clock, Ports& ports,
+    Control(const ControlOptions& options, Core& core, Clock& clock, NodePorts& ports,
             ControlPorts& control);
 
     [[nodiscard]] ControlGroup& group() { return group_; }
@@ -69,7 +69,8 @@ public:
     [[nodiscard]] bool belongs(NodeId id, std::uint64_t uuid) const;
     // Of the control group; 0: none is known.
     [[nodiscard]] NodeId leader() const;
-    [[nodiscard]] NodeReport own_report() const;
+    // Effect: `take` gets what this node says of itself, once its lanes have answered.
+    void own_report(absl::AnyInvocable<void(NodeReport)> take);
     // Effect: asks that node for the control state, and takes it if it is newer.
     void fetch(NodeId from);
 
@@ -136,14 +137,13 @@ private:
     [[nodiscard]] std::uint32_t level_of(NodeId node) const;
     [[nodiscard]] std::optional<NodeReport> report_from(NodeId node, std::string_view body) const;
     void lead();
+    void steer(NodeReport own);
     void create();
     void ask_all();
     void remove_silent_gateways(const Reports& reports);
     void record();
     void order(const Order& order);
     void perform(const Order& order, Answered answered);
-    [[nodiscard]] Answer change(const Order& order, replica::Replica& replica,
-                                const GroupReport& report) const;
     void keep_addresses();
     void nudge();
     void settle_elections();
@@ -163,7 +163,7 @@ private:
     ControlOptions options_;
     Core& core_;
     Clock& clock_;
-    Ports& ports_;
+    NodePorts& ports_;
     ControlPorts& control_;
     ControlGroup group_;
     Calls calls_;
@@ -177,6 +177,7 @@ private:
 
     // The leader's.
     bool creating_ = false;
+    bool reporting_ = false;  // the lanes are asked for this round
     struct Heard {
         NodeReport report;
         MonoMs at = 0;

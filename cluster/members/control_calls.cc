@@ -132,25 +132,18 @@ void Control::finish(std::uint64_t id, Answer answer) {
 
 // --- steps -------------------------------------------------------------------------------------
 
-// On the leader of the order's group.
-void Control::perform(const Order& order, Answered answered) {
-    SetReplica* set = core_.find_set(order.step.group);
-    replica::Replica* replica = order.step.group == control::kControlGroup
-                                    ? group_.replica()
-                                    : (set != nullptr ? &set->replica() : nullptr);
-    if (replica == nullptr || !replica->raft().leads()) {
-        answered(refuse("this node does not lead the set"));
-        return;
-    }
-    const GroupReport report =
-        report_of(order.step.group, *replica, [this](NodeId id) { return core_.hears(id); });
-    answered(change(order, *replica, report));
-}
+namespace {
 
-Answer Control::change(const Order& order, replica::Replica& replica,
-                       const GroupReport& report) const {
+// On the loop that has the replica. `held`: null if there is none.
+Answer perform_order(const Order& order, replica::Replica* held,
+                     const std::function<bool(NodeId)>& hears) {
+    if (held == nullptr || !held->raft().leads()) {
+        return refuse("this node does not lead the set");
+    }
+    replica::Replica& replica = *held;
+    const GroupReport report = report_of(order.step.group, replica, hears);
     if (order.step.kind == placement::StepKind::kTransfer) {
-        if (order.step.node == options_.self) {
+        if (order.step.node == replica.raft().id()) {
             return Answer{true, true, {}, "it leads already"};
         }
         const auto member =
@@ -172,6 +165,21 @@ Answer Control::change(const Order& order, replica::Replica& replica,
     }
     return replica.propose_configuration(*to) ? Answer{true, true, {}, "proposed"}
                                               : refuse("another change is under way");
+}
+
+}  // namespace
+
+// On the leader of the order's group.
+void Control::perform(const Order& order, Answered answered) {
+    if (order.step.group == control::kControlGroup) {
+        answered(perform_order(order, group_.replica(), core_.heard_now()));
+        return;
+    }
+    const auto on_lane = [order, hears = core_.heard_now()](Lane& lane) {
+        SetReplica* set = lane.find_set(order.step.group);
+        return perform_order(order, set != nullptr ? &set->replica() : nullptr, hears);
+    };
+    core_.ask_lane(order.step.group, on_lane, std::move(answered));
 }
 
 void Control::transfer(GroupId group, NodeId to, Answered answered) {
@@ -212,7 +220,6 @@ void Control::view(absl::AnyInvocable<void(ClusterView)> take) {
     all->take = std::move(take);
     all->view.self = options_.self;
     all->view.name = options_.cluster;
-    all->view.reports.emplace(options_.self, own_report());
     const auto one_less = [this, all] {
         if (--all->missing != 0) {
             return;
@@ -240,7 +247,11 @@ void Control::view(absl::AnyInvocable<void(ClusterView)> take) {
                         one_less();
                     });
     }
-    one_less();
+    own_report([all, one_less](NodeReport own) {
+        const NodeId self = own.id;
+        all->view.reports.emplace(self, std::move(own));
+        one_less();
+    });
 }
 
 void Control::ask_nodes(const std::string& question,
@@ -296,7 +307,9 @@ void Control::on_call(std::uint64_t connection, NodeId from, std::string_view na
     } else if (!belongs(from, uuid)) {
         reply(connection, call.id, refuse("this node is another one by now"));
     } else if (call.method == "report") {
-        control_.reply(connection, wire::Reply{call.id, true, encode(own_report())});
+        own_report([this, connection, id = call.id](const NodeReport& own) {
+            control_.reply(connection, wire::Reply{id, true, encode(own)});
+        });
     } else if (call.method == "state") {
         control_.reply(connection, wire::Reply{call.id, true, group_.newest().snapshot()});
     } else if (call.method == kExistsMethod) {

@@ -27,7 +27,7 @@ std::map<NodeId, std::string> addresses_in(const control::Model& model) {
 
 }  // namespace
 
-ControlGroup::ControlGroup(NodeId self, Clock& clock, Ports& ports, ControlPorts& control)
+ControlGroup::ControlGroup(NodeId self, Clock& clock, NodePorts& ports, ControlPorts& control)
     : self_(self),
       clock_(clock),
       ports_(ports),

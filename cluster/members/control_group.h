@@ -47,7 +47,7 @@ public:
     // The outcome apply decided, or nullopt: not known, ask again.
     using Done = absl::AnyInvocable<void(const std::optional<control::Outcome>&)>;
 
-    ControlGroup(NodeId self, Clock& clock, Ports& ports, ControlPorts& control);
+    ControlGroup(NodeId self, Clock& clock, NodePorts& ports, ControlPorts& control);
 
     // Effect: this node holds a replica; `machine` is what it has applied, durably.
     void hold(const replica::ReplicaOptions& options, const raft::Start& start,
@@ -113,7 +113,7 @@ private:
 
     NodeId self_;
     Clock& clock_;
-    Ports& ports_;
+    NodePorts& ports_;
     ControlPorts& control_;
     std::unique_ptr<replica::Replica> replica_;
     control::Machine machine_;                        // what the replica has applied

@@ -40,7 +40,7 @@ Result<> Departures::recover(const std::vector<wal::GroupSummary>& log) {
         return std::find_if(log.begin(), log.end(),
                             [group](const wal::GroupSummary& one) { return one.group == group; });
     };
-    for (const GroupId set : core_.options().sets) {
+    for (const GroupId set : lane_.own_sets()) {
         const auto kept = find(record_of(set));
         if (kept == log.end()) {
             continue;
@@ -93,7 +93,7 @@ std::optional<raft::Start> Departures::welcome(GroupId set) {
 }
 
 bool Departures::tick(const control::Model& model) {
-    const MonoMs now = core_.view().clock.mono_ms();
+    const MonoMs now = lane_.view().clock.mono_ms();
     if (asking_ || now - looked_at_ < kDepartureLookMs) {
         return false;
     }
@@ -108,9 +108,9 @@ bool Departures::tick(const control::Model& model) {
         return false;
     }
     suspects_.clear();
-    for (const auto& [set, held] : core_.sets()) {
+    for (const auto& [set, held] : lane_.sets()) {
         const auto members = model.groups.find(set);
-        if (members != model.groups.end() && leaves_out(members->second, core_.view().self)) {
+        if (members != model.groups.end() && leaves_out(members->second, lane_.view().self)) {
             suspects_[set] = held->messages_heard();
         }
     }
@@ -123,7 +123,7 @@ bool Departures::tick(const control::Model& model) {
 void Departures::on_reports(const Reports& reports) {
     asking_ = false;
     for (const auto& [set, heard] : std::exchange(suspects_, {})) {
-        const SetReplica& held = *core_.find_set(set);
+        const SetReplica& held = *lane_.find_set(set);
         const raft::Raft& raft = held.replica().raft();
         const GroupReport* leader = leading(reports, set);
         const bool left = leader != nullptr && leader->settled && leader->term >= raft.term() &&
@@ -140,7 +140,7 @@ void Departures::depart(GroupId set, const raft::Raft& raft) {
     departure.said = raft::HardState{raft.term(), raft.status().vote, Index{}};
     // It may leave again before it has caught up with what it held the first time.
     departure.end = std::max(departure.end, {raft.log().last_term(), raft.log().last()});
-    core_.remove_set(set);
+    lane_.remove_set(set);
     ports_.close_set(set);
     ports_.record(record(set, false), [this, set] { erase(set); });
 }

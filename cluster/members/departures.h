@@ -6,7 +6,7 @@
 // store erases it; the record says "erased". A node that starts and finds "erasing" does them
 // again.
 //
-// Deterministic; core loop only.
+// Deterministic; one for each lane, on that lane's loop.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "cluster/members/steward.h"
-#include "cluster/sets/core.h"
+#include "cluster/sets/lane.h"
 #include "core/base/result.h"
 
 namespace causeway::node {
@@ -27,7 +27,7 @@ public:
     virtual ~DeparturePorts() = default;
     // Effect: appends to the node's log, in order with Ports::append; `done` when it is synced.
     virtual void record(wal::Batch batch, std::function<void()> done) = 0;
-    // Core holds the set no more. Effect: its applied side ends, behind the work it was given.
+    // The lane holds the set no more. Effect: its applied side ends, behind the work it was given.
     virtual void close_set(GroupId set) = 0;
     // Effect: the store has nothing of the closed set, durably. `done(false)`: not now.
     virtual void erase_state(GroupId set, std::function<void(bool)> done) = 0;
@@ -35,7 +35,7 @@ public:
 
 class Departures {
 public:
-    Departures(Core& core, DeparturePorts& ports) : core_(core), ports_(ports) {}
+    Departures(Lane& lane, DeparturePorts& ports) : lane_(lane), ports_(ports) {}
 
     // Effect: takes the records out of the recovered log. Before any set is opened. Error: damage.
     Result<> recover(const std::vector<wal::GroupSummary>& log);
@@ -68,7 +68,7 @@ private:
     void on_erased(GroupId set, bool erased);
     [[nodiscard]] wal::Batch record(GroupId set, bool erased) const;
 
-    Core& core_;
+    Lane& lane_;
     DeparturePorts& ports_;
     std::map<GroupId, Departure> departures_;
     // Replicas that seem to have left, with how many messages each had heard when it was noticed.

@@ -54,7 +54,7 @@ public:
 private:
     [[nodiscard]] bool knows_cluster() const { return !group_.model().cluster_id.empty(); }
     [[nodiscard]] bool has_agreed(NodeId id) const;
-    [[nodiscard]] MonoMs now() const { return core_.view().clock.mono_ms(); }
+    [[nodiscard]] MonoMs now() const { return core_.clock().mono_ms(); }
     void on_state(NodeId from, std::string_view state);
 
     std::map<NodeId, Founder> founders_;

@@ -33,9 +33,10 @@ public:
     // Our way to a peer.
     void on_connected(NodeId peer, std::uint64_t uuid);
     void on_disconnected(NodeId peer);
+    [[nodiscard]] bool is_stranger(NodeId peer) const { return strangers_.contains(peer); }
     [[nodiscard]] bool speaks_to(NodeId peer, const wire::Frame& frame) const {
         const auto* call = std::get_if<wire::Call>(&frame);
-        return !strangers_.contains(peer) ||
+        return !is_stranger(peer) ||
                (call != nullptr && (newcomers_.contains(peer) || call->method == kExistsMethod));
     }
 

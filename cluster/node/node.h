@@ -1,9 +1,9 @@
 // A node of the core: the write-ahead log, the store, the replicas of the sets it holds, and the
 // streams of its gateway loops to every set, here or on other nodes.
 //
-// Threads: open() on the caller's; then a core loop (raft, routing, proposing), an apply thread
-// (the state machines; may wait for RocksDB) and the log's writer are its own. Public functions say
-// where they may be called.
+// Threads: open() on the caller's. Then these are its own: the core loop (the control group and the
+// links), the log's writer, and for each lane a loop (Raft, rules, proposing) and an apply thread
+// (the state machines; may wait for RocksDB). Public functions say where they may be called.
 #pragma once
 
 #include <atomic>
@@ -77,8 +77,8 @@ struct NodeOptions {
     MonoMs balance_ms = 30'000;               // calm before a leadership moves; 0: they stay
     std::shared_ptr<ssl_ctx_st> link_server;  // certs::make_peer_contexts(); empty: no other nodes
     std::shared_ptr<ssl_ctx_st> link_client;
-    // A line that the operator should see: a node refused, no room on the disk. Core loop; must not
-    // block.
+    // A line that the operator should see: a node refused, no room on the disk. Any thread; must
+    // not block.
     std::function<void(const std::string& line)> note;
     std::uint32_t level = kLevel;  // the highest that the program knows
     // So long after its start this node agrees that the level rises by itself; 0: never.
@@ -88,6 +88,7 @@ struct NodeOptions {
     std::function<void(const std::string& line)> too_old;
     std::shared_ptr<keyring::Keyring> keys;  // null: the node has no sealing key
     std::uint32_t sets = 1;                  // fixed for the life of the cluster
+    std::uint32_t lanes = 1;                 // the node takes no more than it has sets
     std::uint64_t random = 1;                // for a new node's identity and the election timeouts
     wal::LogOptions log;
     wal::WriterOptions writer;
@@ -172,6 +173,7 @@ struct OpenError : Error {
     OpenFault fault = OpenFault::kNotNow;
 };
 
+// Large because it is the one door to a node for all other modules. It only passes calls on.
 class Node {
 public:
     // Effect: recovers log and store and starts the threads. Errors: one line that says what to do.
@@ -201,7 +203,7 @@ public:
 
     // Effect: the queues exist with these limits once the set serves; repeated whenever the rule
     // set changes. Any thread.
-    void declare_queues(std::vector<QueueDeclaration> queues);
+    void declare_queues(const std::vector<QueueDeclaration>& queues);
 
     // Effect: links to other nodes from now on use these (certs::PeerTls). With `again` those that
     // are open are closed and made anew: whom we trust has changed. Nothing on a node alone. Any
@@ -216,11 +218,11 @@ public:
     void watch_queues(io::Loop& loop, std::shared_ptr<const std::atomic<std::size_t>> waiters,
                       absl::AnyInvocable<void(const std::vector<std::string>&)> ready);
 
-    // Effect: `done` runs on the core loop, in its next turn. Any thread.
+    // Effect: `done` runs on the core loop, after a turn of every lane. Any thread.
     void ping(io::Task done);
-    // Returns another number than the call before, unless the apply thread is stuck: it has done
-    // nothing since, and the store neither works nor looks for space. Any thread.
-    std::uint64_t apply_pulse();
+    // Returns another number than the call before, unless the lane's apply thread is stuck: it has
+    // done nothing since, and the store neither works nor looks for space. Any thread.
+    std::uint64_t apply_pulse(std::size_t lane);
     // Effect: `take` is called on `loop` with the status. Any thread.
     void status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> take);
     // Effect: `take` is called on `loop` with the sets that have a replica here. Any thread.
@@ -235,7 +237,7 @@ public:
     void transfer(io::Loop& loop, GroupId set, NodeId to, absl::AnyInvocable<void(Answer)> take);
 
     // Effect: `take` is called on `loop` with the rule version the cluster has active, now if there
-    // is one and whenever it is another. One watcher.
+    // is one and whenever it is another.
     void watch_rules(io::Loop& loop, absl::AnyInvocable<void(control::RuleVersion)> take);
     // Effect: `take` is called on `loop` with the documents of the cluster, now and whenever one is
     // changed; what this node knew when it stopped is known at once, also without a leader. Many
@@ -243,7 +245,7 @@ public:
     using SharedDocuments = std::shared_ptr<const control::Documents>;
     void watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocuments)> take);
     // Effect: `take` is called on `loop` with the cluster's format level, now and whenever it
-    // rises. One watcher.
+    // rises.
     void watch_level(io::Loop& loop, absl::AnyInvocable<void(std::uint32_t)> take);
     // Effect: the router evaluates this version. A node that does not evaluate the active one does
     // not stand for election.
@@ -270,7 +272,7 @@ public:
         absl::AnyInvocable<void(const state::QueueSurvey&, const std::vector<GroupId>&)>;
     void survey_queues(io::Loop& loop, const state::QueueSurvey& survey, Surveyed take);
     // Effect: SetReplica::announce() of each, which are in ascending order, in its topic's set.
-    void announce(std::shared_ptr<const std::vector<Announcement>> all);
+    void announce(const std::shared_ptr<const std::vector<Announcement>>& all);
 
     // --- sealing (sealed_control.h), any thread; answers on `loop` -----------------------------
     // They follow the cluster's agreement. propose() seals with them, and view() and the watchers

@@ -1,23 +1,22 @@
-// The heart of a node: the replicas it holds, what it says to the other nodes, and which node leads
-// each set, for its gateway loops. Everything comes in as an event and leaves through Ports, so
-// that the same code runs on threads and sockets (runtime.h) and in the simulator.
+// What a node says to the other nodes and knows of them: who is heard, whose clocks agree, and
+// which node leads each set. It passes frames on to the lanes that hold the sets (lane.h), and
+// tells them what they need of all that. Everything comes in as an event and leaves through ports,
+// so that the same code runs on threads and sockets and in the simulation.
 //
-// Deterministic: time comes from the Clock of its NodeView, chance from the seeds of the groups.
-// Core loop only.
+// Deterministic; core loop only.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
-#include <string>
+#include <type_traits>
+#include <utility>
 #include <vector>
 
-#include <absl/container/flat_hash_map.h>
-
 #include "cluster/control/model.h"
-#include "cluster/sets/ports.h"
-#include "cluster/sets/set_replica.h"
+#include "cluster/sets/lane.h"
 
 namespace causeway::node {
 
@@ -29,7 +28,7 @@ public:
     virtual void on_tick() = 0;
     virtual void end_turn() = 0;
     virtual void on_appended(std::uint64_t seq) = 0;
-    // For the control group, or for a set this node does not hold.
+    // For the control group, or for a set that this node does not hold.
     virtual void step(GroupId group, raft::Message message) = 0;
     virtual void take(NodeId from, wire::SnapshotChunk& chunk) = 0;
     virtual void take(NodeId from, const wire::SnapshotAck& ack) = 0;
@@ -42,87 +41,91 @@ public:
     virtual void on_peer_restarted(NodeId peer) = 0;
 };
 
-struct CoreOptions {
-    NodeId self;
-    std::uint64_t uuid = 0;  // random, of the data directory
-    std::uint64_t boot = 0;
-    std::vector<GroupId> sets;  // of the whole cluster
-    std::size_t nodes = 1;      // of the whole cluster
-    SlotMap slots;
-    MonoMs ping_ms = 500;
-    MonoMs gateway_silence_ms = 8'000;  // then it is declared dead (INV-dead-gateway)
-    MonoMs gateway_gone_ms = 2'000;     // ... after its connection was closed
-};
-
+// Large because it is the one place where the events of links, lanes and the control group meet.
 class Core {
 public:
-    Core(const CoreOptions& options, Clock& clock, Router& router, Ports& ports);
+    // The lanes must exist.
+    Core(const CoreOptions& options, Clock& clock, NodePorts& ports, LaneMail& mail);
 
-    // Effect: the node holds a replica of this set. Before the first event, or later.
-    SetReplica& add_set(const replica::ReplicaOptions& options, const raft::Start& start,
-                        const raft::LogReader& reader, const state::Machine& machine);
-    // Effect: the node holds the replica no more; answers that still come for it are ignored.
-    void remove_set(GroupId id);
-    // Of all replicas, including those that were removed.
-    [[nodiscard]] SetCounters counters() const;
-    [[nodiscard]] SetReplica* find_set(GroupId id);
-    [[nodiscard]] const std::map<GroupId, std::unique_ptr<SetReplica>>& sets() const {
-        return sets_;
-    }
-    [[nodiscard]] NodeView& view() { return view_; }
     // Effect: what concerns the control group goes there. Before the first event; without it
     // nothing of the kind is known. It must outlive this object.
     void attach(ControlEnd& control) { control_ = &control; }
+    [[nodiscard]] const CoreOptions& options() const { return options_; }
+    [[nodiscard]] Clock& clock() const { return clock_; }
     // Effect: so many nodes hold sets.
     void set_nodes(std::size_t nodes) { options_.nodes = nodes; }
+    // Effect: the clocks have to agree anew.
+    void distrust_clocks() { set_wall_at_boot(0); }
+    void set_disk_low(bool low);
+    [[nodiscard]] bool disk_low() const { return disk_low_; }
+
     // The random number of a peer's data directory as it said itself; 0: not heard yet.
     [[nodiscard]] std::uint64_t uuid_of(NodeId peer) const;
+    // The highest level that a peer's program knows; 0: it is not there.
+    [[nodiscard]] std::uint32_t level_of(NodeId peer) const;
     // The peer spoke a moment ago.
     [[nodiscard]] bool hears(NodeId peer) const;
+    // Says the same of this moment, on any thread.
+    [[nodiscard]] std::function<bool(NodeId)> heard_now() const;
     // Of the peer's wall clock, against ours; nullopt: it has not told it lately.
     [[nodiscard]] std::optional<std::int64_t> clock_ahead_ms(NodeId peer) const;
-    [[nodiscard]] const CoreOptions& options() const { return options_; }
+    [[nodiscard]] LeaderIs leader_of(GroupId set) const;
+
+    // --- to the lanes --------------------------------------------------------------------------
+
+    // Effect: every lane runs a copy of `task`.
+    template <typename Task>
+    void tell_lanes(const Task& task) {
+        for (std::size_t lane = 0; lane < options_.lanes; ++lane) {
+            mail_.to_lane(lane, task);
+        }
+    }
+    // Effect: `question` runs on the lane of `set`, and `take` here with what it returned.
+    template <typename Question, typename Take>
+    void ask_lane(GroupId set, Question question, Take take) {
+        ask(options_.lane_of(set), std::move(question), std::move(take));
+    }
+    // The same for every lane. `take` gets a vector of their answers.
+    template <typename Question, typename Take>
+    void ask_lanes(const Question& question, Take take);
+    void tell_lane(GroupId set, LaneMail::LaneTask task) {
+        mail_.to_lane(options_.lane_of(set), std::move(task));
+    }
 
     // --- events --------------------------------------------------------------------------------
 
     // Every 10 ms of the boot clock; after a stall once.
     void on_tick();
-    void on_appended(GroupId group, std::uint64_t seq);
-    void on_applied(replica::Applied& applied);
+    // An append of the control group is durable.
+    void on_appended(std::uint64_t seq);
     void on_frame(NodeId from, wire::Frame& frame);
-    // From a gateway loop of this node, for `message.to`.
-    void on_loop(FromLoop& message);
     // A gateway loop of this node was made: it is told who leads.
     void on_new_loop(wire::LoopId loop);
     // The way out to a peer is open, or was reset with all that was under way.
     void on_connected(NodeId peer);
     void on_disconnected(NodeId peer);
     // The peer's way to us: who it is and what it knows, and that it was reset.
-    // A replica of the peer stands still, since its program is too old: see performs_alike().
-    [[nodiscard]] bool leaves_behind(NodeId peer) const;
     void on_peer_up(NodeId peer, std::uint64_t uuid, std::uint64_t boot,
                     std::uint32_t level = kLevel);
     void on_peer_down(NodeId peer);
-    // The answer to Ports' list_streams, every second while the set is led here.
-    void on_streams(GroupId group, const std::vector<state::LiveStream>& streams);
-
-    // The answers to what Ports was asked about snapshots.
-    void on_snapshot_opened(GroupId group, Index applied);
-    void on_snapshot_pieces(GroupId group, NodeId to, replica::TransferId transfer,
-                            const replica::SnapshotPieces& pieces);
-    void on_snapshot_added(GroupId group, replica::TransferId transfer, std::uint64_t number,
-                           bool added);
-    void on_snapshot_installed(GroupId group);
-
-    // Effect: performs what all groups ask for. Once at the end of each turn with any event.
+    // Once at the end of each turn with any event.
     void end_turn();
 
-    [[nodiscard]] LeaderIs leader_of(GroupId set) const;
+    // --- from the lanes ------------------------------------------------------------------------
+
+    // This node began to serve the set, or with no node in `leader` ceased to.
+    void on_led(const LeaderIs& leader);
+    // For a set of which the node has no replica.
+    void on_not_held(wire::RaftFrame& frame);
+    // The streams of other processes to a set that is served here since `since`.
+    void on_streams(GroupId set, MonoMs since, const std::vector<state::LiveStream>& streams);
+    void send_to_all(const wire::Frame& frame);
 
 private:
     struct Peer {
         std::uint64_t uuid = 0;
         std::uint64_t boot = 0;
+        std::uint32_t level = 0;
         bool up = false;  // their way to us
         MonoMs heard_at = 0;
         MonoMs down_at = 0;
@@ -130,46 +133,55 @@ private:
         MonoMs pinged_at = 0;
     };
 
-    void take(NodeId from, wire::RaftFrame& frame);
-    void take(NodeId from, wire::OpenStream& open);
-    void take(NodeId from, wire::AttachStream& attach);
-    void take(NodeId from, wire::Commands& commands);
-    void take(NodeId from, wire::StreamOpened& opened);
-    void take(NodeId from, wire::Welcome& welcome);
-    void take(NodeId from, wire::StreamRefused& refused);
-    void take(NodeId from, wire::StreamNews& news);
+    template <typename Question, typename Take>
+    void ask(std::size_t index, Question question, Take take);
     void take(NodeId from, wire::Ping& ping);
-    void take(NodeId from, wire::SnapshotChunk& chunk);
-    void take(NodeId from, wire::SnapshotAck& ack);
-    void take(NodeId from, wire::PeerItems& items);
-    void take(NodeId from, wire::PeerItemsAck& ack);
-    void take(NodeId, wire::QueuesReady& ready);
-    void take(NodeId from, wire::ReadRecords& read);
-    void take(NodeId, wire::RecordsRead& read);
-    void take(NodeId, wire::RecordsChanged& changed);
-    void take(NodeId, wire::Call&) {}
-    void take(NodeId, wire::Reply&) {}
-
     template <typename Message>
-    void to_group(NodeId from, Message& message);
-    [[nodiscard]] Sender sender(NodeId node) const;
+    void take(NodeId from, Message& message);
     void learn_leader(const LeaderIs& leader);
+    void set_leader(const LeaderIs& leader);
     void ping();
     void compare_clocks();
-    void watch_gateways();
-    void tell_ready_queues();
-    void tell_changed_records();
+    void set_wall_at_boot(std::uint64_t wall_ms);
 
     CoreOptions options_;
-    NodeView view_;
+    Clock& clock_;
+    NodePorts& ports_;
+    LaneMail& mail_;
     ControlEnd* control_ = nullptr;
-    std::map<GroupId, std::unique_ptr<SetReplica>> sets_;
-    SetCounters of_removed_;
     std::map<NodeId, Peer> peers_;
+    std::map<GroupId, LeaderIs> leaders_;  // of every set, as far as known
+    std::map<GroupId, Term> led_;          // the sets that are served here
+    bool disk_low_ = false;
+    std::uint64_t wall_at_boot_ms_ = 0;  // as in NodeView
     MonoMs pinged_at_ = 0;
-    MonoMs watched_at_ = 0;
     MonoMs agreed_at_ = 0;   // a majority of the clocks
     bool ping_due_ = false;  // who leads has changed
 };
+
+template <typename Question, typename Take>
+void Core::ask(std::size_t index, Question question, Take take) {
+    mail_.to_lane(index, [&mail = mail_, question = std::move(question),
+                          take = std::move(take)](Lane& lane) mutable {
+        mail.to_core([answer = question(lane), take = std::move(take)](Core&) mutable {
+            take(std::move(answer));
+        });
+    });
+}
+
+template <typename Question, typename Take>
+void Core::ask_lanes(const Question& question, Take take) {
+    using Answer = std::invoke_result_t<const Question&, Lane&>;
+    const auto all = std::make_shared<std::pair<std::vector<Answer>, Take>>(std::vector<Answer>(),
+                                                                            std::move(take));
+    for (std::size_t lane = 0; lane < options_.lanes; ++lane) {
+        ask(lane, question, [all, lanes = options_.lanes](Answer answer) {
+            all->first.push_back(std::move(answer));
+            if (all->first.size() == lanes) {
+                all->second(std::move(all->first));
+            }
+        });
+    }
+}
 
 }  // namespace causeway::node

@@ -21,11 +21,11 @@ constexpr MonoMs kCrowdedMs = 500;
 }  // namespace
 
 SetReplica::SetReplica(const replica::ReplicaOptions& options, const raft::Start& start,
-             const raft::LogReader& reader, NodeView& view, const state::Machine& machine)
+                       const raft::LogReader& reader, NodeView& view, const state::Machine& machine)
     : options_(options),
       view_(view),
       replica_(options, start, reader, *this),
-      snapshots_(replica_, view.ports, view.ports,
+      snapshots_(replica_, view.ports.snapshots(), view.ports,
                  [this](NodeId node) { return performs_alike(node); }),
       applied_limits_(machine.limits()) {
     replica_.observe_time(machine.time(), view_.clock.mono_ms());

@@ -4,7 +4,7 @@
 //
 // set_replica.cc the replica and who leads · commands.cc what becomes of commands · exchange.cc the
 // streams to other sets.
-// Deterministic; core loop only.
+// Deterministic; its lane's loop only.
 #pragma once
 
 #include <cstdint>
@@ -38,20 +38,20 @@ struct ExchangeLimits {
     std::size_t from_peers_bytes_max = 16U << 20;
 };
 
-// What all groups of a node share. Belongs to Core, which keeps it true.
+// What the sets of a lane share. It belongs to the Lane, and Core keeps it true.
 struct NodeView {
     Clock& clock;
     Router& router;
     Ports& ports;
-    NodeId self;
+    NodeId self{};
     bool disk_low = false;
     // Wall clock less boot clock, of the node in the middle; 0: no majority was within 10 s of it
     // for a day.
     std::uint64_t wall_at_boot_ms = 0;
-    StateLimits limits;
-    std::vector<QueueDeclaration> queues;
-    SlotMap slots;
-    std::map<GroupId, LeaderIs> leaders;          // of every set, as far as known
+    StateLimits limits{};
+    std::vector<QueueDeclaration> queues{};
+    SlotMap slots{};
+    std::map<GroupId, LeaderIs> leaders{};        // of every set, as far as known
     absl::btree_set<std::string> ready_queues{};  // the other nodes are told at the next tick
     // Records changed in sets led here; told at the next tick.
     struct Changed {

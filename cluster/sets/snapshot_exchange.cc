@@ -11,8 +11,8 @@ constexpr MonoMs kOfferIdleMs = 3'000;
 
 }  // namespace
 
-SnapshotExchange::SnapshotExchange(replica::Replica& replica, SnapshotStore& store, Ports& network,
-                                   CanRead can_read)
+SnapshotExchange::SnapshotExchange(replica::Replica& replica, SnapshotStore& store,
+                                   NodePorts& network, CanRead can_read)
     : replica_(replica), store_(store), network_(network), can_read_(std::move(can_read)) {}
 
 // --- the leader --------------------------------------------------------------------------------

@@ -22,7 +22,7 @@ public:
     using CanRead = std::function<bool(NodeId)>;
 
     // Of `network` only send() is used.
-    SnapshotExchange(replica::Replica& replica, SnapshotStore& store, Ports& network,
+    SnapshotExchange(replica::Replica& replica, SnapshotStore& store, NodePorts& network,
                      CanRead can_read);
 
     void tick(MonoMs now);
@@ -69,7 +69,7 @@ private:
 
     replica::Replica& replica_;
     SnapshotStore& store_;
-    Ports& network_;
+    NodePorts& network_;
     CanRead can_read_;
     bool held_ = false;
 

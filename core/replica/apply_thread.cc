@@ -18,8 +18,8 @@ void ApplyThread::add(GroupId group, std::unique_ptr<SetState> state) {
     states_[group] = std::move(state);
 }
 
-void ApplyThread::start(const char* name) {
-    thread_ = std::thread([this, name] {
+void ApplyThread::start(std::string name) {
+    thread_ = std::thread([this, name = std::move(name)] {
         io::name_thread(name);
         run();
     });

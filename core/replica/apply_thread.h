@@ -1,4 +1,4 @@
-// The apply thread: owns the applied side of its sets and is the only thread that may wait for
+// An apply thread: owns the applied side of a lane's sets. Only such threads may wait for
 // RocksDB. Work and questions come in one queue and are taken in order; after each batch the state
 // machines report. A set whose entries have to wait for a gateway loop is parked, with
 // all that follows for it, and the other sets go on. Only run_there() waits for every set.
@@ -14,6 +14,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <string>
 #include <thread>
 #include <variant>
 #include <vector>
@@ -35,8 +36,8 @@ public:
 
     // Before start(); the Kv behind the machine must outlive this object.
     void add(GroupId group, std::unique_ptr<SetState> state);
-    // `name`: of the thread, a literal.
-    void start(const char* name = "apply");
+    // `name`: of the thread.
+    void start(std::string name = "apply");
     // Effect: what is queued is still done and stored; then the thread ends.
     void stop();
 

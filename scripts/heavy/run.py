@@ -34,6 +34,8 @@ class Run:
     def __init__(self, options: argparse.Namespace, folder: Path, network: Network) -> None:
         self.options, self.folder, self.began = options, folder, time.monotonic()
         self.nodes = Nodes(folder, network, options.sets, options.upgrade_from or options.program)
+        if not options.upgrade_from:
+            self.nodes.cluster.mix_lanes()
         self.devices = Devices(self.nodes, options.rate, options.seed)
         self.bulk = Bulk(self.nodes, options.program, options.seed)
         self.faults = Faults(self.nodes, network, self.devices, self.bulk, options.seed, self.say)

@@ -181,6 +181,15 @@ class Cluster:
                         "prefix": list(prefix)}) + "\n")
         return cls(folder)
 
+    def mix_lanes(self) -> Self:
+        """Whatever the machine, the nodes get two lanes, one, and one for each set in turn."""
+        for node in self.nodes:
+            file = node.folder / "config.json"
+            config = json.loads(file.read_text())
+            config["cluster"].setdefault("lanes", (2, 1, 64)[(node.number - 1) % 3])
+            file.write_text(json.dumps(config, indent=2) + "\n")
+        return self
+
     def __enter__(self) -> Self:
         return self
 

@@ -238,7 +238,7 @@ def test_wrong_options_leave_nothing():
                 "--nodes a,b,c:x": "'c:x' is no address", "--nodes a,b,0.0.0.0": "no address",
                 "--nodes 10.0.0.1,10.0.0.2,10.0.0.300": "no address", "--host 'a\"b'": "not a DNS name",
                 "--bind hub.example.com": "--bind: must be", "--port 8080": "8080", "--port 70000": "--port",
-                "--sets 2": "--nodes", "--certificates --device a:b,a_b": "the certificate of a_b"}.items():
+                "--sets 65": "--sets", "--certificates --device a:b,a_b": "the certificate of a_b"}.items():
             said = site.sh(f"causeway init hub {options}", 2)
             assert words in said and not (site.folder / "hub").exists(), (options, said)
 

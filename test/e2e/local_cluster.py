@@ -20,11 +20,11 @@ class LocalCluster(Cluster):
     own_folder = None
 
     @classmethod
-    def fresh(cls, program, nodes=3, sets=4, rules_dir=None, overrides=None, **more):
+    def fresh(cls, program, nodes=3, sets=4, rules_dir=None, overrides=None, lanes=True, **more):
         folder = pathlib.Path(tempfile.mkdtemp(prefix="causeway-cluster-"))
         cluster = cls.make(folder / "c", nodes, sets, program, rules_dir, overrides, **{"hosts": own_hosts(), **more})
         cluster.own_folder = folder
-        return cluster
+        return cluster.mix_lanes() if lanes else cluster
 
     def __enter__(self):
         try:

@@ -114,7 +114,7 @@ class Load:
 
 @contextlib.contextmanager
 def loaded_cluster():
-    with LocalCluster.fresh(options.older, sets=SETS, overrides=SMALL) as cluster:
+    with LocalCluster.fresh(options.older, sets=SETS, overrides=SMALL, lanes=False) as cluster:
         load = Load(cluster)
         try:
             yield cluster, load

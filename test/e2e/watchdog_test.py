@@ -104,6 +104,19 @@ def test_no_loop_hangs_unnoticed():
             assert hub.process.wait(60) == 0
 
 
+def test_a_lane_that_hangs_is_noticed():
+    hub = Hub(PROGRAM, config={"cluster": {"sets": 2, "lanes": 2}})
+    with manager_of(hub) as manager, hub:
+        threads = {(task / "comm").read_text().strip(): int(task.name)
+                   for task in pathlib.Path(f"/proc/{hub.pid}/task").iterdir()}
+        for name, between_turns, words in (("lane-1", waits_for_events, "or a lane has not turned"),
+                                           ("apply-1", sleeps, "an apply thread has not turned")):
+            with halted(threads[name], between_turns):
+                hub.await_logged(words)
+            heard(manager)
+            wait_until("fed again", lambda: b"WATCHDOG=1" in heard(manager), 60)
+
+
 def test_a_stuck_apply_thread_is_noticed():
     hub = Hub(PROGRAM)
     with manager_of(hub) as manager, hub:

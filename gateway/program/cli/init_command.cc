@@ -5,6 +5,7 @@
 #include <CLI/CLI.hpp>
 
 #include "core/base/one_line.h"
+#include "core/io/processors.h"
 #include "gateway/program/cli/commands.h"
 #include "gateway/program/cli/init_folder.h"
 #include "gateway/program/cli/standard_output.h"
@@ -53,9 +54,11 @@ void add_init_command(CLI::App& app, int& exit_code) {
              "Names and addresses by which clients reach the hub [those of this machine]");
     CLI::Option* nodes = add_list("--nodes", options.nodes,
                                   "Make a cluster: HOST or HOST:PORT of 3 to 7 nodes, with commas");
-    command->add_option("--sets", options.sets, "The cluster's sets, which cannot change later [3]")
-        ->check(CLI::Range(1, 64))
-        ->needs(nodes);
+    command
+        ->add_option("--sets", options.sets,
+                     "The hub's sets, which cannot change later [as many as fit this machine]")
+        ->check(CLI::Range(1, 64));
+    options.processors = io::usable_processors();
     command->add_option("--product", options.product,
                         "The devices' product, and the first level of their topics [devices]");
     add_list("--device", options.devices, "The first devices [dev1]");

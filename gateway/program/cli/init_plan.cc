@@ -213,6 +213,12 @@ std::string init_listener(const InitOptions& options, const char* type, const En
 }
 
 std::string init_cluster(const InitPlan& plan, const InitNode& node) {
+    const bool alone = plan.nodes.size() == 1;
+    const std::uint32_t fitting = std::max(lanes_for(plan.options.processors), alone ? 1U : 3U);
+    const std::uint32_t sets = plan.options.sets != 0 ? plan.options.sets : fitting;
+    if (alone) {
+        return sets == 1 ? "" : absl::StrCat("\n  ", R"("cluster": { "sets": )", sets, " },");
+    }
     std::vector<std::string> lines;
     lines.reserve(plan.nodes.size());
     for (const InitNode& one : plan.nodes) {
@@ -223,7 +229,7 @@ std::string init_cluster(const InitPlan& plan, const InitNode& node) {
         init_is_address(node.address.host)
             ? ""
             : absl::StrCat(R"( "bind": ")", Endpoint{node.bind, node.address.port}.text(), "\",");
-    return absl::StrReplaceAll(kInitCluster, {{"<sets>", std::to_string(plan.options.sets)},
+    return absl::StrReplaceAll(kInitCluster, {{"<sets>", std::to_string(sets)},
                                               {"<bind>", bind},
                                               {"<nodes>", absl::StrJoin(lines, ",\n")}});
 }
@@ -287,7 +293,7 @@ std::string init_config_text(const InitPlan& plan, const InitNode& node) {
                                {{"<id>", node.name.empty() ? "node1" : node.name},
                                 {"<listeners>", absl::StrJoin(listeners, ",\n")},
                                 {"<api>", Endpoint{node.bind, options.api_port}.text()},
-                                {"<cluster>", node.name.empty() ? "" : init_cluster(plan, node)}});
+                                {"<cluster>", init_cluster(plan, node)}});
 }
 
 std::string init_bootstrap_text(const InitPlan& plan) {

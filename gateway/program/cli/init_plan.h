@@ -17,7 +17,8 @@ struct InitOptions {
     bool certificates = false;
     std::vector<std::string> hosts;  // further names of the server's certificate
     std::vector<std::string> nodes;  // HOST or HOST:PORT; none: one hub alone
-    std::uint32_t sets = 3;
+    std::uint32_t sets = 0;          // 0: as many as fit `processors`
+    unsigned processors = 1;
     std::string product = "devices";
     std::vector<std::string> devices{"dev1"};
     std::vector<std::string> apps{"app1"};

@@ -239,7 +239,8 @@ std::string read_cluster(const Json& json, node::NodeOptions& out, certs::PeerTl
     constexpr std::uint64_t kReplicasMax = 7;
     Section section(json, "cluster");
     section.text("name", out.cluster);
-    section.number("sets", out.sets, 1, kSetsMax);
+    section.number("sets", out.sets, 0, kSetsMax);
+    section.number("lanes", out.lanes, 0, kSetsMax);
     section.number("replicas", out.voters_per_set, 1, kReplicasMax);
     section.seconds("balance_leaders_after_s", out.balance_ms, 0, 86'400);
     section.number("kept_entries", out.kept_entries, 0, 100'000'000);
@@ -426,9 +427,13 @@ Config::Config() {
     node.limits.inbox_messages_max = 1'000'000'000;
     node.limits.inbox_bytes_max = 256U << 20;
     node.limits.all_inboxes_bytes_max = 0;  // by the disk: state_limits_on()
+    node.lanes = 0;
     gateway.loops = 0;
     gateway.shard.auth.flapping.out_ms = 300'000;
 }
+
+// A lane has two threads, and the gateway loops need processors too.
+std::uint32_t lanes_for(unsigned processors) { return std::clamp(processors / 2, 1U, 16U); }
 
 bool Endpoint::is_loopback() const { return io::is_loopback(host); }
 

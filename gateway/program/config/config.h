@@ -143,6 +143,9 @@ Config default_config(const std::string& data_dir);
 // The limits of each set where the data directory's file system has so many bytes in all.
 StateLimits state_limits_on(std::uint64_t disk_bytes, const Config& config);
 
+// The lanes that fit a machine, and so the fewest sets with which a hub makes full use of it.
+[[nodiscard]] std::uint32_t lanes_for(unsigned processors);
+
 // Effect: parses and checks, without the variables that load_config() adds. The error is one line:
 // "FILE: path.of.key: what is wrong and what to do".
 Result<Config> parse_config(const std::string& file, const std::string& text);

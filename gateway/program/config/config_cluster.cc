@@ -17,6 +17,13 @@ void check_cluster(Section& section, const node::NodeOptions& out,
     if (out.voters_per_set % 2 == 0) {
         section.fault("replicas", "must be odd: an even number bears no more losses than one less");
     }
+    if (out.cluster.empty() && out.members.empty() && out.seeds.empty() && out.port == 0 &&
+        out.bind_host.empty() && tls.certificate.empty()) {
+        return;  // a hub that runs alone
+    }
+    if (out.sets == 0) {
+        section.fault("sets", "must be 1 to 64 in a cluster, and the same on each of its nodes");
+    }
     if (out.cluster.empty() || (out.members.empty() && out.seeds.empty())) {
         section.fault("nodes",
                       "a cluster needs a name and its nodes, the same list on each; one that joins "

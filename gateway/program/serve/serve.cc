@@ -58,6 +58,7 @@
 #include "gateway/program/serve/service_manager.h"
 #include "gateway/program/serve/sinks.h"
 #include "gateway/program/serve/standing.h"
+#include "gateway/program/serve/start_obstacles.h"
 #include "gateway/program/serve/watchdog.h"
 
 namespace causeway::root {
@@ -209,6 +210,7 @@ Result<> Hub::open() {
     if (!origin) {
         return tl::unexpected(origin.error());
     }
+    config_.node.sets = sets_to_open(config_.node);
     if (!origin->id.empty()) {
         spdlog::info("the data began with backup {}, and has its {} sets", origin->id,
                      origin->sets);
@@ -312,6 +314,7 @@ Result<> Hub::open_node(const std::string& restored_from) {
     options.restored_from = restored_from;
     options.store_files_max = descriptors_.store_files();
     options.random = seed_;
+    options.lanes = options.lanes != 0 ? options.lanes : lanes_for(io::usable_processors());
     options.keys = keys_.ring();
     options.recorder = &ring_;
     router_.set_recorder(&ring_);
@@ -497,8 +500,12 @@ std::vector<Standing> Hub::standings() const {
 
 // The threads that only write files are not watched: a restart does not help a slow or full disk.
 void Hub::start_watchdog() {
-    watchdog_.watch_pulse("the apply thread", [this] { return node_->apply_pulse(); });
-    watchdog_.watch("the core loop", [this](io::Task done) { node_->ping(std::move(done)); });
+    for (std::size_t lane = 0; lane < node_->lanes(); ++lane) {
+        watchdog_.watch_pulse(node_->lanes() == 1 ? "the apply thread" : "an apply thread",
+                              [this, lane] { return node_->apply_pulse(lane); });
+    }
+    watchdog_.watch(node_->lanes() == 1 ? "the core loop" : "the core loop or a lane",
+                    [this](io::Task done) { node_->ping(std::move(done)); });
     watchdog_.watch("the sink loop", [this](io::Task done) { sinks_.ping(std::move(done)); });
     watchdog_.watch("a gateway loop", [this](io::Task done) {
         gateway_->status(admin_,

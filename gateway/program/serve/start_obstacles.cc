@@ -19,8 +19,10 @@
 #include <nlohmann/json.hpp>
 
 #include "cluster/backup/backup_origin.h"
+#include "cluster/members/admission.h"
 #include "cluster/members/level_mark.h"
 #include "cluster/node/data_fit.h"
+#include "core/io/processors.h"
 #include "core/io/text_file.h"
 #include "core/wal/disk.h"
 #include "gateway/program/config/bindings.h"
@@ -113,7 +115,7 @@ Result<> check_contents(const Config& config) {
     if (!origin) {
         return tl::unexpected(origin.error());
     }
-    options.sets = origin->id.empty() ? options.sets : origin->sets;
+    options.sets = origin->id.empty() ? sets_to_open(options) : origin->sets;
     UnlockedFiles files(folder);
     return node::check_data(options, !config.link_tls.certificate.empty(), files);
 }
@@ -210,6 +212,16 @@ void look_at_binding(Binding& binding, const std::string& data_dir, std::vector<
 }
 
 }  // namespace
+
+std::uint32_t sets_to_open(const node::NodeOptions& options) {
+    if (options.sets != 0) {
+        return options.sets;
+    }
+    UnlockedFiles files(options.data_dir);
+    const auto stored = node::stored_control(files);
+    return stored && stored->model().sets != 0 ? stored->model().sets
+                                               : lanes_for(io::usable_processors());
+}
 
 std::vector<Obstacle> start_obstacles(const Config& config) {
     std::vector<Obstacle> found;

@@ -18,4 +18,7 @@ struct Obstacle {
 // The log, the store and the audit log are not read.
 [[nodiscard]] std::vector<Obstacle> start_obstacles(const Config& config);
 
+// `cluster.sets`. Where that is 0: as many as the data has, or for new data as fit this machine.
+[[nodiscard]] std::uint32_t sets_to_open(const node::NodeOptions& options);
+
 }  // namespace causeway::root

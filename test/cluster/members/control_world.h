@@ -112,14 +112,72 @@ public:
     std::uint64_t route(const Publish&, SetMs, std::string&) override { return 0; }
 };
 
-class TestNode final : public Ports, public ControlPorts, public Clock {
+// A Core with one lane on the same thread. What the lane has for Core waits until take_mail().
+class OneLane : public Ports, public SnapshotStore, public LaneMail {
+public:
+    void make_core(CoreOptions options, Clock& clock) {
+        core.reset();
+        for_core_.clear();
+        lane = std::make_unique<Lane>(
+            options, 0, NodeView{.clock = clock, .router = rules, .ports = *this}, *this);
+        core = std::make_unique<Core>(options, clock, *this, *this);
+    }
+    void take_mail() {
+        while (core && !for_core_.empty()) {
+            CoreTask task = std::move(for_core_.front());
+            for_core_.pop_front();
+            task(*core);
+        }
+    }
+    void tick() {
+        lane->on_tick();
+        core->on_tick();
+    }
+    void end_turn() {
+        take_mail();
+        core->end_turn();
+        lane->end_turn();
+        take_mail();
+    }
+
+    void to_lane(std::size_t, LaneTask task) override { task(*lane); }
+    void frame_to_lane(std::size_t, NodeId from, wire::Frame& frame) override {
+        lane->on_frame(from, frame);
+    }
+    void to_core(CoreTask task) override { for_core_.push_back(std::move(task)); }
+
+    SnapshotStore& snapshots() override { return *this; }
+    void apply(GroupId, replica::Work) override {}
+    void list_streams(GroupId) override {}
+    void open_snapshot(GroupId) override {}
+    void close_snapshot(GroupId) override {}
+    void read_snapshot(GroupId, NodeId, replica::TransferId,
+                       const replica::SnapshotRead&) override {}
+    void take_snapshot(GroupId, bool) override {}
+    void add_snapshot(GroupId, replica::TransferId, std::uint64_t, const SharedBytes&) override {}
+    void install_snapshot(GroupId, const raft::SnapshotMeta&) override {}
+    void tell_loop(wire::LoopId, ToLoop) override {}
+    void tell_loops(const ToLoop&) override {}
+    void queues_ready(std::vector<std::string>) override {}
+    void sinks_ready(GroupId, std::vector<std::string>) override {}
+    void role_changed(GroupId, bool) override {}
+
+    NoRules rules;
+    std::unique_ptr<Lane> lane;
+    std::unique_ptr<Core> core;  // null: the process does not run
+
+private:
+    std::deque<CoreTask> for_core_;
+};
+
+class TestNode final : public OneLane, public ControlPorts, public Clock {
 public:
     TestNode(World& world, std::uint64_t id, bool founder);
     void start();
     void stop();
     // Effect: the data directory is empty, and so another one.
     void wipe();
-    // As Node::Runtime does: marks the required level, or ends if its program is too old for it.
+    // As ControlHost does: marks the required level, or ends if its program is too old for it.
     void mind_level();
 
     NodeId id;
@@ -135,7 +193,6 @@ public:
     std::uint32_t level = kLevel;
     MonoMs finish_upgrade_ms = 3'600'000;
     // The process; null: it does not run.
-    std::unique_ptr<Core> core;
     std::unique_ptr<Control> control;
     std::uint64_t installed = 0;
 
@@ -153,25 +210,9 @@ public:
     void open_group(GroupId group) override;
     void reply(std::uint64_t connection, const wire::Reply& reply) override;
 
-    void apply(GroupId, replica::Work) override {}
-    void list_streams(GroupId) override {}
-    void open_snapshot(GroupId) override {}
-    void close_snapshot(GroupId) override {}
-    void read_snapshot(GroupId, NodeId, replica::TransferId,
-                       const replica::SnapshotRead&) override {}
-    void take_snapshot(GroupId, bool) override {}
-    void add_snapshot(GroupId, replica::TransferId, std::uint64_t, const SharedBytes&) override {}
-    void install_snapshot(GroupId, const raft::SnapshotMeta&) override {}
-    void tell_loop(wire::LoopId, ToLoop) override {}
-    void tell_loops(const ToLoop&) override {}
-    void queues_ready(std::vector<std::string>) override {}
-    void sinks_ready(GroupId, std::vector<std::string>) override {}
-    void role_changed(GroupId, bool) override {}
-
 private:
     [[nodiscard]] replica::ReplicaOptions options() const;
     World& world_;
-    NoRules rules_;
 };
 
 class World {
@@ -225,8 +266,8 @@ public:
         }
         for (auto& one : nodes) {
             if (one->core) {
-                one->core->on_tick();
-                one->core->end_turn();
+                one->tick();
+                one->end_turn();
                 one->mind_level();
             }
         }
@@ -296,7 +337,7 @@ inline void TestNode::start() {
     core_options.uuid = uuid;
     core_options.boot = boot;
     core_options.nodes = founder ? 3 : 1;
-    core = std::make_unique<Core>(core_options, *this, rules_, *this);
+    make_core(core_options, *this);
     ControlOptions made;
     made.self = id;
     made.uuid = uuid;
@@ -363,11 +404,11 @@ inline void TestNode::wipe() {
     image.reset();
 }
 
-inline void TestNode::append(GroupId group, std::uint64_t seq, wal::Batch batch) {
+inline void TestNode::append(GroupId, std::uint64_t seq, wal::Batch batch) {
     installed += batch.replaces_log ? 1 : 0;
     log->append(batch);
     if (seq != 0) {
-        world_.later(id, [this, group, seq] { core->on_appended(group, seq); });
+        world_.later(id, [this, seq] { core->on_appended(seq); });
     }
 }
 

@@ -31,8 +31,9 @@ struct LeftNode final : DeparturePorts {
         CoreOptions options;
         options.self = NodeId(1);
         options.sets = {kMoved};
-        core.emplace(options, world.node(1), rules, world.node(1));
-        departures.emplace(*core, *this);
+        test::TestNode& ports = world.node(1);
+        lane.emplace(options, 0, NodeView{.clock = ports, .router = rules, .ports = ports}, ports);
+        departures.emplace(*lane, *this);
         std::vector<wal::GroupSummary> recovered;
         recovered.reserve(log.size());
         for (const auto& [group, summary] : log) {
@@ -51,7 +52,7 @@ struct LeftNode final : DeparturePorts {
         options.group = kMoved;
         options.raft.id = NodeId(1);
         options.erased = departures->erased_end(kMoved);
-        core->add_set(options, start, *entries, state::Machine(kv));
+        lane->add_set(options, start, *entries, state::Machine(kv));
     }
     void look(const std::function<void()>& meanwhile = [] {}) {
         world.run(2'000);
@@ -76,12 +77,12 @@ struct LeftNode final : DeparturePorts {
         open(*start);
     }
     bool votes_for(std::uint64_t last) {
-        SetReplica& group = *core->find_set(kMoved);
+        SetReplica& group = *lane->find_set(kMoved);
         group.step(
             {NodeId(3), NodeId(1), Term(6), raft::VoteRequest{Index(last), Term(4), false, true}});
         return group.replica().status().vote == NodeId(3);
     }
-    bool holds() { return core->find_set(kMoved) != nullptr; }
+    bool holds() { return lane->find_set(kMoved) != nullptr; }
 
     void record(wal::Batch batch, std::function<void()> done) override {
         disk.emplace_back([this, batch = std::move(batch), done = std::move(done)] {
@@ -113,7 +114,7 @@ struct LeftNode final : DeparturePorts {
     std::deque<std::function<void()>> disk;
     control::Model model;
     GroupReport leader;
-    std::optional<Core> core;
+    std::optional<Lane> lane;
     std::optional<Departures> departures;
 };
 
@@ -156,7 +157,7 @@ TEST(Departures, NothingIsErasedWhileThereIsADoubt) {
     }
     LeftNode called;
     called.look([&] {
-        called.core->find_set(kMoved)->step({NodeId(2), NodeId(1), Term(5), raft::Heartbeat{}});
+        called.lane->find_set(kMoved)->step({NodeId(2), NodeId(1), Term(5), raft::Heartbeat{}});
     });
     EXPECT_TRUE(called.holds());
 }
@@ -182,7 +183,7 @@ TEST(Departures, AnEmptyReplicaDoesNotStandHoweverOftenItHasLeft) {
         node.finish();
         node.come_back();
     }
-    replica::Replica& replica = node.core->find_set(kMoved)->replica();
+    replica::Replica& replica = node.lane->find_set(kMoved)->replica();
     replica.step({NodeId(2), NodeId(1), Term(5), raft::Heartbeat{}});
     replica.step({NodeId(2), NodeId(1), Term(5), raft::TimeoutNow{}});
     replica.campaign();

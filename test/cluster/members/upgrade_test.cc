@@ -55,7 +55,7 @@ TEST(Upgrade, ANewClusterBeginsAtWhatAllFoundersKnow) {
         world.start_all();
         ASSERT_TRUE(world.until([&] { return world.agreed(); }));
         EXPECT_EQ(world.node(1).control->model().level, level);
-        EXPECT_EQ(world.node(1).core->view().level, level);
+        EXPECT_EQ(world.node(1).lane->view().level, level);
     }
 }
 

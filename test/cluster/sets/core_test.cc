@@ -82,11 +82,11 @@ TEST_F(CoreTest, ThreeClocksThatDifferGiveNoTime) {
 TEST_F(CoreTest, ANewSetDoesNotServeWithoutTime) {
     lead_the_set();
     run(5 * kSecondMs);
-    ASSERT_TRUE(core_->find_set(kSet)->replica().lacks_time());
-    EXPECT_FALSE(core_->find_set(kSet)->serving());
+    ASSERT_TRUE(lane->find_set(kSet)->replica().lacks_time());
+    EXPECT_FALSE(lane->find_set(kSet)->serving());
     ping(2, 0);
     run(kSecondMs);
-    EXPECT_TRUE(core_->find_set(kSet)->serving());
+    EXPECT_TRUE(lane->find_set(kSet)->serving());
 }
 
 // One that had a time waits, too, when it was just started: how long it was down nobody knows. Then
@@ -94,10 +94,10 @@ TEST_F(CoreTest, ANewSetDoesNotServeWithoutTime) {
 TEST_F(CoreTest, AfterAStartASetWaitsForTheTimeForAWhile) {
     lead_the_set(1'700'000'000'000);
     run(9 * kSecondMs);
-    EXPECT_TRUE(core_->find_set(kSet)->replica().lacks_time());
+    EXPECT_TRUE(lane->find_set(kSet)->replica().lacks_time());
     run(2 * kSecondMs);
-    EXPECT_TRUE(core_->find_set(kSet)->serving());
-    EXPECT_FALSE(core_->find_set(kSet)->replica().lacks_time());
+    EXPECT_TRUE(lane->find_set(kSet)->serving());
+    EXPECT_FALSE(lane->find_set(kSet)->replica().lacks_time());
 }
 
 // A replica on an older program performs entries in its own way, and would drift apart.
@@ -107,21 +107,21 @@ TEST_F(CoreTest, ASetKeepsToTheOldestProgramOfItsReplicas) {
         run(kSecondMs);
         return state_->machine().limits();
     };
-    core_->view().limits.all_inboxes_bytes_max = kAll;
-    core_->on_peer_up(NodeId(2), 2, 1, 0);
+    lane->view().limits.all_inboxes_bytes_max = kAll;
+    core->on_peer_up(NodeId(2), 2, 1, 0);
     learner_ = NodeId(2);
     lead_the_set();
     ping(2, 0);
     run(2 * kSecondMs);
-    ASSERT_TRUE(core_->find_set(kSet)->serving());
+    ASSERT_TRUE(lane->find_set(kSet)->serving());
     EXPECT_EQ(limits().level, 0U);
     EXPECT_EQ(limits().all_inboxes_bytes_max, StateLimits{}.all_inboxes_bytes_max);
-    core_->on_peer_down(NodeId(2));
+    core->on_peer_down(NodeId(2));
     EXPECT_EQ(limits().level, 0U) << "nobody knows with what program it comes back";
-    core_->on_peer_up(NodeId(2), 2, 2);
+    core->on_peer_up(NodeId(2), 2, 2);
     EXPECT_EQ(limits().level, kLevel);
     EXPECT_EQ(limits().all_inboxes_bytes_max, kAll);
-    core_->on_peer_down(NodeId(2));
+    core->on_peer_down(NodeId(2));
     EXPECT_EQ(limits().level, kLevel);
 }
 
@@ -131,40 +131,40 @@ TEST_F(CoreTest, WhoComesBackWithAnOlderProgramIsToldNothing) {
     lead_the_set();
     ping(2, 0);
     run(5 * kSecondMs);
-    ASSERT_TRUE(core_->find_set(kSet)->serving());
+    ASSERT_TRUE(lane->find_set(kSet)->serving());
     ASSERT_EQ(state_->machine().limits().level, kLevel);
-    EXPECT_FALSE(core_->leaves_behind(voter_));
+    EXPECT_FALSE(lane->leaves_behind(voter_));
     const auto heard = [&] {
         heard_by_voter_ = 0;
         run(5 * kSecondMs);
         return heard_by_voter_;
     };
     EXPECT_NE(heard(), 0);
-    core_->on_peer_down(voter_);
-    core_->on_connected(voter_);
+    core->on_peer_down(voter_);
+    core->on_connected(voter_);
     EXPECT_EQ(heard(), 0) << "nor while nobody knows what it runs";
-    core_->on_peer_up(voter_, 2, 2, 0);
+    core->on_peer_up(voter_, 2, 2, 0);
     EXPECT_EQ(heard(), 0);
-    EXPECT_TRUE(core_->leaves_behind(voter_));
-    core_->on_peer_down(voter_);
-    core_->on_peer_up(voter_, 2, 3);
+    EXPECT_TRUE(lane->leaves_behind(voter_));
+    core->on_peer_down(voter_);
+    core->on_peer_up(voter_, 2, 3);
     EXPECT_NE(heard(), 0);
-    EXPECT_TRUE(core_->find_set(kSet)->serving());
+    EXPECT_TRUE(lane->find_set(kSet)->serving());
 }
 
 // It was proposed to all when all knew it: what is logged behind it must not take it back.
 TEST_F(CoreTest, ALevelThatIsProposedStaysWhoeverLeavesBeforeItIsApplied) {
-    core_->on_peer_up(NodeId(2), 2, 1, 0);
+    core->on_peer_up(NodeId(2), 2, 1, 0);
     learner_ = NodeId(2);
     lead_the_set();
     ping(2, 0);
     run(3 * kSecondMs);
-    ASSERT_TRUE(core_->find_set(kSet)->serving());
+    ASSERT_TRUE(lane->find_set(kSet)->serving());
     ASSERT_EQ(state_->machine().limits().level, 0U);
     log_hangs_ = true;
-    core_->on_peer_up(NodeId(2), 2, 2);
+    core->on_peer_up(NodeId(2), 2, 2);
     run(kSecondMs);
-    core_->on_peer_down(NodeId(2));
+    core->on_peer_down(NodeId(2));
     run(kSecondMs);
     log_hangs_ = false;
     run(kSecondMs);
@@ -178,7 +178,7 @@ TEST_F(CoreTest, AResultFromBeforeAHandOverThatFailedIsNobodysAnswer) {
     lead_the_set();
     ping(2, 0);
     run(5 * kSecondMs);
-    const SetReplica& group = *core_->find_set(kSet);
+    const SetReplica& group = *lane->find_set(kSet);
     ASSERT_TRUE(group.serving());
     const Term term = group.replica().term();
     log_hangs_ = true;
@@ -206,7 +206,7 @@ TEST_F(CoreTest, LongWorkWaitsForCrowdedLinksButNotForLong) {
     lead_the_set();
     ping(2, 0);
     run(2 * kSecondMs);
-    SetReplica& group = *core_->find_set(kSet);
+    SetReplica& group = *lane->find_set(kSet);
     ASSERT_TRUE(group.serving());
     const auto steps = [&] { return group.replica().status().last; };
     const auto work = [&] {
@@ -214,7 +214,7 @@ TEST_F(CoreTest, LongWorkWaitsForCrowdedLinksButNotForLong) {
         applied.group = kSet;
         applied.index = group.replica().applied();
         applied.has_work = true;
-        core_->on_applied(applied);
+        lane->on_applied(applied);
     };
     const Index before = steps();
     work();
@@ -240,7 +240,7 @@ TEST_F(CoreTest, WorkThatSendsGatewaysNothingWaitsForNoLink) {
     lead_the_set();
     ping(2, 0);
     run(2 * kSecondMs);
-    SetReplica& group = *core_->find_set(kSet);
+    SetReplica& group = *lane->find_set(kSet);
     ASSERT_TRUE(group.serving());
     const Index before = group.replica().status().last;
     const auto work = [&] {
@@ -249,7 +249,7 @@ TEST_F(CoreTest, WorkThatSendsGatewaysNothingWaitsForNoLink) {
         applied.index = group.replica().applied();
         applied.has_work = true;
         applied.has_quiet_work = true;
-        core_->on_applied(applied);
+        lane->on_applied(applied);
     };
     crowded_ = true;
     work();
@@ -337,11 +337,11 @@ TEST_F(CoreTest, WhatFollowsFromAnEntryComesBehindWhatItLeftForTheRules) {
     ASSERT_EQ(std::count(applied_.begin(), applied_.end(), CommandKind::kPublish), 1);
     const auto publish = std::find(applied_.begin(), applied_.end(), CommandKind::kPublish);
     EXPECT_EQ(std::count(applied_.begin(), publish, CommandKind::kSelfPublish), kDevices);
-    EXPECT_TRUE(core_->find_set(kSet)->idle());
+    EXPECT_TRUE(lane->find_set(kSet)->idle());
 }
 
 TEST_F(CoreTest, AWillWaitsForTheRulesFromTheMomentThatOneReadsMessages) {
-    rules_.reading = false;
+    rules.reading = false;
     lead_the_set();
     ping(2, 0);
     run(2 * kSecondMs);
@@ -355,7 +355,7 @@ TEST_F(CoreTest, AWillWaitsForTheRulesFromTheMomentThatOneReadsMessages) {
         std::string frames;
         add(open, frames);
         add(Close{epoch, CloseReason::kLost, std::nullopt}, frames);
-        rules_.reading = epoch == 2;
+        rules.reading = epoch == 2;
         send(frames);  // before the next tick
         run(100);
         EXPECT_EQ(std::ranges::count(applied_, CommandKind::kSelfPublish), epoch == 2 ? 1 : 0);

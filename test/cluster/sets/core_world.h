@@ -19,7 +19,10 @@ inline constexpr GroupId kOther{2};
 inline constexpr std::uint64_t kSecondMs = 1'000;
 
 // Node 1 of three, alone in holding set 1; what it asks for is done at the end of a step.
-class CoreTest : public ::testing::Test, public Ports, public Clock, public replica::SetSink {
+class CoreTest : public ::testing::Test,
+                 public test::OneLane,
+                 public Clock,
+                 public replica::SetSink {
 protected:
     CoreTest() {
         options_.self = NodeId(1);
@@ -28,10 +31,10 @@ protected:
         options_.sets = {kSet, kOther};
         options_.nodes = 3;
         options_.slots = SlotMap::even(kSet, 2);
-        core_.emplace(options_, *this, rules_, *this);
+        make_core(options_, *this);
         for (const std::uint64_t peer : {2, 3}) {
-            core_->on_peer_up(NodeId(peer), peer, 1);
-            core_->on_connected(NodeId(peer));
+            core->on_peer_up(NodeId(peer), peer, 1);
+            core->on_connected(NodeId(peer));
         }
     }
     void lead_the_set(SetMs time = 0) {
@@ -49,9 +52,9 @@ protected:
         replica::ReplicaOptions replica;
         replica.group = kSet;
         replica.raft.id = options_.self;
-        core_->add_set(replica, log_.start(Index{}), log_, *machine);
+        lane->add_set(replica, log_.start(Index{}), log_, *machine);
         if (time != 0) {
-            core_->find_set(kSet)->replica().observe_time(time, now_);
+            lane->find_set(kSet)->replica().observe_time(time, now_);
         }
         state_.emplace(kSet, std::move(machine), *this, replica::RingLimits{});
     }
@@ -61,27 +64,27 @@ protected:
         run(2 * kSecondMs);
         ping(2, 0, {{kOther, Term(5), Index(10)}});
         run(kSecondMs);
-        ASSERT_TRUE(core_->find_set(kSet)->serving());
+        ASSERT_TRUE(lane->find_set(kSet)->serving());
     }
     void ping(std::uint64_t from, std::int64_t ahead_ms, std::vector<wire::Led> led = {}) {
         wire::Frame frame = wire::Ping{wall_of(ahead_ms), std::move(led)};
-        core_->on_frame(NodeId(from), frame);
+        core->on_frame(NodeId(from), frame);
     }
     void unlogged(std::uint64_t from, std::uint64_t term, std::string_view one = "publish") {
         std::string frames;
         append_frame(one, frames);
         wire::Frame frame = wire::PeerItems{kOther, kSet, 0, std::move(frames), Term(term)};
-        core_->on_frame(NodeId(from), frame);
+        core->on_frame(NodeId(from), frame);
     }
     void run(MonoMs ms) {
         for (const MonoMs end = now_ + ms; now_ < end;) {
             now_ += 10;
-            core_->on_tick();
-            core_->end_turn();
+            tick();
+            end_turn();
             while ((!appended_.empty() && !log_hangs_) || !work_.empty() || !to_voter_.empty()) {
                 for (const std::uint64_t seq :
                      log_hangs_ ? std::vector<std::uint64_t>{} : std::exchange(appended_, {})) {
-                    core_->on_appended(kSet, seq);
+                    lane->on_appended(kSet, seq);
                 }
                 for (const raft::Message& message : std::exchange(to_voter_, {})) {
                     answer_as_voter(message);
@@ -90,7 +93,7 @@ protected:
                     state_->take(work);
                 }
                 EXPECT_FALSE(state_->finish());
-                core_->end_turn();
+                end_turn();
             }
         }
     }
@@ -106,7 +109,7 @@ protected:
             return;
         }
         wire::Frame frame = wire::RaftFrame{kSet, std::move(answer)};
-        core_->on_frame(voter_, frame);
+        core->on_frame(voter_, frame);
     }
     // A gateway loop of this node opens its stream.
     void attach() {
@@ -114,10 +117,7 @@ protected:
         run(10);
         ASSERT_NE(stream_, 0U);
     }
-    void ask(wire::Frame frame) {
-        FromLoop message{options_.self, std::move(frame)};
-        core_->on_loop(message);
-    }
+    void ask(wire::Frame frame) { lane->on_frame(options_.self, frame); }
     template <typename Command>
     void add(const Command& command, std::string& frames) {
         std::string bytes;
@@ -154,7 +154,7 @@ protected:
     }
     // What the set's time would begin with, against a clock that is right; nullopt: not known.
     std::optional<std::int64_t> time() {
-        const std::uint64_t at_boot = core_->view().wall_at_boot_ms;
+        const std::uint64_t at_boot = lane->view().wall_at_boot_ms;
         if (at_boot == 0) {
             return std::nullopt;
         }
@@ -187,14 +187,6 @@ protected:
         }
         work_.push_back(std::move(work));
     }
-    void list_streams(GroupId) override {}
-    void open_snapshot(GroupId) override {}
-    void close_snapshot(GroupId) override {}
-    void read_snapshot(GroupId, NodeId, replica::TransferId,
-                       const replica::SnapshotRead&) override {}
-    void take_snapshot(GroupId, bool) override {}
-    void add_snapshot(GroupId, replica::TransferId, std::uint64_t, const SharedBytes&) override {}
-    void install_snapshot(GroupId, const raft::SnapshotMeta&) override {}
     void send(NodeId to, const wire::Frame& frame) override {
         const auto* raft = std::get_if<wire::RaftFrame>(&frame);
         if (raft != nullptr && to == voter_) {
@@ -212,13 +204,8 @@ protected:
                kCrowdedBytes;
     }
     [[nodiscard]] bool links_crowded() const override { return crowded_; }
-    void tell_loop(wire::LoopId, ToLoop) override {}
-    void tell_loops(const ToLoop&) override {}
-    void queues_ready(std::vector<std::string>) override {}
-    void sinks_ready(GroupId, std::vector<std::string>) override {}
-    void role_changed(GroupId, bool) override {}
     // SetSink.
-    void on_applied(replica::Applied& applied) override { core_->on_applied(applied); }
+    void on_applied(replica::Applied& applied) override { lane->on_applied(applied); }
     void on_opened(GroupId, const replica::Route& to, StreamId stream, Index) override {
         stream_ = stream;
         opened_[to.address.loop] = stream;
@@ -242,10 +229,8 @@ protected:
     std::map<wire::LoopId, StreamId> opened_;
     MonoMs now_ = 1'000;
     std::int64_t own_ahead_ms_ = 0;
-    test::NoRules rules_;
     test::MemoryLog log_;
     sim::MemoryKv kv_;
-    std::optional<Core> core_;
     std::optional<replica::SetState> state_;
     std::vector<std::uint64_t> appended_;
     std::vector<replica::Work> work_;

@@ -44,11 +44,11 @@ protected:
         }
         to_other_.erase(to_other_.begin());
         wire::Frame frame = wire::PeerItemsAck{kSet, kOther, accepted_};
-        core_->on_frame(NodeId(2), frame);
+        core->on_frame(NodeId(2), frame);
     }
     void pass_without_apply(MonoMs ms) {
         now_ += ms;
-        core_->on_tick();
+        tick();
     }
     void expect_all_to_arrive() {
         for (run(kSecondMs); !to_other_.empty(); run(10)) {
@@ -115,16 +115,16 @@ TEST_F(CoreTest, QoS0OfAnotherSetThatApplyDoesNotHandOutIsDropped) {
         unlogged(2, 5, one);
     }
     EXPECT_EQ(unlogged_taken_, 16);
-    EXPECT_EQ(core_->find_set(kSet)->counters().unlogged_dropped, 4U);
+    EXPECT_EQ(lane->find_set(kSet)->counters().unlogged_dropped, 4U);
     replica::Applied applied;
     applied.group = kSet;
-    applied.index = core_->find_set(kSet)->replica().applied();
+    applied.index = lane->find_set(kSet)->replica().applied();
     applied.from_peers_done = one.size() + 10;
-    core_->on_applied(applied);
+    lane->on_applied(applied);
     unlogged(2, 5, one);
     unlogged(2, 5, one);
     EXPECT_EQ(unlogged_taken_, 17);
-    EXPECT_EQ(core_->find_set(kSet)->counters().unlogged_dropped, 5U);
+    EXPECT_EQ(lane->find_set(kSet)->counters().unlogged_dropped, 5U);
 }
 
 // Raft's messages are on the same link: a full one is reset.
@@ -133,15 +133,15 @@ TEST_F(CoreTest, QoS0ForAnotherSetGoesInFramesOfABoundedSizeWhileTheLinkHasRoom)
     constexpr std::size_t kLarge = 1U << 20;
     replica::Applied applied;
     applied.group = kSet;
-    applied.index = core_->find_set(kSet)->replica().applied();
+    applied.index = lane->find_set(kSet)->replica().applied();
     for (int i = 0; i < 70; ++i) {
         applied.unlogged_peers.push_back(state::UnloggedPeers{
-            {kOther}, std::string(kLarge, 'x'), core_->find_set(kSet)->replica().term()});
+            {kOther}, std::string(kLarge, 'x'), lane->find_set(kSet)->replica().term()});
     }
-    core_->on_applied(applied);
+    lane->on_applied(applied);
     EXPECT_EQ(items_sent_.size(), 16U);
     EXPECT_LE(*std::max_element(items_sent_.begin(), items_sent_.end()), kLarge + 100);
-    EXPECT_EQ(core_->find_set(kSet)->counters().unlogged_dropped, 54U);
+    EXPECT_EQ(lane->find_set(kSet)->counters().unlogged_dropped, 54U);
 }
 
 }  // namespace

@@ -17,7 +17,7 @@ protected:
         voter_ = NodeId(2);
         lead_the_set();
         send_chunk(1, 40, true);
-        core_->on_snapshot_added(kSet, 1, 0, true);
+        lane->find_set(kSet)->snapshots().on_added(1, 0, true);
         ASSERT_THAT(std::exchange(asked_, {}), ElementsAre("begin"));
     }
     [[nodiscard]] raft::SnapshotMeta meta_at(std::uint64_t index) const {
@@ -28,12 +28,12 @@ protected:
         state::ChunkWriter(bytes, 0, state::kChunkBytesMax).seal();
         wire::Frame frame = wire::SnapshotChunk{
             kSet, meta_at(index), transfer, 0, last, SharedBytes::take(std::move(bytes))};
-        core_->on_frame(voter_, frame);
+        core->on_frame(voter_, frame);
     }
     void send_install() {
         wire::Frame frame = wire::RaftFrame{
             kSet, {voter_, options_.self, Term(5), raft::InstallSnapshot{meta_at(40)}}};
-        core_->on_frame(voter_, frame);
+        core->on_frame(voter_, frame);
     }
     void take_snapshot(GroupId, bool begin) override {
         asked_.emplace_back(begin ? "begin" : "abandon");
@@ -47,18 +47,18 @@ protected:
 
 TEST_F(WholeSnapshot, IsNotGivenUpInTheTurnOfItsInstallation) {
     for (unsigned tick = 1; tick < replica::SnapshotReceiverOptions{}.give_up_ticks; ++tick) {
-        core_->on_tick();
+        OneLane::tick();
     }
     send_install();
-    core_->on_tick();
-    core_->end_turn();
+    tick();
+    end_turn();
     EXPECT_THAT(asked_, ElementsAre("install"));
 }
 
 TEST_F(WholeSnapshot, IsNotReplacedInTheTurnOfItsInstallation) {
     send_install();
     send_chunk(2, 90, false);
-    core_->end_turn();
+    end_turn();
     send_chunk(2, 90, false);
     EXPECT_THAT(asked_, ElementsAre("install", "begin"));
 }

@@ -42,7 +42,16 @@ std::uint64_t SimNode::wall_ms() const {
                                       wall_offset_ms_);
 }
 
-node::Core* SimNode::core() { return process_ ? process_->core.get() : nullptr; }
+std::vector<node::SetReplica*> SimNode::sets() const {
+    std::vector<node::SetReplica*> held;
+    for (const SimLane& one : process_->lanes) {
+        for (const auto& [id, set] : std::as_const(*one.lane).sets()) {
+            held.push_back(set.get());
+        }
+    }
+    return held;
+}
+
 SimGateway* SimNode::gateway() { return process_ ? process_->gateway.get() : nullptr; }
 state::Machine& SimNode::machine(GroupId set) { return process_->states.at(set)->machine(); }
 
@@ -53,8 +62,9 @@ replica::Replica* SimNode::replica_of(GroupId group) {
     if (group == control::kControlGroup) {
         return process_->control->group().replica();
     }
-    node::SetReplica* set = process_->core->find_set(group);
-    return set == nullptr ? nullptr : &set->replica();
+    const node::Lane::Sets& sets = std::as_const(*lane_of(group).lane).sets();
+    const auto set = sets.find(group);
+    return set == sets.end() ? nullptr : &set->second->replica();
 }
 
 // --- the process -------------------------------------------------------------------------------
@@ -134,7 +144,7 @@ void SimNode::crash_in_commit() {
 }
 
 void SimNode::count_process() {
-    for (const auto& [set, group] : process_->core->sets()) {
+    for (const node::SetReplica* group : sets()) {
         totals.gateways_down += group->counters().gateways_down;
         totals.slow_ways.count(SlowWay::kAppendRefused,
                                group->replica().raft().counters().entries_refused);
@@ -158,7 +168,10 @@ void SimNode::turn() {
 
 void SimNode::end_turn() {
     process_->core->end_turn();
-    for (const auto& [set, group] : process_->core->sets()) {
+    for (SimLane& one : process_->lanes) {
+        one.lane->end_turn();
+    }
+    for (const node::SetReplica* group : sets()) {
         observe(group->replica());
     }
     if (const replica::Replica* control = process_->control->group().replica()) {
@@ -191,8 +204,14 @@ void SimNode::observe(const replica::Replica& replica) {
 
 void SimNode::tick() {
     later(kNodeTick * 1000 / rate_, [this] {
-        process_->ticked_with_old_rules = rules_active() != model().active_rules;
         ++process_->ticks;
+        for (std::size_t index = 0; index < process_->lanes.size(); ++index) {
+            to_lane(index,
+                    [this, index, old = rules_active() != model().active_rules](node::Lane& lane) {
+                        process_->lanes[index].ticked_with_old_rules = old;
+                        lane.on_tick();
+                    });
+        }
         process_->core->on_tick();
         if (!process_->turn_pending) {
             end_turn();
@@ -214,7 +233,8 @@ void SimNode::maintain() {
         return;
     }
     const std::uint64_t kept = over_limit ? 0 : settings_.bounds.kept_entries;
-    for (const auto& [set, group] : process_->core->sets()) {
+    for (node::SetReplica* group : sets()) {
+        const GroupId set = group->id();
         process_->states.at(set)->store();
         MemoryKv& kv = kvs_.at(set);
         kv.flush();
@@ -240,7 +260,7 @@ void SimNode::watch_disk() {
     log.log = process_->log->status();
     log.stalled = process_->stalled;
     (void)process_->disk_watch->look(*disk_->free_bytes(), log, world_.now() / 1000);
-    process_->core->view().disk_low = process_->disk_watch->low();
+    process_->core->set_disk_low(process_->disk_watch->low());
 }
 
 void SimNode::fill_disk(bool full) {
@@ -258,6 +278,7 @@ void SimNode::set_capacity() {
 void SimNode::transfer(GroupId set, NodeId to) {
     if (process_ && !life_.frozen) {
         replica_of(set)->transfer_leadership(to);
+        (void)lane_of(set).lane->find_set(set);  // It has work now.
         turn();
     }
 }
@@ -363,7 +384,9 @@ void SimNode::finish_commit() {
         if (append.seq != 0) {
             later(process_->appended.next(world_.now(), world_.random.below(100)),
                   [this, group = append.group, seq = append.seq] {
-                      process_->core->on_appended(group, seq);
+                      group == control::kControlGroup
+                          ? process_->core->on_appended(seq)
+                          : lane_of(group).lane->on_appended(group, seq);
                       turn();
                   });
         }
@@ -397,6 +420,16 @@ void SimNode::send(NodeId to, const wire::Frame& frame) {
             return;
         }
     }
+    // What a lane of its own sends goes by way of the core loop.
+    if (process_->lanes.size() > 1 && node::set_of(frame)) {
+        later(process_->outgoing.next(world_.now(), world_.random.below(100)),
+              [this, to, frame] { send_out(to, frame); });
+    } else {
+        send_out(to, frame);
+    }
+}
+
+void SimNode::send_out(NodeId to, const wire::Frame& frame) {
     if (!process_->gate->speaks_to(to, frame) || !network_.is_open(id_, to)) {
         return;
     }
@@ -407,10 +440,56 @@ void SimNode::send(NodeId to, const wire::Frame& frame) {
 }
 
 void SimNode::from_loop(node::FromLoop message) {
-    later(process_->from_loops.next(world_.now(), world_.random.below(100)),
-          [this, message = std::move(message)]() mutable {
-              hear_applied();
-              process_->core->on_loop(message);
+    if (message.to != id_) {
+        totals.slow_ways.sending(message.frame, settings_.bounds);
+        later(process_->outgoing.next(world_.now(), world_.random.below(100)),
+              [this, message = std::move(message)] { send_out(message.to, message.frame); });
+    } else if (const GroupId set = node::set_of(message.frame)) {
+        post(lane_of(set), [this, set, frame = std::move(message.frame)]() mutable {
+            lane_of(set).lane->on_frame(id_, frame);
+        });
+    }
+}
+
+SimNode::SimLane& SimNode::lane_of(GroupId group) const {
+    return process_->lanes[group ? (group.value() - 1) % process_->lanes.size() : 0];
+}
+
+// Now and then a lane is busy, and falls behind the core loop and the other lanes.
+void SimNode::post(SimLane& lane, Action action) {
+    const bool busy = process_->lanes.size() > 1 && world_.random.chance(1, 500);
+    later(lane.inbox.next(world_.now(), world_.random.below(busy ? 20 * kMs : 100)),
+          [this, &lane, action = std::move(action)]() mutable {
+              hear_applied(lane);
+              action();
+          });
+}
+
+void SimNode::to_lane(std::size_t index, LaneTask task) {
+    SimLane& to = process_->lanes[index];
+    if (process_->lanes.size() == 1) {
+        task(*to.lane);
+    } else {
+        post(to, [&to, task = std::move(task)]() mutable { task(*to.lane); });
+    }
+}
+
+void SimNode::frame_to_lane(std::size_t index, NodeId from, wire::Frame& frame) {
+    SimLane& to = process_->lanes[index];
+    if (process_->lanes.size() == 1) {
+        hear_applied(to);
+        take_on_lane(to, from, frame);
+    } else {
+        post(to, [this, &to, from, frame = std::move(frame)]() mutable {
+            take_on_lane(to, from, frame);
+        });
+    }
+}
+
+void SimNode::to_core(CoreTask task) {
+    later(process_->for_core.next(world_.now(), world_.random.below(100)),
+          [this, task = std::move(task)]() mutable {
+              task(*process_->core);
               turn();
           });
 }

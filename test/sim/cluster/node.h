@@ -1,5 +1,5 @@
 // A simulated node: the core, the control group, the write-ahead log, the applied sides and a
-// gateway as runtime.cc has them on threads, here as events of the world. What a crash leaves is
+// gateway as cluster/node has them on threads, here as events of the world. What a crash leaves is
 // the disk and the flushed tables; everything else is a Process and dies.
 #pragma once
 
@@ -88,6 +88,8 @@ struct Surroundings {
 };
 
 class SimNode final : public node::Ports,
+                      public node::SnapshotStore,
+                      public node::LaneMail,
                       public node::ControlPorts,
                       public node::DeparturePorts,
                       public replica::SetSink,
@@ -158,7 +160,8 @@ public:
     [[nodiscard]] bool alive() const override { return process_ != nullptr; }
     [[nodiscard]] bool frozen() const override { return life_.frozen; }
     [[nodiscard]] NodeId id() const { return id_; }
-    [[nodiscard]] node::Core* core();
+    // The replicas that its lanes hold. Only while it is alive.
+    [[nodiscard]] std::vector<node::SetReplica*> sets() const;
     [[nodiscard]] SimGateway* gateway();
     [[nodiscard]] const MemoryKv& kv(GroupId set) const { return kvs_.at(set); }
     [[nodiscard]] state::Machine& machine(GroupId set);
@@ -172,7 +175,13 @@ public:
     [[nodiscard]] MonoMs mono_ms() const override { return world_.now() * rate_ / 1000 / kMs + 1; }
     [[nodiscard]] std::uint64_t wall_ms() const override;
 
-    // Ports.
+    // LaneMail. With one lane, Core calls it directly.
+    void to_lane(std::size_t lane, LaneTask task) override;
+    void frame_to_lane(std::size_t lane, NodeId from, wire::Frame& frame) override;
+    void to_core(CoreTask task) override;
+
+    // Ports, of all lanes and of Core.
+    node::SnapshotStore& snapshots() override { return *this; }
     void append(GroupId group, std::uint64_t seq, wal::Batch batch) override;
     void apply(GroupId group, replica::Work work) override;
     void list_streams(GroupId group) override;
@@ -250,16 +259,28 @@ private:
         replica::LogEnd end;
         std::uint64_t tick = 0;
     };
+    // A lane with its apply thread.
+    struct SimLane {
+        std::unique_ptr<node::Lane> lane;
+        std::unique_ptr<node::Departures> departures;
+        Lane inbox;
+        bool ticked_with_old_rules = false;  // it is at a tick that a replica stands
+        std::deque<Task> to_apply;
+        bool applying = false;
+        Lane applied;
+        std::deque<Action> told;  // by the apply thread, not heard yet
+        std::uint64_t heard = 0;
+    };
     struct Process {
         std::unique_ptr<wal::Log> log;
         std::map<GroupId, std::unique_ptr<replica::WalReader>> readers;
         std::map<GroupId, std::unique_ptr<CountedReader>> counted;  // those of the sets
         std::map<GroupId, std::unique_ptr<replica::SetState>> states;
         std::map<GroupId, Held> held;
+        std::deque<SimLane> lanes;
         std::unique_ptr<node::Core> core;
         std::unique_ptr<node::Control> control;
         std::unique_ptr<node::PeerGate> gate;
-        std::unique_ptr<node::Departures> departures;
         std::map<NodeId, node::Greeting> greetings;  // the last of each peer
         std::map<std::uint64_t, Replied> callers;    // who waits for a reply
         std::uint64_t calls = 0;
@@ -268,7 +289,6 @@ private:
         Lane rules;
         std::uint64_t ticks = 0;
         std::map<GroupId, Told> told_of;
-        bool ticked_with_old_rules = false;  // it is at a tick that a replica stands
         std::map<GroupId, Term> led;         // as the checker was told
         std::map<GroupId, Term> served;
         std::unique_ptr<SimGateway> gateway;
@@ -277,14 +297,9 @@ private:
         std::size_t staged = 0;  // the first so many of them are in the log's hands
         bool stalled = false;    // for lack of space
         std::optional<node::DiskWatch> disk_watch;
-        std::deque<Task> to_apply;
-        bool applying = false;
         bool turn_pending = false;
         Lane appended;
-        Lane applied;
-        std::deque<Action> told;  // by the apply thread, not heard yet
-        std::uint64_t heard = 0;
-        Lane from_loops;
+        Lane for_core;
         Lane to_loops;
         Lane outgoing;
     };
@@ -316,6 +331,7 @@ private:
     void hear_of_commit(const wire::RaftFrame& frame);
     void check_own_vote(const wire::RaftFrame& frame);
     void watch_sending(const wire::RaftFrame& frame);
+    void watch_receiving(const wire::RaftFrame& frame);
     void take_raft(NodeId from, wire::Frame& frame);
     void begin_process();
     bool open_log();
@@ -347,12 +363,19 @@ private:
     void set_capacity();
     bool refuses(const Damage& damage) const;
     void crash_in_commit();
-    void run_apply();
-    // On the apply thread, in order with what it has to apply; and from there to the core loop.
+    // That of the control group is the first, whose apply thread writes the small files.
+    [[nodiscard]] SimLane& lane_of(GroupId group) const;
+    // Effect: it happens on the lane's loop, behind what was posted there before.
+    void post(SimLane& lane, Action action);
+    void take_on_lane(SimLane& lane, NodeId from, wire::Frame& frame);
+    void send_out(NodeId to, const wire::Frame& frame);
+    void run_apply(SimLane& lane);
+    // On the apply thread, in order with what it has to apply; and from there to the lane.
     void ask(GroupId group, Action action);
-    void tell_core(Action action);
-    // Effect: the core hears what the apply thread has told it so far.
-    void hear_applied(std::uint64_t upto = ~std::uint64_t{0});
+    void tell_lane(GroupId group, Action action);
+    void tell_exchange(GroupId group, absl::AnyInvocable<void(node::SnapshotExchange&)> tell);
+    // Effect: the lane hears what its apply thread has told it so far.
+    void hear_applied(SimLane& lane, std::uint64_t upto = ~std::uint64_t{0});
     void install(GroupId group, const raft::SnapshotMeta& meta);
     void step(SnapshotStep step);
     [[nodiscard]] std::uint64_t hash_of_table(GroupId group) const;

@@ -1,5 +1,5 @@
 // The applied side of a simulated node: its state machines, their outputs and their snapshots, as
-// core/replica/apply_thread.h and runtime.cc have them on a thread.
+// core/replica/apply_thread.h and cluster/node have them on threads.
 #include <algorithm>
 
 #include "cluster/wire/codec.h"
@@ -20,27 +20,37 @@ void SimNode::apply(GroupId group, replica::Work work) {
             checker_.applying(id_, group, entry);
         }
     }
-    process_->to_apply.push_back(Task{group, std::move(work)});
-    run_apply();
+    SimLane& lane = lane_of(group);
+    lane.to_apply.push_back(Task{group, std::move(work)});
+    run_apply(lane);
 }
 
 void SimNode::ask(GroupId group, Action action) {
-    process_->to_apply.push_back(Task{group, std::move(action)});
-    run_apply();
+    SimLane& lane = lane_of(group);
+    lane.to_apply.push_back(Task{group, std::move(action)});
+    run_apply(lane);
 }
 
-void SimNode::tell_core(Action action) {
-    process_->told.push_back(std::move(action));
-    const std::uint64_t number = process_->heard + process_->told.size();
-    later(process_->applied.next(world_.now(), world_.random.below(200)),
-          [this, number] { hear_applied(number); });
+void SimNode::tell_lane(GroupId group, Action action) {
+    SimLane& lane = lane_of(group);
+    lane.told.push_back(std::move(action));
+    later(lane.applied.next(world_.now(), world_.random.below(200)),
+          [this, &lane, number = lane.heard + lane.told.size()] { hear_applied(lane, number); });
 }
 
-void SimNode::hear_applied(std::uint64_t upto) {
-    while (process_->heard < upto && !process_->told.empty()) {
-        ++process_->heard;
-        Action action = std::move(process_->told.front());
-        process_->told.pop_front();
+void SimNode::tell_exchange(GroupId group, absl::AnyInvocable<void(node::SnapshotExchange&)> tell) {
+    tell_lane(group, [this, group, tell = std::move(tell)]() mutable {
+        if (node::SetReplica* held = lane_of(group).lane->find_set(group)) {
+            tell(held->snapshots());
+        }
+    });
+}
+
+void SimNode::hear_applied(SimLane& lane, std::uint64_t upto) {
+    while (lane.heard < upto && !lane.told.empty()) {
+        ++lane.heard;
+        Action action = std::move(lane.told.front());
+        lane.told.pop_front();
         action();
     }
     turn();
@@ -48,43 +58,45 @@ void SimNode::hear_applied(std::uint64_t upto) {
 
 void SimNode::list_streams(GroupId group) {
     ask(group, [this, group] {
-        tell_core([this, group, streams = process_->states.at(group)->machine().live_streams()] {
-            process_->core->on_streams(group, streams);
-        });
+        tell_lane(group,
+                  [this, group, streams = process_->states.at(group)->machine().live_streams()] {
+                      lane_of(group).lane->on_streams(group, streams);
+                  });
     });
 }
 
-void SimNode::run_apply() {
-    if (process_->applying || process_->to_apply.empty()) {
+void SimNode::run_apply(SimLane& lane) {
+    if (lane.applying || lane.to_apply.empty()) {
         return;
     }
-    process_->applying = true;
+    lane.applying = true;
     // Now and then the store makes everybody wait.
     const bool stalls = world_.random.chance(1, settings_.apply_turns_per_stall);
-    later(world_.delay(10, stalls ? settings_.apply_stall_max : settings_.apply_max), [this] {
-        process_->applying = false;
-        std::size_t count = 1 + world_.random.below(process_->to_apply.size());
-        std::vector<GroupId> touched;
-        for (; count > 0; --count) {
-            Task task = std::move(process_->to_apply.front());
-            process_->to_apply.pop_front();
-            touched.push_back(task.group);
-            if (auto* action = std::get_if<Action>(&task.work)) {
-                (*action)();
-                continue;
-            }
-            process_->states.at(task.group)->take(std::get<replica::Work>(task.work));
-        }
-        std::sort(touched.begin(), touched.end());
-        touched.erase(std::unique(touched.begin(), touched.end()), touched.end());
-        for (const GroupId group : touched) {
-            const auto state = process_->states.find(group);
-            if (state != process_->states.end() && state->second->finish()) {
-                process_->to_apply.push_back(Task{group, Action([] {})});  // QoS 0 waits
-            }
-        }
-        run_apply();
-    });
+    later(world_.delay(10, stalls ? settings_.apply_stall_max : settings_.apply_max),
+          [this, &lane] {
+              lane.applying = false;
+              std::size_t count = 1 + world_.random.below(lane.to_apply.size());
+              std::vector<GroupId> touched;
+              for (; count > 0; --count) {
+                  Task task = std::move(lane.to_apply.front());
+                  lane.to_apply.pop_front();
+                  touched.push_back(task.group);
+                  if (auto* action = std::get_if<Action>(&task.work)) {
+                      (*action)();
+                      continue;
+                  }
+                  process_->states.at(task.group)->take(std::get<replica::Work>(task.work));
+              }
+              std::sort(touched.begin(), touched.end());
+              touched.erase(std::unique(touched.begin(), touched.end()), touched.end());
+              for (const GroupId group : touched) {
+                  const auto state = process_->states.find(group);
+                  if (state != process_->states.end() && state->second->finish()) {
+                      lane.to_apply.push_back(Task{group, Action([] {})});  // QoS 0 waits
+                  }
+              }
+              run_apply(lane);
+          });
 }
 
 void SimNode::on_applied(replica::Applied& applied) {
@@ -98,11 +110,13 @@ void SimNode::on_applied(replica::Applied& applied) {
         world_.fail("level: node " + std::to_string(id_.value()) +
                     " performs entries of a level that is not in force in the cluster");
     }
-    tell_core(
-        [this, applied = std::move(applied)]() mutable { process_->core->on_applied(applied); });
+    const GroupId group = applied.group;
+    tell_lane(group, [this, group, applied = std::move(applied)]() mutable {
+        lane_of(group).lane->on_applied(applied);
+    });
 }
 
-// --- snapshots, as Node::Runtime ---------------------------------------------------------------
+// --- snapshots, as SetTables -------------------------------------------------------------------
 
 std::uint64_t SimNode::hash_of_table(GroupId group) const {
     std::uint64_t hash = 0;
@@ -128,9 +142,8 @@ void SimNode::open_snapshot(GroupId group) {
         const MemoryKv& kv = kvs_.at(group);
         note_table(group);
         process_->held[group].snapshot = std::make_unique<MemorySnapshotReader>(kv);
-        tell_core([this, group, applied = kv.applied()] {
-            process_->core->on_snapshot_opened(group, applied);
-        });
+        tell_exchange(group,
+                      [applied = kv.applied()](auto& exchange) { exchange.on_opened(applied); });
         step(SnapshotStep::kOpened);
     });
 }
@@ -148,8 +161,8 @@ void SimNode::read_snapshot(GroupId group, NodeId to, replica::TransferId transf
         }
         auto pieces = replica::read_pieces(*held.snapshot, read);
         totals.slow_ways.count_if(!pieces.back().last, SlowWay::kSnapshotWindowFull);
-        tell_core([this, group, to, transfer, pieces = std::move(pieces)] {
-            process_->core->on_snapshot_pieces(group, to, transfer, pieces);
+        tell_exchange(group, [to, transfer, pieces = std::move(pieces)](auto& exchange) {
+            exchange.on_pieces(to, transfer, pieces);
         });
         step(SnapshotStep::kRead);
     });
@@ -174,8 +187,8 @@ void SimNode::add_snapshot(GroupId group, replica::TransferId transfer, std::uin
     ask(group, [this, group, transfer, number, bytes] {
         Held& held = process_->held[group];
         const bool added = held.installer && held.installer->add(bytes.view()).has_value();
-        tell_core([this, group, transfer, number, added] {
-            process_->core->on_snapshot_added(group, transfer, number, added);
+        tell_exchange(group, [transfer, number, added](auto& exchange) {
+            exchange.on_added(transfer, number, added);
         });
         step(SnapshotStep::kAdded);
     });
@@ -202,7 +215,7 @@ void SimNode::install(GroupId group, const raft::SnapshotMeta& meta) {
         return;
     }
     state.replace(std::move(machine));
-    tell_core([this, group] { process_->core->on_snapshot_installed(group); });
+    tell_exchange(group, [](auto& exchange) { exchange.on_installed(); });
     step(SnapshotStep::kInstalled);
 }
 
@@ -218,7 +231,6 @@ void SimNode::answer(const replica::Route& to, const Message& message) {
     wire::append(message, bytes);
     later(process_->outgoing.next(world_.now(), world_.random.below(100)),
           [this, node = to.address.node, bytes = std::move(bytes)]() mutable {
-              hear_applied();
               ++totals.frames;
               network_.send(id_, node, std::move(bytes));
           });

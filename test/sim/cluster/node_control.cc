@@ -22,7 +22,7 @@ void SimNode::save_control(node::ControlImage image) {
                   return;
               }
               remembers_cluster_ = created;
-              tell_core([this, applied = image.applied, own = image.replica] {
+              to_core([this, applied = image.applied, own = image.replica](node::Core&) {
                   process_->control->on_saved(applied, own);
               });
               if (!image.origin.empty()) {
@@ -57,13 +57,22 @@ void SimNode::control_changed(const node::SharedModel& model) {
 }
 
 void SimNode::open_group(GroupId group) {
-    auto& reader = process_->readers[group];
-    reader = std::make_unique<replica::WalReader>(*process_->log, group, replica::WalReader::New{});
+    const auto open_reader = [ this, group ]() -> auto& {
+        return *(process_->readers[group] = std::make_unique<replica::WalReader>(
+                     *process_->log, group, replica::WalReader::New{}));
+    };
     if (group == control::kControlGroup) {
-        process_->control->group().hold(replica_options(group), {}, *reader, control::Machine());
-    } else if (const auto start = process_->departures->welcome(group)) {
-        add_set(group, *start);
+        process_->control->group().hold(replica_options(group), {}, open_reader(),
+                                        control::Machine());
+        return;
     }
+    process_->core->tell_lane(group, [this, group, open_reader](node::Lane& lane) {
+        const bool held = lane.find_set(group) != nullptr;
+        if (const auto start = held ? std::nullopt : lane_of(group).departures->welcome(group)) {
+            open_reader();
+            add_set(group, *start);
+        }
+    });
 }
 
 void SimNode::reply(std::uint64_t connection, const wire::Reply& reply) {
@@ -75,9 +84,20 @@ void SimNode::reply(std::uint64_t connection, const wire::Reply& reply) {
 // --- DeparturePorts ----------------------------------------------------------------------------
 
 void SimNode::watch_departures() {
-    if (process_->departures->tick(model())) {
-        process_->control->view([this](const node::ClusterView& view) {
-            process_->departures->on_reports(view.reports);
+    for (std::size_t index = 0; index < process_->lanes.size(); ++index) {
+        node::Departures* departures = process_->lanes[index].departures.get();
+        const auto on_view = [this, index, departures](const node::ClusterView& view) {
+            to_lane(index, [departures, reports = view.reports](node::Lane&) {
+                departures->on_reports(reports);
+            });
+        };
+        control::Model known;
+        known.level = model().level;
+        known.groups = model().groups;
+        to_lane(index, [this, departures, on_view, known = std::move(known)](node::Lane&) {
+            if (departures->tick(known)) {
+                to_core([this, on_view](node::Core&) { process_->control->view(on_view); });
+            }
         });
     }
 }
@@ -104,7 +124,7 @@ void SimNode::erase_state(GroupId set, std::function<void(bool)> done) {
         if (!disk_full_) {
             kvs_.at(set).replace({}, Index{}, "");
         }
-        tell_core([done, erased = !disk_full_] { done(erased); });
+        tell_lane(set, [done, erased = !disk_full_] { done(erased); });
     });
 }
 
@@ -125,7 +145,7 @@ void SimNode::load_rules(std::uint64_t version) {
 void SimNode::check_standing(const wire::RaftFrame& frame) {
     const auto* request = std::get_if<raft::VoteRequest>(&frame.message.body);
     if (request != nullptr && request->pre && frame.group != control::kControlGroup &&
-        process_->ticked_with_old_rules) {
+        lane_of(frame.group).ticked_with_old_rules) {
         world_.fail(absl::StrCat("INV-active-rules: node ", id_.value(), " stands for set ",
                                  frame.group.value(), " with rules ", rules_active()));
     }
@@ -156,7 +176,8 @@ void SimNode::keep_level_mark() {
 
 void SimNode::keep_first_level() {
     if (settings_.first_level < kLevelOfClusterLevels) {
-        process_->core->view().level = std::max(model().level, settings_.first_level);
+        process_->core->tell_lanes([level = std::max(model().level, settings_.first_level)](
+                                       node::Lane& lane) { lane.view().level = level; });
     }
 }
 
@@ -264,11 +285,29 @@ void SimNode::on_frame(NodeId from, const Link& over, wire::Frame& frame) {
             network_.reply(id_, over, std::move(bytes));
         });
     } else if (process_->gate->admitted().contains(from)) {
-        const bool items = std::holds_alternative<wire::PeerItems>(frame);
-        const std::uint64_t dropped = items ? process_->core->counters().unlogged_dropped : 0;
         process_->core->on_frame(from, frame);
-        totals.slow_ways.count_if(items && process_->core->counters().unlogged_dropped > dropped,
-                                  SlowWay::kUnloggedFromPeerDropped);
+    }
+}
+
+void SimNode::take_on_lane(SimLane& lane, NodeId from, wire::Frame& frame) {
+    if (const auto* raft = std::get_if<wire::RaftFrame>(&frame)) {
+        const node::SetReplica* set = lane.lane->find_set(raft->group);
+        if (set != nullptr && set->performs_alike(from)) {
+            watch_receiving(*raft);
+        }
+    }
+    const bool items = std::holds_alternative<wire::PeerItems>(frame);
+    const std::uint64_t dropped = items ? lane.lane->counters().unlogged_dropped : 0;
+    lane.lane->on_frame(from, frame);
+    totals.slow_ways.count_if(items && lane.lane->counters().unlogged_dropped > dropped,
+                              SlowWay::kUnloggedFromPeerDropped);
+}
+
+void SimNode::watch_receiving(const wire::RaftFrame& frame) {
+    const replica::Replica* replica = replica_of(frame.group);
+    if (replica != nullptr && !is_stranger()) {
+        hear_of_commit(frame);
+        checker_.receiving(replica->raft(), frame.group, frame.message);
     }
 }
 
@@ -281,11 +320,8 @@ void SimNode::take_raft(NodeId from, wire::Frame& frame) {
     if (!process_->gate->admitted().contains(from) || is_in_blind_vote(raft)) {
         return;
     }
-    const node::SetReplica* set = process_->core->find_set(raft.group);
-    const replica::Replica* replica = replica_of(raft.group);
-    if (replica != nullptr && !is_stranger() && (set == nullptr || set->performs_alike(from))) {
-        hear_of_commit(raft);
-        checker_.receiving(replica->raft(), raft.group, raft.message);
+    if (raft.group == control::kControlGroup) {
+        watch_receiving(raft);
     }
     process_->core->on_frame(from, frame);
 }

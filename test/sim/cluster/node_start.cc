@@ -15,7 +15,7 @@ wal::LogOptions SimNode::log_options() const {
 replica::ReplicaOptions SimNode::replica_options(GroupId group) {
     replica::ReplicaOptions options = settings_.bounds.replica;
     options.group = group;
-    options.erased = process_->departures->erased_end(group);
+    options.erased = lane_of(group).departures->erased_end(group);
     options.raft.id = id_;
     options.raft.seed = world_.random.next();
     return options;
@@ -74,7 +74,7 @@ bool SimNode::add_set(GroupId set, const raft::Start& start) {
     }
     auto& reader = process_->counted[set];
     reader = std::make_unique<CountedReader>(*process_->readers.at(set), totals.slow_ways);
-    process_->core->add_set(replica_options(set), start, *reader, *machine);
+    lane_of(set).lane->add_set(replica_options(set), start, *reader, *machine);
     process_->states[set] = std::make_unique<replica::SetState>(set, std::move(machine), *this,
                                                                 settings_.bounds.ring, 3);
     control_check_.starts(id_, set, replica_of(set)->raft());
@@ -129,11 +129,17 @@ bool SimNode::open_groups() {
     }
     options.nodes = is_founder() ? settings_.founders : 1;
     options.slots = SlotMap::even(GroupId(1), settings_.sets);
-    process_->core = std::make_unique<node::Core>(options, *this, router_, *this);
-    process_->core->view().limits.inbox_messages_max = 100'000;
-    process_->core->view().exchange = settings_.bounds.exchange;
-    process_->departures = std::make_unique<node::Departures>(*process_->core, *this);
-    CW_CHECK(process_->departures->recover(process_->log->groups()).has_value());
+    options.lanes = 1 + world_.random.below(settings_.sets);
+    for (std::size_t index = 0; index < options.lanes; ++index) {
+        node::NodeView view{.clock = *this, .router = router_, .ports = *this};
+        view.limits.inbox_messages_max = 100'000;
+        view.exchange = settings_.bounds.exchange;
+        SimLane& one = process_->lanes.emplace_back();
+        one.lane = std::make_unique<node::Lane>(options, index, std::move(view), *this);
+        one.departures = std::make_unique<node::Departures>(*one.lane, *this);
+        CW_CHECK(one.departures->recover(process_->log->groups()).has_value());
+    }
+    process_->core = std::make_unique<node::Core>(options, *this, *this, *this);
     for (std::uint32_t group = 0; group <= settings_.sets && !is_stranger(); ++group) {
         checker_.recovered(id_, GroupId(group), *process_->log);
     }
@@ -141,7 +147,7 @@ bool SimNode::open_groups() {
                             is_founder() ? checker_.founders() : raft::Configuration{},
                             [this](const wal::Batch& batch) { return append_at_start(batch); });
     for (const GroupId set : options.sets) {
-        if (!process_->departures->is_away(set) && recovery.holds(set) &&
+        if (!lane_of(set).departures->is_away(set) && recovery.holds(set) &&
             !open_set(set, recovery)) {
             return false;
         }

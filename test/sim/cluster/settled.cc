@@ -88,7 +88,8 @@ std::string unsettled(const Surroundings& around, const Faults::Nodes& nodes) {
             node->rules_active() != truth.active_rules) {
             return absl::StrCat("node ", node->id().value(), " does not have the newest state");
         }
-        for (const auto& [set, group] : node->core()->sets()) {
+        for (const node::SetReplica* group : node->sets()) {
+            const GroupId set = group->id();
             if (!around.checker.members(set).has_voter(node->id())) {
                 return absl::StrCat("node ", node->id().value(), " keeps set ", set.value());
             }

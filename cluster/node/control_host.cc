@@ -1,0 +1,190 @@
+#include "cluster/node/control_host.h"
+
+#include <utility>
+
+#include "cluster/members/address.h"
+#include "cluster/members/admission.h"
+#include "cluster/members/level_mark.h"
+#include "cluster/members/sealed_control.h"
+#include "cluster/members/whole_file.h"
+
+namespace causeway::node {
+namespace {
+
+ControlOptions control_options_of(const DataDirectory& data) {
+    // Those a cluster begins with hold its sets.
+    constexpr control::Roles kBoth{true, true};
+    const NodeOptions& node = data.options();
+    ControlOptions options;
+    options.self = node.self;
+    options.uuid = data.identity().id;
+    options.boot = data.identity().boot;
+    options.name = node.name;
+    options.address = address_text(node.host, node.port);
+    options.roles = control::Roles{node.gateway, node.core};
+    options.version = node.version;
+    options.level = node.level;
+    options.finish_upgrade_ms = node.finish_upgrade_ms;
+    options.cluster = node.cluster;
+    options.sets = node.sets;
+    options.voters_per_set = node.voters_per_set;
+    options.balance_ms = node.balance_ms;
+    options.gateways_leave_ms = node.gateways_leave_ms;
+    for (const Member& member : node.members) {
+        options.founders.push_back({member.name, address_text(member.host, member.port), kBoth});
+    }
+    if (node.members.empty() && !data.joined()) {
+        options.founders.push_back({node.name, options.address, kBoth});
+    }
+    return options;
+}
+
+}  // namespace
+
+ControlHost::ControlHost(DataDirectory& data, Clock& clock, io::Loop& loop, GatewayLoops& loops,
+                         OutgoingFrames& outgoing, Lanes& lanes)
+    : data_(data),
+      loop_(loop),
+      loops_(loops),
+      outgoing_(outgoing),
+      lanes_(lanes),
+      core_(lanes.options(), clock, *this, lanes),
+      control_(control_options_of(data), core_, clock, *this, *this),
+      peers_(data, core_, control_, outgoing) {
+    lanes.attach(core_);
+    mark_.level = data.level_marked();
+}
+
+Opened ControlHost::open() {
+    const auto image = load_control(data_.files());
+    if (!image) {
+        return refuse_start(OpenFault::kDamage,
+                            data_.options().data_dir + ": " + image.error().message);
+    }
+    Recovery recovery = data_.recovery();
+    auto reader = recover_control(recovery, data_.replica_options(control::kControlGroup), *image,
+                                  control_.group());
+    if (!reader) {
+        return data_.refusal_of(reader.error());
+    }
+    reader_ = std::move(*reader);
+    if (const auto opened = peers_.open(loop_); !opened) {
+        return refuse_start(OpenFault::kNotNow, opened.error().message);
+    }
+    return {};
+}
+
+void ControlHost::watch(absl::AnyInvocable<void(const SharedModel&)> watcher) {
+    watchers_.push_back(std::move(watcher));
+    watchers_.back()(model_);
+}
+
+// --- NodePorts ---------------------------------------------------------------------------------
+
+void ControlHost::append(GroupId, std::uint64_t seq, wal::Batch batch) {
+    io::Task synced;
+    if (seq != 0) {
+        synced = [this, seq] { loop_.post([this, seq] { core_.on_appended(seq); }); };
+    }
+    data_.append(std::move(batch), std::move(synced));
+}
+
+void ControlHost::tell_loop(wire::LoopId loop, ToLoop message) {
+    loops_.tell(loop, std::move(message));
+}
+
+void ControlHost::queues_ready(std::vector<std::string> queues) {
+    loops_.queues_ready(std::move(queues));
+}
+
+// --- ControlPorts ------------------------------------------------------------------------------
+
+void ControlHost::control_changed(const SharedModel& model) {
+    const NodeOptions& options = data_.options();
+    // The program was put back between the look at all programs and the command that required more.
+    if (model->level_required > options.level) {
+        data_.end_unfit(too_old_for("its cluster", model->level_required, options.level));
+    }
+    // A key is agreed on only when every member has it. So this node has joined, or was started,
+    // with other keys. It could not tell devices from strangers, and must not serve.
+    if (const auto followed = options.keys->follow(agreement_in(*model)); !followed) {
+        data_.end_unfit("the cluster " + followed.error().message);
+    }
+    model_ = model;
+    control_.on_changed();
+    for (auto& watcher : watchers_) {
+        watcher(model);
+    }
+    peers_.on_changed();
+}
+
+// A leader has made this node a learner of a group it does not hold.
+void ControlHost::open_group(GroupId group) {
+    if (group != control::kControlGroup) {
+        core_.tell_lane(group,
+                        [&host = lanes_.host_of(group), group](Lane&) { host.welcome(group); });
+    } else if (control_.group().replica() == nullptr) {
+        reader_ = std::make_unique<replica::WalReader>(data_.writer().log(), group,
+                                                       replica::WalReader::New{});
+        control_.group().hold(data_.replica_options(group), {}, *reader_, control::Machine());
+    }
+}
+
+void ControlHost::reply(std::uint64_t connection, const wire::Reply& reply) {
+    peers_.reply(connection, reply);
+}
+
+// --- the small files ---------------------------------------------------------------------------
+
+replica::ApplyThread& ControlHost::file_writer() const {
+    return lanes_.hosts().front()->apply_thread();
+}
+
+void ControlHost::save_control(ControlImage image) {
+    write_image(encode(image), image.applied, image.replica);
+}
+
+// No space, or worse: the state is in the log as well, so trying again is all there is to do.
+void ControlHost::write_image(const std::string& bytes, Index applied, bool replica) {
+    static constexpr std::uint64_t kSaveAgainMs = 1'000;
+    file_writer().run_apart([this, bytes, applied, replica] {
+        loop_.post([this, stored = store_control(data_.files(), bytes), bytes, applied, replica] {
+            if (stored) {
+                control_.on_saved(applied, replica);
+                return;
+            }
+            data_.note("the control state cannot be saved: " + stored.error().message);
+            save_again_ = std::make_unique<io::Timer>(
+                loop_, [this, bytes, applied, replica] { write_image(bytes, applied, replica); });
+            save_again_->start(kSaveAgainMs);
+        });
+    });
+}
+
+void ControlHost::keep_level_mark() {
+    control_.set_level_marked(mark_.level);
+    const std::uint32_t level = control_.model().level_required;
+    if (level <= mark_.level || std::exchange(mark_.writing, true)) {
+        return;
+    }
+    file_writer().run_apart([this, level] {
+        const Result<> written = write_whole(data_.files(), kLevelMarkFile,
+                                             encode_level_mark(level, data_.options().version));
+        loop_.post([this, level, written] { on_marked(level, written); });
+    });
+}
+
+void ControlHost::on_marked(std::uint32_t level, const Result<>& written) {
+    mark_.writing = false;
+    mark_.level = written ? level : mark_.level;
+    const bool failed_before = std::exchange(mark_.failed, !written);
+    if (written && data_.identity().boot > 1) {
+        data_.note("from now on the data needs a program that knows level " +
+                   std::to_string(level));
+    } else if (!written && !failed_before) {
+        data_.note("the upgrade waits until " + data_.options().data_dir +
+                   "/level can be written: " + written.error().message);
+    }
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,74 @@
+// Core and the control group on the core loop. It implements what they ask of the outside, keeps
+// the control state and the level's mark on the disk, and tells those who watch the control state.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "cluster/node/lanes.h"
+#include "cluster/node/peer_links.h"
+
+namespace causeway::node {
+
+class ControlHost final : public NodePorts, public ControlPorts {
+public:
+    // All must outlive it.
+    ControlHost(DataDirectory& data, Clock& clock, io::Loop& loop, GatewayLoops& loops,
+                OutgoingFrames& outgoing, Lanes& lanes);
+
+    // Effect: recovers the control state, and opens the links.
+    Opened open();
+
+    [[nodiscard]] Core& core() { return core_; }
+    [[nodiscard]] Control& control() { return control_; }
+    [[nodiscard]] PeerLinks& peers() { return peers_; }
+    // It is never changed, so other threads may read it.
+    [[nodiscard]] const SharedModel& model() const { return model_; }
+    // Effect: `watcher` gets the control state now, and whenever it is another.
+    void watch(absl::AnyInvocable<void(const SharedModel&)> watcher);
+    // Effect: DATA/level follows the level that is required (docs/formats/levels.md). Call it a few
+    // times a second.
+    void keep_level_mark();
+
+    // NodePorts.
+    void append(GroupId group, std::uint64_t seq, wal::Batch batch) override;
+    void send(NodeId to, const wire::Frame& frame) override { outgoing_.send(to, frame); }
+    [[nodiscard]] bool link_has_room(NodeId to) const override { return outgoing_.has_room(to); }
+    void tell_loop(wire::LoopId loop, ToLoop message) override;
+    void tell_loops(const ToLoop& message) override { loops_.tell_all(message); }
+    void queues_ready(std::vector<std::string> queues) override;
+
+    // ControlPorts.
+    void save_control(ControlImage image) override;
+    void control_changed(const SharedModel& model) override;
+    void open_group(GroupId group) override;
+    void reply(std::uint64_t connection, const wire::Reply& reply) override;
+
+private:
+    void write_image(const std::string& bytes, Index applied, bool replica);
+    void on_marked(std::uint32_t level, const Result<>& written);
+    // It waits for the disk, so that the core loop need not.
+    [[nodiscard]] replica::ApplyThread& file_writer() const;
+
+    DataDirectory& data_;
+    io::Loop& loop_;
+    GatewayLoops& loops_;
+    OutgoingFrames& outgoing_;
+    Lanes& lanes_;
+    SharedModel model_ = std::make_shared<const control::Model>();
+    std::unique_ptr<replica::WalReader> reader_;
+    Core core_;
+    Control control_;
+    PeerLinks peers_;
+    std::unique_ptr<io::Timer> save_again_;
+    std::vector<absl::AnyInvocable<void(const SharedModel&)>> watchers_;
+    struct {
+        std::uint32_t level = 0;  // on the disk
+        bool writing = false;
+        bool failed = false;
+    } mark_;
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,288 @@
+#include "cluster/node/data_directory.h"
+
+#include <algorithm>
+#include <future>
+#include <utility>
+
+#include "cluster/members/departures.h"
+#include "cluster/members/level_mark.h"
+#include "cluster/members/whole_file.h"
+#include "cluster/node/data_fit.h"
+#include "cluster/node/disk_layers.h"
+
+namespace causeway::node {
+namespace {
+
+// The store reserves 4 MiB for its manifest and writes a few small files.
+constexpr std::uint64_t kStartBytes = 8U << 20;
+
+OpenFault fault_of(wal::LogFault fault) {
+    return fault == wal::LogFault::kNoSpace   ? OpenFault::kNotNow
+           : fault == wal::LogFault::kForeign ? OpenFault::kConfiguration
+                                              : OpenFault::kDamage;
+}
+
+template <typename Outcome>
+Opened or_refuse(const Outcome& outcome, OpenFault fault) {
+    return outcome ? Opened{} : refuse_start(fault, outcome.error().message);
+}
+
+// How many sets the log knows, or knows to have been moved away.
+std::uint32_t sets_in(const wal::Log& log) {
+    std::uint32_t logged = 0;
+    for (std::uint32_t set = 1; set <= control::kSetsMax; ++set) {
+        const bool moved = replica::knows(log, Departures::record_of(GroupId(set)));
+        logged += moved || replica::knows(log, GroupId(set)) ? 1U : 0U;
+    }
+    return logged;
+}
+
+}  // namespace
+
+tl::unexpected<OpenError> refuse_start(OpenFault fault, std::string line) {
+    return tl::unexpected(OpenError{{std::move(line)}, fault});
+}
+
+Opened DataDirectory::open() {
+    auto files = open_layered_disk(options_.data_dir);
+    if (!files) {
+        return refuse_start(OpenFault::kNotNow, files.error().message);
+    }
+    files_ = std::move(*files);
+    if (auto read = read_level_mark(); !read) {
+        return read;
+    }
+    const auto identity = read_identity(*files_, options_.data_dir, options_.random);
+    if (!identity) {
+        return refuse_start(OpenFault::kDamage, identity.error().message);
+    }
+    identity_ = *identity;
+    // The store comes before the log, which takes space for its next segment as soon as it is open.
+    return or_refuse(count_boot(*files_, identity_), OpenFault::kNotNow)
+        .and_then([this] { return open_membership(); })
+        .and_then([this] { return open_store(); })
+        .and_then([this] { return open_log(); })
+        .and_then([this] { return count_sets(); });
+}
+
+Opened DataDirectory::read_level_mark() {
+    const auto text = read_whole(*files_, kLevelMarkFile);
+    if (!text || !*text) {
+        return or_refuse(text, OpenFault::kNotNow);
+    }
+    const auto level = check_level_mark(**text, options_.data_dir, options_.level);
+    level_marked_ = level.value_or(0);
+    return or_refuse(level, OpenFault::kConfiguration);
+}
+
+Opened DataDirectory::open_membership() {
+    const auto known = load_membership(*files_);
+    if (!known) {
+        return refuse_start(OpenFault::kDamage, options_.data_dir + ": " + known.error().message);
+    }
+    if (auto fits = check_membership(options_, *known, has_links(), *files_); !fits) {
+        return refuse_start(OpenFault::kConfiguration, fits.error().message);
+    }
+    if (!*known) {
+        membership_ = Membership{options_.self, false};
+        return or_refuse(store_membership(*files_, membership_), OpenFault::kNotNow);
+    }
+    membership_ = **known;
+    options_.self = membership_.self;
+    if (!membership_.joined) {
+        return {};
+    }
+    // Who joined learned how many sets there are from the cluster.
+    options_.members.clear();
+    control::Machine machine;
+    const auto image = load_control(*files_);
+    if (!image || !*image || !machine.restore((*image)->state) || machine.model().sets == 0) {
+        return refuse_start(
+            OpenFault::kDamage,
+            options_.data_dir + ": what this node learned when it joined is gone: " +
+                (image ? "join again with an empty data directory" : image.error().message));
+    }
+    options_.sets = machine.model().sets;
+    return {};
+}
+
+// Another number of sets looks for sessions and messages where they are not. A log with just the
+// configured sets has been written with that number, whatever the cluster began with.
+Opened DataDirectory::count_sets() {
+    const auto machine = stored_control(*files_);
+    const std::uint32_t stored = machine ? machine->model().sets : 0;
+    const std::uint32_t logged = sets_in(writer_->log());
+    if (stored != 0 && options_.sets != stored && options_.sets != logged) {
+        return refuse_start(
+            OpenFault::kConfiguration,
+            "cluster.sets is " + std::to_string(options_.sets) + ", but the data in " +
+                options_.data_dir + " was written with another number: set cluster.sets to " +
+                std::to_string(stored) +
+                (logged > stored ? " (or to " + std::to_string(logged) + ", if it last ran so)"
+                                 : "") +
+                ", or begin with an empty data directory");
+    }
+    options_.lanes = options_.core ? std::clamp(options_.lanes, 1U, options_.sets) : 1;
+    return {};
+}
+
+// RocksDB cannot be trusted to open without space: it aborts where a write of its files is cut.
+Opened DataDirectory::open_store() {
+    log_disk_ = options_.disk;
+    if (log_disk_ == nullptr) {
+        // A replica that is behind is sent entries from the log, and its lane reads those.
+        auto opened =
+            open_layered_disk(options_.data_dir + "/wal",
+                              has_links() ? wal::Caching::kCached : wal::Caching::kDirect);
+        if (!opened) {
+            return refuse_start(OpenFault::kNotNow, opened.error().message);
+        }
+        own_log_disk_ = std::move(*opened);
+        log_disk_ = own_log_disk_.get();
+    }
+    if (const auto free_bytes = log_disk_->free_bytes(); free_bytes && *free_bytes < kStartBytes) {
+        return refuse_start(OpenFault::kNotNow,
+                            options_.data_dir + ": no space: " + std::to_string(*free_bytes) +
+                                " bytes are free and a start takes " + std::to_string(kStartBytes) +
+                                "; free some on this file system and start again");
+    }
+    store::StoreOptions store_options;
+    store_options.write_buffer_bytes = options_.store_write_buffer_bytes;
+    store_options.block_cache_bytes = options_.store_cache_bytes;
+    store_options.open_files_max = options_.store_files_max;
+    store_options.fatal = fatal_;
+    store_options.note = options_.note;
+    store_options.layer = disk_layers().store;
+    const std::string directory = options_.data_dir + "/store";
+    if (auto made = wal::make_directory(directory); !made) {
+        return refuse_start(OpenFault::kNotNow, made.error().message);
+    }
+    auto store = store::Store::open(directory, store_options);
+    if (!store) {
+        return refuse_start(store.error().damaged ? OpenFault::kDamage : OpenFault::kNotNow,
+                            store.error().message);
+    }
+    store_ = std::move(*store);
+    return {};
+}
+
+Opened DataDirectory::open_log() {
+    options_.log.log_id = identity_.id;
+    auto log = wal::Log::open(*log_disk_, options_.log);
+    if (!log) {
+        return refuse_start(fault_of(log.error().fault),
+                            "the write-ahead log in " + options_.data_dir +
+                                "/wal cannot be used: " + log.error().text());
+    }
+    // Raft bounds what each group has under way (raft::Options::unapplied_bytes_max), and cannot
+    // take an append back. A second bound that counts otherwise could only end the process.
+    options_.writer.queue_bytes_max = UINT64_MAX;
+    writer_ = std::make_unique<wal::Writer>(*log_disk_, std::move(*log), options_.writer);
+    return {};
+}
+
+void DataDirectory::stop_writing() {
+    if (writer_) {
+        writer_->stop();
+    }
+    if (store_) {
+        store_->stop_waiting();  // for space: the log has what is not in the store
+    }
+}
+
+void DataDirectory::close() {
+    eraser_.stop();
+    (void)store_->flush();  // only saves replaying the log at the next start
+}
+
+void DataDirectory::run_on_eraser(io::Task task) {
+    std::call_once(eraser_started_, [this] { eraser_.start("eraser"); });
+    eraser_.run_there(std::move(task));
+}
+
+Recovery DataDirectory::recovery() {
+    raft::Configuration founders;
+    for (const Member& member : options_.members) {
+        founders.voters.push_back(member.id);
+    }
+    std::sort(founders.voters.begin(), founders.voters.end());
+    if (founders.voters.empty() && !membership_.joined) {
+        founders.voters.push_back(options_.self);
+    }
+    const auto append_and_wait = [this](wal::Batch batch) -> Result<> {
+        std::promise<bool> written;
+        const auto appended = writer_->append(std::move(batch), [&](const auto& outcome) {
+            written.set_value(outcome.result.has_value());
+        });
+        if (!appended || !written.get_future().get()) {
+            return fail("the write-ahead log in " + options_.data_dir + " cannot be written");
+        }
+        return {};
+    };
+    return {writer_->log(), std::move(founders), append_and_wait};
+}
+
+tl::unexpected<OpenError> DataDirectory::refusal_of(const RecoveryError& error) const {
+    if (error.fault == RecoveryFault::kTooNew) {
+        return refuse_start(OpenFault::kConfiguration, options_.data_dir + "/" + error.message);
+    }
+    const bool damage = error.fault == RecoveryFault::kDamage;
+    return refuse_start(damage ? OpenFault::kDamage : OpenFault::kNotNow, error.message);
+}
+
+replica::ReplicaOptions DataDirectory::replica_options(GroupId group) const {
+    replica::ReplicaOptions options;
+    options.group = group;
+    options.raft.id = options_.self;
+    options.raft.seed = options_.random + group.value();
+    return options;
+}
+
+// What waited while the log did may be more than it takes at once.
+void DataDirectory::append(wal::Batch batch, io::Task synced) {
+    std::uint64_t bytes = 0;
+    for (const wal::Entry& entry : batch.entries) {
+        bytes += entry.payload.size();
+    }
+    logged_bytes_.fetch_add(bytes, std::memory_order_relaxed);
+    const std::uint64_t bytes_max = writer_->log().batch_bytes_max();
+    if (wal::Log::staged_bytes_of(batch) > bytes_max) {
+        std::vector<wal::Batch> parts = wal::in_parts(std::move(batch), bytes_max);
+        batch = std::move(parts.back());
+        parts.pop_back();
+        for (wal::Batch& part : parts) {
+            append_part(std::move(part), nullptr);
+        }
+    }
+    append_part(std::move(batch), std::move(synced));
+}
+
+void DataDirectory::append_part(wal::Batch batch, io::Task synced) {
+    const auto queued = writer_->append(
+        std::move(batch), [this, synced = std::move(synced)](const auto& outcome) mutable {
+            if (!outcome.result) {
+                end("the write-ahead log failed: " + outcome.result.error().text());
+            } else if (synced) {
+                synced();
+            }
+        });
+    // What this node's own limits let in is far below half a segment.
+    if (!queued && queued.error() == wal::AppendRefusal::kTooLarge) {
+        end_unfit(
+            "a message that another node let in does not fit into half a segment of this node's "
+            "log: give this node the largest limits.packet_bytes_max of the cluster, and a "
+            "wal.segment_bytes to match");
+    }
+}
+
+void DataDirectory::note(const std::string& line) const {
+    if (options_.note) {
+        options_.note(line);
+    }
+}
+
+void DataDirectory::end_unfit(const std::string& line) const {
+    (options_.too_old ? options_.too_old : fatal_)(line);
+}
+
+}  // namespace causeway::node

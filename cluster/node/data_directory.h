@@ -1,0 +1,89 @@
+// A node's data directory while it is open: which node it is, its small files, the write-ahead log
+// and the store. It is opened on one thread. After that any thread may use it.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "cluster/members/control_image.h"
+#include "cluster/members/identity.h"
+#include "cluster/node/node.h"
+#include "cluster/sets/recovery.h"
+#include "core/replica/apply_thread.h"
+
+namespace causeway::node {
+
+using Opened = tl::expected<void, OpenError>;
+tl::unexpected<OpenError> refuse_start(OpenFault fault, std::string line);
+
+class DataDirectory {
+public:
+    DataDirectory(NodeOptions options, Fatal fatal)
+        : options_(std::move(options)), fatal_(std::move(fatal)) {}
+
+    // Effect: recovers the log and the store, and counts the start.
+    Opened open();
+    // Effect: the log takes no more appends, and nothing waits for space any more.
+    void stop_writing();
+    // Effect: waits for the eraser, and flushes the store. After the apply threads have ended.
+    void close();
+
+    // With what the directory knows better: the node's id, and the numbers of sets and lanes.
+    [[nodiscard]] const NodeOptions& options() const { return options_; }
+    [[nodiscard]] const Identity& identity() const { return identity_; }
+    [[nodiscard]] bool joined() const { return membership_.joined; }
+    [[nodiscard]] bool has_links() const { return options_.link_server != nullptr; }
+    // What DATA/level said at the start.
+    [[nodiscard]] std::uint32_t level_marked() const { return level_marked_; }
+    [[nodiscard]] wal::Disk& files() const { return *files_; }
+    [[nodiscard]] wal::Disk& log_disk() const { return *log_disk_; }
+    [[nodiscard]] wal::Writer& writer() const { return *writer_; }
+    [[nodiscard]] store::Store& store() const { return *store_; }  // After a successful open().
+
+    // Before the threads run.
+    Recovery recovery();
+    [[nodiscard]] tl::unexpected<OpenError> refusal_of(const RecoveryError& error) const;
+    [[nodiscard]] replica::ReplicaOptions replica_options(GroupId group) const;
+
+    // Effect: appends in order with the caller's other appends. `synced`, unless it is empty, runs
+    // on the log's thread once the batch is durable. A failure ends the process.
+    void append(wal::Batch batch, io::Task synced);
+    // Of entries, since the node started.
+    [[nodiscard]] std::uint64_t logged_bytes() const { return logged_bytes_; }
+
+    // Effect: runs long work on the store on a thread of its own, which is made when first needed.
+    void run_on_eraser(io::Task task);
+
+    // Effect: a line for the operator.
+    void note(const std::string& line) const;
+    // Both end the process: for damage, and because this program or configuration does not fit.
+    void end(const std::string& line) const { fatal_(line); }
+    void end_unfit(const std::string& line) const;
+
+private:
+    Opened read_level_mark();
+    Opened open_membership();
+    Opened count_sets();
+    Opened open_store();
+    Opened open_log();
+    void append_part(wal::Batch batch, io::Task synced);
+
+    NodeOptions options_;
+    Fatal fatal_;
+    Identity identity_;
+    Membership membership_;
+    std::uint32_t level_marked_ = 0;
+    std::shared_ptr<wal::Disk> files_;
+    std::shared_ptr<wal::Disk> own_log_disk_;
+    wal::Disk* log_disk_ = nullptr;
+    std::unique_ptr<wal::Writer> writer_;
+    std::unique_ptr<store::Store> store_;
+    std::atomic<std::uint64_t> logged_bytes_{0};
+    std::once_flag eraser_started_;
+    replica::ApplyThread eraser_;  // without sets: it only runs tasks
+};
+
+}  // namespace causeway::node

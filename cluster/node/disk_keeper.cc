@@ -1,0 +1,157 @@
+#include "cluster/node/disk_keeper.h"
+
+#include <algorithm>
+
+namespace causeway::node {
+namespace {
+
+void release(const std::vector<std::pair<replica::Replica*, Index>>& kept, const Reports& reports,
+             NodePorts& ports) {
+    for (const auto& [replica, limit] : kept) {
+        const raft::Raft& raft = replica->raft();
+        const Index upto =
+            std::min(limit, applied_by_all(reports, replica->group(), raft.configuration()));
+        // A change of members that is taken back needs the entry of the one before it.
+        if (upto < raft.configuration_index()) {
+            continue;
+        }
+        if (auto batch = replica->compact(upto)) {
+            ports.append(replica->group(), 0, std::move(*batch));
+        }
+    }
+}
+
+}  // namespace
+
+DiskKeeper::DiskKeeper(DataDirectory& data, ControlHost& host, Lanes& lanes,
+                       const BackupSource& backups)
+    : data_(data),
+      host_(host),
+      lanes_(lanes),
+      backups_(backups),
+      watch_(data.options().disk_reserve_bytes, data.options().log.segment_bytes),
+      flushed_at_(host.core().clock().mono_ms()) {}
+
+void DiskKeeper::on_tick() {
+    const MonoMs now = host_.core().clock().mono_ms();
+    watch_space(now);
+    watch_departures();
+    release_kept_logs(now);
+    flush(now);
+}
+
+void DiskKeeper::watch_space(MonoMs now) {
+    const auto free_bytes = data_.log_disk().free_bytes();
+    const auto line = watch_.look(free_bytes ? std::optional(*free_bytes) : std::nullopt,
+                                  data_.writer().status(), now, data_.store().commits_wait());
+    host_.core().set_disk_low(watch_.low());
+    if (line) {
+        data_.note(*line);
+    }
+}
+
+void DiskKeeper::watch_departures() {
+    if (backups_.busy() || !data_.has_links()) {
+        return;  // A backup may still read a set that this node led when it began.
+    }
+    host_.core().tell_lanes([this, model = host_.model()](Lane& lane) {
+        LaneHost& own = lanes_.host_of(lane);
+        if (!own.departures().tick(*model)) {
+            return;
+        }
+        lanes_.to_core([this, &own](Core&) {
+            host_.control().view([&own](ClusterView view) {
+                own.post([&own, reports = std::move(view.reports)](Lane&) {
+                    own.departures().on_reports(reports);
+                });
+            });
+        });
+    });
+}
+
+void DiskKeeper::flush(MonoMs now) {
+    if (!flush_.expired()) {
+        host_.core().tell_lanes([this](Lane& lane) {
+            lanes_.host_of(lane).tables().look_for_flush(
+                [this](Lane& its, GroupId set) { compact_flushed(its, set); });
+        });
+        return;
+    }
+    const NodeOptions& options = data_.options();
+    const std::uint64_t logged = data_.logged_bytes() - flushed_bytes_;
+    const bool due = logged >= options.flush_bytes ||
+                     now - flushed_at_ >= options.flush_interval_s * 1000ULL ||
+                     data_.writer().status().log.over_limit;
+    if (!due || logged == 0) {
+        return;
+    }
+    flushed_bytes_ += logged;
+    flushed_at_ = now;
+    const std::shared_ptr<void> token = std::make_shared<char>();
+    flush_ = token;
+    host_.core().tell_lanes(
+        [this, token](Lane& lane) { lanes_.host_of(lane).tables().await_flush(lane, token); });
+    lanes_.after_stored(true, [this] { data_.store().flush_async(); });
+}
+
+void DiskKeeper::compact_flushed(Lane& lane, GroupId set) const {
+    SetReplica& own = *lane.find_set(set);
+    replica::Replica& replica = own.replica();
+    const Index flushed = lanes_.host_of(set).tables().flushed(set);
+    std::uint64_t upto = std::min({flushed, replica.applied(), own.compaction_limit()}).value();
+    // A replica that was away for a while is given entries rather than the whole state.
+    const bool keeps = data_.has_links() && !data_.writer().status().log.over_limit;
+    upto -= std::min(upto, keeps ? data_.options().kept_entries : 0);
+    upto = std::min(upto, backups_.compaction_limit(own, lane.view().disk_low).value());
+    // The machine drops its cache first, then the log forgets.
+    if (auto batch = replica.compact(Index(upto))) {
+        lane.view().ports.append(set, 0, std::move(*batch));
+    }
+}
+
+DiskKeeper::KeptLogs DiskKeeper::kept_logs(Lane& lane) const {
+    KeptLogs kept;
+    for (const auto& [set, held] : lane.sets()) {
+        const Index limit =
+            std::min({lanes_.host_of(set).tables().flushed(set), held->compaction_limit(),
+                      backups_.compaction_limit(*held, lane.view().disk_low)});
+        if (limit > held->replica().raft().log().compacted()) {
+            kept.emplace_back(&held->replica(), limit);
+        }
+    }
+    return kept;
+}
+
+DiskKeeper::KeptLogs DiskKeeper::kept_control_log() const {
+    ControlGroup& group = host_.control().group();
+    replica::Replica* replica = group.replica();
+    if (replica == nullptr || group.compaction_limit() <= replica->raft().log().compacted()) {
+        return {};
+    }
+    return {{replica, group.compaction_limit()}};
+}
+
+// What is kept for a replica that is away is of no use once all have it. Followers ask for
+// themselves: any of them may be the next leader.
+void DiskKeeper::release_kept_logs(MonoMs now) {
+    constexpr MonoMs kReleaseMs = 5'000;
+    if (!data_.has_links() || now - released_at_ < kReleaseMs) {
+        return;
+    }
+    released_at_ = now;
+    const auto on_view = [this](ClusterView view) {
+        const auto reports = std::make_shared<const Reports>(std::move(view.reports));
+        release(kept_control_log(), *reports, host_);
+        host_.core().tell_lanes(
+            [this, reports](Lane& lane) { release(kept_logs(lane), *reports, lane.view().ports); });
+    };
+    host_.core().ask_lanes(
+        [this](Lane& lane) { return kept_logs(lane).size(); },
+        [this, on_view](const std::vector<std::size_t>& kept) {
+            if (*std::max_element(kept.begin(), kept.end()) != 0 || !kept_control_log().empty()) {
+                host_.control().view(on_view);
+            }
+        });
+}
+
+}  // namespace causeway::node

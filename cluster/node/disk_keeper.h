@@ -1,0 +1,49 @@
+// Keeps a node's disk from filling: it watches the free space, has the store flushed and the log
+// compacted behind it, and has replicas erased that were moved away. Core loop; what concerns a set
+// it has that set's lane do.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "cluster/backup/backup_source.h"
+#include "cluster/node/control_host.h"
+#include "cluster/sets/disk_watch.h"
+
+namespace causeway::node {
+
+class DiskKeeper {
+public:
+    // All must outlive it.
+    DiskKeeper(DataDirectory& data, ControlHost& host, Lanes& lanes, const BackupSource& backups);
+
+    // Call it a few times a second.
+    void on_tick();
+    [[nodiscard]] const DiskWatch& watch() const { return watch_; }
+
+private:
+    using KeptLogs = std::vector<std::pair<replica::Replica*, Index>>;
+
+    void watch_space(MonoMs now);
+    void watch_departures();
+    void flush(MonoMs now);
+    void release_kept_logs(MonoMs now);
+    [[nodiscard]] KeptLogs kept_control_log() const;
+    // Both on the lane's loop.
+    void compact_flushed(Lane& lane, GroupId set) const;
+    [[nodiscard]] KeptLogs kept_logs(Lane& lane) const;
+
+    DataDirectory& data_;
+    ControlHost& host_;
+    Lanes& lanes_;
+    const BackupSource& backups_;
+    DiskWatch watch_;
+    std::weak_ptr<void> flush_;  // The lanes hold it while they wait for a flush.
+    MonoMs flushed_at_;
+    std::uint64_t flushed_bytes_ = 0;  // what had been logged then
+    MonoMs released_at_ = 0;
+};
+
+}  // namespace causeway::node

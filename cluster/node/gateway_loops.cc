@@ -1,0 +1,122 @@
+#include "cluster/node/gateway_loops.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/check.h"
+
+namespace causeway::node {
+
+std::unique_ptr<GatewayLink> GatewayLoops::add(
+    absl::AnyInvocable<std::unique_ptr<GatewayLink>(wire::LoopId)> make) {
+    const std::lock_guard lock(mutex_);
+    CW_CHECK(made_ < kLoopsMax, "a node has at most 256 gateway loops");
+    std::unique_ptr<GatewayLink> link = make(made_);
+    links_[made_++].store(link.get(), std::memory_order_release);
+    return link;
+}
+
+GatewayLink* GatewayLoops::link_of(wire::LoopId loop) const {
+    return loop < kLoopsMax ? links_[loop].load(std::memory_order_acquire) : nullptr;
+}
+
+std::size_t GatewayLoops::backlog(GroupId set) const {
+    std::size_t most = 0;
+    for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {
+        most = std::max(most, link->backlog().bytes(set));
+    }
+    return most;
+}
+
+bool GatewayLoops::unlogged_waits(GroupId set) const {
+    for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {
+        if (link->backlog().unlogged_waits(set)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool GatewayLoops::look() {
+    bool goes_on = false;
+    for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {
+        goes_on = link->backlog().look() || goes_on;
+    }
+    return goes_on;
+}
+
+// `outputs` are those of `news`.
+template <typename News>
+void GatewayLoops::admit(wire::LoopId loop, News& news, const StreamOutputs* outputs,
+                         bool unlogged) {
+    GatewayLink* link = link_of(loop);
+    if (link == nullptr) {
+        return;
+    }
+    const NewsBacklog::Weight weight{news.set, NewsBacklog::bytes_of(outputs), unlogged};
+    const NewsBacklog::Verdict verdict = link->backlog().admit(weight, news.attachment);
+    if (verdict == NewsBacklog::Verdict::kPass) {
+        link->deliver_news(std::move(news), weight);
+        return;
+    }
+    if (outputs != nullptr) {
+        unlogged_cut_ += static_cast<std::uint64_t>(
+            std::count_if(outputs->deliveries.begin(), outputs->deliveries.end(),
+                          [](const Delivery& one) { return one.qos == 0; }));
+    }
+    if (verdict == NewsBacklog::Verdict::kCut) {
+        link->deliver(wire::StreamRefused{news.set, loop, news.attachment,
+                                          wire::StreamRefused::Reason::kNotLeader, NodeId{}});
+        data_.note("loop " + std::to_string(loop) + " is too far behind set " +
+                   std::to_string(news.set.value()) +
+                   " and is sent nothing until it has caught up; its clients may have to connect "
+                   "again");
+    }
+}
+
+void GatewayLoops::tell_news(wire::LoopId loop, LocalNews news, bool unlogged) {
+    admit(loop, news, news.outputs.get(), unlogged);
+}
+
+void GatewayLoops::tell(wire::LoopId loop, ToLoop message) {
+    if (auto* news = std::get_if<wire::StreamNews>(&message)) {
+        admit(loop, *news, &news->outputs, false);
+    } else if (GatewayLink* link = link_of(loop)) {
+        auto* changed = std::get_if<wire::RecordsChanged>(&message);
+        if (changed != nullptr && link->backlog().stands_still()) {
+            changed->keys = std::vector<std::string>();  // "any of them" takes no room
+        }
+        link->deliver(std::move(message));
+    }
+}
+
+void GatewayLoops::tell_all(const ToLoop& message) {
+    for (wire::LoopId loop = 0; link_of(loop) != nullptr; ++loop) {
+        tell(loop, message);
+    }
+}
+
+void GatewayLoops::watch_queues(std::shared_ptr<const std::atomic<std::size_t>> waiters,
+                                QueuesReady tell_ready) {
+    const std::lock_guard lock(mutex_);
+    queue_watchers_.push_back({std::move(waiters), std::move(tell_ready)});
+}
+
+void GatewayLoops::queues_ready(std::vector<std::string> queues) {
+    std::sort(queues.begin(), queues.end());
+    queues.erase(std::unique(queues.begin(), queues.end()), queues.end());
+    const std::lock_guard lock(mutex_);
+    for (QueueWatcher& watcher : queue_watchers_) {
+        if (watcher.waiters->load() != 0) {
+            watcher.tell(queues);
+        }
+    }
+}
+
+bool GatewayLoops::queues_are_waited_for() {
+    const std::lock_guard lock(mutex_);
+    return std::any_of(queue_watchers_.begin(), queue_watchers_.end(),
+                       [](const QueueWatcher& watcher) { return watcher.waiters->load() != 0; });
+}
+
+}  // namespace causeway::node

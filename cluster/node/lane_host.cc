@@ -1,0 +1,269 @@
+#include "cluster/node/lane_host.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/members/level_mark.h"
+#include "core/io/thread_name.h"
+
+namespace causeway::node {
+namespace {
+
+// Null: it is no QoS 0 of another set.
+const std::string* unlogged_in(const wire::Frame& frame) {
+    const auto* items = std::get_if<wire::PeerItems>(&frame);
+    return items != nullptr && items->first == 0 ? &items->items : nullptr;
+}
+
+}  // namespace
+
+LaneHost::LaneHost(const LaneShare& share, const CoreOptions& options, std::size_t index,
+                   Router& router)
+    : share_(share),
+      suffix_(options.lanes == 1 ? "" : "-" + std::to_string(index)),
+      own_loop_(options.lanes == 1 ? nullptr : std::make_unique<io::Loop>()),
+      loop_(own_loop_ ? *own_loop_ : share.core_loop),
+      inbox_(loop_, [this](std::vector<Letter>& letters) { receive(letters); }),
+      applied_(loop_, [this](std::vector<replica::Applied>& all) { on_applied(all); }),
+      outputs_(options.self, share.loops, share.outgoing, applied_),
+      tables_(share.data, [this](LaneMail::LaneTask task) { post(std::move(task)); }),
+      lane_(options, index, NodeView{.clock = share.clock, .router = router, .ports = *this},
+            share.mail),
+      departures_(lane_, *this),
+      tick_(loop_, [this] { on_tick(); }) {
+    lane_.view().limits = share.data.options().limits;
+}
+
+// --- the start and the end ---------------------------------------------------------------------
+
+Opened LaneHost::open() {
+    DataDirectory& data = share_.data;
+    if (auto recovered = departures_.recover(data.writer().log().groups()); !recovered) {
+        return refuse_start(OpenFault::kDamage, recovered.error().message);
+    }
+    for (const GroupId set : lane_.own_sets()) {
+        if (departures_.is_away(set) || !data.recovery().holds(set)) {
+            continue;
+        }
+        auto machine = tables_.load(set);
+        if (!machine) {
+            return refuse_start(OpenFault::kDamage, machine.error().message);
+        }
+        const NodeOptions& options = data.options();
+        if (const std::uint32_t level = (*machine)->limits().level; level > options.level) {
+            return refuse_start(
+                OpenFault::kConfiguration,
+                too_old_for("the data in " + options.data_dir, level, options.level));
+        }
+        auto recovered = data.recovery().open_replica(replica_options(set), tables_.applied(set),
+                                                      data.store().snapshot_meta(set));
+        if (!recovered) {
+            return data.refusal_of(recovered.error());
+        }
+        add_set(set, recovered->start, std::move(recovered->reader), std::move(*machine));
+    }
+    return {};
+}
+
+void LaneHost::welcome(GroupId set) {
+    const auto start = lane_.find_set(set) == nullptr ? departures_.welcome(set) : std::nullopt;
+    if (!start) {
+        return;
+    }
+    auto machine = tables_.load(set);
+    if (!machine) {
+        share_.data.end(machine.error().message);
+        return;
+    }
+    add_set(set, *start,
+            std::make_unique<replica::WalReader>(share_.data.writer().log(), set,
+                                                 replica::WalReader::New{}),
+            std::move(*machine));
+}
+
+replica::ReplicaOptions LaneHost::replica_options(GroupId set) const {
+    replica::ReplicaOptions options = share_.data.replica_options(set);
+    options.erased = departures_.erased_end(set);
+    options.recorder = share_.data.options().recorder;
+    return options;
+}
+
+void LaneHost::add_set(GroupId set, const raft::Start& start,
+                       std::unique_ptr<replica::WalReader> reader,
+                       std::unique_ptr<state::Machine> machine) {
+    const replica::WalReader& log = tables_.keep(set, std::move(reader));
+    const replica::ReplicaOptions options = replica_options(set);
+    lane_.add_set(options, start, log, *machine);
+    replica::RingLimits ring;
+    // Nobody attaches again where there is no other node to go to.
+    ring.bytes_max = share_.data.has_links() ? ring.bytes_max : 0;
+    auto applied = std::make_unique<replica::SetState>(set, std::move(machine), outputs_, ring);
+    applied->record_steps(options.recorder, log.last_index());
+    apply_.adopt(set, std::move(applied));
+    tick_.start(kTickMs, kTickMs);
+}
+
+void LaneHost::start() {
+    hook_ = loop_.at_turn_end([this] { lane_.end_turn(); });
+    apply_.start("apply" + suffix_);
+    if (own_loop_) {
+        thread_ = std::thread([this] {
+            io::name_thread("lane" + suffix_);
+            loop_.run();
+        });
+    }
+}
+
+void LaneHost::stop_loop() {
+    if (thread_.joinable()) {
+        loop_.stop();
+        thread_.join();
+    }
+}
+
+// --- what comes in -----------------------------------------------------------------------------
+
+void LaneHost::post(NodeId from, wire::Frame frame) {
+    constexpr std::size_t kUnloggedBytesMax = 16U << 20;
+    if (const std::string* unlogged = unlogged_in(frame)) {
+        if (unlogged_bytes_ >= kUnloggedBytesMax) {
+            ByteReader in(*unlogged);
+            for (std::string_view publish; next_frame(in, publish);) {
+                ++unlogged_dropped_;
+            }
+            return;
+        }
+        unlogged_bytes_ += unlogged->size();
+    }
+    inbox_.push(Arrived{from, std::move(frame)});
+}
+
+// A loop may ask for something because it was told what was applied. So that comes first.
+Lane* LaneHost::on_core_loop() {
+    if (own_loop_) {
+        return nullptr;
+    }
+    applied_.drain();
+    return &lane_;
+}
+
+void LaneHost::receive(std::vector<Letter>& letters) {
+    applied_.drain();
+    for (Letter& letter : letters) {
+        if (const auto* appended = std::get_if<Appended>(&letter)) {
+            lane_.on_appended(appended->group, appended->seq);
+        } else if (auto* arrived = std::get_if<Arrived>(&letter)) {
+            if (const std::string* unlogged = unlogged_in(arrived->frame)) {
+                unlogged_bytes_ -= unlogged->size();
+            }
+            lane_.on_frame(arrived->from, arrived->frame);
+        } else {
+            std::get<LaneMail::LaneTask>(letter)(lane_);
+        }
+    }
+}
+
+void LaneHost::on_applied(std::vector<replica::Applied>& all) {
+    for (replica::Applied& applied : all) {
+        // Every replica drops the same; the one that leads says so.
+        const SetReplica* held =
+            applied.inbox_losses.empty() ? nullptr : lane_.find_set(applied.group);
+        if (held != nullptr && held->serving()) {
+            loss_log_.add(applied.inbox_losses);
+        }
+        lane_.on_applied(applied);
+    }
+}
+
+void LaneHost::on_tick() {
+    applied_.drain();
+    lane_.on_tick();
+    const SetCounters counters = lane_.counters();
+    taken_.store(counters.commands + counters.unlogged, std::memory_order_relaxed);
+    if (const auto line = loss_log_.line(share_.clock.mono_ms())) {
+        share_.data.note(*line);
+    }
+}
+
+// --- Ports -------------------------------------------------------------------------------------
+
+void LaneHost::append(GroupId group, std::uint64_t seq, wal::Batch batch) {
+    io::Task synced;
+    if (seq != 0) {
+        synced = [this, group, seq] { inbox_.push(Appended{group, seq}); };
+    }
+    share_.data.append(std::move(batch), std::move(synced));
+}
+
+void LaneHost::send(NodeId to, const wire::Frame& frame) {
+    if (to == lane_.view().self) {
+        share_.to_own_set(frame);
+    } else if (own_loop_) {
+        share_.outgoing.push(to, frame);
+    } else {
+        share_.outgoing.send(to, frame);
+    }
+}
+
+bool LaneHost::link_has_room(NodeId to) const {
+    return to == share_.data.options().self || share_.outgoing.has_room(to);
+}
+
+void LaneHost::tell_loop(wire::LoopId loop, ToLoop message) {
+    share_.loops.tell(loop, std::move(message));
+}
+
+void LaneHost::queues_ready(std::vector<std::string> queues) {
+    share_.loops.queues_ready(std::move(queues));
+}
+
+void LaneHost::list_streams(GroupId group) {
+    apply_.ask(group, [this, group](replica::SetState& state) {
+        post([group, streams = state.machine().live_streams()](Lane& lane) mutable {
+            lane.on_streams(group, std::move(streams));
+        });
+    });
+}
+
+void LaneHost::install_snapshot(GroupId group, const raft::SnapshotMeta& meta) {
+    tables_.install_snapshot(group, meta);
+}
+
+std::size_t LaneHost::loops_backlog(GroupId set) const { return share_.loops.backlog(set); }
+
+void LaneHost::sinks_ready(GroupId set, std::vector<std::string> sinks) {
+    if (auto& ready = sink_watchers_[set].ready) {
+        std::sort(sinks.begin(), sinks.end());
+        sinks.erase(std::unique(sinks.begin(), sinks.end()), sinks.end());
+        ready(std::move(sinks));
+    }
+}
+
+void LaneHost::role_changed(GroupId set, bool serving) {
+    if (auto& tell = sink_watchers_[set].serving) {
+        tell(serving);
+    }
+    loop_.again();
+}
+
+// --- DeparturePorts ----------------------------------------------------------------------------
+
+void LaneHost::record(wal::Batch batch, std::function<void()> done) {
+    share_.data.append(std::move(batch),
+                       [this, done = std::move(done)] { post([done](Lane&) { done(); }); });
+}
+
+// By way of the apply thread, which has then let go of the table. What that had to tell of the old
+// replica is taken before the answer, and so reaches none that comes back.
+void LaneHost::erase_state(GroupId set, std::function<void(bool)> done) {
+    const auto erase = [this, set, done = std::move(done)] {
+        const Result<> freed = share_.data.store().free_group(set);
+        share_.data.note("set " + std::to_string(set.value()) + " was moved away from this node: " +
+                         (freed ? "its log and state are erased"
+                                : "erasing it will be tried again: " + freed.error().message));
+        post([done, erased = freed.has_value()](Lane&) { done(erased); });
+    };
+    apply_.run_there([this, erase] { share_.data.run_on_eraser(erase); });
+}
+
+}  // namespace causeway::node

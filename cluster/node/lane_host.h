@@ -1,0 +1,131 @@
+// The threads of one lane: its loop, on which the Lane runs, and its apply thread. It implements
+// what the lane asks of the outside. A node's only lane has no loop of its own and runs on the core
+// loop, which saves each frame of a link the way between two threads.
+//
+// The lane's loop, unless a function says otherwise.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <thread>
+#include <variant>
+#include <vector>
+
+#include "cluster/members/departures.h"
+#include "cluster/node/set_outputs.h"
+#include "cluster/node/set_tables.h"
+#include "cluster/sets/loss_log.h"
+#include "core/io/timer.h"
+
+namespace causeway::node {
+
+// What the lanes of a node have in common. All must outlive them.
+struct LaneShare {
+    DataDirectory& data;
+    Clock& clock;
+    io::Loop& core_loop;
+    GatewayLoops& loops;
+    OutgoingFrames& outgoing;
+    LaneMail& mail;
+    std::function<void(wire::Frame)> to_own_set;  // from this node; any thread
+};
+
+// Large because half of its methods are the lane's ports, most of which only pass a call on.
+class LaneHost final : public Ports, public DeparturePorts {
+public:
+    // What the sinks of a set want to be told; it must not wait.
+    struct SinkWatcher {
+        absl::AnyInvocable<void(std::vector<std::string>)> ready;
+        absl::AnyInvocable<void(bool)> serving;
+    };
+
+    LaneHost(const LaneShare& share, const CoreOptions& options, std::size_t index, Router& router);
+
+    // --- the thread that opens and stops the node ----------------------------------------------
+    // Effect: recovers the sets that the node holds.
+    Opened open();
+    void start();
+    void stop_loop();
+
+    // --- any thread ----------------------------------------------------------------------------
+    void post(LaneMail::LaneTask task) { inbox_.push(std::move(task)); }
+    // QoS 0 of another set is dropped while much of it waits here: nothing holds its sender back.
+    void post(NodeId from, wire::Frame frame);
+    [[nodiscard]] replica::ApplyThread& apply_thread() { return apply_; }
+    // Commands and QoS 0 publishes that it had taken at its last tick.
+    [[nodiscard]] std::uint64_t taken() const { return taken_; }
+    [[nodiscard]] std::uint64_t unlogged_dropped() const { return unlogged_dropped_; }
+
+    // Returns the lane if it runs on the core loop, and else null. Core loop.
+    [[nodiscard]] Lane* on_core_loop();
+    [[nodiscard]] SetTables& tables() { return tables_; }
+    [[nodiscard]] Departures& departures() { return departures_; }
+    [[nodiscard]] SinkWatcher& sink_watcher(GroupId set) { return sink_watchers_[set]; }
+    // A leader has made this node a learner of a set that it does not hold.
+    void welcome(GroupId set);
+
+    // Ports.
+    void append(GroupId group, std::uint64_t seq, wal::Batch batch) override;
+    void send(NodeId to, const wire::Frame& frame) override;
+    [[nodiscard]] bool link_has_room(NodeId to) const override;
+    void tell_loop(wire::LoopId loop, ToLoop message) override;
+    void tell_loops(const ToLoop& message) override { share_.loops.tell_all(message); }
+    void queues_ready(std::vector<std::string> queues) override;
+    SnapshotStore& snapshots() override { return tables_; }
+    void apply(GroupId group, replica::Work work) override { apply_.push(group, std::move(work)); }
+    void list_streams(GroupId group) override;
+    void install_snapshot(GroupId group, const raft::SnapshotMeta& meta) override;
+    [[nodiscard]] bool links_crowded() const override { return share_.outgoing.crowded(); }
+    [[nodiscard]] std::size_t loops_backlog(GroupId set) const override;
+    void sinks_ready(GroupId set, std::vector<std::string> sinks) override;
+    void role_changed(GroupId set, bool serving) override;
+
+    // DeparturePorts.
+    void record(wal::Batch batch, std::function<void()> done) override;
+    void close_set(GroupId set) override { tables_.close(set); }
+    void erase_state(GroupId set, std::function<void(bool)> done) override;
+
+private:
+    struct Arrived {
+        NodeId from;
+        wire::Frame frame;
+    };
+    struct Appended {
+        GroupId group;
+        std::uint64_t seq = 0;
+    };
+    using Letter = std::variant<Appended, Arrived, LaneMail::LaneTask>;
+
+    void receive(std::vector<Letter>& letters);
+    void on_applied(std::vector<replica::Applied>& all);
+    void on_tick();
+    [[nodiscard]] replica::ReplicaOptions replica_options(GroupId set) const;
+    void add_set(GroupId set, const raft::Start& start, std::unique_ptr<replica::WalReader> reader,
+                 std::unique_ptr<state::Machine> machine);
+
+    LaneShare share_;
+    std::string suffix_;  // of the names of its threads
+    std::unique_ptr<io::Loop> own_loop_;
+    io::Loop& loop_;
+    io::Mailbox<Letter> inbox_;
+    io::Mailbox<replica::Applied> applied_;
+    SetOutputs outputs_;
+    SetTables tables_;
+    replica::ApplyThread& apply_ = tables_.apply_thread();
+    Lane lane_;
+    Departures departures_;
+    std::map<GroupId, SinkWatcher> sink_watchers_;
+    LossLog loss_log_;
+    io::Timer tick_;
+    io::TurnHook hook_;
+    std::atomic<std::uint64_t> taken_{0};
+    std::atomic<std::size_t> unlogged_bytes_{0};  // of other sets, in the inbox
+    std::atomic<std::uint64_t> unlogged_dropped_{0};
+    std::thread thread_;
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,87 @@
+#include "cluster/node/lane_outbox.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/node/on_loop.h"
+
+namespace causeway::node {
+namespace {
+
+// What was owed before there was a watcher.
+void tell_owed(LaneHost& host, GroupId set) {
+    host.apply_thread().ask(set, [&host, set](replica::SetState& state) {
+        std::vector<std::string> names;
+        for (const QueueStatus& outbox : state.machine().statistics().outboxes) {
+            if (outbox.messages != 0) {
+                names.push_back(outbox.name);
+            }
+        }
+        host.post([&host, set, names = std::move(names)](Lane& lane) mutable {
+            const SetReplica* held = lane.find_set(set);
+            if (!names.empty() && held != nullptr && held->serving()) {
+                host.sinks_ready(set, std::move(names));
+            }
+        });
+    });
+}
+
+}  // namespace
+
+// By way of the leader, who knows the time: that of the last entry stands still while nothing
+// happens, or the hub is stopped.
+void LaneOutbox::read(std::string_view sink, std::uint64_t after, std::uint64_t bytes_max,
+                      Take take) {
+    host_.post([&host = host_, set = set_, name = std::string(sink), after, bytes_max,
+                answer = on_loop(loop_, std::move(take))](Lane& lane) mutable {
+        SetReplica* held = lane.find_set(set);
+        if (held == nullptr || !held->serving()) {
+            answer(std::vector<OwedDelivery>(), SetMs{0});  // the leader delivers
+            return;
+        }
+        host.apply_thread().ask(set, [name = std::move(name), after, bytes_max, now = held->now(),
+                                      answer =
+                                          std::move(answer)](replica::SetState& state) mutable {
+            std::vector<OwedDelivery> owed;
+            for (state::OutboxItem& item : state.machine().read_outbox(name, after, bytes_max)) {
+                owed.push_back(OwedDelivery{item.n, item.sent_at, std::move(item.key),
+                                            std::move(item.request)});
+            }
+            answer(std::move(owed), std::max(now, state.machine().time()));
+        });
+    });
+}
+
+void LaneOutbox::done(std::string_view sink, std::uint64_t n, bool delivered,
+                      std::string_view reason, std::string_view dead_letter) {
+    std::string command;
+    encode(CommandHeader{}, OutboxDone{sink, n, delivered, reason, dead_letter}, command);
+    host_.post([set = set_, command = std::move(command)](Lane& lane) {
+        if (SetReplica* held = lane.find_set(set)) {
+            held->propose(command);
+        }
+    });
+}
+
+void LaneOutbox::on_ready(absl::AnyInvocable<void(std::string_view)> ready) {
+    auto each = [ready = std::move(ready)](const std::vector<std::string>& names) mutable {
+        for (const std::string& name : names) {
+            ready(name);
+        }
+    };
+    host_.post(
+        [&host = host_, set = set_, tell = watch_on_loop(loop_, std::move(each))](Lane& lane) {
+            host.sink_watcher(set).ready = tell;
+            if (lane.find_set(set) != nullptr) {
+                tell_owed(host, set);
+            }
+        });
+}
+
+void LaneOutbox::on_role(absl::AnyInvocable<void(bool)> changed) {
+    host_.post([&host = host_, set = set_, tell = watch_on_loop(loop_, std::move(changed))](Lane&) {
+        host.sink_watcher(set).serving = tell;
+    });
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,26 @@
+// A sink loop's way to the outboxes of one set. Answers come back as tasks of that loop.
+#pragma once
+
+#include "cluster/node/lane_host.h"
+#include "core/message/outbox.h"
+
+namespace causeway::node {
+
+class LaneOutbox final : public Outbox {
+public:
+    LaneOutbox(io::Loop& loop, LaneHost& host, GroupId set) : loop_(loop), host_(host), set_(set) {}
+
+    void read(std::string_view sink, std::uint64_t after, std::uint64_t bytes_max,
+              Take take) override;
+    void done(std::string_view sink, std::uint64_t n, bool delivered, std::string_view reason,
+              std::string_view dead_letter) override;
+    void on_ready(absl::AnyInvocable<void(std::string_view)> ready) override;
+    void on_role(absl::AnyInvocable<void(bool)> changed) override;
+
+private:
+    io::Loop& loop_;
+    LaneHost& host_;
+    GroupId set_;
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,85 @@
+#include "cluster/node/lanes.h"
+
+#include <algorithm>
+#include <atomic>
+#include <utility>
+
+namespace causeway::node {
+
+Lanes::Lanes(DataDirectory& data, Clock& clock, io::Loop& core_loop, GatewayLoops& loops,
+             OutgoingFrames& outgoing, const Node::Routers& routers)
+    : core_loop_(core_loop), outgoing_(outgoing) {
+    const NodeOptions& node = data.options();
+    options_.self = node.self;
+    options_.uuid = data.identity().id;
+    options_.boot = data.identity().boot;
+    for (std::uint32_t set = 1; set <= node.sets; ++set) {
+        options_.sets.emplace_back(set);
+    }
+    options_.slots = SlotMap::even(options_.sets.front(), node.sets);
+    options_.nodes = std::max<std::size_t>(1, node.members.size());
+    options_.lanes = node.lanes;
+    const auto to_own_set = [this](wire::Frame frame) {
+        from_loop({options_.self, std::move(frame)});
+    };
+    const LaneShare share{data, clock, core_loop, loops, outgoing, *this, to_own_set};
+    for (std::size_t lane = 0; lane < options_.lanes; ++lane) {
+        hosts_.push_back(std::make_unique<LaneHost>(share, options_, lane, routers()));
+    }
+}
+
+void Lanes::from_loop(FromLoop message) {
+    if (message.to != options_.self) {
+        outgoing_.push(message.to, message.frame);
+    } else if (const GroupId set = set_of(message.frame)) {
+        host_of(set).post(options_.self, std::move(message.frame));
+    }
+}
+
+void Lanes::wake_apply() const {
+    for (const auto& host : hosts_) {
+        host->apply_thread().wake();
+    }
+}
+
+void Lanes::after_stored(bool apart, io::Task task) {
+    struct Waiting {
+        std::atomic<std::size_t> missing;
+        io::Task task;
+    };
+    const auto all = std::make_shared<Waiting>();
+    all->missing = hosts_.size();
+    all->task = std::move(task);
+    const auto one_less = [all] {
+        if (--all->missing == 0) {
+            all->task();
+        }
+    };
+    for (const auto& host : hosts_) {
+        host->post([&apply = host->apply_thread(), apart, one_less](Lane&) {
+            apart ? apply.run_apart(one_less) : apply.run_there(one_less);
+        });
+    }
+}
+
+void Lanes::to_lane(std::size_t lane, LaneTask task) {
+    if (Lane* here = hosts_[lane]->on_core_loop()) {
+        task(*here);
+    } else {
+        hosts_[lane]->post(std::move(task));
+    }
+}
+
+void Lanes::frame_to_lane(std::size_t lane, NodeId from, wire::Frame& frame) {
+    if (Lane* here = hosts_[lane]->on_core_loop()) {
+        here->on_frame(from, frame);
+    } else {
+        hosts_[lane]->post(from, std::move(frame));
+    }
+}
+
+void Lanes::to_core(CoreTask task) {
+    core_loop_.post([this, task = std::move(task)]() mutable { task(*core_); });
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,50 @@
+// All lanes of a node, and the mail between them, the gateway loops and the core loop.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <vector>
+
+#include "cluster/node/lane_host.h"
+#include "cluster/sets/core.h"
+
+namespace causeway::node {
+
+class Lanes final : public LaneMail {
+public:
+    // All must outlive it.
+    Lanes(DataDirectory& data, Clock& clock, io::Loop& core_loop, GatewayLoops& loops,
+          OutgoingFrames& outgoing, const Node::Routers& routers);
+    // Effect: to_core() reaches it. Before the core loop runs.
+    void attach(Core& core) { core_ = &core; }
+
+    // --- any thread ----------------------------------------------------------------------------
+    // As they are at the start.
+    [[nodiscard]] const CoreOptions& options() const { return options_; }
+    [[nodiscard]] const std::vector<std::unique_ptr<LaneHost>>& hosts() const { return hosts_; }
+    [[nodiscard]] LaneHost& host_of(GroupId set) const { return *hosts_[options_.lane_of(set)]; }
+    [[nodiscard]] LaneHost& host_of(const Lane& lane) const {
+        return host_of(lane.own_sets().front());
+    }
+    // Effect: the frame goes to its set's lane, or to the link of another node.
+    void from_loop(FromLoop message);
+    // Effect: every apply thread looks whether its sets have something to do.
+    void wake_apply() const;
+    // Effect: `task` runs on an apply thread, once the store has all that the lanes had given to
+    // theirs. With `apart` it does not wait for sets that are parked.
+    void after_stored(bool apart, io::Task task);
+
+    // LaneMail.
+    void to_lane(std::size_t lane, LaneTask task) override;
+    void frame_to_lane(std::size_t lane, NodeId from, wire::Frame& frame) override;
+    void to_core(CoreTask task) override;
+
+private:
+    CoreOptions options_;
+    io::Loop& core_loop_;
+    OutgoingFrames& outgoing_;
+    Core* core_ = nullptr;
+    std::vector<std::unique_ptr<LaneHost>> hosts_;
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,299 @@
+#include "cluster/node/node_queries.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <unordered_map>
+#include <utility>
+
+#include "core/state/queue_survey.h"
+
+namespace causeway::node {
+namespace {
+
+void add_statistics(state::Statistics& sum, state::Statistics one) {
+    sum.sessions += one.sessions;
+    sum.attached += one.attached;
+    sum.subscriptions += one.subscriptions;
+    sum.inbox_messages += one.inbox_messages;
+    sum.inbox_bytes += one.inbox_bytes;
+    sum.retained_messages += one.retained_messages;
+    sum.retained_bytes += one.retained_bytes;
+    sum.bodies += one.bodies;
+    sum.records += one.records;
+    sum.records_bytes += one.records_bytes;
+    sum.counters += one.counters;
+    sum.memory += one.memory;
+    sum.peers.insert(sum.peers.end(), one.peers.begin(), one.peers.end());
+    const auto add_queues = [](std::vector<QueueStatus>& into, std::vector<QueueStatus>& from) {
+        into.reserve(into.size() + from.size());  // so that the names stay where they are
+        std::unordered_map<std::string_view, QueueStatus*> by_name;
+        for (QueueStatus& queue : into) {
+            by_name.emplace(queue.name, &queue);
+        }
+        for (QueueStatus& queue : from) {
+            const auto found = by_name.find(queue.name);
+            if (found == by_name.end()) {
+                into.push_back(std::move(queue));
+                continue;
+            }
+            QueueStatus* same = found->second;
+            same->messages += queue.messages;
+            same->leased += queue.leased;
+            same->bytes += queue.bytes;
+            same->sent += queue.sent;
+            same->acknowledged += queue.acknowledged;
+            same->expired += queue.expired;
+            same->dead_lettered += queue.dead_lettered;
+        }
+    };
+    add_queues(sum.queues, one.queues);
+    add_queues(sum.outboxes, one.outboxes);
+}
+
+SetStatus set_status_of(const SetReplica& held) {
+    const raft::Status raft = held.replica().status();
+    SetStatus set;
+    set.set = held.id();
+    set.serving = held.serving();
+    set.term = raft.term.value();
+    set.commit_index = raft.commit.value();
+    set.applied_index = raft.applied.value();
+    set.compacted_index = raft.compacted.value();
+    set.last_index = raft.last.value();
+    set.lacks_time = held.replica().lacks_time();
+    set.receives_snapshot = held.receives_snapshot();
+    set.stuck = !set.receives_snapshot && held.replica().stuck_ticks() * kTickMs >= kTroubleMs;
+    return set;
+}
+
+}  // namespace
+
+// `done` gets a map from each set to what `read` returned for it.
+template <typename Read, typename Done>
+void NodeQueries::read_states(const std::vector<GroupId>& sets, const Read& read, Done done) {
+    using Value = std::invoke_result_t<const Read&, replica::SetState&>;
+    struct Reading {
+        std::map<GroupId, Value> values;
+        std::size_t missing = 0;
+        Done done;
+    };
+    const auto all = std::make_shared<Reading>(Reading{{}, sets.size(), std::move(done)});
+    if (sets.empty()) {
+        all->done(all->values);
+    }
+    const auto give = [this, all](GroupId set, std::optional<Value> value) {
+        lanes_.to_core([all, set, value = std::move(value)](Core&) mutable {
+            if (value) {
+                all->values.emplace(set, std::move(*value));
+            }
+            if (--all->missing == 0) {
+                all->done(all->values);
+            }
+        });
+    };
+    for (const GroupId set : sets) {
+        host_.core().tell_lane(set, [this, set, read, give](Lane& lane) {
+            if (lane.find_set(set) == nullptr) {
+                give(set, std::nullopt);
+                return;
+            }
+            lanes_.host_of(set).apply_thread().ask(
+                set, [set, read, give](replica::SetState& state) { give(set, read(state)); });
+        });
+    }
+}
+
+// --- status ------------------------------------------------------------------------------------
+
+struct NodeQueries::LaneStatus {
+    std::vector<SetStatus> sets;
+    SetCounters counters;
+};
+
+NodeStatus NodeQueries::status_of(const std::vector<LaneStatus>& lanes) const {
+    const Core& core = host_.core();
+    NodeStatus status;
+    status.disk_low = core.disk_low();
+    status.founding = host_.control().founding().problem();
+    status.log = data_.writer().status();
+    status.store = data_.store().status();
+    if (const link::Links* links = host_.peers().links()) {
+        const link::AcceptedStatus accepted = links->status().accepted;
+        status.links_refused = accepted.certificates_refused + accepted.handshakes_refused;
+    }
+    for (const GroupId set : core.options().sets) {
+        SetStatus& elsewhere = status.sets.emplace_back();
+        elsewhere.set = set;
+        elsewhere.term = core.leader_of(set).term.value();
+    }
+    SetCounters counters;
+    for (const LaneStatus& lane : lanes) {
+        add_counters(counters, lane.counters);
+        for (const SetStatus& set : lane.sets) {
+            status.sets[set.set.value() - 1] = set;
+        }
+    }
+    status.serving = true;
+    for (SetStatus& set : status.sets) {
+        set.leader = core.leader_of(set.set).node;
+        status.serving = status.serving && set.leader.value() != 0;
+    }
+    status.commands = counters.commands;
+    status.publishes = counters.publishes;
+    status.unlogged = counters.unlogged;
+    status.unlogged_dropped = counters.unlogged_dropped + loops_.unlogged_cut();
+    status.refused_disk = counters.refused_disk;
+    status.gateways_down = counters.gateways_down;
+    for (const auto& lane : lanes_.hosts()) {
+        status.apply_latency.add(lane->apply_thread().latency());
+        status.unlogged_dropped += lane->unlogged_dropped();
+    }
+    return status;
+}
+
+void NodeQueries::status(absl::AnyInvocable<void(NodeStatus)> take) {
+    const auto of_lane = [](Lane& lane) {
+        LaneStatus status{{}, lane.counters()};
+        for (const auto& [id, held] : lane.sets()) {
+            status.sets.push_back(set_status_of(*held));
+        }
+        return status;
+    };
+    const auto counted = [](replica::SetState& state) {
+        return std::pair(state.machine().statistics(), state.ring_bytes());
+    };
+    host_.core().ask_lanes(of_lane, [this, counted, take = std::move(take)](
+                                        const std::vector<LaneStatus>& lanes) mutable {
+        NodeStatus status = status_of(lanes);
+        // What a set has counted is the same on every replica: the one that leads tells it.
+        // No apply thread is asked while one stands still, because that is when /healthz matters.
+        const bool apply_waits =
+            data_.store().commits_wait() ||
+            std::any_of(status.sets.begin(), status.sets.end(), [](const SetStatus& set) {
+                return set.stuck && set.applied_index < set.commit_index;
+            });
+        std::vector<GroupId> led;
+        for (const SetStatus& set : status.sets) {
+            if (set.serving && !apply_waits) {
+                led.push_back(set.set);
+            }
+        }
+        read_states(led, counted,
+                    [status = std::move(status), take = std::move(take)](auto& sets) mutable {
+                        for (auto& [set, counts] : sets) {
+                            add_statistics(status.state, std::move(counts.first));
+                            status.ring_bytes += counts.second;
+                        }
+                        take(std::move(status));
+                    });
+    });
+}
+
+void NodeQueries::queues(absl::AnyInvocable<void(std::vector<SetQueues>)> take) {
+    using Sets = std::vector<SetQueues>;
+    const auto of_lane = [](Lane& lane) {
+        Sets sets;
+        for (const auto& [id, held] : lane.sets()) {
+            const raft::Status raft = held->replica().status();
+            sets.push_back({id, held->serving(), raft.term.value(), raft.applied.value(), {}});
+        }
+        return sets;
+    };
+    const auto read = [](replica::SetState& state) { return state.machine().statistics().queues; };
+    host_.core().ask_lanes(of_lane, [this, read, take = std::move(take)](
+                                        const std::vector<Sets>& lanes) mutable {
+        std::map<GroupId, SetQueues> held;
+        std::vector<GroupId> ids;
+        for (const Sets& sets : lanes) {
+            for (const SetQueues& set : sets) {
+                held[set.set] = set;
+                ids.push_back(set.set);
+            }
+        }
+        read_states(ids, read, [held = std::move(held), take = std::move(take)](auto& all) mutable {
+            Sets sets;
+            for (auto& [set, queues] : all) {
+                sets.push_back(held.at(set));
+                sets.back().queues = std::move(queues);
+            }
+            take(std::move(sets));
+        });
+    });
+}
+
+// --- alarms ------------------------------------------------------------------------------------
+
+void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
+    host_.control().own_report([this, take = std::move(take)](NodeReport own) mutable {
+        const Core& core = host_.core();
+        const control::Model& model = host_.control().model();
+        Vitals vitals;
+        vitals.self = own.id;
+        vitals.level = model.level;
+        std::uint32_t cores = 0;
+        for (const auto& [id, node] : model.nodes) {
+            vitals.members[id] = {node.name, core.hears(id), core.clock_ahead_ms(id)};
+            cores += node.roles.core && !node.draining ? 1 : 0;
+        }
+        vitals.voters_wanted = std::min(model.voters_per_set, cores);
+        const auto if_heard = [&core](NodeId id) { return core.hears(id) ? id : NodeId{}; };
+        vitals.groups[control::kControlGroup].leader = if_heard(host_.control().leader());
+        for (const GroupId set : core.options().sets) {
+            vitals.groups[set].leader = if_heard(core.leader_of(set).node);
+        }
+        for (const auto& [id, members] : model.groups) {
+            vitals.groups[id].voters = members.voters;
+        }
+        vitals.replicas = std::move(own.groups);
+        vitals.disk_low = disk_.low();
+        vitals.disk_free_bytes = disk_.free_bytes();
+        vitals.disk_reserve_bytes = data_.options().disk_reserve_bytes;
+        vitals.log = data_.writer().status();
+        take(std::move(vitals));
+    });
+}
+
+// It goes from thread to thread, and one has it at a time.
+struct NodeQueries::Surveying {
+    state::QueueSurvey survey;
+    absl::AnyInvocable<void(state::QueueSurvey, std::vector<GroupId>)> take;
+    std::vector<GroupId> done{};
+    std::size_t at = 0;  // in the list of sets
+};
+
+void NodeQueries::survey_queues(
+    const state::QueueSurvey& survey,
+    absl::AnyInvocable<void(state::QueueSurvey, std::vector<GroupId>)> take) {
+    survey_on(std::make_shared<Surveying>(Surveying{survey, std::move(take)}));
+}
+
+// Any thread. Each slice comes by the lane, which knows whether the replica is still there.
+void NodeQueries::survey_on(const std::shared_ptr<Surveying>& all) {
+    const std::vector<GroupId>& sets = lanes_.options().sets;
+    if (all->at == sets.size()) {
+        all->take(std::move(all->survey), std::move(all->done));
+        return;
+    }
+    const GroupId id = sets[all->at];
+    lanes_.host_of(id).post([this, all, id](Lane& lane) {
+        SetReplica* set = lane.find_set(id);
+        if (set == nullptr || !set->serving()) {
+            all->survey.after.clear();
+            ++all->at;
+            survey_on(all);
+            return;
+        }
+        all->survey.now = set->now();
+        lanes_.host_of(id).apply_thread().ask(id, [this, all, id](replica::SetState& state) {
+            state.machine().survey_queues(all->survey);
+            if (all->survey.after.empty()) {
+                all->done.push_back(id);
+                ++all->at;
+            }
+            survey_on(all);
+        });
+    });
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,31 @@
+// Callbacks that any thread may call, and that then run on the loop of whoever gave them.
+#pragma once
+
+#include <memory>
+#include <utility>
+
+#include "core/io/loop.h"
+
+namespace causeway::node {
+
+// For one call. `take` goes to the loop with it, and ends there.
+template <typename Take>
+auto on_loop(io::Loop& loop, Take take) {
+    return [&loop, take = std::move(take)](auto... values) mutable {
+        loop.post([take = std::move(take), ... values = std::move(values)]() mutable {
+            take(std::move(values)...);
+        });
+    };
+}
+
+// For any number of calls.
+template <typename Take>
+auto watch_on_loop(io::Loop& loop, Take take) {
+    return [&loop, shared = std::make_shared<Take>(std::move(take))](auto... values) {
+        loop.post([shared, ... values = std::move(values)]() mutable {
+            (*shared)(std::move(values)...);
+        });
+    };
+}
+
+}  // namespace causeway::node

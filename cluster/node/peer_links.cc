@@ -1,0 +1,263 @@
+#include "cluster/node/peer_links.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/members/address.h"
+#include "cluster/members/upgrade.h"
+#include "cluster/wire/codec.h"
+
+namespace causeway::node {
+namespace {
+
+constexpr MonoMs kAloneMs = 3'000;
+// Numbers of seeds in the table of links; no node's.
+constexpr std::uint64_t kFirstSeed = std::uint64_t{1} << 62U;
+constexpr std::string_view kRestoredWord = "restored-";
+
+Greeting greeting_of(const link::Remote& peer) {
+    return {peer.id,
+            peer.name,
+            peer.uuid,
+            peer.boot,
+            level_of_features(peer.features),
+            peer.place.port == 0 ? "" : address_text(peer.place.host, peer.place.port)};
+}
+
+std::string origin_text(const std::string& id) {
+    return id.empty() ? "was not restored" : "was restored from backup " + id;
+}
+
+}  // namespace
+
+PeerLinks::PeerLinks(const DataDirectory& data, Core& core, Control& control,
+                     OutgoingFrames& outgoing)
+    : data_(data),
+      options_(data.options()),
+      core_(core),
+      control_(control),
+      outgoing_(outgoing),
+      gate_(core, control, options_.version) {}
+
+Result<> PeerLinks::open(io::Loop& loop) {
+    if (!data_.has_links()) {
+        return {};
+    }
+    link::LinkOptions options;
+    options.self = options_.self;
+    options.cluster_id = control::handshake_id(control_.model(), options_.cluster);
+    options.node_uuid = data_.identity().id;
+    options.boot = data_.identity().boot;
+    options.server = options_.link_server;
+    options.client = options_.link_client;
+    options.seed = options_.random;
+    options.name = options_.name;
+    const bool apart = options_.bind_port != 0;
+    options.host = apart ? options_.bind_host : options_.host;
+    options.port = apart ? options_.bind_port : options_.port;
+    options.announced = {options_.host, options_.port};
+    options.features = level_features(options_.level);
+    if (!options_.restored_from.empty()) {
+        options.features.push_back(std::string(kRestoredWord) + options_.restored_from);
+    }
+    auto links = link::Links::open(loop, options, *this);
+    if (!links) {
+        const std::string& line = links.error().message;
+        const bool foreign = !apart && !line.ends_with("in use") && !line.ends_with("denied");
+        return fail(foreign ? line +
+                                  "; if others reach this node by a name or an address that this "
+                                  "machine does not have, say where to listen in cluster.bind"
+                            : line);
+    }
+    links_ = std::move(*links);
+    outgoing_.attach(*links_, gate_);
+    dial();
+    return {};
+}
+
+// --- whom it dials -----------------------------------------------------------------------------
+
+void PeerLinks::dial() {
+    const control::Model& model = control_.model();
+    std::vector<link::PeerAddress> peers;
+    for (const auto& [id, node] : model.nodes) {
+        auto [host, port] = split_address(node.address);
+        peers.push_back(link::PeerAddress{id, node.name, std::move(host), port});
+        if (const auto said = moved_to_.find(id); said != moved_to_.end()) {
+            peers.back().others.push_back(said->second);
+        }
+        // The whole cluster may have moved while it was down: the configuration says where to.
+        for (const Member& member : options_.members) {
+            if (member.name == node.name) {
+                peers.back().others.push_back({member.host, member.port});
+            }
+        }
+    }
+    for (const auto& [id, address] : gate_.newcomers()) {
+        auto [host, port] = split_address(address);
+        peers.push_back(link::PeerAddress{id, "", std::move(host), port});
+    }
+    for (std::size_t i = 0; seeking_ && i < options_.seeds.size(); ++i) {
+        const auto& [host, port] = options_.seeds[i];
+        if (host != options_.host || port != options_.port) {
+            peers.push_back(link::PeerAddress{NodeId(kFirstSeed + i), "", host, port});
+        }
+    }
+    if (model.nodes.empty()) {
+        for (const Member& member : options_.members) {
+            peers.push_back(link::PeerAddress{member.id, member.name, member.host, member.port});
+        }
+    }
+    links_->set_peers(std::move(peers));
+}
+
+void PeerLinks::on_changed() {
+    if (!links_) {
+        return;
+    }
+    gate_.forget_newcomers();  // the links close a way whose line gets a name
+    dial();
+    for (const NodeId peer : gate_.former_members()) {
+        links_->reject(peer, "it is no member of this cluster any more");
+    }
+}
+
+// At once: there may be no leader to decide it because the nodes do not find each other.
+void PeerLinks::look_for(const control::UpdateNode& moved) {
+    auto [host, port] = split_address(moved.address);
+    if (links_ && port != 0 && control_.model().nodes.contains(moved.node)) {
+        moved_to_[moved.node] = link::Place{std::move(host), port};
+        dial();
+    }
+}
+
+void PeerLinks::watch() {
+    const MonoMs now = core_.clock().mono_ms();
+    // A node that joined knows the others from the control group alone. If it finds none of them
+    // where they were, it greets its seeds: they hear where it is, and come.
+    if (const auto& nodes = control_.model().nodes;
+        !options_.seeds.empty() && links_ && !nodes.empty()) {
+        const bool linked = std::any_of(nodes.begin(), nodes.end(), [this](const auto& node) {
+            return links_->is_open(node.first);
+        });
+        linked_at_ = linked || linked_at_ == 0 ? now : linked_at_;
+        seek(now - linked_at_ >= kAloneMs);
+    }
+    // Nobody speaks to a gateway that was removed, so silence is all that it can go by.
+    if (options_.core || options_.gateways_leave_ms == 0 || !options_.cut_off) {
+        return;
+    }
+    led_at_ = control_.leader() || led_at_ == 0 ? now : led_at_;
+    if (now - led_at_ >= options_.gateways_leave_ms) {
+        options_.cut_off("this gateway has heard no leader of the cluster for " +
+                         std::to_string(options_.gateways_leave_ms / 1000) +
+                         " s (cluster.gateways_leave_after_s) and may have been removed; it joins "
+                         "again at its next start");
+    }
+}
+
+void PeerLinks::seek(bool seeking) {
+    if (std::exchange(seeking_, seeking) != seeking) {
+        dial();
+    }
+}
+
+// --- events ------------------------------------------------------------------------------------
+
+void PeerLinks::on_connected(const link::Remote& peer) {
+    linked_at_ = core_.clock().mono_ms();
+    seek(false);
+    outgoing_.look_at(peer.id);
+    gate_.on_connected(peer.id, peer.uuid);
+}
+
+void PeerLinks::on_disconnected(NodeId peer) {
+    outgoing_.look_at(peer);
+    gate_.on_disconnected(peer);
+}
+
+void PeerLinks::on_peer_up(const link::Remote& peer) {
+    const Greeting greeting = greeting_of(peer);
+    if (const auto why = gate_.why_refused(greeting)) {
+        links_->reject(peer.id, *why);
+        return;
+    }
+    if (rejects_origin(peer)) {
+        return;
+    }
+    gate_.admit(greeting);
+    core_.ask_lanes([id = peer.id](Lane& lane) { return lane.leaves_behind(id); },
+                    [this, name = peer.name](const std::vector<bool>& left) {
+                        if (std::find(left.begin(), left.end(), true) != left.end()) {
+                            data_.note(name +
+                                       " runs an older version than the one its data has moved on "
+                                       "to: its copies of the data stand still until it is started "
+                                       "with the newer version again");
+                        }
+                    });
+}
+
+// Raft takes replicas at one position for equal. Once the cluster is created its founders are known
+// by their data directories, and who joins is given the state.
+bool PeerLinks::rejects_origin(const link::Remote& peer) {
+    if (!control_.model().cluster_id.empty()) {
+        return false;
+    }
+    const auto word = std::find_if(peer.features.begin(), peer.features.end(),
+                                   [](const auto& one) { return one.starts_with(kRestoredWord); });
+    const std::string id = word == peer.features.end() ? "" : word->substr(kRestoredWord.size());
+    if (id == options_.restored_from) {
+        return false;
+    }
+    links_->reject(peer.id, peer.name + " " + origin_text(id) + ", and this node " +
+                                origin_text(options_.restored_from) +
+                                ": restore the same backup on every node of cluster.nodes");
+    return true;
+}
+
+void PeerLinks::on_unknown(const link::Remote& peer) {
+    if (peer.place.port != 0 && gate_.on_unknown(greeting_of(peer))) {
+        dial();
+    }
+}
+
+void PeerLinks::on_frame(NodeId from, std::uint8_t type, SharedBytes body) {
+    if (!gate_.admitted().contains(from)) {
+        return;  // it was rejected, and its connection is about to be closed
+    }
+    auto frame = wire::decode(type, body);
+    if (!frame) {
+        links_->reject(from, "a malformed frame");
+        return;
+    }
+    core_.on_frame(from, *frame);
+}
+
+void PeerLinks::serve(std::string_view method,
+                      std::function<void(const std::string&, Reply)> answer) {
+    served_[std::string(method)] = std::move(answer);
+}
+
+void PeerLinks::on_call(link::ConnectionId connection, const link::Remote& from, wire::Call call) {
+    if (const auto why = gate_.why_too_old(greeting_of(from))) {
+        reply(connection, wire::Reply{call.id, false, *why});
+        return;
+    }
+    const auto served = served_.find(call.method);
+    if (served == served_.end() || !from.id || !control_.belongs(from.id, from.uuid)) {
+        control_.on_call(connection, from.id, from.name, from.uuid, call);
+        return;
+    }
+    served->second(call.body, [this, connection, id = call.id](const Result<std::string>& answer) {
+        reply(connection,
+              wire::Reply{id, answer.has_value(), answer ? *answer : answer.error().message});
+    });
+}
+
+void PeerLinks::reply(std::uint64_t connection, const wire::Reply& reply) {
+    if (links_) {
+        links_->reply(connection, reply);
+    }
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,76 @@
+#include "cluster/node/set_outputs.h"
+
+#include <utility>
+
+#include "cluster/wire/codec.h"
+
+namespace causeway::node {
+
+void SetOutputs::on_applied(replica::Applied& applied) {
+    // Queues that got something: only if somebody waits for it now. Other nodes hear at the tick.
+    if (applied.urgent || (!applied.ready_queues.empty() && loops_.queues_are_waited_for())) {
+        applied_.push(std::move(applied));
+    } else {
+        applied_.push_quietly(std::move(applied));
+    }
+}
+
+template <typename Message>
+void SetOutputs::answer(const replica::Route& to, const Message& message) {
+    if (to.address.node == self_) {
+        loops_.tell(to.address.loop, message);
+    } else {
+        outgoing_.push(to.address.node, message);
+    }
+}
+
+void SetOutputs::on_opened(GroupId group, const replica::Route& to, StreamId stream, Index index) {
+    answer(to, wire::StreamOpened{group, to.address.loop, to.attachment, stream, index});
+}
+
+void SetOutputs::on_welcome(GroupId group, const replica::Route& to, std::uint64_t applied_seq) {
+    answer(to, wire::Welcome{group, to.address.loop, to.attachment, applied_seq});
+}
+
+void SetOutputs::on_refused(GroupId group, const replica::Route& to, replica::AttachRefusal why) {
+    using Reason = wire::StreamRefused::Reason;
+    answer(to, wire::StreamRefused{
+                   group, to.address.loop, to.attachment,
+                   why == replica::AttachRefusal::kGap ? Reason::kGap : Reason::kDead, NodeId{}});
+}
+
+void SetOutputs::on_news(GroupId group, const replica::Route& to, Index upto,
+                         std::shared_ptr<const StreamOutputs> outputs) {
+    const wire::LoopId loop = to.address.loop;
+    if (to.address.node == self_) {
+        loops_.tell_news(loop, {group, to.attachment, upto, std::move(outputs)}, false);
+        return;
+    }
+    static const StreamOutputs none;
+    std::string frames;
+    if (!wire::append(wire::StreamNews{group, loop, to.attachment, upto, {}, 0},
+                      outputs ? *outputs : none, frames)) {
+        // The loop begins a new stream, and its sessions are sent what waits in slices. To send it
+        // in parts would fill the link all the same.
+        on_refused(group, to, replica::AttachRefusal::kGap);
+        return;
+    }
+    outgoing_.push_encoded(to.address.node, std::move(frames));
+}
+
+void SetOutputs::on_unlogged_news(GroupId group, const replica::Route& to, Index upto,
+                                  std::shared_ptr<const StreamOutputs> outputs) {
+    if (to.address.node == self_) {
+        loops_.tell_news(to.address.loop, {group, to.attachment, upto, std::move(outputs)}, true);
+    } else {
+        on_news(group, to, upto, std::move(outputs));
+    }
+}
+
+void SetOutputs::on_records(GroupId group, const replica::Route& to, std::uint64_t question,
+                            RecordsFound found) {
+    answer(to,
+           wire::RecordsRead{group, to.address.loop, to.attachment, question, std::move(found)});
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,47 @@
+// Where the outputs of one apply thread go: to the gateway loops of this node and of others, and
+// what was applied to the thread's lane. Apply thread.
+#pragma once
+
+#include <memory>
+
+#include "cluster/node/gateway_loops.h"
+#include "cluster/node/outgoing_frames.h"
+#include "core/replica/set_state.h"
+
+namespace causeway::node {
+
+class SetOutputs final : public replica::SetSink {
+public:
+    // All must outlive it.
+    SetOutputs(NodeId self, GatewayLoops& loops, OutgoingFrames& outgoing,
+               io::Mailbox<replica::Applied>& applied)
+        : self_(self), loops_(loops), outgoing_(outgoing), applied_(applied) {}
+
+    void on_applied(replica::Applied& applied) override;
+    void on_opened(GroupId group, const replica::Route& to, StreamId stream, Index index) override;
+    void on_welcome(GroupId group, const replica::Route& to, std::uint64_t applied_seq) override;
+    void on_refused(GroupId group, const replica::Route& to, replica::AttachRefusal why) override;
+    void on_news(GroupId group, const replica::Route& to, Index upto,
+                 std::shared_ptr<const StreamOutputs> outputs) override;
+    void on_unlogged_news(GroupId group, const replica::Route& to, Index upto,
+                          std::shared_ptr<const StreamOutputs> outputs) override;
+    void on_records(GroupId group, const replica::Route& to, std::uint64_t question,
+                    RecordsFound found) override;
+    [[nodiscard]] bool unlogged_waits(GroupId set) const override {
+        return loops_.unlogged_waits(set);
+    }
+    [[nodiscard]] bool entries_wait(GroupId set) const override {
+        return loops_.backlog(set) > NewsBacklog::kHoldBytes;
+    }
+
+private:
+    template <typename Message>
+    void answer(const replica::Route& to, const Message& message);
+
+    NodeId self_;
+    GatewayLoops& loops_;
+    OutgoingFrames& outgoing_;
+    io::Mailbox<replica::Applied>& applied_;
+};
+
+}  // namespace causeway::node

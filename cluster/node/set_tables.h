@@ -1,0 +1,81 @@
+// The tables of one lane's sets with the apply thread that works on them, the snapshots that are
+// read from them and put in their place, and how far they are flushed. The lane's loop, which has
+// the apply thread do whatever may wait for the store.
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "cluster/node/data_directory.h"
+#include "cluster/sets/lane.h"
+#include "core/replica/apply_thread.h"
+
+namespace causeway::node {
+
+class SetTables final : public SnapshotStore {
+public:
+    // `to_lane`: runs a task on the lane's loop; any thread.
+    using ToLane = std::function<void(LaneMail::LaneTask)>;
+    SetTables(DataDirectory& data, ToLane to_lane) : data_(data), to_lane_(std::move(to_lane)) {}
+
+    // The states on it use the tables, so it ends before them.
+    [[nodiscard]] replica::ApplyThread& apply_thread() { return apply_; }
+    // Effect: opens the set's table, and returns its state. Error: damage.
+    Result<std::unique_ptr<state::Machine>> load(GroupId set);
+    // What a table that was just loaded holds.
+    [[nodiscard]] Index applied(GroupId set) const { return held_.at(set).kv->applied(); }
+    // Effect: keeps the reader for as long as the table.
+    const replica::WalReader& keep(GroupId set, std::unique_ptr<replica::WalReader> reader);
+    // Effect: the set's state and table end, behind the work that they were given.
+    void close(GroupId set);
+    // Effect: an installation that waits for space gives up. Any thread.
+    void stop_waiting() { stopping_ = true; }
+
+    // SnapshotStore, and Ports::install_snapshot().
+    void open_snapshot(GroupId group) override;
+    void close_snapshot(GroupId group) override;
+    void read_snapshot(GroupId group, NodeId to, replica::TransferId transfer,
+                       const replica::SnapshotRead& read) override;
+    void take_snapshot(GroupId group, bool begin) override;
+    void add_snapshot(GroupId group, replica::TransferId transfer, std::uint64_t number,
+                      const SharedBytes& bytes) override;
+    void install_snapshot(GroupId group, const raft::SnapshotMeta& meta);
+
+    // Effect: waits for a flush of all that the sets have applied, and holds `token` until then.
+    void await_flush(Lane& lane, const std::shared_ptr<void>& token);
+    // Effect: looks at the store, and calls `flushed` for each set whose flush has ended.
+    void look_for_flush(const std::function<void(Lane&, GroupId)>& flushed);
+    // What the set had applied at its last flush.
+    [[nodiscard]] Index flushed(GroupId set) const { return held_.at(set).flushed; }
+
+private:
+    struct Held {
+        std::unique_ptr<state::Kv> kv;
+        std::unique_ptr<replica::WalReader> reader;
+        Index flushed;
+        // Apply thread only.
+        std::unique_ptr<state::SnapshotReader> snapshot;
+        std::unique_ptr<state::SnapshotInstaller> installer;
+    };
+    struct Awaited {
+        Index applied;
+        std::shared_ptr<void> token;
+    };
+
+    Result<std::unique_ptr<state::Machine>> load(GroupId set, Held& held);
+    void install(Held& held, replica::SetState& state, GroupId set, const raft::SnapshotMeta& meta);
+    // Apply thread. Effect: `tell` gets the set's SnapshotExchange, if it is still held.
+    template <typename Tell>
+    void tell_exchange(GroupId set, Tell tell);
+
+    DataDirectory& data_;
+    ToLane to_lane_;
+    std::map<GroupId, Held> held_;
+    std::map<GroupId, Awaited> awaited_;
+    std::atomic<bool> stopping_{false};
+    replica::ApplyThread apply_;
+};
+
+}  // namespace causeway::node

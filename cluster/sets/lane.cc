@@ -1,0 +1,261 @@
+#include "cluster/sets/lane.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/sets/core.h"
+
+namespace causeway::node {
+
+void add_counters(SetCounters& sum, const SetCounters& one) {
+    sum.commands += one.commands;
+    sum.publishes += one.publishes;
+    sum.unlogged += one.unlogged;
+    sum.unlogged_dropped += one.unlogged_dropped;
+    sum.refused_disk += one.refused_disk;
+    sum.detached_commands += one.detached_commands;
+    sum.gateways_down += one.gateways_down;
+}
+
+Lane::Lane(const CoreOptions& options, std::size_t index, NodeView view, LaneMail& mail)
+    : options_(options), view_(std::move(view)), mail_(mail) {
+    view_.self = options.self;
+    view_.slots = options.slots;
+    for (const GroupId set : options.sets) {
+        view_.leaders[set] = LeaderIs{set, NodeId{}, Term{}};
+        if (options.lane_of(set) == index) {
+            own_sets_.push_back(set);
+        }
+    }
+    senders_[options.self] = Sender{options.self, options.uuid, options.boot};
+}
+
+SetReplica& Lane::add_set(const replica::ReplicaOptions& options, const raft::Start& start,
+                          const raft::LogReader& reader, const state::Machine& machine) {
+    replica::ReplicaOptions with = options;
+    // Followers' outputs reach nobody: a message and two wake-ups less per entry.
+    with.raft.announce_commit_at_tick = true;
+    // The sets share one link to each node, and a link whose queue overflows is reset.
+    constexpr std::size_t kAllWindowsBytes = 32U << 20;
+    with.raft.window.bytes_max =
+        std::min(with.raft.window.bytes_max,
+                 kAllWindowsBytes / std::max<std::size_t>(options_.sets.size(), 1));
+    sets_[options.group] = std::make_unique<SetReplica>(with, start, reader, view_, machine);
+    return *find_set(options.group);
+}
+
+void Lane::remove_set(GroupId id) {
+    add_counters(of_removed_, sets_.at(id)->counters());
+    sets_.erase(id);
+    with_work_.erase(id);
+}
+
+SetReplica* Lane::find_set(GroupId id) {
+    const auto found = sets_.find(id);
+    if (found == sets_.end()) {
+        return nullptr;
+    }
+    with_work_.insert(id);
+    return found->second.get();
+}
+
+const Lane::Sets& Lane::sets() {
+    all_have_work_ = true;
+    return sets_;
+}
+
+SetCounters Lane::counters() const {
+    SetCounters sum = of_removed_;
+    for (const auto& [id, held] : sets_) {
+        add_counters(sum, held->counters());
+    }
+    return sum;
+}
+
+bool Lane::leaves_behind(NodeId peer) const {
+    return std::any_of(sets_.begin(), sets_.end(), [peer](const auto& item) {
+        const SetReplica& held = *item.second;
+        const raft::Configuration& members = held.replica().raft().configuration();
+        return (members.has_voter(peer) || members.has_learner(peer)) && !held.performs_alike(peer);
+    });
+}
+
+// --- the turn ----------------------------------------------------------------------------------
+
+void Lane::on_tick() {
+    constexpr MonoMs kWatchMs = 1'000;
+    const MonoMs now = view_.clock.mono_ms();
+    const bool beats = now - beaten_at_ >= options_.ping_ms;
+    const bool watches = now - watched_at_ >= kWatchMs;
+    beaten_at_ = beats ? now : beaten_at_;
+    watched_at_ = watches ? now : watched_at_;
+    for (const auto& [id, held] : sets()) {
+        held->tick(now);
+        if (beats) {
+            held->beat();
+        }
+        if (watches && held->serving()) {
+            view_.ports.list_streams(id);
+        }
+    }
+    tell_changes();
+}
+
+// Consumers and devices may be anywhere. Once a tick, however many messages come.
+void Lane::tell_changes() {
+    constexpr std::size_t kNames = 256;  // of a frame: 32 KiB at most
+    while (!view_.ready_queues.empty()) {
+        wire::QueuesReady ready;
+        while (!view_.ready_queues.empty() && ready.queues.size() < kNames) {
+            ready.queues.push_back(
+                std::move(view_.ready_queues.extract(view_.ready_queues.begin()).value()));
+        }
+        if (senders_.size() > 1) {
+            mail_.to_core(
+                [frame = wire::Frame(std::move(ready))](Core& core) { core.send_to_all(frame); });
+        }
+    }
+    for (auto& [set, changed] : std::exchange(view_.changed_records, {})) {
+        wire::RecordsChanged told{set, changed.index, {}};
+        told.keys.assign(changed.keys.begin(), changed.keys.end());
+        view_.ports.tell_loops(told);
+        mail_.to_core(
+            [frame = wire::Frame(std::move(told))](Core& core) { core.send_to_all(frame); });
+    }
+}
+
+void Lane::on_appended(GroupId set, std::uint64_t seq) {
+    if (SetReplica* appended = find_set(set)) {
+        appended->replica().on_append_done(seq);
+    }
+}
+
+void Lane::on_applied(replica::Applied& applied) {
+    if (SetReplica* to = find_set(applied.group)) {
+        to->on_applied(applied);
+    }
+}
+
+void Lane::on_streams(GroupId set, std::vector<state::LiveStream> streams) {
+    const SetReplica* led = find_set(set);
+    std::erase_if(streams, [this](const state::LiveStream& stream) {
+        return stream.node == options_.uuid && stream.boot == options_.boot;
+    });
+    if (led != nullptr && led->serving() && !streams.empty()) {
+        mail_.to_core([set, since = led->serving_since(), all = std::move(streams)](Core& core) {
+            core.on_streams(set, since, all);
+        });
+    }
+}
+
+void Lane::end_turn() {
+    const absl::btree_set<GroupId> with_work = std::exchange(with_work_, {});
+    if (std::exchange(all_have_work_, false)) {
+        for (const auto& [id, held] : sets_) {
+            drain(*held);
+        }
+        return;
+    }
+    for (const GroupId id : with_work) {
+        drain(*sets_.at(id));
+    }
+}
+
+void Lane::drain(SetReplica& set) {
+    set.drain();
+    const LeaderIs leader = set.leader();
+    const Term term = leader.node ? leader.term : Term{};
+    if (std::exchange(led_[set.id()], term) == term) {
+        return;
+    }
+    with_work_.insert(set.id());  // A new leader has made proposals while it was drained.
+    LeaderIs& known = view_.leaders[set.id()];
+    if (leader.node || known.node == options_.self) {
+        on_leader(leader);
+    }
+    mail_.to_core([leader](Core& core) { core.on_led(leader); });
+}
+
+// --- peers -------------------------------------------------------------------------------------
+
+void Lane::on_leader(const LeaderIs& leader) {
+    LeaderIs& known = view_.leaders[leader.set];
+    known = leader.term < known.term ? known : leader;
+}
+
+void Lane::on_connected(NodeId peer) {
+    for (const auto& [id, held] : sets()) {
+        held->snapshots().on_peer_reset(peer);
+    }
+}
+
+void Lane::on_peer_up(const Sender& peer, std::uint32_t level) {
+    view_.levels[peer.node] = level;
+    if (std::exchange(senders_[peer.node], peer).boot == peer.boot) {
+        return;
+    }
+    // All that the peer says from here on comes from its new process.
+    for (const auto& [id, held] : sets()) {
+        held->replica().report_restarted(peer.node);
+    }
+}
+
+void Lane::on_peer_down(NodeId peer) {
+    view_.levels.erase(peer);
+    for (const auto& [id, held] : sets()) {
+        held->replica().report_disconnected(peer);
+    }
+}
+
+Sender Lane::sender(NodeId node) const {
+    const auto found = senders_.find(node);
+    return found == senders_.end() ? Sender{node, 0, 0} : found->second;
+}
+
+// --- frames ------------------------------------------------------------------------------------
+
+void Lane::take(NodeId from, wire::RaftFrame& frame) {
+    if (frame.message.from != from) {
+        return;
+    }
+    if (SetReplica* to = find_set(frame.group)) {
+        to->step(std::move(frame.message));
+        return;
+    }
+    mail_.to_core([frame = std::move(frame)](Core& core) mutable { core.on_not_held(frame); });
+}
+
+void Lane::take(NodeId from, wire::PeerItems& items) {
+    // Before its ping, perhaps: what its predecessor sent is late from now on.
+    const auto known = view_.leaders.find(items.from);
+    if (known != view_.leaders.end() && items.term > known->second.term) {
+        known->second = LeaderIs{items.from, from, items.term};
+    }
+    if (SetReplica* to = find_set(items.to)) {
+        to->take(sender(from), items);
+    }
+}
+
+template <typename Message>
+void Lane::take(NodeId from, Message& message) {
+    if constexpr (kIsOfStream<Message>) {
+        const Sender who = sender(from);
+        if (SetReplica* to = find_set(message.set); to != nullptr && who.uuid != 0) {
+            to->take(who, message);
+        }
+    } else if constexpr (kIsOneOf<Message, wire::SnapshotChunk, wire::SnapshotAck>) {
+        if (SetReplica* to = find_set(message.group)) {
+            to->snapshots().take(from, message);
+        }
+    } else if constexpr (kIsOneOf<Message, wire::PeerItemsAck>) {
+        if (SetReplica* to = find_set(message.from)) {
+            to->take(message);
+        }
+    }
+}
+
+void Lane::on_frame(NodeId from, wire::Frame& frame) {
+    std::visit([this, from](auto& what) { this->take(from, what); }, frame);
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,90 @@
+// A lane: some of a node's sets, with their Raft and their rules, on one loop. It shares nothing
+// with other lanes, and with the node's Core it only exchanges mail (docs/decisions/0046-lanes.md).
+// Everything comes in as an event and leaves through Ports, so that the same code runs on threads
+// and in the simulation.
+//
+// Deterministic; the lane's loop only.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include <absl/container/btree_set.h>
+
+#include "cluster/sets/layout.h"
+#include "cluster/sets/ports.h"
+#include "cluster/sets/set_replica.h"
+
+namespace causeway::node {
+
+class Lane {
+public:
+    // `index`: from 0. All that it is given must outlive it.
+    Lane(const CoreOptions& options, std::size_t index, NodeView view, LaneMail& mail);
+
+    // Effect: the node holds a replica of this set. Before the first event, or later.
+    SetReplica& add_set(const replica::ReplicaOptions& options, const raft::Start& start,
+                        const raft::LogReader& reader, const state::Machine& machine);
+    // Effect: the node holds the replica no more; answers that still come for it are ignored.
+    void remove_set(GroupId id);
+    // Whoever takes a replica may give it work, so end_turn() then visits it. Null: not held.
+    [[nodiscard]] SetReplica* find_set(GroupId id);
+    using Sets = std::map<GroupId, std::unique_ptr<SetReplica>>;
+    [[nodiscard]] const Sets& sets();
+    [[nodiscard]] const Sets& sets() const { return sets_; }
+    // The sets that are this lane's whenever the node holds them.
+    [[nodiscard]] const std::vector<GroupId>& own_sets() const { return own_sets_; }
+    // Of all replicas, including those that were removed.
+    [[nodiscard]] SetCounters counters() const;
+    [[nodiscard]] NodeView& view() { return view_; }
+    // A replica of the peer stands still, since its program is too old: see performs_alike().
+    [[nodiscard]] bool leaves_behind(NodeId peer) const;
+
+    // Every 10 ms of the boot clock; after a stall once.
+    void on_tick();
+    // A frame for which set_of() names a set of this lane, from a peer or from this node.
+    void on_frame(NodeId from, wire::Frame& frame);
+    void on_appended(GroupId set, std::uint64_t seq);
+    void on_applied(replica::Applied& applied);
+    // The answer to Ports::list_streams(), every second while the set is led here.
+    void on_streams(GroupId set, std::vector<state::LiveStream> streams);
+    // Effect: performs what the sets with work ask for. Once at the end of each turn.
+    void end_turn();
+
+    // --- from Core -----------------------------------------------------------------------------
+    void on_leader(const LeaderIs& leader);
+    // The way out to a peer is open; what was under way on the one before is gone.
+    void on_connected(NodeId peer);
+    // The peer's way to us. `level`: the highest that its program knows.
+    void on_peer_up(const Sender& peer, std::uint32_t level);
+    void on_peer_down(NodeId peer);
+
+private:
+    void take(NodeId from, wire::RaftFrame& frame);
+    void take(NodeId from, wire::PeerItems& items);
+    template <typename Message>
+    void take(NodeId from, Message& message);
+    [[nodiscard]] Sender sender(NodeId node) const;
+    void tell_changes();
+    void drain(SetReplica& set);
+
+    CoreOptions options_;
+    std::vector<GroupId> own_sets_;
+    NodeView view_;
+    LaneMail& mail_;
+    Sets sets_;
+    absl::btree_set<GroupId> with_work_;
+    bool all_have_work_ = false;
+    std::map<GroupId, Term> led_;  // as Core was told
+    SetCounters of_removed_;
+    std::map<NodeId, Sender> senders_;
+    MonoMs beaten_at_ = 0;
+    MonoMs watched_at_ = 0;
+};
+
+void add_counters(SetCounters& sum, const SetCounters& one);
+
+}  // namespace causeway::node

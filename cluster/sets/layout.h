@@ -1,0 +1,78 @@
+// What a node's Core and its lanes agree on from the start, and the mail between them. Plain data
+// and pure functions; any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <type_traits>
+#include <variant>
+#include <vector>
+
+#include <absl/functional/any_invocable.h>
+
+#include "cluster/wire/frames.h"
+#include "core/message/slots.h"
+
+namespace causeway::node {
+
+struct CoreOptions {
+    NodeId self;
+    std::uint64_t uuid = 0;  // random, of the data directory
+    std::uint64_t boot = 0;
+    std::vector<GroupId> sets;  // of the whole cluster
+    std::size_t nodes = 1;      // of the whole cluster
+    std::size_t lanes = 1;
+    SlotMap slots;
+    MonoMs ping_ms = 500;
+    MonoMs gateway_silence_ms = 8'000;  // then it is declared dead (INV-dead-gateway)
+    MonoMs gateway_gone_ms = 2'000;     // ... after its connection was closed
+
+    // Nothing stored or sent depends on it, so the number of lanes may differ at every start.
+    [[nodiscard]] std::size_t lane_of(GroupId set) const { return (set.value() - 1) % lanes; }
+};
+
+template <typename Frame, typename... Kinds>
+inline constexpr bool kIsOneOf = (std::is_same_v<Frame, Kinds> || ...);
+// What a gateway loop sends to the leader of a set.
+template <typename Frame>
+inline constexpr bool kIsOfStream =
+    kIsOneOf<Frame, wire::OpenStream, wire::AttachStream, wire::Commands, wire::ReadRecords>;
+
+// The set whose replica takes the frame; 0: it is for the node or for the control group.
+inline GroupId set_of(const wire::Frame& frame) {
+    const auto addressee = []<typename Frame>(const Frame& one) {
+        if constexpr (kIsOfStream<Frame>) {
+            return one.set;
+        } else if constexpr (kIsOneOf<Frame, wire::RaftFrame, wire::SnapshotChunk,
+                                      wire::SnapshotAck>) {
+            return one.group;
+        } else if constexpr (kIsOneOf<Frame, wire::PeerItems>) {
+            return one.to;
+        } else if constexpr (kIsOneOf<Frame, wire::PeerItemsAck>) {
+            return one.from;
+        } else {
+            return GroupId{};
+        }
+    };
+    return std::visit(addressee, frame);
+}
+
+class Core;
+class Lane;
+
+// All that one sender gives one lane arrives in order, and so does what one lane gives Core. A lane
+// may take what Core gives it from within the call. Core never does.
+class LaneMail {
+public:
+    using LaneTask = absl::AnyInvocable<void(Lane&)>;
+    using CoreTask = absl::AnyInvocable<void(Core&)>;
+
+    virtual ~LaneMail() = default;
+    // Both on the core loop. Effect of the second: Lane::on_frame().
+    virtual void to_lane(std::size_t lane, LaneTask task) = 0;
+    virtual void frame_to_lane(std::size_t lane, NodeId from, wire::Frame& frame) = 0;
+    // Any thread.
+    virtual void to_core(CoreTask task) = 0;
+};
+
+}  // namespace causeway::node
