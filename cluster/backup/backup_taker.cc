@@ -87,8 +87,22 @@ void BackupTaker::open(const CutRequest& request, CutAnswered answered) {
     taking->answered = std::move(answered);
     taking->cut.id = request.id;
     taking->cut.cluster = control_.model().cluster_id;
+    const auto& nodes = control_.model().nodes;
+    if (std::ranges::all_of(nodes,
+                            [this](const auto& one) { return control_.links_to(one.first); })) {
+        open_on(taking, request, leaders, {});
+        return;
+    }
+    control_.view([this, taking, request, leaders](const ClusterView& view) {
+        open_on(taking, request, leaders, view.reports);
+    });
+}
+
+// `reports` say which of the nodes without a link to this one are there.
+void BackupTaker::open_on(const Shared& taking, const CutRequest& request,
+                          const std::set<NodeId>& leaders, const Reports& reports) {
     for (const auto& [id, node] : control_.model().nodes) {
-        if (core_.hears(id)) {
+        if (core_.hears(id) || (!control_.links_to(id) && reports.contains(id))) {
             taking->nodes.insert(id);
         } else {
             taking->cut.missing_nodes.push_back(node.name);
@@ -169,7 +183,7 @@ void BackupTaker::ask(NodeId node, const CutRequest& request, CutAnswered answer
         source_.take(request, std::move(named));
         return;
     }
-    if (!core_.hears(node)) {
+    if (!core_.hears(control_.way_to(node))) {
         named(fail("it does not answer"));
         return;
     }

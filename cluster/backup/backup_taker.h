@@ -36,6 +36,8 @@ private:
     using Shared = std::shared_ptr<Taking>;
 
     void open(const CutRequest& request, CutAnswered answered);
+    void open_on(const Shared& taking, const CutRequest& request, const std::set<NodeId>& leaders,
+                 const Reports& reports);
     void hold(const Shared& taking, const std::set<NodeId>& leaders);
     void confirm(const Shared& taking, const ClusterView& view);
     // True: there was a fault; it is answered, and the try is over.

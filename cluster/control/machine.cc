@@ -69,6 +69,25 @@ auto find_uuid(const Nodes& nodes, std::string_view uuid) {
                         [&](const auto& item) { return item.second.uuid == uuid; });
 }
 
+// A node that joins again does not count twice, but may have taken up the role core.
+Code room_for(const NewNode& wanted, const Model& model) {
+    std::size_t others = 0;
+    std::size_t cores = 0;
+    for (const auto& [id, node] : model.nodes) {
+        if (node.uuid != wanted.uuid) {
+            ++others;
+            cores += node.roles.core ? 1 : 0;
+        }
+    }
+    if (model.level < kLevelOfManyGateways) {
+        return others < kCoreNodesMax ? Code::kOk : Code::kTooMany;
+    }
+    if (others >= kNodesMax) {
+        return Code::kTooManyNodes;
+    }
+    return wanted.roles.core && cores >= kCoreNodesMax ? Code::kTooManyCoreNodes : Code::kOk;
+}
+
 }  // namespace
 
 std::string_view text_of(Code code) {
@@ -99,6 +118,11 @@ std::string_view text_of(Code code) {
             return "no such version; it may be too old";
         case Code::kStale:
             return "something newer is there; read it and try again";
+        case Code::kTooManyNodes:
+            return "the cluster has 512 nodes and can have no more; remove one first";
+        case Code::kTooManyCoreNodes:
+            return "the cluster has 64 nodes with the role core and can have no more; remove one "
+                   "first, or give this node only the role gateway";
     }
     return "";
 }
@@ -226,6 +250,9 @@ Outcome Machine::on(const AddNode& command) {
     if (holder != nullptr && holder->uuid != wanted.uuid) {
         return refuse(Code::kNameTaken);
     }
+    if (const Code full = room_for(wanted, model_); full != Code::kOk) {
+        return refuse(full);
+    }
     const auto known = find_uuid(model_.nodes, wanted.uuid);
     if (known != model_.nodes.end()) {
         const NodeId id = known->first;
@@ -234,9 +261,6 @@ Outcome Machine::on(const AddNode& command) {
         node = make_node(id, wanted);
         node.draining = draining;
         return {.code = Code::kOk, .node = id, .version = 0};
-    }
-    if (model_.nodes.size() >= kNodesMax) {
-        return refuse(Code::kTooMany);
     }
     const NodeId id =
         CAUSEWAY_BUG(kNodeNumberUsedAgain) ? model_.nodes.rbegin()->first.next() : model_.next_node;

@@ -27,7 +27,9 @@ enum class Code : std::uint8_t {
     kLastNode,     // No other node could hold what it holds.
     kTooMany,      // A limit of the whole: nodes, documents.
     kUnknownVersion,
-    kStale,  // Somebody else was faster: read again, decide again.
+    kStale,         // Somebody else was faster: read again, decide again.
+    kTooManyNodes,  // From kLevelOfManyGateways on, as the next.
+    kTooManyCoreNodes,
 };
 
 // One line for a person.

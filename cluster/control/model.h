@@ -21,7 +21,12 @@ namespace causeway::control {
 // The control group itself; sets are groups 1 … sets.
 inline constexpr GroupId kControlGroup{0};
 
-inline constexpr std::size_t kNodesMax = 64;
+// From this level on nodes that are only gateways have no links to each other, and there may be
+// more of them. Below it kCoreNodesMax bounds all nodes.
+inline constexpr std::uint32_t kLevelOfManyGateways = 7;
+
+inline constexpr std::size_t kNodesMax = 512;
+inline constexpr std::size_t kCoreNodesMax = 64;  // Those that may hold replicas.
 inline constexpr std::uint32_t kSetsMax = 256;
 inline constexpr std::uint32_t kVotersMax = 7;
 inline constexpr std::size_t kMembersMax = 16;  // Voters and learners of one group.

@@ -114,7 +114,7 @@ void fields(auto& a, flat::Is<CreateCluster> auto& v) {
     a.field(1, "cluster id", v.cluster_id);
     a.field(2, "sets", v.sets);
     a.field(3, "voters per set", v.voters_per_set);
-    a.repeated(4, "new node (the founders get the ids 1, 2, 3 …)", v.founders, kNodesMax);
+    a.repeated(4, "new node (the founders get the ids 1, 2, 3 …)", v.founders, kCoreNodesMax);
     a.since(kLevelOfClusterLevels, v.level != 0, [&] { a.field(5, "level", v.level); });
 }
 

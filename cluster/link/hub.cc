@@ -1,6 +1,5 @@
 #include "cluster/link/hub.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "cluster/link/incoming.h"
@@ -8,6 +7,15 @@
 #include "core/base/check.h"
 
 namespace causeway::link {
+namespace {
+
+// Whether the connections of one line of the table serve the next line of that id.
+bool goes_on(const PeerAddress& before, const PeerAddress& now) {
+    return before.name == now.name && (now.dialed || !before.dialed) &&
+           (!now.name.empty() || before == now);
+}
+
+}  // namespace
 
 Hub::Hub(io::Loop& on, const LinkOptions& with, LinkEvents& to)
     : loop(on),
@@ -86,6 +94,11 @@ void Hub::turn_end() {
             connection->close_malformed(why);
         }
     }
+    for (const NodeId id : std::exchange(left_, {})) {
+        if (Peer* peer = find(id); peer != nullptr) {
+            peer->outgoing->want(peer->address.dialed);
+        }
+    }
     if (next_peers_) {
         apply_peers();
     }
@@ -97,32 +110,36 @@ void Hub::turn_end() {
 
 void Hub::apply_peers() {
     const std::vector<PeerAddress> wanted = *std::exchange(next_peers_, std::nullopt);
-    auto before = std::exchange(peers_, {});
+    std::map<NodeId, std::unique_ptr<Peer>> before;
+    for (auto& peer : std::exchange(peers_, {})) {
+        const NodeId id = peer->address.id;
+        before.emplace(id, std::move(peer));
+    }
+    by_id_.clear();
     for (const PeerAddress& address : wanted) {
         if (!address.id || address.id == options.self || find(address.id) != nullptr) {
             continue;
         }
-        const auto same = std::find_if(before.begin(), before.end(), [&](const auto& peer) {
-            return peer != nullptr && peer->address.id == address.id &&
-                   peer->address.name == address.name &&
-                   (!address.name.empty() || peer->address == address);
-        });
-        if (same != before.end()) {
-            peers_.push_back(std::move(*same));
+        const auto same = before.find(address.id);
+        if (same != before.end() && goes_on(same->second->address, address)) {
+            peers_.push_back(std::move(same->second));
+            before.erase(same);
             if (Peer& peer = *peers_.back(); peer.address != address) {
                 peer.address = address;
                 peer.outgoing->set_address(address);
+                if (address.dialed) {
+                    peer.outgoing->want(true);
+                }
             }
         } else {
             peers_.push_back(std::make_unique<Peer>());
             peers_.back()->address = address;
             peers_.back()->outgoing = std::make_unique<Outgoing>(*this, address);
         }
+        by_id_.emplace(address.id, peers_.back().get());
     }
-    for (auto& peer : before) {
-        if (peer != nullptr) {
-            drop(std::move(peer));
-        }
+    for (auto& [id, peer] : before) {
+        drop(std::move(peer));
     }
 }
 
@@ -155,9 +172,8 @@ void Hub::drop(std::unique_ptr<Peer> peer) {
 }
 
 Hub::Peer* Hub::find(NodeId id) {
-    const auto found = std::find_if(peers_.begin(), peers_.end(),
-                                    [id](const auto& peer) { return peer->address.id == id; });
-    return found != peers_.end() ? found->get() : nullptr;
+    const auto found = by_id_.find(id);
+    return found != by_id_.end() ? found->second : nullptr;
 }
 
 const Hub::Peer* Hub::find(NodeId id) const { return const_cast<Hub*>(this)->find(id); }
@@ -191,6 +207,12 @@ void Hub::came_up(Incoming& connection) {
     peer->outgoing->hurry(connection.remote().place);
 }
 
+void Hub::stays(const Incoming& connection) {
+    if (Peer* peer = find(connection.remote().id); peer != nullptr) {
+        peer->outgoing->want(true);
+    }
+}
+
 void Hub::retire(Incoming& connection) {
     const auto found = incoming_.find(connection.id());
     retired_.push_back(std::move(found->second));
@@ -201,6 +223,9 @@ void Hub::retire(Incoming& connection) {
         return;
     }
     peer->up.reset();
+    if (!peer->address.dialed) {
+        left_.push_back(peer->address.id);
+    }
     peer->bytes_received += connection.bytes_received;
     peer->frames_received += connection.frames_received;
     events.on_peer_down(peer->address.id);

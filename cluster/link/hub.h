@@ -44,6 +44,8 @@ public:
     [[nodiscard]] bool knows(NodeId id, std::string_view name) const;
     // Effect: the peer's older connection is closed; events; our way there is tried at once.
     void came_up(Incoming& connection);
+    // Effect: its peer is dialed, even if it is not meant to be, until the connection ends.
+    void stays(const Incoming& connection);
     // Effect: forgets a connection whose stream is closed; destroyed at the turn's end.
     void retire(Incoming& connection);
     void refused(std::string_view line) { events.on_refused(line); }
@@ -79,11 +81,13 @@ private:
     std::unique_ptr<io::TcpListener> listener_;
     std::vector<std::unique_ptr<Peer>> peers_;
     std::map<ConnectionId, std::unique_ptr<Incoming>> incoming_;
+    std::map<NodeId, Peer*> by_id_;  // peers_
     ConnectionId next_connection_ = 1;
 
     std::optional<std::vector<PeerAddress>> next_peers_;
     bool again_ = false;
     std::vector<NodeId> disconnected_;
+    std::vector<NodeId> left_;  // peers that are not meant to be dialed, and whose way has ended
     std::vector<std::pair<ConnectionId, std::string>> to_close_;
     std::vector<std::unique_ptr<Incoming>> retired_;
     io::TurnHook hook_;

@@ -6,6 +6,7 @@
 
 #include "cluster/link/handshake.h"
 #include "cluster/link/hub.h"
+#include "core/io/beat.h"
 
 namespace causeway::link {
 namespace {
@@ -41,7 +42,18 @@ void Incoming::on_timer() {
     } else if (++silent_ticks_ >= kSilentTicksMax) {
         ++hub_.accepted.silent;
         close();
+    } else {
+        tick_later();
+        if (++ticks_ == kSilentTicksMax) {
+            hub_.stays(*this);
+        }
     }
+}
+
+void Incoming::tick_later() {
+    const MonoMs silence = remote_.id ? hub_.options.silence_ms : hub_.options.caller_silence_ms;
+    const MonoMs tick = std::max<MonoMs>(silence / kSilentTicksMax, 1);
+    timer_.start(io::until_beat(hub_.loop.now_ms(), tick));
 }
 
 void Incoming::on_open(io::TcpStream& stream) {
@@ -101,9 +113,7 @@ bool Incoming::on_hello(const SharedBytes& body) {
     remote_ = std::move(*remote);
     state_ = State::kUp;
     reader_.set_limit(wire::kFrameBytesMax);
-    const MonoMs silence = remote_.id ? hub_.options.silence_ms : hub_.options.caller_silence_ms;
-    const MonoMs tick = std::max<MonoMs>(silence / kSilentTicksMax, 1);
-    timer_.start(tick, tick);
+    tick_later();
     stream_->write(hello_of(hub_.options, hub_.port()));
     hub_.came_up(*this);
     return state_ == State::kUp;

@@ -40,6 +40,7 @@ private:
     void on_end(io::TcpStream& stream, io::StreamEnd end, std::string_view why) override;
 
     void on_timer();
+    void tick_later();
     bool on_frame(std::uint8_t type, SharedBytes body);
     bool on_hello(const SharedBytes& body);
     bool on_call(std::uint8_t type, const SharedBytes& body);
@@ -56,6 +57,7 @@ private:
     io::StreamPtr stream_;
     wire::FrameReader reader_;
     unsigned silent_ticks_ = 0;
+    std::uint64_t ticks_ = 0;
     io::Timer timer_;  // The end of our patience with the handshake; then a tick of silence.
 };
 

@@ -2,7 +2,7 @@
 // queues, reconnecting. Owned by cluster/node, on its core loop; docs/formats/wire.md has the
 // protocol, docs/decisions/0007-one-way-connections.md the reason for its shape.
 //
-// This node dials every peer and sends on that connection only; what peers say arrives on the
+// This node dials its peers and sends on that connection only; what peers say arrives on the
 // connections they made. So a network that is cut in one direction shows in that direction only,
 // and a lost connection always means: what was queued or under way to that peer is gone.
 //
@@ -56,6 +56,10 @@ struct PeerAddress {
     std::string host;
     std::uint16_t port = 0;
     std::vector<Place> others{};  // where it may be instead
+    // False: neither is meant to dial the other. It is let in all the same, since one of the two
+    // may not know the latest, and is dialed for as long as it stays beyond
+    // LinkOptions::silence_ms.
+    bool dialed = true;
 
     bool operator==(const PeerAddress&) const = default;
 };
@@ -74,7 +78,7 @@ struct LinkOptions {
     std::shared_ptr<ssl_ctx_st> client;
 
     std::size_t queue_bytes_max = std::size_t{64} * 1024 * 1024;  // Per connection, to send.
-    std::size_t accepted_max = 256;
+    std::size_t accepted_max = 1024;
     std::uint64_t seed = 1;        // Of the jitter.
     MonoMs backoff_min_ms = 50;    // Before a connection is tried again; doubles up to the max.
     MonoMs backoff_max_ms = 1000;  // Jitter: between half of it and all.
@@ -141,9 +145,9 @@ public:
     [[nodiscard]] std::uint16_t port() const;
 
     // Effect, at the end of the turn: dials peers that are new; connections to and from peers that
-    // are not there any more, or have another name, are closed, with their events. One that is
-    // somewhere else is looked for there when its connection ends. A line with our own id or id 0,
-    // and all but the first of one id, are ignored.
+    // are not there any more, have another name, or are no longer dialed, are closed, with their
+    // events. One that is somewhere else is looked for there when its connection ends. A line with
+    // our own id or id 0, and all but the first of one id, are ignored.
     void set_peers(std::vector<PeerAddress> peers);
 
     // Effect: connections from now on use these. With `again` those that are open are closed, with

@@ -18,6 +18,7 @@ constexpr MonoMs kTellUnresolvedMs = 60'000;
 Outgoing::Outgoing(Hub& hub, const PeerAddress& address)
     : hub_(hub),
       address_(address),
+      wanted_(address.dialed),
       backoff_ms_(hub.options.backoff_min_ms),
       timer_(hub.loop, [this] { on_timer(); }) {
     dial();
@@ -39,6 +40,9 @@ std::vector<Place> Outgoing::places() const {
 }
 
 void Outgoing::dial() {
+    if (!wanted_) {
+        return;
+    }
     const auto all = places();
     if (all.empty()) {
         return wait();
@@ -135,6 +139,23 @@ void Outgoing::set_address(const PeerAddress& address) {
     if (state_ != State::kOpen) {
         next_ = 0;
         try_again_now();
+    }
+}
+
+void Outgoing::want(bool wanted) {
+    if (std::exchange(wanted_, wanted) == wanted) {
+        return;
+    }
+    if (wanted) {
+        return try_again_now();
+    }
+    const bool was_open = is_open();
+    stream_.reset();
+    untried_.clear();
+    state_ = State::kWaiting;
+    timer_.stop();
+    if (was_open) {
+        hub_.events.on_disconnected(address_.id);
     }
 }
 

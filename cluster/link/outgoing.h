@@ -24,7 +24,7 @@ class Hub;
 
 class Outgoing final : public io::StreamOwner {
 public:
-    // Effect: dials.
+    // Effect: dials, if the address says so.
     Outgoing(Hub& hub, const PeerAddress& address);
 
     bool send(std::string_view frames);
@@ -38,6 +38,8 @@ public:
     void set_address(const PeerAddress& address);
     // Effect: what is open or on its way is closed and dialed anew.
     void begin_again();
+    // Effect: it dials from now on, or closes what it has and rests.
+    void want(bool wanted);
     // Effect: fills in what this side knows.
     void fill(PeerStatus& status) const;
 
@@ -69,6 +71,7 @@ private:
 
     Hub& hub_;
     PeerAddress address_;
+    bool wanted_;
     Place told_;                          // by itself
     std::size_t next_ = 0;                // in places(): where it is looked for, or was found
     Place place_;                         // of the last try

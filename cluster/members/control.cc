@@ -41,7 +41,7 @@ Control::Control(const ControlOptions& options, Core& core, Clock& clock, NodePo
       ports_(ports),
       control_(control),
       group_(options.self, clock, ports, control),
-      calls_(ports, clock),
+      calls_(ports, clock, [this](NodeId to) { return way_to(to); }),
       founding_(options.founders, core, calls_, group_),
       balance_(options.balance_ms) {
     if (split_address(options.address).second != 0) {
@@ -151,15 +151,9 @@ void Control::on_ping(NodeId from, const wire::Ping& ping) {
         }
         behind_ = model().applied < led.applied ? led.applied : Index{};
     }
-    // The leader may have joined while this node was away. Then its links are refused here until
-    // another node tells of it.
     if (!leader() && !CAUSEWAY_BUG(kStateOnlyFromLeader)) {
-        calls_.call(from, "report", "", kCallMs, [this, from](bool ok, std::string_view body) {
-            const auto report = ok ? report_from(from, body) : std::nullopt;
-            if (report && !leader() && report->control_applied > model().applied) {
-                fetch(from);
-            }
-        });
+        looking_.pinged.insert(from);
+        look_for_state();
     }
 }
 

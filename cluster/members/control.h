@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -69,6 +70,16 @@ public:
     [[nodiscard]] bool belongs(NodeId id, std::uint64_t uuid) const;
     // Of the control group; 0: none is known.
     [[nodiscard]] NodeId leader() const;
+    // Whether this node is meant to have a link with that one. Two that are only gateways have
+    // none.
+    [[nodiscard]] bool links_to(NodeId peer) const;
+    // The node that is sent the calls for that one.
+    [[nodiscard]] NodeId way_to(NodeId node) const;
+    // Nothing waits for a tick, so one with each ping is enough.
+    [[nodiscard]] bool rests() const {
+        return group_.replica() == nullptr && calls_.empty() && proposals_.empty() &&
+               awaited_.empty();
+    }
     // Effect: `take` gets what this node says of itself, once its lanes have answered.
     void own_report(absl::AnyInvocable<void(NodeReport)> take);
     // Effect: asks that node for the control state, and takes it if it is newer.
@@ -136,6 +147,7 @@ private:
     [[nodiscard]] MonoMs now() const { return clock_.mono_ms(); }
     [[nodiscard]] std::uint32_t level_of(NodeId node) const;
     [[nodiscard]] std::optional<NodeReport> report_from(NodeId node, std::string_view body) const;
+    void look_for_state();
     void lead();
     void steer(NodeReport own);
     void create();
@@ -188,6 +200,12 @@ private:
     std::map<GroupId, MonoMs> ordered_;
     std::map<NodeId, MonoMs> silent_ms_;  // of members that are only gateways
 
+    // While no leader is known: who has pinged since one was asked, and who that was.
+    struct Looking {
+        std::set<NodeId> pinged;
+        NodeId asked;
+        MonoMs next_at = 0;
+    } looking_;
     bool fetching_ = false;
     Index behind_;  // what the leader had applied a ping ago and is not known here
     MonoMs kept_at_ = 0;

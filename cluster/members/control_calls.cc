@@ -208,6 +208,50 @@ void Control::transfer(GroupId group, NodeId to, Answered answered) {
     }
 }
 
+// --- ways to other nodes -----------------------------------------------------------------------
+
+bool Control::links_to(NodeId peer) const {
+    const auto is_core = [this](NodeId id, bool if_unknown) {
+        const auto node = model().nodes.find(id);
+        return node == model().nodes.end() ? if_unknown : node->second.roles.core;
+    };
+    return model().level < control::kLevelOfManyGateways ||
+           is_core(options_.self, options_.roles.core) || is_core(peer, true);
+}
+
+// By way of the leader if possible, which has been in touch with every node for a while.
+NodeId Control::way_to(NodeId node) const {
+    if (links_to(node)) {
+        return node;
+    }
+    if (leader() && core_.hears(leader())) {
+        return leader();
+    }
+    for (const auto& [id, other] : model().nodes) {
+        if (other.roles.core && core_.hears(id)) {
+            return id;
+        }
+    }
+    return node;
+}
+
+// The leader may have joined while this node was away. Then its links are refused here until
+// another node tells of it. One is asked each second, and all in turn.
+void Control::look_for_state() {
+    if (now() < looking_.next_at) {
+        return;
+    }
+    const auto next = looking_.pinged.upper_bound(looking_.asked);
+    const NodeId to = next == looking_.pinged.end() ? *looking_.pinged.begin() : *next;
+    looking_ = Looking{{}, to, now() + kAnswerMs};
+    calls_.call(to, "report", "", kAnswerMs, [this, to](bool ok, std::string_view body) {
+        const auto report = ok ? report_from(to, body) : std::nullopt;
+        if (report && !leader() && report->control_applied > model().applied) {
+            fetch(to);
+        }
+    });
+}
+
 // --- the view ----------------------------------------------------------------------------------
 
 void Control::view(absl::AnyInvocable<void(ClusterView)> take) {
@@ -274,7 +318,7 @@ void Control::ask_nodes(const std::string& question,
         }
         const std::size_t at = all->answers.size();
         all->answers.push_back(NodeAnswer{id, node.name, std::nullopt, false});
-        if (!core_.hears(id)) {
+        if (!core_.hears(way_to(id))) {
             continue;
         }
         ++all->missing;
@@ -315,6 +359,12 @@ void Control::on_call(std::uint64_t connection, NodeId from, std::string_view na
     } else if (call.method == kExistsMethod) {
         founding_.on_exists(from);
         control_.reply(connection, wire::Reply{call.id, true, ""});
+    } else if (call.method == kRelayMethod) {
+        calls_.relay(
+            call.body, [this](NodeId to) { return to != options_.self && core_.hears(to); },
+            [this, connection, id = call.id](bool ok, std::string_view body) {
+                control_.reply(connection, wire::Reply{id, ok, std::string(body)});
+            });
     } else if (call.method == "await") {
         on_await(connection, from, call);
     } else if (call.method == "order") {

@@ -27,7 +27,7 @@ bool PeerGate::on_unknown(const Greeting& peer) {
     const control::Model& model = control_.model();
     if (peer.id < model.next_node || control_.leader() || CAUSEWAY_BUG(kStateOnlyFromLeader) ||
         model.cluster_id.empty() ||
-        (newcomers_.size() >= control::kNodesMax && !newcomers_.contains(peer.id))) {
+        (newcomers_.size() >= control::kCoreNodesMax && !newcomers_.contains(peer.id))) {
         return false;
     }
     const bool changed = std::exchange(newcomers_[peer.id], peer.address) != peer.address;

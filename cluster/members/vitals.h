@@ -28,7 +28,7 @@ struct Vitals {
     NodeId self;
     std::uint32_t level = 0;  // in force
     std::uint32_t voters_wanted = 0;
-    std::map<NodeId, Member> members;  // empty until the cluster is created
+    std::map<NodeId, Member> members;  // itself and those it has links to; none before the founding
     std::map<GroupId, Group> groups;   // the control group and all sets
     std::vector<GroupReport> replicas;
     bool disk_low = false;

@@ -37,6 +37,15 @@ bool GatewayLoops::unlogged_waits(GroupId set) const {
     return false;
 }
 
+bool GatewayLoops::are_behind() const {
+    for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {
+        if (link->backlog().is_behind()) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool GatewayLoops::look() {
     bool goes_on = false;
     for (wire::LoopId loop = 0; GatewayLink* link = link_of(loop); ++loop) {

@@ -33,7 +33,9 @@ public:
     // The most that a loop has yet to take of the set: NewsBacklog::bytes().
     [[nodiscard]] std::size_t backlog(GroupId set) const;
     [[nodiscard]] bool unlogged_waits(GroupId set) const;
-    // Call it every 200 ms. True: what waited for a loop may go on.
+    // Some loop has more to take than fits into one turn.
+    [[nodiscard]] bool are_behind() const;
+    // Call it every 200 ms while that is so. True: what waited for a loop may go on.
     bool look();
     // QoS 0 deliveries of streams that were cut.
     [[nodiscard]] std::uint64_t unlogged_cut() const { return unlogged_cut_; }

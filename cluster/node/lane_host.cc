@@ -100,7 +100,9 @@ void LaneHost::add_set(GroupId set, const raft::Start& start,
     auto applied = std::make_unique<replica::SetState>(set, std::move(machine), outputs_, ring);
     applied->record_steps(options.recorder, log.last_index());
     apply_.adopt(set, std::move(applied));
-    tick_.start(kTickMs, kTickMs);
+    if (own_loop_ && !tick_.active()) {
+        tick_.start(kTickMs, kTickMs);
+    }
 }
 
 void LaneHost::start() {

@@ -62,6 +62,8 @@ public:
 
     // Returns the lane if it runs on the core loop, and else null. Core loop.
     [[nodiscard]] Lane* on_core_loop();
+    // Every 10 ms. A lane with a loop of its own calls it by itself.
+    void on_tick();
     [[nodiscard]] SetTables& tables() { return tables_; }
     [[nodiscard]] Departures& departures() { return departures_; }
     [[nodiscard]] SinkWatcher& sink_watcher(GroupId set) { return sink_watchers_[set]; }
@@ -102,7 +104,6 @@ private:
 
     void receive(std::vector<Letter>& letters);
     void on_applied(std::vector<replica::Applied>& all);
-    void on_tick();
     [[nodiscard]] replica::ReplicaOptions replica_options(GroupId set) const;
     void add_set(GroupId set, const raft::Start& start, std::unique_ptr<replica::WalReader> reader,
                  std::unique_ptr<state::Machine> machine);

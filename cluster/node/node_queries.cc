@@ -233,7 +233,9 @@ void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
         vitals.level = model.level;
         std::uint32_t cores = 0;
         for (const auto& [id, node] : model.nodes) {
-            vitals.members[id] = {node.name, core.hears(id), core.clock_ahead_ms(id)};
+            if (host_.control().links_to(id) || id == own.id) {
+                vitals.members[id] = {node.name, core.hears(id), core.clock_ahead_ms(id)};
+            }
             cores += node.roles.core && !node.draining ? 1 : 0;
         }
         vitals.voters_wanted = std::min(model.voters_per_set, cores);

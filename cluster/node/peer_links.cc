@@ -83,6 +83,7 @@ void PeerLinks::dial() {
     for (const auto& [id, node] : model.nodes) {
         auto [host, port] = split_address(node.address);
         peers.push_back(link::PeerAddress{id, node.name, std::move(host), port});
+        peers.back().dialed = control_.links_to(id);
         if (const auto said = moved_to_.find(id); said != moved_to_.end()) {
             peers.back().others.push_back(said->second);
         }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/io/beat.h"
 #include "core/io/thread_name.h"
 
 namespace causeway::node {
@@ -15,8 +16,11 @@ Node::Runtime::Runtime(std::unique_ptr<DataDirectory> opened, Clock& clock, cons
       host(data, clock, loop, loops, outgoing, lanes),
       backup_source(
           {host.core(), host.control(), loop,
-           [this](GroupId set) -> auto& { return lanes.host_of(set).apply_thread(); }, data.store(),
-           data.writer().log(), data.files(), data.options().name, data.options().log.bytes_max / 2}),
+           [this](GroupId set) -> auto& { return lanes.host_of(set).apply_thread();
+}
+, data.store(), data.writer().log(), data.files(), data.options().name,
+    data.options().log.bytes_max / 2
+}),
       scrub({host.core(), host.control(), host, data.writer(), backup_source,
              std::bind_front(&Runtime::rewrite_store, this)}) {}
 
@@ -34,11 +38,15 @@ Opened Node::Runtime::start() {
         decode(body, request) ? backup_source.take(request, std::move(reply))
                               : reply(fail("a malformed request"));
     });
-    constexpr std::uint64_t kMaintenanceMs = 200;
-    tick_.start(kTickMs, kTickMs);
-    maintenance_.start(0, kMaintenanceMs);
+    tick_.start(0, kTickMs);
     // Behind the links' hook and before that of a lane, which may be given work by both.
-    hook_ = loop.at_turn_end([this] { host.core().end_turn(); });
+    hook_ = loop.at_turn_end([this] {
+        host.core().end_turn();
+        if (resting_ && !may_rest()) {
+            resting_ = false;
+            tick_.start(kTickMs, kTickMs);
+        }
+    });
     host.control().begin();
     for (const auto& lane : lanes.hosts()) {
         lane->start();
@@ -51,14 +59,33 @@ Opened Node::Runtime::start() {
     return {};
 }
 
+bool Node::Runtime::may_rest() {
+    const Lane* lane = data.options().core ? nullptr : lanes.hosts().front()->on_core_loop();
+    return lane != nullptr && lane->sets().empty() && host.control().rests() &&
+           !outgoing.crowded() && !loops.are_behind();
+}
+
 void Node::Runtime::on_tick() {
+    constexpr MonoMs kMaintenanceMs = 200;
+    const MonoMs now = host.core().clock().mono_ms();
     outgoing.look_at_crowded();
+    if (LaneHost& first = *lanes.hosts().front(); first.on_core_loop() != nullptr) {
+        first.on_tick();
+    }
     host.core().on_tick();
     std::uint64_t taken = 0;
     for (const auto& lane : lanes.hosts()) {
         taken += lane->taken();
     }
-    scheduling_.set_busy(load_.is_busy(taken, host.core().clock().mono_ms()));
+    scheduling_.set_busy(load_.is_busy(taken, now));
+    if (now - maintained_at_ >= kMaintenanceMs) {
+        maintained_at_ = now;
+        on_maintenance();
+    }
+    if (may_rest()) {
+        resting_ = true;
+        tick_.start(io::until_beat(now, lanes.options().ping_ms), kTickMs);
+    }
 }
 
 void Node::Runtime::on_maintenance() {

@@ -28,7 +28,8 @@ public:
     void stop();
     // Effect: ControlHost::watch(). Any thread.
     void watch(absl::AnyInvocable<void(const SharedModel&)> watcher) {
-        loop.post([this, watcher = std::move(watcher)]() mutable { host.watch(std::move(watcher)); });
+        loop.post(
+            [this, watcher = std::move(watcher)]() mutable { host.watch(std::move(watcher)); });
     }
 
     DataDirectory& data = *data_;
@@ -46,13 +47,16 @@ public:
 private:
     void on_tick();
     void on_maintenance();
+    // A node without replicas has nothing to do at a tick while nothing waits.
+    [[nodiscard]] bool may_rest();
     void rewrite_store(const std::function<void(const Result<>&)>& done);
     // Effect: asks the core loop and every lane until all say yes, or the time is over.
     void wait_until(std::chrono::milliseconds limit, const std::function<bool()>& of_control,
                     const std::function<bool(SetReplica&)>& of_set);
 
     io::Timer tick_{loop, [this] { on_tick(); }};
-    io::Timer maintenance_{loop, [this] { on_maintenance(); }};
+    bool resting_ = false;  // It ticks only with its pings.
+    MonoMs maintained_at_ = 0;
     io::TurnHook hook_;
     io::LoadGauge load_;
     io::Scheduling scheduling_;

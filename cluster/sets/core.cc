@@ -33,8 +33,14 @@ void Core::on_tick() {
     if (control_ != nullptr) {
         control_->on_tick();
     }
-    if (ping_due_ || clock_.mono_ms() - pinged_at_ >= options_.ping_ms) {
-        ping();
+    // The tick of a node that rests may come a little early, and must not miss its ping.
+    constexpr MonoMs kEarlyMs = 10;
+    const MonoMs now = clock_.mono_ms();
+    if (ping_due_ || now + kEarlyMs >= pinged_at_ + options_.ping_ms) {
+        pinged_at_ = now;
+        ping_due_ = false;
+        compare_clocks();
+        send_to_all(ping());
     }
 }
 
@@ -46,10 +52,7 @@ void Core::end_turn() {
     }
 }
 
-void Core::ping() {
-    pinged_at_ = clock_.mono_ms();
-    ping_due_ = false;
-    compare_clocks();
+wire::Ping Core::ping() const {
     wire::Ping ping;
     ping.wall_ms = clock_.wall_ms();
     for (const auto& [set, term] : led_) {
@@ -58,7 +61,7 @@ void Core::ping() {
     if (control_ != nullptr) {
         control_->add_led(ping);
     }
-    send_to_all(ping);
+    return ping;
 }
 
 void Core::send_to_all(const wire::Frame& frame) {
@@ -151,7 +154,7 @@ void Core::on_connected(NodeId peer) {
         control_->on_connected(peer);
     }
     ports_.tell_loops(PeerReset{peer});
-    ping_due_ = true;
+    ports_.send(peer, ping());
 }
 
 void Core::on_disconnected(NodeId peer) {

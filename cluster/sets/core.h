@@ -94,7 +94,8 @@ public:
 
     // --- events --------------------------------------------------------------------------------
 
-    // Every 10 ms of the boot clock; after a stall once.
+    // Every 10 ms of the boot clock, or every `ping_ms` on a node where nothing waits. After a
+    // stall once.
     void on_tick();
     // An append of the control group is durable.
     void on_appended(std::uint64_t seq);
@@ -140,7 +141,7 @@ private:
     void take(NodeId from, Message& message);
     void learn_leader(const LeaderIs& leader);
     void set_leader(const LeaderIs& leader);
-    void ping();
+    [[nodiscard]] wire::Ping ping() const;
     void compare_clocks();
     void set_wall_at_boot(std::uint64_t wall_ms);
 

@@ -3,11 +3,6 @@
 #include <utility>
 
 namespace causeway::node {
-namespace {
-
-constexpr std::uint64_t kLookMs = 20;
-
-}  // namespace
 
 GatewayLink::GatewayLink(io::Loop& loop, const StreamsOptions& options, SubmitterEvents& events,
                          Send send, io::Task caught_up)
@@ -16,8 +11,13 @@ GatewayLink::GatewayLink(io::Loop& loop, const StreamsOptions& options, Submitte
       backlog_(options.sets),
       caught_up_(std::move(caught_up)),
       mailbox_(loop, [this](std::vector<Letter>& letters) { receive(letters); }),
-      timer_(loop, [this] { on_tick(loop_.now_ms()); }) {
-    timer_.start(kLookMs, kLookMs);
+      timer_(loop, [this] { timer_.start(on_tick(loop_.now_ms())); }) {
+    timer_.start(kTickMs);
+}
+
+MonoMs GatewayLink::wake() {
+    timer_.start(kTickMs);
+    return loop_.now_ms();
 }
 
 void GatewayLink::flush() {

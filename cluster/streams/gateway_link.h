@@ -34,6 +34,7 @@ private:
         std::optional<ToLoop> message;  // nullopt: only asks for another turn
         NewsBacklog::Weight weight;     // no bytes: it is no news
     };
+    MonoMs wake() override;
     void receive(std::vector<Letter>& letters);
 
     io::Loop& loop_;

@@ -64,6 +64,11 @@ bool NewsBacklog::look() {
     return waits && ++idle_looks_ == kStillLooks;
 }
 
+bool NewsBacklog::is_behind() const {
+    return std::any_of(streams_.begin(), streams_.end(),
+                       [](const auto& item) { return item.second.bytes > kTurnBytes; });
+}
+
 std::size_t NewsBacklog::bytes(GroupId set) const {
     return stands_still() ? 0 : streams_.at(set).bytes.load();
 }

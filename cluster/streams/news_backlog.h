@@ -53,6 +53,8 @@ public:
     bool look();
 
     [[nodiscard]] bool stands_still() const { return idle_looks_ >= kStillLooks; }
+    // Of some set, more waits than it takes in one turn.
+    [[nodiscard]] bool is_behind() const;
     // What the set should wait for: nothing while the loop stands still.
     [[nodiscard]] std::size_t bytes(GroupId set) const;
     [[nodiscard]] bool unlogged_waits(GroupId set) const;

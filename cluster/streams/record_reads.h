@@ -36,6 +36,7 @@ public:
     void take_all_changed(GroupId set);
     // Effect: ends questions that are too old.
     void on_tick(MonoMs now);
+    [[nodiscard]] bool empty() const { return questions_.empty() && refused_.empty(); }
 
     void watch(Records::Changed changed) { changed_ = std::move(changed); }
 

@@ -78,7 +78,23 @@ bool Streams::submit_to(GroupId set, std::string_view command, const CommandTag&
     return has_room(stream);
 }
 
+void Streams::stir() {
+    if (std::exchange(asleep_, false)) {
+        const MonoMs now = wake();
+        // After a stall the old time stays, by which give_up_silent() notices it.
+        now_ = now < give_up_at_ ? now : now_;
+    }
+}
+
+void Streams::note_work(Stream& stream) {
+    stir();
+    if (!std::exchange(stream.listed, true)) {
+        with_work_.push_back(&stream);
+    }
+}
+
 void Streams::add(Stream& stream, std::string command, const CommandTag& tag) {
+    note_work(stream);
     stream.waiting_bytes += command.size();
     const auto behind = static_cast<std::uint32_t>(stream.waiting.size());
     stream.waiting.push_back(Waiting{tag, behind, std::move(command)});
@@ -110,6 +126,7 @@ bool Streams::withdraw(std::string_view key, const CommandTag& tag) {
 
 void Streams::acknowledge(std::string_view client_id, const AckRange& range, bool urgent) {
     Stream& stream = stream_of(client_id);
+    note_work(stream);
     std::vector<AckRange>& ranges = stream.acks.ranges;
     // Ranges of one session that follow each other are one.
     if (!ranges.empty() && ranges.back().epoch == range.epoch &&
@@ -139,6 +156,7 @@ bool Streams::submit_unlogged(std::string_view key, const Publish& publish) {
         ++unlogged_dropped_;  // there is no leader (INV-qos0-unlogged)
         return true;
     }
+    note_work(stream);
     // It has no number: this is the next one, which it comes before.
     CommandHeader place;
     place.seq = stream.first + stream.waiting.size();
@@ -188,12 +206,14 @@ bool Streams::available(GroupId set) const {
 }
 
 void Streams::flush() {
-    for (auto& [set, stream] : streams_) {
-        if (stream.acks_urgent) {
-            send_acks(stream);
+    for (Stream* stream : with_work_) {
+        if (stream->acks_urgent) {
+            send_acks(*stream);
         }
-        flush(stream);
+        flush(*stream);
+        stream->listed = false;
     }
+    with_work_.clear();
 }
 
 void Streams::flush(Stream& stream) {
@@ -283,6 +303,7 @@ void Streams::detach(Stream& stream) {
     if (!stream.open) {
         return;
     }
+    stir();
     stream.open = false;
     stream.closed_at = now_;
     // QoS 0 that was under way is gone; everything else is sent again.
@@ -367,6 +388,7 @@ void Streams::take(const wire::StreamRefused& refused) {
 
 void Streams::read(GroupId set, const RecordQuery& query, Take take) {
     const Stream& stream = stream_of(set);
+    stir();
     const std::uint64_t question = reads_.add(set, query, std::move(take), now_);
     if (question != 0 && stream.open) {
         ask(stream, question);
@@ -518,14 +540,21 @@ void Streams::give_up_silent(MonoMs now) {
     // mailboxes is old, and its devices may be elsewhere by now.
     const bool stalled = now - now_ >= options_.give_up_ms;
     now_ = now;
+    if (now < give_up_at_) {
+        return;
+    }
+    MonoMs heard_at = now;
     for (auto& [set, stream] : streams_) {
         if (stream.id != 0 && (stalled || now - stream.heard_at >= options_.give_up_ms)) {
             lose(stream);
         }
+        heard_at = stream.id != 0 ? std::min(heard_at, stream.heard_at) : heard_at;
     }
+    give_up_at_ = heard_at + options_.give_up_ms;
 }
 
-void Streams::on_tick(MonoMs now) {
+MonoMs Streams::on_tick(MonoMs now) {
+    asleep_ = false;
     give_up_silent(now);
     const bool acks_due = acks_since_ != 0 && now - acks_since_ >= kAckDelayMs;
     for (auto& [set, stream] : streams_) {
@@ -548,6 +577,13 @@ void Streams::on_tick(MonoMs now) {
     }
     reads_.on_tick(now);
     tell_room();
+    const auto rests = [](const auto& item) {
+        const Stream& stream = item.second;
+        return stream.open && !stream.blocked && stream.waiting.empty() && stream.later.empty() &&
+               stream.unlogged.empty();
+    };
+    asleep_ = acks_since_ == 0 && reads_.empty() && std::ranges::all_of(streams_, rests);
+    return asleep_ ? give_up_at_ - now : kTickMs;
 }
 
 bool Streams::all_available() const {

@@ -106,13 +106,20 @@ public:
     // Effect: gives up every set that said nothing for give_up_ms, and all of them when this was
     // not called for so long. Before anything is sent or taken.
     void give_up_silent(MonoMs now);
-    // Effect: retries and time limits. Every 20 ms or so.
-    void on_tick(MonoMs now);
+    // Effect: retries and time limits. Returns after how long it is to be called again: kTickMs
+    // while anything waits, else when a silent set would be given up.
+    MonoMs on_tick(MonoMs now);
 
     [[nodiscard]] std::uint64_t unlogged_dropped() const { return unlogged_dropped_; }
     [[nodiscard]] std::uint64_t streams_lost() const { return streams_lost_; }
 
     static constexpr std::size_t kAckRanges = 256;
+    static constexpr MonoMs kTickMs = 20;
+
+protected:
+    // Something waits after on_tick() has named a long time: the next tick is due in kTickMs.
+    // Returns the time.
+    virtual MonoMs wake() { return now_; }
 
 private:
     struct Waiting {
@@ -146,6 +153,7 @@ private:
         std::map<std::uint64_t, Later> later;  // answered kLater, by number
         Ack acks;
         bool acks_urgent = false;
+        bool listed = false;           // in with_work_
         mutable bool blocked = false;  // somebody was told that there is no room
         MonoMs tried_at = 0;
         MonoMs heard_at = 0;   // the last word of a leader
@@ -170,6 +178,8 @@ private:
     [[nodiscard]] bool window_open(const Stream& stream) const;
     [[nodiscard]] bool has_room(const Stream& stream) const;
     void tell_room();
+    void stir();
+    void note_work(Stream& stream);
     void add(Stream& stream, std::string command, const CommandTag& tag);
     void reach(Stream& stream);
     void detach(Stream& stream);
@@ -189,6 +199,9 @@ private:
     Send send_;
     MonoMs now_;
     std::map<GroupId, Stream> streams_;
+    std::vector<Stream*> with_work_;  // since the last flush()
+    bool asleep_ = false;
+    MonoMs give_up_at_ = 0;  // no set is given up before
     RecordReads reads_;
     wire::Attachment last_attachment_;
     MonoMs acks_since_ = 0;  // 0: no acknowledgement waits

@@ -4,7 +4,7 @@ causeway_library(core_io
           tcp_connect.cc tcp_listener.cc tcp_stream.cc tcp_write.cc text_file.cc timer.cc timer_wheel.cc tls.cc
           tls_hand_over.cc tls_mismatch.cc tls_mismatch.h tls_peer.cc tls_psk.cc tls_record_limit.cc websocket.cc
           process.cc processors.cc
-  HEADERS address.h clock.h descriptors.h heap.h http_check.h http_message.h http_parser.h http_server.h loop.h loopback.h
+  HEADERS address.h beat.h clock.h descriptors.h heap.h http_check.h http_message.h http_parser.h http_server.h loop.h loopback.h
           name_lookup.h
           mailbox.h output_queue.h precise_timer.h proxy_header.h scheduling.h signals.h tcp_listener.h tcp_stream.h text_file.h
           timer.h timer_wheel.h tls.h

@@ -107,12 +107,15 @@ void Writer::run() {
 // Waits for appends and moves them all to taken_. False: stopping, and none is left.
 bool Writer::take() {
     std::unique_lock lock(mutex_);
-    while (queue_.empty()) {
+    constexpr std::uint64_t kRetriesInQuietMax = 16;
+    for (std::uint64_t pause = 1; queue_.empty(); pause = std::min(2 * pause, kRetriesInQuietMax)) {
         poll_jobs();
         if (stopping_) {
             return false;
         }
-        const auto quiet = wake_.wait_for(lock, std::chrono::milliseconds(options_.retry_ms));
+        pause = task_ || Clock::now() < retry_at_ ? 1 : pause;
+        const auto quiet =
+            wake_.wait_for(lock, std::chrono::milliseconds(pause * options_.retry_ms));
         if (quiet == std::cv_status::timeout && queue_.empty() && !stopping_) {
             lock.unlock();
             (void)log_->commit();  // what keeps old segments; if it fails, so does the next append

@@ -142,6 +142,14 @@ def test_a_mixed_fleet_has_wills_and_comes_back_from_a_storm():
     assert figures["storm"]["back"] == figures["storm"]["wills"] == 10, said
 
 
+def test_idle_clusters_of_two_builds_are_counted_by_thread():
+    said, figures = measured("idle", "--against", PROGRAM, "--gateways=1", "--sets=1", "--rounds=1", "--settle=0",
+                             "--duration=1")
+    [[a, b]] = figures["rounds"]
+    assert "| 4 idle nodes | A | B | A / B |" in said and 0 < a["cores_of_gateways"] < a["cores"], said
+    assert b["threads"]["gateway: main"] > 0, said
+
+
 def test_a_running_broker_is_measured_under_both_generators_and_stays():
     with tempfile.TemporaryDirectory() as folder, hub.Hub(PROGRAM, folder) as other:
         words = [f"--running=other=127.0.0.1:{other.tcp},{other.pid}", "--rounds=1", "--warmup=0"]

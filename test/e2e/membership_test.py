@@ -364,7 +364,7 @@ def test_a_node_that_is_only_a_gateway_holds_nothing_and_one_that_is_only_core_l
 
 
 def test_a_node_meets_one_that_joined_while_it_was_away_although_all_that_it_knew_are_gone():
-    away, newcomer = next(one for one in cluster.nodes if one.number == 5), add_node(7, ["gateway"])
+    away, newcomer = next(one for one in cluster.nodes if one.number == 5), add_node(7)
     away.stop()
     code, text, error = cli("join", "--config", str(newcomer.folder / "config.json"))
     assert code == 0, (text, error)

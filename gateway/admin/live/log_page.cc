@@ -68,7 +68,9 @@ io::HttpResponse log_page(const Json& question, Answers answers) {
     std::multimap<std::uint64_t, std::pair<std::string, const Json*>> by_time;
     std::uint64_t lost = 0;
     for (const auto& [node, part] : answers.by_node.items()) {
-        next[node] = {{text_in(part, "run"), count_in(part, "last")}};
+        if (const std::uint64_t last = count_in(part, "last"); last != 0) {
+            next[node] = {{text_in(part, "run"), last}};
+        }
         lost += count_in(part, "lost");
         std::uint64_t time_ms = 0;  // a node's lines keep their order when its clock goes back
         for (const Json& line : member(part, "lines")) {

@@ -23,7 +23,6 @@ LoopRegistry::LoopRegistry(io::Loop& loop, Records& records, const LoopRegistryO
             (*self)->on_changed(keys);
         }
     });
-    timer_.start(kTickMs, kTickMs);
 }
 
 LoopRegistry::~LoopRegistry() = default;
@@ -80,6 +79,9 @@ void LoopRegistry::find(std::string_view key, MonoMs deadline, Found found) {
 void LoopRegistry::find_fresh(std::string_view key, MonoMs deadline, Found found) {
     const std::uint64_t question = next_++;
     waiting_.emplace(std::pair(deadline, question), Waiting{std::string(key), std::move(found)});
+    if (!timer_.active()) {
+        timer_.start(kTickMs, kTickMs);
+    }
     records_.find(key, [weak = handle(), question, deadline](const RecordsFound* answer) {
         if (const auto self = weak.lock()) {
             (*self)->on_found(question, deadline, answer);
@@ -133,6 +135,9 @@ void LoopRegistry::on_deadline() {
     while (!waiting_.empty() && waiting_.begin()->first.first <= now) {
         auto node = waiting_.extract(waiting_.begin());
         node.mapped().found(auth::DeviceLookup{});
+    }
+    if (waiting_.empty()) {
+        timer_.stop();
     }
 }
 

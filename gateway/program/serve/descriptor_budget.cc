@@ -4,6 +4,8 @@
 
 #include <spdlog/spdlog.h>
 
+#include "cluster/members/cluster_view.h"
+
 namespace causeway::root {
 
 // Under a low limit every part shrinks, so that all of them take less than half of it.
@@ -14,7 +16,8 @@ DescriptorBudget::DescriptorBudget(const Config& config)
     const int log_files = share(2 * (log.bytes_max / log.segment_bytes + 4), 8);
     // The audit log, file sinks, backups, files that are read again, and the lookup of names.
     const int other_files = share(32, 32);
-    const int links_each_way = config.link_tls.certificate.empty() ? 0 : share(64, 64);
+    const std::size_t peers = config.node.core ? control::kNodesMax : control::kCoreNodesMax;
+    const int links_each_way = config.link_tls.certificate.empty() ? 0 : share(peers, 64);
     reserve_ = {.files = store_files_ + log_files + other_files + links_each_way,
                 .links = links_each_way,
                 .api = share(64, 32),

@@ -121,15 +121,22 @@ TEST(ControlEncoding, DamagedSnapshotsChangeNothing) {
 
 TEST(ControlEncoding, TheFullestModelFitsItsSnapshot) {
     Rig rig;
-    auto creation = create(kNodesMax, kSetsMax);
-    for (NewNode& founder : creation.founders) {
-        founder.address = std::string(kAddressBytesMax, 'a');
-        founder.name.resize(kNameBytesMax, 'n');
+    auto creation = create(kCoreNodesMax, kSetsMax);
+    creation.level = kLevelOfManyGateways;
+    ASSERT_EQ(rig.code(creation), Code::kOk);
+    for (std::uint64_t number = 1; number <= kNodesMax; ++number) {
+        NewNode large = node(number, {.gateway = true, .core = number <= kCoreNodesMax});
+        large.address = std::string(kAddressBytesMax, 'a');
+        large.name.resize(kNameBytesMax, 'n');
         FieldWriter unknown;
         unknown.text(99, std::string(kExtraBytesMax - 4, 'x'));
-        founder.extra = unknown.take();
+        large.extra = unknown.take();
+        ASSERT_EQ(rig.code(AddNode{large}), Code::kOk);
     }
-    ASSERT_EQ(rig.code(creation), Code::kOk);
+    for (std::size_t number = 0; number < kDocumentBytesAllMax / kDocumentBytesMax; ++number) {
+        const std::string text(kDocumentBytesMax, 'd');
+        ASSERT_EQ(rig.code(PutDocument{"k", std::to_string(number), 0, text}), Code::kOk);
+    }
     std::vector<NodeId> voters;
     for (std::uint64_t id = 1; id <= kVotersMax + 1; ++id) {
         voters.push_back(NodeId(id));

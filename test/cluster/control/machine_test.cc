@@ -223,12 +223,30 @@ TEST(ControlMachine, VersionsAreBoundedInBytesToo) {
     EXPECT_EQ(rig.code(many), Code::kInvalid) << "two files of one name";
 }
 
-TEST(ControlMachine, NodesHaveALimit) {
+TEST(ControlMachine, NodesHaveLimits) {
+    constexpr Roles kGateway{.gateway = true, .core = false};
     Rig rig = created();
-    for (std::uint64_t number = 4; number <= kNodesMax; ++number) {
+    for (std::uint64_t number = 4; number <= 64; ++number) {
         EXPECT_EQ(rig.code(AddNode{node(number)}), Code::kOk);
     }
-    EXPECT_EQ(rig.code(AddNode{node(1000)}), Code::kTooMany);
+    ASSERT_EQ(rig.code(RaiseLevel{kLevelOfManyGateways - 1, true}), Code::kOk);
+    ASSERT_EQ(rig.code(RaiseLevel{kLevelOfManyGateways, false}), Code::kOk);
+    EXPECT_EQ(rig.code(AddNode{node(65, kGateway)}), Code::kTooMany);
+    EXPECT_EQ(rig.code(AddNode{node(64)}), Code::kOk) << "it joins again";
+
+    ASSERT_EQ(rig.code(RaiseLevel{kLevelOfManyGateways, true}), Code::kOk);
+    EXPECT_EQ(rig.code(AddNode{node(65)}), Code::kTooManyCoreNodes);
+    for (std::uint64_t number = 65; number <= 512; ++number) {
+        EXPECT_EQ(rig.code(AddNode{node(number, kGateway)}), Code::kOk);
+    }
+    EXPECT_EQ(rig.code(AddNode{node(513, kGateway)}), Code::kTooManyNodes);
+    EXPECT_EQ(rig.code(AddNode{node(512, kGateway)}), Code::kOk) << "it joins again";
+    EXPECT_EQ(rig.code(AddNode{node(512)}), Code::kTooManyCoreNodes) << "and with another role";
+    Machine copy;
+    ASSERT_TRUE(copy.restore(rig.machine.snapshot()));
+    EXPECT_EQ(copy.model(), rig.model());
+    ASSERT_EQ(rig.code(RemoveNode{NodeId(64)}), Code::kOk);
+    EXPECT_EQ(rig.code(AddNode{node(513)}), Code::kOk);
 }
 
 TEST(ControlMachine, DocumentsArePutOnTheRevisionTheyReplace) {

@@ -2,6 +2,7 @@
 
 #include "core/base/encoding.h"
 #include "core/base/random.h"
+#include "core/io/timer.h"
 #include "test/cluster/link/support.h"
 
 namespace causeway::link {
@@ -24,6 +25,50 @@ TEST(Links, ConnectBothWaysAndSayWhoIsThere) {
     EXPECT_FALSE(nodes.a.links->is_open(NodeId(3)));
     EXPECT_EQ(nodes.a.peer().connects, 1U);
     EXPECT_EQ(nodes.a.accepted().connections, 1U);
+}
+
+PeerAddress undialed(const Node& node) {
+    PeerAddress address = node.address();
+    address.dialed = false;
+    return address;
+}
+
+TEST(Links, PeersThatAreNoLongerDialedPartWithoutARefusal) {
+    Two nodes;
+    ASSERT_TRUE(nodes.connect());
+    nodes.a.links->set_peers({undialed(nodes.b)});
+    // The other does not know it yet, and comes again.
+    ASSERT_TRUE(run_until(nodes.loop, [&] { return nodes.b.peer().connects == 2; }));
+    EXPECT_TRUE(nodes.a.has_seen("disconnected 2"));
+    EXPECT_FALSE(nodes.a.peer().open);
+    nodes.b.links->set_peers({undialed(nodes.a)});
+    ASSERT_TRUE(run_until(nodes.loop, [&] { return nodes.a.accepted().connections == 0; }));
+    EXPECT_EQ(nodes.b.accepted().accepted, 1U);
+    EXPECT_THAT(nodes.a.refusals, testing::IsEmpty());
+    EXPECT_THAT(nodes.b.refusals, testing::IsEmpty());
+    nodes.a.links->set_peers({nodes.b.address()});
+    EXPECT_TRUE(run_until(nodes.loop, [&] { return nodes.a.peer().open; }));
+}
+
+TEST(Links, APeerThatIsNotMeantToBeDialedIsDialedWhileItStays) {
+    Two nodes;
+    nodes.a.options.silence_ms = 600;
+    nodes.open();
+    nodes.a.links->set_peers({undialed(nodes.b)});
+    io::Timer pings(nodes.loop, [&] {
+        if (nodes.b.peer().open) {
+            nodes.b.ping(1, 1);
+        }
+    });
+    pings.start(5, 5);
+    ASSERT_TRUE(run_until(nodes.loop, [&] { return nodes.a.peer().open; }));
+    nodes.b.links->set_peers({});
+    EXPECT_TRUE(run_until(nodes.loop, [&] { return !nodes.a.peer().open; }));
+    nodes.b.links->set_peers({undialed(nodes.a)});
+    const auto accepted = nodes.b.accepted().accepted;
+    const MonoMs end = nodes.loop.now_ms() + 10 * nodes.a.options.backoff_max_ms;
+    run_until(nodes.loop, [&] { return nodes.loop.now_ms() >= end; });
+    EXPECT_EQ(nodes.b.accepted().accepted, accepted);
 }
 
 TEST(Links, FramesArriveInOrderBothWays) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "cluster/control/fields.h"
 #include "test/cluster/members/control_world.h"
 
 namespace causeway::node::test {
@@ -193,6 +194,100 @@ TEST(Control, ANodeThatRefusesToAnswerIsToldFromOneThatIsSilent) {
         EXPECT_TRUE(answer.refuses);
         EXPECT_FALSE(answer.text);
     }
+}
+
+// Nodes 4, 5 and so on are only gateways.
+struct WithGateways : World {
+    explicit WithGateways(std::uint64_t gateways, std::uint32_t level = kLevel) : World(3) {
+        for (auto& founder : nodes) {
+            founder->level = level;
+        }
+        start_all();
+        EXPECT_TRUE(until([this] { return agreed(); }));
+        std::uint64_t added = 0;
+        for (std::uint64_t id = 4; id < 4 + gateways; ++id) {
+            TestNode& one = *nodes.emplace_back(std::make_unique<TestNode>(*this, id, false));
+            one.roles.core = false;
+            const std::string name = std::to_string(id);
+            leader()->control->propose(
+                control::AddNode{{uuid_text(one.uuid), "n" + name, "host:" + name, one.roles, ""}},
+                [&added](const Answer& answer) { added += answer.ok ? 1 : 0; });
+        }
+        EXPECT_TRUE(until([&] { return added == gateways && agreed(); }));
+        const control::Machine& known = leader()->control->group().newest();
+        for (std::uint64_t id = 4; id < 4 + gateways; ++id) {
+            node(id).image = ControlImage{false, known.model().applied, "", known.snapshot()};
+            node(id).start();
+        }
+        run(1'000);
+    }
+    std::vector<std::uint64_t> seen_by(std::uint64_t id) {
+        std::vector<std::uint64_t> seen;
+        node(id).control->view([&seen](const ClusterView& view) {
+            for (const auto& [other, report] : view.reports) {
+                seen.push_back(other.value());
+            }
+        });
+        EXPECT_TRUE(until([&] { return !seen.empty(); }));
+        return seen;
+    }
+};
+using Ids = std::vector<std::uint64_t>;
+
+TEST(Control, GatewaysReachEachOtherThroughACoreNode) {
+    WithGateways world(3);
+    EXPECT_FALSE(world.linked(world.node(4), world.node(5)));
+    EXPECT_EQ(world.seen_by(4), (Ids{1, 2, 3, 4, 5, 6}));
+    EXPECT_EQ(world.node(4).calls_made["relay"], 2);
+
+    world.node(6).stop();
+    std::vector<NodeAnswer> answers;
+    const MonoMs before = world.now();
+    world.node(4).control->ask_nodes(
+        "what", [&](std::vector<NodeAnswer> given) { answers = std::move(given); });
+    ASSERT_TRUE(world.until([&] { return !answers.empty(); }));
+    EXPECT_LT(world.now() - before, 500U);
+    EXPECT_TRUE(answers.at(3).refuses) << "n5 was reached, and knows no such method here";
+    EXPECT_FALSE(answers.at(4).refuses) << "n6 is silent";
+
+    world.node(1).stop();
+    world.node(2).stop();
+    world.run(3'000);
+    ASSERT_EQ(world.leader(), nullptr);
+    EXPECT_EQ(world.seen_by(4), (Ids{3, 4, 5}));
+    world.node(3).stop();
+    EXPECT_EQ(world.seen_by(4), (Ids{4}));
+}
+
+TEST(Control, BelowTheLevelGatewaysKeepTheirLinks) {
+    WithGateways world(2, control::kLevelOfManyGateways - 1);
+    EXPECT_EQ(world.seen_by(4), (Ids{1, 2, 3, 4, 5}));
+    EXPECT_EQ(world.node(4).calls_made["relay"], 0);
+}
+
+TEST(Control, AMalformedCallIsNotRelayed) {
+    WithGateways world(2);
+    control::FieldWriter nested;
+    nested.number(1, 5);
+    nested.text(2, kRelayMethod);
+    for (const std::string& body : {std::string(), std::string("\xff"), nested.take()}) {
+        std::string said;
+        world.node(4).control->calls().call(NodeId(1), std::string(kRelayMethod), body, 1'000,
+                                            [&](bool, std::string_view why) { said = why; });
+        world.run(100);
+        EXPECT_EQ(said, "a malformed call to relay");
+    }
+}
+
+TEST(Control, WithoutALeaderOnePeerIsAskedEachSecond) {
+    WithGateways world(8);
+    world.node(1).stop();
+    world.node(2).stop();
+    world.run(3'000);
+    world.node(3).calls_made.clear();
+    world.run(10'000);
+    EXPECT_GE(world.node(3).calls_made["report"], 6);
+    EXPECT_LE(world.node(3).calls_made["report"], 10);
 }
 
 TEST(Control, WithoutAMajorityTheOutcomeIsNotKnown) {

@@ -184,6 +184,8 @@ public:
     bool founder;
     std::uint64_t uuid;
     std::uint64_t boot = 0;
+    control::Roles roles{true, true};
+    std::map<std::string, int> calls_made;  // by method
     // Durable.
     std::unique_ptr<MemoryLog> log = std::make_unique<MemoryLog>();
     std::optional<ControlImage> image;
@@ -245,7 +247,8 @@ public:
     // Whether each of the two hears the other by what it knows of data directories.
     bool linked(const TestNode& a, const TestNode& b) const {
         return a.control && b.control && a.control->belongs(b.id, b.uuid) &&
-               b.control->belongs(a.id, a.uuid);
+               b.control->belongs(a.id, a.uuid) && a.control->links_to(b.id) &&
+               b.control->links_to(a.id);
     }
     void connect_all(TestNode& one) {
         for (auto& other : nodes) {
@@ -344,7 +347,7 @@ inline void TestNode::start() {
     made.boot = boot;
     made.name = "n" + std::to_string(id.value());
     made.address = "host:" + std::to_string(id.value());
-    made.roles = {true, true};
+    made.roles = roles;
     made.cluster = "test";
     made.level = level;
     made.finish_upgrade_ms = finish_upgrade_ms;
@@ -413,6 +416,9 @@ inline void TestNode::append(GroupId, std::uint64_t seq, wal::Batch batch) {
 }
 
 inline void TestNode::send(NodeId to, const wire::Frame& frame) {
+    if (const auto* call = std::get_if<wire::Call>(&frame)) {
+        ++calls_made[call->method];
+    }
     if (to.value() > world_.nodes.size()) {
         return;
     }

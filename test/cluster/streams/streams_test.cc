@@ -659,6 +659,81 @@ TEST_F(RecordReadsTest, AQuestionNobodyAnswersEnds) {
     EXPECT_THAT(events.take(), ElementsAre("p/d unknown"));
 }
 
+// Ticks only when it has asked for that, as a loop's timer does.
+class SleepingStreams final : public Streams {
+public:
+    using Streams::Streams;
+    void run_until(MonoMs end) {
+        for (; tick_at <= end; ++ticks) {
+            time = tick_at;
+            tick_at = time + on_tick(time);
+        }
+        time = end;
+    }
+    void tell(ToLoop message) {
+        std::vector<ToLoop> one;
+        one.push_back(std::move(message));
+        take(one, time);
+    }
+    MonoMs time = 1'000;
+    MonoMs tick_at = time + kTickMs;
+    int ticks = 0;
+
+private:
+    MonoMs wake() override {
+        tick_at = time + kTickMs;
+        return time;
+    }
+};
+
+class SleepTest : public StreamsTest {
+protected:
+    SleepTest() {
+        sleeper.tell(LeaderIs{kSet, kFirst, Term(1)});
+        attached = attachment();
+        sleeper.tell(wire::StreamOpened{kSet, 0, attached, 7, Index(10)});
+        sleeper.run_until(2'000);
+        sent.clear();
+    }
+    SleepingStreams sleeper{options, events, [this](const FromLoop& one) { sent.push_back(one); },
+                            1'000};
+    wire::Attachment attached = 0;
+};
+
+TEST_F(SleepTest, BeatsCostFewTicksAndSilenceEndsTheStreamInTime) {
+    for (MonoMs at = 2'500; at <= 62'000; at += 500) {
+        sleeper.run_until(at);
+        sleeper.tell(LocalNews{kSet, attached, Index(10), nullptr});
+    }
+    EXPECT_LT(sleeper.ticks, 20);
+    sleeper.run_until(66'999);
+    EXPECT_EQ(sleeper.streams_lost(), 0U);
+    sleeper.run_until(67'000);
+    EXPECT_EQ(sleeper.streams_lost(), 1U);
+}
+
+TEST_F(SleepTest, WhatComesBehindTheLastFlushGoesWithTheNextTick) {
+    sleeper.acknowledge("a/b", AckRange{}, false);
+    sleeper.run_until(2'000 + Streams::kTickMs);
+    EXPECT_EQ(sent.size(), 1U);
+}
+
+TEST_F(SleepTest, AQuestionHasItsWholeTime) {
+    bool ended = false;
+    sleeper.find("p/d", [&ended](const RecordsFound*) { ended = true; });
+    sleeper.run_until(2'000 + RecordReads::kWaitMs - 1);
+    EXPECT_FALSE(ended);
+    sleeper.run_until(2'000 + RecordReads::kWaitMs);
+    EXPECT_TRUE(ended);
+}
+
+TEST_F(SleepTest, ARefusedAttachmentIsTriedAgain) {
+    sleeper.tell(
+        wire::StreamRefused{kSet, 0, attached, wire::StreamRefused::Reason::kNotLeader, {}});
+    sleeper.run_until(2'000 + options.retry_ms);
+    EXPECT_EQ(sent.size(), 1U);
+}
+
 TEST_F(RecordReadsTest, QuestionsAreBounded) {
     for (std::size_t i = 0; i < Records::kRecordReadsMax; ++i) {
         find("k" + std::to_string(i));
