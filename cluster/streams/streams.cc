@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/seeded_bug.h"
 #include "core/message/command_parts.h"
 
 namespace causeway::node {
@@ -16,6 +17,8 @@ constexpr MonoMs kLaterMaxMs = 10'000;
 constexpr MonoMs kUnloggedSlowMs = 200;  // halves the window
 constexpr MonoMs kUnloggedFastMs = 100;  // doubles it, up to the configured one
 constexpr std::size_t kUnloggedWindowMin = 4096;
+// So many windows of OPENs keep the core busy until newcomers have sent theirs.
+constexpr std::uint64_t kCrowdedWindows = 4;
 
 // An encoded command as it waits: kind and fields, without stream and number.
 std::string kept_bytes(std::string_view command) {
@@ -54,6 +57,7 @@ Streams::Streams(const StreamsOptions& options, SubmitterEvents& events, Send se
     for (const GroupId set : options_.sets) {
         Stream& stream = streams_[set];
         stream.set = set;
+        stream.pacer = Pacer(options_.pacer);
         stream.closed_at = now;
         stream.heard_at = now;
         stream.unlogged_window = options_.window_bytes;
@@ -71,6 +75,21 @@ Streams::Stream& Streams::stream_of(GroupId set) {
 bool Streams::submit_to(GroupId set, std::string_view command, const CommandTag& tag) {
     Stream& stream = stream_of(set);
     std::string kept = kept_bytes(command);
+    const bool paced = Pacer::paces(kept);
+    if (!stream.pacer.empty() && (paced || !CAUSEWAY_BUG(kPassesHeldSubscribe))) {
+        if (auto before = stream.pacer.take_of(tag)) {
+            add_paced(stream, std::move(*before));
+        }
+    }
+    if (paced) {
+        if (stream.pacer.must_wait(now_)) {
+            stream.pacer.hold({tag, std::move(kept)});
+            go_on(stream);
+        } else {
+            add_paced(stream, {tag, std::move(kept)});
+        }
+        return has_room(stream);
+    }
     if (ends_ownership(kept)) {
         send_acks(stream);
     }
@@ -101,19 +120,61 @@ void Streams::add(Stream& stream, std::string command, const CommandTag& tag) {
     ++stream.unsent;
 }
 
+void Streams::add_paced(Stream& stream, Pacer::Held held) {
+    if (ends_ownership(held.command)) {
+        send_acks(stream);
+    }
+    add(stream, std::move(held.command), held.tag);
+    stream.pacer.sent(now_);
+}
+
+void Streams::go_on(Stream& stream) {
+    while (auto held = stream.pacer.next()) {
+        add_paced(stream, std::move(*held));
+    }
+}
+
+// What waits for a set without a leader must not keep out the clients of other sets.
+Pacing Streams::pacing() const {
+    Pacing all;
+    Pacing reached;
+    for (const auto& [set, stream] : streams_) {
+        stream.pacer.add_to(all);
+        if (stream.open) {
+            stream.pacer.add_to(reached);
+        }
+    }
+    all.crowded = reached.opens > kCrowdedWindows * reached.window;
+    return all;
+}
+
+void Streams::end_pacing() {
+    for (auto& [set, stream] : streams_) {
+        stream.pacer.end();
+        go_on(stream);
+    }
+}
+
 bool Streams::withdraw(std::string_view key, const CommandTag& tag) {
     Stream& stream = stream_of(key);
+    if (stream.pacer.take_of(tag)) {
+        return true;  // a connection has nothing else while its OPEN waits
+    }
     const auto found = std::find_if(stream.waiting.begin(), stream.waiting.end(),
                                     [&tag](const Waiting& waiting) { return waiting.tag == tag; });
     if (found == stream.waiting.end()) {
         return false;  // its result was here
     }
     stream.waiting_bytes -= found->command.size();
+    if (Pacer::paces(found->command)) {
+        stream.pacer.withdrawn();
+    }
     const auto at = static_cast<std::uint64_t>(found - stream.waiting.begin());
     const bool never = stream.first + at > stream.sent;
     if (never && stream.unlogged.empty()) {
         stream.waiting.erase(found);
         --stream.unsent;
+        go_on(stream);
         return true;
     }
     // Whoever has it may perform it. Whoever is sent it from now on refuses it: numbers are applied
@@ -121,6 +182,7 @@ bool Streams::withdraw(std::string_view key, const CommandTag& tag) {
     found->command = kept_form(Refused{ResultCode::kStale});
     found->tag = never ? CommandTag{} : found->tag;
     stream.waiting_bytes += found->command.size();
+    go_on(stream);
     return never;
 }
 
@@ -157,6 +219,11 @@ bool Streams::submit_unlogged(std::string_view key, const Publish& publish) {
         return true;
     }
     note_work(stream);
+    if (!stream.pacer.empty() && !CAUSEWAY_BUG(kPassesHeldSubscribe)) {
+        if (auto before = stream.pacer.take_of_epoch(publish.epoch)) {
+            add_paced(stream, std::move(*before));
+        }
+    }
     // It has no number: this is the next one, which it comes before.
     CommandHeader place;
     place.seq = stream.first + stream.waiting.size();
@@ -489,6 +556,10 @@ void Streams::answer(Stream& stream, const CommandResult& result) {
     stream.unsent = std::min(stream.unsent, stream.waiting.size());
     stream.waiting_bytes -= waiting.command.size();
     ++stream.first;
+    if (Pacer::paces(waiting.command)) {
+        stream.pacer.answered(now_);
+        go_on(stream);
+    }
     if (result.code == ResultCode::kLater) {
         stream.later[result.seq] = Later{waiting.tag, now_};
         // Of those only an OPEN can be withdrawn, and has kRefused in its place then.
@@ -522,12 +593,16 @@ void Streams::lose(Stream& stream) {
     const std::uint64_t sent = std::exchange(stream.sent, 0);
     const auto lost = std::exchange(stream.waiting, {});
     const auto later = std::exchange(stream.later, {});
+    const std::vector<CommandTag> held = stream.pacer.clear();
     // The sessions at home there first: what others owed to this set is theirs to end.
     events_.on_home_lost(stream.set);
     for (std::size_t at = 0; at < lost.size(); ++at) {
         if (lost[at].tag.generation != 0) {
             events_.on_result_lost(lost[at].tag, first + at <= sent);
         }
+    }
+    for (const CommandTag& tag : held) {
+        events_.on_result_lost(tag, false);
     }
     for (const auto& [seq, unsettled] : later) {
         events_.on_result_lost(unsettled.tag, true);

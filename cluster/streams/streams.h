@@ -24,6 +24,7 @@
 
 #include <absl/functional/any_invocable.h>
 
+#include "cluster/streams/pacer.h"
 #include "cluster/streams/record_reads.h"
 #include "cluster/wire/frames.h"
 #include "core/base/time.h"
@@ -70,6 +71,7 @@ struct StreamsOptions {
     MonoMs retry_ms = 250;          // an attach without an answer is tried again
     MonoMs unavailable_ms = 2'000;  // promise 8
     MonoMs give_up_ms = 5'000;      // promise 8 and INV-dead-gateway
+    PacerOptions pacer{};
 };
 
 class Streams : public Submitter, public Records {
@@ -91,6 +93,8 @@ public:
     [[nodiscard]] bool has_room(GroupId set) const override;
     [[nodiscard]] bool available(GroupId set) const override;
     [[nodiscard]] bool all_available() const override;
+    [[nodiscard]] Pacing pacing() const override;
+    void end_pacing() override;
     void flush() override;
     [[nodiscard]] Records* records() override { return this; }
 
@@ -151,6 +155,7 @@ private:
         std::size_t unlogged_probe = 0;   // to be credited until the probe is back; 0: none
         MonoMs unlogged_probe_at = 0;
         std::map<std::uint64_t, Later> later;  // answered kLater, by number
+        Pacer pacer;
         Ack acks;
         bool acks_urgent = false;
         bool listed = false;           // in with_work_
@@ -181,6 +186,10 @@ private:
     void stir();
     void note_work(Stream& stream);
     void add(Stream& stream, std::string command, const CommandTag& tag);
+    // Effect: numbers a command for which Pacer::paces() holds.
+    void add_paced(Stream& stream, Pacer::Held held);
+    // Effect: numbers what the pacer lets go.
+    void go_on(Stream& stream);
     void reach(Stream& stream);
     void detach(Stream& stream);
     void answer(Stream& stream, const CommandResult& result);

@@ -68,6 +68,7 @@ struct LoopState {
 
     unsigned handshakes_per_turn = kHandshakesPerTurn;
     unsigned handshakes_left = kHandshakesPerTurn;  // In this turn.
+    std::uint64_t handshakes_us = 0;                // Spent in this turn.
     std::deque<TcpStream*> deferred;                // Handshakes that go on in a later turn.
 
     // One read buffer for all streams: libuv fills it and the owner's callback empties it before

@@ -23,8 +23,9 @@ bool set_option(int socket, int level, int name, int value) {
 }
 
 // Linux hands these on to the connections that are accepted.
-bool probe_peers(int socket) {
-    return set_option(socket, SOL_SOCKET, SO_KEEPALIVE, 1) &&
+bool set_inherited(int socket) {
+    return set_option(socket, IPPROTO_TCP, TCP_NODELAY, 1) &&
+           set_option(socket, SOL_SOCKET, SO_KEEPALIVE, 1) &&
            set_option(socket, IPPROTO_TCP, TCP_KEEPIDLE, kIdleS) &&
            set_option(socket, IPPROTO_TCP, TCP_KEEPINTVL, kProbeEveryS) &&
            set_option(socket, IPPROTO_TCP, TCP_KEEPCNT, kProbes);
@@ -40,7 +41,7 @@ int bind_socket(const addrinfo& address, bool reuse_port) {
         set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1) &&
         (!reuse_port || set_option(fd, SOL_SOCKET, SO_REUSEPORT, 1)) &&
         (address.ai_family != AF_INET6 || set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0)) &&
-        probe_peers(fd) && ::bind(fd, address.ai_addr, address.ai_addrlen) == 0;
+        set_inherited(fd) && ::bind(fd, address.ai_addr, address.ai_addrlen) == 0;
     if (!ready) {
         const int error = errno;
         ::close(fd);
@@ -67,7 +68,8 @@ struct TcpListener::Handle {
     LoopState* state = nullptr;
     Accept accept;
     TurnHook turn_end;
-    unsigned accepts_left = kAcceptsPerTurn;
+    unsigned accepts_per_turn = 0;
+    unsigned accepts_left = 0;
     bool paused = false;
     bool held = false;  // A connection waits in libuv, which takes no other one meanwhile.
 
@@ -90,7 +92,7 @@ struct TcpListener::Handle {
         }
     }
     void on_turn_end() {
-        accepts_left = kAcceptsPerTurn;
+        accepts_left = accepts_per_turn;
         if (held && !paused) {
             take();
         }
@@ -127,6 +129,7 @@ Result<std::unique_ptr<TcpListener>> TcpListener::listen(Loop& loop, const Liste
     auto handle = std::make_unique<Handle>();
     handle->state = &loop.state();
     handle->accept = std::move(accept);
+    handle->accepts_left = handle->accepts_per_turn = options.accepts_per_turn;
     handle->turn_end = loop.at_turn_end([made = handle.get()] { made->on_turn_end(); });
     uv_tcp_init(&loop.state().uv, &handle->uv);
     handle->uv.data = handle.get();

@@ -1,5 +1,5 @@
 // A listening TCP socket on a loop. With reuse_port every loop has a listener of its own on one
-// port and the kernel spreads the connections over them. At most kAcceptsPerTurn connections are
+// port and the kernel spreads the connections over them. Only so many connections are
 // taken in a turn of the loop, so that a crowd that comes at once does not hold up the others.
 #pragma once
 
@@ -22,13 +22,12 @@ struct ListenOptions {
     int backlog =
         1024;  // Connections the kernel holds until they are accepted; it has a limit too.
     bool first = false;  // With reuse_port: refused while any socket listens on the port already.
+    unsigned accepts_per_turn = 64;
 };
 
 // Made and destroyed on the loop's thread (or while it does not run), before the loop.
 class TcpListener {
 public:
-    static constexpr unsigned kAcceptsPerTurn = 64;
-
     // Gets each connection; TCP_NODELAY is set, and one whose peer does not answer the kernel any
     // more ends after 7 minutes of silence. It calls start() or drops it, and may destroy the
     // listener.

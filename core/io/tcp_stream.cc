@@ -1,6 +1,8 @@
 // TcpStream: life and reading. Writing is in tcp_write.cc, outgoing connections in tcp_connect.cc.
 #include "core/io/tcp_stream.h"
 
+#include <poll.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -18,6 +20,8 @@ namespace {
 
 constexpr std::uint64_t kLingerMs = 3000;
 constexpr std::uint64_t kLingerCheckMs = 500;
+// No more handshakes go on in a turn that has spent so long on them.
+constexpr std::uint64_t kHandshakesTurnUs = 3000;
 // What a handshake or key updates may make us send while the peer reads nothing.
 constexpr std::size_t kCipherBytesMax = std::size_t{512} * 1024;
 
@@ -84,7 +88,6 @@ StreamPtr TcpStream::accept(LoopState& state, uv_stream_s* listener) {
     }
     stream->opened_ = true;
     stream->accepted_ = true;
-    uv_tcp_nodelay(reinterpret_cast<uv_tcp_t*>(stream->handle()), 1);
     return stream;
 }
 
@@ -140,6 +143,7 @@ void TcpStream::stop_deferring() {
 
 void resume_handshakes(LoopState& state) {
     state.handshakes_left = state.handshakes_per_turn;
+    state.handshakes_us = 0;
     for (unsigned i = 0; i < state.handshakes_per_turn && !state.deferred.empty(); ++i) {
         TcpStream& next = *state.deferred.front();
         next.stop_deferring();
@@ -188,12 +192,18 @@ bool TcpStream::take_plaintext(std::string_view bytes) {
 }
 
 void TcpStream::on_ciphertext(std::string_view bytes) {
-    if (handshaking_with_client() && state_->handshakes_left > 0) {
-        --state_->handshakes_left;
-    }
+    const bool counts = handshaking_with_client() && state_->handshakes_left > 0;
+    const std::uint64_t began_us = counts ? boot_us() : 0;
+    state_->handshakes_left -= counts ? 1 : 0;
     const bool waited = !tls_->wanted_psk().empty();
     after_tls(tls_->feed(
         bytes, [this](std::string_view plaintext) { return take_plaintext(plaintext); }, cipher_));
+    if (counts) {
+        state_->handshakes_us += boot_us() - began_us;
+        if (state_->handshakes_us >= kHandshakesTurnUs) {
+            state_->handshakes_left = 0;
+        }
+    }
     if (!closing_ && !failed_ && !waited && !tls_->wanted_psk().empty() && owner_ != nullptr) {
         pause_reading();
         owner_->on_psk(*this, tls_->wanted_psk());
@@ -323,6 +333,16 @@ void close_lingering(LoopState& state) {
     while (!state.lingering.empty()) {
         state.lingering.back()->close();
     }
+}
+
+std::optional<std::size_t> TcpStream::unread_at_end() const {
+    pollfd socket{-1, POLLRDHUP, 0};
+    if (uv_fileno(reinterpret_cast<const uv_handle_t*>(handle_), &socket.fd) != 0 ||
+        ::poll(&socket, 1, 0) != 1) {
+        return std::nullopt;
+    }
+    int bytes = 0;
+    return ::ioctl(socket.fd, FIONREAD, &bytes) == 0 ? static_cast<std::size_t>(bytes) : 0;
 }
 
 std::string TcpStream::peer_address() const {

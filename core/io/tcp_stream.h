@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -142,6 +143,9 @@ public:
 
     // «192.0.2.1:50123» or «[2001:db8::1]:50123»; empty when the peer is gone.
     [[nodiscard]] std::string peer_address() const;
+    // How many bytes the kernel still has of a peer that sends no more; nullopt: it may send more.
+    // Also before start(), and while reading is paused.
+    [[nodiscard]] std::optional<std::size_t> unread_at_end() const;
     // Null for a stream in the clear.
     [[nodiscard]] const TlsSession* tls() const { return tls_.get(); }
     [[nodiscard]] TlsSession* tls() { return tls_.get(); }
@@ -221,7 +225,7 @@ private:
     WriteRequest* in_flight_ = nullptr;      // At most one; freed in its callback.
     ConnectRequest* connecting_ = nullptr;   // Freed in its callback.
     std::unique_ptr<Failure> late_failure_;  // Told at the turn's end.
-    std::uint32_t lingers_since_ = 0;  // The low bits of boot_ms().
+    std::uint32_t lingers_since_ = 0;        // The low bits of boot_ms().
     std::uint32_t dirty_index_ = 0;
     std::uint32_t slice_bytes_ = UINT32_MAX;
     bool dirty_ : 1 = false;

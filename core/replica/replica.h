@@ -59,6 +59,8 @@ struct ReplicaOptions {
     // An entry is closed when it holds so much; until then it collects what arrives while an append
     // is under way.
     std::size_t entry_bytes_max = 256U << 10;
+    // Small commands such as CLOSE are dear, and apply sends no beat within an entry.
+    std::size_t entry_commands_max = 1024;
     // Appends under way before further commands wait for the next entry.
     std::uint32_t appends_max = 1;
     unsigned stalled_ticks = 100;
@@ -204,6 +206,7 @@ private:
     raft::Ready ready_;
     std::string entry_;                // being filled
     std::vector<SharedBytes> closed_;  // full ones, oldest first
+    std::size_t entry_commands_ = 0;   // in entry_
     std::uint64_t last_entry_ = 0;
     std::deque<std::pair<Index, std::uint64_t>> numbers_;  // proposed and not committed
     EntrySteps steps_{options_.recorder, options_.group};

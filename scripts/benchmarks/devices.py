@@ -55,6 +55,15 @@ class Devices:
         for run in self.runs:
             run.load.wait_connected(run.count)
 
+    def be_nicer(self, by: int) -> None:
+        self.kind = dataclasses.replace(self.kind, nice=by)
+        for run in self.runs:
+            run.load.be_nicer(by)
+
+    def interrupt(self) -> None:
+        for run in self.runs:
+            run.load.interrupt()
+
     def in_storm(self) -> list[Run]:
         return [run for run in self.runs if run.in_storm]
 
@@ -68,8 +77,7 @@ class Devices:
 
     def leave(self) -> tuple[collections.Counter[str], collections.Counter[str]]:
         """Returns the messages "received" and the connections "broken", and why tries or connections failed."""
-        for run in self.runs:
-            run.load.interrupt()
+        self.interrupt()
         sums: collections.Counter[str] = collections.Counter()
         failures: collections.Counter[str] = collections.Counter()
         for report in (run.load.report(may_lose=True) for run in self.runs):

@@ -2,7 +2,7 @@
 
   scripts/bench fleet --sessions 300000
   scripts/bench fleet --sessions 60000 --tls --output fleet.json
-  scripts/bench fleet --sessions 1000000 --tls-sessions 100000 --wills --storm 100000 --nice 10
+  scripts/bench fleet --sessions 1000000 --tls-sessions 100000 --wills --storm 100000 --nice 10,0 --leave-at-once
 
 Each session has one subscription and keeps alive, and each set has one replica. The fleet grows in steps on the same
 processes. After each step, when the store has flushed, GET /v1/memory of every node is added up. At the last size,
@@ -17,6 +17,7 @@ The run fails unless every session came and stayed, and every command and will a
 import argparse
 import collections
 import contextlib
+import functools
 import signal
 import statistics
 import time
@@ -29,14 +30,24 @@ from benchmarks.devices import Devices, Kind
 from rig.cluster import own_hosts
 from rig.hub import Hub
 from rig.load import UNTIL_STOPPED_S, Load, run_load
-from rig.process import Failed, cpu_s, output_of, require
+from rig.process import Failed, cpu_s, output_of, require, wait_until
 from rig.report import Json, milliseconds
 
 # These fit a limit of 20,000 open files for each process.
 PER_GATEWAY = 18_750
 PER_GATEWAY_MAX = 19_000
 AVAILABLE_SHARE_MIN = 0.03
+LEAVE_LIMIT_S = 600
+ATTACHED = "causeway_sessions_attached"
 WORK_SOURCES = "127.21.0.0/16"
+ACKNOWLEDGED = 'causeway_inbox_copies_total{outcome="acknowledged"}'
+
+
+def priorities(text: str) -> list[int]:
+    values = [int(word) for word in text.split(",")]
+    if not all(0 <= value < 20 for value in values):
+        raise argparse.ArgumentTypeError("each must be 0 to 19")
+    return values
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -50,8 +61,10 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     transport.add_argument("--tls-sessions", type=count, default=0, help="only so many do, on gateways of their own")
     parser.add_argument("--wills", action="store_true", help="each session has a will")
     parser.add_argument("--storm", type=count, default=0, help="sessions that come back at once; needs --wills")
-    parser.add_argument("--nice", type=int, choices=range(20), default=0, metavar="N",
-                        help="of the fleet's devices: with it they yield the cores to the hubs")
+    parser.add_argument("--nice", type=priorities, default=[0], metavar="N[,N...]",
+                        help="of the fleet's devices: with it they yield the cores to the hubs; one storm for each")
+    parser.add_argument("--leave-at-once", action="store_true",
+                        help="at the end all devices disconnect in one moment, while others publish")
     parser.add_argument("--keep-alive", type=int, default=300, help="seconds; a session pings after three quarters")
     parser.add_argument("--settle", type=float, default=30, help="seconds after each step")
     parser.add_argument("--rate", type=int, default=500, help="messages a second of each kind of work")
@@ -143,7 +156,7 @@ class Fleet:
         for index, gateway in enumerate(self.gateways):
             tls = index >= for_tcp
             kind = Kind(self.generator, gateway.tls if tls else gateway.tcp, tls, options.keep_alive, options.wills,
-                        22 + index, options.nice)
+                        22 + index, options.nice[0])
             self.devices.append(Devices(kind, staying[index]))
             stack.callback(self.devices[-1].kill)
         stack.push(self.kill_nodes_on_failure)
@@ -205,18 +218,27 @@ class Fleet:
         say(f"CPU of all nodes meanwhile, keep alive and work: {cores:.2f} cores")
         return {"publish": up, "pair": pair, "commands": told, "cores": cores}
 
-    def storm(self) -> Json:
+    def bystanders(self, stack: contextlib.ExitStack, gateway: Hub, command: str, clients: int,
+                   **more: object) -> Load:
+        started = stack.enter_context(Load(self.generator, command, gateway.address, warmup=0,
+                                           duration=UNTIL_STOPPED_S, source_address=WORK_SOURCES, **more))
+        started.wait_connected(clients)
+        return started
+
+    def publishers(self, stack: contextlib.ExitStack) -> Load:
+        return self.bystanders(stack, self.gateways[0], "pub", 64, connections=64, rate=self.options.rate,
+                               inflight=1000, topic="plant/up%i/up", client_id="plant/up%i")
+
+    def storm(self, nice: int) -> Json:
         """The time runs from the end of the first sockets until the last device has its SUBACK."""
         size, rate = self.options.storm, self.options.rate
+        for devices in self.devices:
+            devices.be_nicer(nice)
+        acknowledged = self.nodes[0].metrics()[ACKNOWLEDGED]
         with contextlib.ExitStack() as stack:
-            def load(gateway: Hub, command: str, clients: int, **more: object) -> Load:
-                started = stack.enter_context(Load(self.generator, command, gateway.address, warmup=0,
-                                                   duration=UNTIL_STOPPED_S, source_address=WORK_SOURCES, **more))
-                started.wait_connected(clients)
-                return started
+            load = functools.partial(self.bystanders, stack)
             watcher = load(self.gateways[-1], "sub", 1, filter="plant/+/gone", client_id="ops/wills", persistent=True)
-            up = load(self.gateways[0], "pub", 64, connections=64, rate=rate, inflight=1000, topic="plant/up%i/up",
-                      client_id="plant/up%i")
+            up = self.publishers(stack)
             down = load(self.gateways[0], "pub", self.targets, connections=self.targets, rate=rate, inflight=10,
                         topic="plant/dev%i/down", client_id="ops/c%i")
             core_before, all_before, began = cpu_s(self.nodes[0].pid), self.cpu_s(), time.monotonic()
@@ -227,20 +249,22 @@ class Fleet:
             used_s = {"sets": round(core_s, 1), "gateways": round(self.cpu_s() - all_before - core_s, 1)}
             for one in (up, down):
                 one.interrupt()
-            published, told = (one.report(may_lose=True)["publish"] for one in (up, down))
-            wills = self.wills_received(watcher)
-        say(f"storm: all {size:,} are back after {back_s:.1f} s; {wills:,} wills received")
+            reports = [one.report(may_lose=True) for one in (up, down)]
+            published, told = (one["publish"] for one in reports)
+            wills = self.wills_received(watcher, acknowledged + size)
+        closed = sum(one["connect"]["broken"] for one in reports)
+        say(f"storm at nice {nice}: all {size:,} are back after {back_s:.1f} s; {wills:,} wills received; "
+            f"{closed} publishers were closed")
         say(f"meanwhile PUBLISH to PUBACK {quantiles(published['ack_us'])}; commands {quantiles(told['ack_us'])}")
         say(f"seconds of CPU in the storm: {used_s}")
         return {"asked": size, "back": size, "back_s": {"max": back_s}, "wills": wills, "publish": published,
-                "commands": told, "cpu_s": used_s}
+                "commands": told, "cpu_s": used_s, "nice": nice, "closed": closed}
 
-    def wills_received(self, watcher: Load) -> int:
+    def wills_received(self, watcher: Load, acknowledged: float) -> int:
         """Waits until the watcher has acknowledged all wills, or for a minute."""
         def waiting() -> bool:
             metrics = self.nodes[0].metrics()
-            return bool(metrics['causeway_inbox_copies_total{outcome="acknowledged"}'] < self.options.storm
-                        or metrics["causeway_inbox_messages"])
+            return bool(metrics[ACKNOWLEDGED] < acknowledged or metrics["causeway_inbox_messages"])
         end = time.monotonic() + 60
         while waiting() and time.monotonic() < end:
             time.sleep(0.3)
@@ -248,8 +272,23 @@ class Fleet:
         seen = watcher.report(may_lose=True)["receive"]
         return int(seen["received"] + seen["foreign"])
 
+    def leave_at_once(self) -> Json:
+        """The time runs until the sets know of no device any more."""
+        with contextlib.ExitStack() as stack:
+            up, began = self.publishers(stack), time.monotonic()
+            for devices in self.devices:
+                devices.interrupt()
+            wait_until("the fleet is gone", lambda: self.nodes[0].metrics()[ATTACHED] <= 64, LEAVE_LIMIT_S)
+            gone_s = time.monotonic() - began
+            up.interrupt()
+            report = up.report(may_lose=True)
+        closed = report["connect"]["broken"]
+        say(f"all {self.held:,} have left after {gone_s:.1f} s; {closed} publishers were closed; meanwhile PUBLISH to "
+            f"PUBACK {quantiles(report['publish']['ack_us'])}")
+        return {"gone_s": gone_s, "closed": closed, "publish": report["publish"]}
+
     def leave(self) -> tuple[int, int, Json]:
-        """Ends the sessions, a gateway at a time, or it would be a larger storm than the one that was asked for.
+        """Ends the sessions that are left, a gateway at a time.
 
         Returns how many messages they received, how many connections broke, and what failed.
         """
@@ -301,17 +340,20 @@ def run(options: argparse.Namespace, folder: Path) -> None:
             require(point["online"] == fleet.held, f"{point['online']} of {fleet.held} sessions are online")
         memory = show_memory(points)
         work = fleet.work()
-        storm = fleet.storm() if options.storm else None
+        storms = [fleet.storm(nice) for nice in options.nice if options.storm]
         online = fleet.look()["online"]
+        left = fleet.leave_at_once() if options.leave_at_once else None
         received, broken, failures = fleet.leave()
         say(f"tries and connections that failed: {failures or 'none'}")
-        commands = sum(one["commands"]["acknowledged"] for one in (work, storm) if one)
+        commands = sum(one["commands"]["acknowledged"] for one in (work, *storms))
         ok = online >= fleet.held and broken == 0 and received >= commands
-        ok = ok and (not storm or storm["wills"] >= options.storm)
+        ok = ok and all(one["wills"] >= options.storm and not one["closed"] for one in storms)
+        ok = ok and not (left and left["closed"])
         say(f"{online:,} online at the end, {broken} connections lost, {received:,} commands received of "
             f"{commands:,} acknowledged: {'ok' if ok else 'NOT OK'}")
         arguments.write_json(options, {"sessions": fleet.held, "tls": options.tls, "tls_sessions": options.tls_sessions,
                                        "wills": options.wills, "processes": len(fleet.nodes), "replicas": 1, **memory,
-                                       "work": work, "storm": storm, "broken": broken, "received": received,
+                                       "work": work, "storm": storms[0] if storms else None, "storms": storms,
+                                       "left": left, "broken": broken, "received": received,
                                        "failures": failures})
         require(ok, "a session, a command or a will was lost")

@@ -26,6 +26,7 @@ causeway_e2e(sealing_first quick 10 2 THREADS SCRIPT sealing test_a_new_hub_seal
 causeway_e2e(transports quick 45 2 THREADS)
 causeway_e2e(order quick 10 3)
 causeway_e2e(lanes quick 10 2)
+causeway_e2e(storm quick 5 3)
 causeway_e2e(many_retained quick 10 4 1200 12000)
 causeway_e2e(auth_first quick 15 2 SCRIPT auth --only credentials)
 causeway_e2e(passwords_first quick 10 2 SCRIPT passwords test_a_fleet_returns_behind_the_address_of_a_guesser)

@@ -137,9 +137,11 @@ def test_overload_says_that_two_devices_are_none():
 
 def test_a_mixed_fleet_has_wills_and_comes_back_from_a_storm():
     said, figures = measured("fleet", "--sessions=40", "--tls-sessions=8", "--wills", "--storm=10", "--steps=2",
-                             "--sets=1", "--settle=0", "--work=1", "--rate=20", "--commands=5")
+                             "--sets=1", "--settle=0", "--work=1", "--rate=20", "--commands=5", "--nice=0,1",
+                             "--leave-at-once")
     assert figures["processes"] == 3 and [point["online"] for point in figures["points"]] == [20, 40], said
     assert figures["storm"]["back"] == figures["storm"]["wills"] == 10, said
+    assert [one["nice"] for one in figures["storms"]] == [0, 1] and figures["left"]["closed"] == 0, said
 
 
 def test_idle_clusters_of_two_builds_are_counted_by_thread():

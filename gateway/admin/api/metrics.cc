@@ -121,6 +121,19 @@ void add_auth(const net::ShardStatus& gateway, Families& out) {
                 "Messages of a subscription whose permission is gone", s.deliveries_denied);
 }
 
+void add_pacing(const net::ShardStatus& gateway, Families& out) {
+    const Pacing& pacing = gateway.pacing;
+    out.add(
+        MetricType::Gauge, "causeway_commands_held", "Commands that gateway loops hold back",
+        "kind",
+        {{"connect", pacing.opens}, {"subscribe", pacing.subscribes}, {"close", pacing.closes}});
+    out.gauge("causeway_pacing_window", "How many such commands may be under way", pacing.window);
+    out.counter("causeway_pacing_slowdowns_total", "Times that slow answers halved a window",
+                pacing.slowdowns);
+    out.counter("causeway_lobby_left_total", "Sockets whose clients gave up before they were read",
+                gateway.left_lobby);
+}
+
 void add_gateway(const net::ShardStatus& gateway, Families& out) {
     const session::Counters& s = gateway.sessions;
     out.gauge("causeway_connections", "Open client connections", gateway.connections);
@@ -138,12 +151,14 @@ void add_gateway(const net::ShardStatus& gateway, Families& out) {
              {"connect", s.connects_refused}});
     out.add(MetricType::Gauge, "causeway_connections_waiting", "Connections on their way in",
             "stage",
-            {{"half_open", gateway.half_open},
+            {{"lobby", gateway.lobby},
+             {"half_open", gateway.half_open},
              {"tls_queue", gateway.handshake_queue},
              {"tls_handshake", gateway.handshakes_under_way},
              {"connect_queue", gateway.connect_queue},
              {"connect_in_core", gateway.connects_in_flight}});
-    out.counter("causeway_accept_pauses_total", "Times the listeners were stopped for a while",
+    add_pacing(gateway, out);
+    out.counter("causeway_accept_pauses_total", "Times that newcomers had to wait outside",
                 gateway.accept_pauses);
     out.counter("causeway_tls_handshakes_total", "TLS handshakes begun", gateway.handshakes);
     out.counter("causeway_tls_resumed_total", "TLS handshakes that went on from a session before",

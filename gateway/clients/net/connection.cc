@@ -84,12 +84,14 @@ void log_if_slow(const history::Note& note, RefusalLog* log, MonoMs now) {
 // An idle connection costs little more than this, and a node has a million of them.
 static_assert(sizeof(Connection) <= sizeof(session::Session) + 160);
 
-Connection::Connection(Shared& shared, std::uint64_t nonce, io::StreamPtr stream, std::string host,
-                       const transport::Listener& listener, std::uint64_t random)
+Connection::Connection(Shared& shared, std::uint64_t nonce, transport::Lobby::Guest guest,
+                       std::uint64_t random)
     : shared_(shared),
-      channel_(*this, listener, nonce, std::move(stream), kSubprotocols),
+      channel_(*this, *guest.listener, nonce, std::move(guest.stream), kSubprotocols),
+      waited_(guest.waited),
       session_(nonce,
-               session::Peer{std::move(host), auth::may_connect(listener.options.policy, false)},
+               session::Peer{std::move(guest.host),
+                             auth::may_connect(guest.listener->options.policy, false)},
                shared.options.limits, shared.status.sessions, random, shared.loop.now_ms()) {}
 
 void Connection::set_host(std::string host) { session_.set_host(std::move(host)); }
@@ -286,7 +288,7 @@ std::size_t Connection::take_packets(std::string_view bytes) {
         const auto* connect = std::get_if<mqtt::Connect>(&decoded.packet);
         if (connect != nullptr && session_.half_open()) {
             shared_.stopwatch.begin_login(nonce());
-            const auto decision = admit_connect(*connect, bytes.size() - taken);
+            const auto decision = admit_connect(*connect, bytes.size() - taken, decoded.consumed);
             if (decision != transport::Decision::Kind::kGo) {
                 return decision == transport::Decision::Kind::kWait ? taken : bytes.size();
             }
@@ -304,8 +306,18 @@ std::size_t Connection::take_packets(std::string_view bytes) {
     return taken;
 }
 
-transport::Decision::Kind Connection::admit_connect(const mqtt::Connect& connect,
-                                                    std::size_t bytes) {
+bool Connection::has_given_up() {
+    const bool waited = waited_ || channel_.standing() == transport::Standing::kQueued;
+    waited_ = false;
+    return waited && channel_.stream().unread_at_end() == std::size_t{0};
+}
+
+transport::Decision::Kind Connection::admit_connect(const mqtt::Connect& connect, std::size_t bytes,
+                                                    std::size_t own_bytes) {
+    if (bytes == own_bytes && has_given_up()) {
+        note_end({.cause = Cause::kGaveUp, .client_id = session_.client_id_for(connect.client_id)});
+        return transport::Decision::Kind::kBusy;  // the end of its stream is read next
+    }
     auth::Presented presented;
     presented.client_id = connect.client_id;
     presented.user_name = connect.user_name;

@@ -14,6 +14,7 @@
 #include "gateway/clients/net/stopwatch.h"
 #include "gateway/clients/session/session.h"
 #include "gateway/clients/transport/channel.h"
+#include "gateway/clients/transport/lobby.h"
 
 namespace causeway::net {
 
@@ -47,9 +48,8 @@ public:
         bool reads = true;                        // false: the gateway shuts down
     };
 
-    // `host`: the peer's address without port.
-    Connection(Shared& shared, std::uint64_t nonce, io::StreamPtr stream, std::string host,
-               const transport::Listener& listener, std::uint64_t random);
+    Connection(Shared& shared, std::uint64_t nonce, transport::Lobby::Guest guest,
+               std::uint64_t random);
 
     void resume() override;
     // Effect: tells the channel how far the session has come. After every step of the session.
@@ -99,8 +99,9 @@ private:
     // much while others do.
     void enforce_early_limit();
     // Effect: asks the channel whether the CONNECT may go on, and answers one that is refused.
-    // `bytes`: what is kept if it has to wait.
-    transport::Decision::Kind admit_connect(const mqtt::Connect& connect, std::size_t bytes);
+    // `bytes`: what is kept if it has to wait, of which it has `own_bytes` itself.
+    transport::Decision::Kind admit_connect(const mqtt::Connect& connect, std::size_t bytes,
+                                            std::size_t own_bytes);
 
     Shared& shared_;
     transport::Channel channel_;
@@ -111,6 +112,7 @@ private:
     bool gone_ : 1 = false;                       // nothing can be sent any more
     bool listed_ : 1 = false;                     // in the roster
     bool end_noted_ : 1 = false;
+    bool waited_ : 1 = false;  // in the lobby
     bool paused_ = false;
     bool unread_ = false;  // it is not read until it takes what it was sent
     session::Session session_;

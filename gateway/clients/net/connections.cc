@@ -21,11 +21,10 @@ Connections::Connections(io::Loop& loop, const ShardOptions& options, ShardStatu
     shared_.effects.marker = trace::Marker(options.recorder, options.random);
 }
 
-void Connections::add(io::StreamPtr stream, std::string host, const transport::Listener& listener) {
+void Connections::add(transport::Lobby::Guest guest) {
     random_ = random_ * 6364136223846793005U + 1442695040888963407U;
     Connection& connection = slots_.add([&](std::uint64_t nonce) {
-        return std::make_unique<Connection>(shared_, nonce, std::move(stream), std::move(host),
-                                            listener, random_ ^ nonce);
+        return std::make_unique<Connection>(shared_, nonce, std::move(guest), random_ ^ nonce);
     });
     ++shared_.status.connections;
     arm_timer(connection);

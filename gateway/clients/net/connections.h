@@ -15,6 +15,7 @@
 #include "gateway/clients/net/fan_out.h"
 #include "gateway/clients/net/paused_line.h"
 #include "gateway/clients/net/queue_consumers.h"
+#include "gateway/clients/transport/lobby.h"
 #include "gateway/clients/transport/slots.h"
 
 namespace causeway::net {
@@ -30,8 +31,7 @@ public:
         shared_.several_sets = submitter.sets().size() > 1 ? &submitter : nullptr;
     }
 
-    // `host`: the peer's address without port.
-    void add(io::StreamPtr stream, std::string host, const transport::Listener& listener);
+    void add(transport::Lobby::Guest guest);
     [[nodiscard]] const transport::Slots<Connection>& slots() const { return slots_; }
     // Null: it is closed or gone.
     [[nodiscard]] Connection* find_open(std::uint64_t nonce) const;

@@ -18,6 +18,8 @@ Shard::Shard(const ShardOptions& options, identity::SlowWorkers& workers,
                  [this](io::StreamPtr stream, const transport::Listener& listener) {
                      accept(std::move(stream), listener);
                  }),
+      lobby_(options.admission.lobby_max, MonoMs{options.limits.connect_timeout_s} * 1000, clock_,
+             *this),
       queues_(loop_, options.output_bytes_max, queue_consumers),
       connections_(loop_, options_, status_, queues_.consumers(), [this] { on_released(); }),
       fan_out_(options.output_bytes_max, clock_, connections_),
@@ -46,6 +48,7 @@ void Shard::end_turn() {
     admission_.serve_handshakes();
     recheck_.end_turn();
     admission_.serve_connects();
+    lobby_.end_turn();
     fan_out_.end_turn();
     if (shut_down_.last_reads != 0) {
         loop_.again();
@@ -67,25 +70,36 @@ void Shard::set_tls(std::size_t listener, const ListenerTls& tls, bool recheck) 
 }
 
 void Shard::accept(io::StreamPtr stream, const transport::Listener& listener) {
-    ++status_.accepted;
-    std::string host = transport::host_of(*stream);
-    const auto note_refusal = [&](history::Cause cause) {
-        connections_.past().add({.cause = cause,
-                                 .address = host,
-                                 .listener = listener.name,
-                                 .time_ms = io::SystemClock().wall_ms()});
-    };
-    if (status_.connections >= options_.connections_max || shut_down_.begun ||
-        !io::TcpStream::place(stream, io::SocketUse::kClient)) {
-        ++status_.refused_full;
-        note_refusal(shut_down_.begun ? history::Cause::kStopping : history::Cause::kNodeFull);
+    transport::Lobby::Guest guest{std::move(stream), {}, &listener};
+    guest.host = transport::host_of(*guest.stream);
+    guest.tls = listener.options.tls != nullptr;
+    if (shut_down_.begun || !io::TcpStream::place(guest.stream, io::SocketUse::kClient)) {
+        refuse(guest, shut_down_.begun ? history::Cause::kStopping : history::Cause::kNodeFull);
+    } else if (listener.options.proxy_protocol || admission_.admit_address(guest.host)) {
+        lobby_.enter(std::move(guest));
+    } else {
+        refuse(guest, history::Cause::kAddressRate);
+    }
+}
+
+// One whose CLOSE is held back has no socket, and its device may be the one that asks.
+void Shard::let_in(transport::Lobby::Guest guest) {
+    if (status_.connections >= options_.connections_max &&
+        status_.connections >= options_.connections_max + submitter_->pacing().closes) {
+        refuse(guest, history::Cause::kNodeFull);
         return;
     }
-    if (listener.options.proxy_protocol || admission_.admit_address(host)) {
-        connections_.add(std::move(stream), std::move(host), listener);
-    } else {
-        note_refusal(history::Cause::kAddressRate);
-    }
+    ++status_.accepted;
+    connections_.add(std::move(guest));
+}
+
+void Shard::refuse(const transport::Lobby::Guest& guest, history::Cause cause) {
+    ++status_.accepted;
+    status_.refused_full += cause == history::Cause::kAddressRate ? 0 : 1;
+    connections_.past().add({.cause = cause,
+                             .address = guest.host,
+                             .listener = guest.listener->name,
+                             .time_ms = io::SystemClock().wall_ms()});
 }
 
 transport::Channel* Shard::channel(std::uint64_t nonce) const {
@@ -150,6 +164,8 @@ void Shard::shut_down(std::uint64_t grace_ms, io::Task done) {
     shut_down_.grace_ms = grace_ms;
     shut_down_.done = std::move(done);
     listeners_.close();
+    lobby_.clear();
+    submitter_->end_pacing();
     queues_.stop();
     // The rest of this turn may be behind some of the sockets; the next one sees them all.
     shut_down_.last_reads = 2;
@@ -173,6 +189,9 @@ ShardStatus Shard::status() const {
     ShardStatus status = status_;
     static_cast<transport::AdmissionStatus&>(status) = admission_.status();
     status.auth = authenticator_.status();
+    status.lobby = lobby_.size();
+    status.left_lobby = lobby_.gave_up();
+    status.pacing = submitter_->pacing();
     status.unavailable = submitter_->all_available() ? 0 : 1;
     status.connection_bytes = status.connections * (sizeof(Connection) + sizeof(io::TcpStream));
     status.table_bytes = connections_.table_bytes();

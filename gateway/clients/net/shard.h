@@ -27,12 +27,15 @@
 #include "gateway/clients/transport/admission.h"
 #include "gateway/clients/transport/heap_trimmer.h"
 #include "gateway/clients/transport/listeners.h"
+#include "gateway/clients/transport/lobby.h"
 #include "gateway/clients/transport/recheck.h"
 
 namespace causeway::net {
 
+// Large because it wires the parts of one loop: most of its methods are their ports, of one line.
 class Shard final : public SubmitterEvents,
                     transport::Admission::Host,
+                    transport::Lobby::Host,
                     identity::Authenticator::Host {
 public:
     using MakeSubmitter = std::function<std::unique_ptr<Submitter>(io::Loop&, SubmitterEvents&)>;
@@ -92,13 +95,19 @@ private:
     };
 
     void accept(io::StreamPtr stream, const transport::Listener& listener);
+    void refuse(const transport::Lobby::Guest& guest, history::Cause cause);
     // Null: it is not open any more.
     [[nodiscard]] transport::Channel* channel(std::uint64_t nonce) const;
     void on_released();
     void end_turn();
 
+    // Lobby::Host.
+    void set_listening(bool listening) override { listeners_.set_accepting(listening); }
+    void let_in(transport::Lobby::Guest guest) override;
+
     // Admission::Host.
-    void set_accepting(bool accepting) override { listeners_.set_accepting(accepting); }
+    void set_accepting(bool accepting) override { lobby_.set_open(accepting); }
+    [[nodiscard]] bool core_crowded() const override { return submitter_->pacing().crowded; }
     [[nodiscard]] bool core_available() const override { return submitter_->all_available(); }
     [[nodiscard]] bool is_open(std::uint64_t nonce) const override {
         return channel(nonce) != nullptr;
@@ -122,6 +131,7 @@ private:
     transport::Admission admission_;
     transport::HeapTrimmer trimmer_;
     transport::Listeners listeners_;
+    transport::Lobby lobby_;
     QueueFeed queues_;
     Connections connections_;
     FanOut fan_out_;

@@ -14,6 +14,10 @@ constexpr std::uint32_t kRetryAfterMaxS = 60;
 constexpr std::size_t kEarlyBytesMax = std::size_t{16} << 20;
 // A handshake that takes longer waits for its client, not for us: others may begin.
 constexpr MonoMs kHandshakeMs = 2'000;
+// A turn begins no more handshakes after so long, whatever their keys cost.
+constexpr MonoMs kHandshakesTurnMs = 3;
+// More wait in the lobby, where their time does not run.
+constexpr std::size_t kHandshakeQueueMax = 256;
 // CONNECTs that wait may hold as much; a loop's part of docs/configuration.md's queue by number.
 constexpr std::uint64_t kConnectQueueBytesMax = 64U << 20;
 
@@ -50,6 +54,7 @@ void Admission::move(Standing from, Standing to) {
 
 bool Admission::admit_address(std::string_view host) {
     const bool admitted =
+        options_.address_rate_max == 0 ||
         address_rates_.admit(hash64(io::responsible_for(host), seed_), clock_.now_ms());
     status_.refused_address += admitted ? 0 : 1;
     return admitted;
@@ -57,6 +62,9 @@ bool Admission::admit_address(std::string_view host) {
 
 // Of one address: nothing is proven yet, and a stranger must not use up a device's share.
 bool Admission::admit_client(std::string_view client_id, std::string_view host) {
+    if (options_.client_rate_max == 0) {
+        return true;
+    }
     const std::uint64_t from = hash64(io::responsible_for(host), seed_);
     const bool admitted =
         client_id.empty() || client_rates_.admit(hash64(client_id, from), clock_.now_ms());
@@ -91,14 +99,15 @@ void Admission::free_handshakes() {
 }
 
 void Admission::serve_handshakes() {
-    if (handshakes_.queue.empty()) {
+    if (handshakes_.queue.empty() || host_.core_crowded()) {
         return;
     }
     free_handshakes();
     std::uint32_t left = handshakes_per_turn_;
+    const MonoMs end = clock_.now_ms() + kHandshakesTurnMs;
     while (handshakes_.under_way.size() < options_.tls_handshakes_max &&
            !handshakes_.queue.empty()) {
-        if (left == 0) {
+        if (left == 0 || (left != handshakes_per_turn_ && clock_.now_ms() >= end)) {
             clock_.wake_after(0);
             return;
         }
@@ -188,11 +197,12 @@ MonoMs Admission::wait_for_core_ms() {
     return core_wait_until_ - now;
 }
 
-// Stops the listeners at the limit, and lets them go on when a quarter of it is free again.
+// Lets nobody in at the limit, until a quarter of it is free again.
 void Admission::pace_accepts() {
     const std::uint32_t half_open = count(Standing::kHalfOpen);
     const std::uint32_t limit = options_.half_open_max;
-    const bool crowded = half_open >= (accepting_ ? limit : limit - limit / 4);
+    const bool crowded = half_open >= (accepting_ ? limit : limit - limit / 4) ||
+                         handshakes_.queue.size() >= kHandshakeQueueMax || host_.core_crowded();
     const std::uint64_t wait_ms =
         std::max(accept_rate_.wait_ms(0, clock_.now_ms()), wait_for_core_ms());
     if (wait_ms != 0) {

@@ -1,5 +1,5 @@
 // Who gets in when many come at once (docs/configuration.md, "When many come at once"). From the
-// outside in: the kernel's backlog, the pace of accepting, TLS handshakes, CONNECTs in the core.
+// outside in: the kernel's backlog, the lobby, TLS handshakes, CONNECTs in the core.
 // Each step holds a bounded number and the next one pulls from it at the end of a loop's turn, so
 // that established connections wait for one turn's share of newcomers at most.
 //
@@ -37,9 +37,11 @@ public:
     class Host {
     public:
         virtual ~Host() = default;
-        // Effect: the listeners take connections, or leave them in the kernel, as they do at first.
+        // Effect: new connections are let in, or stay in the lobby, as they do at first.
         virtual void set_accepting(bool accepting) = 0;
         [[nodiscard]] virtual bool core_available() const = 0;
+        // So many CONNECTs wait for the core that more would only run out of time.
+        [[nodiscard]] virtual bool core_crowded() const = 0;
         [[nodiscard]] virtual bool is_open(std::uint64_t nonce) const = 0;
         // The turn of an open connection has come. Both may call back.
         virtual void begin_handshake(std::uint64_t nonce) = 0;
@@ -52,7 +54,7 @@ public:
     // Effect: begins to accept when the core is available, after `core_wait_ms` at the latest.
     void start(std::uint32_t core_wait_ms);
     // Both at the end of every turn. Effect: those go on whose turn has come; the second also lets
-    // the listeners go on when they may.
+    // newcomers in again when they may.
     void serve_handshakes();
     void serve_connects();
 

@@ -5,6 +5,9 @@
 namespace causeway::transport {
 namespace {
 
+// More than the lobby lets in, so that a crowd waits there and the backlog does not overflow.
+constexpr unsigned kAcceptsPerTurn = 256;
+
 std::string listener_name(const ListenerOptions& options, std::uint16_t port) {
     const bool tls = options.tls != nullptr;
     const std::string type = options.websocket ? (tls ? "wss" : "ws") : (tls ? "tls" : "tcp");
@@ -22,6 +25,7 @@ Result<std::uint16_t> Listeners::listen(const ListenerOptions& options) {
     listen.reuse_port = true;
     listen.first = options.first;
     listen.backlog = options.backlog;
+    listen.accepts_per_turn = kAcceptsPerTurn;
     auto socket = io::TcpListener::listen(services_.loop, listen,
                                           [this, at = listeners_.size()](io::StreamPtr stream) {
                                               accept_(std::move(stream), listeners_[at]);
@@ -56,7 +60,7 @@ void Listeners::set_accepting(bool accepting) {
 std::string host_of(const io::TcpStream& stream) {
     const std::string address = stream.peer_address();  // "host:port", "[host]:port"
     const std::string host = address.substr(0, address.rfind(':'));
-    return io::normal_address(host).value_or(host);
+    return host.starts_with('[') ? io::normal_address(host).value_or(host) : host;
 }
 
 }  // namespace causeway::transport

@@ -47,13 +47,14 @@ struct ListenerOptions {
 
 // Who gets in when many come at once; of one loop. docs/configuration.md, "Limits of the gateway".
 struct AdmissionOptions {
-    std::uint32_t accept_rate_max = 0;           // connections a second; 0: any
-    std::uint32_t half_open_max = 2048;          // without CONNECT
-    std::uint32_t tls_handshakes_max = 64;       // under way
-    std::uint32_t connects_in_flight_max = 256;  // in the core without an answer
-    std::uint32_t connect_queue_max = 16'384;    // CONNECTs that wait for these
-    std::uint32_t address_rate_max = 0;          // connections a second from one address; 0: any
-    std::uint32_t client_rate_max = 0;           // CONNECTs a second of one client id; 0: any
+    std::uint32_t accept_rate_max = 0;            // connections a second; 0: any
+    std::uint32_t half_open_max = 2048;           // without CONNECT
+    std::uint32_t tls_handshakes_max = 64;        // under way
+    std::uint32_t connects_in_flight_max = 1024;  // without an answer of the core
+    std::uint32_t connect_queue_max = 16'384;     // CONNECTs that wait for these
+    std::uint32_t address_rate_max = 0;           // connections a second from one address; 0: any
+    std::uint32_t client_rate_max = 0;            // CONNECTs a second of one client id; 0: any
+    std::uint32_t lobby_max = 16'384;             // accepted, and not read yet
 };
 
 }  // namespace causeway::transport

@@ -10,7 +10,7 @@ struct AdmissionStatus {
     std::uint64_t refused_client = 0;   // above client_rate_max
     std::uint64_t refused_busy = 0;     // CONNECT: the queue was full, or it waited too long
     std::uint64_t connects_queued = 0;  // how often a CONNECT had to wait
-    std::uint64_t accept_pauses = 0;    // how often the listeners were stopped for a while
+    std::uint64_t accept_pauses = 0;    // how often newcomers had to stay outside for a while
     std::uint64_t handshakes = 0;       // TLS handshakes begun
     // Now.
     std::uint64_t half_open = 0;

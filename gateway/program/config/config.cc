@@ -88,6 +88,7 @@ std::string read_limits(const Json& json, Config& out) {
     section.number("packet_timeout_s", client.packet_timeout_s, 0, 86'400);
     section.number("listen_backlog", out.listen_backlog, 1, 65'535);
     section.number("accept_rate_max", admission.accept_rate_max, 0, 1'000'000);
+    section.number("lobby_max", admission.lobby_max, 0, 1'000'000);
     section.number("half_open_max", admission.half_open_max, 1, 1'000'000);
     section.number("tls_handshakes_max", admission.tls_handshakes_max, 1, 65'535);
     section.number("tls_handshakes_per_turn", shard.tls_handshakes_per_turn, 1, 65'535);

@@ -340,6 +340,21 @@ TEST_F(CoreTest, WhatFollowsFromAnEntryComesBehindWhatItLeftForTheRules) {
     EXPECT_TRUE(lane->find_set(kSet)->idle());
 }
 
+TEST_F(CoreTest, ABeatCanPassBetweenThePartsOfAFlood) {
+    lead_the_set();
+    ping(2, 0);
+    run(2 * kSecondMs);
+    attach();
+    std::string closes;
+    for (std::uint64_t epoch = 1; epoch <= 10'000; ++epoch) {
+        add(Close{epoch, CloseReason::kNormal, std::nullopt}, closes);
+    }
+    send(closes);
+    run(100);
+    EXPECT_EQ(std::ranges::count(applied_, CommandKind::kClose), 10'000);
+    EXPECT_LE(longest_work_, 2'048U);
+}
+
 TEST_F(CoreTest, AWillWaitsForTheRulesFromTheMomentThatOneReadsMessages) {
     rules.reading = false;
     lead_the_set();

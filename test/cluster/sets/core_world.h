@@ -180,10 +180,12 @@ protected:
             return;
         }
         if (const auto* entries = std::get_if<replica::ApplyEntries>(&work)) {
+            const std::size_t before = applied_.size();
             for (const raft::Entry& entry : entries->entries) {
                 quiet_steps_ += is_quiet_step(entry.payload.view()) ? 1 : 0;
                 note_commands(entry.payload.view());
             }
+            longest_work_ = std::max(longest_work_, applied_.size() - before);
         }
         work_.push_back(std::move(work));
     }
@@ -237,6 +239,7 @@ protected:
     int unlogged_taken_ = 0;
     int quiet_steps_ = 0;
     std::vector<CommandKind> applied_;
+    std::size_t longest_work_ = 0;  // the most commands that apply was given at once
     StreamId stream_ = 0;
     std::uint64_t seq_ = 0;
     std::function<void()> answer_;         // what the gateway does when it hears something

@@ -744,5 +744,88 @@ TEST_F(RecordReadsTest, QuestionsAreBounded) {
     EXPECT_THAT(events.take(), ElementsAre("more unknown"));
 }
 
+// One OPEN fills the window. Each connection has the slot of its epoch.
+class PacedStreams : public StreamsTest {
+protected:
+    PacedStreams() {
+        options.window_commands = 100;
+        options.pacer.window_min = options.pacer.window_max = 1;
+        make();
+        tell(LeaderIs{kSet, kFirst, Term(1)});
+        attached = attachment();
+        tell(wire::StreamOpened{kSet, 0, attached, 7, Index(10)});
+        give(1, Open{});
+        went();
+    }
+    template <typename Command>
+    void give(std::uint32_t slot, const Command& command) {
+        std::string bytes;
+        encode(CommandHeader{}, command, bytes);
+        streams->submit_to(kSet, bytes, CommandTag{slot, 1, slot});
+    }
+    void lose(std::uint32_t slot) { give(slot, Close{slot, CloseReason::kLost, std::nullopt}); }
+    std::vector<CommandKind> went() {
+        sent.clear();
+        streams->flush();
+        return sent.empty() ? std::vector<CommandKind>{} : kinds(0);
+    }
+    std::vector<CommandKind> answer(std::uint64_t seq) {
+        tell(news(attached, 10 + seq, {seq}));
+        return went();
+    }
+
+    wire::Attachment attached = 0;
+};
+
+TEST_F(PacedStreams, OthersPassAndTheKindsTakeTurns) {
+    lose(2);
+    lose(3);
+    give(4, Open{});
+    give(5, Close{5, CloseReason::kNormal, std::nullopt});
+    give(6, Publish{});
+    EXPECT_THAT(went(), ElementsAre(CommandKind::kClose, CommandKind::kPublish));
+    EXPECT_THAT(answer(1), ElementsAre(CommandKind::kClose));
+    EXPECT_THAT(answer(2), IsEmpty());
+    EXPECT_THAT(answer(3), IsEmpty());
+    streams->acknowledge("c", AckRange{9, 1, 1}, false);
+    EXPECT_THAT(answer(4), ElementsAre(CommandKind::kAck, CommandKind::kOpen));
+    streams->end_pacing();
+    EXPECT_THAT(went(), ElementsAre(CommandKind::kClose));
+}
+
+TEST_F(PacedStreams, NothingPassesTheSubscribeOfItsOwnConnection) {
+    for (const std::uint32_t slot : {2U, 3U, 4U, 5U}) {
+        give(slot, Subscribe{slot, {}});
+    }
+    give(3, Publish{});
+    EXPECT_THAT(went(), ElementsAre(CommandKind::kSubscribe, CommandKind::kPublish));
+    lose(4);
+    EXPECT_THAT(went(), ElementsAre(CommandKind::kSubscribe));
+    Publish unlogged;
+    unlogged.epoch = 5;
+    streams->submit_unlogged("a/b", unlogged);
+    EXPECT_THAT(went(), ElementsAre(CommandKind::kSubscribe));
+    EXPECT_THAT(places(0), ElementsAre(6));
+    EXPECT_EQ(streams->pacing().subscribes, 1U);
+}
+
+TEST_F(PacedStreams, WhatIsWithdrawnOrLostWasNeverSentAndFreesItsPlace) {
+    for (std::uint32_t slot = 2; slot <= 6; ++slot) {
+        EXPECT_FALSE(streams->pacing().crowded);
+        give(slot, Open{});
+    }
+    EXPECT_TRUE(streams->pacing().crowded);
+    EXPECT_TRUE(streams->withdraw("c", CommandTag{2, 1, 2}));
+    EXPECT_THAT(went(), IsEmpty());
+    EXPECT_FALSE(streams->withdraw("c", CommandTag{1, 1, 1}));
+    EXPECT_TRUE(streams->withdraw("c", CommandTag{3, 1, 3}));
+    EXPECT_THAT(went(), ElementsAre(CommandKind::kOpen));
+    streams->give_up_silent(now + options.give_up_ms);
+    EXPECT_THAT(events.take(),
+                ElementsAre("home lost 1", "lost 1", "lost 4", "never sent 5", "never sent 6"));
+    give(7, Open{});
+    EXPECT_EQ(streams->pacing().opens, 0U);
+}
+
 }  // namespace
 }  // namespace causeway::node

@@ -524,7 +524,7 @@ TEST(TcpListener, TakesAShareInATurnAndNothingWhilePaused) {
                           }).value();
     listener->pause();
     std::vector<RawClient> clients;
-    for (unsigned i = 0; i < TcpListener::kAcceptsPerTurn + 10; ++i) {
+    for (unsigned i = 0; i < ListenOptions{}.accepts_per_turn + 10; ++i) {
         clients.emplace_back(listener->port());
     }
     Timer wake(loop, [] {});
@@ -539,7 +539,7 @@ TEST(TcpListener, TakesAShareInATurnAndNothingWhilePaused) {
         most = std::max(most, accepted.size() - std::exchange(before, accepted.size()));
         return accepted.size() == clients.size();
     }));
-    EXPECT_LE(most, TcpListener::kAcceptsPerTurn + 1);
+    EXPECT_LE(most, ListenOptions{}.accepts_per_turn + 1);
     listener->pause();
     listener->resume();
     clients.emplace_back(listener->port());

@@ -79,7 +79,8 @@ causeway_add_test(cluster_sim_sanitized_broker COMMAND cluster_sim_sanitized --b
 foreach(bug acknowledge_before_fsync vote_before_durable applied_index_not_atomic missed_directory_fsync
         deduplicate_by_packet_id pubrel_before_pubrec_applied pubcomp_before_release
         suback_before_interest accept_behind_refused commands_before_own_term will_after_the_rules
-        rise_before_the_cluster window_counts_payloads match_never_lowered vote_despite_loss)
+        rise_before_the_cluster window_counts_payloads match_never_lowered vote_despite_loss
+        normal_close_held)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug answer_without_commit node_number_used_again remove_node_that_votes
@@ -95,6 +96,6 @@ foreach(bug timer_not_set_again observe_what_is_repeated)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --rules --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug publish_passes_subscribe no_barrier unlogged_passes_log log_passes_unlogged copy_passes_stream
-        retain_behind_delivery will_only_to_its_set replay_unpaced feed_absent_members)
+        retain_behind_delivery will_only_to_its_set replay_unpaced feed_absent_members passes_held_subscribe)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --broker --bug ${bug} --seeds 300)
 endforeach()

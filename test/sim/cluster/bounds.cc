@@ -110,9 +110,9 @@ std::string Bounds::text() const {
         log.segment_bytes, ", log ", log.bytes_max, ", kept ", kept_entries, ", piece ",
         replica.snapshots.piece_bytes_max, ", snapshot window ", replica.snapshots.window_chunks,
         " or ", replica.snapshots.window_bytes, ", ring ", ring.bytes_max, ", stream ",
-        streams.window_commands, " or ", streams.window_bytes, ", frame ", streams.frame_bytes,
-        ", exchange ", exchange.batch_bytes, ", payloads up to ", payloads.bytes_max(),
-        " in one of ", payloads.long_one_in);
+        streams.window_commands, " or ", streams.window_bytes, ", paced ", streams.pacer.window_max,
+        ", frame ", streams.frame_bytes, ", exchange ", exchange.batch_bytes, ", payloads up to ",
+        payloads.bytes_max(), " in one of ", payloads.long_one_in);
 }
 
 Bounds draw_bounds(Random& random, bool light, std::size_t command_bytes) {
@@ -140,6 +140,12 @@ Bounds draw_bounds(Random& random, bool light, std::size_t command_bytes) {
     shrink(random, bounds.exchange.from_peers_bytes_max, 32, high);
     bounds.payloads = draw_payloads(random, high, bounds);
     draw_log(random, command_bytes, bounds);
+    if (random.chance(2, 3)) {
+        bounds.streams.pacer.window_min = 1;
+        bounds.streams.pacer.window_max = static_cast<std::uint32_t>(draw_size(random, 1, 8));
+        bounds.streams.pacer.slow_ms = random.below(50);
+        shrink(random, bounds.streams.pacer.bytes_max, 32, 1024);
+    }
     return bounds;
 }
 

@@ -93,6 +93,8 @@ constexpr struct {
     {"will_only_to_its_set", SeededBug::kWillOnlyToItsSet, {"INV-in-turn"}},
     {"replay_unpaced", SeededBug::kReplayUnpaced, {"INV-paced-replay"}},
     {"feed_absent_members", SeededBug::kFeedAbsentMembers, {"INV-present-first"}},
+    {"normal_close_held", SeededBug::kNormalCloseHeld, {"INV-paced"}},
+    {"passes_held_subscribe", SeededBug::kPassesHeldSubscribe, {"INV-paced", "INV-in-turn"}},
 };
 
 bool plant(const std::string& name) {

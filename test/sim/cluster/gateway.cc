@@ -231,6 +231,38 @@ void SimGateway::take_packets(Connection& connection) {
     }
 }
 
+bool SimGateway::submit(Connection& connection, GroupId set, std::string_view command,
+                        const CommandTag& tag) {
+    const session::Ticket ticket = session::ticket_of(tag.token);
+    if (ticket == session::Ticket::kSubscribe) {
+        connection.subscribe_is_next = connection.session.answered();
+    }
+    if (ticket != session::Ticket::kClose) {
+        return streams_.submit_to(set, command, tag);
+    }
+    const std::uint64_t held = streams_.pacing().closes;
+    const bool room = streams_.submit_to(set, command, tag);
+    ByteReader in(command);
+    CommandHeader header;
+    Close close;
+    if (streams_.pacing().closes > held && decode_header(in, header) && decode(in, close) &&
+        close.reason != CloseReason::kLost) {
+        world_.fail("INV-paced: the DISCONNECT of " + connection.session.client_id() + " waits");
+    }
+    return room;
+}
+
+// With several sets, a SUBSCRIBE may be answered long after it was performed.
+void SimGateway::check_order(Connection& connection, std::uint64_t token) {
+    if (session::ticket_of(token) == session::Ticket::kSubscribe) {
+        connection.subscribe_is_next = false;
+    } else if (streams_.sets().size() == 1 && connection.subscribe_is_next &&
+               session::ticket_of(token) == session::Ticket::kPublish) {
+        world_.fail("INV-paced: a publish of " + connection.session.client_id() +
+                    " has passed its SUBSCRIBE");
+    }
+}
+
 void SimGateway::perform(Connection& connection) {
     session::Effects& effects = effects_;
     const auto tag_of = [&connection](std::uint64_t token) {
@@ -250,8 +282,8 @@ void SimGateway::perform(Connection& connection) {
     bool full = false;
     for (const auto& submission : effects.submissions) {
         const CommandTag tag = tag_of(submission.token);
-        full |= !streams_.submit_to(submission.set_of(connection.session.client_id(), streams_),
-                                    commands.substr(submission.begin, submission.size), tag);
+        full |= !submit(connection, submission.set_of(connection.session.client_id(), streams_),
+                        commands.substr(submission.begin, submission.size), tag);
     }
     if (effects.has_unlogged) {
         full |= !streams_.submit_unlogged(effects.unlogged.topic, effects.unlogged);
@@ -315,6 +347,7 @@ void SimGateway::on_result(const CommandTag& tag, ResultCode code, std::string_v
     if (connection == nullptr) {
         return;
     }
+    check_order(*connection, tag.token);
     const bool waited = !connection->session.takes_packets();
     connection->session.on_result(tag.token, code, detail, effects_);
     perform(*connection);

@@ -102,6 +102,7 @@ private:
         session::Session session;
         SocketPtr socket;  // null: closed
         std::string kept;
+        bool subscribe_is_next = false;  // no publish is to have a result before a SUBSCRIBE
         bool paused = false;
         bool left = false;  // the device is gone; it ends when all that it sent was taken
     };
@@ -112,6 +113,10 @@ private:
 
     Connection* find(std::uint64_t nonce);
     void perform(Connection& connection);
+    // False: the set is full. With check_order(), it watches INV-paced.
+    bool submit(Connection& connection, GroupId set, std::string_view command,
+                const CommandTag& tag);
+    void check_order(Connection& connection, std::uint64_t token);
     void take_packets(Connection& connection);
     void end_if_left(Connection& connection);
     [[nodiscard]] bool may_read(Connection& connection) const;

@@ -505,6 +505,58 @@ TEST_F(GatewayTest, TakesNobodyWhileTooManyAreHalfOpen) {
     EXPECT_EQ(second.receive(4), kConnack);
 }
 
+TEST_F(GatewayTest, TheLobbyIsBoundedAndTheRestWaitsInTheKernel) {
+    options.shard.admission.half_open_max = 1;
+    options.shard.admission.lobby_max = 2;
+    listener();
+    start();
+    Client first(port());
+    until(&ShardStatus::half_open, 1);
+    std::vector<std::unique_ptr<Client>> crowd;
+    for (int i = 0; i < 5; ++i) {
+        crowd.push_back(std::make_unique<Client>(port()));
+        crowd.back()->send(connect5("c" + std::to_string(i)));
+    }
+    until(&ShardStatus::lobby, 2);
+    EXPECT_EQ(status().lobby, 2U);
+    first.connect("1");
+    until(&ShardStatus::online, 6);
+}
+
+TEST_F(GatewayTest, WhoLeftTheLobbyIsServedOnlyIfItSaidMoreThanConnect) {
+    options.shard.admission.half_open_max = 1;
+    listener();
+    listener().tls = io::TestCerts::get().server();
+    start();
+    Client first(port());
+    until(&ShardStatus::half_open, 1);
+    Client gone(port());
+    gone.leave(kConnect);
+    Client secure(port(1));
+    secure.leave("\x16\3\1"s);
+    Client hasty(port());
+    hasty.leave(kConnect + packet(0x30, text("t") + "x"));
+    until(&ShardStatus::lobby, 3);
+    first.connect("1");
+    EXPECT_EQ(gone.receive_rest(), "");
+    EXPECT_EQ(hasty.receive_rest(), kConnack);
+    until(&ShardStatus::left_lobby, 1);
+    EXPECT_EQ(status().handshakes, 0U);
+    EXPECT_EQ(status().sessions.unlogged_passed, 1U);
+}
+
+TEST_F(GatewayTest, AConnectWhoseClientLeftTheQueueIsNotPerformed) {
+    const auto first = fill();
+    Client gone(port());
+    gone.send(connect5("2"));
+    until(&ShardStatus::connect_queue, 1);
+    gone.leave({});
+    core_held = false;
+    Client waker(port());
+    EXPECT_EQ(gone.receive_rest(), "");
+    EXPECT_EQ(status().sessions.connects_ok, 1U);
+}
+
 TEST_F(GatewayTest, AcceptsAtItsRate) {
     options.shard.admission.accept_rate_max = 5;
     listener();

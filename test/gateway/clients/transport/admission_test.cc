@@ -22,10 +22,14 @@ struct Crowd final : Admission::Host {
     }
     void set_accepting(bool now) override { accepting = now; }
     [[nodiscard]] bool core_available() const override { return core; }
+    [[nodiscard]] bool core_crowded() const override { return crowded; }
     [[nodiscard]] bool is_open(std::uint64_t nonce) const override {
         return !closed.contains(nonce);
     }
-    void begin_handshake(std::uint64_t nonce) override { called.push_back(nonce); }
+    void begin_handshake(std::uint64_t nonce) override {
+        called.push_back(nonce);
+        clock.now += handshake_ms;
+    }
     bool call_connect(std::uint64_t nonce) override {
         called.push_back(nonce);
         admission.move(Standing::kQueued, Standing::kOpening);
@@ -57,6 +61,8 @@ struct Crowd final : Admission::Host {
 
     bool core;
     bool room = true;
+    bool crowded = false;
+    MonoMs handshake_ms = 0;
     bool accepting = false;
     std::set<std::uint64_t> closed;
     Nonces called;
@@ -125,6 +131,28 @@ TEST(Admission, HandshakesBeginInOrderAsPlacesComeFree) {
     EXPECT_EQ(crowd.turn(), Nonces{});
     crowd.admission.end_handshake(3);
     EXPECT_EQ(crowd.turn(), Nonces{5});
+}
+
+TEST(Admission, ADearHandshakeIsTheLastOfItsTurn) {
+    Crowd crowd;
+    crowd.handshake_ms = 7;
+    crowd.admission.queue_handshake(1);
+    crowd.admission.queue_handshake(2);
+    EXPECT_EQ(crowd.turn(), Nonces{1});
+    EXPECT_EQ(crowd.clock.wake, 0U);
+    EXPECT_EQ(crowd.turn(), Nonces{2});
+}
+
+TEST(Admission, NobodyComesInOrShakesHandsWhileTheCoreIsCrowded) {
+    Crowd crowd;
+    crowd.crowded = true;
+    crowd.admission.add();
+    crowd.admission.queue_handshake(1);
+    EXPECT_EQ(crowd.turn(), Nonces{});
+    EXPECT_FALSE(crowd.accepting);
+    crowd.crowded = false;
+    EXPECT_EQ(crowd.turn(), Nonces{1});
+    EXPECT_TRUE(crowd.accepting);
 }
 
 TEST(Admission, ASlowHandshakeGivesItsPlaceUpOnce) {
