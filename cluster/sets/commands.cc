@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/sets/runs.h"
 #include "cluster/sets/set_replica.h"
 #include "core/base/seeded_bug.h"
 #include "core/keyed/model.h"
@@ -172,6 +173,10 @@ void SetReplica::take_command(std::string_view command, StreamId stream, SetMs a
     if (!decode_header(in, header) || header.stream != stream) {
         return;
     }
+    if (PublishRun run; header.kind == CommandKind::kRun && decode(in, run)) {
+        add_run(header, run, arrived);
+        return;
+    }
     ++counters_.commands;
     if (view_.disk_low && takes_space(header.kind, in)) {
         add_refusal(header, in, replica_.open_entry(arrived));
@@ -202,6 +207,29 @@ void SetReplica::add_publish(std::string_view command, ByteReader fields, SetMs 
     });
     if (const auto mark = trace::mark_in(publish.body)) {
         replica_.steps().add(*mark);
+    }
+}
+
+// No message of a run is traced. On a low disk each is refused by itself.
+void SetReplica::add_run(const CommandHeader& header, const PublishRun& run, SetMs arrived) {
+    if (view_.disk_low) {
+        std::string single;
+        for (RunReader reader(header, run); reader.next(); single.clear()) {
+            encode(reader.header(), reader.publish(), single);
+            take_command(single, header.stream, arrived);
+        }
+        return;
+    }
+    RunRouter router(view_.router, header, run);
+    while (!router.done()) {
+        const std::size_t count = router.route_part(now(), outputs_);
+        if (count == 0) {
+            break;
+        }
+        counters_.commands += count;
+        counters_.publishes += count;
+        frame_in_place(order_.open_entry(UnloggedOrder::key_of(run.client_id), arrived),
+                       [&](std::string& out) { router.append_part(out); });
     }
 }
 

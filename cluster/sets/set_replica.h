@@ -27,6 +27,7 @@
 #include "cluster/sets/snapshot_exchange.h"
 #include "cluster/sets/unlogged_order.h"
 #include "core/message/router.h"
+#include "core/message/run.h"
 #include "core/replica/replica.h"
 
 namespace causeway::node {
@@ -191,6 +192,7 @@ private:
     void take_command(std::string_view command, StreamId stream, SetMs arrived);
     // `fields`: the command behind its header.
     void add_publish(std::string_view command, ByteReader fields, SetMs arrived);
+    void add_run(const CommandHeader& header, const PublishRun& run, SetMs arrived);
     void add_refusal(const CommandHeader& header, ByteReader fields, std::string& entry);
     void take_unlogged(ByteReader& unlogged, std::string_view next);
     void route_unlogged(std::string_view command);

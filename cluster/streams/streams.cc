@@ -5,7 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/seeded_bug.h"
-#include "core/message/command_parts.h"
+#include "core/message/run.h"
 
 namespace causeway::node {
 namespace {
@@ -13,37 +13,14 @@ namespace {
 constexpr MonoMs kAckDelayMs = 20;
 // Twice what the core takes at most to settle a command.
 constexpr MonoMs kLaterMaxMs = 10'000;
-// QoS 0 bytes say nothing of the deliveries they will become: what counts is how long they take.
-constexpr MonoMs kUnloggedSlowMs = 200;  // halves the window
-constexpr MonoMs kUnloggedFastMs = 100;  // doubles it, up to the configured one
-constexpr std::size_t kUnloggedWindowMin = 4096;
 // So many windows of OPENs keep the core busy until newcomers have sent theirs.
 constexpr std::uint64_t kCrowdedWindows = 4;
-
-// An encoded command as it waits: kind and fields, without stream and number.
-std::string kept_bytes(std::string_view command) {
-    ByteReader in(command);
-    CommandHeader header;
-    CW_CHECK(decode_header(in, header));
-    std::string kept;
-    kept.reserve(1 + in.rest().size());
-    kept.push_back(static_cast<char>(header.kind));
-    kept.append(in.rest());
-    return kept;
-}
 
 // CLOSE, and CONNECT of a client that may still have another connection here: what was acknowledged
 // to the session before counts only in front of them.
 bool ends_ownership(std::string_view command) {
     const auto kind = static_cast<CommandKind>(command.front());
     return kind == CommandKind::kClose || kind == CommandKind::kOpen;
-}
-
-template <typename Command>
-std::string kept_form(const Command& command) {
-    std::string encoded;
-    encode(CommandHeader{}, command, encoded);
-    return kept_bytes(encoded);
 }
 
 }  // namespace
@@ -60,7 +37,7 @@ Streams::Streams(const StreamsOptions& options, SubmitterEvents& events, Send se
         stream.pacer = Pacer(options_.pacer);
         stream.closed_at = now;
         stream.heard_at = now;
-        stream.unlogged_window = options_.window_bytes;
+        stream.unlogged = Uncredited(options_.window_bytes);
     }
 }
 
@@ -114,10 +91,7 @@ void Streams::note_work(Stream& stream) {
 
 void Streams::add(Stream& stream, std::string command, const CommandTag& tag) {
     note_work(stream);
-    stream.waiting_bytes += command.size();
-    const auto behind = static_cast<std::uint32_t>(stream.waiting.size());
-    stream.waiting.push_back(Waiting{tag, behind, std::move(command)});
-    ++stream.unsent;
+    stream.commands.add(std::move(command), tag);
 }
 
 void Streams::add_paced(Stream& stream, Pacer::Held held) {
@@ -160,28 +134,15 @@ bool Streams::withdraw(std::string_view key, const CommandTag& tag) {
     if (stream.pacer.take_of(tag)) {
         return true;  // a connection has nothing else while its OPEN waits
     }
-    const auto found = std::find_if(stream.waiting.begin(), stream.waiting.end(),
-                                    [&tag](const Waiting& waiting) { return waiting.tag == tag; });
-    if (found == stream.waiting.end()) {
+    const Unanswered::Waiting* found = stream.commands.find(tag);
+    if (found == nullptr) {
         return false;  // its result was here
     }
-    stream.waiting_bytes -= found->command.size();
     if (Pacer::paces(found->command)) {
         stream.pacer.withdrawn();
     }
-    const auto at = static_cast<std::uint64_t>(found - stream.waiting.begin());
-    const bool never = stream.first + at > stream.sent;
-    if (never && stream.unlogged.empty()) {
-        stream.waiting.erase(found);
-        --stream.unsent;
-        go_on(stream);
-        return true;
-    }
-    // Whoever has it may perform it. Whoever is sent it from now on refuses it: numbers are applied
-    // once, so it is one or the other. And QoS 0 that waits has its place by the numbers behind it.
-    found->command = kept_form(Refused{ResultCode::kStale});
-    found->tag = never ? CommandTag{} : found->tag;
-    stream.waiting_bytes += found->command.size();
+    // QoS 0 that waits has its place by the numbers behind it.
+    const bool never = stream.commands.withdraw(tag, stream.unlogged.has_unsent());
     go_on(stream);
     return never;
 }
@@ -224,11 +185,7 @@ bool Streams::submit_unlogged(std::string_view key, const Publish& publish) {
             add_paced(stream, std::move(*before));
         }
     }
-    // It has no number: this is the next one, which it comes before.
-    CommandHeader place;
-    place.seq = stream.first + stream.waiting.size();
-    stream.unlogged_bytes +=
-        frame_in_place(stream.unlogged, [&](std::string& out) { encode(place, publish, out); });
+    stream.unlogged.add(publish, stream.commands.next());
     return has_room(stream);
 }
 
@@ -238,9 +195,18 @@ bool Streams::has_room(GroupId set) const {
 }
 
 bool Streams::window_open(const Stream& stream) const {
-    return stream.waiting.size() < options_.window_commands &&
-           stream.waiting_bytes < options_.window_bytes &&
-           stream.unlogged_bytes < stream.unlogged_window;
+    return stream.commands.waiting().size() < options_.window_commands &&
+           stream.commands.bytes() < options_.window_bytes && stream.unlogged.has_room();
+}
+
+std::size_t Streams::run_messages_max(GroupId set) const {
+    const auto found = streams_.find(set);
+    if (found == streams_.end() || found->second.level < kLevelOfRuns) {
+        return 0;
+    }
+    const std::size_t used =
+        std::min(found->second.commands.waiting().size(), options_.window_commands);
+    return std::clamp<std::size_t>(options_.window_commands - used, 1, kRunMessagesMax);
 }
 
 bool Streams::has_room(const Stream& stream) const {
@@ -287,52 +253,18 @@ void Streams::flush(Stream& stream) {
     if (!stream.open) {
         return;
     }
-    while (stream.unsent != 0 || !stream.unlogged.empty()) {
+    Unanswered& own = stream.commands;
+    while (own.unsent() != 0 || stream.unlogged.has_unsent()) {
         wire::Commands commands;
         commands.set = stream.set;
         commands.loop = options_.loop;
         commands.attachment = stream.attachment;
         commands.stream = stream.id;
-        encode_unsent(stream, commands.frames);
-        commands.unlogged = take_unlogged(stream);
-        if (!commands.unlogged.empty() && stream.unlogged_probe == 0) {
-            stream.unlogged_probe = stream.unlogged_bytes;
-            stream.unlogged_probe_at = now_;
-        }
+        own.encode_unsent(stream.id, options_.frame_bytes, commands.frames);
+        commands.unlogged =
+            stream.unlogged.take(own.next() - own.unsent(), own.unsent() == 0, now_);
         send_(FromLoop{stream.leader, std::move(commands)});
     }
-}
-
-// QoS 0 that comes before the commands that are not sent yet.
-std::string Streams::take_unlogged(Stream& stream) {
-    if (stream.unsent == 0) {
-        return std::exchange(stream.unlogged, {});
-    }
-    const std::uint64_t next = stream.first + stream.waiting.size() - stream.unsent;
-    ByteReader left(stream.unlogged);
-    ByteReader ahead = left;
-    std::string_view command;
-    while (next_frame(ahead, command) && number_of(command) <= next) {
-        left = ahead;
-    }
-    std::string later(left.rest());
-    stream.unlogged.resize(stream.unlogged.size() - later.size());
-    return std::exchange(stream.unlogged, std::move(later));
-}
-
-void Streams::encode_unsent(Stream& stream, std::string& frames) {
-    std::size_t at = stream.waiting.size() - stream.unsent;
-    while (at < stream.waiting.size() && frames.size() < options_.frame_bytes) {
-        const Waiting& waiting = stream.waiting[at];
-        const auto kind = static_cast<CommandKind>(waiting.command.front());
-        frame_in_place(frames, [&](std::string& out) {
-            encode_header({kind, stream.id, stream.first + at, waiting.behind}, out);
-            out.append(waiting.command, 1);
-        });
-        ++at;
-    }
-    stream.sent = std::max(stream.sent, stream.first + at - 1);
-    stream.unsent = stream.waiting.size() - at;
 }
 
 // --- reaching a leader --------------------------------------------------------------------------
@@ -374,11 +306,8 @@ void Streams::detach(Stream& stream) {
     stream.open = false;
     stream.closed_at = now_;
     // QoS 0 that was under way is gone; everything else is sent again.
-    stream.unlogged.clear();
-    stream.unlogged_bytes = 0;
-    stream.unlogged_probe = 0;
-    stream.unlogged_window = options_.window_bytes;
-    stream.unsent = stream.waiting.size();
+    stream.unlogged = Uncredited(options_.window_bytes);
+    stream.commands.send_again();
 }
 
 void Streams::take(const LeaderIs& leader) {
@@ -415,7 +344,6 @@ void Streams::take(const wire::StreamOpened& opened) {
         return;
     }
     stream->id = opened.stream;
-    stream->first = 1;
     stream->received = opened.index;
     stream->open = true;
     stream->heard_at = now_;
@@ -431,10 +359,7 @@ void Streams::take(const wire::Welcome& welcome) {
     stream->open = true;
     stream->heard_at = now_;
     // Those it has applied are not sent again; their results follow.
-    const std::uint64_t applied =
-        welcome.applied >= stream->first ? welcome.applied - stream->first + 1 : 0;
-    stream->unsent =
-        stream->waiting.size() - std::min<std::uint64_t>(applied, stream->waiting.size());
+    stream->commands.send_again(welcome.applied);
     flush(*stream);
     ask_all(*stream);
 }
@@ -504,7 +429,8 @@ void Streams::take_news(GroupId set, wire::Attachment attachment, Index upto,
     if (outputs == nullptr) {
         return;
     }
-    credit_unlogged(*stream, outputs->unlogged_bytes_done);
+    stream->level = std::max(stream->level, outputs->level);
+    stream->unlogged.credit(outputs->unlogged_bytes_done, now_);
     for (const CommandResult& result : outputs->results) {
         answer(*stream, result);
         if (!stream->open) {
@@ -522,40 +448,27 @@ void Streams::take_news(GroupId set, wire::Attachment attachment, Index upto,
     }
 }
 
-void Streams::credit_unlogged(Stream& stream, std::size_t bytes) {
-    stream.unlogged_bytes -= std::min(stream.unlogged_bytes, bytes);
-    if (stream.unlogged_probe == 0) {
-        return;
-    }
-    stream.unlogged_probe -= std::min(stream.unlogged_probe, bytes);
-    if (stream.unlogged_probe != 0) {
-        return;
-    }
-    const MonoMs took = now_ - stream.unlogged_probe_at;
-    if (took > kUnloggedSlowMs) {
-        stream.unlogged_window = std::max(stream.unlogged_window / 2, kUnloggedWindowMin);
-    } else if (took < kUnloggedFastMs) {
-        stream.unlogged_window = std::min(stream.unlogged_window * 2, options_.window_bytes);
-    }
-}
-
 void Streams::answer(Stream& stream, const CommandResult& result) {
-    if (result.seq < stream.first || stream.waiting.empty()) {
+    if (result.seq < stream.commands.first() || stream.commands.waiting().empty()) {
         return;  // answered before
     }
     if (result.code == ResultCode::kDead) {
         lose(stream);
         return;
     }
-    if (result.seq != stream.first || result.code == ResultCode::kResync) {
+    if (result.seq != stream.commands.first() || result.code == ResultCode::kResync) {
         reach(stream);  // it sees another order than we sent: begin again where it stands
         return;
     }
-    const Waiting waiting = std::move(stream.waiting.front());
-    stream.waiting.pop_front();
-    stream.unsent = std::min(stream.unsent, stream.waiting.size());
-    stream.waiting_bytes -= waiting.command.size();
-    ++stream.first;
+    if (const Unanswered::Waiting& front = stream.commands.waiting().front();
+        front.packet_id != 0) {
+        const CommandTag tag = front.tag;
+        packet_ids_.clear();
+        stream.commands.pop_range(range_of(result), packet_ids_);
+        events_.on_result(tag, result.code, packet_ids_);
+        return;
+    }
+    const Unanswered::Waiting waiting = stream.commands.pop();
     if (Pacer::paces(waiting.command)) {
         stream.pacer.answered(now_);
         go_on(stream);
@@ -585,26 +498,25 @@ void Streams::lose(Stream& stream) {
     stream.id = 0;
     stream.attachment = 0;
     stream.received = {};
-    stream.waiting_bytes = 0;
-    stream.unsent = 0;
+    stream.level = 0;
     stream.acks.ranges.clear();
     stream.heard_at = now_;
-    const std::uint64_t first = stream.first;
-    const std::uint64_t sent = std::exchange(stream.sent, 0);
-    const auto lost = std::exchange(stream.waiting, {});
+    const Unanswered lost = std::exchange(stream.commands, {});
     const auto later = std::exchange(stream.later, {});
     const std::vector<CommandTag> held = stream.pacer.clear();
     // The sessions at home there first: what others owed to this set is theirs to end.
     events_.on_home_lost(stream.set);
-    for (std::size_t at = 0; at < lost.size(); ++at) {
-        if (lost[at].tag.generation != 0) {
-            events_.on_result_lost(lost[at].tag, first + at <= sent);
+    std::uint64_t seq = lost.first();
+    for (const Unanswered::Waiting& one : lost.waiting()) {
+        if (one.tag.generation != 0) {
+            events_.on_result_lost(one.tag, seq <= lost.sent());
         }
+        ++seq;
     }
     for (const CommandTag& tag : held) {
         events_.on_result_lost(tag, false);
     }
-    for (const auto& [seq, unsettled] : later) {
+    for (const auto& [number, unsettled] : later) {
         events_.on_result_lost(unsettled.tag, true);
     }
     reach(stream);
@@ -654,8 +566,8 @@ MonoMs Streams::on_tick(MonoMs now) {
     tell_room();
     const auto rests = [](const auto& item) {
         const Stream& stream = item.second;
-        return stream.open && !stream.blocked && stream.waiting.empty() && stream.later.empty() &&
-               stream.unlogged.empty();
+        return stream.open && !stream.blocked && stream.commands.waiting().empty() &&
+               stream.later.empty() && !stream.unlogged.has_unsent();
     };
     asleep_ = acks_since_ == 0 && reads_.empty() && std::ranges::all_of(streams_, rests);
     return asleep_ ? give_up_at_ - now : kTickMs;

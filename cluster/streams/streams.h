@@ -14,7 +14,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <memory>
 #include <string>
@@ -26,6 +25,7 @@
 
 #include "cluster/streams/pacer.h"
 #include "cluster/streams/record_reads.h"
+#include "cluster/streams/unanswered.h"
 #include "cluster/wire/frames.h"
 #include "core/base/time.h"
 #include "core/message/slots.h"
@@ -91,6 +91,7 @@ public:
     void acknowledge(std::string_view client_id, const AckRange& range, bool urgent) override;
     bool submit_unlogged(std::string_view key, const Publish& publish) override;
     [[nodiscard]] bool has_room(GroupId set) const override;
+    [[nodiscard]] std::size_t run_messages_max(GroupId set) const override;
     [[nodiscard]] bool available(GroupId set) const override;
     [[nodiscard]] bool all_available() const override;
     [[nodiscard]] Pacing pacing() const override;
@@ -126,11 +127,6 @@ protected:
     virtual MonoMs wake() { return now_; }
 
 private:
-    struct Waiting {
-        CommandTag tag;
-        std::uint32_t behind = 0;  // how many waited when it came: CommandHeader::behind
-        std::string command;       // kind and fields, without stream and number
-    };
     // A command that waits for other sets: a SUBSCRIBE, or an OPEN that has its answer already.
     struct Later {
         CommandTag tag;
@@ -144,16 +140,9 @@ private:
         wire::Attachment attachment = 0;
         bool open = false;  // attached: commands may be sent
         Index received;
-        std::uint64_t first = 1;  // number of the first that waits
-        std::uint64_t sent = 0;   // the highest number ever sent to anybody
-        std::deque<Waiting> waiting;
-        std::size_t unsent = 0;  // how many at the end of `waiting` are not sent yet
-        std::size_t waiting_bytes = 0;
-        std::string unlogged;
-        std::size_t unlogged_bytes = 0;   // sent and not credited, and `unlogged`
-        std::size_t unlogged_window = 0;  // of unlogged_bytes
-        std::size_t unlogged_probe = 0;   // to be credited until the probe is back; 0: none
-        MonoMs unlogged_probe_at = 0;
+        std::uint32_t level = 0;  // StreamOutputs::level
+        Unanswered commands;
+        Uncredited unlogged;
         std::map<std::uint64_t, Later> later;  // answered kLater, by number
         Pacer pacer;
         Ack acks;
@@ -193,15 +182,12 @@ private:
     void reach(Stream& stream);
     void detach(Stream& stream);
     void answer(Stream& stream, const CommandResult& result);
-    void credit_unlogged(Stream& stream, std::size_t bytes);
     void settle(Stream& stream, const Settled& settled);
     void lose(Stream& stream);
     void send_acks(Stream& stream);
     void flush(Stream& stream);
     void ask(const Stream& stream, std::uint64_t question);
     void ask_all(const Stream& stream);
-    static std::string take_unlogged(Stream& stream);
-    void encode_unsent(Stream& stream, std::string& frames);
 
     StreamsOptions options_;
     SubmitterEvents& events_;
@@ -212,6 +198,7 @@ private:
     bool asleep_ = false;
     MonoMs give_up_at_ = 0;  // no set is given up before
     RecordReads reads_;
+    std::string packet_ids_;  // of the range that is being answered
     wire::Attachment last_attachment_;
     MonoMs acks_since_ = 0;  // 0: no acknowledgement waits
     std::uint64_t unlogged_dropped_ = 0;

@@ -131,6 +131,8 @@ void fields(auto& a, flat::Is<StreamOutputs> auto& v) {
     });
     a.list("takeovers", v.takeovers, flat::kAnyCount);
     a.list("late answers", v.settled, flat::kAnyCount);
+    a.trailing("it is told, from level 7", v.level != 0,
+               [&] { a.varint("level of the set", v.level); });
 }
 
 void fields(auto& a, flat::Is<Record> auto& v) {

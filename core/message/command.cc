@@ -77,6 +77,11 @@ bool decode(ByteReader& in, Publish& out) {
     return read_command(in, out);
 }
 
+void encode(const CommandHeader& header, const PublishRun& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, PublishRun& out) { return read_command(in, out); }
+
 void encode(const CommandHeader& header, const Release& command, std::string& out) {
     write_command(header, command, out);
 }

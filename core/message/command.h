@@ -61,6 +61,7 @@ enum class CommandKind : std::uint8_t {
     kNextPage,  // a client has taken a page of retained messages; from level 6 on
     kBarrier,   // a client waits for what it has under way to other sets; from level 6 on
     kReadable,  // the permissions of a connected client have changed; from level 6 on
+    kRun,       // publishes of one connection in a row (run.h); from level 7 on
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.

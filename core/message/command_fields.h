@@ -9,6 +9,7 @@
 #include "core/message/command.h"
 #include "core/message/command_parts.h"
 #include "core/message/peer.h"
+#include "core/message/run.h"
 
 namespace causeway {
 
@@ -215,6 +216,31 @@ void fields(auto& a, flat::Is<Publish> auto& v) {
                 flat::tag(kTagRouterContext, has_context, context));
 }
 
+void fields(auto& a, flat::Is<PublishRun> auto& v) {
+    a.varint("epoch", v.epoch);
+    a.string("client id", v.client_id);
+    a.packed(flat::bits<0x01>("it is a 5.0 client", v.of_version_5));
+    a.string("topic", v.topic);
+    a.string("username", v.username);
+    a.string("peer host", v.peer_host);
+    a.string("product, name and tags of its device", v.device);
+    a.string("routed messages", v.routed);
+    a.rest("messages", v.messages);
+}
+
+void fields(auto& a, flat::Is<RunMessage> auto& v) {
+    a.packed(flat::bits<0x01>("retain", v.retain), flat::bits<0x02>("sent again", v.resent));
+    a.fixed("packet id", v.packet_id);
+    a.varint("message expiry in s (0: none)", v.expiry_s);
+    a.string("topic (empty: as before)", v.topic);
+    a.string("body", v.body);
+}
+
+void fields(auto& a, flat::Is<RunRouted> auto& v) {
+    a.varint("rule version", v.rule_version);
+    a.string("route outputs", v.outputs);
+}
+
 void fields(auto& a, flat::Is<SelfPublish> auto& v) {
     a.varint("n", v.n);
     routed_tags(a, v);
@@ -370,6 +396,7 @@ inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<NextPage>(CommandKind::kNextPage, "next page"),
     flat::Kind<Barrier>(CommandKind::kBarrier, "barrier"),
     flat::Kind<Readable>(CommandKind::kReadable, "readable"),
+    flat::Kind<PublishRun>(CommandKind::kRun, "run"),
 };
 
 }  // namespace causeway

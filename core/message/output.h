@@ -69,6 +69,7 @@ struct StreamOutputs {
     std::vector<Settled> settled;
     std::uint64_t unlogged_bytes_done = 0;  // QoS 0 bytes handled: credit for the sender
     bool dead = false;  // the stream was declared dead: close its connections, say HELLO again
+    std::uint32_t level = 0;  // of the set, from kLevelOfRuns on; 0: it is not told
 
     [[nodiscard]] bool empty() const {
         return results.empty() && deliveries.empty() && takeovers.empty() && settled.empty() &&

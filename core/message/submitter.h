@@ -2,6 +2,7 @@
 // and the simulator have their own. An instance belongs to one loop and is used on its thread only.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 #include <vector>
@@ -39,10 +40,12 @@ public:
     virtual ~SubmitterEvents() = default;
     // An OPEN may have two: with kLater it is performed, and the client is told so; what it asks
     // for next must wait for the second one, because a will of its is on the way to another set.
+    // A run has one for each range of its messages that fared alike. The detail holds their packet
+    // ids, as a u16 each.
     virtual void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) = 0;
     // The command's result will never be known: its stream was lost, or its client before it was
     // settled. Nothing may be answered, unless it was never `sent`: then it is known not to have
-    // been performed.
+    // been performed. A run has one for each of its messages.
     virtual void on_result_lost(const CommandTag& tag, bool sent) = 0;
     // Deliveries and takeovers of one stream, in order. Messages may be kept by copying
     // SharedBytes.
@@ -88,6 +91,10 @@ public:
 
     // False: 4,096 commands or 4 MiB for that set are unanswered. Stop reading until on_room().
     [[nodiscard]] virtual bool has_room(GroupId set) const = 0;
+
+    // How many messages a run (run.h) for that set may have now. 0: the set is not known to take
+    // runs. Else at least 1, also without room.
+    [[nodiscard]] virtual std::size_t run_messages_max(GroupId /*set*/) const { return 0; }
 
     // False: the set has had no leader for more than 2 s; refuse CONNECT with 0x88.
     [[nodiscard]] virtual bool available(GroupId set) const = 0;

@@ -4,7 +4,7 @@ causeway_library(core_state
           machine_parts.h machine_reads.cc peers.cc presences.cc publish.cc queues.cc records.cc replays.cc retained.cc rows.cc
           session_table.cc sessions.cc share.cc snapshot.cc streams.cc subscribe.cc subscription_index.cc wills.cc
           work.cc refused_publishes.cc reconcile.cc
-          keyed_state.cc steering.cc steering_reads.cc users.cc
+          keyed_state.cc machine_publishes.cc steering.cc steering_reads.cc users.cc
           queue/blocks.cc queue/consuming.cc queue/definitions.cc queue/jobs.cc queue/lanes.cc
           queue/messages.cc queue/model.cc queue/parts.cc queue/reads.cc queue/recollections.cc queue/survey.cc
           queue/sending.cc queue/service.cc queue/topics.cc queue/transactions.cc queue/trash.cc steps.cc

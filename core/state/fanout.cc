@@ -18,9 +18,6 @@ void Fanout::collect(const Outgoing& message, ToGroups to_groups) {
     recipients_.clear();
     sets_.clear();
     chosen_.clear();
-    // Epochs of another set's clients say nothing here.
-    const std::uint64_t own_epoch =
-        context_.layout.owns(message.client_id) ? message.publisher_epoch : 0;
     index_.match(message.topic, [&](const Target& target) {
         if (target.shared) {
             collect_group(target.identifier, message, to_groups);
@@ -30,8 +27,10 @@ void Fanout::collect(const Outgoing& message, ToGroups to_groups) {
             sets_.push_back(GroupId(target.identifier));
             return;
         }
-        const bool own =
-            own_epoch != 0 && target.session->attached && target.session->epoch == own_epoch;
+        // Epochs of another set's clients say nothing here.
+        const bool own = message.publisher_epoch != 0 && target.session->attached &&
+                         target.session->epoch == message.publisher_epoch &&
+                         context_.layout.owns(message.client_id);
         if (!(target.no_local && own)) {  // [MQTT-3.8.3-3]
             targets_.push_back(target);   // [MQTT-3.3.2-3]
         }

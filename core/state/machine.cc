@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/seeded_bug.h"
 #include "core/message/command_parts.h"
 #include "core/state/item.h"
 #include "core/state/machine_parts.h"
-#include "core/state/steps.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
@@ -64,6 +62,7 @@ void Machine::apply(Index index, const SharedBytes& entry, Outputs& out) {
     }
     for (StreamOutputs& stream : out.streams) {
         stream.time = p.context.now();
+        stream.level = p.context.since(kLevelOfRuns) ? p.context.meta.limits.level : 0;
     }
     p.context.out = nullptr;
     p.context.entry = nullptr;
@@ -84,6 +83,9 @@ void Machine::Parts::apply_command(std::string_view command) {
         }
         return;
     }
+    if (header.kind == CommandKind::kRun && context.since(kLevelOfRuns) && apply_run(header, in)) {
+        return;
+    }
     Stream* stream = streams.find(header.stream);
     const ResultCode admitted =
         stream == nullptr ? ResultCode::kDead : streams.admit(*stream, header.seq);
@@ -97,64 +99,12 @@ void Machine::Parts::apply_command(std::string_view command) {
             streams.applied(*stream, header.seq, result.code, refused_of);
         }
     } else if (admitted == ResultCode::kDuplicate) {
-        for (const Stream::NotOk& one : stream->not_ok) {
-            result.code = one.seq == header.seq ? one.code : result.code;
-        }
+        result.code = Streams::earlier_result(*stream, header.seq);
     } else {
         result.code = admitted;
     }
     result.seq = header.seq;
     context.out->stream(header.stream).results.push_back(std::move(result));
-}
-
-// INV-refusal-order: a publish behind a refused one is refused too, unless the gateway knew of the
-// refusal: the client may have lost its answer, and would send both again in an order that nobody
-// has seen. `refused_of`: whose publish was refused for a reason of its own.
-CommandResult Machine::Parts::perform_in_order(const CommandHeader& header, ByteReader& in,
-                                               const Stream& stream, std::uint64_t& refused_of) {
-    CommandResult result;
-    if (header.kind == CommandKind::kPublish) {
-        result.code = with<Publish>(in, [&](const Publish& publish) {
-            return publish_in_order(header, publish, stream, refused_of);
-        });
-        return result;
-    }
-    ByteReader again = in;
-    result = perform(header, in);
-    if (Refused refused; header.kind == CommandKind::kRefused &&
-                         result.code == ResultCode::kQuotaExceeded && decode(again, refused)) {
-        refused_of = refused.publisher;
-        refusals.refused(refused.mark);
-    }
-    return result;
-}
-
-ResultCode Machine::Parts::publish_in_order(const CommandHeader& header, const Publish& publish,
-                                            const Stream& stream, std::uint64_t& refused_of) {
-    const bool follows = header.behind != 0 && !stream.not_ok.empty() && publish.epoch != 0 &&
-                         !CAUSEWAY_BUG(kAcceptBehindRefused) &&
-                         Streams::follows_refusal(stream, header, publisher_of(publish));
-    const bool for_order = follows || (publish.resent && refusals.is_overtaken(mark_of(publish)));
-    const std::uint16_t packet_id = publish.qos == 2 ? publish.packet_id : std::uint16_t{0};
-    const ResultCode code =
-        for_order ? publisher.refuse({ResultCode::kQuotaExceeded, publish.epoch, packet_id},
-                                     header.stream)
-                  : publisher.publish(publish, header.stream);
-    if (code == ResultCode::kQuotaExceeded) {
-        refused_of = for_order ? 0 : publisher_of(publish);
-        refusals.refused(mark_of(publish));
-    } else if (!refusals.empty() &&
-               (code == ResultCode::kOk || code == ResultCode::kNoSubscribers)) {
-        refusals.accepted(publish);
-    }
-    if (!for_order) {
-        publish_wills();
-    } else if (code == ResultCode::kOk) {
-        steps::repeated(context, publish.body);
-    } else {
-        steps::refused(context, publish.body, "it would be out of order with a refused publish");
-    }
-    return code;
 }
 
 CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& in) {
@@ -173,7 +123,8 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
         }
         case CommandKind::kPublish:
             result.code = with<Publish>(in, [&](const Publish& command) {
-                return publisher.publish(command, header.stream);
+                Publisher::Known known;
+                return publisher.publish(command, header.stream, known);
             });
             break;
         case CommandKind::kSelfPublish:

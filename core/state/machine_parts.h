@@ -69,10 +69,13 @@ struct Machine::Parts {
     Index applied;
 
     void apply_command(std::string_view command);
+    // False: the bytes are no run, and nothing was done.
+    bool apply_run(const CommandHeader& header, ByteReader in);
     CommandResult perform_in_order(const CommandHeader& header, ByteReader& in,
                                    const Stream& stream, std::uint64_t& refused_of);
     ResultCode publish_in_order(const CommandHeader& header, const Publish& publish,
-                                const Stream& stream, std::uint64_t& refused_of);
+                                const Stream& stream, Publisher::Known& known,
+                                std::uint64_t& refused_of);
     CommandResult perform(const CommandHeader& header, ByteReader& in);
     ResultCode perform_session(const CommandHeader& header, ByteReader& in, std::string& detail);
     ResultCode open(const Open& command, const CommandHeader& header, std::string& detail);

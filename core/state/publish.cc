@@ -238,14 +238,14 @@ ResultCode Publisher::refuse(const Refused& command, StreamId stream) {
     return command.code;
 }
 
-ResultCode Publisher::publish(const Publish& command, StreamId stream) {
+ResultCode Publisher::publish(const Publish& command, StreamId stream, Known& known) {
     if (!command.live) {
-        return publish_logged(command, stream);
+        return publish_logged(command, stream, known);
     }
     // QoS 0 that is retained: no SUBSCRIBE can fall between the table and the subscribers.
     Publish logged = command;
     logged.epoch = 0;
-    const ResultCode code = publish_logged(logged, stream);
+    const ResultCode code = publish_logged(logged, stream, known);
     Outgoing message = qos0_message_of(command, context_.now());
     message.from_event = true;  // like all QoS 0 of a client, it makes no event
     if (fanout_.deliver(message) == 0 && command.outputs.empty()) {
@@ -254,15 +254,16 @@ ResultCode Publisher::publish(const Publish& command, StreamId stream) {
     return code;
 }
 
-ResultCode Publisher::publish_logged(const Publish& command, StreamId stream) {
+ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Known& known) {
     Session* session = nullptr;
-    if (command.epoch != 0) {
+    if (command.epoch != 0 && !known.admitted) {
         const bool at_home = context_.layout.owns(command.client_id);
         session = at_home ? table_.owner(command.epoch, stream) : nullptr;
         if (at_home ? session == nullptr : !fences_.admit(command.client_id, command.epoch)) {
             steps::refused(context_, command.body, "its connection has lost the session");
             return ResultCode::kStale;
         }
+        known.admitted = true;
     }
     if (command.qos == 2 && session != nullptr && Incoming::holds(*session, command.packet_id)) {
         steps::repeated(context_, command.body);
@@ -277,7 +278,10 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream) {
     const SetMs expires_at =
         command.expiry_s == 0 ? 0 : context_.now() + std::uint64_t{command.expiry_s} * 1000;
     const Origin origin{command.topic, command.client_id, expires_at, true};
-    const ResultCode checked = check(command, origin);
+    const bool ours = known.owns_topic ? *known.owns_topic : context_.layout.owns(command.topic);
+    known.owns_topic = ours;
+    const bool takes_room = !ours || command.retain || !command.outputs.empty();
+    const ResultCode checked = takes_room ? check(command, origin) : ResultCode::kOk;
     if (checked != ResultCode::kOk) {
         ++context_.counters().publishes_refused;
         return checked;
@@ -295,19 +299,25 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream) {
     message.publisher_epoch = command.epoch;
     message.qos = command.qos;
     message.retain = command.retain;
-    const bool ours = context_.layout.owns(command.topic);
     if (!ours && (command.retain || !command.outputs_only)) {
         forward(message, command.outputs_only);
     } else if (command.retain) {  // [MQTT-3.3.1-8]
         retained_.put(message);
     }
-    perform_outputs(command.outputs, origin);
+    if (!command.outputs.empty()) {
+        perform_outputs(command.outputs, origin);
+    }
     if (!ours || command.outputs_only) {
         return ResultCode::kOk;
     }
     if (fanout_.deliver(message) != 0 || !command.outputs.empty()) {
         return ResultCode::kOk;
     }
+    tell_unwanted(message);
+    return ResultCode::kNoSubscribers;
+}
+
+void Publisher::tell_unwanted(const Outgoing& message) {
     steps::unwanted(context_, message.body);
     if (context_.wants(EventKind::kMessageDropped)) {
         Event event;
@@ -321,7 +331,6 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream) {
         event.retain = message.retain;
         queues_.emit(event);
     }
-    return ResultCode::kNoSubscribers;
 }
 
 void Publisher::publish_unlogged(const Publish& command, bool from_peer) {

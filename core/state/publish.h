@@ -3,6 +3,7 @@
 // thread only.
 #pragma once
 
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -45,7 +46,12 @@ public:
           fanout_(uses.fanout),
           keys_(uses.keys) {}
 
-    ResultCode publish(const Publish& command, StreamId stream);
+    // What one message of a run has found out for the next.
+    struct Known {
+        bool admitted = false;  // its connection may publish
+        std::optional<bool> owns_topic;
+    };
+    ResultCode publish(const Publish& command, StreamId stream, Known& known);
     // A publish the leader could not take. kOk for one of QoS 2 whose packet id is known: it was
     // accepted when it was sent first, and a refusal would give the id to another message.
     ResultCode refuse(const Refused& command, StreamId stream);
@@ -74,7 +80,9 @@ private:
     // kOk, kQuotaExceeded or kInvalid (bytes that are no outputs). The message, unless it goes to
     // subscribers only, and all outputs must fit together, before anything is done.
     [[nodiscard]] ResultCode check(const Publish& command, const Origin& origin) const;
-    ResultCode publish_logged(const Publish& command, StreamId stream);
+    ResultCode publish_logged(const Publish& command, StreamId stream, Known& known);
+    // Nobody was interested in an accepted message.
+    void tell_unwanted(const Outgoing& message);
     // Effect: the sets get the frame of this publish, each with its place in the stream to it.
     void name_unlogged(const Publish& bare, const std::vector<GroupId>& sets);
     // To the set that owns its topic.

@@ -127,6 +127,11 @@ ResultCode Streams::admit(Stream& stream, std::uint64_t seq) const {
     return seq == stream.applied + 1 ? ResultCode::kOk : ResultCode::kResync;
 }
 
+ResultCode Streams::earlier_result(const Stream& stream, std::uint64_t seq) {
+    const auto found = std::ranges::find(stream.not_ok, seq, &Stream::NotOk::seq);
+    return found == stream.not_ok.end() ? ResultCode::kOk : found->code;
+}
+
 bool Streams::follows_refusal(const Stream& stream, const CommandHeader& header,
                               std::uint64_t publisher) {
     return std::any_of(stream.not_ok.rbegin(), stream.not_ok.rend(), [&](const auto& one) {

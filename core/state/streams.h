@@ -53,6 +53,8 @@ public:
 
     // What to do with command `seq` of a stream: kOk: apply it; kDuplicate, kResync, kDead: do not.
     [[nodiscard]] ResultCode admit(Stream& stream, std::uint64_t seq) const;
+    // What a duplicate is answered.
+    [[nodiscard]] static ResultCode earlier_result(const Stream& stream, std::uint64_t seq);
     // `publisher`: whose publish was refused, 0 if none was.
     void applied(Stream& stream, std::uint64_t seq, ResultCode code, std::uint64_t publisher);
     // A publish of the same publisher was refused, and its gateway did not know it when it gave

@@ -36,6 +36,12 @@ void SubscriptionIndex::load_interests() {
     });
 }
 
+void SubscriptionIndex::look_up(std::string_view topic) {
+    matched_topic_ = topic;
+    matched_.clear();
+    trie_.match(topic, [this](const Target& target) { matched_.push_back(target); });
+}
+
 void SubscriptionIndex::link(Session& session, Subscription& subscription) {
     ++subscription_count_;
     filter_bytes_ += heap_bytes(subscription.filter);
@@ -44,9 +50,9 @@ void SubscriptionIndex::link(Session& session, Subscription& subscription) {
         return;
     }
     subscription.place =
-        trie_.insert(subscription.filter,
-                     Target{&session, subscription.identifier, subscription.qos,
-                            subscription.no_local, subscription.retain_as_published, false});
+        changing().insert(subscription.filter,
+                          Target{&session, subscription.identifier, subscription.qos,
+                                 subscription.no_local, subscription.retain_as_published, false});
 }
 
 void SubscriptionIndex::unlink(Session& session, std::string_view filter) {
@@ -56,7 +62,7 @@ void SubscriptionIndex::unlink(Session& session, std::string_view filter) {
         leave(filter, session.id);
         return;
     }
-    trie_.erase_at(filter, subscription_of(session, filter)->place);
+    changing().erase_at(filter, subscription_of(session, filter)->place);
 }
 
 void SubscriptionIndex::join(std::string_view filter, const Member& member) {
@@ -66,7 +72,7 @@ void SubscriptionIndex::join(std::string_view filter, const Member& member) {
         target.shared = true;
         group_places_.resize(std::max<std::size_t>(group_places_.size(), target.identifier + 1));
         group_places_[target.identifier] =
-            trie_.insert(parse_shared_filter(filter)->filter, target);
+            changing().insert(parse_shared_filter(filter)->filter, target);
     }
 }
 
@@ -78,7 +84,7 @@ bool SubscriptionIndex::leave(std::string_view filter, std::uint64_t order) {
     }
     const std::uint32_t slot = groups_.slot_of(filter);
     if (groups_.leave(filter, order)) {
-        trie_.erase_at(parse_shared_filter(filter)->filter, group_places_[slot]);
+        changing().erase_at(parse_shared_filter(filter)->filter, group_places_[slot]);
     }
     return true;
 }
@@ -112,7 +118,7 @@ bool SubscriptionIndex::link_set(GroupId set, std::string_view filter) {
         }
         Target target;
         target.identifier = set.value();
-        trie_.insert(filter, target);
+        changing().insert(filter, target);
     }
     ++held_interests_;
     return true;
@@ -144,7 +150,7 @@ void SubscriptionIndex::drop_interest(GroupId set, std::string_view filter) {
         member.set = set;
         held_interests_ -= leave(filter, member.order()) ? 1 : 0;
     } else {
-        held_interests_ -= trie_.erase(filter, [&](const Target& target) {
+        held_interests_ -= changing().erase(filter, [&](const Target& target) {
             return is_set(target) && target.identifier == set.value();
         });
     }

@@ -11,8 +11,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "core/message/trie.h"
@@ -48,10 +48,16 @@ public:
     // not known to have any.
     bool set_presence(GroupId set, std::string_view filter, const Presence& presence);
 
-    // Calls `visit` with each Target whose filter matches. It must not change the index.
+    // Calls `visit` with each Target whose filter matches. It must neither change the index nor
+    // match. The same topic again is not looked up again.
     template <typename Visit>
     void match(std::string_view topic, Visit&& visit) {
-        trie_.match(topic, std::forward<Visit>(visit));
+        if (topic != matched_topic_ || topic.empty()) {
+            look_up(topic);
+        }
+        for (const Target& target : matched_) {
+            visit(target);
+        }
     }
     // Whether a session of this set subscribes to exactly this filter.
     [[nodiscard]] bool has_own_subscription(std::string_view filter);
@@ -65,6 +71,12 @@ public:
     [[nodiscard]] std::size_t trie_bytes() const { return trie_.memory_bytes(); }
 
 private:
+    void look_up(std::string_view topic);
+    // The trie, for a change.
+    TopicTrie<Target>& changing() {
+        matched_topic_.clear();
+        return trie_;
+    }
     // False: the interest is held already.
     bool link_set(GroupId set, std::string_view filter);
     void join(std::string_view filter, const Member& member);
@@ -74,6 +86,8 @@ private:
     Context& context_;
     Groups& groups_;
     TopicTrie<Target> trie_;
+    std::string matched_topic_;  // the last one; empty: the trie has changed since
+    std::vector<Target> matched_;
     std::vector<std::uint32_t> group_places_;  // in the trie, by slot
     std::size_t held_interests_ = 0;
     std::size_t subscription_count_ = 0;

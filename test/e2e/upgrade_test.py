@@ -17,6 +17,7 @@ import sys
 import threading
 import time
 
+from bursts_test import NOBODY_LISTENS, burst, client
 from fleet import History, Publisher, QueuePlan, Subscriber
 from hub import Hook, Hub, run_tests, wait_until
 from local_cluster import LocalCluster
@@ -147,10 +148,19 @@ def expect_no_memory_and_no_canary(node):
         assert status == 409 and "upgrade finish" in answer["error"], answer
 
 
+def expect_bursts_answered(wire):
+    """Below level 7 no set may be sent a run, and from there on each is."""
+    messages = [(f"burst/{number // 10}", number, False) for number in range(100)]
+    for _ in range(2):
+        assert burst(wire, messages) == [NOBODY_LISTENS] * len(messages)
+
+
 def test_node_by_node_and_back_under_load():
     with loaded_cluster() as (cluster, load):
         replaced = replace_all(cluster, load, options.newer)
         first = next(replaced)
+        with client(first, "bursts") as wire:
+            expect_bursts_answered(wire)
         early = upgrade(first, "finish")
         assert early.returncode == 1 and "replace its program" in early.stderr, early
         assert first.post("/v1/cluster/finish-upgrade", {})[0] == 409
@@ -164,6 +174,8 @@ def test_node_by_node_and_back_under_load():
         level = answer_of(upgrade(first, "finish", "--json"))["level"]
         assert level > before
         wait_until("all are at the level", lambda: {one.get("level") for one in view(first)["sets"]} == {level})
+        with client(first, "bursts") as wire:
+            expect_bursts_answered(wire)
         silence_ms = load.judge()
         assert options.silence_ms is None or silence_ms <= options.silence_ms
         first.stop()

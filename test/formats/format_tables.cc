@@ -112,6 +112,8 @@ std::vector<Table> tables() {
          records({row<EntryHead>("entry head"), row<CommandHeader>("command header")})},
         {"commands.md", "commands", kinds("kind", kCommandKinds)},
         {"commands.md", "route output", records({row<RouteOutput>("route output")})},
+        {"commands.md", "runs",
+         records({row<RunMessage>("message"), row<RunRouted>("routed message")})},
         {"commands.md", "details",
          records({row<OpenAnswer>("open answer"), row<SessionQueues>("session queues"),
                   row<QueueMessage>("queue message")})},

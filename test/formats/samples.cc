@@ -407,6 +407,9 @@ void add_frames(Samples& all) {
     outputs.unlogged_bytes_done = 13;
     outputs.dead = true;
     frame(all, "frame/stream_news", wire::StreamNews{set, 2, 3, Index(300), outputs, 14});
+    StreamOutputs told;
+    told.level = 7;
+    frame(all, "frame/stream_news_level", wire::StreamNews{set, 2, 3, Index(300), told, 0});
     frame(all, "frame/ping", wire::Ping{kTime, {{set, Term(2), Index(300)}}});
     frame(all, "frame/peer_items", wire::PeerItems{set, GroupId(2), 300, "items", Term(3)});
     frame(all, "frame/peer_items_ack", wire::PeerItemsAck{set, GroupId(2), 300});
@@ -567,6 +570,7 @@ std::vector<Sample> samples() {
     add_trace_samples(all);
     add_keyed_samples(all);
     add_one_broker_samples(all);
+    add_run_samples(all);
     add_user_samples(all);
     return all;
 }

@@ -55,6 +55,8 @@ void add_trace_samples(std::vector<Sample>& all);
 void add_keyed_samples(std::vector<Sample>& all);
 // And in one_broker_samples.cc.
 void add_one_broker_samples(std::vector<Sample>& all);
+// And in run_samples.cc.
+void add_run_samples(std::vector<Sample>& all);
 // And in user_samples.cc.
 void add_user_samples(std::vector<Sample>& all);
 

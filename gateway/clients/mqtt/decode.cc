@@ -148,7 +148,8 @@ DecodeResult parse_as(std::string_view body, const Frame& frame, std::uint32_t i
             version = packet.version;
         }
         const Packet none(std::in_place_type<T>);
-        return error_of(in.reason_code(), in.statement(), type_of(none), version);
+        // With one object to return, the packet is not moved.
+        result = error_of(in.reason_code(), in.statement(), type_of(none), version);
     }
     return result;
 }

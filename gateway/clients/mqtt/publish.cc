@@ -39,17 +39,18 @@ void parse_ack(Reader& in, const Frame& frame, Ack<kType>& packet) {
 template <PacketType kType>
 void write_ack(Writer& out, Version version, const Ack<kType>& packet) {
     out.u8(first_byte(kType, kType == PacketType::kPubrel ? 0x02 : 0));
+    if (version != Version::k5 || properties_size(packet.properties) == 0) {
+        const bool has_code = version == Version::k5 && packet.reason_code != ReasonCode::kSuccess;
+        const char rest[] = {
+            static_cast<char>(has_code ? 3 : 2), static_cast<char>(packet.packet_id >> 8U),
+            static_cast<char>(packet.packet_id), static_cast<char>(packet.reason_code)};
+        out.raw({rest, has_code ? 4U : 3U});
+        return;
+    }
     const std::size_t mark = out.open_length();
     out.u16(packet.packet_id);
-    if (version == Version::k5) {
-        const bool properties = properties_size(packet.properties) != 0;
-        if (properties || packet.reason_code != ReasonCode::kSuccess) {
-            out.u8(static_cast<std::uint8_t>(packet.reason_code));
-        }
-        if (properties) {
-            write_properties(out, packet.properties);
-        }
-    }
+    out.u8(static_cast<std::uint8_t>(packet.reason_code));
+    write_properties(out, packet.properties);
     out.close_length(mark);
 }
 

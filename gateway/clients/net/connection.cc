@@ -54,6 +54,16 @@ std::optional<mqtt::ReasonCode> refusal_of(const transport::Decision& decision) 
     return std::nullopt;
 }
 
+// Of the PUBACKs at the front of our own packets, as far as their length takes one byte.
+std::size_t pubacks_size(std::string_view packets) {
+    constexpr char kPuback = static_cast<char>(mqtt::PacketType::kPuback) << 4U;
+    std::size_t size = 0;
+    while (size < packets.size() && packets[size] == kPuback && (packets[size + 1] & 0x80) == 0) {
+        size += 2U + static_cast<std::uint8_t>(packets[size + 1]);
+    }
+    return size;
+}
+
 // The note with what the connection knows, where it says nothing itself.
 history::Note completed(history::Note note, Connection& connection) {
     const session::Session& session = connection.session();
@@ -258,13 +268,12 @@ std::size_t Connection::take_packets(std::string_view bytes) {
     std::size_t taken = 0;
     wanted_ = 0;
     const MonoMs now = shared_.stopwatch.begin_packets();
-    while (open() && taken < bytes.size()) {
-        if (!enforce_output_limit()) {
-            return taken;
-        }
-        if (paused_ || !shared_.host.may_read(*this)) {
+    const bool& run_waits = shared_.effects.run.waits;
+    while (open() && taken < bytes.size() && enforce_output_limit()) {
+        // A run keeps to the room that there was when it began.
+        if (run_waits ? !session_.takes_packets() : paused_ || !shared_.host.may_read(*this)) {
             shared_.host.pause(*this);
-            return taken;
+            break;
         }
         const auto result = mqtt::decode(bytes.substr(taken), session_.decode_options());
         if (const auto* more = std::get_if<mqtt::NeedMore>(&result)) {
@@ -301,6 +310,11 @@ std::size_t Connection::take_packets(std::string_view bytes) {
             online->bytes_in += decoded.consumed;
         }
         session_.on_packet(decoded.packet, now, available, shared_.effects);
+        if (!run_waits) {
+            shared_.host.perform(*this);
+        }
+    }
+    if (run_waits) {
         shared_.host.perform(*this);
     }
     return taken;
@@ -404,7 +418,10 @@ void Connection::send(session::Effects& effects) {
     const std::string_view bytes = effects.bytes;
     auto piece = effects.pieces.begin();
     for (std::size_t at = 0; at < bytes.size();) {
-        const std::size_t size = mqtt::encoded_size(bytes.substr(at));
+        // PUBACKs in a row are written as one, unless each needs a frame.
+        const std::size_t pubacks =
+            channel_.listener().options.websocket ? 0 : pubacks_size(bytes.substr(at));
+        const std::size_t size = pubacks != 0 ? pubacks : mqtt::encoded_size(bytes.substr(at));
         // A body that is kept by reference is the end of its packet.
         const bool has_piece = piece != effects.pieces.end() && piece->at < at + size;
         const std::string_view own = bytes.substr(at, has_piece ? piece->at - at : size);

@@ -192,7 +192,7 @@ void Connections::on_result(const CommandTag& tag, ResultCode code, std::string_
         return;
     }
     const bool waited = !connection->session().takes_packets();
-    shared_.stopwatch.answered(tag.token);
+    shared_.stopwatch.answered(tag.token, detail);
     connection->session().on_result(Stopwatch::plain(tag.token), code, detail, shared_.effects);
     perform(*connection);
     if (connection->session().finished() && !connection->open()) {

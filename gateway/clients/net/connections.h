@@ -28,6 +28,7 @@ public:
     // Once, before the first connection.
     void attach(Submitter& submitter) {
         submitter_ = &submitter;
+        shared_.effects.run.core = &submitter;
         shared_.several_sets = submitter.sets().size() > 1 ? &submitter : nullptr;
     }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 #include <vector>
 
 #include <absl/container/flat_hash_map.h>
@@ -36,10 +37,13 @@ public:
     [[nodiscard]] static std::uint64_t plain(std::uint64_t token) {
         return is_publish(token) ? token & ~kStampBits : token;
     }
-    // Effect: if the stamped token is that of a publish, this is counted at the end of the turn.
-    void answered(std::uint64_t token) {
+    // Effect: if the stamped token is that of a publish, this is counted at the end of the turn,
+    // once for each message that its result is for.
+    void answered(std::uint64_t token, std::string_view detail) {
         if (is_publish(token)) {
-            answered_.push_back(static_cast<std::uint32_t>(token >> kStampShift));
+            answered_.insert(answered_.end(),
+                             session::commands_answered(session::Ticket::kPublish, detail),
+                             static_cast<std::uint32_t>(token >> kStampShift));
         }
     }
 

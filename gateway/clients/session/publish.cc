@@ -90,6 +90,10 @@ void Session::handle(const mqtt::Publish& packet, Effects& out) {
         fail(ReasonCode::kReceiveMaximumExceeded, "MQTT-3.3.4-7", out, Cause::kReceiveMaximum);
         return;
     }
+    if (repeats(packet, topic, out.run)) {
+        pass_on(packet, topic, mark, out);
+        return;
+    }
     if (topic.size() > limits_->topic_bytes_max ||
         topic_level_count(topic) > limits_->topic_levels_max) {
         ++counters_->limit_topic;
@@ -176,7 +180,7 @@ void Session::refuse_topic(const mqtt::Publish& packet, ReasonCode code, Effects
     }
 }
 
-// To the core: as a command, or at QoS 0 without one.
+// To the core: in a run, as a command, or at QoS 0 without one.
 void Session::pass_on(const mqtt::Publish& packet, std::string_view topic,
                       const std::optional<trace::Mark>& mark, Effects& out) {
     const std::string_view properties = packet.properties.forward.wire.value_or(std::string_view{});
@@ -191,6 +195,9 @@ void Session::pass_on(const mqtt::Publish& packet, std::string_view topic,
         std::string encoded;
         CW_CHECK(mqtt::append_forward_properties(packet.properties.forward, encoded));
         append_body(encoded, packet.payload, out.body);
+    }
+    if (packet.qos == 1 && !mark && join_run(packet, topic, out)) {
+        return;
     }
     causeway::Publish publish;
     publish.epoch = epoch_;

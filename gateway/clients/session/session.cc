@@ -71,6 +71,7 @@ mqtt::DecodeOptions Session::decode_options() const {
 }
 
 void Session::on_packet(const mqtt::Packet& packet, MonoMs now, bool core_available, Effects& out) {
+    out.run.waits = false;
     if (!takes_packets()) {  // [MQTT-3.1.4-6]
         return;
     }
@@ -156,7 +157,8 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
         }
         return;
     }
-    --results_due_;
+    const std::size_t answers = commands_answered(ticket_of(token), detail);
+    results_due_ -= static_cast<std::uint32_t>(std::min<std::size_t>(results_due_, answers));
     out_of_turn_ = false;
     crowded_ = crowded_ && results_due_ > commands_max() / 2;
     if (ticket_of(token) == Ticket::kBarrier) {  // whatever became of it, the client goes on
@@ -187,7 +189,11 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
     }
     switch (ticket_of(token)) {
         case Ticket::kPublish:
-            published(what_of(token), code, out);
+            if (detail.empty()) {
+                published(what_of(token), code, out);
+            } else {
+                run_published(detail, code, out);
+            }
             break;
         case Ticket::kRelease:
             released(static_cast<std::uint16_t>(what_of(token)), code, out);

@@ -9,7 +9,8 @@
 //
 // connect.cc the beginning and the end · publish.cc what the client sends · deliver.cc what it is
 // sent · subscribe.cc its subscriptions · permissions.cc what it may no more · authenticate.cc
-// AUTH · turn.cc what waits for earlier packets. Sources: MQTT 5.0 §3, §4; MQTT 3.1.1 §3, §4.
+// AUTH · turn.cc what waits for earlier packets · runs.cc publishes in a row.
+// Sources: MQTT 5.0 §3, §4; MQTT 3.1.1 §3, §4.
 #pragma once
 
 #include <cstdint>
@@ -333,6 +334,19 @@ private:
     // Null: the client has no such QoS 2 packet under way.
     Receiving* find_receiving(std::uint16_t packet_id);
     void erase_receiving(std::uint16_t packet_id);
+
+    // runs.cc
+    // The message before it in the run has passed every check of topic and permissions for it.
+    [[nodiscard]] static bool repeats(const mqtt::Publish& packet, std::string_view topic,
+                                      const Effects::Run& run) {
+        return run.room != 0 && packet.qos == 1 && packet.retain == run.retain &&
+               topic == run.topic;
+    }
+    // Of a publish at QoS 1 whose body is in `out`. False: its set takes no runs.
+    bool join_run(const mqtt::Publish& packet, std::string_view topic, Effects& out);
+    bool begin_run(GroupId set, std::string_view topic, Effects& out);
+    // `packet_ids`: SubmitterEvents::on_result().
+    void run_published(std::string_view packet_ids, ResultCode code, Effects& out);
 
     // deliver.cc
     void handle(const mqtt::Puback& packet, Effects& out);

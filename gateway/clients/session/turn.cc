@@ -34,6 +34,9 @@ bool Session::has_its_turn(const mqtt::Packet& packet, const Submitter& core, Ef
         return true;
     }
     const auto* publish = std::get_if<mqtt::Publish>(&packet);
+    if (publish != nullptr && repeats(*publish, topic_of(*publish), out.run)) {
+        return true;
+    }
     if (publish != nullptr && extras_ &&
         !(extras_->subscribes.empty() && extras_->unsubscribes.empty())) {
         // Its message, or the reply to it, must find the subscriptions as they are to be.

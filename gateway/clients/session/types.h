@@ -61,6 +61,11 @@ enum class Ticket : std::uint8_t {
     kReadable
 };
 
+// How many commands a result is for: a range of a run has one for each packet id in its detail.
+constexpr std::size_t commands_answered(Ticket ticket, std::string_view detail) {
+    return ticket == Ticket::kPublish && !detail.empty() ? detail.size() / 2 : 1;
+}
+
 // The `what` of a publish has only so many bits. The driver may borrow those above them.
 inline constexpr unsigned kPublishTokenBits = 17;
 
@@ -138,6 +143,17 @@ struct Effects {
     };
     std::string commands;
     std::vector<Submission> submissions;
+    // The last submission, if that is a run of publishes (core/message/run.h).
+    struct Run {
+        const Submitter* core = nullptr;  // lasts as long as the loop; null: no runs are made
+        // The last packet has joined it, and another may. Only then may the driver give the same
+        // session its next packet before it performs the effects.
+        bool waits = false;
+        std::size_t room = 0;  // for so many more messages; 0: there is none
+        std::string topic;     // of its last message, as is `retain`
+        bool retain = false;
+    };
+    Run run;
     struct Acknowledged {
         AckRange range;
         bool urgent = false;
@@ -170,6 +186,8 @@ struct Effects {
         pieces.clear();
         commands.clear();
         submissions.clear();
+        run.waits = false;
+        run.room = 0;
         acknowledged.clear();
         has_unlogged = false;
         body.clear();

@@ -87,6 +87,7 @@ private:
     Window window_;  // Empty until kGo.
     Schedule schedule_;
     std::uint64_t planned_ = 0;  // Messages of the schedule that were due at the last look.
+    std::uint64_t nap_ns_ = 0;   // Until the next look, at least.
     bool publishing_ = false;
 };
 

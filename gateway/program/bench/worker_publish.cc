@@ -9,6 +9,9 @@ namespace {
 
 // The shortest sleep of the open loop: what comes due within it goes out together.
 constexpr std::uint64_t kNapNs = 50'000;
+// The longest. While no publisher has room, acknowledgements let the messages go, and a generator
+// that keeps looking takes the processor from the broker.
+constexpr std::uint64_t kRestNs = 1'000'000;
 
 std::uint64_t to_ns(double seconds) { return static_cast<std::uint64_t>(seconds * kSecondNs); }
 
@@ -77,12 +80,15 @@ void Worker::publish_due() {
     const std::uint64_t before = planned_;
     planned_ = schedule_.count_by(std::min(now_ns, window_.end_ns - 1));
     const std::uint64_t turns = std::min<std::uint64_t>(planned_ - before, count);
+    const std::uint64_t sent_before = outcome_.counters.sent;
     for (std::uint64_t k = before; k < before + turns; ++k) {
         pump_planned(static_cast<std::uint32_t>(k % count), now_ns);
     }
+    const bool stuck = turns != 0 && outcome_.counters.sent == sent_before;
+    nap_ns_ = stuck ? std::clamp(2 * nap_ns_, kNapNs, kRestNs) : kNapNs;
     const std::uint64_t next_ns = schedule_.due_ns(planned_);
     if (next_ns < window_.end_ns) {
-        due_timer_.start_at(std::max(next_ns, now_ns + kNapNs));
+        due_timer_.start_at(std::max(next_ns, now_ns + nap_ns_));
     }
 }
 

@@ -6,6 +6,7 @@
 
 #include "core/message/body.h"
 #include "test/cluster/sets/core_world.h"
+#include "test/core/message/runs.h"
 
 namespace causeway::node {
 namespace {
@@ -298,6 +299,23 @@ TEST_F(CoreTest, WhatQoS0LeavesInTheLogHasItsPlaceAmongTheCommands) {
     run(10);
     EXPECT_THAT(applied_, ::testing::ElementsAre(CommandKind::kPublish, CommandKind::kClose,
                                                  CommandKind::kPublish));
+}
+
+TEST_F(CoreTest, OnALowDiskEachMessageOfARunIsRefusedByItself) {
+    lead_the_set();
+    ping(2, 0);
+    run(2 * kSecondMs);
+    attach();
+    const std::string messages = run_messages({"", "b", ""});
+    std::string frames;
+    add(PublishRun{1, "c", true, "a", {}, {}, {}, {}, messages}, frames);
+    lane->view().disk_low = true;
+    applied_.clear();
+    send(frames);
+    run(10);
+    EXPECT_EQ(applied_, std::vector(3, CommandKind::kRefused));
+    EXPECT_EQ(state_->machine().stream_position(stream_), 3U);
+    EXPECT_EQ(lane->find_set(kSet)->counters().refused_disk, 3U);
 }
 
 // However many items wait for the rules: what a gateway asks for because of the entry that made

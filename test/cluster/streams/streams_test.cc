@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "test/core/message/runs.h"
+
 namespace causeway::node {
 namespace {
 
@@ -18,12 +20,16 @@ using ::testing::IsEmpty;
 constexpr GroupId kSet{1};
 constexpr NodeId kFirst{1};
 constexpr NodeId kSecond{2};
+constexpr std::uint64_t kRunToken = 99;
 
 class Events final : public SubmitterEvents {
 public:
-    void on_result(const CommandTag& tag, ResultCode code, std::string_view) override {
+    void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) override {
         log.push_back("result " + std::to_string(tag.token) + " " +
                       std::to_string(static_cast<int>(code)));
+        for (ByteReader in(tag.token == kRunToken ? detail : ""); !in.at_end();) {
+            log.back() += " #" + std::to_string(in.u16());
+        }
     }
     void on_result_lost(const CommandTag& tag, bool sent) override {
         log.push_back((sent ? "lost " : "never sent ") + std::to_string(tag.token));
@@ -236,6 +242,91 @@ TEST_F(StreamsTest, SendsAgainInOrderToTheNextLeaderOnlyWhatItHasNotApplied) {
     tell(news(attach.attachment, 15, {1, 2, 3, 4}));
     EXPECT_THAT(events.take(),
                 ElementsAre("result 1 0", "result 2 0", "result 3 0", "result 4 0", "room"));
+}
+
+class StreamsWithRuns : public StreamsTest {
+protected:
+    StreamsWithRuns() {
+        options.window_commands = 8;
+        make();
+        tell(LeaderIs{kSet, kFirst, Term(1)});
+        current = attachment();
+        tell(wire::StreamOpened{kSet, 0, current, 7, Index(10)});
+        sent.clear();
+    }
+    void submit_run_of_four() {
+        const std::string messages = run_messages({"", "", "", ""});
+        std::string command;
+        encode(CommandHeader{}, PublishRun{1, "c", true, "a/b", {}, {}, {}, {}, messages}, command);
+        streams->submit("a/b", command, CommandTag{1, 1, kRunToken});
+    }
+    void answer(std::uint64_t seq, std::uint64_t count, ResultCode code = ResultCode::kOk) {
+        auto outputs = std::make_shared<StreamOutputs>();
+        outputs->level = kLevelOfRuns;
+        set_range(outputs->results.emplace_back(CommandResult{seq, code, {}}), count);
+        tell(LocalNews{kSet, current, Index(11), outputs});
+    }
+    void go_to_second(std::uint64_t applied) {
+        tell(LeaderIs{kSet, kSecond, Term(2)});
+        current = attachment();
+        sent.clear();
+        tell(wire::Welcome{kSet, 0, current, applied});
+    }
+    wire::Attachment current = 0;
+};
+
+TEST_F(StreamsWithRuns, TheyBeginWhenTheSetHasToldItsLevelAndKeepToTheWindow) {
+    submit(1);
+    EXPECT_EQ(streams->run_messages_max(kSet), 0U);
+    answer(1, 1);
+    EXPECT_EQ(streams->run_messages_max(kSet), 8U);
+    submit_run_of_four();
+    EXPECT_EQ(streams->run_messages_max(kSet), 4U);
+    submit_run_of_four();
+    EXPECT_FALSE(streams->has_room(kSet));
+    EXPECT_EQ(streams->run_messages_max(kSet), 1U);
+    events.log.clear();
+    tell(wire::StreamRefused{kSet, 0, current, wire::StreamRefused::Reason::kDead, {}});
+    EXPECT_THAT(events.take(), ::testing::Contains("never sent 99").Times(8));
+    EXPECT_EQ(streams->run_messages_max(kSet), 0U);
+}
+
+TEST_F(StreamsWithRuns, EachMessageHasANumberAndRangesNameTheirPacketIds) {
+    submit(1);
+    submit_run_of_four();
+    submit_unlogged();
+    submit(2);
+    streams->flush();
+    EXPECT_THAT(numbers(0), ElementsAre(1, 2, 6));
+    EXPECT_THAT(places(0), ElementsAre(6));
+    answer(1, 1);
+    answer(2, 1);
+    answer(3, 3, ResultCode::kQuotaExceeded);
+    answer(6, 1);
+    EXPECT_THAT(events.take(),
+                ElementsAre("result 1 0", "result 99 0 #1", "result 99 6 #2 #3 #4", "result 2 0"));
+}
+
+TEST_F(StreamsWithRuns, OneThatWasAppliedInPartIsSentAgainAsAWhole) {
+    submit_run_of_four();
+    submit(2);
+    streams->flush();
+    answer(1, 1);
+    go_to_second(2);
+    EXPECT_THAT(numbers(0), ElementsAre(1, 5));
+    answer(2, 1);  // from the ring
+    answer(1, 2);  // of the duplicates
+    answer(3, 2);
+    EXPECT_THAT(events.take(),
+                ElementsAre("result 99 0 #1", "result 99 0 #2", "result 99 0 #3 #4"));
+}
+
+TEST_F(StreamsWithRuns, OneThatWasAppliedIsNotSentAgain) {
+    submit_run_of_four();
+    submit(2);
+    streams->flush();
+    go_to_second(4);
+    EXPECT_THAT(numbers(0), ElementsAre(5));
 }
 
 TEST_F(StreamsTest, HearsNothingFromAnAttachmentThatANewerOneReplaced) {

@@ -97,8 +97,8 @@ inline bool same(const StreamNews& a, const StreamNews& b) {
     const StreamOutputs& y = b.outputs;
     return std::tie(a.set, a.loop, a.attachment, a.upto, a.unlogged_dropped) ==
                std::tie(b.set, b.loop, b.attachment, b.upto, b.unlogged_dropped) &&
-           std::tie(x.stream, x.time, x.dead, x.unlogged_bytes_done) ==
-               std::tie(y.stream, y.time, y.dead, y.unlogged_bytes_done) &&
+           std::tie(x.stream, x.time, x.dead, x.unlogged_bytes_done, x.level) ==
+               std::tie(y.stream, y.time, y.dead, y.unlogged_bytes_done, y.level) &&
            same_all(x.results, y.results) && same_all(x.messages, y.messages) &&
            same_all(x.deliveries, y.deliveries) && same_all(x.takeovers, y.takeovers) &&
            same_all(x.settled, y.settled);
@@ -267,6 +267,7 @@ private:
         made.time = number();
         made.unlogged_bytes_done = number();
         made.dead = coin();
+        made.level = kLevel;
         for (std::uint64_t i = random_.below(6); i > 0; --i) {
             made.results.push_back({number(), static_cast<ResultCode>(random_.below(10)),
                                     random_.chance(1, 2) ? "" : text()});

@@ -5,6 +5,7 @@
 
 #include "core/message/body.h"
 #include "core/message/peer.h"
+#include "core/message/run.h"
 #include "core/message/steer.h"
 #include "test/core/message/traced.h"
 
@@ -149,6 +150,38 @@ void Workload::publish(std::string& out) {
     command.outputs_only = command.qos == 0;
     command.outputs = routed;
     encode(header(connection.stream), command, out);
+}
+
+void Workload::run(std::string& out) {
+    const Connection connection = any_connection();
+    const std::uint64_t count = 1 + random_.below(6);
+    std::string messages;
+    std::string routed;
+    for (std::uint64_t i = 0; i < count; ++i) {
+        const std::string body = make_body("", std::string(random_.below(8), 'r'));
+        RunMessage message;
+        message.topic = random_.chance(1, 3) ? any(kTopics) : "";
+        message.body = body;
+        message.expiry_s = static_cast<std::uint32_t>(random_.below(2) * 20);
+        message.packet_id = static_cast<std::uint16_t>(1 + random_.below(6));
+        message.retain = random_.chance(1, 4);
+        message.resent = random_.chance(1, 4);
+        append_run_message(message, messages);
+        append_run_routed({random_.chance(1, 4) ? outputs() : "", 1}, routed);
+    }
+    PublishRun command;
+    command.epoch = connection.epoch;
+    command.client_id = any(kClients);
+    command.of_version_5 = random_.chance(1, 2);
+    command.topic = any(kTopics);
+    command.routed = routed;
+    command.messages = messages;
+    CommandHeader first = header(connection.stream);
+    first.behind = random_.below(4);
+    if (first.seq == seqs_[first.stream] && machine_->limits().level >= kLevelOfRuns) {
+        seqs_[first.stream] += count - 1;
+    }
+    encode(first, command, out);
 }
 
 void Workload::subscribe(std::string& out) {
@@ -391,7 +424,7 @@ std::string Workload::command() {
         {8, &Workload::receive},      {8, &Workload::queue_ack},    {4, &Workload::outbox_done},
         {4, &Workload::self_publish}, {6, &Workload::record},       {1, &Workload::refused},
         {1, &Workload::limits},       {1, &Workload::layout},       {8, &Workload::peer_items},
-        {8, &Workload::peer_acked},   {4, &Workload::steering},
+        {8, &Workload::peer_acked},   {4, &Workload::steering},     {12, &Workload::run},
     };
     unsigned total = 0;
     for (const auto& [weight, make] : kKinds) {

@@ -51,6 +51,7 @@ private:
     void open(std::string& out);
     void close(std::string& out);
     void publish(std::string& out);
+    void run(std::string& out);
     void subscribe(std::string& out);
     void unsubscribe(std::string& out);
     void acknowledge(std::string& out);

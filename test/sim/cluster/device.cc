@@ -194,9 +194,16 @@ void SimDevice::act_online() {
     }
     subscribe_wanted();
     if (!options_.topics.empty()) {
+        if (random.chance(1, 2)) {
+            burst_.emplace();
+        }
         for (std::uint64_t count = 1 + random.below(3); count > 0; --count) {
             publish();
         }
+        if (burst_ && !burst_->empty()) {
+            write_to(world_, socket_, std::move(*burst_));
+        }
+        burst_.reset();
     }
 }
 
@@ -516,7 +523,11 @@ void SimDevice::send(const mqtt::Packet& packet) {
     std::string bytes;
     CW_CHECK(mqtt::encode(packet, options_.version, bytes));
     said_at_ = world_.now();
-    write_to(world_, socket_, std::move(bytes));
+    if (burst_) {
+        burst_->append(bytes);
+    } else {
+        write_to(world_, socket_, std::move(bytes));
+    }
 }
 
 }  // namespace causeway::sim

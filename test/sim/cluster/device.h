@@ -7,6 +7,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -206,6 +207,7 @@ private:
 
     // The connection.
     SocketPtr socket_;
+    std::optional<std::string> burst_;  // packets that are gathered for one write
     bool online_ = false;
     std::uint64_t connection_ = 0;
     bool clean_ = false;  // what this CONNECT asked for

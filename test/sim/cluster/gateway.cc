@@ -29,6 +29,7 @@ SimGateway::SimGateway(World& world, GatewayHost& host, const node::StreamsOptio
           host.now_ms()),
       limits_(limits),
       random_(random) {
+    effects_.run.core = &streams_;
     host_.soon(world_.random.below(kTick), [this] { tick(); });
 }
 
@@ -224,6 +225,11 @@ void SimGateway::take_packets(Connection& connection) {
         const bool available =
             connect == nullptr || streams_.available(streams_.home(connect->client_id));
         connection.session.on_packet(decoded.packet, host_.now_ms(), available, effects_);
+        if (!effects_.run.waits) {
+            perform(connection);
+        }
+    }
+    if (effects_.run.waits) {
         perform(connection);
     }
     if (connection.socket && taken < bytes.size()) {

@@ -4,6 +4,8 @@
 #include <utility>
 #include <variant>
 
+#include "core/message/run.h"
+
 namespace causeway::session::test {
 namespace {
 
@@ -21,6 +23,15 @@ std::string joined(const Effects& effects) {
         at = piece.at;
     }
     return out.append(effects.bytes, at);
+}
+
+std::string packet_ids_of(const PublishRun& run) {
+    std::string packet_ids;
+    ByteReader in(run.messages);
+    for (RunMessage message; next_run_message(in, message);) {
+        ByteWriter(packet_ids).u16(message.packet_id);
+    }
+    return packet_ids;
 }
 
 }  // namespace
@@ -56,6 +67,11 @@ void Device::take_kept() {
         }
         taken += decoded.consumed;
         session.on_packet(decoded.packet, now, core_available, effects_);
+        if (!effects_.run.waits) {
+            settle();
+        }
+    }
+    if (effects_.run.waits) {
         settle();
     }
     kept.erase(0, taken);
@@ -101,6 +117,18 @@ void Device::answer(ResultCode code, std::string_view detail) {
         asked.pop_front();
     }
     session.on_result(command.token, code, detail, effects_);
+    settle();
+    take_kept();
+}
+
+void Device::answer_range(std::size_t count, ResultCode code) {
+    Asked& run = asked.front();
+    const std::uint64_t token = run.token;
+    const std::string packet_ids = run.packet_ids.substr(0, 2 * count);
+    if (run.packet_ids.erase(0, packet_ids.size()).empty()) {
+        asked.pop_front();
+    }
+    session.on_result(token, code, packet_ids, effects_);
     settle();
     take_kept();
 }
@@ -264,6 +292,9 @@ void Device::settle() {
         ByteReader in(command.bytes);
         CW_CHECK(decode_header(in, command.header));
         CW_CHECK(!was_over || command.kind() == CommandKind::kClose, "a command after the end");
+        if (command.kind() == CommandKind::kRun) {
+            command.packet_ids = packet_ids_of(command.as<PublishRun>());
+        }
         asked.push_back(std::move(command));
     }
     if (effects_.has_unlogged) {

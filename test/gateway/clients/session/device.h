@@ -32,6 +32,7 @@ struct Asked {
     std::string topic;  // the key, when it is one
     std::string bytes;
     CommandHeader header;
+    std::string packet_ids{};  // of a run's messages without an answer
 
     [[nodiscard]] CommandKind kind() const { return header.kind; }
     // The command; its views live as long as this.
@@ -70,6 +71,8 @@ public:
     // --- the core -----------------------------------------------------------------------------
     // Answers the oldest command.
     void answer(ResultCode code = ResultCode::kOk, std::string_view detail = {});
+    // Answers the next messages of the oldest command, which is a run.
+    void answer_range(std::size_t count, ResultCode code);
     void answer_open(const OpenAnswer& answer);
     void deliver(std::string_view topic, std::uint8_t qos, std::uint64_t n = 0,
                  std::string_view payload = "x");

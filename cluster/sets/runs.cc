@@ -1,0 +1,35 @@
+#include "cluster/sets/runs.h"
+
+namespace causeway::node {
+
+std::size_t RunRouter::route_part(SetMs now, std::string& outputs) {
+    const std::string_view messages = reader_.rest();
+    std::size_t count = 0;
+    std::size_t noted = 0;  // in routed_
+    routed_.clear();
+    while (routed_.size() < kRunBytesMax && reader_.next()) {
+        const Publish& publish = reader_.publish();
+        if (count++ == 0) {
+            header_ = reader_.header();
+            part_.topic = publish.topic;
+        }
+        interested_ = reader_.repeats_topic() ? interested_ : router_.interested(publish.topic);
+        if (!interested_) {
+            continue;
+        }
+        while (++noted < count) {
+            append_run_routed({}, routed_);
+        }
+        outputs.clear();
+        const std::uint64_t rule_version = router_.route(publish, now, outputs);
+        append_run_routed({outputs, rule_version}, routed_);
+    }
+    part_.epoch = run_.epoch;
+    part_.client_id = run_.client_id;
+    part_.of_version_5 = run_.of_version_5;
+    part_.routed = routed_;
+    part_.messages = messages.substr(0, messages.size() - reader_.rest().size());
+    return count;
+}
+
+}  // namespace causeway::node

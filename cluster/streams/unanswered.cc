@@ -1,0 +1,159 @@
+#include "cluster/streams/unanswered.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/message/command_parts.h"
+#include "core/message/run.h"
+
+namespace causeway::node {
+
+std::string kept_bytes(std::string_view command) {
+    ByteReader in(command);
+    CommandHeader header;
+    CW_CHECK(decode_header(in, header));
+    std::string kept;
+    kept.reserve(1 + in.rest().size());
+    kept.push_back(static_cast<char>(header.kind));
+    kept.append(in.rest());
+    return kept;
+}
+
+void Unanswered::add(std::string command, const CommandTag& tag) {
+    const auto behind = static_cast<std::uint32_t>(waiting_.size());
+    if (static_cast<CommandKind>(command.front()) == CommandKind::kRun) {
+        ByteReader fields(std::string_view(command).substr(1));
+        PublishRun run;
+        CW_CHECK(decode(fields, run));
+        ByteReader messages(run.messages);
+        std::uint16_t place = 0;
+        for (RunMessage message; next_run_message(messages, message); ++place) {
+            waiting_.push_back(Waiting{tag, behind, message.packet_id, place, {}});
+        }
+        CW_CHECK(place != 0);
+    } else {
+        waiting_.push_back(Waiting{tag, behind, 0, 0, {}});
+    }
+    unsent_ += waiting_.size() - behind;
+    bytes_ += command.size();
+    waiting_.back().command = std::move(command);
+}
+
+const Unanswered::Waiting* Unanswered::find(const CommandTag& tag) const {
+    const auto found = std::find_if(waiting_.begin(), waiting_.end(),
+                                    [&tag](const Waiting& one) { return one.tag == tag; });
+    return found == waiting_.end() ? nullptr : &*found;
+}
+
+bool Unanswered::withdraw(const CommandTag& tag, bool keep_numbers) {
+    const auto found = std::find_if(waiting_.begin(), waiting_.end(),
+                                    [&tag](const Waiting& one) { return one.tag == tag; });
+    bytes_ -= found->command.size();
+    const bool never = first_ + static_cast<std::uint64_t>(found - waiting_.begin()) > sent_;
+    if (never && !keep_numbers) {
+        waiting_.erase(found);
+        --unsent_;
+        return true;
+    }
+    // Whoever has it may perform it. Whoever is sent it from now on refuses it: numbers are applied
+    // once, so it is one or the other.
+    found->command = kept_form(Refused{ResultCode::kStale});
+    found->tag = never ? CommandTag{} : found->tag;
+    bytes_ += found->command.size();
+    return never;
+}
+
+void Unanswered::encode_unsent(StreamId stream, std::size_t bytes_max, std::string& frames) {
+    std::size_t at = waiting_.size() - unsent_;
+    auto next = waiting_.begin() + static_cast<std::ptrdiff_t>(at);
+    for (; next != waiting_.end() && frames.size() < bytes_max; ++next, ++at) {
+        const Waiting& one = *next;
+        if (one.command.empty()) {
+            continue;
+        }
+        // A run goes as a whole, also if a leader has cut it and applied its beginning.
+        const auto kind = static_cast<CommandKind>(one.command.front());
+        frame_in_place(frames, [&](std::string& out) {
+            encode_header({kind, stream, first_ + at - one.place, one.behind}, out);
+            out.append(one.command, 1);
+        });
+    }
+    sent_ = std::max(sent_, first_ + at - 1);
+    unsent_ = waiting_.size() - at;
+}
+
+void Unanswered::send_again(std::uint64_t applied) {
+    const std::uint64_t done = applied >= first_ ? applied - first_ + 1 : 0;
+    unsent_ = waiting_.size() - std::min<std::uint64_t>(done, waiting_.size());
+}
+
+Unanswered::Waiting Unanswered::pop() {
+    Waiting front = std::move(waiting_.front());
+    waiting_.pop_front();
+    unsent_ = std::min(unsent_, waiting_.size());
+    bytes_ -= front.command.size();
+    ++first_;
+    return front;
+}
+
+void Unanswered::pop_range(std::uint64_t count, std::string& packet_ids) {
+    for (bool is_last = false; count != 0 && !is_last; --count) {
+        const Waiting& front = waiting_.front();
+        packet_ids.push_back(static_cast<char>(front.packet_id));
+        packet_ids.push_back(static_cast<char>(front.packet_id >> 8U));
+        is_last = !front.command.empty();
+        bytes_ -= front.command.size();
+        waiting_.pop_front();
+        ++first_;
+    }
+    unsent_ = std::min(unsent_, waiting_.size());
+}
+
+// --- QoS 0 -------------------------------------------------------------------------------------
+
+void Uncredited::add(const Publish& publish, std::uint64_t before) {
+    CommandHeader place;
+    place.seq = before;
+    bytes_ += frame_in_place(frames_, [&](std::string& out) { encode(place, publish, out); });
+}
+
+std::string Uncredited::take(std::uint64_t unsent, bool all, MonoMs now) {
+    std::string later;
+    if (!all) {
+        ByteReader left(frames_);
+        ByteReader ahead = left;
+        std::string_view command;
+        while (next_frame(ahead, command) && number_of(command) <= unsent) {
+            left = ahead;
+        }
+        later = left.rest();
+        frames_.resize(frames_.size() - later.size());
+    }
+    if (!frames_.empty() && probe_ == 0) {
+        probe_ = bytes_;
+        probe_at_ = now;
+    }
+    return std::exchange(frames_, std::move(later));
+}
+
+void Uncredited::credit(std::size_t bytes, MonoMs now) {
+    constexpr MonoMs kSlowMs = 200;  // halves the window
+    constexpr MonoMs kFastMs = 100;  // doubles it, up to the configured one
+    constexpr std::size_t kWindowMin = 4096;
+    bytes_ -= std::min(bytes_, bytes);
+    if (probe_ == 0) {
+        return;
+    }
+    probe_ -= std::min(probe_, bytes);
+    if (probe_ != 0) {
+        return;
+    }
+    if (now - probe_at_ > kSlowMs) {
+        window_ = std::max(window_ / 2, kWindowMin);
+    } else if (now - probe_at_ < kFastMs) {
+        window_ = std::min(window_ * 2, window_max_);
+    }
+}
+
+}  // namespace causeway::node

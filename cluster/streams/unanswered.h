@@ -1,0 +1,96 @@
+// What one stream has under way: its numbered commands until they are answered, and its QoS 0 until
+// it is credited. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <string_view>
+
+#include "core/base/time.h"
+#include "core/message/submitter.h"
+
+namespace causeway::node {
+
+// An encoded command as it waits: kind and fields, without stream and number.
+[[nodiscard]] std::string kept_bytes(std::string_view command);
+template <typename Command>
+[[nodiscard]] std::string kept_form(const Command& command) {
+    std::string encoded;
+    encode(CommandHeader{}, command, encoded);
+    return kept_bytes(encoded);
+}
+
+// The commands, in the order of their numbers. Each message of a run has a number.
+class Unanswered {
+public:
+    struct Waiting {
+        CommandTag tag;
+        std::uint32_t behind = 0;     // how many waited when it came: CommandHeader::behind
+        std::uint16_t packet_id = 0;  // 0: it is of no run
+        std::uint16_t place = 0;      // in its run
+        // As kept_bytes() gives it. Of a run only the last has it, so that it is there until all of
+        // them are answered.
+        std::string command;
+    };
+
+    void add(std::string command, const CommandTag& tag);
+    // Null: it has had its result.
+    [[nodiscard]] const Waiting* find(const CommandTag& tag) const;
+    // Effect: the command, which is no run, is taken out or replaced by a refusal. With
+    // `keep_numbers` it is never taken out. True: it was never sent.
+    bool withdraw(const CommandTag& tag, bool keep_numbers);
+
+    // Effect: appends frames of what is not sent yet, until they have `bytes_max`.
+    void encode_unsent(StreamId stream, std::size_t bytes_max, std::string& frames);
+    // Effect: what has a higher number than `applied` is not sent yet.
+    void send_again(std::uint64_t applied = 0);
+
+    // Both take off the front: one command, or up to `count` messages of one run. The packet ids of
+    // those are appended, as a u16 each.
+    Waiting pop();
+    void pop_range(std::uint64_t count, std::string& packet_ids);
+
+    [[nodiscard]] const std::deque<Waiting>& waiting() const { return waiting_; }
+    [[nodiscard]] std::size_t bytes() const { return bytes_; }
+    [[nodiscard]] std::size_t unsent() const { return unsent_; }
+    // The number of the first that waits, that of the next to come, and the highest ever sent.
+    [[nodiscard]] std::uint64_t first() const { return first_; }
+    [[nodiscard]] std::uint64_t next() const { return first_ + waiting_.size(); }
+    [[nodiscard]] std::uint64_t sent() const { return sent_; }
+
+private:
+    std::deque<Waiting> waiting_;
+    std::uint64_t first_ = 1;
+    std::uint64_t sent_ = 0;
+    std::size_t unsent_ = 0;  // at the end of waiting_
+    std::size_t bytes_ = 0;
+};
+
+// QoS 0 publishes. Their bytes say nothing of the deliveries that they will become, so the window
+// follows how long they take.
+class Uncredited {
+public:
+    explicit Uncredited(std::size_t window_max = 0)
+        : window_max_(window_max), window_(window_max) {}
+
+    // `before`: the number of the command that it comes in front of.
+    void add(const Publish& publish, std::uint64_t before);
+    // Effect: takes out the frames that come in front of the command `unsent`, or `all`.
+    [[nodiscard]] std::string take(std::uint64_t unsent, bool all, MonoMs now);
+    void credit(std::size_t bytes, MonoMs now);
+
+    [[nodiscard]] bool has_unsent() const { return !frames_.empty(); }
+    [[nodiscard]] bool has_room() const { return bytes_ < window_; }
+
+private:
+    std::size_t window_max_;
+    std::size_t window_;
+    std::string frames_;
+    std::size_t bytes_ = 0;  // sent and not credited, and frames_
+    std::size_t probe_ = 0;  // to be credited until the probe is back; 0: none
+    MonoMs probe_at_ = 0;
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,110 @@
+// The publishes of a gateway's stream, alone and in runs, and their order behind a refusal.
+#include <utility>
+
+#include "core/base/seeded_bug.h"
+#include "core/message/run.h"
+#include "core/state/machine_parts.h"
+#include "core/state/steps.h"
+
+namespace causeway::state {
+
+// Each message is admitted and performed as a command of its own would be. What is applied for the
+// first time shares no range with what is not, since a gateway skips a range that it has had.
+bool Machine::Parts::apply_run(const CommandHeader& header, ByteReader in) {
+    PublishRun run;
+    if (!decode(in, run)) {
+        return false;
+    }
+    Stream* stream = streams.find(header.stream);  // no publish moves it
+    CommandResult range;
+    std::uint64_t count = 0;
+    bool range_is_new = false;
+    const auto end_range = [&] {
+        set_range(range, std::exchange(count, 0));
+        context.out->stream(header.stream).results.push_back(std::exchange(range, {}));
+    };
+    Publisher::Known known;
+    for (RunReader reader(header, run); reader.next(); ++count) {
+        const std::uint64_t seq = reader.header().seq;
+        ResultCode code = stream == nullptr ? ResultCode::kDead : streams.admit(*stream, seq);
+        const bool is_new = code == ResultCode::kOk;
+        if (!reader.repeats_topic()) {
+            known.owns_topic.reset();
+        }
+        if (is_new) {
+            std::uint64_t refused_of = 0;
+            code = publish_in_order(reader.header(), reader.publish(), *stream, known, refused_of);
+            streams.applied(*stream, seq, code, refused_of);
+        } else if (code == ResultCode::kDuplicate) {
+            code = Streams::earlier_result(*stream, seq);
+        }
+        const bool alike = code == range.code || CAUSEWAY_BUG(kRunAnsweredAsItsFirst);
+        if (count != 0 && !(alike && is_new == range_is_new)) {
+            end_range();
+        }
+        if (count == 0) {
+            range.seq = seq;
+            range.code = code;
+            range_is_new = is_new;
+        }
+    }
+    if (count == 0) {
+        return false;
+    }
+    end_range();
+    return true;
+}
+
+// INV-refusal-order: a publish behind a refused one is refused too, unless the gateway knew of the
+// refusal: the client may have lost its answer, and would send both again in an order that nobody
+// has seen. `refused_of`: whose publish was refused for a reason of its own.
+CommandResult Machine::Parts::perform_in_order(const CommandHeader& header, ByteReader& in,
+                                               const Stream& stream, std::uint64_t& refused_of) {
+    CommandResult result;
+    if (header.kind == CommandKind::kPublish) {
+        result.code = with<Publish>(in, [&](const Publish& publish) {
+            Publisher::Known known;
+            return publish_in_order(header, publish, stream, known, refused_of);
+        });
+        return result;
+    }
+    ByteReader again = in;
+    result = perform(header, in);
+    if (Refused refused; header.kind == CommandKind::kRefused &&
+                         result.code == ResultCode::kQuotaExceeded && decode(again, refused)) {
+        refused_of = refused.publisher;
+        refusals.refused(refused.mark);
+    }
+    return result;
+}
+
+ResultCode Machine::Parts::publish_in_order(const CommandHeader& header, const Publish& publish,
+                                            const Stream& stream, Publisher::Known& known,
+                                            std::uint64_t& refused_of) {
+    const bool follows = header.behind != 0 && !stream.not_ok.empty() && publish.epoch != 0 &&
+                         !CAUSEWAY_BUG(kAcceptBehindRefused) &&
+                         Streams::follows_refusal(stream, header, publisher_of(publish));
+    const bool for_order = follows || (publish.resent && refusals.is_overtaken(mark_of(publish)));
+    const std::uint16_t packet_id = publish.qos == 2 ? publish.packet_id : std::uint16_t{0};
+    const ResultCode code =
+        for_order ? publisher.refuse({ResultCode::kQuotaExceeded, publish.epoch, packet_id},
+                                     header.stream)
+                  : publisher.publish(publish, header.stream, known);
+    if (code == ResultCode::kQuotaExceeded) {
+        refused_of = for_order ? 0 : publisher_of(publish);
+        refusals.refused(mark_of(publish));
+    } else if (!refusals.empty() &&
+               (code == ResultCode::kOk || code == ResultCode::kNoSubscribers)) {
+        refusals.accepted(publish);
+    }
+    if (!for_order) {
+        publish_wills();
+    } else if (code == ResultCode::kOk) {
+        steps::repeated(context, publish.body);
+    } else {
+        steps::refused(context, publish.body, "it would be out of order with a refused publish");
+    }
+    return code;
+}
+
+}  // namespace causeway::state
