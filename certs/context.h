@@ -90,27 +90,9 @@ Result<std::shared_ptr<SslContext>> make_client_context(const ClientTlsConfig& c
 // Effect: TLS 1.3 only, without tickets. Both sides verify, and a node that connects must be good
 // for a server, too: no device's certificate is. Who it is must be looked at in its CN.
 Result<PeerContexts> make_peer_contexts(const PeerTlsConfig& config);
-// Whether a session of an earlier server context would be let in by this one: its certificate, and
-// those above it, are of a CA that is trusted and on no revocation list. Dates are not looked at
-// again, nor signatures but where only they tell of whom a certificate is. True for a session
-// without a certificate. A session that was resumed and whose certificate is not directly of a
-// trusted CA is not: what was between them is not known any more. True for a session of this very
-// context. `leaf`, `chain` and `made_by` are what io::TlsSession::shown() says. About 1 us; any
-// thread that may use the session.
-bool still_trusted(SslContext* context, x509_st* leaf, const stack_st_X509* chain,
-                   const SslContext* made_by);
-// The certificate that a session's peer has shown is past its date. A resumed session may have
-// one. False without a certificate.
-bool certificate_expired(const x509_st* leaf);
-// When that date is, in seconds since 1970; 0 without a certificate.
-std::uint64_t certificate_end_s(const x509_st* leaf);
 // The certificate of the session's peer, also if the handshake failed over it; null: none. It lives
 // as long as the session.
 const x509_st* shown_certificate(const ssl_st* session);
-// Effect: the context takes no ticket any more that holds this certificate of a session's peer:
-// who has another by now is asked for it. None without a certificate. Remembers about 1,000; any
-// thread.
-void stop_resuming(SslContext* context, const x509_st* certificate);
 
 // Keys of session tickets: who has the same ones resumes each other's sessions.
 struct TicketKeys {

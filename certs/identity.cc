@@ -277,15 +277,6 @@ Result<> show_by_name(SSL_CTX* context, const Shown& shown, const std::string& p
     return {};
 }
 
-bool certificate_expired(const x509_st* leaf) {
-    return leaf != nullptr && X509_cmp_current_time(X509_get0_notAfter(leaf)) < 0;
-}
-
-std::uint64_t certificate_end_s(const x509_st* leaf) {
-    const std::int64_t end = leaf == nullptr ? 0 : seconds_of(X509_get0_notAfter(leaf));
-    return static_cast<std::uint64_t>(std::max<std::int64_t>(end, 0));
-}
-
 TicketKeys random_ticket_keys() {
     TicketKeys keys;
     CW_CHECK(RAND_bytes(keys.bytes, sizeof(keys.bytes)) == 1);

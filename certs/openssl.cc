@@ -8,6 +8,7 @@
 #include <ctime>
 
 #include "certs/files.h"
+#include "core/base/check.h"
 
 namespace causeway::certs {
 namespace {
@@ -126,6 +127,12 @@ std::string serial_text(const ASN1_INTEGER* serial) {
         text += kDigits[bytes[i] & 15];
     }
     return text;
+}
+
+Fingerprint fingerprint_of(const X509* certificate) {
+    Fingerprint fingerprint{};
+    CW_CHECK(X509_digest(certificate, EVP_sha256(), fingerprint.data(), nullptr) == 1);
+    return fingerprint;
 }
 
 std::string serial_of(const X509* certificate) {

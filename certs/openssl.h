@@ -7,6 +7,7 @@
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -48,6 +49,9 @@ std::string to_pem(X509_CRL* crl);
 // Lower-case hexadecimal digits, an even number of them.
 std::string serial_of(const X509* certificate);
 std::string serial_text(const ASN1_INTEGER* serial);
+// SHA-256 of the whole certificate.
+using Fingerprint = std::array<unsigned char, 32>;
+Fingerprint fingerprint_of(const X509* certificate);
 // The one CN of a name; empty: none, several, or one with a zero byte.
 std::string common_name_of(const X509_NAME* name);
 // Seconds since 1970.

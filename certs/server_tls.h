@@ -39,7 +39,7 @@ public:
     enum class Change : std::uint8_t {
         kNone,
         kContext,  // for new connections
-        kTrust,    // ... and sessions under way must be looked at: still_trusted()
+        kTrust,    // ... and sessions under way must be looked at: see ClientCertificate
     };
     // Effect: looks at the files' dates and sizes and, if they are others or `always`, makes
     // context() anew. Where a certificate of our own is not good or has ended, the one before it

@@ -18,7 +18,6 @@
 #include "certs/openssl.h"
 #include "certs/trust.h"
 #include "core/base/check.h"
-#include "core/base/hash.h"
 
 namespace causeway::certs {
 namespace {
@@ -71,13 +70,11 @@ int on_ticket_key(SSL* ssl, unsigned char* name, unsigned char* iv, EVP_CIPHER_C
 
 std::int64_t now_s(const ContextExtra& extra) { return std::time(nullptr) + extra.ahead_s; }
 
-// Not 0. A signature is of one certificate.
-std::uint64_t hash_of(const X509* certificate) {
-    const ASN1_BIT_STRING* signature = nullptr;
-    X509_get0_signature(&signature, nullptr, certificate);
-    return hash64({reinterpret_cast<const char*>(ASN1_STRING_get0_data(signature)),
-                   static_cast<std::size_t>(ASN1_STRING_length(signature))}) |
-           1;
+// Not 0.
+std::uint64_t hash_of(const Fingerprint& fingerprint) {
+    std::uint64_t hash = 0;
+    std::memcpy(&hash, fingerprint.data(), sizeof(hash));
+    return hash | 1;
 }
 
 std::atomic<std::uint64_t>& place_of(ContextExtra& extra, std::uint64_t hash) {
@@ -113,7 +110,7 @@ bool may_resume(SSL_SESSION* session, ContextExtra& extra) {
     if (certificate == nullptr) {
         return true;
     }
-    const std::uint64_t hash = hash_of(certificate);
+    const std::uint64_t hash = hash_of(fingerprint_of(certificate));
     return seconds_of(X509_get0_notAfter(certificate)) > now &&
            place_of(extra, hash).load(std::memory_order_relaxed) != hash;
 }
@@ -177,9 +174,8 @@ void limit_resumption(SslContext* context) {
     SSL_CTX_set_session_ticket_cb(context, on_new_ticket, on_ticket, extra);
 }
 
-void stop_resuming(SslContext* context, const x509_st* certificate) {
-    ContextExtra* extra = extra_of(context);
-    if (certificate != nullptr && extra != nullptr) {
+void refuse_tickets_of(SslContext* context, const Fingerprint& certificate) {
+    if (ContextExtra* extra = extra_of(context)) {
         const std::uint64_t hash = hash_of(certificate);
         place_of(*extra, hash).store(hash, std::memory_order_relaxed);
     }

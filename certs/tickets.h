@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "certs/context.h"
+#include "certs/openssl.h"
 #include "core/base/result.h"
 
 namespace causeway::certs {
@@ -22,5 +23,7 @@ TicketKeys derive_ticket_keys(std::string_view secret, std::string_view purpose)
 // a full handshake. A session that bears other data (SSL_SESSION_set1_ticket_appdata) is not
 // resumed.
 void limit_resumption(SslContext* context);
+// See ClientCertificate::stop_resuming().
+void refuse_tickets_of(SslContext* context, const Fingerprint& certificate);
 
 }  // namespace causeway::certs

@@ -28,16 +28,6 @@ bool names_another_key(const X509_CRL* crl, X509* certificate) {
     return another;
 }
 
-bool revoked(const std::vector<CrlPtr>& crls, X509* certificate) {
-    return std::any_of(crls.begin(), crls.end(), [&](const CrlPtr& crl) {
-        X509_REVOKED* entry = nullptr;
-        return X509_NAME_cmp(X509_CRL_get_issuer(crl.get()), X509_get_issuer_name(certificate)) ==
-                   0 &&
-               X509_CRL_get0_by_cert(crl.get(), &entry, certificate) == 1 &&
-               !names_another_key(crl.get(), certificate);
-    });
-}
-
 bool has_signed(X509* issuer, X509* certificate) {
     const bool signed_it = X509_check_issued(issuer, certificate) == X509_V_OK &&
                            X509_verify(certificate, X509_get0_pubkey(issuer)) == 1;
@@ -86,6 +76,7 @@ std::int64_t listed_until(const std::vector<CrlPtr>& crls, X509* authority,
 Trusted standing_alone(CertificatePtr certificate, const std::vector<CrlPtr>& crls) {
     Trusted one;
     X509* raw = certificate.get();
+    one.fingerprint = fingerprint_of(raw);
     one.root = (X509_get_extension_flags(raw) & EXFLAG_SS) != 0;
     one.listed_until_s = listed_until(crls, raw);
     // Nobody vouches for a device's certificate but its CA.
@@ -331,38 +322,28 @@ const x509_st* shown_certificate(const ssl_st* session) {
                             : static_cast<const X509*>(SSL_get_ex_data(session, refused_index()));
 }
 
-bool still_trusted(SslContext* context, x509_st* leaf, const stack_st_X509* chain,
-                   const SslContext* made_by) {
-    const ContextExtra* extra = extra_of(context);
-    if (leaf == nullptr || made_by == context ||
-        SSL_CTX_get_verify_mode(context) == SSL_VERIFY_NONE) {
-        return true;
-    }
-    if (extra == nullptr) {
-        return false;
-    }
-    if (chain == nullptr) {  // resumed
-        return !revoked(extra->crls, leaf) &&
-               std::any_of(extra->trusted.begin(), extra->trusted.end(), [&](const Trusted& one) {
-                   // Without a key id the name may be that of a CA before it.
-                   return X509_get0_authority_key_id(leaf) == nullptr
-                              ? has_signed(one.certificate.get(), leaf)
-                              : X509_check_issued(one.certificate.get(), leaf) == X509_V_OK;
-               });
-    }
-    bool anchored = false;
-    for (int i = 0; i < sk_X509_num(chain); ++i) {
-        X509* one = sk_X509_value(chain, i);
-        if (revoked(extra->crls, one)) {
-            return false;
+bool revoked(const std::vector<CrlPtr>& crls, X509* certificate, const ASN1_INTEGER* serial) {
+    const ASN1_INTEGER* number = serial != nullptr ? serial : X509_get0_serialNumber(certificate);
+    return std::any_of(crls.begin(), crls.end(), [&](const CrlPtr& crl) {
+        X509_REVOKED* entry = nullptr;
+        return X509_NAME_cmp(X509_CRL_get_issuer(crl.get()), X509_get_issuer_name(certificate)) ==
+                   0 &&
+               X509_CRL_get0_by_serial(crl.get(), &entry, number) == 1 &&
+               !names_another_key(crl.get(), certificate);
+    });
+}
+
+const X509* trusted_issuer_of(const ContextExtra& extra, X509* certificate) {
+    // Without a key id the name may be that of a CA before it.
+    const bool has_key_id = X509_get0_authority_key_id(certificate) != nullptr;
+    for (const Trusted& one : extra.trusted) {
+        X509* authority = one.certificate.get();
+        if (has_key_id ? X509_check_issued(authority, certificate) == X509_V_OK
+                       : has_signed(authority, certificate)) {
+            return authority;
         }
-        anchored =
-            anchored || std::any_of(extra->trusted.begin(), extra->trusted.end(),
-                                    [&](const Trusted& authority) {
-                                        return X509_cmp(authority.certificate.get(), one) == 0;
-                                    });
     }
-    return anchored;
+    return nullptr;
 }
 
 void append_lists_due(SSL_CTX* context, std::int64_t now_s, std::vector<std::string>& lines) {

@@ -65,6 +65,7 @@ bool show(SSL* session, const Identity& identity);
 // One of a CA file, as the lists had it when the context was made.
 struct Trusted {
     CertificatePtr certificate;
+    Fingerprint fingerprint{};
     bool root = false;
     std::int64_t listed_until_s = 0;  // its own list should be made anew then; 0: it has none
     // The lists of those above it in the file should; 0: one is missing.
@@ -84,11 +85,18 @@ struct ContextExtra {
     std::vector<std::size_t> for_anybody;
     std::vector<TicketKeys> ticket_keys;  // see use_ticket_keys(); empty: OpenSSL has them
     std::int64_t ahead_s = 0;             // the clock that ServerTls goes by, of the system's
-    // See stop_resuming(): hashes of certificates, each at its place. One may push out another.
+    // See refuse_tickets_of(): hashes of certificates, each at its place. One may push out another.
     std::array<std::atomic<std::uint64_t>, 1024> not_resumed{};
 };
 // Of a context made here; made on first use and freed with it. Null: no memory.
 ContextExtra* extra_of(SSL_CTX* context);
+
+// Whether a list names the certificate or, if there is a `serial`, the one that has this number and
+// the same issuer.
+bool revoked(const std::vector<CrlPtr>& crls, X509* certificate,
+             const ASN1_INTEGER* serial = nullptr);
+// The trusted one that has issued a certificate that was verified before; null: none.
+const X509* trusted_issuer_of(const ContextExtra& extra, X509* certificate);
 
 struct TrustRules {
     std::string ca;                 // PEM file

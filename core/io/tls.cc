@@ -118,16 +118,15 @@ public:
         return shared;
     }
 
-    // Effect: the connection lets go of its own session. Not under TLS 1.2, and not with a client's
-    // certificate or a maximum fragment length, which the session holds. Nor with another
-    // OpenSSL than 3.0: the SSL_set_session() of later ones begins the connection anew.
+    // Effect: the connection lets go of its own session, and with it of a client's certificate. Not
+    // under TLS 1.2, and not with a maximum fragment length, which the session holds. Nor with
+    // another OpenSSL than 3.0: the SSL_set_session() of later ones begins the connection anew.
     void take_in(SSL* ssl) {
         if (OPENSSL_version_major() != 3 || OPENSSL_version_minor() != 0) {
             return;
         }
         const SSL_SESSION* own = SSL_get0_session(ssl);
         if (SSL_is_server(ssl) == 0 || SSL_version(ssl) != TLS1_3_VERSION ||
-            SSL_get0_peer_certificate(ssl) != nullptr ||
             SSL_SESSION_get_max_fragment_length(own) != TLSEXT_max_fragment_length_DISABLED) {
             return;
         }
@@ -141,6 +140,9 @@ public:
             SSL_CTX_get_ssl_method(context_.get()) == method &&
             SSL_set_SSL_CTX(ssl, context_.get()) != nullptr) {
             SSL_set_session(ssl, session);
+            while (X509* one = sk_X509_pop(SSL_get0_verified_chain(ssl))) {
+                X509_free(one);
+            }
         }
     }
 
@@ -382,7 +384,7 @@ bool TlsSession::handshake(std::string& out) {
         }
         end_psk();
         hand_over();
-        if (own_ == nullptr) {
+        if (own_ == nullptr && SSL_get0_peer_certificate(ssl_) == nullptr) {
             OpenConnections::of_this_thread().take_in(ssl_);
         }
         ERR_clear_error();
@@ -554,6 +556,16 @@ TlsSession::Shown TlsSession::shown() const {
     return certificate == nullptr
                ? Shown{}
                : Shown{certificate, SSL_get0_verified_chain(ssl_), SSL_get_SSL_CTX(ssl_)};
+}
+
+void TlsSession::drop_certificate() {
+    if (own_ != nullptr) {
+        own_->certificate.reset();
+        own_->chain.reset();
+        own_->context.reset();
+    } else if (can_write() && SSL_get0_peer_certificate(ssl_) != nullptr) {
+        OpenConnections::of_this_thread().take_in(ssl_);
+    }
 }
 
 bool TlsSession::resumed() const {

@@ -79,13 +79,18 @@ public:
     [[nodiscard]] std::optional<TlsPeer> peer() const;
     // The handshake went on from a session before.
     [[nodiscard]] bool resumed() const;
-    // For certs, to look again at what the peer has shown. Each lives as long as the session.
+    // For certs, to look again at what the peer has shown. Each lives as long as the session, or
+    // until drop_certificate().
     struct Shown {
         x509_st* certificate = nullptr;        // Null: none was accepted, and the rest is null too.
         const stack_st_X509* chain = nullptr;  // As it was verified; null: resumed.
-        const ssl_ctx_st* context = nullptr;   // Of the handshake.
+        ssl_ctx_st* context = nullptr;         // Of the handshake.
     };
     [[nodiscard]] Shown shown() const;
+    // Effect: a server session frees the peer's certificate and chain, 5 KiB each, and peer() and
+    // shown() know of none. No effect where OpenSSL goes on and needs its own session, as under
+    // TLS 1.2.
+    void drop_certificate();
     [[nodiscard]] bool handed_over() const { return own_ != nullptr; }
     // Null once it is handed over.
     [[nodiscard]] const ssl_st* native() const { return ssl_; }

@@ -49,6 +49,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--subscribers", type=count, default=1_000, help="fan-out")
     parser.add_argument("--connections", type=count, default=15_000, help="connect, memory, handshake")
     parser.add_argument("--tls", action="store_true", help="connect, memory: over TLS")
+    parser.add_argument("--client-certificate", choices=("ec", "ed25519", "rsa"),
+                        help="memory: over TLS, and each client shows a certificate with such a key")
     parser.add_argument("--no-hand-over", action="store_true", help="TLS connections stay with OpenSSL")
     parser.add_argument("--steps", type=count, default=3, help="memory: points of the slope")
     parser.add_argument("--settle", type=float, default=4, help="memory: seconds after each step")
@@ -61,7 +63,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 def measure(mode: str, kind: str, program: str, options: argparse.Namespace, folder: Path) -> Json:
     loads = Workloads(arguments.generator(options), options.duration, options.warmup, options.processes)
     tls_keys = {"tls_hand_over": False} if options.no_hand_over else None
-    with fresh_broker(kind, program, folder, FLUSH_SOON if mode == "memory" else None, tls_keys) as hub:
+    with fresh_broker(kind, program, folder, FLUSH_SOON if mode == "memory" else None, tls_keys,
+                      options.client_certificate) as hub:
         if mode == "publish":
             return loads.publish(hub, 64, options.qos)
         if mode == "fan-out":
@@ -77,6 +80,10 @@ def run(options: argparse.Namespace, folder: Path) -> None:
     modes = CORE if options.benchmark == "core" else (options.benchmark,)
     if "memory" in modes and not 2 <= options.steps <= options.connections:
         raise arguments.WrongUsage("--steps must be at least 2 and at most --connections")
+    if options.client_certificate:
+        if options.benchmark != "memory" or options.against in peer_brokers.PEERS:
+            raise arguments.WrongUsage("--client-certificate is only for the mode memory, and for builds of Causeway")
+        options.tls = True
     if options.tls and options.benchmark not in ("connect", "memory"):
         raise arguments.WrongUsage("--tls is only for the modes connect and memory")
     programs = {"A": ("causeway", options.program)}

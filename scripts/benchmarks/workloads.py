@@ -15,7 +15,7 @@ from typing import Iterator
 from benchmarks.peer_brokers import PEERS, program_of, running
 from rig.hub import Api, Hub
 from rig.load import MANY_SOURCES, UNTIL_STOPPED_S, Address, Load, run_load
-from rig.process import cpu_s_at_rest, require, resident_bytes
+from rig.process import cpu_s_at_rest, output_of, require, resident_bytes
 from rig.report import Json
 
 KINDS = ("causeway", *PEERS)
@@ -29,6 +29,7 @@ class Broker:
     tls: int
     api: Api | None = None
     host: str = "127.0.0.1"
+    client_files: Json = dataclasses.field(default_factory=dict)  # `cert` and `key`, if its port for TLS asks for them
 
     def address(self, tls: bool = False) -> Address:
         require(self.tls or not tls, f"{self.name} has no port for TLS: choose loads without it")
@@ -47,9 +48,10 @@ def running_broker(word: str) -> Broker:
 
 @contextlib.contextmanager
 def fresh_broker(kind: str, program: str, parent: Path, config: Json | None = None,
-                 tls_keys: Json | None = None) -> Iterator[Broker]:
-    """A broker without data. `config` and the keys of the TLS listener are for the kind "causeway".
+                 tls_keys: Json | None = None, client_key: str | None = None) -> Iterator[Broker]:
+    """A broker without data. The last three arguments are for the kind "causeway".
 
+    With a `client_key` such as "ec", the TLS listener asks for a certificate, and one with such a key is made.
     After a failure its folder stays.
     """
     folder = Path(tempfile.mkdtemp(prefix=f"{kind}-", dir=parent))
@@ -57,8 +59,13 @@ def fresh_broker(kind: str, program: str, parent: Path, config: Json | None = No
         with running(kind, program, folder) as started:
             yield Broker(kind, *started)
     else:
-        with Hub(program, folder, config=config).with_tls(**(tls_keys or {})) as hub:
-            yield Broker(kind, hub.pid, hub.tcp, hub.tls, hub)
+        hub, certs, files = Hub(program, folder, config=config).with_tls(**(tls_keys or {})), folder / "certs", {}
+        if client_key:
+            output_of(program, "cert", "issue-device", "--id", "bench", "--key", client_key, "--dir", certs)
+            hub.config["listeners"][-1] |= {"verify": "required", "client_ca": str(certs / "ca.crt")}
+            files = {"cert": certs / "devices/bench.crt", "key": certs / "devices/bench.key"}
+        with hub:
+            yield Broker(kind, hub.pid, hub.tcp, hub.tls, hub, client_files=files)
     shutil.rmtree(folder)
 
 
@@ -147,7 +154,7 @@ class Workloads:
                 stack.enter_context(Load(
                     self.generator, "sub", broker.address(tls), tls=tls, subscribers=each, first=size - each,
                     client_id="bench/%i", filter="bench/%i/down", sub_qos=1, keep_alive=1200,
-                    source_address=MANY_SOURCES, duration=UNTIL_STOPPED_S)).wait_connected(each)
+                    source_address=MANY_SOURCES, duration=UNTIL_STOPPED_S, **broker.client_files)).wait_connected(each)
                 time.sleep(settle_s)
                 resident.append(resident_bytes(broker.pid))
             used_us = (cpu_s_at_rest(broker.pid) - before) * 1e6

@@ -336,6 +336,58 @@ TEST_F(Chain, ARootThatIsGoneTakesItsResumedSessionsAlongThoughAnotherHasItsName
     EXPECT_FALSE(still_trusted(tls->context().get(), resumed));
 }
 
+// What is kept of certificates is shared among those of one CA. Each must still be judged by
+// itself, also where two CAs have one name, and whichever came first.
+TEST_F(Chain, CertificatesThatAreKeptTogetherAreJudgedApart) {
+    const std::string twin = folder_ / "twin";
+    ASSERT_TRUE(init_ca(twin));
+    const std::string twin_crt = twin + "/ca.crt";
+    std::vector<std::string> leaves;
+    for (const std::string& dir : {root_, twin}) {
+        for (const std::string name : {"a", "b", "old-a", "old-b"}) {
+            ASSERT_TRUE(issue_device(dir, name));
+            leaves.push_back(std::filesystem::path(dir) / "devices" / name);
+            if (name.starts_with("old")) {
+                forget_key_id(dir, leaves.back() + ".crt");
+            }
+        }
+    }
+    const auto context = [&](const std::vector<std::string>& trusted, bool list) {
+        return make_server_context(config(trusted, {list, false}, false)).value();
+    };
+    const auto before = context({root_crt_, twin_crt}, false);
+    std::vector<ClientCertificate> verified;
+    std::vector<ClientCertificate> resumed;
+    for (const std::string& leaf : leaves) {
+        const auto client = *make_client_context({root_crt_, leaf + ".crt", leaf + ".key"});
+        const Handshake first = shake_hands(before.get(), client.get());
+        ASSERT_TRUE(first.done) << leaf;
+        const Handshake again =
+            shake_hands(before.get(), client.get(), {{}, SSL_get0_session(first.client.get())});
+        ASSERT_EQ(SSL_session_reused(again.server.get()), 1);
+        verified.push_back(client_certificate(first));
+        resumed.push_back(client_certificate(again));
+    }
+    const auto staying = [&](const std::shared_ptr<SslContext>& after) {
+        std::string signs;
+        for (const auto* all : {&verified, &resumed}) {
+            for (const ClientCertificate& one : *all) {
+                signs += one.trusted_by(after.get()) ? '+' : '-';
+            }
+            signs += ' ';
+        }
+        return signs;
+    };
+    EXPECT_EQ(staying(context({twin_crt, root_crt_}, true)), "++++++++ ++++++++ ");
+    EXPECT_EQ(staying(context({root_crt_}, false)), "++++---- ++++---- ");
+    EXPECT_EQ(staying(context({twin_crt}, false)), "----++++ ----++++ ");
+    EXPECT_EQ(staying(context({leaves[0] + ".crt", leaves[3] + ".crt"}, false)),
+              "+--+---- -------- ");
+    ASSERT_TRUE(revoke(root_, {{}, "a", {}}));
+    ASSERT_TRUE(revoke(root_, {{}, "old-b", {}}));
+    EXPECT_EQ(staying(context({root_crt_, twin_crt}, true)), "-++-++++ -++-++++ ");
+}
+
 TEST_F(Chain, NodesLookAtListsAboveTheirOwnCa) {
     IssueOptions options;
     ASSERT_TRUE(issue_node(plant_, "n1", {}, options));

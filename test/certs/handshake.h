@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "certs/client_certificate.h"
 #include "certs/context.h"
 
 namespace causeway::certs {
@@ -56,14 +57,14 @@ inline Handshake shake_hands(SslContext* server_context, SslContext* client_cont
     return made;
 }
 
-inline X509* client_certificate(const Handshake& made) {
-    return SSL_get0_peer_certificate(made.server.get());
+inline ClientCertificate client_certificate(const Handshake& made) {
+    const SSL* server = made.server.get();
+    return {SSL_get0_peer_certificate(server), SSL_get0_verified_chain(server),
+            SSL_get_SSL_CTX(server)};
 }
 
 inline bool still_trusted(SslContext* context, const Handshake& made) {
-    const SSL* server = made.server.get();
-    return still_trusted(context, client_certificate(made), SSL_get0_verified_chain(server),
-                         SSL_get_SSL_CTX(server));
+    return client_certificate(made).trusted_by(context);
 }
 
 // The CN of what the server has shown.

@@ -238,7 +238,7 @@ TEST_F(Listener, WhoOftenComesBackShowsItsCertificateEvery12Hours) {
 TEST_F(Listener, ACertificateThatHasEndedIsAskedForAnew) {
     ServerTls tls = open();
     const auto end = static_cast<std::int64_t>(
-        certificate_end_s(client_certificate(shake_hands(tls.context().get(), client_.get()))));
+        client_certificate(shake_hands(tls.context().get(), client_.get())).end_s());
     ASSERT_TRUE(tls.refresh(end - 3600, true));
     const Handshake first = shake_hands(tls.context().get(), client_.get());
     EXPECT_TRUE(resumes(tls, first));
@@ -255,7 +255,7 @@ TEST_F(Listener, ACertificateThatWasRefusedIsAskedForAnew) {
     const Handshake first = shake_hands(tls.context().get(), client_.get());
     const Handshake second = come_again(tls, first);
     ASSERT_TRUE(was_resumed(second));
-    stop_resuming(tls.context().get(), client_certificate(second));
+    client_certificate(second).stop_resuming(tls.context().get());
     EXPECT_FALSE(resumes(tls, first));
     EXPECT_FALSE(resumes(tls, second)) << "its ticket is newer, its certificate is not";
     EXPECT_TRUE(resumes(tls, other));

@@ -191,6 +191,28 @@ def test_a_revocation_closes_live_connections():
         assert hub.metrics()["causeway_tls_dismissed_total"] == 2
 
 
+def test_a_ca_that_is_taken_out_closes_its_own_clients():
+    for hand_over in (True, False):
+        hub, ca = hub_with_identity(tls_hand_over=hand_over)
+        other = authority(hub.folder / "other")
+        trusted = hub.folder / "trusted.crt"
+        trusted.write_text((other.dir / "ca.crt").read_text() + (ca.dir / "ca.crt").read_text())
+        hub.config["listeners"][-1]["client_ca"] = str(trusted)
+        with hub:
+            stays = Device(hub, ca, ca.device("plant/stays"), "stays")
+            leave = [Device(hub, ca, other.device(f"plant/{version.name}"), version.name, version)
+                     for version in (ssl.PROTOCOL_TLS_CLIENT, ssl.PROTOCOL_TLSv1_2)]
+            os.replace(shutil.copy(ca.file("ca.crt"), hub.folder / "next.crt"), trusted)
+            hub.process.send_signal(signal.SIGHUP)
+            for device in leave:
+                assert device.down.wait(60), "still connected"
+                device.client.loop_stop()
+            assert stays.publish() == 0
+            wait_until("the PUBACK of the one that stays", lambda: stays.acknowledged == 1)
+            assert not stays.ends and hub.metrics()["causeway_tls_dismissed_total"] == 2
+            stays.stop()
+
+
 def test_a_session_does_not_outlive_its_certificate():
     hub, ca = hub_with_identity()
     with hub:
@@ -406,6 +428,7 @@ def test_the_command_line():
 
 
 sys.exit(run_tests([test_the_command_line, test_who_gets_in, test_a_revocation_closes_live_connections,
+                    test_a_ca_that_is_taken_out_closes_its_own_clients,
                     test_a_session_does_not_outlive_its_certificate, test_rotation_under_load,
                     test_a_broken_file_changes_nothing, test_certificates_by_name, test_pre_shared_keys,
                     test_versions_and_ciphers, test_hand_over]))

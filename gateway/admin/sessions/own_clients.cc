@@ -5,7 +5,6 @@
 #include <memory>
 #include <utility>
 
-#include "certs/context.h"
 #include "core/io/clock.h"
 #include "gateway/admin/api/json_body.h"
 #include "gateway/admin/sessions/connected_page.h"
@@ -85,7 +84,7 @@ LiveFacts live_facts(net::Connection& connection) {
     facts.socket = channel.listener().options.proxy_protocol ? "" : channel.stream().peer_address();
     facts.device = net::device_of(connection);
     facts.certificate_end_s =
-        tls == nullptr ? 0 : certs::certificate_end_s(tls->shown().certificate);
+        channel.certificate() == nullptr ? 0 : channel.certificate()->trust.end_s();
     if (membership != nullptr) {
         facts.scheme = auth::name(membership->proof.scheme);
     } else if (facts.certificate_end_s != 0) {

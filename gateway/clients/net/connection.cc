@@ -92,7 +92,7 @@ void log_if_slow(const history::Note& note, RefusalLog* log, MonoMs now) {
 }  // namespace
 
 // An idle connection costs little more than this, and a node has a million of them.
-static_assert(sizeof(Connection) <= sizeof(session::Session) + 160);
+static_assert(sizeof(Connection) <= sizeof(session::Session) + 168);
 
 Connection::Connection(Shared& shared, std::uint64_t nonce, transport::Lobby::Guest guest,
                        std::uint64_t random)
@@ -320,15 +320,12 @@ std::size_t Connection::take_packets(std::string_view bytes) {
     return taken;
 }
 
-bool Connection::has_given_up() {
-    const bool waited = waited_ || channel_.standing() == transport::Standing::kQueued;
-    waited_ = false;
-    return waited && channel_.stream().unread_at_end() == std::size_t{0};
-}
-
 transport::Decision::Kind Connection::admit_connect(const mqtt::Connect& connect, std::size_t bytes,
                                                     std::size_t own_bytes) {
-    if (bytes == own_bytes && has_given_up()) {
+    const bool waited = waited_ || channel_.standing() == transport::Standing::kQueued;
+    waited_ = false;
+    // The client has left while its CONNECT waited, and has sent nothing behind it.
+    if (waited && bytes == own_bytes && channel_.stream().unread_at_end() == std::size_t{0}) {
         note_end({.cause = Cause::kGaveUp, .client_id = session_.client_id_for(connect.client_id)});
         return transport::Decision::Kind::kBusy;  // the end of its stream is read next
     }

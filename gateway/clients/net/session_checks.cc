@@ -44,8 +44,9 @@ void SessionChecks::check_nobody(Connection& connection) {
     const bool banned = memberships_.is_banned(session.host(), client_id);
     bool welcome = !banned;
     if (welcome && memberships_.is_device_client_id(client_id)) {
-        const auto certificate = connection.channel().certificate();
-        welcome = certificate && auth::is_client_id_of(client_id, auth::named_device(*certificate));
+        const transport::KeptCertificate* certificate = connection.channel().certificate();
+        welcome = certificate != nullptr && certificate->names_device &&
+                  auth::is_client_id_of(client_id, certificate->name);
     }
     if (!welcome) {
         memberships_.count_closed();

@@ -31,7 +31,26 @@ bool owes_psk_identity(const io::TlsSession* tls) {
            io::expects_psk_identity(tls->native());
 }
 
+std::string device_named_by(const io::TlsPeer& peer) {
+    return auth::named_device({peer.common_name, {}, {}, peer.uris});
+}
+
 }  // namespace
+
+std::unique_ptr<const KeptCertificate> keep_certificate(io::TlsSession& tls,
+                                                        const io::TlsPeer& peer) {
+    const io::TlsSession::Shown shown = tls.shown();
+    if (shown.certificate == nullptr) {
+        return nullptr;
+    }
+    const std::string device = device_named_by(peer);
+    auto kept = std::make_unique<const KeptCertificate>(
+        KeptCertificate{{shown.certificate, shown.chain, shown.context},
+                        device.empty() ? peer.common_name : device,
+                        peer.verified && !device.empty()});
+    tls.drop_certificate();
+    return kept;
+}
 
 Channel::Channel(Protocol& protocol, const Listener& listener, std::uint64_t nonce,
                  io::StreamPtr stream, std::span<const std::string_view> subprotocols)
@@ -175,28 +194,18 @@ void Channel::close(bool flush) {
     io::TcpStream::close_after_flush(std::move(closing));
 }
 
-std::optional<auth::Certificate> Channel::certificate() const {
-    const io::TlsSession* tls = stream_->tls();
-    const auto peer = tls == nullptr ? std::nullopt : tls->peer();
-    return peer && peer->verified
-               ? std::optional(auth::Certificate{
-                     peer->common_name, peer->subject, peer->fingerprint, peer->uris,
-                     certs::certificate_end_s(tls->shown().certificate)})
-               : std::nullopt;
-}
-
 std::string Channel::certificate_name() const {
-    const io::TlsSession* tls = open() ? stream_->tls() : nullptr;
-    if (tls == nullptr) {
-        return {};
+    if (certificate_ != nullptr) {
+        return certificate_->name;
     }
+    const io::TlsSession* tls = open() ? stream_->tls() : nullptr;
     const x509_st* shown =
-        tls->handed_over() ? tls->shown().certificate : certs::shown_certificate(tls->native());
+        tls == nullptr || tls->handed_over() ? nullptr : certs::shown_certificate(tls->native());
     if (shown == nullptr) {
         return {};
     }
     const io::TlsPeer peer = io::describe_peer(shown);
-    const std::string device = auth::named_device({peer.common_name, {}, {}, peer.uris});
+    const std::string device = device_named_by(peer);
     return device.empty() ? peer.common_name : device;
 }
 
@@ -218,8 +227,7 @@ bool Channel::still_trusted() const {
             return false;
         }
     }
-    const io::TlsSession::Shown shown = tls->shown();
-    return certs::still_trusted(options.tls.get(), shown.certificate, shown.chain, shown.context);
+    return certificate_ == nullptr || certificate_->trust.trusted_by(options.tls.get());
 }
 
 void Channel::check_trust() {

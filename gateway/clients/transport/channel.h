@@ -6,12 +6,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <variant>
 
+#include "certs/client_certificate.h"
 #include "core/io/tcp_stream.h"
 #include "core/io/websocket.h"
 #include "gateway/clients/transport/listeners.h"
@@ -19,6 +19,16 @@
 #include "gateway/clients/transport/stages.h"
 
 namespace causeway::transport {
+
+// What is asked about a client's certificate after the handshake.
+struct KeptCertificate {
+    certs::ClientCertificate trust;
+    std::string name;           // the device that it names, else its common name
+    bool names_device = false;  // and was verified
+};
+// Effect: the session lets go of the parsed one. Null: `peer`, which is its own, has shown none.
+std::unique_ptr<const KeptCertificate> keep_certificate(io::TlsSession& tls,
+                                                        const io::TlsPeer& peer);
 
 class Channel final : io::StreamOwner {
 public:
@@ -65,8 +75,8 @@ public:
     [[nodiscard]] const Listener& listener() const { return listener_; }
     // What let it in; null: it is no device's.
     [[nodiscard]] identity::Membership* membership() { return membership_.get(); }
-    // Of its client, verified.
-    [[nodiscard]] std::optional<auth::Certificate> certificate() const;
+    // Null: its client has shown none that was accepted.
+    [[nodiscard]] const KeptCertificate* certificate() const { return certificate_.get(); }
     // The device or common name of its client's certificate, even of one that was not accepted.
     [[nodiscard]] std::string certificate_name() const;
     // Null: it is in another stage.
@@ -92,6 +102,7 @@ private:
     io::StreamPtr stream_;
     std::unique_ptr<io::WebSocket> websocket_;
     std::unique_ptr<identity::Membership> membership_;
+    std::unique_ptr<const KeptCertificate> certificate_;
     // A hash of the key that its listener's file had for its handshake; 0: it had none.
     std::uint64_t psk_file_key_ = 0;
     Stage stage_;

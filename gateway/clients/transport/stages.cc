@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "certs/context.h"
 #include "certs/psk_file.h"
 #include "core/io/address.h"
 #include "core/io/proxy_header.h"
@@ -126,17 +125,21 @@ public:
     }
 
     void on(stage::Handshaking& at, const event::HandshakeDone&) {
-        const io::TlsSession& tls = *channel_.stream().tls();
+        io::TlsSession& tls = *channel_.stream().tls();
         services_.status.tls_resumed += tls.resumed() ? 1 : 0;
         services_.status.tls_handed_over += tls.handed_over() ? 1 : 0;
+        const auto peer = tls.peer();
+        if (peer) {
+            channel_.certificate_ = keep_certificate(tls, *peer);
+        }
+        const KeptCertificate* certificate = channel_.certificate();
         // The context may be another since the handshake began, and the certificate's time may be
         // over since the session that was resumed.
         if (!channel_.still_trusted() ||
-            (tls.resumed() && certs::certificate_expired(tls.shown().certificate))) {
+            (tls.resumed() && certificate != nullptr && certificate->trust.expired())) {
             channel_.dismiss();
             return;
         }
-        const auto peer = tls.peer();
         const bool proven = peer && (peer->verified || !peer->psk_identity.empty());
         std::unique_ptr<TlsIdentity> who;
         if (proven) {
@@ -144,7 +147,7 @@ public:
             who->verified = peer->verified;
             who->psk_identity = peer->psk_identity;
             who->certificate = {peer->common_name, peer->subject, peer->fingerprint, peer->uris,
-                                certs::certificate_end_s(tls.shown().certificate)};
+                                certificate == nullptr ? 0 : certificate->trust.end_s()};
         }
         if (!peer || peer->psk_identity.empty()) {
             channel_.psk_file_key_ = 0;  // named, but not used
@@ -237,10 +240,11 @@ private:
     }
 
     void deny(const identity::Verdict& verdict, const auth::Claim& claim, Decision& decision) {
-        const io::TlsSession* tls = channel_.stream().tls();
-        if (tls != nullptr && tls->resumed() && auth::is_failure(verdict.denial)) {
+        const KeptCertificate* certificate = channel_.certificate();
+        if (certificate != nullptr && channel_.stream().tls()->resumed() &&
+            auth::is_failure(verdict.denial)) {
             // What the ticket holds may be a certificate that was replaced.
-            certs::stop_resuming(options_.tls.get(), tls->shown().certificate);
+            certificate->trust.stop_resuming(options_.tls.get());
         }
         decision.kind = Decision::Kind::kDenied;
         decision.denial = verdict.denial;

@@ -1,6 +1,7 @@
 // Sessions that are handed over, against OpenSSL: as their client, and as the server to compare
 // with.
 #include "core/io/tls_hand_over.h"
+#include "certs/client_certificate.h"
 
 #include <gtest/gtest.h>
 #include <openssl/ssl.h>
@@ -223,9 +224,26 @@ TEST_P(HandedOver, KeepsTheCertificateAndResumes) {
         const TlsSession::Shown shown = ends->server->shown();
         EXPECT_EQ(shown.context, ours.get());
         EXPECT_EQ(shown.chain == nullptr, ends == &second);
-        EXPECT_TRUE(
-            certs::still_trusted(theirs.get(), shown.certificate, shown.chain, shown.context));
+        const certs::ClientCertificate kept(shown.certificate, shown.chain, shown.context);
+        ends->server->drop_certificate();
+        EXPECT_TRUE(ends->server->shown().certificate == nullptr && ends->talks("again"));
+        EXPECT_TRUE(kept.trusted_by(theirs.get()));
     }
+}
+
+TEST_P(HandedOver, OneThatStaysWithOpenSslDropsTheCertificateIfItCan) {
+    client = TestCerts::get().client("/devices/plant_dev7");
+    choose_suite(client.get());
+    Ends ends(theirs, client);
+    ends.pump();
+    ASSERT_TRUE(!ends.server->handed_over() && ends.server->peer());
+    ends.server->drop_certificate();
+    const bool can = tls13() && OPENSSL_version_major() == 3 && OPENSSL_version_minor() == 0;
+    EXPECT_EQ(ends.server->shown().certificate == nullptr, can);
+    EXPECT_EQ(sk_X509_num(SSL_get0_verified_chain(ends.server->native())) == 0, can);
+    ASSERT_TRUE(!tls13() || SSL_key_update(ends.ssl(), SSL_KEY_UPDATE_REQUESTED) == 1);
+    EXPECT_TRUE(ends.talks("hello") && ends.talks("again"));
+    EXPECT_EQ(ends.server->cipher(), cipher());
 }
 
 TEST_P(HandedOver, KeepsToAMaximumFragmentLength) {
