@@ -39,15 +39,18 @@ def children_cpu_s() -> float:
 
 
 class Generator:
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, peers: bool = True) -> None:
+        """Without `peers` it speaks only to Causeway, and needs no library."""
         if machine.file_system(folder) == "tmpfs":
             raise arguments.WrongUsage("--work-dir is on tmpfs, where an fsync costs nothing: name a folder on a disk")
-        missing = [package for path, package in LIBRARIES.items() if not (GOPATH / "src/github.com" / path).exists()]
+        missing = [package for path, package in LIBRARIES.items()
+                   if peers and not (GOPATH / "src/github.com" / path).exists()]
         missing += [] if shutil.which("go") else ["golang-go"]
         require(not missing, f"the load generator cannot be built: install {' '.join(missing)}")
         self.program = folder / "queue_load"
         output_of("env", "GO111MODULE=off", "CGO_ENABLED=0", f"GOPATH={GOPATH}", "go", "build", "-o", self.program,
-                  *sorted(Path(__file__).with_name("queue_load").glob("*.go")))
+                  *sorted(file for file in Path(__file__).with_name("queue_load").glob("*.go")
+                          if peers or file.name != "peers.go"))
 
     def command(self, servers: Servers, **flags: object) -> list[str]:
         threads = max(1, len(os.sched_getaffinity(0)) // 2)

@@ -11,7 +11,7 @@ import time
 
 from hub import run_tests
 from local_cluster import ROOT, chosen_tests
-from benchmarks import figure_list, figure_page, machine, overload, peers
+from benchmarks import figure_list, figure_page, machine, overload, peers, threads
 from benchmarks.figures import results_folder
 from rig import hub, load, process, report
 
@@ -114,6 +114,25 @@ def measured(mode, *words):
         output = pathlib.Path(folder) / "figures.json"
         said = script("bench", mode, "--program", PROGRAM, *words, "--work-dir", folder, "--output", output)
         return said, json.loads(output.read_text())
+
+
+def test_a_thread_has_a_share_of_its_own_node():
+    used = {(1, 1, "gateway-0"): 30, (1, 2, "gateway-1"): 50, (1, 3, "apply"): 20, (2, 4, "apply"): 6,
+            (2, 5, "gateway-0"): 4}
+    assert threads.shares({threads.Thread(*thread): us for thread, us in used.items()}, 2) == {
+        "messages": 2, "cpu_us": 55, "busiest": "apply", "busiest_share": 0.6,
+        "kinds": [{"kind": "gateway", "threads": 3, "cpu_us": 42, "busiest_share": 0.5},
+                  {"kind": "apply", "threads": 2, "cpu_us": 13, "busiest_share": 0.6}]}
+
+
+def test_each_load_is_found_on_the_threads():
+    if machine.file_system(tempfile.gettempdir()) == "tmpfs":
+        return  # it refuses to measure there
+    said, figures = measured("threads", "--loops=3", "--sets=2", "--lanes=2", "--queues=2", "--inflight=1", "--sink",
+                             "--duration=0.2")
+    for name, kind in {"rule": "gateway", "http": "wal-writer", "sink": "sinks"}.items():
+        kinds = {row["kind"]: row for row in figures[name]["kinds"]}
+        assert kinds[kind]["cpu_us"] > 0 and kinds["gateway"]["threads"] == 3 and f"\n{name}: " in said, said
 
 
 def test_every_device_with_a_password_returns_without_a_hash():

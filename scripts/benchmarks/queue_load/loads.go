@@ -81,9 +81,11 @@ func (l *ledger) complete() bool {
 func sleep(seconds float64) { time.Sleep(time.Duration(seconds * float64(time.Second))) }
 
 func cycle() {
-	owner := connect(0)
-	owner.create()
-	owner.close()
+	for i := 0; i < *queues; i++ {
+		owner := connect(i)
+		owner.create()
+		owner.close()
+	}
 	book := &ledger{}
 	book.room.L = book
 	consumers := onClients(func(c client) {
@@ -113,8 +115,10 @@ func cycle() {
 	}
 	producers()
 	consumers()
-	owner = connect(0)
-	await("the server has no message left", func() bool { return owner.left() == 0 })
+	for i := 0; i < *queues; i++ {
+		owner := connect(i)
+		await("the server has no message left", func() bool { return owner.left() == 0 })
+	}
 	if after == before {
 		fail("no message went through in the measured time: raise --duration")
 	}

@@ -1,5 +1,5 @@
-// The load of scripts/bench queues, backlog and polls, which build and run it. It prints its figures
-// as JSON, and ends with status 1 at the first thing that a server does wrong.
+// The load of scripts/bench queues, backlog, polls and threads, which build and run it. It prints its
+// figures as JSON, and ends with status 1 at the first thing that a server does wrong.
 package main
 
 import (
@@ -17,10 +17,11 @@ import (
 )
 
 var (
-	mode      = flag.String("mode", "cycle", "cycle, send, drain or polls")
+	mode      = flag.String("mode", "cycle", "cycle, send, drain, polls or receiver")
 	system    = flag.String("system", "causeway", "causeway, rabbitmq, nats or redis")
 	addresses = flag.String("addresses", "", "HOST:PORT of each node, with commas between them")
 	queue     = flag.String("queue", "bench", "the name of the queue")
+	queues    = flag.Int("queues", 1, "cycle on causeway: so many queues share the clients")
 	clients   = flag.Int("clients", 32, "producers, and as many consumers")
 	batch     = flag.Int("batch", 10, "messages that a client has under way")
 	size      = flag.Int("payload", 1024, "bytes of a message")
@@ -46,15 +47,16 @@ type figures map[string]any
 
 func nodes() []string { return strings.Split(*addresses, ",") }
 
+// Set by peers.go, which needs their libraries and may be left out of the build.
+var dialPeer func(address string, number int) client
+
 func connect(number int) client {
 	address := nodes()[number%len(nodes())]
-	switch *system {
-	case "rabbitmq":
-		return dialRabbit(address)
-	case "nats":
-		return dialNats(address)
-	case "redis":
-		return dialRedis(nodes()[0], number)
+	if *system != "causeway" {
+		return dialPeer(address, number)
+	}
+	if *queues > 1 {
+		return dialCauseway(address, fmt.Sprintf("%s-%d", *queue, number%*queues))
 	}
 	return dialCauseway(address, *queue)
 }
@@ -130,7 +132,8 @@ func report(what figures) { check(json.NewEncoder(os.Stdout).Encode(what)) }
 
 func main() {
 	flag.Parse()
-	run := map[string]func(){"cycle": cycle, "send": sendOnly, "drain": drain, "polls": polls}[*mode]
+	run := map[string]func(){"cycle": cycle, "send": sendOnly, "drain": drain, "polls": polls,
+		"receiver": receiver}[*mode]
 	if run == nil || *size < idBytes || *size > 1<<20 {
 		fail("the mode must be one that -help names, and a payload has %d bytes to 1 MiB", idBytes)
 	}

@@ -11,6 +11,18 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 )
 
+func init() {
+	dialPeer = func(address string, number int) client {
+		switch *system {
+		case "rabbitmq":
+			return dialRabbit(address)
+		case "nats":
+			return dialNats(address)
+		}
+		return dialRedis(nodes()[0], number)
+	}
+}
+
 const receiveWait = time.Second
 
 type rabbit struct {
