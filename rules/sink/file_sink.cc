@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <condition_variable>
 #include <cstdio>
+#include <map>
 #include <mutex>
 #include <string_view>
 #include <system_error>
@@ -43,14 +44,30 @@ bool sync_name(int file, const std::string& path) {
     return synced;
 }
 
+// The same for all who have this path, for as long as one of them holds it.
+std::shared_ptr<std::mutex> turn_at(const std::string& path) {
+    static std::mutex mutex;
+    static std::map<std::string, std::weak_ptr<std::mutex>> turns;
+    const std::lock_guard lock(mutex);
+    std::erase_if(turns, [](const auto& entry) { return entry.second.expired(); });
+    std::shared_ptr<std::mutex> turn = turns[path].lock();
+    if (turn == nullptr) {
+        turns[path] = turn = std::make_shared<std::mutex>();
+    }
+    return turn;
+}
+
 }  // namespace
 
 namespace file_sink {
 
-// The file itself. Used by one thread at a time.
+// The file itself. Used by one thread at a time. The sinks of other sets have the same path, and so
+// has the one that this replaced. They take turns, since two that find the file full would both
+// rotate it, and push out a file that should be kept.
 class AppendedFile {
 public:
-    explicit AppendedFile(FileSinkOptions options) : options_(std::move(options)) {}
+    explicit AppendedFile(FileSinkOptions options)
+        : options_(std::move(options)), turn_(turn_at(options_.path)) {}
     ~AppendedFile() { shut(); }
     AppendedFile(const AppendedFile&) = delete;
     AppendedFile& operator=(const AppendedFile&) = delete;
@@ -72,6 +89,16 @@ public:
 
     // Effect: all of `lines` is appended and fsynced. On an error some of it may stay.
     Result<> write(std::string_view lines) {
+        if (auto good = write_in_turn(lines); !good) {
+            return good;
+        }
+        // Outside the turn, so that all wait for the disk together.
+        return fdatasync(descriptor_) == 0 ? Result<>{} : give_up("cannot sync " + options_.path);
+    }
+
+private:
+    Result<> write_in_turn(std::string_view lines) {
+        const std::lock_guard lock(*turn_);
         look_again();
         if (auto good = ready(); !good) {
             return good;
@@ -86,8 +113,6 @@ public:
         }
         return append(lines);
     }
-
-private:
     Result<> ready() {
         if (descriptor_ < 0) {
             if (auto opened = open(); !opened) {
@@ -108,8 +133,7 @@ private:
                           last != '\n';
         return torn ? append("\n") : Result<>{};
     }
-    // Others append to and rotate the same file: sinks of other sets, and the one that this
-    // replaced.
+    // Others may have appended to the file, or rotated it.
     void look_again() {
         struct stat own {};
         struct stat named {};
@@ -131,8 +155,14 @@ private:
     [[nodiscard]] std::string numbered(std::uint32_t n) const {
         return n == 0 ? options_.path : options_.path + "." + std::to_string(n);
     }
+    // Only the files below the first free number move. A rotation that failed half way has left one
+    // free, and would otherwise drop the oldest file again at each try.
     Result<> rotate() {
-        for (std::uint32_t n = options_.keep; n > 0; --n) {
+        std::uint32_t last = 1;
+        while (last < options_.keep && ::access(numbered(last).c_str(), F_OK) == 0) {
+            ++last;
+        }
+        for (std::uint32_t n = last; n > 0; --n) {
             if (std::rename(numbered(n - 1).c_str(), numbered(n).c_str()) != 0 && errno != ENOENT) {
                 return fail(reason_of("cannot rename " + numbered(n - 1)));
             }
@@ -153,9 +183,6 @@ private:
             }
             left.remove_prefix(static_cast<std::size_t>(written));
         }
-        if (fdatasync(descriptor_) != 0) {
-            return give_up("cannot sync " + options_.path);
-        }
         size_ += bytes.size();
         return {};
     }
@@ -169,6 +196,7 @@ private:
     }
 
     FileSinkOptions options_;
+    std::shared_ptr<std::mutex> turn_;
     int descriptor_ = -1;
     bool fresh_ = false;  // opened, and nothing is written since
     std::uint64_t size_ = 0;

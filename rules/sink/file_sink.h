@@ -20,7 +20,7 @@ namespace causeway::rules {
 struct FileSinkOptions {
     std::string path;
     // A file that would become larger is renamed to path.1, that one to path.2, … and `keep` of
-    // them are kept. One write is never split.
+    // them are kept. One write is never split. `keep` is at least 1.
     std::uint64_t rotate_bytes = 67'108'864;
     std::uint32_t keep = 8;
 };

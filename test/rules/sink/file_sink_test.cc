@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -120,6 +121,41 @@ TEST_F(FileSinkTest, TwoOnOneFileLoseNothing) {
         }
     }
     EXPECT_EQ(lines, 6U);
+}
+
+// As the sinks of eight sets. Each file has room for one line, so every write but the first
+// rotates.
+TEST_F(FileSinkTest, ManyThatFindTheFileFullRotateItInTurns) {
+    constexpr std::uint32_t kSinks = 8;
+    constexpr std::uint32_t kLines = 10 * kSinks;
+    std::vector<std::unique_ptr<FileSink>> sinks;
+    while (sinks.size() < kSinks) {
+        sinks.push_back(FileSink::make(loop, {path(), 5, kLines - 1}).value());
+    }
+    std::multiset<std::string> sent;
+    while (sent.size() < kLines) {
+        for (const auto& sink : sinks) {
+            const std::string line = std::to_string(1000 + sent.size());
+            sent.insert(line + "\n");
+            sink->deliver(delivery(1, line),
+                          [this](DeliveryOutcome how) { outcomes.push_back(std::move(how)); });
+        }
+        ASSERT_TRUE(io::run_until(loop, [&] { return outcomes.size() == sent.size(); }));
+    }
+    std::multiset<std::string> kept;
+    for (const auto& file : std::filesystem::directory_iterator(dir)) {
+        kept.insert(text(file.path()));
+    }
+    EXPECT_EQ(kept, sent);
+}
+
+TEST_F(FileSinkTest, ARotationThatWasCutShortDropsNoSecondFile) {
+    std::ofstream(path()) << "full\n";
+    std::ofstream(path() + ".2") << "old\n";  // it was .1, and has pushed out the oldest
+    std::ofstream(path() + ".3") << "older\n";
+    deliver(*FileSink::make(loop, {path(), 5, 3}).value(), "new");
+    EXPECT_EQ(text(path() + ".3") + text(path() + ".2") + text(path() + ".1") + text(path()),
+              "older\nold\nfull\nnew\n");
 }
 
 TEST_F(FileSinkTest, AFileThatWasTakenAwayIsMadeAgain) {
