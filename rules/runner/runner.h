@@ -1,6 +1,6 @@
 // Drains what one set owes to sinks: the driver around a Dispatcher for each sink. Made by the root
-// on each node for each set; works while that node leads. Everything is on the sink loop's thread.
-// Source: docs/formats/rule-file.md, "Sink".
+// on each node for each set; works while that node leads. Everything is on the thread of the sink
+// loop of that set's lane. Source: docs/formats/rule-file.md, "Sink".
 //
 // Events (something ready, an answer of the outbox, an attempt that ended, a timer) only mark a
 // sink; the end of the loop's turn polls the marked ones and carries out what their Dispatchers
@@ -69,6 +69,7 @@ struct SinkStatus {
     DispatchCounters counters;  // since the runner was made
     RecentAttempts recent;
     bool leading = false;
+    std::uint64_t oldest_age_ms = 0;  // only from survey_sinks(); see oldest_age()
 };
 
 class Runner {

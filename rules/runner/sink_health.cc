@@ -14,19 +14,14 @@ bool holds_deliveries(const SinkStatus& set) {
 }
 
 struct Survey {
-    std::map<std::string, SinkHealth> sinks;
-    TakeHealth take;
+    std::vector<SinkStatus> sets;
+    absl::AnyInvocable<void(std::vector<SinkStatus>)> take;
     std::size_t missing = 1;
 
     void one_less() {
-        if (--missing != 0) {
-            return;
+        if (--missing == 0) {
+            take(std::move(sets));
         }
-        std::vector<SinkHealth> all;
-        for (auto& [id, health] : sinks) {
-            all.emplace_back(std::move(health)).sink = id;
-        }
-        take(std::move(all));
     }
 };
 
@@ -44,6 +39,7 @@ SinkHealth health_of(std::span<const SinkStatus> sets, MonoMs now) {
         health.configured = health.configured || set.configured;
         health.in_flight += set.in_flight;
         health.failed += recent.failed;
+        health.oldest_age_ms = std::max(health.oldest_age_ms, set.oldest_age_ms);
         if (recent.failed != 0 && (health.last_error.empty() || ago < health.last_error_ago_ms)) {
             health.last_error = recent.last_error;
             health.last_error_ago_ms = ago;
@@ -64,30 +60,45 @@ SinkHealth health_of(std::span<const SinkStatus> sets, MonoMs now) {
     return health;
 }
 
+std::vector<SinkHealth> health_by_sink(std::span<const SinkStatus> sets,
+                                       std::span<const SinkProblem> problems, MonoMs now) {
+    struct Said {
+        std::vector<SinkStatus> sets;
+        std::string problem;
+    };
+    std::map<std::string, Said> by_sink;
+    for (const SinkStatus& set : sets) {
+        by_sink[set.sink].sets.push_back(set);
+    }
+    for (const SinkProblem& problem : problems) {
+        by_sink[problem.sink].problem = problem.message;
+    }
+    std::vector<SinkHealth> all;
+    for (const auto& [id, said] : by_sink) {
+        SinkHealth& health = all.emplace_back(health_of(said.sets, now));
+        health.sink = id;
+        health.problem = said.problem;
+    }
+    return all;
+}
+
 void survey_sinks(std::span<const std::unique_ptr<Runner>> runners,
-                  std::span<const SinkProblem> problems, MonoMs now, TakeHealth take) {
+                  absl::AnyInvocable<void(std::vector<SinkStatus>)> take) {
     const auto survey = std::make_shared<Survey>();
     survey->take = std::move(take);
-    std::map<std::string, std::vector<SinkStatus>> by_sink;
     for (const auto& runner : runners) {
         for (const SinkStatus& set : runner->status()) {
-            by_sink[set.sink].push_back(set);
+            const std::size_t at = survey->sets.size();
+            survey->sets.push_back(set);
             // Of a sink that is not configured, nothing is held however much it is owed.
             if (holds_deliveries(set) || (set.leading && !set.configured)) {
                 ++survey->missing;
-                runner->oldest_age(set.sink, [survey, id = set.sink](std::uint64_t ms) {
-                    std::uint64_t& oldest = survey->sinks[id].oldest_age_ms;
-                    oldest = std::max(oldest, ms);
+                runner->oldest_age(set.sink, [survey, at](std::uint64_t ms) {
+                    survey->sets[at].oldest_age_ms = ms;
                     survey->one_less();
                 });
             }
         }
-    }
-    for (const auto& [id, sets] : by_sink) {
-        survey->sinks[id] = health_of(sets, now);
-    }
-    for (const SinkProblem& problem : problems) {
-        survey->sinks[problem.sink].problem = problem.message;
     }
     survey->one_less();
 }

@@ -1,4 +1,4 @@
-// How each sink does on this node, over the runners of all sets. Sink loop's thread.
+// How each sink does on this node, over the runners of all sets.
 #pragma once
 
 #include <cstdint>
@@ -28,12 +28,18 @@ struct SinkHealth {
     std::string problem;  // why it cannot be made as configured
 };
 
-// Of one sink, from what each set says; without the age and the problem. Pure.
+// Of one sink, from what each set says; without the problem. Pure.
 [[nodiscard]] SinkHealth health_of(std::span<const SinkStatus> sets, MonoMs now);
 
-// Effect: `take` is called, now or later, with the sinks sorted by name.
+// Of every sink that is named, sorted by name. Pure.
+[[nodiscard]] std::vector<SinkHealth> health_by_sink(std::span<const SinkStatus> sets,
+                                                     std::span<const SinkProblem> problems,
+                                                     MonoMs now);
 using TakeHealth = absl::AnyInvocable<void(std::vector<SinkHealth>)>;
+
+// Effect: `take` is called, now or later, with what the runners say, and with the ages. On their
+// loop's thread.
 void survey_sinks(std::span<const std::unique_ptr<Runner>> runners,
-                  std::span<const SinkProblem> problems, MonoMs now, TakeHealth take);
+                  absl::AnyInvocable<void(std::vector<SinkStatus>)> take);
 
 }  // namespace causeway::rules

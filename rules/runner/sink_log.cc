@@ -21,6 +21,7 @@ SinkLog::SinkLog(io::Loop& loop, Write write, std::uint64_t every_ms)
     : loop_(loop), write_(std::move(write)), every_ms_(every_ms), timer_(loop, [this] { say(); }) {}
 
 void SinkLog::gave_up(std::string_view sink, const EndDelivery& end) {
+    const std::lock_guard lock(mutex_);
     const auto at = sinks_.find(sink);
     if (at != sinks_.end()) {
         ++at->second.unsaid;
@@ -29,12 +30,15 @@ void SinkLog::gave_up(std::string_view sink, const EndDelivery& end) {
     }
     sinks_.emplace(std::string(sink), One{loop_.now_ms(), 0, {}});
     write_("sink " + std::string(sink) + ": gave up a delivery: " + text_of(end));
-    if (!timer_.active()) {
-        timer_.start(every_ms_, every_ms_);
-    }
+    loop_.post([this] {
+        if (!timer_.active()) {
+            timer_.start(every_ms_, every_ms_);
+        }
+    });
 }
 
 void SinkLog::fails(std::string_view sink, const DeliveryOutcome& outcome) {
+    const std::lock_guard lock(mutex_);
     const MonoMs now = loop_.now_ms();
     const auto at = failing_.find(sink);
     if (at != failing_.end() && !at->second.stale &&
@@ -47,6 +51,7 @@ void SinkLog::fails(std::string_view sink, const DeliveryOutcome& outcome) {
 }
 
 void SinkLog::works(std::string_view sink) {
+    const std::lock_guard lock(mutex_);
     if (failing_.empty()) {
         return;
     }
@@ -62,6 +67,7 @@ void SinkLog::works(std::string_view sink) {
 }
 
 void SinkLog::changed(std::string_view sink) {
+    const std::lock_guard lock(mutex_);
     const auto at = failing_.find(sink);
     if (at != failing_.end()) {
         at->second.stale = true;
@@ -69,6 +75,7 @@ void SinkLog::changed(std::string_view sink) {
 }
 
 void SinkLog::say() {
+    const std::lock_guard lock(mutex_);
     const MonoMs now = loop_.now_ms();
     for (auto at = sinks_.begin(); at != sinks_.end();) {
         auto& [sink, one] = *at;

@@ -1,11 +1,13 @@
 // What the program's log says of sinks. Of deliveries that one gave up: the first at once, then a
 // line a minute with the number of the others. Of one whose breaker opens: that it fails, at most
 // once a minute, and that it works again. One for all runners of a node, so that a sink that many
-// sets owe to speaks once. Sink loop's thread; made and destroyed there or while it does not run.
+// sets owe to speaks once. Any thread may call it. `loop` has its timer, and does not run any more
+// when it is destroyed.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <mutex>
 #include <string>
 #include <string_view>
 
@@ -20,7 +22,7 @@ namespace causeway::rules {
 
 class SinkLog {
 public:
-    // Gets one line, without its end.
+    // Gets one line, without its end. It is called by one thread at a time.
     using Write = absl::AnyInvocable<void(std::string_view line)>;
     SinkLog(io::Loop& loop, Write write, std::uint64_t every_ms = 60'000);
 
@@ -50,7 +52,8 @@ private:
     io::Loop& loop_;
     Write write_;
     std::uint64_t every_ms_;
-    io::Timer timer_;
+    io::Timer timer_;                                      // runs while sinks_ is not empty
+    std::mutex mutex_;                                     // for write_ and the two maps
     std::map<std::string, One, std::less<>> sinks_;        // that have spoken lately
     std::map<std::string, Failure, std::less<>> failing_;  // ... or were over lately
 };

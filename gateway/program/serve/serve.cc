@@ -506,7 +506,7 @@ void Hub::start_watchdog() {
     }
     watchdog_.watch(node_->lanes() == 1 ? "the core loop" : "the core loop or a lane",
                     [this](io::Task done) { node_->ping(std::move(done)); });
-    watchdog_.watch("the sink loop", [this](io::Task done) { sinks_.ping(std::move(done)); });
+    watchdog_.watch("a sink loop", [this](io::Task done) { sinks_.ping(std::move(done)); });
     watchdog_.watch("a gateway loop", [this](io::Task done) {
         gateway_->status(admin_,
                          [done = std::move(done)](const net::ShardStatus&) mutable { done(); });

@@ -1,8 +1,10 @@
 #include "gateway/program/serve/sinks.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdio>
 #include <iterator>
+#include <set>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -13,7 +15,7 @@
 namespace causeway::root {
 namespace {
 
-// Of console sinks, on the sink loop.
+// Of console sinks, on any sink loop. One fwrite() is not mixed with another.
 void print_line(std::string_view line) {
     std::fwrite(line.data(), 1, line.size(), stdout);
     std::fflush(stdout);
@@ -22,18 +24,49 @@ void print_line(std::string_view line) {
 }  // namespace
 
 Sinks::Sinks(io::Loop& admin)
-    : admin_(admin), log_(loop_, [](std::string_view line) { spdlog::warn("{}", line); }) {}
+    : admin_(admin), log_(admin, [](std::string_view line) { spdlog::warn("{}", line); }) {}
 
 void Sinks::attach(node::Node& node, std::uint64_t seed, trace::Recorder* recorder) {
+    while (lanes_.size() < node.lanes()) {
+        lanes_.push_back(std::make_unique<Lane>());
+    }
     for (const GroupId set : node.sets()) {
+        Lane& lane = *lanes_.at(node.lane_of(set));
         rules::RunnerOptions options;
         options.set = set;
         options.seed = seed;
         options.log = &log_;
         options.recorder = recorder;
-        outboxes_.push_back(node.outbox(loop_, set));
-        runners_.push_back(std::make_unique<rules::Runner>(
-            loop_, *outboxes_.back(), rules::all_sinks(loop_, {}, print_line), options));
+        lane.outboxes.push_back(node.outbox(lane.loop, set));
+        lane.runners.push_back(
+            std::make_unique<rules::Runner>(lane.loop, *lane.outboxes.back(),
+                                            rules::all_sinks(lane.loop, {}, print_line), options));
+    }
+    refresh(true);  // the rules may have come first
+}
+
+template <typename T, typename Ask>
+void Sinks::gather(const Ask& ask, Take<T> take) {
+    struct Answers {  // admin loop
+        std::size_t missing = 0;
+        std::vector<T> all;
+        Take<T> take;
+    };
+    const auto answers = std::make_shared<Answers>();
+    answers->missing = lanes_.size();
+    answers->take = std::move(take);
+    const auto answer = [this, answers](std::vector<T> of_lane) {
+        admin_.post([answers, some = std::move(of_lane)]() mutable {
+            std::move(some.begin(), some.end(), std::back_inserter(answers->all));
+            if (--answers->missing == 0) {
+                // What it holds must end here, and a sink loop may be the last to let go of the
+                // rest.
+                std::exchange(answers->take, nullptr)(std::move(answers->all));
+            }
+        });
+    };
+    for (const auto& lane : lanes_) {
+        lane->loop.post([ask, answer, on = lane.get()] { ask(*on, answer); });
     }
 }
 
@@ -63,56 +96,85 @@ void Sinks::refresh(bool always) {
 // The stamps are taken first: a change in between shows up the next time.
 void Sinks::make() {
     stamps_ = certs::stamps_of(files_);
-    loop_.post([this, configs = *configs_, reach = reach_] {
-        std::vector<rules::SinkProblem> problems;
-        for (const auto& runner : runners_) {
-            problems = runner->apply(configs, reach);  // the same for each
-        }
-        std::string first;
-        for (const rules::SinkProblem& problem : problems) {
+    gather<rules::SinkProblem>(
+        [configs = *configs_, reach = reach_](Lane& lane, Take<rules::SinkProblem> answer) {
+            std::vector<rules::SinkProblem> problems;
+            for (const auto& runner : lane.runners) {
+                std::vector<rules::SinkProblem> found = runner->apply(configs, reach);
+                std::move(found.begin(), found.end(), std::back_inserter(problems));
+            }
+            answer(std::move(problems));
+        },
+        [this](std::vector<rules::SinkProblem> problems) { note(std::move(problems)); });
+}
+
+// Each set has found the same, as a rule.
+void Sinks::note(std::vector<rules::SinkProblem> problems) {
+    problems_.clear();
+    fault_.clear();
+    std::set<std::string> named;
+    for (rules::SinkProblem& problem : problems) {
+        if (named.insert(problem.sink).second) {
             const std::string line = "sink " + problem.sink + ": " + problem.message;
             spdlog::error("{}", line);
-            first = first.empty() ? line : first;
+            fault_ = fault_.empty() ? line : fault_;
+            problems_.push_back(std::move(problem));
         }
-        problems_ = std::move(problems);
-        admin_.post([this, fault = std::move(first)] { fault_ = fault; });
-    });
+    }
+}
+
+void Sinks::ping(io::Task done) {
+    gather<int>([](Lane&, Take<int> answer) { answer({}); },
+                [done = std::move(done)](const std::vector<int>&) mutable { done(); });
 }
 
 void Sinks::health(rules::TakeHealth take) {
-    auto back = [this, take = std::move(take)](std::vector<rules::SinkHealth> all) mutable {
-        admin_.post(
-            [take = std::move(take), all = std::move(all)]() mutable { take(std::move(all)); });
-    };
-    loop_.post([this, back = std::move(back)]() mutable {
-        rules::survey_sinks(runners_, problems_, loop_.now_ms(), std::move(back));
-    });
+    gather<rules::SinkStatus>(
+        [](Lane& lane, Take<rules::SinkStatus> answer) {
+            rules::survey_sinks(lane.runners, std::move(answer));
+        },
+        [this, take = std::move(take)](const std::vector<rules::SinkStatus>& sets) mutable {
+            take(rules::health_by_sink(sets, problems_, admin_.now_ms()));
+        });
 }
 
-void Sinks::retry_now(std::string sink) {
-    loop_.post([this, sink = std::move(sink)] {
-        for (const auto& runner : runners_) {
-            runner->retry_now(sink);
-        }
-    });
+void Sinks::retry_now(const std::string& sink) {
+    for (const auto& lane : lanes_) {
+        lane->loop.post([on = lane.get(), sink] {
+            for (const auto& runner : on->runners) {
+                runner->retry_now(sink);
+            }
+        });
+    }
 }
 
 void Sinks::start() {
-    thread_ = std::thread([this] {
-        io::name_thread("sinks");
-        loop_.run();
-    });
+    for (std::size_t i = 0; i < lanes_.size(); ++i) {
+        lanes_[i]->thread =
+            std::thread([on = lanes_[i].get(),
+                         name = lanes_.size() == 1 ? "sinks" : "sinks-" + std::to_string(i)] {
+                io::name_thread(name);
+                on->loop.run();
+            });
+    }
 }
 
 void Sinks::stop() {
-    loop_.post([this] { runners_.clear(); });
-    loop_.stop();
-    thread_.join();
+    for (const auto& lane : lanes_) {
+        lane->loop.post([on = lane.get()] { on->runners.clear(); });
+        lane->loop.stop();
+    }
+    for (const auto& lane : lanes_) {
+        lane->thread.join();
+    }
 }
 
+// The loops stay: the node may still post to them.
 void Sinks::close() {
-    runners_.clear();
-    outboxes_.clear();
+    for (const auto& lane : lanes_) {
+        lane->runners.clear();
+        lane->outboxes.clear();
+    }
 }
 
 Standing Sinks::standing() const {

@@ -1,6 +1,6 @@
-// The sinks of this node on their loop, which has a thread of its own. They are made when rules
-// become active, and again when a file that they read changes: a renewed secret counts without a
-// restart. Admin loop's thread.
+// The sinks of this node. Each lane has a sink loop with a thread of its own, which delivers what
+// the sets of that lane owe. Sinks are made when rules become active, and again when a file that
+// they read changes: a renewed secret counts without a restart. Admin loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -8,8 +8,9 @@
 #include <optional>
 #include <string>
 #include <thread>
-#include <utility>
 #include <vector>
+
+#include <absl/functional/any_invocable.h>
 
 #include "cluster/node/node.h"
 #include "core/io/loop.h"
@@ -24,7 +25,8 @@ public:
     // `admin` outlives it.
     explicit Sinks(io::Loop& admin);
 
-    // Effect: drains what each set of the node owes, from start() on. The node outlives close().
+    // Effect: drains what each set of the node owes, from start() on. The
+    // node outlives close().
     void attach(node::Node& node, std::uint64_t seed, trace::Recorder* recorder = nullptr);
     // Effect: sinks are those of `set` from now on; `reach` is what they may name. A `canary` adds
     // those that only it has.
@@ -33,16 +35,16 @@ public:
     // Effect: they are made anew if a file that they read has changed, or `always`.
     void refresh(bool always);
 
-    // Effect: `done` runs on the sink loop, in its next turn.
-    void ping(io::Task done) { loop_.post(std::move(done)); }
+    // Effect: `done` runs when every sink loop has turned.
+    void ping(io::Task done);
 
     // Effect: `take` is called later, on the admin loop, with the sinks of the sets led here.
     void health(rules::TakeHealth take);
     // Effect: what waits for the sink is tried at once.
-    void retry_now(std::string sink);
+    void retry_now(const std::string& sink);
 
     void start();
-    // Effect: what is in flight is cut and still owed; the thread has ended.
+    // Effect: what is in flight is cut and still owed; the threads have ended.
     void stop();
     // Effect: the node may go. After stop().
     void close();
@@ -50,15 +52,26 @@ public:
     [[nodiscard]] Standing standing() const;
 
 private:
+    struct Lane {
+        io::Loop loop;
+        std::vector<std::unique_ptr<Outbox>> outboxes;  // one a set, with its runner
+        std::vector<std::unique_ptr<rules::Runner>> runners;
+        std::thread thread;
+    };
+    template <typename T>
+    using Take = absl::AnyInvocable<void(std::vector<T>)>;
+
+    // Effect: a copy of `ask` runs on each sink loop, with its Lane and a Take<T> for its answer.
+    // `take` gets all answers, on the admin loop.
+    template <typename T, typename Ask>
+    void gather(const Ask& ask, Take<T> take);
     void make();
+    void note(std::vector<rules::SinkProblem> problems);
 
     io::Loop& admin_;
-    io::Loop loop_;
     rules::SinkLog log_;
-    std::vector<std::unique_ptr<Outbox>> outboxes_;  // one a set, with its runner
-    std::vector<std::unique_ptr<rules::Runner>> runners_;
-    std::vector<rules::SinkProblem> problems_;  // sink loop
-    std::thread thread_;
+    std::vector<std::unique_ptr<Lane>> lanes_;
+    std::vector<rules::SinkProblem> problems_;
     std::optional<std::vector<rules::SinkConfig>> configs_;  // nothing: there are no rules yet
     rules::SinkReach reach_;
     std::vector<std::string> files_;
