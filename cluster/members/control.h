@@ -54,6 +54,8 @@ inline constexpr std::string_view kAskMethod = "ask";
 // The name of a data directory among the nodes: its random number.
 std::string uuid_text(std::uint64_t uuid);
 
+// Large because a command takes one way through it, from any node to the leader and, once it is
+// known everywhere, back. Each step of that way waits on the same state and leader.
 class Control final : public ControlEnd {
 public:
     Control(const ControlOptions& options, Core& core, Clock& clock, NodePorts& ports,

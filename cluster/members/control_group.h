@@ -42,6 +42,8 @@ public:
 
 using SharedModel = std::shared_ptr<const control::Model>;
 
+// Large because it is both halves of a replica. It implements the ports, and at once applies what
+// they hand it, which for a set is the work of another thread.
 class ControlGroup final : public replica::ReplicaPorts {
 public:
     // The outcome apply decided, or nullopt: not known, ask again.

@@ -74,6 +74,8 @@ struct StreamsOptions {
     PacerOptions pacer{};
 };
 
+// Large because it implements two ports, and has a method for each frame that a leader can send.
+// Any of these may change which commands are sent again.
 class Streams : public Submitter, public Records {
 public:
     // `send` hands a frame to the node's core loop; frames to one node stay in order. `now` is the
@@ -132,6 +134,8 @@ private:
         CommandTag tag;
         MonoMs since = 0;
     };
+    // Large because it is a plain record of all that a new attachment to one set must carry over or
+    // reset.
     struct Stream {
         GroupId set;
         NodeId leader;

@@ -27,6 +27,8 @@ inline constexpr std::size_t kLargeSpareQueuesMax = 64;
 inline constexpr std::size_t kSmallQueueBytes = 1024;
 inline constexpr unsigned kHandshakesPerTurn = 4;  // About 3 ms on one core.
 
+// Large because it is a plain record: libuv's handles, and the lists that the streams of a loop
+// share so that none needs a buffer of its own.
 struct LoopState {
     uv_loop_t uv{};
     // Other threads' way in: an eventfd, not a uv_async_t, whose receiver spins for as long as a

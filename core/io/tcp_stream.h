@@ -86,6 +86,8 @@ struct ConnectOptions {
     bool any_server_name = false;     // The owner looks at the certificate itself, in on_open.
 };
 
+// Large because connecting, reading and writing all act on one libuv handle, and any of them can
+// end the others. Parts with pointers of their own would cost every idle connection memory.
 class TcpStream {  // [MQTT-4.2-1]
 public:
     TcpStream(const TcpStream&) = delete;

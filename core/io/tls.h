@@ -41,6 +41,8 @@ enum class TlsStatus : std::uint8_t {
 
 // Belongs to one loop and is made on its thread. Destroyed at any time except from within feed()'s
 // sink.
+// Large because it is one face for two engines, OpenSSL and core/tlsrecord, and answers every
+// question about the handshake from either.
 class TlsSession {
 public:
     // Effect: a session in server role. Fails only if OpenSSL has no memory.

@@ -22,6 +22,8 @@
 
 namespace causeway::raft {
 
+// Large because the indexes above move under one invariant, and each has its reader. Half of the
+// methods are one line.
 class Log {
 public:
     // Precondition: check_start() (raft.h) accepted these.

@@ -77,6 +77,8 @@ struct Status {
 };
 
 // Every method is called on the owning loop. None calls back except into LogReader.
+// Large because elections, replication and changes of members all read and change the same term,
+// role and log. It has a method for each message and each rule of the protocol.
 class Raft {
 public:
     // `reader` must outlive the machine. Precondition: check_start() accepted the arguments.

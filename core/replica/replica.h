@@ -71,6 +71,8 @@ struct ReplicaOptions {
     trace::Recorder* recorder = nullptr;  // of a set; null: no steps are recorded
 };
 
+// Large because all that leaves Raft must leave through drain() in one order, so every input and
+// every cursor that this order depends on is here.
 class Replica {
 public:
     Replica(const ReplicaOptions& options, const raft::Start& start, const raft::LogReader& reader,

@@ -50,6 +50,7 @@ struct PeerRead {
 };
 
 // What apply tells the loop that drives the replica.
+// Large because it is a plain record: all that one round of apply has to tell, sent as one value.
 struct Applied {
     GroupId group;
     // Somebody waits for it: else it is only told how far apply has come.
@@ -180,6 +181,8 @@ inline constexpr std::size_t kUnloggedSliceBytes = 4U << 20;
 // share one. It is no deadline: the last changes of a set that falls idle wait for store().
 inline constexpr SetMs kStoreEveryMs = 10;
 
+// Large because the machine, the ring and the attached streams must stand at the same index.
+// Applying, attaching and installing a snapshot each move all three.
 class SetState {
 public:
     // `machine` is loaded.

@@ -32,6 +32,8 @@
 
 namespace causeway::wal {
 
+// Large because appending and freeing segments are one step: the entries that keep an old segment
+// alive go with the next batch, under its sync.
 class Log {
 public:
     // Effect: recovers what is in the directory, makes its last batch durable once more (the

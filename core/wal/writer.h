@@ -75,6 +75,8 @@ struct WriterStatus {
     LatencyCounts sync_latency;
 };
 
+// Large because its two threads wait for each other under one mutex, and status() reports both from
+// under it.
 class Writer {
 public:
     // `disk` is the one the log was opened on and must outlive the writer.

@@ -21,6 +21,7 @@ struct Results {
 };
 
 // Reads the program and writes SQL in one pass. Each function takes the SQL of its input.
+// Large because it has a method for each production of jq's grammar, and all advance one position.
 class JqRewriter {
 public:
     explicit JqRewriter(std::string_view program) : text_(program) {}

@@ -43,6 +43,8 @@ struct Sql {
 
 inline constexpr EventMask kPlainMessage = EventMask{1} << 31;
 
+// Large because it has a method for each kind of node and each family of functions, and they call
+// each other as the tree nests.
 class Rewriter {
 public:
     Rewriter(Dialect dialect, const sql::Query& query, Notes& notes);

@@ -25,6 +25,8 @@ struct Compiled {
 
 struct KeptFunction;
 
+// Large because it has a method for each construct of the language. They call each other as the
+// tree nests, and build one Program.
 class Compiler {
 public:
     Compiler(const sql::Query& query, std::uint8_t sql_version,

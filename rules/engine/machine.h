@@ -35,6 +35,8 @@ struct MachineLimits {
     std::size_t payload_depth = 0;
 };
 
+// Large because it has a method for each kind of node and operator. They call each other as the
+// program nests, and all draw on one budget and end at one failure.
 class Machine {
 public:
     explicit Machine(const MachineLimits& limits);

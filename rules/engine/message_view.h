@@ -43,6 +43,7 @@ struct EventView {
 };
 
 // nullopt is *undefined* in SQL.
+// Large because it is a plain record with a member for each field that a rule can read.
 struct MessageView {
     std::string_view id;
     std::string_view trace_id;

@@ -18,6 +18,7 @@
 
 namespace causeway::rules::sql {
 
+// Large because it has a method for each production of the grammar, and all advance one token.
 class Parser {
 public:
     Parser(std::string_view query, Grammar grammar)

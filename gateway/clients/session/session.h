@@ -62,6 +62,8 @@ struct Admission {
     std::string device{};  // core/message/device_facts.h; empty: it is no registered device
 };
 
+// Large because it has a method for each packet, result and timer of MQTT, and the specification
+// orders their answers across all of them. It is one object so that an idle connection is small.
 class Session {
 public:
     // `nonce` names the connection inside its loop and comes back in deliveries. `limits` and

@@ -119,6 +119,8 @@ struct LeasedMessage {
     }
 };
 
+// Large because it is a plain record with a member for each thing that a step can ask of its
+// driver.
 struct Effects {
     // Bytes for the client. A large body is kept by reference and goes in front of bytes[at].
     struct Piece {
@@ -214,6 +216,7 @@ struct Tally {
 
 // Counted by each loop for its sessions. At the end of every connection
 //   received = ok + refused + unanswered + repeated + unlogged passed.
+// Large because it is a plain record of numbers that are summed over the loops as one.
 struct Counters {
     std::uint64_t publishes_received[3] = {0, 0, 0};  // by QoS
     std::uint64_t publishes_ok = 0;

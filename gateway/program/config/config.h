@@ -102,6 +102,8 @@ struct SealingConfig {
 
 // Keys are read straight into the options of the module that uses them. What no key can say, such
 // as seeds, callbacks and TLS contexts, is added when the module is opened.
+// Large because it is a plain record with a member for each section and each top-level key of the
+// file.
 struct Config {
     Config();
 

@@ -71,6 +71,8 @@ constexpr std::uint64_t kFilesPollMs = 2'000;
 constexpr std::uint64_t kTlsWarnMs = 12ULL * 3600 * 1000;
 
 // The parts in the order they are made; destroyed in the opposite one.
+// Large because it is the root: it has a member for each part of the program, and their order here
+// is what makes each outlive its users.
 class Hub {
 public:
     Hub(const Config& config, ConfigOptions options)
