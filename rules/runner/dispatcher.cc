@@ -8,6 +8,14 @@
 #include "core/base/check.h"
 
 namespace causeway::rules {
+namespace {
+
+bool is_too_old(const HeldDelivery& item, const SinkPolicy& policy, MonoMs now) {
+    return policy.age_max_ms != 0 && static_cast<std::int64_t>(now) - item.born >=
+                                         static_cast<std::int64_t>(policy.age_max_ms);
+}
+
+}  // namespace
 
 Dispatcher::Dispatcher(std::uint64_t seed, DispatchLimits limits)
     : limits_(limits), random_(seed) {}
@@ -18,7 +26,7 @@ void Dispatcher::configure(std::optional<SinkPolicy> policy, MonoMs now, bool el
         was_configured && policy && policy->ordered_by_key != policy_->ordered_by_key;
     policy_ = std::move(policy);
     if (!policy_) {
-        release_waiting();
+        held_.release_waiting();
         read_from_front();
         more_ = false;
         return;
@@ -29,12 +37,7 @@ void Dispatcher::configure(std::optional<SinkPolicy> policy, MonoMs now, bool el
         retry_now(now);
     }
     if (!was_configured || relined) {
-        for (auto& [n, item] : items_) {
-            leave_line(n, item);
-        }
-        for (auto& [n, item] : items_) {
-            join_line(n, item);
-        }
+        held_.line_up(policy_->ordered_by_key);
     }
     if (!was_configured) {
         more_ = true;
@@ -47,7 +50,7 @@ void Dispatcher::lead(bool leading) {
     }
     leading_ = leading;
     recent_.failing_since.reset();
-    release_waiting();
+    held_.release_waiting();
     settled_.clear();
     read_from_front();
     more_ = leading;
@@ -56,7 +59,7 @@ void Dispatcher::lead(bool leading) {
 void Dispatcher::retry_now(MonoMs now) {
     breaker_.probe_now(now);
     paused_until_ = 0;
-    promote(std::numeric_limits<MonoMs>::max());
+    held_.promote(std::numeric_limits<MonoMs>::max());
 }
 
 void Dispatcher::ready() {
@@ -75,29 +78,20 @@ DispatchActions Dispatcher::poll(MonoMs now) {
     return actions;
 }
 
-void Dispatcher::promote(MonoMs now) {
-    while (!delayed_.empty() && delayed_.begin()->first <= now) {
-        const std::uint64_t n = delayed_.begin()->second;
-        delayed_.erase(delayed_.begin());
-        items_.find(n)->second.not_before = 0;
-        startable_.insert(n);
-    }
-}
-
 bool Dispatcher::may_start(MonoMs now) const {
-    return in_flight_ < policy_->max_in_flight && now >= paused_until_ && breaker_.allows(now);
+    return held_.in_flight() < policy_->max_in_flight && now >= paused_until_ &&
+           breaker_.allows(now);
 }
 
 void Dispatcher::start(MonoMs now, std::vector<StartDelivery>& out) {
     // A log that takes no ends would let settled_ grow: then nothing begins, and nothing ends by
     // age.
     // An end may offer the next of a line, whose time may have come long ago: hence promote().
-    for (promote(now); !startable_.empty() && settled_.size() < limits_.settled_hard;
-         promote(now)) {
-        const std::uint64_t n = *startable_.begin();
-        const auto at = items_.find(n);
-        Held& item = at->second;
-        if (too_old(item, now)) {
+    for (held_.promote(now); held_.has_startable() && settled_.size() < limits_.settled_hard;
+         held_.promote(now)) {
+        const auto at = held_.first_startable();
+        auto& [n, item] = *at;
+        if (is_too_old(item, *policy_, now)) {
             ++counters_.too_old;
             end(at, false,
                 item.attempts == 0 ? "too old"
@@ -109,36 +103,18 @@ void Dispatcher::start(MonoMs now, std::vector<StartDelivery>& out) {
         if (!may_start(now)) {
             return;
         }
-        unwait(n, item);
-        item.in_flight = true;
-        if (item.lined) {
-            ++lines_[item.key].in_flight;
-            update_head(lines_[item.key]);
-        }
+        held_.start(at);
         ++item.attempts;
-        ++in_flight_;
-        in_flight_bytes_ += item.bytes();
         ++counters_.sent;
         breaker_.begin(n);
         out.push_back(StartDelivery{n, item.attempts, item.request});
     }
 }
 
-bool Dispatcher::too_old(const Held& item, MonoMs now) const {
-    return policy_->age_max_ms != 0 && static_cast<std::int64_t>(now) - item.born >=
-                                           static_cast<std::int64_t>(policy_->age_max_ms);
-}
-
 void Dispatcher::ended(std::uint64_t n, const DeliveryOutcome& outcome, MonoMs now) {
-    const auto at = items_.find(n);
-    CW_CHECK(at != items_.end() && at->second.in_flight, "not in flight: " + std::to_string(n));
-    Held& item = at->second;
-    item.in_flight = false;
-    --in_flight_;
-    in_flight_bytes_ -= item.bytes();
-    if (item.lined) {
-        --lines_[item.key].in_flight;
-    }
+    const auto at = held_.find(n);
+    CW_CHECK(at != held_.end() && at->second.in_flight, "not in flight: " + std::to_string(n));
+    held_.land(at);
     if (outcome.kind == OutcomeKind::kUntried) {
         give_back(at, now);
         return;
@@ -167,19 +143,19 @@ void Dispatcher::remember(const DeliveryOutcome& outcome, MonoMs now) {
 }
 
 // It says nothing of the receiver, and is no attempt.
-void Dispatcher::give_back(Items::iterator at, MonoMs now) {
+void Dispatcher::give_back(At at, MonoMs now) {
     auto& [n, item] = *at;
     breaker_.untried(n, now);
     ++counters_.retried;
     --item.attempts;
     if (!active() || n > high_) {  // as in retry()
-        release(at);
+        held_.release(at);
     } else {
-        wait(n, item);
+        held_.wait(at);
     }
 }
 
-void Dispatcher::retry(Items::iterator at, const DeliveryOutcome& outcome, MonoMs now) {
+void Dispatcher::retry(At at, const DeliveryOutcome& outcome, MonoMs now) {
     auto& [n, item] = *at;
     breaker_.failed(n, policy_ ? policy_->breaker : BreakerPolicy{}, now);
     // One that reading has not come to again since it began anew from the front: what stands before
@@ -187,7 +163,7 @@ void Dispatcher::retry(Items::iterator at, const DeliveryOutcome& outcome, MonoM
     const bool unread = n > high_;
     if (!active() || unread) {
         ++counters_.retried;
-        release(at);
+        held_.release(at);
         return;
     }
     if (policy_->attempts_max != 0 && item.attempts >= policy_->attempts_max) {
@@ -209,7 +185,7 @@ void Dispatcher::retry(Items::iterator at, const DeliveryOutcome& outcome, MonoM
         item.not_before = std::clamp(static_cast<MonoMs>(std::max<std::int64_t>(too_old_at, 0)),
                                      now, item.not_before);
     }
-    wait(n, item);
+    held_.wait(at);
 }
 
 std::uint64_t Dispatcher::backoff(std::uint32_t attempts) {
@@ -218,7 +194,7 @@ std::uint64_t Dispatcher::backoff(std::uint32_t attempts) {
     return full - random_.below(full / 2 + 1);
 }
 
-void Dispatcher::end(Items::iterator at, bool delivered, std::string reason, MonoMs now,
+void Dispatcher::end(At at, bool delivered, std::string reason, MonoMs now,
                      const std::string& detail) {
     const std::uint64_t n = at->first;
     EndDelivery end{n, delivered, std::move(reason), delivered ? std::string() : dead_letter_};
@@ -227,19 +203,19 @@ void Dispatcher::end(Items::iterator at, bool delivered, std::string reason, Mon
     }
     end.detail = detail;
     ends_.push_back(std::move(end));
-    release(at);
+    held_.release(at);
 }
 
 std::optional<MonoMs> Dispatcher::wake_at(MonoMs now) const {
     std::optional<MonoMs> at;
     const auto earliest = [&](MonoMs when) { at = at ? std::min(*at, when) : when; };
-    if (!delayed_.empty()) {
-        earliest(delayed_.begin()->first);
+    if (const auto until = held_.delayed_until()) {
+        earliest(*until);
     }
-    if (!startable_.empty() && paused_until_ > now) {
+    if (held_.has_startable() && paused_until_ > now) {
         earliest(paused_until_);
     }
-    if (const auto until = breaker_.opens_until(); until && *until > now && !startable_.empty()) {
+    if (const auto until = breaker_.opens_until(); until && *until > now && held_.has_startable()) {
         earliest(*until);
     }
     if (sweep_at_ && !reading_) {

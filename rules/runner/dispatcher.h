@@ -29,14 +29,13 @@
 #include <vector>
 
 #include <absl/container/btree_map.h>
-#include <absl/container/btree_set.h>
-#include <absl/container/flat_hash_map.h>
 
 #include "core/base/bytes.h"
 #include "core/base/random.h"
 #include "core/base/time.h"
 #include "core/message/outbox.h"
 #include "rules/runner/breaker.h"
+#include "rules/runner/held_deliveries.h"
 #include "rules/sink/sink.h"
 
 namespace causeway::rules {
@@ -143,46 +142,27 @@ public:
     [[nodiscard]] const RecentAttempts& recent() const { return recent_; }
     [[nodiscard]] BreakerState breaker() const { return breaker_.state(); }
     [[nodiscard]] bool configured() const { return policy_.has_value(); }
-    [[nodiscard]] std::size_t in_flight() const { return in_flight_; }
+    [[nodiscard]] std::size_t in_flight() const { return held_.in_flight(); }
     // In flight or waiting.
-    [[nodiscard]] std::size_t held() const { return items_.size(); }
-    [[nodiscard]] std::uint64_t held_bytes() const { return held_bytes_; }
+    [[nodiscard]] std::size_t held() const { return held_.count(); }
+    [[nodiscard]] std::uint64_t held_bytes() const { return held_.bytes(); }
     [[nodiscard]] std::size_t settled() const { return settled_.size(); }
 
 private:
-    struct Held {
-        std::string key;
-        SharedBytes request;
-        std::int64_t born = 0;  // by our monotonic clock; may lie before its zero
-        std::uint32_t attempts = 0;
-        bool in_flight = false;
-        bool lined = false;
-        MonoMs not_before = 0;
-        std::string last_reason;
-        [[nodiscard]] std::uint64_t bytes() const { return key.size() + request.size(); }
-    };
     struct Settled {
         EndDelivery end;
         MonoMs at = 0;
     };
-    struct Line {
-        std::uint32_t in_flight = 0;
-        std::uint64_t head = 0;  // the one of `waiting` that is offered; 0: none
-        absl::btree_set<std::uint64_t> waiting;
-    };
-    using Items = absl::btree_map<std::uint64_t, Held>;
+    using At = HeldDeliveries::At;
 
     // dispatcher.cc: outcomes, starting
     void start(MonoMs now, std::vector<StartDelivery>& out);
     [[nodiscard]] bool may_start(MonoMs now) const;
     void remember(const DeliveryOutcome& outcome, MonoMs now);
-    void give_back(Items::iterator at, MonoMs now);
-    void retry(Items::iterator at, const DeliveryOutcome& outcome, MonoMs now);
-    void end(Items::iterator at, bool delivered, std::string reason, MonoMs now,
-             const std::string& detail = {});
+    void give_back(At at, MonoMs now);
+    void retry(At at, const DeliveryOutcome& outcome, MonoMs now);
+    void end(At at, bool delivered, std::string reason, MonoMs now, const std::string& detail = {});
     [[nodiscard]] std::uint64_t backoff(std::uint32_t attempts);
-    [[nodiscard]] bool too_old(const Held& item, MonoMs now) const;
-    void promote(MonoMs now);
     [[nodiscard]] std::optional<MonoMs> wake_at(MonoMs now) const;
     [[nodiscard]] bool active() const { return leading_ && policy_.has_value(); }
 
@@ -193,31 +173,13 @@ private:
     [[nodiscard]] bool has_room(unsigned share) const;
     void read_from_front();
 
-    // dispatcher_line.cc: what is held, lines
-    void hold(OwedDelivery owed, SetMs set_now, MonoMs now);
-    Items::iterator release(Items::iterator at);
-    void release_waiting();
-    void wait(std::uint64_t n, Held& item);
-    void unwait(std::uint64_t n, Held& item);
-    void join_line(std::uint64_t n, Held& item);
-    void leave_line(std::uint64_t n, Held& item);
-    void update_head(Line& line);
-    void offer(std::uint64_t n);
-    void withdraw(std::uint64_t n);
-
     DispatchLimits limits_;
     Random random_;
     std::optional<SinkPolicy> policy_;
     std::string dead_letter_;  // of the last policy
     bool leading_ = true;
 
-    Items items_;
-    std::uint64_t held_bytes_ = 0;
-    std::uint64_t in_flight_bytes_ = 0;
-    std::size_t in_flight_ = 0;
-    absl::flat_hash_map<std::string, Line> lines_;  // never iterated for an output
-    absl::btree_set<std::uint64_t> startable_;
-    absl::btree_set<std::pair<MonoMs, std::uint64_t>> delayed_;
+    HeldDeliveries held_;
     absl::btree_map<std::uint64_t, Settled> settled_;
     std::vector<EndDelivery> ends_;  // for the next poll
 

@@ -28,7 +28,7 @@ std::optional<ReadOutbox> Dispatcher::plan_read(MonoMs now) {
 }
 
 void Dispatcher::plan_sweep(MonoMs now) {
-    if (!sweep_at_ && (more_ || !items_.empty() || !settled_.empty())) {
+    if (!sweep_at_ && (more_ || held_.count() != 0 || !settled_.empty())) {
         sweep_at_ = now + limits_.sweep_ms;
     }
     if (sweep_at_ && settled_.size() >= limits_.settled_soft) {
@@ -38,8 +38,8 @@ void Dispatcher::plan_sweep(MonoMs now) {
 
 // Whether less waits than a 1 / share of what may.
 bool Dispatcher::has_room(unsigned share) const {
-    return held_bytes_ - in_flight_bytes_ < limits_.ahead_bytes / share &&
-           items_.size() - in_flight_ < limits_.ahead_items / share;
+    return held_.waiting_bytes() < limits_.ahead_bytes / share &&
+           held_.count() - held_.in_flight() < limits_.ahead_items / share;
 }
 
 void Dispatcher::read_from_front() {
@@ -66,13 +66,13 @@ void Dispatcher::taken(std::uint64_t id, std::vector<OwedDelivery> owed, SetMs s
         if (one.n <= cursor_) {
             continue;
         }
-        if (!items_.contains(one.n) && !settled_.contains(one.n)) {
+        if (held_.find(one.n) == held_.end() && !settled_.contains(one.n)) {
             if (!has_room(1)) {
                 high_ = cursor_;  // It and what is behind it is read when there is room.
                 return;
             }
             const std::uint64_t n = one.n;
-            hold(std::move(one), set_now, now);
+            held_.hold(std::move(one), set_now, now, policy_ && policy_->ordered_by_key);
             cursor_ = n;
         } else {
             cursor_ = one.n;
@@ -106,13 +106,13 @@ void Dispatcher::reconcile(const std::vector<OwedDelivery>& owed, MonoMs now) {
         ++at;
     }
     there = owed.begin();
-    for (auto at = items_.upper_bound(cursor_); at != items_.end() && at->first <= last;) {
+    for (auto at = held_.after(cursor_); at != held_.end() && at->first <= last;) {
         if (is_there(at->first) || at->second.in_flight) {
             ++at;
             continue;
         }
         ++counters_.gone;
-        at = release(at);
+        at = held_.release(at);
     }
 }
 

@@ -1,39 +1,76 @@
-// Dispatcher: what is held, and the lines of the keys. A waiting item that may be tried is offered:
-// it is in startable_, or in delayed_ until its time has come. In a line only the head is offered,
-// and only while none of the line is in flight.
-#include <utility>
+#include "rules/runner/held_deliveries.h"
 
-#include "rules/runner/dispatcher.h"
+#include <iterator>
+#include <utility>
 
 namespace causeway::rules {
 
-void Dispatcher::hold(OwedDelivery owed, SetMs set_now, MonoMs now) {
+void HeldDeliveries::hold(OwedDelivery owed, SetMs set_now, MonoMs now, bool by_key) {
     const auto age = static_cast<std::int64_t>(set_now > owed.sent_at ? set_now - owed.sent_at : 0);
     const std::uint64_t n = owed.n;
-    Held& item = items_[n];
+    HeldDelivery& item = items_[n];
     item.key = std::move(owed.key);
     item.request = SharedBytes::take(std::move(owed.request));
     item.born = static_cast<std::int64_t>(now) - age;
-    held_bytes_ += item.bytes();
-    join_line(n, item);
+    bytes_ += item.bytes();
+    join_line(n, item, by_key);
 }
 
-// Precondition: not in flight any more.
-Dispatcher::Items::iterator Dispatcher::release(Items::iterator at) {
+void HeldDeliveries::line_up(bool by_key) {
+    for (auto& [n, item] : items_) {
+        leave_line(n, item);
+    }
+    for (auto& [n, item] : items_) {
+        join_line(n, item, by_key);
+    }
+}
+
+void HeldDeliveries::promote(MonoMs now) {
+    while (!delayed_.empty() && delayed_.begin()->first <= now) {
+        const std::uint64_t n = delayed_.begin()->second;
+        delayed_.erase(delayed_.begin());
+        items_.find(n)->second.not_before = 0;
+        startable_.insert(n);
+    }
+}
+
+void HeldDeliveries::start(At at) {
+    auto& [n, item] = *at;
+    unwait(n, item);
+    item.in_flight = true;
+    if (item.lined) {
+        ++lines_[item.key].in_flight;
+        update_head(lines_[item.key]);
+    }
+    ++in_flight_;
+    in_flight_bytes_ += item.bytes();
+}
+
+void HeldDeliveries::land(At at) {
+    HeldDelivery& item = at->second;
+    item.in_flight = false;
+    --in_flight_;
+    in_flight_bytes_ -= item.bytes();
+    if (item.lined) {
+        --lines_[item.key].in_flight;
+    }
+}
+
+HeldDeliveries::At HeldDeliveries::release(At at) {
     leave_line(at->first, at->second);
-    held_bytes_ -= at->second.bytes();
+    bytes_ -= at->second.bytes();
     return items_.erase(at);
 }
 
-void Dispatcher::release_waiting() {
+void HeldDeliveries::release_waiting() {
     for (auto at = items_.begin(); at != items_.end();) {
         at = at->second.in_flight ? std::next(at) : release(at);
     }
 }
 
 // Effect: the item is in the line of its key, if it has one, and waits unless it is in flight.
-void Dispatcher::join_line(std::uint64_t n, Held& item) {
-    item.lined = policy_ && policy_->ordered_by_key && !item.key.empty();
+void HeldDeliveries::join_line(std::uint64_t n, HeldDelivery& item, bool by_key) {
+    item.lined = by_key && !item.key.empty();
     if (!item.in_flight) {
         wait(n, item);
     } else if (item.lined) {
@@ -44,7 +81,7 @@ void Dispatcher::join_line(std::uint64_t n, Held& item) {
 }
 
 // Effect: neither waits nor stands in a line.
-void Dispatcher::leave_line(std::uint64_t n, Held& item) {
+void HeldDeliveries::leave_line(std::uint64_t n, HeldDelivery& item) {
     if (!item.in_flight) {
         unwait(n, item);
     }
@@ -58,7 +95,7 @@ void Dispatcher::leave_line(std::uint64_t n, Held& item) {
     }
 }
 
-void Dispatcher::wait(std::uint64_t n, Held& item) {
+void HeldDeliveries::wait(std::uint64_t n, HeldDelivery& item) {
     if (!item.lined) {
         offer(n);
         return;
@@ -68,7 +105,7 @@ void Dispatcher::wait(std::uint64_t n, Held& item) {
     update_head(line);
 }
 
-void Dispatcher::unwait(std::uint64_t n, Held& item) {
+void HeldDeliveries::unwait(std::uint64_t n, HeldDelivery& item) {
     if (!item.lined) {
         withdraw(n);
         return;
@@ -78,7 +115,7 @@ void Dispatcher::unwait(std::uint64_t n, Held& item) {
     update_head(line);
 }
 
-void Dispatcher::update_head(Line& line) {
+void HeldDeliveries::update_head(Line& line) {
     const bool none = line.in_flight > 0 || line.waiting.empty();
     const std::uint64_t head = none ? 0 : *line.waiting.begin();
     if (head == line.head) {
@@ -93,7 +130,7 @@ void Dispatcher::update_head(Line& line) {
     line.head = head;
 }
 
-void Dispatcher::offer(std::uint64_t n) {
+void HeldDeliveries::offer(std::uint64_t n) {
     const MonoMs not_before = items_.find(n)->second.not_before;
     if (not_before == 0) {
         startable_.insert(n);
@@ -102,7 +139,7 @@ void Dispatcher::offer(std::uint64_t n) {
     }
 }
 
-void Dispatcher::withdraw(std::uint64_t n) {
+void HeldDeliveries::withdraw(std::uint64_t n) {
     startable_.erase(n);
     if (const MonoMs not_before = items_.find(n)->second.not_before; not_before != 0) {
         delayed_.erase({not_before, n});

@@ -1,0 +1,94 @@
+// The deliveries that a Dispatcher has in memory, and which of them may be tried next. Pure.
+//
+// One that waits and may be tried is offered: it is startable, or delayed until its time has come.
+// In the line of a key only the head is offered, and only while none of the line is in flight.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
+#include <absl/container/flat_hash_map.h>
+
+#include "core/base/bytes.h"
+#include "core/base/time.h"
+#include "core/message/outbox.h"
+
+namespace causeway::rules {
+
+struct HeldDelivery {
+    std::string key;
+    SharedBytes request;
+    std::int64_t born = 0;  // by our monotonic clock; may lie before its zero
+    std::uint32_t attempts = 0;
+    bool in_flight = false;
+    bool lined = false;
+    MonoMs not_before = 0;  // others may set it only between land() and wait()
+    std::string last_reason;
+    [[nodiscard]] std::uint64_t bytes() const { return key.size() + request.size(); }
+};
+
+class HeldDeliveries {
+public:
+    using Items = absl::btree_map<std::uint64_t, HeldDelivery>;
+    using At = Items::iterator;
+
+    // Effect: it waits. `by_key`: in the line of its key, if it has one.
+    void hold(OwedDelivery owed, SetMs set_now, MonoMs now, bool by_key);
+    // Effect: all stand in lines from now on, or none does.
+    void line_up(bool by_key);
+    // Effect: those that were delayed until `now` are startable.
+    void promote(MonoMs now);
+    // Effect: it is in flight. Precondition: it is startable.
+    void start(At at);
+    // Effect: it is not in flight any more. wait() or release() must follow.
+    void land(At at);
+    void wait(At at) { wait(at->first, at->second); }
+    // Effect: forgets it, and returns the next. Precondition: it is not in flight.
+    At release(At at);
+    void release_waiting();
+
+    [[nodiscard]] At find(std::uint64_t n) { return items_.find(n); }
+    [[nodiscard]] At after(std::uint64_t n) { return items_.upper_bound(n); }
+    [[nodiscard]] At end() { return items_.end(); }
+    [[nodiscard]] bool has_startable() const { return !startable_.empty(); }
+    // Precondition: has_startable().
+    [[nodiscard]] At first_startable() { return items_.find(*startable_.begin()); }
+    // When promote() will next have an effect.
+    [[nodiscard]] std::optional<MonoMs> delayed_until() const {
+        return delayed_.empty() ? std::nullopt : std::optional(delayed_.begin()->first);
+    }
+    [[nodiscard]] std::size_t count() const { return items_.size(); }
+    [[nodiscard]] std::size_t in_flight() const { return in_flight_; }
+    [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
+    [[nodiscard]] std::uint64_t waiting_bytes() const { return bytes_ - in_flight_bytes_; }
+
+private:
+    struct Line {
+        std::uint32_t in_flight = 0;
+        std::uint64_t head = 0;  // the one of `waiting` that is offered; 0: none
+        absl::btree_set<std::uint64_t> waiting;
+    };
+
+    void wait(std::uint64_t n, HeldDelivery& item);
+    void unwait(std::uint64_t n, HeldDelivery& item);
+    void join_line(std::uint64_t n, HeldDelivery& item, bool by_key);
+    void leave_line(std::uint64_t n, HeldDelivery& item);
+    void update_head(Line& line);
+    void offer(std::uint64_t n);
+    void withdraw(std::uint64_t n);
+
+    Items items_;
+    std::uint64_t bytes_ = 0;
+    std::uint64_t in_flight_bytes_ = 0;
+    std::size_t in_flight_ = 0;
+    absl::flat_hash_map<std::string, Line> lines_;  // never iterated for an output
+    absl::btree_set<std::uint64_t> startable_;
+    absl::btree_set<std::pair<MonoMs, std::uint64_t>> delayed_;
+};
+
+}  // namespace causeway::rules
