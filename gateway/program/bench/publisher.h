@@ -1,7 +1,7 @@
 // One publisher: builds its PUBLISH packets, keeps its window of unacknowledged ones and drives QoS
 // 1 and 2 to their end. QoS 0 in closed loop has a window, too: a PINGREQ behind each batch, whose
 // PINGRESP says that the broker has read the batch; what the socket took says little, for the
-// kernel holds megabytes per connection. When to send is decided by the Schedule and the worker.
+// kernel holds megabytes per connection. When to send is decided by Publishing.
 // Sending a message neither allocates nor encodes: the packet is made once, and its packet id and
 // stamp are overwritten.
 #pragma once

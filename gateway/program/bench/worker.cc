@@ -6,13 +6,12 @@
 #include <algorithm>
 #include <cstring>
 
-#include "gateway/program/bench/stamp.h"
-
 namespace causeway::bench {
 namespace {
 
 constexpr std::uint64_t kNsPerSecond = 1'000'000'000;
 constexpr std::uint64_t kTickMs = 10;
+constexpr std::uint32_t kTicksPerProgress = 5;
 // Connections under way at once, in all processes: fewer than the 100 that mosquitto lets wait, for
 // a SYN beyond that is dropped and comes again a second later. A rate asked for is kept all the
 // same.
@@ -39,15 +38,11 @@ Worker::Worker(const Plan& plan, std::uint32_t process, std::shared_ptr<ssl_ctx_
       process_(process),
       channel_(std::move(channel)),
       setup_{&plan, std::move(tls)},
+      publishing_(loop_, plan, process, outcome_),
       timers_(loop_, {.resolution_ms = 50, .buckets = 2048},
               [this](std::uint64_t client) { timer_fired(client); }),
       tick_timer_(loop_, [this] { tick(); }),
-      due_timer_(loop_, [this] { publish_due(); }),
       turn_hook_(loop_.at_turn_end([this] { turn_end(); })) {
-    const std::size_t filler = plan.publish.payload_bytes - (plan.stamped() ? kStampBytes : 0);
-    filler_ = SharedBytes::take(plan.publish.text.empty()
-                                    ? std::string(plan.publishers > 0 ? filler : 0, 'x')
-                                    : std::string(plan.publish.text));
     make_clients();
     connect_limit_ = plan.steps > 0 ? 0 : connect_limit_;
     random_ += process;
@@ -58,8 +53,7 @@ void Worker::make_clients() {
         Client& client = clients_.emplace_back(setup_, *this, place_of(plan_, i));
         client.notes.client = static_cast<std::uint32_t>(clients_.size() - 1);
         if (client.place().role == Role::kPublisher) {
-            client.notes.of_role = static_cast<std::uint32_t>(publishers_.size());
-            publishers_.emplace_back(plan_, client, filler_, outcome_);
+            client.notes.of_role = publishing_.add(client);
         } else if (client.place().role == Role::kSubscriber) {
             client.notes.of_role = static_cast<std::uint32_t>(subscribers_.size());
             subscribers_.emplace_back(plan_, client, outcome_);
@@ -133,7 +127,7 @@ void Worker::on_connack(Client& client, const mqtt::Connack& connack, std::uint6
     }
     std::string_view why;
     if (client.place().role == Role::kPublisher &&
-        !publishers_[client.notes.of_role].accept(connack, why)) {
+        !publishing_[client.notes.of_role].accept(connack, why)) {
         client.fail(why);
         return;
     }
@@ -150,8 +144,8 @@ void Worker::ready(Client& client, std::uint64_t now_ns) {
             timers_.arm_after(plan_.client.keep_alive_s * 750ULL, client.notes.client);
     }
     settled();
-    if (publishing_ && client.place().role == Role::kPublisher) {
-        pump(client.notes.of_role, now_ns);
+    if (publishing_.running() && client.place().role == Role::kPublisher) {
+        publishing_.pump(client.notes.of_role, now_ns);
     }
 }
 
@@ -164,10 +158,10 @@ void Worker::settled() {
 
 void Worker::on_packet(Client& client, const mqtt::Packet& packet, std::uint64_t now_ns) {
     if (client.place().role == Role::kPublisher) {
-        if (!publishers_[client.notes.of_role].on_ack(packet, now_ns, window_)) {
+        if (!publishing_[client.notes.of_role].on_ack(packet, now_ns, publishing_.window())) {
             client.fail("the broker acknowledged what was not sent");
         } else {
-            pump(client.notes.of_role, now_ns);
+            publishing_.pump(client.notes.of_role, now_ns);
         }
         return;
     }
@@ -176,7 +170,7 @@ void Worker::on_packet(Client& client, const mqtt::Packet& packet, std::uint64_t
     }
     Subscriber& subscriber = subscribers_[client.notes.of_role];
     if (const auto* publish = std::get_if<mqtt::Publish>(&packet)) {
-        subscriber.on_publish(*publish, now_ns, window_);
+        subscriber.on_publish(*publish, now_ns, publishing_.window());
     } else if (const auto* pubrel = std::get_if<mqtt::Pubrel>(&packet)) {
         subscriber.on_pubrel(*pubrel);
     } else if (const auto* suback = std::get_if<mqtt::Suback>(&packet);
@@ -204,7 +198,7 @@ void Worker::on_gone(Client& client, std::string_view why) {
     ++outcome_.counters.broken;
     --outcome_.counters.open;
     if (client.place().role == Role::kPublisher) {
-        publishers_[client.notes.of_role].give_up(io::PreciseTimer::now_ns(), window_);
+        publishing_[client.notes.of_role].give_up(io::PreciseTimer::now_ns(), publishing_.window());
     }
 }
 
@@ -220,30 +214,35 @@ void Worker::timer_fired(std::uint64_t index) {
     }
     client.notes.timer = timers_.arm_after(plan_.client.keep_alive_s * 750ULL, client.notes.client);
     const bool publisher = client.place().role == Role::kPublisher;
-    if (publisher && publishing_ && plan_.publish.qos == 0 && plan_.publish.rate == 0) {
+    if (publisher && publishing_.running() && plan_.publish.qos == 0 && plan_.publish.rate == 0) {
         return;  // Its batches keep it alive.
     }
     if (client.pings_pending() > 0) {
         client.fail("no PINGRESP");
     } else {
-        client.ping(publisher ? publishers_[client.notes.of_role].sent() : 0);
+        client.ping(publisher ? publishing_[client.notes.of_role].sent() : 0);
     }
 }
 
 void Worker::on_pingresp(Client& client, std::uint64_t mark, std::uint64_t now_ns) {
     if (client.place().role == Role::kPublisher) {
-        publishers_[client.notes.of_role].on_pingresp(mark, now_ns, window_);
-        pump(client.notes.of_role, now_ns);
+        publishing_[client.notes.of_role].on_pingresp(mark, now_ns, publishing_.window());
+        publishing_.pump(client.notes.of_role, now_ns);
+    }
+}
+
+void Worker::on_room(Client& client) {
+    if (client.place().role == Role::kPublisher) {
+        publishing_.pump(client.notes.of_role, io::PreciseTimer::now_ns());
     }
 }
 
 void Worker::tick() {
     take_commands();
-    if (window_.end_ns != 0 && outcome_.counters.publishing != 0 &&
-        io::PreciseTimer::now_ns() >= window_.end_ns) {
-        end_publishing();
-    }
-    if (++ticks_ % ticks_per_progress_ == 0) {
+    publishing_.end_if_due();
+    // While it only holds its clients, the ticks themselves are rare.
+    const bool holding = plan_.only_holds() && publishing_.window().end_ns != 0;
+    if (++ticks_ % kTicksPerProgress == 0 || holding) {
         channel_.send(FrameKind::kProgress, encode_counters(outcome_.counters));
     }
 }
@@ -253,7 +252,10 @@ void Worker::take_commands() {
         if (frame->kind == FrameKind::kGo && frame->bytes.size() == sizeof(std::uint64_t)) {
             std::uint64_t start_ns = 0;
             std::memcpy(&start_ns, frame->bytes.data(), sizeof(start_ns));
-            begin(start_ns);
+            publishing_.begin(start_ns);
+            if (plan_.only_holds()) {
+                tick_timer_.start(0, kHoldingTickMs);
+            }
         } else if (frame->kind == FrameKind::kConnect &&
                    frame->bytes.size() == sizeof(std::uint64_t)) {
             std::uint64_t of_all = 0;
@@ -268,13 +270,7 @@ void Worker::take_commands() {
 }
 
 void Worker::finish() {
-    const std::uint64_t now_ns = io::PreciseTimer::now_ns();
-    publishing_ = false;
-    outcome_.counters.publishing = 0;
-    count_unsent(now_ns);
-    for (Publisher& publisher : publishers_) {
-        publisher.give_up(now_ns, window_);
-    }
+    publishing_.give_up();
     for (Subscriber& subscriber : subscribers_) {
         subscriber.count_gaps();
     }

@@ -14,8 +14,7 @@
 #include "gateway/program/bench/client.h"
 #include "gateway/program/bench/outcome.h"
 #include "gateway/program/bench/plan.h"
-#include "gateway/program/bench/publisher.h"
-#include "gateway/program/bench/schedule.h"
+#include "gateway/program/bench/publishing.h"
 #include "gateway/program/bench/subscriber.h"
 
 namespace causeway::bench {
@@ -37,7 +36,6 @@ private:
     void on_room(Client& client) override;
     void on_gone(Client& client, std::string_view why) override;
 
-    // worker.cc: life, connecting
     void make_clients();
     void turn_end();
     void connect_more();
@@ -50,28 +48,18 @@ private:
     void tick();
     void take_commands();
     void finish();
-    // worker_publish.cc
-    void begin(std::uint64_t start_ns);
-    void end_publishing();
-    void publish_due();
-    void pump(std::uint32_t publisher, std::uint64_t now_ns);
-    void pump_planned(std::uint32_t publisher, std::uint64_t now_ns);
-    void pump_closed_loop(std::uint32_t publisher, std::uint64_t now_ns);
-    void count_unsent(std::uint64_t now_ns);
 
     const Plan& plan_;
     std::uint32_t process_;
     Channel channel_;
     io::Loop loop_;
     ClientSetup setup_;
-    SharedBytes filler_;
     Outcome outcome_;
     std::deque<Client> clients_;
-    std::deque<Publisher> publishers_;
+    Publishing publishing_;
     std::deque<Subscriber> subscribers_;
     io::LoopTimers timers_;  // Per client: the limit to connect, then keep-alive.
     io::Timer tick_timer_;
-    io::PreciseTimer due_timer_;
     io::TurnHook turn_hook_;
 
     std::uint64_t connect_begin_ns_ = 0;
@@ -80,15 +68,8 @@ private:
     std::uint32_t connecting_ = 0;
     std::uint32_t settled_ = 0;  // Clients that are ready or have failed.
     std::uint32_t ticks_ = 0;
-    std::uint32_t ticks_per_progress_ = 5;
     bool stopped_ = false;
     std::uint64_t random_ = 1;  // For the time between two tries.
-
-    Window window_;  // Empty until kGo.
-    Schedule schedule_;
-    std::uint64_t planned_ = 0;  // Messages of the schedule that were due at the last look.
-    std::uint64_t nap_ns_ = 0;   // Until the next look, at least.
-    bool publishing_ = false;
 };
 
 }  // namespace causeway::bench

@@ -1,8 +1,10 @@
-// A worker's publishing: closed loop, where an acknowledgement or room in the socket lets the next
-// message go, and open loop, where the schedule does.
-#include <algorithm>
+#include "gateway/program/bench/publishing.h"
 
-#include "gateway/program/bench/worker.h"
+#include <algorithm>
+#include <cstddef>
+#include <string>
+
+#include "gateway/program/bench/stamp.h"
 
 namespace causeway::bench {
 namespace {
@@ -17,13 +19,25 @@ std::uint64_t to_ns(double seconds) { return static_cast<std::uint64_t>(seconds 
 
 }  // namespace
 
-void Worker::begin(std::uint64_t start_ns) {
+Publishing::Publishing(io::Loop& loop, const Plan& plan, std::uint32_t process, Outcome& outcome)
+    : plan_(plan),
+      process_(process),
+      outcome_(outcome),
+      due_timer_(loop, [this] { publish_due(); }) {
+    const std::size_t filler = plan.publish.payload_bytes - (plan.stamped() ? kStampBytes : 0);
+    filler_ = SharedBytes::take(plan.publish.text.empty()
+                                    ? std::string(plan.publishers > 0 ? filler : 0, 'x')
+                                    : std::string(plan.publish.text));
+}
+
+std::uint32_t Publishing::add(Client& client) {
+    publishers_.emplace_back(plan_, client, filler_, outcome_);
+    return static_cast<std::uint32_t>(publishers_.size() - 1);
+}
+
+void Publishing::begin(std::uint64_t start_ns) {
     window_.begin_ns = start_ns + to_ns(plan_.run.warmup_s);
     window_.end_ns = window_.begin_ns + to_ns(plan_.run.duration_s);
-    if (plan_.only_holds()) {
-        ticks_per_progress_ = 1;
-        tick_timer_.start(0, kHoldingTickMs);
-    }
     if (publishers_.empty()) {
         return;
     }
@@ -39,12 +53,16 @@ void Worker::begin(std::uint64_t start_ns) {
     due_timer_.start_at(start_ns);
 }
 
-void Worker::end_publishing() {
+void Publishing::end_if_due() {
+    if (window_.end_ns == 0 || outcome_.counters.publishing == 0 ||
+        io::PreciseTimer::now_ns() < window_.end_ns) {
+        return;
+    }
     due_timer_.stop();
     if (plan_.publish.rate > 0 && !publishers_.empty()) {
         // What was due before the end may still be sent: a healthy broker is not to look as if it
         // had kept the last messages of the plan from being sent.
-        publishing_ = true;
+        running_ = true;
         planned_ = schedule_.count_by(window_.end_ns - 1);
         const std::uint64_t now_ns = io::PreciseTimer::now_ns();
         bool behind = false;
@@ -57,19 +75,29 @@ void Worker::end_publishing() {
             return;  // The next tick looks again.
         }
     }
-    publishing_ = false;
+    running_ = false;
     outcome_.counters.publishing = 0;
     for (Publisher& publisher : publishers_) {
         publisher.end();
     }
 }
 
-void Worker::publish_due() {
+void Publishing::give_up() {
+    const std::uint64_t now_ns = io::PreciseTimer::now_ns();
+    running_ = false;
+    outcome_.counters.publishing = 0;
+    count_unsent(now_ns);
+    for (Publisher& publisher : publishers_) {
+        publisher.give_up(now_ns, window_);
+    }
+}
+
+void Publishing::publish_due() {
     const std::uint64_t now_ns = io::PreciseTimer::now_ns();
     if (outcome_.counters.publishing == 0) {
         return;
     }
-    publishing_ = true;
+    running_ = true;
     const auto count = static_cast<std::uint32_t>(publishers_.size());
     if (plan_.publish.rate == 0) {
         for (std::uint32_t i = 0; i < count; ++i) {
@@ -92,13 +120,7 @@ void Worker::publish_due() {
     }
 }
 
-void Worker::on_room(Client& client) {
-    if (client.place().role == Role::kPublisher) {
-        pump(client.notes.of_role, io::PreciseTimer::now_ns());
-    }
-}
-
-void Worker::pump(std::uint32_t publisher, std::uint64_t now_ns) {
+void Publishing::pump(std::uint32_t publisher, std::uint64_t now_ns) {
     if (plan_.publish.rate > 0) {
         pump_planned(publisher, now_ns);
     } else {
@@ -106,9 +128,9 @@ void Worker::pump(std::uint32_t publisher, std::uint64_t now_ns) {
     }
 }
 
-void Worker::pump_planned(std::uint32_t index, std::uint64_t now_ns) {
+void Publishing::pump_planned(std::uint32_t index, std::uint64_t now_ns) {
     Publisher& publisher = publishers_[index];
-    if (!publishing_) {
+    if (!running_) {
         return;
     }
     const std::uint64_t planned = schedule_.count_of(index, planned_);
@@ -117,9 +139,9 @@ void Worker::pump_planned(std::uint32_t index, std::uint64_t now_ns) {
     }
 }
 
-void Worker::pump_closed_loop(std::uint32_t index, std::uint64_t now_ns) {
+void Publishing::pump_closed_loop(std::uint32_t index, std::uint64_t now_ns) {
     Publisher& publisher = publishers_[index];
-    if (!publishing_ || now_ns >= window_.end_ns) {
+    if (!running_ || now_ns >= window_.end_ns) {
         return;
     }
     while (publisher.has_room()) {
@@ -127,7 +149,7 @@ void Worker::pump_closed_loop(std::uint32_t index, std::uint64_t now_ns) {
     }
 }
 
-void Worker::count_unsent(std::uint64_t now_ns) {
+void Publishing::count_unsent(std::uint64_t now_ns) {
     if (plan_.publish.rate == 0 || window_.end_ns == 0 || publishers_.empty()) {
         return;
     }
