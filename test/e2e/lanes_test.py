@@ -57,7 +57,7 @@ def test_the_log_is_compacted_behind_all_lanes():
     with Hub(PROGRAM, config=config) as hub:
         for _ in range(2):
             publish_in_each_set(hub, "x")
-            applied = {name: value for name, value in hub.metrics().items() if "set_applied_index{" in name}
+            applied = {name: value for name, value in hub.metrics().items() if "core_applied_index{" in name}
             assert len(applied) == SETS, applied
             wait_until("every set's log is compacted", lambda: all(
                 hub.metrics()[name.replace("applied", "compacted")] >= value for name, value in applied.items()), 60)
@@ -76,4 +76,4 @@ def test_sets_0_takes_what_the_data_has():
 
 
 if __name__ == "__main__":
-    run_tests(chosen_tests(sys.modules[__name__]))
+    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
