@@ -56,14 +56,14 @@ class Sizes(unittest.TestCase):
         self.assertEqual((0, "sizes: ok\n"), check({
             "core/state/limit.h": class_of(30, 20),
             "core/state/reason.h": "// Large because it is\n// a record.\ntemplate <class T>\n" + class_of(31, 21),
-            "rules/sql/elsewhere.h": class_of(31, 21),
+            "test/elsewhere.h": class_of(31, 21),
             "rules/sql/limit.cc": "\n" * 600,
             "test/long.cc": "\n" * 601}))
 
     def test_what_is_over_a_limit_is_named(self):
         status, text = check({
             "rules/sql/long.cc": "// Large because files have no excuse.\n" + "\n" * 600,
-            "core/state/methods.h": class_of(31, 0),
+            "rules/sql/methods.h": class_of(31, 0),
             "gateway/clients/net/empty_reason.cc": "// Large because\n" + class_of(0, 21),
             "gateway/clients/transport/other.h": "// Large because it is.\nstruct A {};\n" + class_of(0, 21)})
         self.assertEqual(1, status)

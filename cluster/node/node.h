@@ -51,6 +51,7 @@ struct Member {
     std::uint16_t port = 0;
 };
 
+// Large because it is the node's part of the configuration, with a member for each key.
 struct NodeOptions {
     std::string data_dir;
     std::string restored_from;  // the id of the backup that it was made from; empty: none

@@ -83,6 +83,8 @@ struct SetCounters {
     std::uint64_t gateways_down = 0;
 };
 
+// Large because all that a leader does for a set must end together when it loses the lead, and goes
+// into one line of entries in an order that only one owner can keep.
 class SetReplica final : public replica::ReplicaPorts {
 public:
     SetReplica(const replica::ReplicaOptions& options, const raft::Start& start,

@@ -349,6 +349,7 @@ struct SelfPublish {
 // What apply decides by. Part of the replicated state. The values here are those of a set before
 // its first kSetLimits: logs are replayed by them, so they never change. What a configuration
 // leaves out is in gateway/program/config/config.h.
+// Large because it is one record of the log, with a field for each limit.
 struct StateLimits {
     std::uint64_t sessions_max = 1'000'000;
     std::uint64_t subscriptions_per_session_max = 1'000;

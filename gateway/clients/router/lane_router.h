@@ -34,6 +34,7 @@ struct CanaryCounts {
     std::vector<rules::RuleStatistics> active;
 };
 
+// Large because it keeps the scratch memory of an evaluation, so that a message allocates nothing.
 class LaneRouter final : public Router {
 public:
     using Set = std::shared_ptr<const rules::RuleSet>;
