@@ -73,9 +73,9 @@ foreach(module
     certs
     rules/sql rules/zones rules/engine rules/convert rules/sink rules/runner
     gateway/clients/mqtt gateway/clients/history gateway/clients/session gateway/clients/auth
-    gateway/admin/access gateway/admin/audit gateway/admin/registry
+    gateway/clients/access gateway/admin/audit gateway/admin/registry
     gateway/clients/identity gateway/clients/transport gateway/clients/queues gateway/clients/push gateway/clients/sqs
-    gateway/clients/net gateway/clients/callout gateway/clients/router
+    gateway/clients/net gateway/clients/callout gateway/clients/router gateway/clients/http gateway/clients/apps
     gateway/admin/backup gateway/admin/api gateway/admin/rulewatch gateway/admin/sealing
     gateway/admin/sessions gateway/admin/tracing gateway/admin/alarms gateway/admin/live gateway/admin/console
     gateway/program/bench gateway/program/migrate gateway/program)

@@ -52,14 +52,14 @@ bool RecordReads::take(const wire::RecordsRead& answer) {
 void RecordReads::take(const wire::RecordsChanged& changed) {
     Index& newest = changed_at_[changed.set];
     newest = std::max(newest, changed.index);
-    if (changed_) {
-        changed_(changed.set, changed.keys);
+    for (Records::Changed& watcher : watchers_) {
+        watcher(changed.set, changed.keys);
     }
 }
 
 void RecordReads::take_all_changed(GroupId set) {
-    if (changed_) {
-        changed_(set, {});
+    for (Records::Changed& watcher : watchers_) {
+        watcher(set, {});
     }
 }
 

@@ -38,7 +38,7 @@ public:
     void on_tick(MonoMs now);
     [[nodiscard]] bool empty() const { return questions_.empty() && refused_.empty(); }
 
-    void watch(Records::Changed changed) { changed_ = std::move(changed); }
+    void watch(Records::Changed changed) { watchers_.push_back(std::move(changed)); }
 
     static constexpr MonoMs kWaitMs = 3'000;
 
@@ -53,7 +53,7 @@ private:
     std::map<std::uint64_t, Question> questions_;
     std::vector<Records::Take> refused_;
     std::map<GroupId, Index> changed_at_;  // the newest change told
-    Records::Changed changed_;
+    std::vector<Records::Changed> watchers_;
     std::uint64_t next_ = 1;
 };
 

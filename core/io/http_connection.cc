@@ -43,12 +43,39 @@ HttpConnection::~HttpConnection() {
 }
 
 bool HttpConnection::blocked() const {
-    return exchange_ != nullptr || stream_->queued_bytes() > kUnsentBytesMax;
+    return exchange_ != nullptr || leaving_ != nullptr || stream_->queued_bytes() > kUnsentBytesMax;
 }
 
 void HttpConnection::start(std::unique_ptr<TlsSession> tls) {
     stream_->start(*this, std::move(tls));
     set_timer();
+}
+
+std::unique_ptr<HttpParcel> HttpConnection::pack() {
+    if (stream_->queued_bytes() != 0) {
+        return nullptr;
+    }
+    TcpStream::loosen(std::move(stream_), host_.options().use, leaving_->stream);
+    leaving_->input = std::move(input_);
+    leaving_->held_bytes = std::exchange(held_bytes_, 0);
+    leaving_->head_only = head_only_;
+    leaving_->peer_ended = peer_ended_;
+    leaving_->ending = ending_;
+    return std::move(leaving_);
+}
+
+void HttpConnection::unpack(HttpParcel& parcel) {
+    stream_->start(*this, std::move(parcel.stream.tls));
+    input_ = std::move(parcel.input);
+    held_bytes_ = parcel.held_bytes;
+    keep_alive_ = parcel.request.keep_alive;
+    head_only_ = parcel.head_only;
+    peer_ended_ = parcel.peer_ended;
+    ending_ = parcel.ending;
+    processing_ = true;
+    hand_out(std::move(parcel.request));
+    processing_ = false;
+    process();
 }
 
 void HttpConnection::on_open(TcpStream&) {}
@@ -134,6 +161,15 @@ void HttpConnection::dispatch(HttpRequest request) {
         const auto peer = stream_->tls()->peer();
         request.client_name = peer && peer->verified ? peer->common_name : "";
     }
+    if (host_.passes_on(request, slot_)) {
+        leaving_ = std::make_unique<HttpParcel>();
+        leaving_->request = std::move(request);
+    } else {
+        hand_out(std::move(request));
+    }
+}
+
+void HttpConnection::hand_out(HttpRequest request) {
     exchange_ = std::make_shared<HttpExchange>();
     exchange_->connection = this;
     exchange_->client_gone = peer_ended_;
@@ -196,7 +232,7 @@ void HttpConnection::end() {
     ending_ = true;
     if (streaming_ && exchange_ != nullptr) {
         end_stream();
-    } else if (exchange_ == nullptr && stream_ != nullptr) {
+    } else if (exchange_ == nullptr && leaving_ == nullptr && stream_ != nullptr) {
         done();
     }
 }

@@ -25,11 +25,24 @@ struct HttpExchange {
     std::uint64_t began_us = 0;
 };
 
+// A connection on its way to another loop, with the request that is to be answered there.
+struct HttpParcel {
+    LooseStream stream;
+    HttpRequest request;
+    std::string input;
+    std::size_t held_bytes = 0;
+    bool head_only = false;
+    bool peer_ended = false;
+    bool ending = false;
+};
+
 // What a connection needs of its server.
 class HttpHost {
 public:
     virtual ~HttpHost() = default;
     virtual void handle(HttpRequest request, HttpResponder responder, std::string_view peer) = 0;
+    // True: the request is for another loop, and the host will have the connection pack().
+    virtual bool passes_on(const HttpRequest& request, std::uint32_t slot) = 0;
     // Effect: the connection is destroyed at the turn's end.
     virtual void retire(std::uint32_t slot) = 0;
     [[nodiscard]] virtual const HttpServerOptions& options() const = 0;
@@ -49,6 +62,10 @@ public:
 
     // Effect: begins to read; with `tls` the handshake comes first.
     void start(std::unique_ptr<TlsSession> tls);
+    // Effect: gives all it has away, and is to be destroyed. Null: its output is not sent yet.
+    std::unique_ptr<HttpParcel> pack();
+    // Effect: goes on where pack() has stopped, in the place of start().
+    void unpack(HttpParcel& parcel);
     // Effect: what it waited for did not come in time.
     void on_timeout();
     // Effect: takes no request after the one in progress; closes now if there is none. Not from
@@ -73,6 +90,7 @@ private:
     [[nodiscard]] bool hold(std::size_t bytes);
     void release();
     void dispatch(HttpRequest request);
+    void hand_out(HttpRequest request);
     void send(HttpResponse response, bool keep_alive, bool with_body);
     void refuse(HttpResponse response);
     void set_timer();
@@ -86,6 +104,7 @@ private:
     std::string input_;
     std::unique_ptr<HttpParser> parser_;      // Only while a request is coming in.
     std::shared_ptr<HttpExchange> exchange_;  // Only while a request is being answered.
+    std::unique_ptr<HttpParcel> leaving_;     // Only while a request waits for pack().
     std::size_t held_bytes_ = 0;              // Of the request coming in or being answered.
     TimerWheel::Id timer_;
     std::uint32_t slot_;

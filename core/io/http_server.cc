@@ -1,6 +1,8 @@
 // An HTTP/1.1 server on a loop; see the header.
 #include "core/io/http_server.h"
 
+#include <atomic>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -94,16 +96,34 @@ void HttpResponder::on_gone(Task callback) {
 }
 
 struct HttpServer::State final : HttpHost {
-    State(Loop& loop, HttpServerOptions wanted, Handler wanted_handler)
-        : server_options(std::move(wanted)),
+    // Of all servers beside each other, with what is on its way between them.
+    struct Totals {
+        std::atomic<std::size_t> connections{0};
+        std::atomic<std::size_t> requests_bytes{0};
+    };
+
+    State(Loop& own, HttpServerOptions wanted, Handler wanted_handler)
+        : loop(own),
+          server_options(std::move(wanted)),
           handler(std::move(wanted_handler)),
           wheel(loop, {}, [this](std::uint64_t slot) { slots[slot]->on_timeout(); }),
-          sweep(loop.at_turn_end([this] { retired.clear(); })) {}
+          sweep(loop.at_turn_end([this] { end_turn(); })),
+          wake(loop, [] {}) {}
 
     void handle(HttpRequest request, HttpResponder responder, std::string_view peer) override {
         handler(std::move(request), std::move(responder), peer);
     }
+    bool passes_on(const HttpRequest& request, std::uint32_t slot) override {
+        const HttpServer* other = choose ? choose(request) : nullptr;
+        if (other != nullptr) {
+            leaving[slot] = other->state_.get();
+            newly_leaving = true;
+        }
+        return other != nullptr;
+    }
     void retire(std::uint32_t slot) override {
+        --totals->connections;
+        leaving.erase(slot);
         // Called from within the connection: its memory must outlive the call.
         retired.push_back(std::move(slots[slot]));
         free_slots.push_back(slot);
@@ -111,10 +131,12 @@ struct HttpServer::State final : HttpHost {
     [[nodiscard]] const HttpServerOptions& options() const override { return server_options; }
     [[nodiscard]] LoopTimers& timers() override { return wheel; }
     bool hold(std::size_t before, std::size_t now) override {
-        if (now > before && requests_bytes + (now - before) > server_options.requests_bytes_max) {
+        if (now <= before) {
+            totals->requests_bytes -= before - now;
+        } else if ((totals->requests_bytes += now - before) > server_options.requests_bytes_max) {
+            totals->requests_bytes -= now - before;
             return false;
         }
-        requests_bytes = requests_bytes - before + now;
         return true;
     }
     [[nodiscard]] std::int64_t now_s() const override {
@@ -122,13 +144,21 @@ struct HttpServer::State final : HttpHost {
         return static_cast<std::int64_t>(ms / 1000);
     }
     void accept(StreamPtr stream);
+    HttpConnection& add(StreamPtr stream);
+    void end_turn();
+    void take_in(HttpParcel& parcel, const ssl_ctx_st* tls);
 
+    Loop& loop;
     HttpServerOptions server_options;
     SystemClock clock;
-    std::size_t requests_bytes = 0;  // of all connections
+    std::shared_ptr<Totals> totals = std::make_shared<Totals>();
     Handler handler;
+    Choose choose;
     LoopTimers wheel;
     TurnHook sweep;
+    Timer wake;
+    std::map<std::uint32_t, State*> leaving;  // by slot
+    bool newly_leaving = false;
     std::vector<std::unique_ptr<HttpConnection>> slots;
     std::vector<std::uint32_t> free_slots;
     std::vector<std::unique_ptr<HttpConnection>> retired;
@@ -139,7 +169,7 @@ void HttpServer::State::accept(StreamPtr stream) {
     if (!TcpStream::place(stream, server_options.use)) {
         return;  // An answer would keep the descriptor until the client has read it.
     }
-    if (slots.size() - free_slots.size() >= server_options.connections_max) {
+    if (totals->connections >= server_options.connections_max) {
         if (server_options.tls == nullptr) {
             HttpResponse busy;
             busy.status = 503;
@@ -156,6 +186,11 @@ void HttpServer::State::accept(StreamPtr stream) {
         }
         tls = std::move(*session);
     }
+    ++totals->connections;
+    add(std::move(stream)).start(std::move(tls));
+}
+
+HttpConnection& HttpServer::State::add(StreamPtr stream) {
     if (free_slots.empty()) {
         free_slots.push_back(static_cast<std::uint32_t>(slots.size()));
         slots.emplace_back();
@@ -163,7 +198,43 @@ void HttpServer::State::accept(StreamPtr stream) {
     const std::uint32_t slot = free_slots.back();
     free_slots.pop_back();
     slots[slot] = std::make_unique<HttpConnection>(*this, slot, std::move(stream));
-    slots[slot]->start(std::move(tls));
+    return *slots[slot];
+}
+
+void HttpServer::State::end_turn() {
+    constexpr std::uint64_t kLookAgainMs = 20;
+    retired.clear();
+    for (auto at = leaving.begin(); at != leaving.end();) {
+        const auto [slot, to] = *at;
+        std::unique_ptr<HttpParcel> parcel = slots[slot]->pack();
+        if (parcel == nullptr) {
+            ++at;
+            continue;
+        }
+        at = leaving.erase(at);
+        slots[slot].reset();
+        free_slots.push_back(slot);
+        to->loop.post([other = to, parcel = std::move(parcel), tls = server_options.tls] {
+            other->take_in(*parcel, tls.get());
+        });
+    }
+    // Output is sent behind this hook. What is left after that waits for a client that reads late.
+    if (std::exchange(newly_leaving, false) && !leaving.empty()) {
+        loop.again();
+    } else if (!leaving.empty() && !wake.active()) {
+        wake.start(kLookAgainMs);
+    }
+}
+
+// `tls` is the context of the server that it has left. With another, it has missed a set_tls().
+void HttpServer::State::take_in(HttpParcel& parcel, const ssl_ctx_st* tls) {
+    parcel.ending = parcel.ending || tls != server_options.tls.get();
+    if (StreamPtr stream = TcpStream::adopt(loop, parcel.stream)) {
+        add(std::move(stream)).unpack(parcel);
+    } else {
+        --totals->connections;
+        totals->requests_bytes -= parcel.held_bytes;
+    }
 }
 
 Result<std::unique_ptr<HttpServer>> HttpServer::listen(Loop& loop, HttpServerOptions options,
@@ -183,6 +254,14 @@ Result<std::unique_ptr<HttpServer>> HttpServer::listen(Loop& loop, HttpServerOpt
     return std::unique_ptr<HttpServer>(new HttpServer(std::move(state)));
 }
 
+std::unique_ptr<HttpServer> HttpServer::beside(Loop& loop, Handler handler) const {
+    auto state = std::make_unique<State>(loop, state_->server_options, std::move(handler));
+    state->totals = state_->totals;
+    return std::unique_ptr<HttpServer>(new HttpServer(std::move(state)));
+}
+
+void HttpServer::pass_on(Choose choose) { state_->choose = std::move(choose); }
+
 HttpServer::HttpServer(std::unique_ptr<State> state) : state_(std::move(state)) {}
 
 HttpServer::~HttpServer() {
@@ -194,6 +273,10 @@ HttpServer::~HttpServer() {
 
 void HttpServer::set_tls(std::shared_ptr<ssl_ctx_st> tls) {
     state_->server_options.tls = std::move(tls);
+    end_connections();
+}
+
+void HttpServer::end_connections() {
     for (const auto& connection : state_->slots) {
         if (connection) {
             connection->end();
@@ -203,8 +286,6 @@ void HttpServer::set_tls(std::shared_ptr<ssl_ctx_st> tls) {
 
 std::uint16_t HttpServer::port() const { return state_->listener->port(); }
 
-std::size_t HttpServer::connections() const {
-    return state_->slots.size() - state_->free_slots.size();
-}
+std::size_t HttpServer::connections() const { return state_->totals->connections; }
 
 }  // namespace causeway::io

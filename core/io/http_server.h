@@ -1,6 +1,6 @@
 // An HTTP/1.1 server on a loop: keep-alive, pipelined requests one at a time, limits and timeouts,
-// answers at once, later (long poll) or as a stream, with or without TLS. For the HTTP API, metrics
-// and the console; not for the hot path.
+// answers at once, later (long poll) or as a stream, with or without TLS. Servers on several loops
+// can share one listener: a connection then moves to the loop that is to answer its next request.
 #pragma once
 
 #include <cstddef>
@@ -93,6 +93,13 @@ public:
     // Errors: as TcpListener::listen.
     static Result<std::unique_ptr<HttpServer>> listen(Loop& loop, HttpServerOptions options,
                                                       Handler handler);
+    // A server on another loop that gets connections only from this one and those beside it, and
+    // shares their limits. Before the loops run; none of them may run after one server has ended.
+    std::unique_ptr<HttpServer> beside(Loop& loop, Handler handler) const;
+    // Effect: `choose` is asked before the handler, and may name a server beside this one. That one
+    // gets the request and the connection. Null: it is answered here.
+    using Choose = absl::AnyInvocable<HttpServer*(const HttpRequest& request)>;
+    void pass_on(Choose choose);
     // Effect: closes every connection; responders still held answer nobody.
     ~HttpServer();
     HttpServer(const HttpServer&) = delete;
@@ -102,7 +109,11 @@ public:
     // their request under way, or now: whom we trust may have changed. Only for a server that has a
     // context.
     void set_tls(std::shared_ptr<ssl_ctx_st> tls);
+    // Effect: each connection ends with its request under way, or now.
+    void end_connections();
+    // Of the one that listens.
     [[nodiscard]] std::uint16_t port() const;
+    // With those of the servers beside it.
     [[nodiscard]] std::size_t connections() const;
 
 private:

@@ -1,6 +1,7 @@
 // TcpStream: life and reading. Writing is in tcp_write.cc, outgoing connections in tcp_connect.cc.
 #include "core/io/tcp_stream.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -109,11 +110,44 @@ bool TcpStream::place(StreamPtr& stream, SocketUse use) {
     return true;
 }
 
+LooseStream::~LooseStream() {
+    if (socket >= 0) {
+        ::close(socket);
+    }
+}
+
+// libuv gives no socket back, so it gets to close one of two. That frees a place in the band.
+void TcpStream::loosen(StreamPtr stream, SocketUse use, LooseStream& loose) {
+    int socket = -1;
+    CW_CHECK(uv_fileno(reinterpret_cast<uv_handle_t*>(stream->handle()), &socket) == 0);
+    const int second = ::fcntl(socket, F_DUPFD_CLOEXEC, 0);
+    loose.tls = std::move(stream->tls_);
+    if (loose.tls != nullptr) {
+        loose.tls->leave_thread();
+    }
+    stream.reset();
+    loose.socket = second < 0 ? -1 : place_socket(second, use);
+    if (loose.socket != second) {
+        ::close(second);
+    }
+}
+
+StreamPtr TcpStream::adopt(Loop& loop, LooseStream& loose) {
+    StreamPtr stream(new TcpStream(loop.state()));
+    if (loose.socket < 0 || (loose.tls != nullptr && !loose.tls->enter_thread()) ||
+        uv_tcp_open(reinterpret_cast<uv_tcp_t*>(stream->handle()), loose.socket) != 0) {
+        return nullptr;
+    }
+    loose.socket = -1;
+    stream->accepted_ = true;
+    return stream;
+}
+
 void TcpStream::start(StreamOwner& owner, std::unique_ptr<TlsSession> tls) {
     CW_CHECK(owner_ == nullptr);
     owner_ = &owner;
     tls_ = std::move(tls);
-    opened_ = tls_ == nullptr;
+    opened_ = tls_ == nullptr || tls_->status() != TlsStatus::kHandshaking;
     resume_reading();
 }
 

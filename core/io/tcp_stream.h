@@ -77,6 +77,17 @@ struct StreamCloser {
 };
 using StreamPtr = std::unique_ptr<TcpStream, StreamCloser>;
 
+// An accepted connection between two loops. Its end closes the socket.
+struct LooseStream {
+    LooseStream() = default;
+    ~LooseStream();
+    LooseStream(const LooseStream&) = delete;
+    LooseStream& operator=(const LooseStream&) = delete;
+
+    int socket = -1;
+    std::unique_ptr<TlsSession> tls;
+};
+
 struct ConnectOptions {
     std::string host;  // A name, or an IPv4 or IPv6 address.
     std::uint16_t port = 0;
@@ -100,6 +111,11 @@ public:
     // Effect: an accepted stream that has one of the reserved descriptors is replaced by one in the
     // band of its use. False: there is no room for it, so drop it at once. Before start().
     [[nodiscard]] static bool place(StreamPtr& stream, SocketUse use);
+    // Effect: ends an accepted stream, but not its connection, which `loose` gets if there is a
+    // descriptor for it. Not from within its callbacks, and only while queued_bytes() is 0.
+    static void loosen(StreamPtr stream, SocketUse use, LooseStream& loose);
+    // The connection as a stream of this loop, to be started with `loose.tls`. Null: it is lost.
+    static StreamPtr adopt(Loop& loop, LooseStream& loose);
     // Effect: an accepted stream gets its owner and begins to read; with `tls` (a server session)
     // the handshake comes first. Called once.
     void start(StreamOwner& owner, std::unique_ptr<TlsSession> tls = nullptr);

@@ -244,11 +244,9 @@ Result<std::unique_ptr<TlsSession>> TlsSession::make(ssl_ctx_st* context) {
         return fail("cannot make a TLS session: " + reason_text(ssl, SSL_ERROR_SSL));
     }
     std::unique_ptr<TlsSession> session(new TlsSession(ssl));
-    BIO* bio = TlsBio::of_this_thread();
-    if (bio == nullptr || BIO_up_ref(bio) != 1) {
+    if (!session->enter_thread()) {
         return fail("cannot make a TLS session: out of memory");
     }
-    SSL_set_bio(ssl, bio, bio);  // takes the one reference
     SSL_set_app_data(ssl, session.get());
     SSL_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS);
     return session;
@@ -277,6 +275,20 @@ Result<std::unique_ptr<TlsSession>> TlsSession::client(ssl_ctx_st* context,
 }
 
 TlsSession::TlsSession(ssl_st* ssl) : ssl_(ssl) {}
+
+void TlsSession::leave_thread() {
+    CW_CHECK(!handed_over());
+    SSL_set_bio(ssl_, nullptr, nullptr);
+}
+
+bool TlsSession::enter_thread() {
+    BIO* bio = TlsBio::of_this_thread();
+    if (bio == nullptr || BIO_up_ref(bio) != 1) {
+        return false;
+    }
+    SSL_set_bio(ssl_, bio, bio);  // takes the one reference
+    return true;
+}
 
 TlsSession::~TlsSession() {
     SSL_free(ssl_);

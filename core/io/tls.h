@@ -71,6 +71,11 @@ public:
     // Effect: appends close_notify to `out`, once, if the handshake is done.
     void shutdown(std::string& out);
 
+    // Effect: an open session that is not handed over leaves its thread, and is of no use until
+    // another takes it in. False: no memory, so drop it.
+    void leave_thread();
+    [[nodiscard]] bool enter_thread();
+
     [[nodiscard]] TlsStatus status() const { return status_; }
     // The handshake is done and nothing has failed.
     [[nodiscard]] bool can_write() const;

@@ -61,7 +61,7 @@ public:
 
     // Effect: `changed` is called when records of the set were changed, with their keys, or with
     // none: any of them may have been. Every change is told within a second or so, also those that
-    // this loop could not be told at their time (then with no keys). One watcher.
+    // this loop could not be told at their time (then with no keys). Many watchers.
     using Changed = absl::AnyInvocable<void(GroupId set, const std::vector<std::string>& keys)>;
     virtual void watch(Changed changed) = 0;
 

@@ -77,15 +77,19 @@ def _routes_in_row(cell: str, base: str) -> Iterator[str]:
         yield from (f"route {one} {base}" for one in methods)
 
 
+def routes_in(page: str) -> Iterator[str]:
+    for method, path in re.findall(rf"(?:`|^    )({METHOD}) ({WHOLE_PATH}[\w/{{}}.-]*)[`?\s]", page, re.MULTILINE):
+        if not re.match(r"/v1/queues/\w", path):  # an example of what a table has
+            yield f"route {method} {path}"
+    for head, rows in re.findall(r"^(\|.*)\n\|[-|]+\n((?:\|.*\n)+)", page, re.MULTILINE):
+        base = "".join(re.findall(r"below `(/v1/[^`]*)`", head))
+        for row in rows.splitlines():
+            yield from _routes_in_row(row.split("|")[1].strip(), base)
+
+
 def _routes(commit: str) -> Iterator[str]:
     for page in _files(commit, r"docs/[^/]*\.md"):
-        for method, path in re.findall(rf"(?:`|^    )({METHOD}) ({WHOLE_PATH}[\w/{{}}.-]*)[`?\s]", page, re.MULTILINE):
-            if not re.match(r"/v1/queues/\w", path):  # an example of what a table has
-                yield f"route {method} {path}"
-        for head, rows in re.findall(r"^(\|.*)\n\|[-|]+\n((?:\|.*\n)+)", page, re.MULTILINE):
-            base = "".join(re.findall(r"below `(/v1/[^`]*)`", head))
-            for row in rows.splitlines():
-                yield from _routes_in_row(row.split("|")[1].strip(), base)
+        yield from routes_in(page)
 
 
 def of_release(commit: str, program: str | None) -> set[str]:

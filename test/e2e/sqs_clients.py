@@ -12,6 +12,8 @@ import node_clients
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "docs/examples/sqs"
 RELAYS = pathlib.Path(__file__).resolve().parent / "sqs"
+PIP = [sys.executable, "-m", "pip", "install", "--quiet", "--no-compile", "--no-deps", "--only-binary=:all:",
+       "--target=.", "--requirement=requirements.txt"]
 REGION = "eu-west-1"
 SHORT_JAVA = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
 # Debian's AWS CLI describes SQS as it was before JSON. With that description boto3 speaks the Query form.
@@ -38,8 +40,7 @@ def install_pinned(folder, pins, *command):
 def install(folder):
     if not QUERY_MODEL.exists():
         raise node_clients.NotInstalled("awscli is missing: run scripts/deps")
-    install_pinned(folder / "python", "requirements.txt", sys.executable, "-m", "pip", "install", "--quiet",
-                   "--no-compile", "--no-deps", "--only-binary=:all:", "--target=.", "--requirement=requirements.txt")
+    install_pinned(folder / "python", "requirements.txt", *PIP)
     shutil.copytree(QUERY_MODEL, folder / "query/sqs", dirs_exist_ok=True,
                     ignore=shutil.ignore_patterns("endpoint-rule-set*"))
 

@@ -104,6 +104,18 @@ def test_no_loop_hangs_unnoticed():
             assert hub.process.wait(60) == 0
 
 
+def test_operators_are_answered_while_a_gateway_loop_hangs():
+    with Hub(PROGRAM, config={"limits": {"loops": 2}}) as hub:
+        [thread] = [int(task.name) for task in pathlib.Path(f"/proc/{hub.pid}/task").iterdir()
+                    if (task / "comm").read_text() == "gateway-0\n"]
+        with halted(thread, waits_for_events):
+            assert hub.send("PUT", "/v1/products/p", {"auth": ["hmac"]})[0] in (200, 201)
+            for path, key in (("/healthz", "problems"), ("/readyz", "waits_for")):
+                code, answer = hub.get(path)
+                assert code == 503 and "does not answer" in answer[key][0], (code, answer)
+        wait_until("it is healthy again", lambda: hub.get("/healthz")[0] == 200, 60)
+
+
 def test_a_lane_that_hangs_is_noticed():
     hub = Hub(PROGRAM, config={"cluster": {"sets": 2, "lanes": 2}})
     with manager_of(hub) as manager, hub:

@@ -13,14 +13,13 @@
 #include "gateway/admin/alarms/forms.h"
 #include "gateway/admin/alarms/judge.h"
 #include "gateway/admin/alarms/lookout.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/questions.h"
-#include "gateway/admin/api/routes.h"
+#include "gateway/clients/http/json_body.h"
+#include "gateway/clients/http/routes.h"
 
 namespace causeway::alarms {
 namespace {
 
-constexpr const char* kPath = "/v1/alarms";
 constexpr const char* kQuestion = "alarms";
 constexpr const char* kDocumentKind = "alarms";
 constexpr const char* kDocumentName = "book";
@@ -36,7 +35,7 @@ public:
     std::string note;  // why `shown` is not the replicated book; empty: it is
 
 private:
-    [[nodiscard]] io::HttpResponse answer(const io::HttpRequest& request) const;
+    void answer(io::HttpResponder responder) const;
     [[nodiscard]] Round new_round() const;
     void look();
     void on_sight(const node::Vitals& vitals, Sight sight);
@@ -74,9 +73,8 @@ Alarms::Keeper::Keeper(const Parts& parts, const Options& options, Sources sourc
       timer_(parts.loop, [this] { look(); }),
       own_judge_(options),
       judge_(options) {
-    parts.routes.add(kPath,
-                     [this](const io::HttpRequest& request, io::HttpResponder responder,
-                            const access::Principal&) { responder.respond(answer(request)); });
+    parts.routes.add("alarms.md", {{"GET /v1/alarms", api::kReader, api::by(this, &Keeper::answer),
+                                    "List alarms", "{alarms!:[{}]}"}});
     parts.questions.add(kQuestion, [this](std::string_view clearing, api::Questions::Reply reply) {
         const std::string ids(clearing);
         const std::vector<std::string> each = absl::StrSplit(ids, '\n', absl::SkipEmpty());
@@ -89,18 +87,12 @@ Alarms::Keeper::Keeper(const Parts& parts, const Options& options, Sources sourc
     timer_.start(std::min<MonoMs>(options.interval_ms, 1'000), options.interval_ms);
 }
 
-io::HttpResponse Alarms::Keeper::answer(const io::HttpRequest& request) const {
-    if (request.path != kPath) {
-        return api::error(404, "no such resource; GET /v1/alarms lists all alarms");
-    }
-    if (request.method != "GET") {
-        return api::not_allowed(request, "GET", "an alarm clears by itself when its cause is gone");
-    }
+void Alarms::Keeper::answer(io::HttpResponder responder) const {
     io::HttpResponse response;
     response.content_type = "application/json";
     response.body =
         listing_of(shown, note, note.empty() ? clearing_ : own_judge_.clearing()) + "\n";
-    return response;
+    responder.respond(std::move(response));
 }
 
 Round Alarms::Keeper::new_round() const {

@@ -6,7 +6,7 @@
 #include <absl/strings/str_cat.h>
 
 #include "core/message/body.h"
-#include "gateway/admin/api/json_body.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::alarms {
 namespace {

@@ -1,6 +1,6 @@
 #include "gateway/admin/api/api.h"
 
-#include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "gateway/admin/api/audit_api.h"
@@ -8,21 +8,19 @@
 #include "gateway/admin/api/cluster_api.h"
 #include "gateway/admin/api/devices_api.h"
 #include "gateway/admin/api/documents_api.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/memory.h"
-#include "gateway/admin/api/queue_json.h"
-#include "gateway/admin/api/queues_api.h"
+#include "gateway/admin/api/metrics.h"
 #include "gateway/admin/api/rules_api.h"
-#include "gateway/admin/api/sqs_api.h"
-#include "gateway/admin/api/topics_api.h"
 #include "gateway/admin/api/whole_lists.h"
-#include "gateway/clients/auth/repeated_key.h"
+#include "gateway/clients/apps/app_loops.h"
+#include "gateway/clients/apps/queue_json.h"
+#include "gateway/clients/http/json_body.h"
+#include "gateway/clients/http/openapi.h"
+#include "gateway/clients/http/patience.h"
 #include "gateway/clients/push/pusher.h"
 
 namespace causeway::api {
 namespace {
-
-using access::below;
 
 std::vector<std::string> problems_of(const node::NodeStatus& status) {
     std::vector<std::string> lines;
@@ -56,68 +54,78 @@ Json sets_of(const node::NodeStatus& status) {
     return sets;
 }
 
+io::HttpResponse health_answer(const node::NodeStatus& node, std::vector<std::string> problems) {
+    const std::vector<std::string> of_node = problems_of(node);
+    const bool healthy = node.serving && of_node.empty();
+    problems.insert(problems.end(), of_node.begin(), of_node.end());
+    return ok(Json{{"status", healthy ? "ok" : "degraded"},
+                   {"serving", node.serving},
+                   {"disk_low", node.disk_low},
+                   {"problems", problems},
+                   {"sets", sets_of(node)}},
+              healthy ? 200 : 503);
+}
+
 }  // namespace
 
 Api::Api(io::Loop& loop, const ApiOptions& options, const ApiParts& parts, MoreMetrics more,
          EvaluatedRules rules)
     : loop_(loop),
-      node_(parts.node),
-      gateway_(parts.gateway),
-      routes_(parts.routes),
+      parts_(parts),
       more_(std::move(more)),
-      problems_(parts.problems),
-      cluster_(std::make_unique<ClusterApi>(loop, parts.node)),
+      cluster_(std::make_unique<ClusterApi>(loop, parts.node, parts.routes)),
       evaluated_(std::move(rules)),
       lists_(std::make_unique<WholeLists>(loop, parts.node, evaluated_)),
-      rules_(std::make_unique<RulesApi>(loop, parts.node, evaluated_, *lists_)),
-      log_(parts.log),
-      marking_(std::make_unique<Marking>(loop, parts.recorder)),
+      rules_(std::make_unique<RulesApi>(loop, parts.node, evaluated_, *lists_, parts.routes)),
       guard_(loop, options.access, parts.directory, parts.log),
-      documents_(std::make_unique<DocumentsApi>(loop, parts.node, parts.directory, records_)),
+      documents_(std::make_unique<DocumentsApi>(loop, parts.node, parts.directory, records_,
+                                                parts.routes)),
       devices_(std::make_unique<DevicesApi>(parts.directory, records_,
                                             offload_to_threads(loop, parts.gateway.shards().size()),
-                                            parts.questions)),
-      queue_timer_(loop, [this] { queue_client_->calls.on_timer(); }) {}
+                                            parts.routes, parts.questions)) {
+    add_routes(options.version);
+}
+
+void Api::add_routes(const std::string& version) {
+    const auto describe = [this, version](Call& call) {
+        io::HttpResponse file;
+        file.body = openapi_text(parts_.routes, registration_ ? &registration_->routes() : nullptr,
+                                 version);
+        call.responder.respond(std::move(file));
+    };
+    const Handler show_health = with_patience(loop_, kProbePatienceMs,
+                                              health_answer({}, {"node: a thread does not answer"}),
+                                              by(this, &Api::health));
+    // clang-format off
+    parts_.routes.add("api.md", {
+        {"GET /healthz", kAnybody, show_health, "Show health",
+         "{status! serving!:bool disk_low!:bool problems!:[text] sets!:[{}]}"},
+        {"GET /metrics?old_names:bool", kReader, by(this, &Api::metrics), "Show metrics",
+         "text/plain"},
+        {"GET /v1/memory", kReader, by(this, &Api::memory), "Show memory",
+         "{resident_bytes!:int parts!:[{part! count:int bytes!:int}]}"},
+        {"GET /v1/queues", kReader, by(lists_.get(), &WholeLists::queues), "List queues",
+         "{queues!:[{name!}] missing_sets!:[int]}"},
+        {"GET /v1/openapi.json", {access::Need::kKnown}, describe, "Describe the API"},
+    });
+    // clang-format on
+    add_audit_routes(parts_.routes, parts_.log);
+    add_backup_routes(parts_.routes, parts_.node);
+}
 
 void Api::attach() {
-    submitter_ = node_.link(loop_, *this);
-    records_.attach(submitter_.get(), &node_.keys());
-    messages_.attach(submitter_.get(), marking_.get());
-    queue_client_ =
-        std::make_unique<queues::Client>(*submitter_, [this] { return loop_.now_ms(); });
-    queue_client_->calls.seal_with(node_.keys());
-    queues_ = std::make_unique<QueuesApi>(
-        QueuesApi{*queue_client_, *submitter_, guard_, evaluated_.active, *marking_});
-    hook_ = loop_.at_turn_end([this] { end_turn(); });
-    node_.watch_queues(
-        loop_, queue_client_->polls.waiters(),
-        [this, alive = std::weak_ptr<bool>(alive_)](const std::vector<std::string>& queues) {
-            if (alive.lock()) {
-                queue_client_->polls.wake(queues);
-            }
-        });
-}
-
-void Api::start_pushing(const ApiParts& parts) {
-    pusher_ = std::make_unique<push::Pusher>(loop_, *queue_client_,
+    node::Node& node = parts_.node;
+    submitter_ = node.link(loop_, *this);
+    records_.attach(submitter_.get(), &node.keys());
+    const AppParts shared{guard_, node.keys(), parts_.recorder, evaluated_.active,
+                          std::bind_front(&node::Node::watch_queues, &node)};
+    apps_ = std::make_unique<Apps>(loop_, *submitter_, shared, parts_.routes);
+    app_loops_ = std::make_unique<AppLoops>(*server_, parts_.gateway, shared);
+    pusher_ = std::make_unique<push::Pusher>(loop_, apps_->client(),
                                              push::JsonWriters{put_message, put_transaction},
-                                             parts.warn, parts.recorder);
-    node_.watch_queues(
-        loop_, pusher_->waiters(),
-        [this, alive = std::weak_ptr<bool>(alive_)](const std::vector<std::string>& queues) {
-            if (alive.lock()) {
-                pusher_->wake(queues);
-            }
-        });
-}
-
-void Api::end_turn() {
-    submitter_->flush();
-    const MonoMs at = queue_client_->calls.deadline();
-    if (at != 0 && (!queue_timer_.active() || at < queue_timer_at_)) {
-        queue_timer_at_ = at;
-        queue_timer_.start(at - std::min(at, loop_.now_ms()));
-    }
+                                             parts_.warn, parts_.recorder);
+    node.watch_queues(loop_, pusher_->waiters(),
+                      [this](const std::vector<std::string>& queues) { pusher_->wake(queues); });
 }
 
 Api::~Api() = default;
@@ -152,7 +160,6 @@ Result<std::unique_ptr<Api>> Api::open(io::Loop& loop, const ApiOptions& options
         api->registration_ = std::move(*registration);
     }
     api->attach();
-    api->start_pushing(parts);
     return api;
 }
 
@@ -162,6 +169,7 @@ std::uint16_t Api::registration_port() const {
 
 void Api::set_tls(std::shared_ptr<ssl_ctx_st> api, std::shared_ptr<ssl_ctx_st> registration) {
     if (api) {
+        app_loops_->set_tls(api);
         server_->set_tls(std::move(api));
     }
     if (registration && registration_) {
@@ -169,172 +177,72 @@ void Api::set_tls(std::shared_ptr<ssl_ctx_st> api, std::shared_ptr<ssl_ctx_st> r
     }
 }
 
+void Api::shut_down() { app_loops_->shut_down(); }
+
 void Api::serve(io::HttpRequest request, io::HttpResponder responder, std::string_view peer) {
-    if (request.path.starts_with(QueuesApi::kRoot)) {
-        responder.time(latencies_.queues);
-        queues_->handle(std::move(request), std::move(responder), peer);
-        return;
-    }
-    if (is_topics_path(request.path)) {
-        responder.time(latencies_.publish);
-        answer_topics(*queues_, std::move(request), std::move(responder), peer);
-        return;
-    }
-    if (sqs::is_for_sqs(request.method, request.path, request.query)) {
-        responder.time(latencies_.queues);
-        answer_sqs(*queues_, std::move(request), std::move(responder), peer, guard_.tls());
-        return;
-    }
-    responder.time(request.path == "/v1/publish" ? latencies_.publish : latencies_.other);
-    if (live_ != nullptr && (request.path == "/v1/session" || request.path == "/v1/stream")) {
-        live_->handle(std::move(request), std::move(responder), peer);
-        return;
-    }
-    guard_.admit(
-        std::move(request), std::move(responder), peer,
-        [this](io::HttpRequest admitted, io::HttpResponder to, const access::Principal& who) {
-            handle(std::move(admitted), std::move(to), who);
-        });
+    parts_.routes.serve(guard_,
+                        {loop_, std::move(request), std::move(responder), std::string(peer)});
 }
 
 void Api::handle(io::HttpRequest request, io::HttpResponder responder,
                  const access::Principal& who) {
-    const std::string_view path = request.path;
-    if (path == "*") {  // OPTIONS, of the server as a whole
-        responder.respond(not_allowed(request, "GET, POST, PUT, PATCH, DELETE"));
-        return;
-    }
-    // Of an import each line is an object.
-    const std::string twice =
-        path == "/v1/devices/import" ? std::string() : auth::repeated_key(request.body);
-    if (!twice.empty()) {
-        responder.respond(error(400, "the key " + twice + " is given twice"));
-        return;
-    }
-    if (const Routes::Handler* handler = routes_.find(path)) {
-        (*handler)(request, std::move(responder), who);
-        return;
-    }
-    if (path == "/healthz" || path == "/metrics" || path == "/v1/queues" || path == "/v1/memory") {
-        if (request.method != "GET") {
-            responder.respond(not_allowed(request, "GET"));
-        } else if (path == "/healthz") {
-            health(std::move(responder));
-        } else if (path == "/metrics") {
-            metrics(request, std::move(responder));
-        } else if (path == "/v1/memory") {
-            memory(std::move(responder));
-        } else {
-            lists_->queues(std::move(responder));
-        }
-        return;
-    }
-    if (path == "/v1/cluster" || path.starts_with("/v1/cluster/")) {
-        cluster_->handle(request, std::move(responder));
-        return;
-    }
-    if (path == "/v1/rules" || path.starts_with("/v1/rules/")) {
-        rules_->handle(request, std::move(responder), who);
-        return;
-    }
-    if (below(path, "/v1/products")) {
-        return documents_->products(request, std::move(responder));
-    }
-    if (below(path, "/v1/bans")) {
-        return documents_->bans(request, std::move(responder));
-    }
-    if (below(path, "/v1/tokens")) {
-        return documents_->tokens(request, std::move(responder));
-    }
-    if (below(path, "/v1/devices")) {
-        return devices_->handle(request, std::move(responder));
-    }
-    if (below(path, "/v1/audit")) {
-        return answer_audit(loop_, log_, request, std::move(responder));
-    }
-    if (below(path, "/v1/backups")) {
-        return answer_backups(loop_, node_, request, std::move(responder));
-    }
-    if (path == "/v1/publish") {
-        messages_.publish(request, std::move(responder), who);
-        return;
-    }
-    responder.respond(error(404, "no such resource; docs/api.md lists them"));
+    parts_.routes.handle({loop_, std::move(request), std::move(responder), {}, who});
 }
 
 void Api::on_room() {
     devices_->on_room();
-    messages_.on_room();
-    queue_client_->calls.on_room();
+    apps_->on_room();
 }
 
 void Api::on_outputs(const StreamOutputs& outputs) {
     if (live_ != nullptr) {
-        live_->events().on_outputs(outputs);
+        live_->on_outputs(outputs);
     }
 }
 
 void Api::on_home_lost(GroupId home) {
     if (live_ != nullptr) {
-        live_->events().on_home_lost(home);
+        live_->on_home_lost(home);
     }
-    messages_.on_room();
-    queue_client_->calls.on_room();
+    apps_->on_home_lost(home);
+}
+
+SubmitterEvents& Api::events_of(const CommandTag& tag) const {
+    return tag.slot == kLiveSlot ? *live_ : *apps_;
 }
 
 void Api::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {
     if (tag.slot == RecordClient::kSlot) {
         records_.on_result(tag, code, detail);
-    } else if (tag.slot == queues::Calls::kSlot) {
-        queue_client_->calls.on_result(tag, code, detail);
-    } else if (tag.slot == LivePart::kSlot) {
-        live_->events().on_result(tag, code, detail);
     } else {
-        messages_.on_result(tag, code);
+        events_of(tag).on_result(tag, code, detail);
     }
 }
 
 void Api::on_result_lost(const CommandTag& tag, bool sent) {
     if (tag.slot == RecordClient::kSlot) {
         records_.on_lost(tag, sent);
-    } else if (tag.slot == queues::Calls::kSlot) {
-        queue_client_->calls.on_result_lost(tag, sent);
-    } else if (tag.slot == LivePart::kSlot) {
-        live_->events().on_result_lost(tag, sent);
     } else {
-        messages_.on_result_lost(tag, sent);
+        events_of(tag).on_result_lost(tag, sent);
     }
 }
 
 // Every set has a leader, and every loop, this one too, has its stream to it. The node alone cannot
 // say so: it remembers a leader that has died until it hears of the next.
-bool Api::serves(const node::NodeStatus& node, const net::ShardStatus& shards) const {
-    return node.serving && shards.unavailable == 0 && submitter_->all_available();
+void Api::status(absl::AnyInvocable<void(const node::NodeStatus&, const net::ShardStatus&)> take) {
+    parts_.node.status(loop_, [this, take = std::move(take)](node::NodeStatus node) mutable {
+        parts_.gateway.status(loop_, [this, node = std::move(node), take = std::move(take)](
+                                         const net::ShardStatus& shards) mutable {
+            node.serving = node.serving && shards.unavailable == 0 && available();
+            take(node, shards);
+        });
+    });
 }
 
 void Api::health(io::HttpResponder responder) {
-    node_.status(loop_, [this, alive = std::weak_ptr<bool>(alive_),
-                         responder = std::move(responder)](node::NodeStatus status) mutable {
-        if (!alive.lock()) {
-            return;
-        }
-        gateway_.status(loop_, [this, alive, status = std::move(status),
-                                responder = std::move(responder)](net::ShardStatus shards) mutable {
-            if (!alive.lock()) {
-                return;
-            }
-            const bool serving = serves(status, shards);
-            const std::vector<std::string> of_node = problems_of(status);
-            const bool healthy = serving && of_node.empty();
-            auto problems = problems_ ? problems_() : std::vector<std::string>{};
-            problems.insert(problems.end(), of_node.begin(), of_node.end());
-            responder.respond(ok(Json{{"status", healthy ? "ok" : "degraded"},
-                                      {"serving", serving},
-                                      {"disk_low", status.disk_low},
-                                      {"problems", problems},
-                                      {"sets", sets_of(status)}},
-                                 healthy ? 200 : 503));
-        });
+    status([this, to = std::move(responder)](const node::NodeStatus& node, const auto&) mutable {
+        to.respond(
+            health_answer(node, parts_.problems ? parts_.problems() : std::vector<std::string>{}));
     });
 }
 
@@ -344,43 +252,29 @@ void Api::metrics(const io::HttpRequest& request, io::HttpResponder responder) {
         responder.respond(error(400, "old_names must be true or false"));
         return;
     }
-    node_.status(loop_, [this, old_names = asked == "true", alive = std::weak_ptr<bool>(alive_),
-                         responder = std::move(responder)](node::NodeStatus node) mutable {
-        if (!alive.lock()) {
-            return;
-        }
-        gateway_.status(loop_, [this, old_names, alive, node = std::move(node),
-                                responder = std::move(responder)](net::ShardStatus shards) mutable {
-            if (!alive.lock()) {
-                return;
-            }
-            node.serving = serves(node, shards);
-            io::HttpResponse response;
-            response.content_type = "text/plain; version=0.0.4";
-            response.body =
-                render_metrics(node, shards) + (old_names ? render_old_names(node) : "") +
-                render_api(latencies_) + render_push(pusher_->status()) +
-                render_access(guard_.refused(),
-                              registration_ ? registration_->counters() : RegisterCounters{}) +
-                (more_ ? more_() : std::string{});
-            responder.respond(std::move(response));
-        });
+    status([this, old_names = asked == "true", to = std::move(responder)](
+               const node::NodeStatus& node, const net::ShardStatus& shards) mutable {
+        io::HttpResponse page;
+        page.content_type = "text/plain; version=0.0.4";
+        page.body = render_metrics(node, shards) + (old_names ? render_old_names(node) : "") +
+                    render_push(pusher_->status()) +
+                    render_access(guard_.refused(),
+                                  registration_ ? registration_->counters() : RegisterCounters{}) +
+                    (more_ ? more_() : std::string{});
+        app_loops_->add_latencies(
+            loop_, parts_.routes.latencies(),
+            [page = std::move(page), to = std::move(to)](const ApiLatencies& sum) mutable {
+                page.body += render_api(sum);
+                to.respond(std::move(page));
+            });
     });
 }
 
 void Api::memory(io::HttpResponder responder) {
-    node_.status(loop_, [this, alive = std::weak_ptr<bool>(alive_),
-                         responder = std::move(responder)](node::NodeStatus node) mutable {
-        if (!alive.lock()) {
-            return;
-        }
-        gateway_.status(loop_, [node = std::move(node), responder = std::move(responder)](
-                                   const net::ShardStatus& shards) mutable {
-            io::HttpResponse response;
-            response.content_type = "application/json";
-            response.body = memory_json(io::heap_status(), node, shards);
-            responder.respond(std::move(response));
-        });
+    status([to = std::move(responder)](const auto& node, const auto& shards) mutable {
+        io::HttpResponse response;
+        response.body = memory_json(io::heap_status(), node, shards);
+        to.respond(std::move(response));
     });
 }
 

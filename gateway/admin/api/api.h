@@ -1,6 +1,7 @@
-// The HTTP API of a node: queues for cloud apps, health and metrics. JSON in, JSON out
-// (docs/api.md). Runs on the admin loop; reaches the core through a Submitter of its own, like a
-// gateway loop. Made and destroyed while the loop does not run, or on its thread.
+// The HTTP API of a node (docs/api.md): its listener, its guard, and the parts that fill its table
+// of routes. Runs on the admin loop, and reaches the core through a Submitter of its own. What apps
+// send goes on to the gateway loops. Made before the loops run, and destroyed when they have
+// stopped.
 #pragma once
 
 #include <cstddef>
@@ -18,11 +19,9 @@
 #include "core/io/http_server.h"
 #include "core/message/submitter.h"
 #include "gateway/admin/api/guard.h"
-#include "gateway/admin/api/messages_api.h"
-#include "gateway/admin/api/metrics.h"
 #include "gateway/admin/api/record_client.h"
 #include "gateway/admin/api/register_api.h"
-#include "gateway/admin/api/routes.h"
+#include "gateway/clients/http/routes.h"
 #include "gateway/clients/net/gateway.h"
 #include "rules/engine/rule_set.h"
 #include "rules/runner/reach.h"
@@ -30,13 +29,11 @@
 namespace causeway::push {
 class Pusher;
 }
-namespace causeway::queues {
-struct Client;
-}
 
 namespace causeway::api {
 
 struct ApiOptions {
+    std::string version;  // of the program
     std::string host = "127.0.0.1";
     std::uint16_t port = 8080;
     std::size_t body_bytes_max = 2U << 20;  // of a request
@@ -50,7 +47,7 @@ struct ApiOptions {
 // Prometheus text format. Admin loop.
 using MoreMetrics = std::function<std::string()>;
 
-// The rules this node evaluates. The functions are called on the admin loop.
+// The rules this node evaluates. `active` is called on any loop, the rest on the admin loop.
 struct EvaluatedRules {
     std::function<std::shared_ptr<const rules::RuleSet>()> active;  // null: none
     std::function<std::vector<rules::RuleStatistics>()> statistics;
@@ -64,26 +61,15 @@ class RulesApi;
 class WholeLists;
 class DocumentsApi;
 class DevicesApi;
-struct QueuesApi;
-
-// Answers /v1/session and /v1/stream, and asks the guard itself (gateway/admin/live). It gets the
-// deliveries to the API's Submitter, and the results of its own commands.
-class LivePart {
-public:
-    static constexpr std::uint32_t kSlot = ~7U;  // in the tags of its commands
-
-    virtual ~LivePart() = default;
-    virtual void handle(io::HttpRequest request, io::HttpResponder responder,
-                        std::string_view peer) = 0;
-    virtual SubmitterEvents& events() = 0;
-};
+class Apps;
+class AppLoops;
 
 // What the API works on. All must outlive it; `log` may be null: nothing is recorded.
 struct ApiParts {
     node::Node& node;
     net::Gateway& gateway;
     const registry::Directory& directory;
-    const Routes& routes;
+    Routes& routes;
     audit::Log* log = nullptr;
     // Lines for everybody who asks for health: what runs and needs somebody. Empty: none.
     std::function<std::vector<std::string>()> problems = nullptr;
@@ -110,11 +96,16 @@ public:
     // Effect: new connections get these; those that are there end. Null: as it was.
     void set_tls(std::shared_ptr<ssl_ctx_st> api, std::shared_ptr<ssl_ctx_st> registration);
 
-    // Before the loop runs; it must be there for as long as the loop does.
-    void set_live(LivePart& live) { live_ = &live; }
-    // Effect: answers as if the request had come from `peer`.
+    // Effect: apps get their answers without waiting, and may ask no more.
+    void shut_down();
+
+    // Effect: `live` gets the deliveries to the API's Submitter, and the results with this slot in
+    // their tags. Before the loop runs; it must be there for as long as the loop does.
+    static constexpr std::uint32_t kLiveSlot = ~7U;
+    void set_live(SubmitterEvents& live) { live_ = &live; }
+    // Effect: answers on the admin loop, as if the request had come from `peer`.
     void serve(io::HttpRequest request, io::HttpResponder responder, std::string_view peer);
-    // The same behind the guard, and without queues and their topics.
+    // The same behind the guard.
     void handle(io::HttpRequest request, io::HttpResponder responder, const access::Principal& who);
     [[nodiscard]] Guard& guard() { return guard_; }
     [[nodiscard]] Submitter& submitter() { return *submitter_; }
@@ -131,42 +122,33 @@ private:
         EvaluatedRules rules);
     // Last: from here on the core sends to this object until it has stopped.
     void attach();
-    void end_turn();
-    void start_pushing(const ApiParts& parts);
-    [[nodiscard]] bool serves(const node::NodeStatus& node, const net::ShardStatus& shards) const;
+    void add_routes(const std::string& version);
+    // `serving` in the node's status is as this API sees it.
+    void status(absl::AnyInvocable<void(const node::NodeStatus&, const net::ShardStatus&)> take);
     void health(io::HttpResponder responder);
     void metrics(const io::HttpRequest& request, io::HttpResponder responder);
     void memory(io::HttpResponder responder);
+    [[nodiscard]] SubmitterEvents& events_of(const CommandTag& tag) const;
 
     io::Loop& loop_;
-    node::Node& node_;
-    net::Gateway& gateway_;
-    const Routes& routes_;
-    LivePart* live_ = nullptr;
+    ApiParts parts_;
+    SubmitterEvents* live_ = nullptr;
     MoreMetrics more_;
-    std::function<std::vector<std::string>()> problems_;
     std::unique_ptr<ClusterApi> cluster_;
     EvaluatedRules evaluated_;
     std::unique_ptr<WholeLists> lists_;
     std::unique_ptr<RulesApi> rules_;
-    audit::Log* log_;
-    std::unique_ptr<Marking> marking_;
     Guard guard_;
     RecordClient records_;
     std::unique_ptr<DocumentsApi> documents_;
     std::unique_ptr<DevicesApi> devices_;
     std::unique_ptr<Submitter> submitter_;
-    std::unique_ptr<queues::Client> queue_client_;
-    io::Timer queue_timer_;
-    MonoMs queue_timer_at_ = 0;
-    std::unique_ptr<QueuesApi> queues_;
-    io::TurnHook hook_;
+    std::unique_ptr<Apps> apps_;  // for browsers and what they watch, and for pushing
     std::unique_ptr<push::Pusher> pusher_;
     std::unique_ptr<RegisterApi> registration_;
-    MessagesApi messages_;
-    ApiLatencies latencies_;
-    std::unique_ptr<io::HttpServer> server_;  // ends first, so that no request meets half an API
-    std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+    // These end first, so that no request meets half an API.
+    std::unique_ptr<io::HttpServer> server_;
+    std::unique_ptr<AppLoops> app_loops_;
 };
 
 }  // namespace causeway::api

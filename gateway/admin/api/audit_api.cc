@@ -5,8 +5,8 @@
 #include <string_view>
 #include <utility>
 
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/time_text.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
 namespace {
@@ -40,18 +40,13 @@ io::HttpResponse page_of(const audit::Page& page) {
     return response;
 }
 
-}  // namespace
-
 void answer_audit(io::Loop& loop, audit::Log* log, const io::HttpRequest& request,
                   io::HttpResponder responder) {
     constexpr std::uint64_t kMax = 1'000;
     const auto from = number_of(request, "from", 0);
     const auto max = number_of(request, "max", 100);
-    if (request.path != "/v1/audit" || log == nullptr) {
-        responder.respond(
-            error(404, log == nullptr ? "this node keeps no audit log" : "use GET /v1/audit"));
-    } else if (request.method != "GET") {
-        responder.respond(not_allowed(request, "GET"));
+    if (log == nullptr) {
+        responder.respond(error(404, "this node keeps no audit log"));
     } else if (!from || !max || *max == 0 || *max > kMax) {
         responder.respond(error(400, "from is a record's number, max 1 to 1000"));
     } else {
@@ -60,6 +55,17 @@ void answer_audit(io::Loop& loop, audit::Log* log, const io::HttpRequest& reques
             loop.post([to, page = std::move(page)] { to->respond(page_of(page)); });
         });
     }
+}
+
+}  // namespace
+
+void add_audit_routes(Routes& routes, audit::Log* log) {
+    const auto answer = [log](Call& call) {
+        answer_audit(call.loop, log, call.request, std::move(call.responder));
+    };
+    routes.add("api.md",
+               {{"GET /v1/audit?from:int max:1..1000", kReader, answer, "Read the audit log",
+                 "{first!:int last!:int hash! records!:[{}] times!:[text]}"}});
 }
 
 }  // namespace causeway::api

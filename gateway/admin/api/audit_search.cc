@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "core/io/loop.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/clients/auth/crypto.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
 namespace {
@@ -51,9 +51,6 @@ void search_own_audit(io::Loop& loop, audit::Log* log, const std::string& node, 
 
 // The question for the nodes.
 tl::expected<Json, io::HttpResponse> read_audit_query(const io::HttpRequest& request) {
-    if (request.method != "GET") {
-        return tl::unexpected(not_allowed(request, "GET"));
-    }
     const auto since = number_of(request, "since_ms", 0);
     const auto until = number_of(request, "until_ms", audit::Filter{}.until_ms);
     const std::uint64_t limit = number_of(request, "limit", 100).value_or(0);
@@ -207,17 +204,18 @@ void add_audit_search(io::Loop& loop, Routes& routes, Questions& questions,
                                       std::string_view details, Questions::Reply reply) {
         search_own_audit(loop, log(), questions.node_name(), parse_json(details), std::move(reply));
     });
-    routes.add_leaf("/v1/audit/search", [&loop, &questions, &directory](
-                                            const io::HttpRequest& request,
-                                            io::HttpResponder responder, const access::Principal&) {
-        auto asked = read_audit_query(request);
+    const auto search = [&questions, &directory](Call& call) {
+        auto asked = read_audit_query(call.request);
         if (!asked) {
-            return responder.respond(std::move(asked.error()));
+            return call.responder.respond(std::move(asked.error()));
         }
-        std::make_shared<AuditSearch>(loop, questions, directory, std::move(*asked),
-                                      std::move(responder))
+        std::make_shared<AuditSearch>(call.loop, questions, directory, std::move(*asked),
+                                      std::move(call.responder))
             ->ask();
-    });
+    };
+    routes.add("api.md", {{"GET /v1/audit/search?rule who text node since_ms:int until_ms:int "
+                           "all:bool limit:1..1000 after",
+                           kReader, search, "Search all audit logs", "{records!:[{}]}"}});
 }
 
 }  // namespace causeway::api

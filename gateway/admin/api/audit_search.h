@@ -5,9 +5,9 @@
 #include <functional>
 
 #include "gateway/admin/api/questions.h"
-#include "gateway/admin/api/routes.h"
 #include "gateway/admin/audit/log.h"
 #include "gateway/admin/registry/directory.h"
+#include "gateway/clients/http/routes.h"
 
 namespace causeway::api {
 

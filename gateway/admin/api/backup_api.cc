@@ -2,35 +2,29 @@
 
 #include <utility>
 
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/backup/manifest.h"
 #include "gateway/clients/auth/crypto.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
 namespace {
 
-tl::expected<node::CutRequest, io::HttpResponse> cut_request_of(const io::HttpRequest& request) {
-    constexpr std::string_view kOne = "/v1/backups/";
+tl::expected<node::CutRequest, io::HttpResponse> cut_request_of(const Call& call) {
+    const io::HttpRequest& request = call.request;
     constexpr std::size_t kCutIdBytes = 8;
     node::CutRequest asked;
     asked.keep_log = request.query_value("keep_log").has_value();
-    if (!request.path.starts_with(kOne)) {
-        if (request.method != "POST") {
-            return tl::unexpected(not_allowed(request, "POST"));
-        }
+    if (request.method == "POST") {
         asked.step = node::CutStep::kOpen;
         asked.id = auth::to_hex(random_bytes(kCutIdBytes));
         asked.base = request.query_value("base").value_or("");
-        return parse_body(request, {}).map([&asked](const Json&) { return asked; });
+        return parse_body(call).map([&asked](const Json&) { return asked; });
     }
-    asked.id = request.path.substr(kOne.size());
+    asked.id = call.names[0];
     if (request.method == "DELETE") {
         asked.step = node::CutStep::kEnd;
         return asked;
-    }
-    if (request.method != "GET") {
-        return tl::unexpected(not_allowed(request, "GET, DELETE"));
     }
     const auto part = request.query_value("part");
     const auto at = number_of(request, "at", 0);
@@ -62,18 +56,27 @@ io::HttpResponse cut_response(node::CutStep step, Result<std::string> answer) {
 
 }  // namespace
 
-void answer_backups(io::Loop& loop, node::Node& node, const io::HttpRequest& request,
-                    io::HttpResponder responder) {
-    const auto asked = cut_request_of(request);
-    if (!asked) {
-        responder.respond(asked.error());
-        return;
-    }
-    node.backup(
-        loop, *asked,
-        [step = asked->step, responder = std::move(responder)](Result<std::string> answer) mutable {
-            responder.respond(cut_response(step, std::move(answer)));
-        });
+void add_backup_routes(Routes& routes, node::Node& node) {
+    const auto step = [&node](Call& call) {
+        const auto asked = cut_request_of(call);
+        if (!asked) {
+            return call.responder.respond(asked.error());
+        }
+        node.backup(call.loop, *asked,
+                    [which = asked->step,
+                     to = std::move(call.responder)](Result<std::string> answer) mutable {
+                        to.respond(cut_response(which, std::move(answer)));
+                    });
+    };
+    constexpr Right kCutter{.change = true, .secrets = true};
+    // clang-format off
+    routes.add("api.md", {
+        {"POST /v1/backups?keep_log base", kCutter, step, "Take a cut", "{}", "{}"},
+        {"GET /v1/backups/{id}?part! at:int", {.secrets = true}, step, "Read a cut",
+         "application/octet-stream"},
+        {"DELETE /v1/backups/{id}?keep_log", kCutter, step, "Let go of a cut"},
+    });
+    // clang-format on
 }
 
 }  // namespace causeway::api

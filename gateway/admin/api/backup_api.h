@@ -3,11 +3,10 @@
 #pragma once
 
 #include "cluster/node/node.h"
-#include "core/io/http_server.h"
+#include "gateway/clients/http/routes.h"
 
 namespace causeway::api {
 
-void answer_backups(io::Loop& loop, node::Node& node, const io::HttpRequest& request,
-                    io::HttpResponder responder);
+void add_backup_routes(Routes& routes, node::Node& node);
 
 }  // namespace causeway::api

@@ -3,34 +3,6 @@
 #include "core/message/command.h"
 
 namespace causeway::api {
-namespace {
-
-void add(std::string& all, const std::string& one) { all += (all.empty() ? "" : ", ") + one; }
-
-// Objects of ours are three deep at most: parse_json() and the readers of gateway/clients/auth see
-// to it.
-void compare(const Json& before, const Json& after, const std::string& at, std::string& all) {
-    for (const auto& [key, value] : after.items()) {
-        const auto old = before.find(key);
-        if (old != before.end() && *old == value) {
-            continue;
-        }
-        if (value.is_object()) {
-            const bool object = old != before.end() && old->is_object();
-            compare(object ? *old : Json::object(), value, at + key + ".", all);
-        } else {
-            const bool plain = value.is_boolean() || value.is_number();
-            add(all, at + key + (plain ? "=" + value.dump() : ""));
-        }
-    }
-    for (const auto& [key, value] : before.items()) {
-        if (!after.contains(key)) {
-            add(all, at + key + " removed");
-        }
-    }
-}
-
-}  // namespace
 
 std::optional<std::uint64_t> expected_of(const io::HttpRequest& request, const Json& body) {
     const auto read = number(body, "revision", 0, kAnyRevision, kAnyRevision);
@@ -85,15 +57,6 @@ std::optional<std::uint64_t> revision_to_replace(std::uint64_t expected, std::ui
         return read;
     }
     return read < expected ? std::nullopt : std::optional(expected);
-}
-
-std::string changes_of(const Json& before, const Json& after) {
-    if (!before.is_object()) {
-        return "new";
-    }
-    std::string all;
-    compare(before, after, "", all);
-    return all.empty() ? "nothing" : all;
 }
 
 }  // namespace causeway::api

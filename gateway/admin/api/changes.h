@@ -1,5 +1,5 @@
-// What a change of a product or device leaves as it is, though the request does not say it, and
-// what it changed, for the audit log. Inside this module. Pure; any thread.
+// What a change of a product or device leaves as it is, though the request does not say it. Inside
+// this module. Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -7,8 +7,8 @@
 #include <string>
 
 #include "core/io/http_message.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/clients/auth/device.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
 
@@ -40,9 +40,5 @@ void keep_credentials(const auth::Device& held, const NamedCredentials& named,
 // than what is expected, and that part may have been taken away since.
 [[nodiscard]] std::optional<std::uint64_t> revision_to_replace(std::uint64_t expected,
                                                                std::uint64_t read);
-
-// The members in which two objects differ: "enabled=false, limits.publish_rate_max=5, secrets".
-// Values of booleans and numbers only: a text may be a secret. `before` null: "new".
-[[nodiscard]] std::string changes_of(const Json& before, const Json& after);
 
 }  // namespace causeway::api

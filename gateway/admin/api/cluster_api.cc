@@ -9,7 +9,7 @@
 #include "cluster/members/address.h"
 #include "cluster/members/problems.h"
 #include "cluster/members/upgrade.h"
-#include "gateway/admin/api/json_body.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
 namespace {
@@ -182,35 +182,25 @@ std::string text_of(const Json& json, const char* key) {
 
 }  // namespace
 
-void ClusterApi::handle(const io::HttpRequest& request, io::HttpResponder responder) {
-    const std::string_view path = request.path;
-    if (path == "/v1/cluster") {
-        if (request.method == "GET") {
-            show(std::move(responder));
-        } else {
-            responder.respond(not_allowed(request, "GET"));
-        }
-        return;
-    }
-    const std::string_view action = path.substr(path.rfind('/') + 1);
-    if (action != "transfer" && action != "drain" && action != "remove" &&
-        action != "move-address" && action != "finish-upgrade") {
-        responder.respond(error(
-            404,
-            "use transfer, drain, remove, move-address or finish-upgrade behind /v1/cluster/"));
-    } else if (request.method != "POST") {
-        responder.respond(not_allowed(request, "POST"));
-    } else if (action == "transfer") {
-        transfer(request, std::move(responder));
-    } else if (action == "drain") {
-        drain(request, std::move(responder));
-    } else if (action == "finish-upgrade") {
-        finish_upgrade(request, std::move(responder));
-    } else if (action == "move-address") {
-        move_address(request, std::move(responder));
-    } else {
-        remove(request, std::move(responder));
-    }
+ClusterApi::ClusterApi(io::Loop& loop, node::Node& node, Routes& routes)
+    : loop_(loop), node_(node) {
+    constexpr Right kSteer = changes(Area::kCluster);
+    // clang-format off
+    routes.add("api.md", {
+        {"GET /v1/cluster", kReader, by(this, &ClusterApi::show), "Show the cluster",
+         "{cluster! healthy!:bool level!:int nodes!:[{id!:int name!}] sets!:[{set!:int}]}"},
+        {"POST /v1/cluster/transfer", kSteer, by(this, &ClusterApi::transfer), "Move a leadership",
+         "{done!}", "{set!:int node!:any}"},
+        {"POST /v1/cluster/drain", kSteer, by(this, &ClusterApi::drain), "Drain a node", "{done!}",
+         "{node!:any draining:bool}"},
+        {"POST /v1/cluster/remove", kSteer, by(this, &ClusterApi::remove), "Remove a node",
+         "{done!}", "{node!:any}"},
+        {"POST /v1/cluster/move-address", kSteer, by(this, &ClusterApi::move_address),
+         "Move a node's address", "{done!}", "{node!:any address!}"},
+        {"POST /v1/cluster/finish-upgrade", kSteer, by(this, &ClusterApi::finish_upgrade),
+         "Finish an upgrade", "{done!}", "{}"},
+    });
+    // clang-format on
 }
 
 void ClusterApi::show(io::HttpResponder responder) {
@@ -239,20 +229,21 @@ void ClusterApi::show(io::HttpResponder responder) {
     });
 }
 
-void ClusterApi::transfer(const io::HttpRequest& request, io::HttpResponder responder) {
-    const auto body = parse_body(request, {"set", "node"});
+void ClusterApi::transfer(Call& call) {
+    const auto body = parse_body(call);
     if (!body) {
-        responder.respond(body.error());
+        call.responder.respond(body.error());
         return;
     }
     const auto set = number(*body, "set", 0, control::kSetsMax, control::kSetsMax + 1);
     const std::string name = text_of(*body, "node");
     if (!set || *set > control::kSetsMax || name.empty()) {
-        responder.respond(error(400, "set is a number, node a name or a number"));
+        call.responder.respond(error(400, "set is a number, node a name or a number"));
         return;
     }
     node_.view(loop_, [this, set = GroupId(static_cast<std::uint32_t>(*set)), name,
-                       responder = std::move(responder)](const node::ClusterView& view) mutable {
+                       responder =
+                           std::move(call.responder)](const node::ClusterView& view) mutable {
         const NodeId to = find(view, name);
         if (!to) {
             responder.respond(error(404, "no such node"));
@@ -266,51 +257,53 @@ void ClusterApi::transfer(const io::HttpRequest& request, io::HttpResponder resp
     });
 }
 
-void ClusterApi::drain(const io::HttpRequest& request, io::HttpResponder responder) {
-    const auto body = parse_body(request, {"node", "draining"});
+void ClusterApi::drain(Call& call) {
+    const auto body = parse_body(call);
     if (!body) {
-        responder.respond(body.error());
+        call.responder.respond(body.error());
         return;
     }
     const std::string name = text_of(*body, "node");
     const Json draining = body->value("draining", Json(true));
     if (name.empty() || !draining.is_boolean()) {
-        responder.respond(error(400, "node is a name or a number, draining true or false"));
+        call.responder.respond(error(400, "node is a name or a number, draining true or false"));
         return;
     }
-    node_.view(loop_, [this, name, draining = draining.get<bool>(),
-                       responder = std::move(responder)](const node::ClusterView& view) mutable {
-        const NodeId id = find(view, name);
-        if (!id) {
-            responder.respond(error(404, "no such node"));
-            return;
-        }
-        node_.propose(
-            loop_, control::DrainNode{id, draining},
-            [member = noted(view, id), draining,
-             responder = std::move(responder)](const node::Answer& answer) mutable {
-                responder.respond(response_of(
-                    answer, {{"node", member}, {"draining", draining ? "true" : "false"}}));
-            });
-    });
+    node_.view(
+        loop_, [this, name, draining = draining.get<bool>(),
+                responder = std::move(call.responder)](const node::ClusterView& view) mutable {
+            const NodeId id = find(view, name);
+            if (!id) {
+                responder.respond(error(404, "no such node"));
+                return;
+            }
+            node_.propose(
+                loop_, control::DrainNode{id, draining},
+                [member = noted(view, id), draining,
+                 responder = std::move(responder)](const node::Answer& answer) mutable {
+                    responder.respond(response_of(
+                        answer, {{"node", member}, {"draining", draining ? "true" : "false"}}));
+                });
+        });
 }
 
-void ClusterApi::move_address(const io::HttpRequest& request, io::HttpResponder responder) {
-    const auto body = parse_body(request, {"node", "address"});
+void ClusterApi::move_address(Call& call) {
+    const auto body = parse_body(call);
     if (!body) {
-        responder.respond(body.error());
+        call.responder.respond(body.error());
         return;
     }
     const std::string name = text_of(*body, "node");
     const std::string address = text_of(*body, "address");
     if (name.empty() || node::split_address(address).second == 0) {
-        responder.respond(error(400,
-                                "node is a name or a number, address ADDRESS:PORT where the other "
-                                "nodes can reach it, for example 10.0.0.3:7000"));
+        call.responder.respond(
+            error(400,
+                  "node is a name or a number, address ADDRESS:PORT where the other "
+                  "nodes can reach it, for example 10.0.0.3:7000"));
         return;
     }
-    node_.view(loop_, [this, name, address,
-                       responder = std::move(responder)](const node::ClusterView& view) mutable {
+    node_.view(loop_, [this, name, address, responder = std::move(call.responder)](
+                          const node::ClusterView& view) mutable {
         const NodeId id = find(view, name);
         if (!id) {
             responder.respond(error(404, "no such node"));
@@ -333,13 +326,13 @@ void ClusterApi::move_address(const io::HttpRequest& request, io::HttpResponder 
     });
 }
 
-void ClusterApi::finish_upgrade(const io::HttpRequest& request, io::HttpResponder responder) {
-    if (const auto body = parse_body(request, {}); !body) {
-        responder.respond(body.error());
+void ClusterApi::finish_upgrade(Call& call) {
+    if (const auto body = parse_body(call); !body) {
+        call.responder.respond(body.error());
         return;
     }
-    node_.view(loop_, [this,
-                       responder = std::move(responder)](const node::ClusterView& view) mutable {
+    node_.view(loop_, [this, responder =
+                                 std::move(call.responder)](const node::ClusterView& view) mutable {
         const node::Upgrade upgrade = node::upgrade_of(view.model, view.reports);
         if (upgrade.stage == node::UpgradeStage::kReplacing) {
             std::string why = "level " + std::to_string(upgrade.target) + " needs every node";
@@ -359,15 +352,15 @@ void ClusterApi::finish_upgrade(const io::HttpRequest& request, io::HttpResponde
     });
 }
 
-void ClusterApi::remove(const io::HttpRequest& request, io::HttpResponder responder) {
-    const auto body = parse_body(request, {"node"});
+void ClusterApi::remove(Call& call) {
+    const auto body = parse_body(call);
     if (!body) {
-        responder.respond(body.error());
+        call.responder.respond(body.error());
         return;
     }
     const std::string name = text_of(*body, "node");
-    node_.view(loop_, [this, name,
-                       responder = std::move(responder)](const node::ClusterView& view) mutable {
+    node_.view(loop_, [this, name, responder = std::move(call.responder)](
+                          const node::ClusterView& view) mutable {
         const NodeId id = find(view, name);
         if (!id) {
             responder.respond(error(404, "no such node"));

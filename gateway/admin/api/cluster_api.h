@@ -5,24 +5,21 @@
 #include <string>
 
 #include "cluster/node/node.h"
-#include "core/io/http_server.h"
+#include "gateway/clients/http/routes.h"
 
 namespace causeway::api {
 
 class ClusterApi {
 public:
-    ClusterApi(io::Loop& loop, node::Node& node) : loop_(loop), node_(node) {}
-
-    // Effect: answers a request for /v1/cluster or below, now or later.
-    void handle(const io::HttpRequest& request, io::HttpResponder responder);
+    ClusterApi(io::Loop& loop, node::Node& node, Routes& routes);
 
 private:
     void show(io::HttpResponder responder);
-    void transfer(const io::HttpRequest& request, io::HttpResponder responder);
-    void drain(const io::HttpRequest& request, io::HttpResponder responder);
-    void remove(const io::HttpRequest& request, io::HttpResponder responder);
-    void move_address(const io::HttpRequest& request, io::HttpResponder responder);
-    void finish_upgrade(const io::HttpRequest& request, io::HttpResponder responder);
+    void transfer(Call& call);
+    void drain(Call& call);
+    void remove(Call& call);
+    void move_address(Call& call);
+    void finish_upgrade(Call& call);
 
     io::Loop& loop_;
     node::Node& node_;

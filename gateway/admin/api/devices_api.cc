@@ -3,15 +3,17 @@
 #include <algorithm>
 #include <utility>
 
+#include <absl/strings/str_join.h>
+
 #include "core/message/level.h"
 #include "gateway/admin/api/devices_list.h"
-#include "gateway/admin/api/json_body.h"
+#include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/api/secrets.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
 namespace {
 
-constexpr std::string_view kDevices = "/v1/devices";
 constexpr int kEditTries = 4;
 
 bool takes_secrets(const auth::SchemeSet& schemes) {
@@ -129,56 +131,64 @@ std::string DevicesApi::fault_of(const auth::Device& device) const {
                : fault_at_level(device.passwords, directory_.level());
 }
 
-void DevicesApi::handle(const io::HttpRequest& request, io::HttpResponder responder) {
-    if (!directory_.documents()) {
-        responder.respond(error(503, "the control group has not spoken yet: try again"));
-        return;
-    }
-    std::string_view rest = std::string_view(request.path).substr(kDevices.size());
-    if (rest.empty()) {
-        if (request.method == "GET") {
-            list_devices(records_, questions_, request, std::move(responder));
-        } else {
-            responder.respond(not_allowed(request, "GET", "use GET, or POST /v1/devices/import"));
-        }
-        return;
-    }
-    rest.remove_prefix(1);
-    if (rest == "import") {
-        if (request.method == "POST") {
-            import(request, std::move(responder));
-        } else {
-            responder.respond(not_allowed(request, "POST"));
-        }
-        return;
-    }
-    const std::size_t slash = rest.find('/');
-    const std::size_t end =
-        slash == std::string_view::npos ? rest.size() : rest.find('/', slash + 1);
-    const std::string key = io::percent_decode(rest.substr(0, end)).value_or("");
-    const std::string_view action =
-        end == std::string_view::npos || end >= rest.size() ? "" : rest.substr(end + 1);
-    if (!auth::parse_device_key(key)) {
-        responder.respond(error(404,
-                                "use /v1/devices/PRODUCT/DEVICE; a device's name has 1 to 128 "
-                                "bytes, and is percent-encoded here"));
-    } else if (!action.empty()) {
-        act(key, action, request, std::move(responder));
-    } else if (request.method == "GET") {
-        show(key, std::move(responder));
-    } else if (request.method == "PUT") {
-        put(key, request, std::move(responder));
-    } else if (request.method == "DELETE") {
-        erase(key, request, std::move(responder));
-    } else {
-        responder.respond(not_allowed(request, "GET, PUT, DELETE",
-                                      "use GET, PUT or DELETE, or POST …/enable, disable, rotate"));
-    }
+DevicesApi::DevicesApi(const registry::Directory& directory, RecordClient& records, Offload offload,
+                       Routes& routes, Questions* questions)
+    : directory_(directory),
+      records_(records),
+      questions_(questions),
+      offload_(std::move(offload)) {
+    const auto use = [this](auto method) {
+        return with_documents(directory_, [this, method](Call& call) {
+            const std::string key = io::percent_decode(absl::StrJoin(call.names, "/")).value_or("");
+            if (auth::parse_device_key(key)) {
+                (this->*method)(key, call.request, std::move(call.responder));
+            } else {
+                call.responder.respond(
+                    error(404,
+                          "use /v1/devices/PRODUCT/DEVICE; a device's name has 1 to 128 "
+                          "bytes, and is percent-encoded here"));
+            }
+        });
+    };
+    const Handler list = with_documents(directory_, [this](Call& call) {
+        list_devices(records_, questions_, call.request, std::move(call.responder));
+    });
+    constexpr Right kEdit = changes(Area::kDevices);
+    // clang-format off
+    routes.define("Device", "{key enabled:bool client_id tags:{...} password revision:int ...}");
+    routes.add("api.md", {
+        {"GET /v1/devices?product prefix search online:bool presence:bool after max:1..1000",
+         kReader, list, "List devices", "{devices!:[Device]}"},
+        {"POST /v1/devices/import?mode:create|replace generate cost:full|light|none", kEdit,
+         with_documents(directory_, by(this, &DevicesApi::import)), "Import devices",
+         "{done!:int failed!:int failures:[{line!:int error!}]}", "application/x-ndjson"},
+        {"GET /v1/devices/{product}/{device}", kReader, use(&DevicesApi::show), "Show a device",
+         "Device"},
+        {"PUT /v1/devices/{product}/{device}?revision:int generate cost:full|light|none", kEdit,
+         use(&DevicesApi::put), "Put a device", "Device", "Device"},
+        {"DELETE /v1/devices/{product}/{device}?revision:int", kEdit, use(&DevicesApi::erase),
+         "Delete a device", "{deleted!}"},
+        {"POST /v1/devices/{product}/{device}/enable", kEdit, use(&DevicesApi::act),
+         "Enable a device", "{enabled!:bool}", "{}"},
+        {"POST /v1/devices/{product}/{device}/disable", kEdit, use(&DevicesApi::act),
+         "Disable a device", "{enabled!:bool}", "{}"},
+        {"POST /v1/devices/{product}/{device}/rotate", kEdit, use(&DevicesApi::act),
+         "Rotate a device's secret", "{secret password again!:int warning}",
+         "{grace_s:0..2592000 again:int password clear_password generate:password}"},
+        // For clients that encode the key's slash too, or end it with one.
+        {"GET /v1/devices/{key}", kReader, use(&DevicesApi::show)},
+        {"PUT /v1/devices/{key}", kEdit, use(&DevicesApi::put)},
+        {"DELETE /v1/devices/{key}", kEdit, use(&DevicesApi::erase)},
+        {"GET /v1/devices/{product}/{device}/", kReader, use(&DevicesApi::show)},
+        {"PUT /v1/devices/{product}/{device}/", kEdit, use(&DevicesApi::put)},
+        {"DELETE /v1/devices/{product}/{device}/", kEdit, use(&DevicesApi::erase)},
+    });
+    // clang-format on
 }
 
 // --- one device --------------------------------------------------------------------------------
 
-void DevicesApi::show(const std::string& key, io::HttpResponder responder) {
+void DevicesApi::show(const std::string& key, const io::HttpRequest&, io::HttpResponder responder) {
     records_.find(key, [responder = std::move(responder)](const RecordsFound* found) mutable {
         if (found == nullptr) {
             responder.respond(unavailable());
@@ -254,14 +264,9 @@ void DevicesApi::erase(const std::string& key, const io::HttpRequest& request,
     });
 }
 
-void DevicesApi::act(const std::string& key, std::string_view action,
-                     const io::HttpRequest& request, io::HttpResponder responder) {
-    const bool known = action == "enable" || action == "disable" || action == "rotate";
-    if (!known || request.method != "POST") {
-        constexpr std::string_view kUse = "use POST …/enable, …/disable or …/rotate";
-        responder.respond(known ? not_allowed(request, "POST", kUse) : error(404, kUse));
-        return;
-    }
+void DevicesApi::act(const std::string& key, const io::HttpRequest& request,
+                     io::HttpResponder responder) {
+    const std::string action = request.path.substr(request.path.rfind('/') + 1);
     const auto rotation = action == "rotate" ? rotation_of(request) : std::optional(Rotation{});
     if (!rotation || (action != "rotate" && !parse_body(request, {}))) {
         responder.respond(error(400, kRotationForm));

@@ -16,13 +16,13 @@
 
 #include <absl/functional/any_invocable.h>
 
-#include "core/io/http_server.h"
 #include "gateway/admin/api/changes.h"
 #include "gateway/admin/api/device_passwords.h"
 #include "gateway/admin/api/record_client.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/registry/directory.h"
 #include "gateway/clients/auth/device.h"
+#include "gateway/clients/http/routes.h"
 
 namespace causeway::api {
 
@@ -34,14 +34,8 @@ class Questions;
 class DevicesApi {
 public:
     DevicesApi(const registry::Directory& directory, RecordClient& records, Offload offload,
-               Questions* questions = nullptr)
-        : directory_(directory),
-          records_(records),
-          questions_(questions),
-          offload_(std::move(offload)) {}
+               Routes& routes, Questions* questions = nullptr);
 
-    // Effect: answers a request for /v1/devices or below.
-    void handle(const io::HttpRequest& request, io::HttpResponder responder);
     // Effect: goes on with imports that waited for room. When the core has some.
     void on_room();
 
@@ -74,11 +68,10 @@ private:
         const io::HttpRequest& request) const;
     // Why the device cannot be stored here; empty: it can.
     [[nodiscard]] std::string fault_of(const auth::Device& device) const;
-    void show(const std::string& key, io::HttpResponder responder);
+    void show(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
     void put(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
     void erase(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
-    void act(const std::string& key, std::string_view action, const io::HttpRequest& request,
-             io::HttpResponder responder);
+    void act(const std::string& key, const io::HttpRequest& request, io::HttpResponder responder);
     void rotate_password(const std::shared_ptr<Edit>& changing, const Rotation& how, bool useful);
     void edit(const std::shared_ptr<Edit>& edit);
     void replace(const std::shared_ptr<Replacement>& replacement);

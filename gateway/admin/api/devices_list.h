@@ -5,8 +5,8 @@
 #include <cstddef>
 
 #include "core/io/http_server.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/record_client.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
 

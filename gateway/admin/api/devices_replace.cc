@@ -4,9 +4,9 @@
 
 #include "gateway/admin/api/changes.h"
 #include "gateway/admin/api/devices_api.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/api/user_level.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
 namespace {

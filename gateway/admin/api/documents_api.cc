@@ -5,17 +5,15 @@
 #include "cluster/members/vitals.h"
 #include "core/message/level.h"
 #include "gateway/admin/api/changes.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/api/user_level.h"
 #include "gateway/admin/registry/ban.h"
 #include "gateway/clients/auth/crypto.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
 namespace {
 
-constexpr std::string_view kProducts = "/v1/products";
-constexpr std::string_view kTokens = "/v1/tokens";
 // What another node has changed is known here within a second or so.
 constexpr int kTries = 20;
 constexpr std::uint64_t kPauseMs = 100;
@@ -75,6 +73,16 @@ io::HttpResponse refusal_of(const node::Answer& answer) {
     }
 }
 
+Handler with_documents(const registry::Directory& directory, Handler handler) {
+    return [&directory, handler = std::move(handler)](Call& call) {
+        if (directory.documents()) {
+            handler(call);
+        } else {
+            call.responder.respond(error(503, "the control group has not spoken yet: try again"));
+        }
+    };
+}
+
 struct DocumentsApi::Replacement {
     std::string name;
     Json product;  // as it was said
@@ -84,12 +92,33 @@ struct DocumentsApi::Replacement {
 };
 
 DocumentsApi::DocumentsApi(io::Loop& loop, node::Node& node, const registry::Directory& directory,
-                           RecordClient& records)
+                           RecordClient& records, Routes& routes)
     : loop_(loop), node_(node), directory_(directory), records_(records), late_timer_(loop, [this] {
           for (const auto& replacement : std::exchange(late_, {})) {
               replace(replacement);
           }
-      }) {}
+      }) {
+    add_products(routes);
+    const auto use = [this](auto method) { return with_documents(directory_, by(this, method)); };
+    // clang-format off
+    routes.define("Ban", "{kind!:address|device|product|client_id value! until_s:int reason ...}");
+    routes.add("api.md", {
+        {"GET /v1/bans", kReader, use(&DocumentsApi::list_bans), "List bans", "{bans!:[Ban]}"},
+        {"POST /v1/bans", changes(Area::kBans), use(&DocumentsApi::change_ban), "Add a ban", "Ban",
+         "Ban"},
+        {"DELETE /v1/bans", changes(Area::kBans), use(&DocumentsApi::change_ban), "Remove a ban",
+         "Ban", "Ban"},
+        {"GET /v1/tokens", {}, use(&DocumentsApi::list_tokens), "List tokens",
+         "{tokens!:[{id! role! expired!:bool}]}"},
+        {"POST /v1/tokens", {.change = true}, use(&DocumentsApi::make_token), "Make a token",
+         "{id! token! access_key_id secret_access_key}",
+         "{role!:read-only|app|operator|admin description expires_in_s:1..316224000 queues:[text] "
+         "topics:[text] subscribe:[text] areas:[text] sqs:bool}"},
+        {"DELETE /v1/tokens/{id}", {.change = true}, use(&DocumentsApi::revoke_token),
+         "Revoke a token", "{revoked!}"},
+    });
+    // clang-format on
+}
 
 const control::Document* DocumentsApi::find(std::string_view kind, const std::string& name) const {
     const auto& all = *directory_.documents();
@@ -108,44 +137,38 @@ void DocumentsApi::propose(control::Command command, io::HttpResponder responder
 
 // --- products ----------------------------------------------------------------------------------
 
-void DocumentsApi::products(const io::HttpRequest& request, io::HttpResponder responder) {
-    if (!directory_.documents()) {
-        responder.respond(error(503, "the control group has not spoken yet: try again"));
-        return;
-    }
-    std::string_view rest = std::string_view(request.path).substr(kProducts.size());
-    if (rest.empty() || rest == "/") {
-        if (request.method == "GET") {
-            list_products(std::move(responder));
-        } else {
-            responder.respond(not_allowed(request, "GET", "use GET, or PUT /v1/products/NAME"));
-        }
-        return;
-    }
-    rest.remove_prefix(1);
-    const std::size_t slash = rest.rfind('/');
-    const std::string_view action =
-        slash == std::string_view::npos ? std::string_view() : rest.substr(slash + 1);
-    const bool acts = action == "rotate" || action == "enable" || action == "disable";
-    const std::string name(acts ? rest.substr(0, slash) : rest);
-    if (!auth::is_name(name)) {
-        responder.respond(error(400, "a product's name is 1 to 64 of A-Z a-z 0-9 _ . : -"));
-    } else if (acts && request.method == "POST") {
-        if (action == "rotate") {
-            rotate_product(name, request, std::move(responder));
-        } else {
-            switch_product(name, action == "enable", request, std::move(responder));
-        }
-    } else if (!acts && request.method == "GET") {
-        show_product(name, std::move(responder));
-    } else if (!acts && request.method == "PUT") {
-        put_product(name, request, std::move(responder));
-    } else if (!acts && request.method == "DELETE") {
-        delete_product(name, request, std::move(responder));
-    } else {
-        responder.respond(not_allowed(request, acts ? "POST" : "GET, PUT, DELETE",
-                                      "use GET, PUT or DELETE, or POST …/enable, disable, rotate"));
-    }
+void DocumentsApi::add_products(Routes& routes) {
+    const auto use = [this](auto method) {
+        return with_documents(directory_, [this, method](Call& call) {
+            if (auth::is_name(call.names[0])) {
+                (this->*method)(call.names[0], call.request, std::move(call.responder));
+            } else {
+                call.responder.respond(
+                    error(400, "a product's name is 1 to 64 of A-Z a-z 0-9 _ . : -"));
+            }
+        });
+    };
+    const Handler list = with_documents(directory_, by(this, &DocumentsApi::list_products));
+    constexpr Right kEdit = changes(Area::kProducts);
+    // clang-format off
+    routes.define("Product", "{name enabled:bool auth:[text] revision:int ...}");
+    routes.add("api.md", {
+        {"GET /v1/products", kReader, list, "List products", "{products!:[Product]}"},
+        {"GET /v1/products/", kReader, list},
+        {"GET /v1/products/{product}", kReader, use(&DocumentsApi::show_product), "Show a product",
+         "Product"},
+        {"PUT /v1/products/{product}?revision:int", kEdit, use(&DocumentsApi::put_product),
+         "Put a product", "Product", "Product"},
+        {"DELETE /v1/products/{product}?revision:int", kEdit, use(&DocumentsApi::delete_product),
+         "Delete a product", "{deleted!}"},
+        {"POST /v1/products/{product}/enable", kEdit, use(&DocumentsApi::switch_product),
+         "Enable a product", "{enabled!:bool}", "{}"},
+        {"POST /v1/products/{product}/disable", kEdit, use(&DocumentsApi::switch_product),
+         "Disable a product", "{enabled!:bool}", "{}"},
+        {"POST /v1/products/{product}/rotate", kEdit, use(&DocumentsApi::rotate_product),
+         "Rotate a product's secret", "{secret! again!:int}", "{grace_s:0..2592000 again:int}"},
+    });
+    // clang-format on
 }
 
 void DocumentsApi::list_products(io::HttpResponder responder) {
@@ -158,7 +181,8 @@ void DocumentsApi::list_products(io::HttpResponder responder) {
     responder.respond(ok(Json{{"products", all}}));
 }
 
-void DocumentsApi::show_product(const std::string& name, io::HttpResponder responder) {
+void DocumentsApi::show_product(const std::string& name, const io::HttpRequest&,
+                                io::HttpResponder responder) {
     const control::Document* document = find(registry::kProductDocuments, name);
     responder.respond(document == nullptr ? error(404, "no such product")
                                           : ok(product_json(*document)));
@@ -274,8 +298,8 @@ void DocumentsApi::rotate_product(const std::string& name, const io::HttpRequest
             std::move(responder), std::move(answer));
 }
 
-void DocumentsApi::switch_product(const std::string& name, bool enabled,
-                                  const io::HttpRequest& request, io::HttpResponder responder) {
+void DocumentsApi::switch_product(const std::string& name, const io::HttpRequest& request,
+                                  io::HttpResponder responder) {
     const control::Document* held = find(registry::kProductDocuments, name);
     auto product = held == nullptr ? tl::unexpected(Error{}) : auth::parse_product(held->text);
     if (!product || !parse_body(request, {})) {
@@ -283,7 +307,7 @@ void DocumentsApi::switch_product(const std::string& name, bool enabled,
                                   : error(404, "no such product"));
         return;
     }
-    product->enabled = enabled;
+    const bool enabled = product->enabled = request.path.ends_with("/enable");
     propose(control::PutDocument{std::string(registry::kProductDocuments), name, held->revision,
                                  auth::to_json(*product, auth::Secrets::kShown)},
             std::move(responder), ok(Json{{"product", name}, {"enabled", enabled}}));
@@ -326,28 +350,17 @@ void DocumentsApi::look_for_devices(const std::string& prefix, std::size_t at,
 
 // --- bans --------------------------------------------------------------------------------------
 
-void DocumentsApi::bans(const io::HttpRequest& request, io::HttpResponder responder) {
-    if (!directory_.documents()) {
-        responder.respond(error(503, "the control group has not spoken yet: try again"));
-        return;
-    }
-    const bool known = request.path == "/v1/bans";
-    const bool change = request.method == "POST" || request.method == "DELETE";
-    if (!known || (!change && request.method != "GET")) {
-        responder.respond(known ? not_allowed(request, "GET, POST, DELETE")
-                                : error(404, "use GET, POST or DELETE /v1/bans"));
-        return;
-    }
-    if (!change) {
-        Json all = Json::array();
-        for (const auto& [key, document] : *directory_.documents()) {
-            if (key.first == registry::kBanDocuments) {
-                all.push_back(Json::parse(document.text, nullptr, false));
-            }
+void DocumentsApi::list_bans(io::HttpResponder responder) {
+    Json all = Json::array();
+    for (const auto& [key, document] : *directory_.documents()) {
+        if (key.first == registry::kBanDocuments) {
+            all.push_back(Json::parse(document.text, nullptr, false));
         }
-        responder.respond(ok(Json{{"bans", all}}));
-        return;
     }
+    responder.respond(ok(Json{{"bans", all}}));
+}
+
+void DocumentsApi::change_ban(const io::HttpRequest& request, io::HttpResponder responder) {
     auto ban = registry::parse_ban(request.body);
     if (!ban) {
         responder.respond(error(400, ban.error().message));
@@ -378,65 +391,55 @@ void DocumentsApi::bans(const io::HttpRequest& request, io::HttpResponder respon
 
 // --- tokens ------------------------------------------------------------------------------------
 
-void DocumentsApi::tokens(const io::HttpRequest& request, io::HttpResponder responder) {
-    if (!directory_.documents()) {
-        responder.respond(error(503, "the control group has not spoken yet: try again"));
-        return;
+void DocumentsApi::list_tokens(io::HttpResponder responder) {
+    std::map<std::string, Json> sorted;
+    for (const auto& [id, token] : directory_.tokens().all()) {
+        sorted[id] = Json::parse(access::to_json(token, false));
     }
-    if (request.path == kTokens && request.method == "GET") {
-        std::map<std::string, Json> sorted;
-        for (const auto& [id, token] : directory_.tokens().all()) {
-            sorted[id] = Json::parse(access::to_json(token, false));
-        }
-        Json all = Json::array();
-        for (auto& [id, json] : sorted) {
-            json["expired"] =
-                json.contains("expires_s") && json["expires_s"].get<std::uint64_t>() <= now_s();
-            all.push_back(std::move(json));
-        }
-        responder.respond(ok(Json{{"tokens", all}}));
-    } else if (request.path == kTokens && request.method == "POST") {
-        make_token(request, std::move(responder));
-    } else if (request.path.size() > kTokens.size() + 1 && request.method == "DELETE") {
-        const std::string id = request.path.substr(kTokens.size() + 1);
-        if (find(access::kTokenDocuments, id) == nullptr) {
-            responder.respond(error(404, "no such token"));
-            return;
-        }
-        io::HttpResponse answer = ok(Json{{"revoked", id}});
-        const auto& known = directory_.tokens().all();
-        if (const auto token = known.find(id); token != known.end()) {
-            answer.notes.emplace_back("token", access::to_json(token->second, false));
-        }
-        propose(control::DeleteDocument{std::string(access::kTokenDocuments), id,
-                                        control::kAnyDocument},
-                std::move(responder), std::move(answer));
-    } else {
-        responder.respond(not_allowed(request, request.path == kTokens ? "GET, POST" : "DELETE",
-                                      "use GET or POST /v1/tokens, DELETE /v1/tokens/ID"));
+    Json all = Json::array();
+    for (auto& [id, json] : sorted) {
+        json["expired"] =
+            json.contains("expires_s") && json["expires_s"].get<std::uint64_t>() <= now_s();
+        all.push_back(std::move(json));
     }
+    responder.respond(ok(Json{{"tokens", all}}));
 }
 
-void DocumentsApi::make_token(const io::HttpRequest& request, io::HttpResponder responder) {
+void DocumentsApi::revoke_token(Call& call) {
+    const std::string& id = call.names[0];
+    if (find(access::kTokenDocuments, id) == nullptr) {
+        call.responder.respond(error(404, "no such token"));
+        return;
+    }
+    io::HttpResponse answer = ok(Json{{"revoked", id}});
+    const auto& known = directory_.tokens().all();
+    if (const auto token = known.find(id); token != known.end()) {
+        answer.notes.emplace_back("token", access::to_json(token->second, false));
+    }
+    propose(
+        control::DeleteDocument{std::string(access::kTokenDocuments), id, control::kAnyDocument},
+        std::move(call.responder), std::move(answer));
+}
+
+void DocumentsApi::make_token(Call& call) {
     constexpr std::uint64_t kExpiryMaxS = 10ULL * 366 * 86'400;
-    const auto body = parse_body(request, {"role", "description", "expires_in_s", "queues",
-                                           "topics", "subscribe", "areas", "sqs"});
+    const auto body = parse_body(call);
     if (!body) {
-        responder.respond(body.error());
+        call.responder.respond(body.error());
         return;
     }
     const auto expires_in = number(*body, "expires_in_s", 1, kExpiryMaxS, 0);
     if (!expires_in) {
-        responder.respond(error(400, "expires_in_s: seconds, at most ten years"));
+        call.responder.respond(error(400, "expires_in_s: seconds, at most ten years"));
         return;
     }
     const Json for_sqs = body->value("sqs", Json(false));
     if (!for_sqs.is_boolean()) {
-        responder.respond(error(400, "sqs: true or false"));
+        call.responder.respond(error(400, "sqs: true or false"));
         return;
     }
     if (directory_.tokens().all().size() >= access::kTokensMax) {
-        responder.respond(error(507, "there are 2048 tokens: revoke some"));
+        call.responder.respond(error(507, "there are 2048 tokens: revoke some"));
         return;
     }
     Json json = *body;
@@ -455,7 +458,7 @@ void DocumentsApi::make_token(const io::HttpRequest& request, io::HttpResponder 
     }
     auto token = access::parse_token(json.dump(-1, ' ', false, Json::error_handler_t::replace));
     if (!token) {
-        responder.respond(
+        call.responder.respond(
             error(400, token.error().message +
                            "; role is read-only, app, operator or admin; areas are some of rules, "
                            "products, devices, bans, queues, publish, cluster"));
@@ -469,7 +472,7 @@ void DocumentsApi::make_token(const io::HttpRequest& request, io::HttpResponder 
     }
     io::HttpResponse answer = ok(shown, 201);
     answer.notes.emplace_back("token", access::to_json(*token, false));
-    store_token(*token, std::move(responder), std::move(answer));
+    store_token(*token, std::move(call.responder), std::move(answer));
 }
 
 void DocumentsApi::store_token(const access::Token& token, io::HttpResponder responder,

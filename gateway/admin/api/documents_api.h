@@ -8,33 +8,33 @@
 #include <vector>
 
 #include "cluster/node/node.h"
-#include "core/io/http_server.h"
 #include "core/io/timer.h"
 #include "gateway/admin/api/record_client.h"
 #include "gateway/admin/registry/directory.h"
 #include "gateway/clients/auth/product.h"
+#include "gateway/clients/http/routes.h"
 
 namespace causeway::api {
 
 // The answer when the control group has not stored a document.
 io::HttpResponse refusal_of(const node::Answer& answer);
 
+// `handler`, but 503 until the control group has spoken.
+Handler with_documents(const registry::Directory& directory, Handler handler);
+
 class DocumentsApi {
 public:
     DocumentsApi(io::Loop& loop, node::Node& node, const registry::Directory& directory,
-                 RecordClient& records);
-
-    // Effect: answers a request for /v1/products, /v1/bans, /v1/tokens or below.
-    void products(const io::HttpRequest& request, io::HttpResponder responder);
-    void bans(const io::HttpRequest& request, io::HttpResponder responder);
-    void tokens(const io::HttpRequest& request, io::HttpResponder responder);
+                 RecordClient& records, Routes& routes);
 
 private:
     // A product that is to stand where one may be.
     struct Replacement;
 
+    void add_products(Routes& routes);
     void list_products(io::HttpResponder responder);
-    void show_product(const std::string& name, io::HttpResponder responder);
+    void show_product(const std::string& name, const io::HttpRequest& request,
+                      io::HttpResponder responder);
     void put_product(const std::string& name, const io::HttpRequest& request,
                      io::HttpResponder responder);
     void replace(const std::shared_ptr<Replacement>& replacement);
@@ -45,11 +45,15 @@ private:
                         io::HttpResponder responder);
     void rotate_product(const std::string& name, const io::HttpRequest& request,
                         io::HttpResponder responder);
-    void switch_product(const std::string& name, bool enabled, const io::HttpRequest& request,
+    void switch_product(const std::string& name, const io::HttpRequest& request,
                         io::HttpResponder responder);
     void look_for_devices(const std::string& prefix, std::size_t at, io::HttpResponder responder,
                           control::DeleteDocument command);
-    void make_token(const io::HttpRequest& request, io::HttpResponder responder);
+    void list_bans(io::HttpResponder responder);
+    void change_ban(const io::HttpRequest& request, io::HttpResponder responder);
+    void list_tokens(io::HttpResponder responder);
+    void revoke_token(Call& call);
+    void make_token(Call& call);
     void store_token(const access::Token& token, io::HttpResponder responder,
                      io::HttpResponse answer);
     // `answer` is given if the control group does it.

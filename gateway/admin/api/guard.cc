@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "core/io/loopback.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/clients/auth/crypto.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
 namespace {
@@ -42,6 +42,12 @@ bool is_foreign(const io::HttpRequest& request) {
     return by_other_name || is_cross_origin(request);
 }
 
+// Whether the browser says that a page of another origin has made the request.
+bool is_from_other_page(const io::HttpRequest& request) {
+    const std::string_view site = request.header("Sec-Fetch-Site").value_or("none");
+    return is_cross_origin(request) || (site != "none" && site != "same-origin");
+}
+
 audit::Event event_of(const io::HttpRequest& request, std::string who, std::string_view peer) {
     audit::Event event;
     event.who = std::move(who);
@@ -51,20 +57,23 @@ audit::Event event_of(const io::HttpRequest& request, std::string who, std::stri
     return event;
 }
 
-}  // namespace
-
-bool is_from_other_page(const io::HttpRequest& request) {
-    const std::string_view site = request.header("Sec-Fetch-Site").value_or("none");
-    return is_cross_origin(request) || (site != "none" && site != "same-origin");
+// An answer whose record failed is given all the same: the announcement is in the log, and the
+// change is made. What the log's thread holds is moved on, so that it ends on its loop.
+void record_answer(audit::Log& log, audit::Event event, Call& call) {
+    call.responder.filter([&log, &loop = call.loop, event = std::move(event)](
+                              io::HttpResponse response, io::HttpResponder responder) mutable {
+        event.status = response.status;
+        event.details = std::move(response.notes);
+        io::Task answer = [response = std::move(response), to = std::move(responder)]() mutable {
+            to.respond(std::move(response));
+        };
+        log.append(std::move(event), [&loop, answer = std::move(answer)](std::uint64_t) mutable {
+            loop.post(std::move(answer));
+        });
+    });
 }
 
-struct Guard::Change {
-    io::HttpRequest request;
-    io::HttpResponder responder;
-    access::Principal who;
-    std::string peer;
-    Go go;
-};
+}  // namespace
 
 Guard::Guard(io::Loop& loop, AccessOptions options, const registry::Directory& directory,
              audit::Log* log)
@@ -100,7 +109,8 @@ tl::expected<access::Principal, Guard::Refusal> Guard::by_token(std::string_view
         auth::equal_secrets(access::hash_of(text), options_.local_token_sha256)) {
         return access::Principal{"local", access::Role::kAdmin, {}, {}};
     }
-    if (const access::Token* token = directory_.tokens().find(text, now_s())) {
+    const auto tokens = directory_.shared_tokens();
+    if (const access::Token* token = tokens ? tokens->find(text, now_s()) : nullptr) {
         return access::principal_of(*token);
     }
     return tl::unexpected(Refusal{401, "the token is not known, revoked or expired", ""});
@@ -189,7 +199,8 @@ std::optional<access::Principal> Guard::recognize(const io::HttpRequest& request
 
 sqs::Or<access::Principal> Guard::by_signature(const io::HttpRequest& request,
                                                const sqs::Signature& signature) const {
-    const access::Token* token = directory_.tokens().signer(signature.key_id, now_s());
+    const auto tokens = directory_.shared_tokens();
+    const access::Token* token = tokens->signer(signature.key_id, now_s());
     if (token == nullptr) {
         return sqs::refuse(sqs::kInvalidKey, "the token ", signature.key_id,
                            " is not known, revoked, expired or made without --sqs");
@@ -207,7 +218,7 @@ sqs::Or<access::Principal> Guard::recognize_signed(
     std::string_view peer) {
     const std::string key = signature && *signature ? (*signature)->key_id : std::string();
     if (!signature || (access::is_token_id(key) && key != sqs::kAccount)) {
-        if (!directory_.documents()) {  // an SDK would not try an unknown key again
+        if (!directory_.shared_tokens()) {  // an SDK would not try an unknown key again
             return sqs::refuse(sqs::kUnavailable,
                                "the control group has not spoken yet: try again");
         }
@@ -243,53 +254,69 @@ sqs::Or<access::Principal> Guard::recognize_signed(
     return sqs::refuse(sqs::kAccessDenied, who.error().text);
 }
 
-void Guard::admit(io::HttpRequest request, io::HttpResponder responder, std::string_view peer,
-                  Go go) {
-    const access::RequestNeed need = access::need_of(request.method, request.path);
-    if (need.need == access::Need::kNothing) {
-        go(std::move(request), std::move(responder), {});
+void Guard::admit(Call call, const Right& right, Handler go) {
+    if (right.own_page && is_from_other_page(call.request)) {
+        turn_away(call.request, call.responder, call.peer, 403,
+                  "from a page of another origin; a proxy must pass the Host header on");
         return;
     }
-    const auto who = recognize(request, responder, peer);
-    if (!who) {
+    if (right.need == access::Need::kNothing) {
+        go(call);
         return;
     }
-    if (!access::may(*who, need)) {
-        const std::string_view areas = who->areas.empty() ? "" : " in this token's areas";
-        refuse({403,
-                std::string("the role ")
-                    .append(access::name(who->role))
-                    .append(areas)
-                    .append(" may not do this"),
-                who->id},
-               request, responder, peer);
+    auto known = recognize(call.request, call.responder, call.peer);
+    if (!known) {
         return;
     }
-    // A backup holds every secret, and where loopback is an admin any user can make a token.
-    if (!options_.required && request.path.starts_with("/v1/backups") && who->id != "local" &&
-        !who->id.starts_with("cert:")) {
-        refuse({403,
-                "unless api.auth is required, backups are only for the token in the data "
-                "directory and for certificates of operators",
-                who->id},
-               request, responder, peer);
-        return;
+    const access::Principal& who = call.who = std::move(*known);
+    const bool left_to_handler = right.held != 0 && call.route != nullptr;
+    const std::string_view queue = call.names.empty() ? std::string_view() : call.names.front();
+    std::string why;
+    if (!left_to_handler && !access::may(who, {right.need, queue, right.area})) {
+        why.append("the role ")
+            .append(access::name(who.role))
+            .append(who.areas.empty() ? "" : " in this token's areas")
+            .append(" may not do this");
+    } else if (right.secrets && !options_.required && who.id != "local" &&
+               !who.id.starts_with("cert:")) {
+        why =
+            "unless api.auth is required, backups are only for the token in the data "
+            "directory and for certificates of operators";
     }
-    if (need.change) {
-        change(std::move(request), std::move(responder), *who, peer, std::move(go));
+    if (!why.empty()) {
+        refuse({403, std::move(why), who.id}, call.request, call.responder, call.peer);
+    } else if (right.change) {
+        change(std::move(call), std::move(go));
     } else {
-        go(std::move(request), std::move(responder), *who);
+        go(call);
     }
 }
 
-void Guard::change(io::HttpRequest request, io::HttpResponder responder,
-                   const access::Principal& who, std::string_view peer, Go go) {
+void Guard::change(Call call, Handler go) {
     if (log_ == nullptr) {
-        go(std::move(request), std::move(responder), who);
+        go(call);
         return;
     }
-    record(std::make_shared<Change>(
-        Change{std::move(request), std::move(responder), who, std::string(peer), std::move(go)}));
+    const audit::Event event = event_of(call.request, call.who.id, call.peer);
+    io::Loop& loop = call.loop;
+    auto then = [log = log_, result = event, call = std::move(call),
+                 go = std::move(go)](std::uint64_t seq) mutable {
+        if (seq == 0) {
+            call.responder.respond(error(503, "nothing was done: the audit log cannot be written"));
+            return;
+        }
+        result.of = seq;
+        record_answer(*log, std::move(result), call);
+        go(call);
+    };
+    log_->append(event, [&loop, then = std::move(then)](std::uint64_t seq) mutable {
+        loop.post([then = std::move(then), seq]() mutable { then(seq); });
+    });
+}
+
+RefusedCounters Guard::refused() const {
+    const std::lock_guard lock(mutex_);
+    return refused_;
 }
 
 void Guard::note_forbidden(const io::HttpRequest& request, const access::Principal& who,
@@ -303,6 +330,7 @@ void Guard::turn_away(const io::HttpRequest& request, io::HttpResponder& respond
 }
 
 void Guard::note(const Refusal& refusal, const io::HttpRequest& request, std::string_view peer) {
+    const std::lock_guard lock(mutex_);
     ++(refusal.status == 401 ? refused_.unknown
                              : (refusal.foreign ? refused_.foreign : refused_.forbidden));
     if (log_ != nullptr) {
@@ -319,16 +347,17 @@ void Guard::note_session(const io::HttpRequest& request, const access::Principal
         audit::Event event = event_of(request, who.id, peer);
         event.status = 200;
         event.details.emplace_back("session", sign_in.id);
+        const std::lock_guard lock(mutex_);
         record_sparingly(std::move(event));
     }
 }
 
 void Guard::record_sparingly(audit::Event event) {
+    if (refusals_.empty()) {
+        loop_.post([this] { refusals_timer_.start(Refusals::kEveryMs, Refusals::kEveryMs); });
+    }
     if (auto first = refusals_.note(std::move(event), loop_.now_ms())) {
         log_->append(std::move(*first), [](std::uint64_t) {});
-    }
-    if (!refusals_timer_.active()) {
-        refusals_timer_.start(Refusals::kEveryMs, Refusals::kEveryMs);
     }
 }
 
@@ -343,56 +372,13 @@ void Guard::refuse(const Refusal& refusal, const io::HttpRequest& request,
 }
 
 void Guard::record_refusals(MonoMs now) {
+    const std::lock_guard lock(mutex_);
     for (audit::Event& event : refusals_.due(now)) {
         log_->append(std::move(event), [](std::uint64_t) {});
     }
     if (refusals_.empty()) {
         refusals_timer_.stop();
     }
-}
-
-void Guard::record(std::shared_ptr<Change> change) {
-    const audit::Event event = event_of(change->request, change->who.id, change->peer);
-    log_->append(event, [this, &loop = loop_, alive = std::weak_ptr<bool>(alive_), change,
-                         event](std::uint64_t seq) mutable {
-        // The log's thread, which may outlive this object.
-        loop.post(
-            [this, alive, change = std::move(change), event = std::move(event), seq]() mutable {
-                if (!alive.lock()) {
-                    return;
-                }
-                if (seq == 0) {
-                    change->responder.respond(
-                        error(503, "nothing was done: the audit log cannot be written"));
-                    return;
-                }
-                event.of = seq;
-                change->responder.filter([this, alive, event = std::move(event)](
-                                             io::HttpResponse response,
-                                             io::HttpResponder responder) mutable {
-                    if (alive.lock()) {
-                        note_result(std::move(event), std::move(response), std::move(responder));
-                    }
-                });
-                change->go(std::move(change->request), std::move(change->responder), change->who);
-            });
-    });
-}
-
-// An answer whose record failed is given all the same: the announcement is in the log, and the
-// change is made.
-void Guard::note_result(audit::Event event, io::HttpResponse response,
-                        io::HttpResponder responder) {
-    event.status = response.status;
-    event.details = std::move(response.notes);
-    struct Answer {
-        io::HttpResponse response;
-        io::HttpResponder responder;
-    };
-    auto answer = std::make_shared<Answer>(Answer{std::move(response), std::move(responder)});
-    log_->append(std::move(event), [&loop = loop_, answer](std::uint64_t) {
-        loop.post([answer] { answer->responder.respond(std::move(answer->response)); });
-    });
 }
 
 }  // namespace causeway::api

@@ -1,12 +1,14 @@
 // At the door of the HTTP API: who asks, whether they may, and the audit log, in which a change is
-// announced before it is made and its result noted before it is answered. The
-// API's loop.
+// announced before it is made and its result noted before it is answered. Made and
+// destroyed on the main thread, where cookies and sign-ins are looked at too; any loop for the
+// rest.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,12 +16,12 @@
 #include "core/io/http_server.h"
 #include "core/io/loop.h"
 #include "core/io/timer.h"
-#include "gateway/admin/access/permit.h"
-#include "gateway/admin/access/sign_in.h"
 #include "gateway/admin/api/refusals.h"
 #include "gateway/admin/audit/log.h"
 #include "gateway/admin/registry/directory.h"
-#include "gateway/clients/sqs/signature.h"
+#include "gateway/clients/access/permit.h"
+#include "gateway/clients/access/sign_in.h"
+#include "gateway/clients/http/door.h"
 
 namespace causeway::api {
 
@@ -39,38 +41,28 @@ struct RefusedCounters {
     std::uint64_t foreign = 0;    // 403: a web page elsewhere, or another name of this machine
 };
 
-// Whether the browser says that a page of another origin has made the request.
-[[nodiscard]] bool is_from_other_page(const io::HttpRequest& request);
-
-class Guard {
+class Guard final : public Door {
 public:
-    // `log` may be null: nothing is recorded. All must outlive it.
+    // `log` may be null: nothing is recorded. All must outlive it, and no loop runs after its end.
     Guard(io::Loop& loop, AccessOptions options, const registry::Directory& directory,
           audit::Log* log);
-    ~Guard();
+    ~Guard() override;
     Guard(const Guard&) = delete;
     Guard& operator=(const Guard&) = delete;
 
-    // Effect: calls `go` with the request of somebody who may, at once or, for a change, when it is
-    // in the audit log; else answers.
-    using Go = std::function<void(io::HttpRequest, io::HttpResponder, const access::Principal&)>;
-    void admit(io::HttpRequest request, io::HttpResponder responder, std::string_view peer, Go go);
-
-    // Effect: the same for a change of somebody who is known otherwise and may.
-    void change(io::HttpRequest request, io::HttpResponder responder, const access::Principal& who,
-                std::string_view peer, Go go);
-
-    // For a part that decides about rights itself. Who asks; nothing: that is answered.
-    std::optional<access::Principal> recognize(const io::HttpRequest& request,
-                                               io::HttpResponder& responder, std::string_view peer);
-    // The same for SQS's protocol, where a signature counts too. A refusal is counted and recorded,
-    // and the caller answers it.
+    // Door.
+    void admit(Call call, const Right& right, Handler go) override;
+    void change(Call call, Handler go) override;
     sqs::Or<access::Principal> recognize_signed(
         const io::HttpRequest& request, const sqs::Or<std::optional<sqs::Signature>>& signature,
-        std::string_view peer);
-    // Effect: counts and records that such a part answers 403.
+        std::string_view peer) override;
     void note_forbidden(const io::HttpRequest& request, const access::Principal& who,
-                        std::string_view peer, std::string why);
+                        std::string_view peer, std::string why) override;
+    [[nodiscard]] bool tls() const override { return options_.tls; }
+
+    // Who asks; nothing: that is answered.
+    std::optional<access::Principal> recognize(const io::HttpRequest& request,
+                                               io::HttpResponder& responder, std::string_view peer);
 
     // Effect: counts, records and answers a 401, or a 403 for a page of elsewhere.
     void turn_away(const io::HttpRequest& request, io::HttpResponder& responder,
@@ -88,9 +80,8 @@ public:
     // not wait for it: a full disk must not lock out who comes to look at it.
     void note_session(const io::HttpRequest& request, const access::Principal& who,
                       std::string_view peer, const access::SignIn& sign_in);
-    [[nodiscard]] bool tls() const { return options_.tls; }
 
-    [[nodiscard]] const RefusedCounters& refused() const { return refused_; }
+    [[nodiscard]] RefusedCounters refused() const;
 
 private:
     struct Refusal {
@@ -99,7 +90,6 @@ private:
         std::string who;
         bool foreign = false;
     };
-    struct Change;
 
     [[nodiscard]] tl::expected<access::Principal, Refusal> identify(const io::HttpRequest& request,
                                                                     std::string_view peer) const;
@@ -113,20 +103,18 @@ private:
     void refuse(const Refusal& refusal, const io::HttpRequest& request,
                 io::HttpResponder& responder, std::string_view peer);
     void note(const Refusal& refusal, const io::HttpRequest& request, std::string_view peer);
-    void record_sparingly(audit::Event event);
+    void record_sparingly(audit::Event event);  // with the lock
     void record_refusals(MonoMs now);
-    void record(std::shared_ptr<Change> change);
-    void note_result(audit::Event event, io::HttpResponse response, io::HttpResponder responder);
 
     io::Loop& loop_;
     AccessOptions options_;
     const registry::Directory& directory_;
     audit::Log* log_;
     access::SignOuts sign_outs_;
+    mutable std::mutex mutex_;  // of the next two
     RefusedCounters refused_;
     Refusals refusals_;
     io::Timer refusals_timer_;
-    std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace causeway::api

@@ -15,13 +15,6 @@
 
 namespace causeway::api {
 
-// How long requests took until their answer.
-struct ApiLatencies {
-    LatencyCounts publish;  // and fan-out topics
-    LatencyCounts queues;   // and SQS; a long poll counts with its wait
-    LatencyCounts other;
-};
-
 // What a node may use.
 struct Allowance {
     double processors = 0;

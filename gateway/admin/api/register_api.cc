@@ -6,8 +6,8 @@
 
 #include "core/io/address.h"
 #include "gateway/admin/api/devices_api.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/secrets.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
 namespace {
@@ -42,7 +42,10 @@ RegisterApi::RegisterApi(io::Loop& loop, const RegisterOptions& options,
       directory_(directory),
       records_(records),
       guard_(guard),
-      rates_(options.address_rate_max, kAddresses) {}
+      rates_(options.address_rate_max, kAddresses) {
+    routes_.add("api.md", {{"POST /v1/register", kAnybody, by(this, &RegisterApi::handle),
+                            "Register a device", "{secret!}", "{ProductId! DeviceName! ...}"}});
+}
 
 Result<std::unique_ptr<RegisterApi>> RegisterApi::open(io::Loop& loop,
                                                        const RegisterOptions& options,
@@ -61,7 +64,8 @@ Result<std::unique_ptr<RegisterApi>> RegisterApi::open(io::Loop& loop,
         loop, http,
         [self = made.get()](io::HttpRequest request, io::HttpResponder responder,
                             std::string_view peer) {
-            self->handle(std::move(request), std::move(responder), peer);
+            self->routes_.handle(
+                {self->loop_, std::move(request), std::move(responder), std::string(peer)});
         });
     if (!server) {
         return tl::unexpected(server.error());
@@ -70,15 +74,10 @@ Result<std::unique_ptr<RegisterApi>> RegisterApi::open(io::Loop& loop,
     return made;
 }
 
-void RegisterApi::handle(io::HttpRequest request, io::HttpResponder responder,
-                         std::string_view peer) {
-    if (request.path != kPath || request.method != "POST") {
-        constexpr std::string_view kUse = "use POST /v1/register";
-        responder.respond(request.path == kPath ? not_allowed(request, "POST", kUse)
-                                                : error(404, kUse));
-        return;
-    }
-    if (!rates_.admit(absl::HashOf(counted_for(peer)), loop_.now_ms())) {
+void RegisterApi::handle(Call& call) {
+    io::HttpRequest& request = call.request;
+    io::HttpResponder& responder = call.responder;
+    if (!rates_.admit(absl::HashOf(counted_for(call.peer)), loop_.now_ms())) {
         ++counters_.limited;
         responder.respond(error(429, "too many requests from this address"));
         return;
@@ -122,13 +121,11 @@ void RegisterApi::handle(io::HttpRequest request, io::HttpResponder responder,
         responder.respond(error(400, "DeviceName is 1 to 64 of A-Z a-z 0-9 _ . : -"));
         return;
     }
-    access::Principal who;
-    who.id = "product:" + product->name;
+    call.who.id = "product:" + product->name;
     request.target = std::string(kPath) + "?device=" + product->name + "/" + name;
-    guard_.change(
-        std::move(request), std::move(responder), who, peer,
-        [this, product, name](const io::HttpRequest&, io::HttpResponder to,
-                              const access::Principal&) { enrol(*product, name, std::move(to)); });
+    guard_.change(std::move(call), [this, product, name](Call& recorded) {
+        enrol(*product, name, std::move(recorded.responder));
+    });
 }
 
 void RegisterApi::enrol(const auth::Product& product, const std::string& name,

@@ -7,10 +7,10 @@
 #include <string_view>
 
 #include "core/io/http_server.h"
-#include "gateway/admin/access/registration.h"
 #include "gateway/admin/api/guard.h"
 #include "gateway/admin/api/record_client.h"
 #include "gateway/admin/registry/directory.h"
+#include "gateway/clients/access/registration.h"
 #include "gateway/clients/transport/rate_table.h"
 
 namespace causeway::api {
@@ -41,11 +41,12 @@ public:
     [[nodiscard]] std::uint16_t port() const { return server_->port(); }
     void set_tls(std::shared_ptr<ssl_ctx_st> tls) { server_->set_tls(std::move(tls)); }
     [[nodiscard]] const RegisterCounters& counters() const { return counters_; }
+    [[nodiscard]] const Routes& routes() const { return routes_; }
 
 private:
     RegisterApi(io::Loop& loop, const RegisterOptions& options,
                 const registry::Directory& directory, RecordClient& records, Guard& guard);
-    void handle(io::HttpRequest request, io::HttpResponder responder, std::string_view peer);
+    void handle(Call& call);
     void enrol(const auth::Product& product, const std::string& name, io::HttpResponder responder);
     void store(const auth::Device& device, std::uint64_t expected, const std::string& secret,
                io::HttpResponder responder);
@@ -57,6 +58,7 @@ private:
     transport::RateTable rates_;
     access::Nonces nonces_;
     RegisterCounters counters_;
+    Routes routes_;
     std::unique_ptr<io::HttpServer> server_;
 };
 

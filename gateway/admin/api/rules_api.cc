@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/rule_notes.h"
 #include "gateway/admin/api/rules_trial.h"
+#include "gateway/clients/http/json_body.h"
 #include "rules/engine/rule_set.h"
 
 namespace causeway::api {
@@ -82,67 +82,64 @@ std::optional<io::HttpResponse> too_large(const std::vector<control::RuleFile>& 
 
 }  // namespace
 
-void RulesApi::handle(const io::HttpRequest& request, io::HttpResponder responder,
-                      const access::Principal& who) {
-    constexpr std::string_view kMetrics = "/metrics";
-    std::string_view path = request.path;
-    path.remove_prefix(std::string_view("/v1/rules").size());
-    const bool get = request.method == "GET";
-    const bool post = request.method == "POST";
-    if (path.empty() && get) {
-        list(who, std::move(responder));
-    } else if (path.empty() && request.method == "PUT") {
-        put(request, std::move(responder));
-    } else if (path == "/activate" && post) {
-        activate(request, std::move(responder));
-    } else if (path == "/test" && post) {
-        responder.respond(test_rules(request, evaluated_.active()));
-    } else if (path == "/explain" && post) {
-        responder.respond(explain_rules(request, evaluated_.active()));
-    } else if (path == "/replay" && post) {
-        responder.respond(replay_rules(request, evaluated_.active()));
-    } else if (path == "/decode" && post) {
-        responder.respond(decode_payload(request, evaluated_.active()));
-    } else if (path == "/check" && post) {
-        check(request, std::move(responder));
-    } else if (path.ends_with(kMetrics) && get) {
-        path.remove_suffix(kMetrics.size());
-        lists_.rules(std::string(path.substr(path.empty() ? 0 : 1)), std::move(responder));
-    } else {
-        constexpr std::string_view kUse =
-            "use GET or PUT /v1/rules, POST /v1/rules/activate, /check, /decode, /explain, /replay "
-            "or /test, "
-            "GET /v1/rules/canary, /failures, /state, /metrics or /v1/rules/{id}/metrics";
-        const bool posted = path == "/activate" || path == "/test" || path == "/explain" ||
-                            path == "/check" || path == "/replay" || path == "/decode";
-        const std::string_view allow = path.empty()               ? "GET, PUT"
-                                       : posted                   ? "POST"
-                                       : path.ends_with(kMetrics) ? "GET"
-                                                                  : "";
-        responder.respond(allow.empty() ? error(404, kUse) : not_allowed(request, allow, kUse));
-    }
+RulesApi::RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evaluated,
+                   WholeLists& lists, Routes& routes)
+    : loop_(loop), node_(node), evaluated_(evaluated), lists_(lists) {
+    constexpr Right kTry{access::Need::kOperate, Area::kRules};
+    const auto trial = [this](auto run) {
+        return [this, run](Call& call) {
+            call.responder.respond(run(call.request, evaluated_.active()));
+        };
+    };
+    const auto counted = [this](Call& call) {
+        lists_.rules(call.names.empty() ? "" : call.names[0], std::move(call.responder));
+    };
+    constexpr std::string_view kTrial =
+        "{message!:{topic! payload:any ...} sql files:[File] all:bool}";
+    // clang-format off
+    routes.define("File", "{name! text!}");
+    routes.add("api.md", {
+        {"GET /v1/rules", kReader, by(this, &RulesApi::list), "List versions of rules",
+         "{active!:int versions!:[{}] nodes!:[{}]}"},
+        {"PUT /v1/rules", changes(Area::kRules), by(this, &RulesApi::put), "Put a version of rules",
+         "{active!:int}", "{files!:[File] comment base:int canary:{...}}"},
+        {"POST /v1/rules/activate", changes(Area::kRules), by(this, &RulesApi::activate),
+         "Activate a version of rules", "{active!:int}", "{version!:int}"},
+        {"POST /v1/rules/check", kTry, by(this, &RulesApi::check), "Check rule files",
+         "{errors!:[{message!}]}", "{files!:[File]}"},
+        {"POST /v1/rules/test", kTry, trial(test_rules), "Try a message", "{rules!:[{}]}", kTrial},
+        {"POST /v1/rules/explain", kTry, trial(explain_rules), "Explain rules", "{}", kTrial},
+        {"POST /v1/rules/replay", kTry, trial(replay_rules), "Replay messages", "{}",
+         "{files!:[File] messages!:[{...}]}"},
+        {"POST /v1/rules/decode", kTry, trial(decode_payload), "Decode a payload", "{payload!:any}",
+         "{product! payload! encoding:utf8|base64}"},
+        {"GET /v1/rules/metrics", kReader, counted, "Show what rules counted", "{rules!:[{id!}]}"},
+        {"GET /v1/rules/{id}/metrics", kReader, counted, "Show what a rule counted", "{id!}"},
+    });
+    // clang-format on
 }
 
-void RulesApi::list(const access::Principal& who, io::HttpResponder responder) {
-    lists_.ask(std::string(kRuleSetPart), [this, who, responder = std::move(responder)](
-                                              const std::vector<Part>& parts) mutable {
-        std::map<NodeId, Json> sets;
-        for (const Part& part : parts) {
-            const Json answer = part.text ? parse_json(*part.text) : Json();
-            sets[part.node] = answer.is_object() ? answer.value("set", Json()) : Json();
-        }
-        node_.view(loop_, [this, who, sets = std::move(sets), responder = std::move(responder)](
-                              const node::ClusterView& view) mutable {
-            sets[view.self] = sets[NodeId{}];
-            const bool whole = access::may_see_rule_files(who);
-            Json answer = json_of(view, sets, whole);
-            if (whole && view.model.active_rules == 0 && !answer["evaluated"].is_null()) {
-                add_own_files(who.role == access::Role::kAdmin && who.areas.empty(),
-                              answer["evaluated"]);
+void RulesApi::list(Call& call) {
+    lists_.ask(
+        std::string(kRuleSetPart), [this, who = call.who, responder = std::move(call.responder)](
+                                       const std::vector<Part>& parts) mutable {
+            std::map<NodeId, Json> sets;
+            for (const Part& part : parts) {
+                const Json answer = part.text ? parse_json(*part.text) : Json();
+                sets[part.node] = answer.is_object() ? answer.value("set", Json()) : Json();
             }
-            responder.respond(ok(answer));
+            node_.view(loop_, [this, who, sets = std::move(sets), responder = std::move(responder)](
+                                  const node::ClusterView& view) mutable {
+                sets[view.self] = sets[NodeId{}];
+                const bool whole = access::may_see_rule_files(who);
+                Json answer = json_of(view, sets, whole);
+                if (whole && view.model.active_rules == 0 && !answer["evaluated"].is_null()) {
+                    add_own_files(who.role == access::Role::kAdmin && who.areas.empty(),
+                                  answer["evaluated"]);
+                }
+                responder.respond(ok(answer));
+            });
         });
-    });
 }
 
 Json RulesApi::json_of(const node::ClusterView& view, std::map<NodeId, Json>& sets,
@@ -217,82 +214,84 @@ std::optional<io::HttpResponse> RulesApi::refusal_of(
     return compiled.set ? beyond_reach(*compiled.set, evaluated_.reach) : compiled.refusal;
 }
 
-void RulesApi::check(const io::HttpRequest& request, io::HttpResponder responder) {
-    const auto body = parse_body(request, {"files"});
+void RulesApi::check(Call& call) {
+    const auto body = parse_body(call);
     const auto files = body ? files_of(*body) : std::nullopt;
     if (!files) {
-        responder.respond(body ? error(400, "files is an array of {name, text}") : body.error());
+        call.responder.respond(body ? error(400, "files is an array of {name, text}")
+                                    : body.error());
         return;
     }
     if (auto refusal = too_large(*files, 0)) {
-        responder.respond(std::move(*refusal));
+        call.responder.respond(std::move(*refusal));
         return;
     }
-    node_.view(loop_, [this, sources = sources_of(*files),
-                       responder = std::move(responder)](const node::ClusterView& view) mutable {
+    node_.view(loop_, [this, sources = sources_of(*files), responder = std::move(call.responder)](
+                          const node::ClusterView& view) mutable {
         responder.respond(check_rules(sources, in_force(view), evaluated_.reach));
     });
 }
 
-void RulesApi::put(const io::HttpRequest& request, io::HttpResponder responder) {
-    const auto body = parse_body(request, {"files", "comment", "base", "canary"});
+void RulesApi::put(Call& call) {
+    const auto body = parse_body(call);
     if (!body) {
-        responder.respond(body.error());
+        call.responder.respond(body.error());
         return;
     }
     auto files = files_of(*body);
     const Json comment = body->value("comment", Json(""));
     if (!files || !comment.is_string()) {
-        responder.respond(error(400, "files is an array of {name, text}, comment a string"));
+        call.responder.respond(error(400, "files is an array of {name, text}, comment a string"));
         return;
     }
     const auto base = number(*body, "base", 0, kVersionMax, kVersionMax);
     if (!base) {
-        responder.respond(error(400, "base is the number of the version that was edited"));
+        call.responder.respond(error(400, "base is the number of the version that was edited"));
         return;
     }
     std::optional<Canary> canary;
     if (body->contains("canary")) {
         const auto wished = wished_canary((*body)["canary"]);
         if (!wished) {
-            return responder.respond(error(400, wished.error().message));
+            return call.responder.respond(error(400, wished.error().message));
         }
         canary = *wished;
     }
     if (auto refusal = too_large(*files, comment.get_ref<const std::string&>().size())) {
-        responder.respond(std::move(*refusal));
+        call.responder.respond(std::move(*refusal));
         return;
     }
     if (auto refusal = refusal_of(*files)) {
-        responder.respond(std::move(*refusal));
+        call.responder.respond(std::move(*refusal));
         return;
     }
     control::PutRules command;
     command.rules.files = std::move(*files);
     command.rules.comment = comment.get<std::string>();
     command.rules.at_ms = node_.clock().wall_ms();
-    node_.view(loop_, [this, base = *base, canary, command = std::move(command),
-                       responder = std::move(responder)](const node::ClusterView& view) mutable {
-        if (base != kVersionMax && base != view.model.active_rules) {
-            responder.respond(
-                error(409, "version " + std::to_string(view.model.active_rules) +
-                               " has become active meanwhile; make your change to that one"));
-            return;
-        }
-        const auto sources = sources_of(command.rules.files);
-        // An older program would refuse such rules, and then lead no set.
-        if (const auto novelty = view.model.level < kLevel
-                                     ? compile(sources).set->novelty(view.model.level)
-                                     : std::nullopt) {
-            responder.respond(error(409, rules::to_string(*novelty)));
-        } else if (const std::string why =
-                       canary ? canary_obstacle(view.model, in_force(view), sources) : "";
-                   !why.empty()) {
-            responder.respond(error(409, why));
-        } else {
-            store(view, std::move(command), canary, std::move(responder));
-        }
-    });
+    node_.view(
+        loop_, [this, base = *base, canary, command = std::move(command),
+                responder = std::move(call.responder)](const node::ClusterView& view) mutable {
+            if (base != kVersionMax && base != view.model.active_rules) {
+                responder.respond(
+                    error(409, "version " + std::to_string(view.model.active_rules) +
+                                   " has become active meanwhile; make your change to that one"));
+                return;
+            }
+            const auto sources = sources_of(command.rules.files);
+            // An older program would refuse such rules, and then lead no set.
+            if (const auto novelty = view.model.level < kLevel
+                                         ? compile(sources).set->novelty(view.model.level)
+                                         : std::nullopt) {
+                responder.respond(error(409, rules::to_string(*novelty)));
+            } else if (const std::string why =
+                           canary ? canary_obstacle(view.model, in_force(view), sources) : "";
+                       !why.empty()) {
+                responder.respond(error(409, why));
+            } else {
+                store(view, std::move(command), canary, std::move(responder));
+            }
+        });
 }
 
 void RulesApi::store(const node::ClusterView& view, control::PutRules command,
@@ -333,19 +332,19 @@ void RulesApi::start_canary(const Canary& canary, RuleNotes notes, io::HttpRespo
                   });
 }
 
-void RulesApi::activate(const io::HttpRequest& request, io::HttpResponder responder) {
-    const auto body = parse_body(request, {"version"});
+void RulesApi::activate(Call& call) {
+    const auto body = parse_body(call);
     if (!body) {
-        responder.respond(body.error());
+        call.responder.respond(body.error());
         return;
     }
     const auto version = number(*body, "version", 1, kVersionMax, 0);
     if (!version || *version == 0) {
-        responder.respond(error(400, "version is a number from 1"));
+        call.responder.respond(error(400, "version is a number from 1"));
         return;
     }
-    node_.view(loop_, [this, version = *version,
-                       responder = std::move(responder)](const node::ClusterView& view) mutable {
+    node_.view(loop_, [this, version = *version, responder = std::move(call.responder)](
+                          const node::ClusterView& view) mutable {
         const auto& known = view.model.rules;
         const auto rules = std::find_if(
             known.begin(), known.end(),

@@ -21,15 +21,11 @@ namespace causeway::api {
 class RulesApi {
 public:
     // All must outlive it.
-    RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evaluated, WholeLists& lists)
-        : loop_(loop), node_(node), evaluated_(evaluated), lists_(lists) {}
-
-    // Effect: answers a request for /v1/rules or below, now or later.
-    void handle(const io::HttpRequest& request, io::HttpResponder responder,
-                const access::Principal& who);
+    RulesApi(io::Loop& loop, node::Node& node, const EvaluatedRules& evaluated, WholeLists& lists,
+             Routes& routes);
 
 private:
-    void list(const access::Principal& who, io::HttpResponder responder);
+    void list(Call& call);
     // `sets`: the names of what the nodes evaluate; null: not known.
     [[nodiscard]] Json json_of(const node::ClusterView& view, std::map<NodeId, Json>& sets,
                                bool files) const;
@@ -37,13 +33,13 @@ private:
     void add_own_files(bool admin, Json& evaluated) const;
     // The files of the active version, or else those of this node.
     [[nodiscard]] std::vector<rules::SourceFile> in_force(const node::ClusterView& view) const;
-    void check(const io::HttpRequest& request, io::HttpResponder responder);
-    void put(const io::HttpRequest& request, io::HttpResponder responder);
+    void check(Call& call);
+    void put(Call& call);
     // Effect: the files become the next version, which is activated or tried.
     void store(const node::ClusterView& view, control::PutRules command,
                std::optional<Canary> canary, io::HttpResponder responder);
     void start_canary(const Canary& canary, RuleNotes notes, io::HttpResponder responder);
-    void activate(const io::HttpRequest& request, io::HttpResponder responder);
+    void activate(Call& call);
     // Why this node would not take the files: a fault, or a sink that names what it may not.
     [[nodiscard]] std::optional<io::HttpResponse> refusal_of(
         const std::vector<control::RuleFile>& files) const;

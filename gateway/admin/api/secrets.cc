@@ -1,37 +1,19 @@
 #include "gateway/admin/api/secrets.h"
 
 #include <algorithm>
-#include <chrono>
 #include <iterator>
 #include <limits>
 #include <utility>
 
-#include <openssl/rand.h>
-
-#include "core/base/check.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/clients/auth/crypto.h"
 #include "gateway/clients/auth/password.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
-
-std::string random_bytes(std::size_t count) {
-    std::string bytes(count, '\0');
-    CW_CHECK(RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()),
-                        static_cast<int>(bytes.size())) == 1,
-             "a system without random numbers makes no secrets");
-    return bytes;
-}
 
 std::string new_secret() {
     constexpr std::size_t kBytes = 32;
     return auth::to_base64(random_bytes(kBytes));
-}
-
-std::uint64_t now_s() {
-    return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(
-                                          std::chrono::system_clock::now().time_since_epoch())
-                                          .count());
 }
 
 std::optional<Rotation> rotation_of(const io::HttpRequest& request) {

@@ -10,15 +10,13 @@
 
 #include "core/io/http_message.h"
 #include "gateway/clients/auth/device.h"
+#include "gateway/clients/http/system.h"
 
 namespace causeway::api {
 
-// From the system's generator; ends the process if it has none.
-[[nodiscard]] std::string random_bytes(std::size_t count);
 // 256 bits as a device or a product has it: in base64, which signed user names and pre-shared keys
 // decode.
 [[nodiscard]] std::string new_secret();
-[[nodiscard]] std::uint64_t now_s();
 
 inline constexpr std::uint64_t kGraceMaxS = std::uint64_t{30} * 86'400;
 inline constexpr std::uint64_t kGraceS = 86'400;

@@ -7,7 +7,7 @@
 #include <tuple>
 #include <utility>
 
-#include "gateway/admin/api/fast_json.h"
+#include "gateway/clients/http/fast_json.h"
 
 namespace causeway::api {
 namespace {

@@ -13,8 +13,8 @@
 
 #include "core/io/http_server.h"
 #include "core/io/timer.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/node_part.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
 

@@ -4,9 +4,9 @@
 #include <string_view>
 #include <utility>
 
-#include "gateway/admin/api/json_body.h"
-#include "gateway/admin/api/routes.h"
 #include "gateway/admin/console/embedded.h"
+#include "gateway/clients/http/json_body.h"
+#include "gateway/clients/http/routes.h"
 
 namespace causeway::console {
 namespace {
@@ -68,9 +68,6 @@ io::HttpResponse answer_with(const File& file, const io::HttpRequest& request) {
 }
 
 io::HttpResponse answer_to(const io::HttpRequest& request) {
-    if (request.method != "GET") {
-        return api::not_allowed(request, "GET");
-    }
     const File* file = file_at(request.path);
     return file != nullptr ? answer_with(*file, request)
                            : api::error(404, "no such file; the console is at /");
@@ -79,23 +76,19 @@ io::HttpResponse answer_to(const io::HttpRequest& request) {
 }  // namespace
 
 void add_routes(api::Routes& routes, Origins origins) {
-    const auto handler = [ask = std::move(origins)](const io::HttpRequest& request,
-                                                    io::HttpResponder responder,
-                                                    const access::Principal&) {
-        if (request.path != "/" || request.method != "GET") {
-            responder.respond(answer_to(request));
-            return;
-        }
-        ask([page = answer_to(request),
-             to = std::move(responder)](const std::vector<std::string>& others) mutable {
+    const auto show_page = [ask = std::move(origins)](api::Call& call) {
+        ask([page = answer_to(call.request),
+             to = std::move(call.responder)](const std::vector<std::string>& others) mutable {
             for (const std::string& origin : others) {
                 page.headers.back().second.append(" ").append(origin);
             }
             to.respond(std::move(page));
         });
     };
-    routes.add("/", handler);
-    routes.add("/console", handler);
+    const auto show_file = [](api::Call& call) { call.responder.respond(answer_to(call.request)); };
+    routes.add("console.md", {{"GET /", api::kAnybody, show_page},
+                              {"GET /console", api::kAnybody, show_file},
+                              {"GET /console/{file}", api::kAnybody, show_file}});
 }
 
 }  // namespace causeway::console

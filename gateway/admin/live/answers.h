@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/questions.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::live {
 

@@ -20,27 +20,18 @@ struct Live::Own {
     Meter meter;
 };
 
-class Live::Served final : public api::LivePart {
+class Live::Served {
 public:
-    Served(Own& own, api::Api& api)
-        : own_(own),
-          api_(api),
-          relay_(own.loop, own.node, own.questions, api.guard().sign_outs()),
-          sessions_(api.guard(), own.peers, relay_),
-          streams_(own.loop, own.node.clock(), api, own.peers) {}
+    Served(Own& own, api::Api& api, api::Routes& routes);
 
-    void handle(io::HttpRequest request, io::HttpResponder responder,
-                std::string_view peer) override;
-    SubmitterEvents& events() override { return streams_.taps(); }
     SignOutRelay& relay() { return relay_; }
-    // For those whom the guard has let in.
-    void show(const io::HttpRequest& request, io::HttpResponder responder,
-              const access::Principal& who);
 
 private:
     using Said = std::vector<api::NodeSays>;
 
-    void overview(io::HttpResponder responder, const access::Principal& who);
+    void overview(api::Call& call);
+    void samples(io::HttpResponder responder);
+    void log(const io::HttpRequest& request, io::HttpResponder responder);
 
     Own& own_;
     api::Api& api_;
@@ -49,34 +40,44 @@ private:
     StreamApi streams_;
 };
 
-void Live::Served::handle(io::HttpRequest request, io::HttpResponder responder,
-                          std::string_view peer) {
-    if (api::is_from_other_page(request)) {
-        api_.guard().turn_away(
-            request, responder, peer, 403,
-            "from a page of another origin; a proxy must pass the Host header on");
-    } else if (request.path == "/v1/session") {
-        sessions_.handle(std::move(request), std::move(responder), peer);
-    } else {
-        streams_.handle(std::move(request), std::move(responder), peer);
-    }
+Live::Served::Served(Own& own, api::Api& api, api::Routes& routes)
+    : own_(own),
+      api_(api),
+      relay_(own.loop, own.node, own.questions, api.guard().sign_outs()),
+      sessions_(api.guard(), own.peers, relay_),
+      streams_(own.loop, own.node.clock(), api, own.peers) {
+    api.set_live(streams_.taps());
+    constexpr api::Right kKnown{.need = access::Need::kKnown, .own_page = true};
+    constexpr api::Right kStranger{.need = access::Need::kNothing, .own_page = true};
+    // clang-format off
+    routes.add("live.md", {
+        {"GET /v1/session", kKnown, api::by(&sessions_, &SessionApi::show), "Show who asks",
+         "{who! by! role! may!:{} node!}"},
+        {"POST /v1/session", kStranger, api::by(&sessions_, &SessionApi::sign_in), "Sign in",
+         "{who!}", "{token ticket ...}"},
+        {"DELETE /v1/session", kStranger, api::by(&sessions_, &SessionApi::sign_out), "Sign out",
+         "{signed_out!:bool}"},
+        {"GET /v1/stream?watch:[text] subscribe:[text] retained:bool rate:1..5000 log log_node "
+         "log_limit:int log_after", kKnown, api::by(&streams_, &StreamApi::handle), "Watch the hub",
+         "text/event-stream"},
+        {"GET /v1/overview", api::kReader, api::by(this, &Served::overview), "Show the overview",
+         "{time_ms!:int node!}"},
+        {"GET /v1/overview/samples", api::kReader, api::by(this, &Served::samples), "Show samples"},
+        {"GET /v1/log?level node limit:int after", api::kReader, api::by(this, &Served::log),
+         "Read the log", "{lines!:[{}] next!}"},
+    });
+    // clang-format on
 }
 
-void Live::Served::show(const io::HttpRequest& request, io::HttpResponder responder,
-                        const access::Principal& who) {
-    if (request.method != "GET") {
-        responder.respond(api::not_allowed(request, "GET"));
-    } else if (request.path == "/v1/overview") {
-        overview(std::move(responder), who);
-    } else if (request.path == "/v1/overview/samples") {
-        own_.questions.ask_all("live-samples", "",
-                               [now_ms = own_.node.clock().wall_ms(),
-                                to = std::move(responder)](const Said& said) mutable {
-                                   to.respond(api::ok(charts_of(Answers(said), now_ms)));
-                               });
-    } else if (request.path != "/v1/log") {
-        responder.respond(api::error(404, "use /v1/overview, /v1/overview/samples or /v1/log"));
-    } else if (const auto question = log_question(request)) {
+void Live::Served::samples(io::HttpResponder responder) {
+    own_.questions.ask_all(
+        "live-samples", "",
+        [now_ms = own_.node.clock().wall_ms(), to = std::move(responder)](
+            const Said& said) mutable { to.respond(api::ok(charts_of(Answers(said), now_ms))); });
+}
+
+void Live::Served::log(const io::HttpRequest& request, io::HttpResponder responder) {
+    if (const auto question = log_question(request)) {
         own_.questions.ask_all(
             "live-log", compact_json(*question),
             [asked = *question, to = std::move(responder)](const Said& said) mutable {
@@ -87,14 +88,14 @@ void Live::Served::show(const io::HttpRequest& request, io::HttpResponder respon
     }
 }
 
-void Live::Served::overview(io::HttpResponder responder, const access::Principal& who) {
+void Live::Served::overview(api::Call& call) {
     struct Gathered {
         io::HttpResponder responder;
         Json bodies = Json::object();
         Said figures{};
         int missing = 3;
     };
-    const auto all = std::make_shared<Gathered>(Gathered{std::move(responder)});
+    const auto all = std::make_shared<Gathered>(Gathered{std::move(call.responder)});
     const auto one_less = [this, all] {
         if (--all->missing == 0) {
             Json body = overview_of(all->bodies["/v1/cluster"], all->bodies["/v1/alarms"],
@@ -110,7 +111,7 @@ void Live::Served::overview(io::HttpResponder responder, const access::Principal
                 all->bodies[path] = api::parse_json(response.body);
                 one_less();
             });
-        api_.handle(get_of(path), std::move(take), who);
+        api_.handle(get_of(path), std::move(take), call.who);
     }
     own_.questions.ask_all("live-figures", "", [all, one_less](Said said) {
         all->figures = std::move(said);
@@ -142,11 +143,7 @@ Live::~Live() = default;
 
 void Live::serve(api::Api& api, api::Routes& routes, std::string url) {
     own_->peers.set_url(std::move(url));
-    served_ = std::make_unique<Served>(*own_, api);
-    api.set_live(*served_);
-    for (const char* root : {"/v1/overview", "/v1/log"}) {
-        routes.add(root, std::bind_front(&Served::show, served_.get()));
-    }
+    served_ = std::make_unique<Served>(*own_, api, routes);
 }
 
 void Live::read(const control::Documents& documents) {

@@ -1,8 +1,8 @@
 #include "gateway/admin/live/peers.h"
 
-#include "gateway/admin/access/sign_in.h"
 #include "gateway/admin/api/secrets.h"
 #include "gateway/admin/live/answers.h"
+#include "gateway/clients/access/sign_in.h"
 #include "gateway/clients/auth/crypto.h"
 
 namespace causeway::live {

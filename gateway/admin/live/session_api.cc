@@ -13,39 +13,24 @@ namespace causeway::live {
 namespace {
 
 Json rights_of(const access::Principal& who) {
-    Json may{{"read", access::may(who, access::need_of("GET", "/v1/overview"))},
+    using access::Area;
+    const auto has = [&who](const api::Right& right) {
+        return access::may(who, {right.need, {}, right.area});
+    };
+    Json may{{"read", has(api::kReader)},
              {"payloads", access::may_see_payloads(who)},
              {"subscribe", !who.subscribe.empty() || access::may_see_payloads(who)},
-             {"queues",
-              !who.queues.empty() || access::may(who, access::need_of("POST", "/v1/queues/any"))}};
-    for (const std::string area :
-         {"rules", "products", "devices", "bans", "publish", "cluster", "tokens"}) {
-        may[area] = access::may(who, access::need_of("POST", "/v1/" + area));
+             {"queues", !who.queues.empty() || has({access::Need::kQueue, Area::kQueues})},
+             {"publish", has({access::Need::kPublish, Area::kPublish})},
+             {"tokens", has({})}};
+    for (const Area area :
+         {Area::kRules, Area::kProducts, Area::kDevices, Area::kBans, Area::kCluster}) {
+        may[std::string(access::name(area))] = has(api::changes(area));
     }
     return may;
 }
 
 }  // namespace
-
-struct SessionApi::Call {
-    io::HttpRequest request;
-    io::HttpResponder responder;
-    std::string peer;
-};
-
-void SessionApi::handle(io::HttpRequest request, io::HttpResponder responder,
-                        std::string_view peer) {
-    Call call{std::move(request), std::move(responder), std::string(peer)};
-    if (call.request.method == "GET") {
-        show(call);
-    } else if (call.request.method == "POST") {
-        sign_in(std::move(call));
-    } else if (call.request.method == "DELETE") {
-        sign_out(std::move(call));
-    } else {
-        call.responder.respond(api::not_allowed(call.request, "GET, POST, DELETE"));
-    }
-}
 
 bool SessionApi::is_secure(const io::HttpRequest& request) const {
     return guard_.tls() || request.header("Origin").value_or("").starts_with("https://");
@@ -72,22 +57,18 @@ io::HttpResponse SessionApi::describe(const access::Principal& who, std::string_
     return response;
 }
 
-void SessionApi::show(Call& call) {
-    const auto who = guard_.recognize(call.request, call.responder, call.peer);
-    if (!who) {
-        return;
-    }
+void SessionApi::show(api::Call& call) {
     const auto cookie = guard_.sign_in_of(call.request);
     std::string_view by = cookie ? "cookie" : "token";
-    if (who->id == "loopback") {
+    if (call.who.id == "loopback") {
         by = "loopback";
-    } else if (who->id.starts_with("cert:")) {
+    } else if (call.who.id.starts_with("cert:")) {
         by = "certificate";
     }
-    call.responder.respond(describe(*who, by, cookie));
+    call.responder.respond(describe(call.who, by, cookie));
 }
 
-void SessionApi::sign_in(Call call) {
+void SessionApi::sign_in(api::Call& call) {
     constexpr std::size_t kBodyBytesMax = 1024;  // anybody may send it
     const Json body = api::parse_json(call.request.body.substr(0, kBodyBytesMax));
     std::string token = text_in(body, "token");
@@ -120,7 +101,7 @@ void SessionApi::sign_in(Call call) {
     });
 }
 
-void SessionApi::grant(Call& call, const access::SignIn& sign_in) {
+void SessionApi::grant(api::Call& call, const access::SignIn& sign_in) {
     const bool secure = is_secure(call.request);
     call.request.headers = {{"Authorization", "Bearer " + sign_in.token}};
     const auto who = guard_.recognize(call.request, call.responder, call.peer);
@@ -135,7 +116,7 @@ void SessionApi::grant(Call& call, const access::SignIn& sign_in) {
     call.responder.respond(std::move(response));
 }
 
-void SessionApi::sign_out(Call call) {
+void SessionApi::sign_out(api::Call& call) {
     io::HttpResponse response = api::ok({{"signed_out", true}});
     response.headers.emplace_back("Set-Cookie", access::set_cookie("", 0, is_secure(call.request)));
     const auto cookie = guard_.sign_in_of(call.request);

@@ -16,15 +16,12 @@ public:
     SessionApi(api::Guard& guard, Peers& peers, SignOutRelay& relay)
         : guard_(guard), peers_(peers), relay_(relay) {}
 
-    void handle(io::HttpRequest request, io::HttpResponder responder, std::string_view peer);
+    void show(api::Call& call);
+    void sign_in(api::Call& call);
+    void sign_out(api::Call& call);
 
 private:
-    struct Call;
-
-    void show(Call& call);
-    void sign_in(Call call);
-    void grant(Call& call, const access::SignIn& sign_in);
-    void sign_out(Call call);
+    void grant(api::Call& call, const access::SignIn& sign_in);
     [[nodiscard]] bool is_secure(const io::HttpRequest& request) const;
     [[nodiscard]] io::HttpResponse describe(const access::Principal& who, std::string_view by,
                                             const std::optional<access::SignIn>& sign_in) const;

@@ -51,30 +51,24 @@ StreamApi::StreamApi(io::Loop& loop, Clock& clock, api::Api& api, Peers& peers)
       clock_(clock),
       api_(api),
       peers_(peers),
-      taps_(api.submitter(), *this, "$live-" + peers.run() + "-", api::LivePart::kSlot),
+      taps_(api.submitter(), *this, "$live-" + peers.run() + "-", api::Api::kLiveSlot),
       timer_(loop, [this] { round(); }) {}
 
-void StreamApi::handle(io::HttpRequest request, io::HttpResponder responder,
-                       std::string_view peer) {
-    auto who = api_.guard().recognize(request, responder, peer);
-    if (!who) {
-        return;
-    }
-    auto wishes = wishes_of(request);
-    if (request.method != "GET") {
-        responder.respond(api::not_allowed(request, "GET"));
-    } else if (!request.body.empty()) {
+void StreamApi::handle(api::Call& call) {
+    io::HttpResponder& responder = call.responder;
+    auto wishes = wishes_of(call.request);
+    if (!call.request.body.empty()) {
         responder.respond(api::error(400, "the request for a stream has no body"));
     } else if (!wishes) {
         responder.respond(api::error(400, wishes.error().message));
-    } else if (const std::string why = forbidden(*wishes, *who); !why.empty()) {
-        api_.guard().note_forbidden(request, *who, peer, why);
+    } else if (const std::string why = forbidden(*wishes, call.who); !why.empty()) {
+        api_.guard().note_forbidden(call.request, call.who, call.peer, why);
         responder.respond(api::error(403, why));
-    } else if (!has_room_for(*who)) {
+    } else if (!has_room_for(call.who)) {
         responder.respond(api::error(
             503, "too many streams are open at this node: close some, or use another node"));
     } else {
-        open({std::move(request), std::move(responder), std::string(peer), std::move(*who),
+        open({std::move(call.request), std::move(responder), call.peer, std::move(call.who),
               std::move(*wishes)});
     }
 }

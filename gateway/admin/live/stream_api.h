@@ -22,7 +22,7 @@ class StreamApi final : public TapEvents {
 public:
     StreamApi(io::Loop& loop, Clock& clock, api::Api& api, Peers& peers);
 
-    void handle(io::HttpRequest request, io::HttpResponder responder, std::string_view peer);
+    void handle(api::Call& call);
     [[nodiscard]] Taps& taps() { return taps_; }
 
     void on_subscribed(std::uint64_t owner) override;

@@ -90,7 +90,7 @@ Result<Wishes> wishes_of(const io::HttpRequest& request) {
 }
 
 std::string forbidden(const Wishes& wishes, const access::Principal& who) {
-    if (!wishes.log.empty() && !access::may(who, access::need_of("GET", "/v1/log"))) {
+    if (!wishes.log.empty() && !access::may(who, {access::Need::kRead, {}})) {
         return "the role app may not read the log";
     }
     for (const std::string& filter : wishes.filters) {

@@ -72,7 +72,11 @@ std::vector<std::string> Directory::update(
         }
     }
     documents_ = documents;
-    tokens_ = std::move(tokens);
+    tokens_ = std::make_shared<const access::Tokens>(std::move(tokens));
+    {
+        const std::lock_guard lock(mutex_);
+        shared_tokens_ = tokens_;
+    }
     products_ = std::move(products);
     hand_out(std::move(catalogue));
     return problems;

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,7 +17,7 @@
 #include "core/io/loop.h"
 #include "core/keyring/keyring.h"
 #include "core/message/records.h"
-#include "gateway/admin/access/token.h"
+#include "gateway/clients/access/token.h"
 #include "gateway/clients/auth/registry.h"
 
 namespace causeway::registry {
@@ -46,7 +47,13 @@ public:
     // Null before the first update().
     [[nodiscard]] std::shared_ptr<const control::Documents> documents() const { return documents_; }
     [[nodiscard]] std::shared_ptr<const auth::Catalogue> catalogue() const { return catalogue_; }
-    [[nodiscard]] const access::Tokens& tokens() const { return tokens_; }
+    [[nodiscard]] const access::Tokens& tokens() const { return *tokens_; }
+    // Any thread. A token that update() has taken away is in none that is got afterwards. Null
+    // before the first update().
+    [[nodiscard]] std::shared_ptr<const access::Tokens> shared_tokens() const {
+        const std::lock_guard lock(mutex_);
+        return shared_tokens_;
+    }
 
 private:
     struct Read {
@@ -65,7 +72,9 @@ private:
     const keyring::Keyring* keys_ = nullptr;
     std::shared_ptr<const control::Documents> documents_;
     std::shared_ptr<const auth::Catalogue> catalogue_;
-    access::Tokens tokens_;
+    std::shared_ptr<const access::Tokens> tokens_ = std::make_shared<access::Tokens>();
+    mutable std::mutex mutex_;  // of the next
+    std::shared_ptr<const access::Tokens> shared_tokens_;
     std::map<std::string, Read> products_;  // unchanged ones are not read again
     std::vector<Listener> listeners_;
     std::uint32_t level_ = kLevel;

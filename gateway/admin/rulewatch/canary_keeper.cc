@@ -179,8 +179,6 @@ void CanaryKeeper::answer(const io::HttpRequest& request, io::HttpResponder resp
                                     whole["reason"] = verdict.reason;
                                     responder.respond(api::ok(whole));
                                 });
-    } else if (request.method != "DELETE") {
-        responder.respond(api::not_allowed(request, "GET, DELETE"));
     } else if (canary_.promoting) {
         responder.respond(
             api::error(409, "the canary is being promoted; `causeway rules rollback` undoes that"));

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/questions.h"
+#include "gateway/clients/http/json_body.h"
 #include "gateway/clients/router/failure_sampler.h"
 
 namespace causeway::rulewatch {

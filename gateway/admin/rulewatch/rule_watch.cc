@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "cluster/node/node.h"
-#include "gateway/admin/api/routes.h"
 #include "gateway/admin/rulewatch/canary_keeper.h"
 #include "gateway/admin/rulewatch/failures.h"
 #include "gateway/admin/rulewatch/sink_list.h"
 #include "gateway/admin/rulewatch/state_api.h"
+#include "gateway/clients/http/routes.h"
 #include "gateway/clients/router/rules_router.h"
 
 namespace causeway::rulewatch {
@@ -19,8 +19,6 @@ namespace {
 using Reply = api::Questions::Reply;
 using AllSay = std::vector<api::NodeSays>;
 
-constexpr std::string_view kSinksPath = "/v1/sinks";
-constexpr std::string_view kFailuresPath = "/v1/rules/failures";
 constexpr std::uint32_t kPostedMax = 1'000;  // failures on their way to the admin loop
 
 io::HttpResponse unknown_sink(const std::string& id, const Json& missing_nodes) {
@@ -68,9 +66,10 @@ struct RuleWatch::Parts {
 
     void say_failures(std::string_view details, Reply reply) const;
     void say_sinks(Reply reply);
-    void answer_failures(const io::HttpRequest& request, io::HttpResponder responder,
-                         bool strings) const;
-    void answer_sinks(const io::HttpRequest& request, io::HttpResponder responder);
+    void answer_failures(api::Call& call) const;
+    void show_sinks(api::Call& call);
+    void retry_sink(api::Call& call) const;
+    void add_routes(api::Routes& routes);
 };
 
 void RuleWatch::Parts::say_failures(std::string_view details, Reply reply) const {
@@ -102,45 +101,54 @@ void RuleWatch::Parts::say_sinks(Reply reply) {
     });
 }
 
-void RuleWatch::Parts::answer_failures(const io::HttpRequest& request, io::HttpResponder responder,
-                                       bool strings) const {
-    const std::uint64_t limit = api::number_of(request, "limit", 20).value_or(0);
-    if (request.method != "GET") {
-        return responder.respond(api::not_allowed(request, "GET"));
-    }
+void RuleWatch::Parts::answer_failures(api::Call& call) const {
+    const std::uint64_t limit = api::number_of(call.request, "limit", 20).value_or(0);
     if (limit == 0 || limit > 1'000) {
-        return responder.respond(api::error(400, "limit is a number from 1 to 1000"));
+        return call.responder.respond(api::error(400, "limit is a number from 1 to 1000"));
     }
-    const Json asked{{"rule", request.query_value("rule").value_or("")}, {"limit", limit}};
-    questions->ask_all(
-        "rule-failures", api::compact_json(asked),
-        [limit, strings, responder = std::move(responder)](const AllSay& said) mutable {
-            responder.respond(api::ok(whole_failures(said, limit, strings)));
-        });
+    const Json asked{{"rule", call.request.query_value("rule").value_or("")}, {"limit", limit}};
+    questions->ask_all("rule-failures", api::compact_json(asked),
+                       [limit, strings = access::may_see_rule_files(call.who),
+                        to = std::move(call.responder)](const AllSay& said) mutable {
+                           to.respond(api::ok(whole_failures(said, limit, strings)));
+                       });
 }
 
-void RuleWatch::Parts::answer_sinks(const io::HttpRequest& request, io::HttpResponder responder) {
-    const std::string rest =
-        request.path == kSinksPath ? "" : request.path.substr(kSinksPath.size() + 1);
-    const std::string id = rest.substr(0, rest.find('/'));
-    const bool retry = rest == id + "/retry";
-    const char* method = retry ? "POST" : "GET";
-    if (!retry && rest != id) {
-        responder.respond(api::error(404, "use GET /v1/sinks[/ID] or POST /v1/sinks/ID/retry"));
-    } else if (request.method != method) {
-        responder.respond(api::not_allowed(request, method));
-    } else if (retry) {
-        questions->ask_all("sink-retry", id,
-                           [id, responder = std::move(responder)](const AllSay& said) mutable {
-                               responder.respond(retried(id, said));
-                           });
-    } else {
-        questions->ask_all(
-            "sinks", "", [this, id, responder = std::move(responder)](const AllSay& said) mutable {
-                const Json whole = whole_sinks(said, node->sets());
-                responder.respond(id.empty() ? api::ok(whole) : one_sink(id, whole));
-            });
-    }
+void RuleWatch::Parts::show_sinks(api::Call& call) {
+    questions->ask_all("sinks", "",
+                       [this, id = call.names.empty() ? "" : call.names[0],
+                        to = std::move(call.responder)](const AllSay& said) mutable {
+                           const Json whole = whole_sinks(said, node->sets());
+                           to.respond(id.empty() ? api::ok(whole) : one_sink(id, whole));
+                       });
+}
+
+void RuleWatch::Parts::retry_sink(api::Call& call) const {
+    questions->ask_all("sink-retry", call.names[0],
+                       [id = call.names[0], to = std::move(call.responder)](
+                           const AllSay& said) mutable { to.respond(retried(id, said)); });
+}
+
+void RuleWatch::Parts::add_routes(api::Routes& routes) {
+    using api::by, api::kReader;
+    constexpr api::Right kEdit = api::changes(api::Area::kRules);
+    // clang-format off
+    routes.add("watching-rules.md", {
+        {"GET /v1/rules/failures?rule limit:1..1000", kReader, by(this, &Parts::answer_failures),
+         "List failures of rules", "{failures!:[{}]}"},
+        {"GET /v1/rules/state?rule prefix limit:0..1000 after", kReader,
+         by(&*state, &StateApi::list), "Show what rules remember", "{rules!:[{}]}"},
+        {"DELETE /v1/rules/state?rule! key all:true", kEdit, by(&*state, &StateApi::erase),
+         "Make a rule forget", "{forgotten!:int}"},
+        {"GET /v1/rules/canary", kReader, by(&*canary, &CanaryKeeper::answer), "Show the canary",
+         "{state!}"},
+        {"DELETE /v1/rules/canary", kEdit, by(&*canary, &CanaryKeeper::answer),
+         "Withdraw the canary", "{state!}"},
+        {"GET /v1/sinks", kReader, by(this, &Parts::show_sinks), "List sinks", "{sinks!:[{id!}]}"},
+        {"GET /v1/sinks/{id}", kReader, by(this, &Parts::show_sinks), "Show a sink"},
+        {"POST /v1/sinks/{id}/retry", kEdit, by(this, &Parts::retry_sink), "Retry a sink", "{id!}"},
+    });
+    // clang-format on
 }
 
 RuleWatch::RuleWatch(io::Loop& loop, router::RulesRouter& router,
@@ -177,12 +185,7 @@ void RuleWatch::attach(node::Node& node, api::Routes& routes, api::Questions& qu
     parts->canary.emplace(CanaryKeeper::Uses{parts->loop, node, parts->router, questions,
                                              std::move(try_canary), parts->warn});
     parts->state.emplace(parts->loop, node, parts->router);
-    routes.add_leaf("/v1/rules/state", std::bind_front(&StateApi::answer, &*parts->state));
-    routes.add_leaf("/v1/rules/canary",
-                    [parts](const io::HttpRequest& request, io::HttpResponder responder,
-                            const access::Principal&) {
-                        parts->canary->answer(request, std::move(responder));
-                    });
+    parts->add_routes(routes);
     questions.add("rule-failures", [parts](std::string_view details, Reply reply) {
         parts->say_failures(details, std::move(reply));
     });
@@ -193,16 +196,6 @@ void RuleWatch::attach(node::Node& node, api::Routes& routes, api::Questions& qu
         parts->sinks.retry_now(std::string(id));
         reply(active && active->find_sink(id) != nullptr ? "true" : "false");
     });
-    // What is below it stays with the counters of a rule that is named "failures".
-    routes.add_leaf(std::string(kFailuresPath), [parts](const io::HttpRequest& request,
-                                                        io::HttpResponder responder,
-                                                        const access::Principal& who) {
-        parts->answer_failures(request, std::move(responder), access::may_see_rule_files(who));
-    });
-    routes.add(
-        std::string(kSinksPath),
-        [parts](const io::HttpRequest& request, io::HttpResponder responder,
-                const access::Principal&) { parts->answer_sinks(request, std::move(responder)); });
 }
 
 }  // namespace causeway::rulewatch

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "core/message/output.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/questions.h"
+#include "gateway/clients/http/json_body.h"
 #include "rules/runner/sink_health.h"
 
 namespace causeway::rulewatch {

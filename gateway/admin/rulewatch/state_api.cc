@@ -5,7 +5,7 @@
 
 #include "cluster/members/vitals.h"
 #include "cluster/node/node.h"
-#include "gateway/admin/api/json_body.h"
+#include "gateway/clients/http/json_body.h"
 #include "rules/engine/codecs/births.h"
 #include "rules/engine/failure_place.h"
 #include "rules/engine/memory/state_text.h"
@@ -159,15 +159,8 @@ Submitter& StateApi::link() {
     return *submitter_;
 }
 
-void StateApi::answer(const io::HttpRequest& request, io::HttpResponder responder,
-                      const access::Principal& who) {
+void StateApi::erase(const io::HttpRequest& request, io::HttpResponder responder) {
     const std::string rule = request.query_value("rule").value_or("");
-    if (request.method == "GET") {
-        return list(request, std::move(responder), who);
-    }
-    if (request.method != "DELETE") {
-        return responder.respond(api::not_allowed(request, "GET, DELETE"));
-    }
     const std::optional<std::string> key = request.query_value("key");
     if (rule.empty() || key.has_value() == (request.query_value("all") == "true")) {
         return responder.respond(api::error(400, "say rule=ID, and either key=KEY or all=true"));
@@ -183,8 +176,9 @@ void StateApi::answer(const io::HttpRequest& request, io::HttpResponder responde
     });
 }
 
-void StateApi::list(const io::HttpRequest& request, io::HttpResponder responder,
-                    const access::Principal& who) {
+void StateApi::list(api::Call& call) {
+    const io::HttpRequest& request = call.request;
+    io::HttpResponder& responder = call.responder;
     keyed::Query query{{request.query_value("rule").value_or(""), 0},
                        request.query_value("prefix").value_or(""),
                        std::nullopt,
@@ -196,13 +190,13 @@ void StateApi::list(const io::HttpRequest& request, io::HttpResponder responder,
         return responder.respond(
             api::error(400, "limit is a number up to 1000, and after is the next of an answer"));
     }
-    if (*limit != 0 && !access::may_see_payloads(who)) {
+    if (*limit != 0 && !access::may_see_payloads(call.who)) {
         return responder.respond(api::error(403,
                                             "keys hold values of messages, which this token may "
                                             "not read; limit=0 gives the totals"));
     }
     const auto all = std::make_shared<StateReading>(StateReading{
-        std::move(responder), router_.active(), query, access::may_see_rule_files(who)});
+        std::move(responder), router_.active(), query, access::may_see_rule_files(call.who)});
     for (std::size_t i = 0; all->set && i < all->set->rules().size() && *limit != 0; ++i) {
         if (const rules::RuleInfo& rule = all->set->rules()[i];
             rule.state && rule.id == query.name.rule) {

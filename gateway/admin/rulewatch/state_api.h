@@ -14,7 +14,8 @@
 #include "core/io/loop.h"
 #include "core/keyed/model.h"
 #include "core/message/submitter.h"
-#include "gateway/admin/access/permit.h"
+#include "gateway/clients/access/permit.h"
+#include "gateway/clients/http/routes.h"
 #include "gateway/clients/router/rules_router.h"
 
 namespace causeway::node {
@@ -28,8 +29,8 @@ public:
     StateApi(io::Loop& loop, node::Node& node, const router::RulesRouter& router)
         : loop_(loop), node_(node), router_(router) {}
 
-    void answer(const io::HttpRequest& request, io::HttpResponder responder,
-                const access::Principal& who);
+    void list(api::Call& call);
+    void erase(const io::HttpRequest& request, io::HttpResponder responder);
 
     void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) override;
     void on_result_lost(const CommandTag& tag, bool sent) override;
@@ -40,8 +41,6 @@ public:
 private:
     struct Forgetting;
 
-    void list(const io::HttpRequest& request, io::HttpResponder responder,
-              const access::Principal& who);
     void forget(const std::string& rule, const std::optional<std::string>& key,
                 io::HttpResponder responder);
     // `keys`: nothing if it is not known whether the set has done it.

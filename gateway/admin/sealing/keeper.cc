@@ -9,7 +9,7 @@
 
 #include "cluster/members/sealed_control.h"
 #include "cluster/members/vitals.h"
-#include "gateway/admin/api/json_body.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::sealing {
 namespace {
@@ -44,9 +44,8 @@ Keeper::Keeper(Parts parts)
       timer_(parts_.loop, [this] { look(); }),
       started_at_(parts_.node.clock().mono_ms()) {
     parts_.questions.add(kSealingQuestion, std::bind_front(&Keeper::answer, this));
-    parts_.routes.add_leaf(
-        "/v1/sealing", [this](const io::HttpRequest& request, io::HttpResponder responder,
-                              const access::Principal&) { show(request, std::move(responder)); });
+    parts_.routes.add("sealing.md", {{"GET /v1/sealing", api::kReader, api::by(this, &Keeper::show),
+                                      "Show the state of sealing"}});
     timer_.start(0);
 }
 
@@ -126,11 +125,7 @@ void Keeper::ask(const std::vector<std::uint64_t>& scrub_upto,
         });
 }
 
-void Keeper::show(const io::HttpRequest& request, io::HttpResponder responder) {
-    if (request.method != "GET") {
-        responder.respond(api::not_allowed(request, "GET"));
-        return;
-    }
+void Keeper::show(io::HttpResponder responder) {
     ask({}, [this, responder = std::move(responder)](Reports nodes) mutable {
         parts_.node.vitals(
             parts_.loop, [this, nodes = std::move(nodes),

@@ -19,9 +19,9 @@
 
 #include "core/io/timer.h"
 #include "gateway/admin/api/questions.h"
-#include "gateway/admin/api/routes.h"
 #include "gateway/admin/sealing/progress.h"
 #include "gateway/admin/sealing/sweep.h"
+#include "gateway/clients/http/routes.h"
 
 namespace causeway::sealing {
 
@@ -58,7 +58,7 @@ private:
     void follow_agreement();
     void answer(std::string_view details, api::Questions::Reply reply);
     void ask(const std::vector<std::uint64_t>& scrub_upto, absl::AnyInvocable<void(Reports)> take);
-    void show(const io::HttpRequest& request, io::HttpResponder responder);
+    void show(io::HttpResponder responder);
 
     // Each of these ends in rest(), so only one of them is under way.
     void look();

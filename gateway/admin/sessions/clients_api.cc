@@ -1,4 +1,4 @@
-// Finds what answers a request, checks its query, and turns its handles into texts.
+// The routes: each checks its query, and turns its handles into texts.
 #include "gateway/admin/sessions/clients_api.h"
 
 #include <algorithm>
@@ -11,47 +11,23 @@
 #include "core/base/one_line.h"
 #include "core/message/topic.h"
 #include "gateway/admin/api/questions.h"
-#include "gateway/admin/api/routes.h"
 #include "gateway/admin/sessions/request.h"
 #include "gateway/clients/auth/crypto.h"
+#include "gateway/clients/http/routes.h"
 
 namespace causeway::sessions {
 namespace {
 
-struct Route {
-    const char* method;
-    const char* path;  // the first * is Request::name, the second Request::filter
-    void (*answer)(const SharedRequest&);
-    const char* keys;  // of the query
-};
+using Operation = void (*)(const SharedRequest&);
 
-constexpr Route kRoutes[] = {
-    {"GET", "/v1/clients", list_clients,
-     "prefix product node connected backlog dropped limit after"},
-    {"GET", "/v1/clients/*", show_client, ""},
-    {"GET", "/v1/clients/*/history", show_history, ""},
-    {"GET", "/v1/clients/*/why", show_why, ""},
-    {"POST", "/v1/clients/*/kick", kick_client, ""},
-    {"POST", "/v1/clients/*/ban", ban_client, ""},
-    {"DELETE", "/v1/clients/*/session", end_session, ""},
-    {"DELETE", "/v1/clients/*/inbox", clear_inbox, ""},
-    {"DELETE", "/v1/clients/*/subscriptions", unsubscribe, "filter"},
-    {"DELETE", "/v1/clients/*/subscriptions/*", unsubscribe, ""},
-    {"GET", "/v1/refusals", list_refusals, "prefix limit"},
-    {"GET", "/v1/subscribers", list_subscribers, "topic limit after"},
-    {"GET", "/v1/retained", list_retained, "filter limit after"},
-    {"DELETE", "/v1/retained", clear_retained_page, "filter limit after"},
-    {"GET", "/v1/retained/*", show_retained, ""},
-    {"DELETE", "/v1/retained/*", clear_retained, ""},
-};
 constexpr const char* kHandleQuestion = "handle";
 
 // Members of a request that still hold a handle in the place of its text.
 using Unresolved = std::vector<std::string*>;
 
 // A misspelled or undecodable filter would otherwise select everything.
-std::string fault_of_query(const Route& route, const io::HttpRequest& http) {
-    const std::vector<std::string> keys = absl::StrSplit(route.keys, ' ', absl::SkipEmpty());
+std::string fault_of_query(const api::Route& route, const io::HttpRequest& http) {
+    const std::vector<std::string> keys(route.query_keys.begin(), route.query_keys.end());
     for (const auto pair : absl::StrSplit(http.query, '&', absl::SkipEmpty())) {
         const std::string key(pair.substr(0, pair.find('=')));
         if (std::find(keys.begin(), keys.end(), key) == keys.end()) {
@@ -65,15 +41,15 @@ std::string fault_of_query(const Route& route, const io::HttpRequest& http) {
     return {};
 }
 
-void resolve_handles(const SharedRequest& request, const Route& route, Unresolved members);
+void resolve_handles(const SharedRequest& request, Operation operation, Unresolved members);
 
-void ask_for_handle(const SharedRequest& request, const Route& route, const Unresolved& members) {
-    const auto take = [request, &route, members](const std::vector<api::NodeSays>& all) {
+void ask_for_handle(const SharedRequest& request, Operation operation, const Unresolved& members) {
+    const auto take = [request, operation, members](const std::vector<api::NodeSays>& all) {
         for (const api::NodeSays& node : all) {
             const api::Json text = api::parse_json(node.text.value_or(""));
             if (text.is_string() &&
                 request->desk.handles.show(text.get<std::string>()) == *members.back()) {
-                resolve_handles(request, route, members);
+                resolve_handles(request, operation, members);
                 return;
             }
         }
@@ -82,11 +58,11 @@ void ask_for_handle(const SharedRequest& request, const Route& route, const Unre
     request->desk.parts.questions.ask_all(kHandleQuestion, *members.back(), take);
 }
 
-void resolve_handles(const SharedRequest& request, const Route& route, Unresolved members) {
+void resolve_handles(const SharedRequest& request, Operation operation, Unresolved members) {
     for (; !members.empty(); members.pop_back()) {
         auto text = request->desk.handles.text_of(*members.back());
         if (!text && is_digest_handle(*members.back())) {
-            return ask_for_handle(request, route, members);
+            return ask_for_handle(request, operation, members);
         }
         if (!text || text->empty() || !valid_utf8(*text)) {
             return request->refuse(400, members.back() == &request->page.after
@@ -95,12 +71,11 @@ void resolve_handles(const SharedRequest& request, const Route& route, Unresolve
         }
         *members.back() = std::move(*text);
     }
-    route.answer(request);
+    operation(request);
 }
 
-void follow_route(const SharedRequest& request, const Route& route,
-                  const std::vector<std::string>& segments) {
-    if (const std::string fault = fault_of_query(route, request->http); !fault.empty()) {
+void follow_route(const SharedRequest& request, const api::Call& call, Operation operation) {
+    if (const std::string fault = fault_of_query(*call.route, request->http); !fault.empty()) {
         return request->refuse(400, fault);
     }
     const auto limit = api::number_of(request->http, "limit", request->page.max);
@@ -110,41 +85,58 @@ void follow_route(const SharedRequest& request, const Route& route,
     request->page.max = static_cast<std::uint32_t>(*limit);
     request->filter = request->query("filter");
     Unresolved members;
-    const std::vector<std::string> pattern = absl::StrSplit(route.path, '/');
-    for (std::size_t i = 0; i < pattern.size(); ++i) {
-        if (pattern[i] == "*") {
-            members.push_back(members.empty() ? &request->name : &request->filter);
-            *members.back() = segments[i];
-        }
+    for (const std::string& name : call.names) {
+        members.push_back(members.empty() ? &request->name : &request->filter);
+        *members.back() = name;
     }
     if (const std::string cursor = request->query("after"); !cursor.empty()) {
         request->page.after = auth::from_base64url(cursor).value_or("");
         members.push_back(&request->page.after);
     }
-    resolve_handles(request, route, std::move(members));
+    resolve_handles(request, operation, std::move(members));
 }
 
-void find_route(const SharedRequest& request) {
-    const std::vector<std::string> segments = absl::StrSplit(request->http.path, '/');
-    const auto fits = [](const std::string& wanted, const std::string& given) {
-        return wanted == "*" || wanted == given;
+void add_client_routes(Desk& desk) {
+    const auto use = [&desk](Operation operation) {
+        return [&desk, operation](api::Call& call) {
+            const ViewJson show{desk.handles, access::may_see_payloads(call.who)};
+            follow_route(std::make_shared<Request>(
+                             Request{desk, call.request, std::move(call.responder), show}),
+                         call, operation);
+        };
     };
-    std::vector<std::string> allowed;
-    for (const Route& route : kRoutes) {
-        const std::vector<std::string> pattern = absl::StrSplit(route.path, '/');
-        if (std::equal(pattern.begin(), pattern.end(), segments.begin(), segments.end(), fits)) {
-            if (request->http.method == route.method) {
-                return follow_route(request, route, segments);
-            }
-            allowed.emplace_back(route.method);
-        }
-    }
-    if (allowed.empty()) {
-        return request->refuse(404,
-                               "no such resource; write a slash in a client id or topic as %2F, "
-                               "and see docs/clients.md");
-    }
-    request->responder.respond(api::not_allowed(request->http, absl::StrJoin(allowed, ", ")));
+    using api::kReader;
+    constexpr api::Right kSteer = api::changes(api::Area::kDevices);
+    constexpr api::Right kClear = api::changes(api::Area::kPublish);
+    // clang-format off
+    desk.parts.routes.add("clients.md", {
+        {"GET /v1/clients?prefix product node connected:true backlog:true dropped:true "
+         "limit:1..1000 after", kReader, use(list_clients), "List clients", "{clients!:[{}] next}"},
+        {"GET /v1/clients/{id}", kReader, use(show_client), "Show a client"},
+        {"GET /v1/clients/{id}/history", kReader, use(show_history), "Show a client's history",
+         "{events!:[{}]}"},
+        {"GET /v1/clients/{id}/why", kReader, use(show_why), "Tell why a client is away", "{why!}"},
+        {"POST /v1/clients/{id}/kick", kSteer, use(kick_client), "Kick a client", "{kicked!:bool}"},
+        {"POST /v1/clients/{id}/ban", api::changes(api::Area::kBans), use(ban_client),
+         "Ban a client", "{}", "{for_s:1..4294967295 reason}"},
+        {"DELETE /v1/clients/{id}/session", kSteer, use(end_session), "End a session"},
+        {"DELETE /v1/clients/{id}/inbox", kSteer, use(clear_inbox), "Clear an inbox"},
+        {"DELETE /v1/clients/{id}/subscriptions?filter!", kSteer, use(unsubscribe),
+         "Unsubscribe a client by query"},
+        {"DELETE /v1/clients/{id}/subscriptions/{filter}", kSteer, use(unsubscribe),
+         "Unsubscribe a client"},
+        {"GET /v1/refusals?prefix limit:1..1000", kReader, use(list_refusals), "List refusals",
+         "{refusals!:[{}]}"},
+        {"GET /v1/subscribers?topic! limit:1..1000 after", kReader, use(list_subscribers),
+         "List subscribers", "{subscribers!:[{}] next}"},
+        {"GET /v1/retained?filter limit:1..1000 after", kReader, use(list_retained),
+         "List retained messages", "{retained!:[{}] next}"},
+        {"DELETE /v1/retained?filter! limit:1..1000 after", kClear, use(clear_retained_page),
+         "Clear retained messages", "{cleared!:int next}"},
+        {"GET /v1/retained/{topic}", kReader, use(show_retained), "Show a retained message"},
+        {"DELETE /v1/retained/{topic}", kClear, use(clear_retained), "Clear a retained message"},
+    });
+    // clang-format on
 }
 
 }  // namespace
@@ -156,14 +148,7 @@ Desk::Desk(const ClientsApi::Parts& given)
 
 ClientsApi::ClientsApi(const Parts& parts) : desk_(std::make_unique<Desk>(parts)) {
     Desk& desk = *desk_;
-    const auto handle = [&desk](const io::HttpRequest& http, io::HttpResponder responder,
-                                const access::Principal& who) {
-        const ViewJson show{desk.handles, access::may_see_payloads(who)};
-        find_route(std::make_shared<Request>(Request{desk, http, std::move(responder), show}));
-    };
-    for (const char* root : {"/v1/clients", "/v1/refusals", "/v1/subscribers", "/v1/retained"}) {
-        parts.routes.add(root, handle);
-    }
+    add_client_routes(desk);
     parts.questions.add(kHandleQuestion,
                         [&desk](std::string_view asked, api::Questions::Reply reply) {
                             const api::Json text = desk.handles.text_of(asked).value_or("");

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "core/io/clock.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/sessions/connected_page.h"
 #include "gateway/admin/sessions/events.h"
 #include "gateway/clients/auth/crypto.h"
+#include "gateway/clients/http/json_body.h"
 #include "gateway/clients/net/gateway.h"
 
 namespace causeway::sessions {

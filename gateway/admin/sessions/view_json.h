@@ -5,8 +5,8 @@
 #include <string_view>
 
 #include "core/message/steer.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/sessions/handles.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::sessions {
 

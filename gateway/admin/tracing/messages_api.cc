@@ -8,10 +8,10 @@
 #include <absl/strings/str_split.h>
 
 #include "core/message/topic.h"
-#include "gateway/admin/api/fast_json.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/tracing/otlp.h"
 #include "gateway/admin/tracing/story_text.h"
+#include "gateway/clients/http/fast_json.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::tracing {
 namespace {
@@ -197,9 +197,7 @@ MessagesApi::MessagesApi(api::Questions& questions, const Ring& ring, const Trac
 
 void MessagesApi::handle(const io::HttpRequest& request, io::HttpResponder responder) {
     const auto reading = reading_of(request, traces_);
-    if (request.method != "GET") {
-        responder.respond(api::not_allowed(request, "GET"));
-    } else if (!reading) {
+    if (!reading) {
         responder.respond(api::error(400, reading.error().message));
     } else if (under_way_ == kUnderWayMax) {
         responder.respond(api::error(503, "64 requests for stories are under way; try again"));

@@ -6,8 +6,8 @@
 #include <absl/strings/str_cat.h>
 
 #include "core/base/hash.h"
-#include "gateway/admin/api/fast_json.h"
 #include "gateway/admin/tracing/story_text.h"
+#include "gateway/clients/http/fast_json.h"
 
 namespace causeway::tracing {
 namespace {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "core/message/topic.h"
-#include "gateway/admin/api/fast_json.h"
 #include "gateway/admin/tracing/testimony.h"
+#include "gateway/clients/http/fast_json.h"
 
 namespace causeway::tracing {
 namespace {

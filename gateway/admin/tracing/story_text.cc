@@ -5,8 +5,8 @@
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
 
-#include "gateway/admin/api/fast_json.h"
 #include "gateway/admin/tracing/verdict.h"
+#include "gateway/clients/http/fast_json.h"
 
 namespace causeway::tracing {
 namespace {

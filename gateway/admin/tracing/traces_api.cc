@@ -6,8 +6,8 @@
 #include "cluster/members/vitals.h"
 #include "core/message/level.h"
 #include "core/message/topic.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/secrets.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::tracing {
 namespace {
@@ -16,9 +16,9 @@ constexpr std::size_t kNamedBytesMax = 4096;
 constexpr MonoMs kProposeAgainMs = 5000;
 constexpr MonoMs kLevelPauseMsMax = 1000;
 
-tl::expected<Trace, io::HttpResponse> trace_asked_for(const io::HttpRequest& request,
+tl::expected<Trace, io::HttpResponse> trace_asked_for(const api::Call& call,
                                                       std::uint64_t wall_ms) {
-    const auto body = api::parse_body(request, {"client", "topic", "one_in", "for_s"});
+    const auto body = api::parse_body(call);
     if (!body) {
         return tl::unexpected(body.error());
     }
@@ -130,46 +130,39 @@ std::optional<Trace> TracesApi::find(std::uint64_t id) const {
     return std::nullopt;
 }
 
-void TracesApi::handle(const io::HttpRequest& request, io::HttpResponder responder,
-                       const std::string& who) {
-    const bool all = request.path == kTracesPath;
-    const bool get = request.method == "GET";
-    const std::uint64_t wall_ms = node_.clock().wall_ms();
-    if (!get && request.method != (all ? "POST" : "DELETE")) {
-        responder.respond(api::not_allowed(request, all ? "GET, POST" : "GET, DELETE"));
-    } else if (all && get) {
-        responder.respond(list());
-    } else if (all) {
-        auto asked = trace_asked_for(request, wall_ms);
-        if (!asked) {
-            responder.respond(asked.error());
-            return;
-        }
-        asked->by = who;
-        learn_level([this, trace = *asked, responder = std::move(responder)]() mutable {
-            start(trace, std::move(responder));
-        });
-    } else if (auto found = find(parse_id(request.path.substr(kTracesPath.size() + 1)).value_or(0));
-               !found) {
-        responder.respond(api::error(404, "no such trace; `causeway trace list` shows them"));
-    } else if (get) {
-        responder.respond(api::ok(json_of(*found)));
+void TracesApi::begin(api::Call& call) {
+    auto asked = trace_asked_for(call, node_.clock().wall_ms());
+    if (!asked) {
+        return call.responder.respond(asked.error());
+    }
+    asked->by = call.who.id;
+    learn_level([this, trace = *asked, responder = std::move(call.responder)]() mutable {
+        start(trace, std::move(responder));
+    });
+}
+
+void TracesApi::show_or_stop(api::Call& call) {
+    auto found = find(parse_id(call.names[0]).value_or(0));
+    if (!found) {
+        call.responder.respond(api::error(404, "no such trace; `causeway trace list` shows them"));
+    } else if (call.request.method == "GET") {
+        call.responder.respond(api::ok(json_of(*found)));
     } else {
         found->running = false;
-        found->ends_ms = std::clamp(wall_ms, found->started_ms, found->ends_ms);
-        put(*found, std::move(responder));
+        found->ends_ms = std::clamp(node_.clock().wall_ms(), found->started_ms, found->ends_ms);
+        put(*found, std::move(call.responder));
     }
 }
 
-io::HttpResponse TracesApi::list() const {
+void TracesApi::list(io::HttpResponder responder) const {
     api::Json traces = api::Json::array();
     for (const Trace& trace : schedule_.traces(loop_.now_ms())) {
         traces.push_back(json_of(trace));
     }
     const trace::Selection selection = ring_.selection();
-    return api::ok({{"traces", traces},
-                    {"sample_one_in", selection.one_in},
-                    {"follow_traceparent", selection.follow_traceparent}});
+    responder.respond(api::ok({{"traces", traces},
+                               {"sample_one_in", selection.one_in},
+                               {"follow_traceparent", selection.follow_traceparent}}));
 }
 
 void TracesApi::start(const Trace& trace, io::HttpResponder responder) {

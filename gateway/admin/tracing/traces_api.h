@@ -6,22 +6,22 @@
 #include <string>
 
 #include "cluster/node/node.h"
-#include "core/io/http_server.h"
 #include "core/io/timer.h"
 #include "gateway/admin/tracing/ring.h"
 #include "gateway/admin/tracing/schedule.h"
+#include "gateway/clients/http/routes.h"
 
 namespace causeway::tracing {
 
-inline constexpr std::string_view kTracesPath = "/v1/traces";
 inline constexpr const char* kTopicForm = "topic: must be a topic filter, such as plant/7/#";
 
 class TracesApi {
 public:
     TracesApi(io::Loop& loop, node::Node& node, Ring& ring, const Options& options);
 
-    void handle(const io::HttpRequest& request, io::HttpResponder responder,
-                const std::string& who);
+    void list(io::HttpResponder responder) const;
+    void begin(api::Call& call);
+    void show_or_stop(api::Call& call);
     [[nodiscard]] std::optional<Trace> find(std::uint64_t id) const;
     [[nodiscard]] std::size_t running() const { return ring_.selection().wanted.size(); }
 
@@ -32,7 +32,6 @@ private:
     void refresh();
     void start(const Trace& trace, io::HttpResponder responder);
     void put(const Trace& trace, io::HttpResponder responder);
-    [[nodiscard]] io::HttpResponse list() const;
 
     io::Loop& loop_;
     node::Node& node_;

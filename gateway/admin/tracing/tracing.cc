@@ -4,9 +4,9 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "gateway/admin/api/routes.h"
 #include "gateway/admin/tracing/exporter.h"
 #include "gateway/admin/tracing/messages_api.h"
+#include "gateway/clients/http/routes.h"
 
 namespace causeway::tracing {
 
@@ -18,15 +18,24 @@ Tracing::Tracing(const Options& options, const Parts& parts)
         exporter_ = std::make_unique<Exporter>(parts.loop, parts.ring, options,
                                                parts.questions.node_name(), parts.warn);
     }
-    parts.routes.add(std::string(kTracesPath),
-                     [this](const io::HttpRequest& request, io::HttpResponder responder,
-                            const access::Principal& who) {
-                         if (access::below(request.path, kMessagesPath)) {
-                             messages_->handle(request, std::move(responder));
-                         } else {
-                             traces_->handle(request, std::move(responder), who.id);
-                         }
-                     });
+    using api::by, api::kReader;
+    constexpr api::Right kSteer = api::changes(api::Area::kDevices);
+    const api::Handler tell = by(messages_.get(), &MessagesApi::handle);
+    // clang-format off
+    parts.routes.add("trace.md", {
+        {"GET /v1/traces", kReader, by(traces_.get(), &TracesApi::list), "List traces",
+         "{traces!:[{id!}]}"},
+        {"POST /v1/traces", kSteer, by(traces_.get(), &TracesApi::begin), "Start a trace", "{id!}",
+         "{client topic one_in:1..1000000000 for_s:1..604800}"},
+        {"GET /v1/traces/{id}", kReader, by(traces_.get(), &TracesApi::show_or_stop),
+         "Show a trace", "{id! running!:bool}"},
+        {"DELETE /v1/traces/{id}", kSteer, by(traces_.get(), &TracesApi::show_or_stop),
+         "Stop a trace", "{id!}"},
+        {"GET /v1/traces/messages?trace client topic message after changed limit:1..200 "
+         "format:json|jsonl|otlp gaps_since_ms:int", kReader, tell, "List stories"},
+        {"GET /v1/traces/messages/{id}?format:json|jsonl|otlp", kReader, tell, "Tell a story"},
+    });
+    // clang-format on
 }
 
 Tracing::~Tracing() = default;

@@ -37,6 +37,7 @@ Shard::~Shard() { authenticator_.detach(); }
 
 void Shard::attach(const MakeSubmitter& make_submitter) {
     submitter_ = make_submitter(loop_, *this);
+    guest_.submitter = submitter_.get();
     authenticator_.attach(*submitter_);
     connections_.attach(*submitter_);
     queues_.attach(*submitter_, connections_);
@@ -134,6 +135,8 @@ void Shard::on_released() {
 void Shard::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {
     if (tag.slot == QueueFeed::kSlot) {
         queues_.consumers().on_result(tag.token, code, detail, loop_.now_ms());
+    } else if (Guest::has(tag.slot)) {
+        guest_.events->on_result(tag, code, detail);
     } else {
         connections_.on_result(tag, code, detail);
     }
@@ -142,6 +145,8 @@ void Shard::on_result(const CommandTag& tag, ResultCode code, std::string_view d
 void Shard::on_result_lost(const CommandTag& tag, bool sent) {
     if (tag.slot == QueueFeed::kSlot) {
         queues_.consumers().on_result_lost(tag.token, loop_.now_ms());
+    } else if (Guest::has(tag.slot)) {
+        guest_.events->on_result_lost(tag, sent);
     } else {
         connections_.on_result_lost(tag, sent);
     }
@@ -157,6 +162,16 @@ void Shard::on_outputs(const StreamOutputs& outputs) {
 void Shard::on_room() {
     connections_.on_room();
     queues_.consumers().on_core_room(loop_.now_ms());
+    if (guest_.events != nullptr) {
+        guest_.events->on_room();
+    }
+}
+
+void Shard::on_home_lost(GroupId home) {
+    connections_.on_home_lost(home);
+    if (guest_.events != nullptr) {
+        guest_.events->on_home_lost(home);
+    }
 }
 
 void Shard::shut_down(std::uint64_t grace_ms, io::Task done) {

@@ -32,6 +32,15 @@
 
 namespace causeway::net {
 
+// Another protocol that shares a loop's way into the core. Its `events` get the results whose tags
+// have one of its slots, and hear of room and of lost homes.
+struct Guest {
+    static constexpr bool has(std::uint32_t slot) { return slot == ~1U || slot == ~2U; }
+
+    Submitter* submitter = nullptr;
+    SubmitterEvents* events = nullptr;
+};
+
 // Large because it wires the parts of one loop: most of its methods are their ports, of one line.
 class Shard final : public SubmitterEvents,
                     transport::Admission::Host,
@@ -53,6 +62,8 @@ public:
     [[nodiscard]] io::Loop& loop() { return loop_; }
     [[nodiscard]] Connections& connections() { return connections_; }
     [[nodiscard]] identity::Memberships& memberships() { return authenticator_.memberships(); }
+    // Before the loop runs.
+    [[nodiscard]] Guest& guest() { return guest_; }
 
     // Effect: listens; returns the port bound. Before the loop runs.
     Result<std::uint16_t> listen(const ListenerOptions& options) {
@@ -84,7 +95,7 @@ public:
     void on_result_lost(const CommandTag& tag, bool sent) override;
     void on_outputs(const StreamOutputs& outputs) override;
     void on_room() override;
-    void on_home_lost(GroupId home) override { connections_.on_home_lost(home); }
+    void on_home_lost(GroupId home) override;
 
 private:
     struct ShutDown {
@@ -126,6 +137,7 @@ private:
     ShardStatus status_;
     io::Loop loop_;
     std::unique_ptr<Submitter> submitter_;
+    Guest guest_;
     transport::LoopClock clock_;
     identity::Authenticator authenticator_;
     transport::Admission admission_;

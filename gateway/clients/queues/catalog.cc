@@ -1,6 +1,7 @@
 #include "gateway/clients/queues/catalog.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 
 namespace causeway::queues {
@@ -102,13 +103,18 @@ struct Catalog::Change {
     }
 };
 
-std::shared_ptr<const Definition> Catalog::cached(std::string_view queue) const {
-    const auto found = cache_.find(absl::string_view(queue.data(), queue.size()));
-    return found == cache_.end() || found->second.until <= calls_.now() ? nullptr
-                                                                        : found->second.definition;
+std::atomic<std::uint64_t>& Catalog::changes_of(std::string_view queue) const {
+    return (*changes_)[std::hash<std::string_view>{}(queue) % changes_->size()];
 }
 
-void Catalog::keep(const std::string& queue, const Definition& definition) {
+std::shared_ptr<const Definition> Catalog::cached(std::string_view queue) const {
+    const auto found = cache_.find(absl::string_view(queue.data(), queue.size()));
+    const bool fresh = found != cache_.end() && calls_.now() < found->second.until &&
+                       found->second.changes == changes_of(queue);
+    return fresh ? found->second.definition : nullptr;
+}
+
+void Catalog::keep(const std::string& queue, const Definition& definition, std::uint64_t changes) {
     if (definition.fault != mq::Fault::kNone) {
         cache_.erase(queue);
         return;
@@ -118,7 +124,8 @@ void Catalog::keep(const std::string& queue, const Definition& definition) {
         cache_bytes_ = 0;
     }
     cache_bytes_ += sizeof(Definition) + queue.size() + 2 * definition.settings.document.size();
-    cache_[queue] = {std::make_shared<const Definition>(definition), calls_.now() + kCachedMs};
+    cache_[queue] = {std::make_shared<const Definition>(definition), calls_.now() + kCachedMs,
+                     changes};
 }
 
 // The other sets are asked only if the home has none, so that a set without leader holds up no
@@ -128,25 +135,25 @@ void Catalog::find(std::string_view queue, Known known) {
         known(*definition);
         return;
     }
-    calls_.read(
-        calls_.home(queue), query_for(queue),
-        [this, name = std::string(queue), known = std::move(known)](const mq::View& view) mutable {
-            auto tell = [this, name,
-                         told = std::move(known)](const Definition& definition) mutable {
-                keep(name, definition);
-                told(definition);
-            };
-            if (view.fault == mq::Fault::kNotFound && calls_.sets().size() > 1) {
-                describe(name, std::move(tell));
-                return;
-            }
-            Description whole;
-            whole.fault = view.fault;
-            for (const mq::QueueView& part : view.queues) {
-                add_part(part, true, whole);
-            }
-            tell(whole);
-        });
+    calls_.read(calls_.home(queue), query_for(queue),
+                [this, name = std::string(queue), changes = changes_of(queue).load(),
+                 known = std::move(known)](const mq::View& view) mutable {
+                    auto tell = [this, name, changes,
+                                 told = std::move(known)](const Definition& definition) mutable {
+                        keep(name, definition, changes);
+                        told(definition);
+                    };
+                    if (view.fault == mq::Fault::kNotFound && calls_.sets().size() > 1) {
+                        describe(name, std::move(tell));
+                        return;
+                    }
+                    Description whole;
+                    whole.fault = view.fault;
+                    for (const mq::QueueView& part : view.queues) {
+                        add_part(part, true, whole);
+                    }
+                    tell(whole);
+                });
 }
 
 void Catalog::describe(std::string_view queue, absl::AnyInvocable<void(const Description&)> done) {
@@ -209,7 +216,7 @@ void Catalog::define(const std::shared_ptr<Change>& change) {
     const mq::Settings stored = calls_.stored_settings(change->queue, wanted.settings);
     calls_.call({change->queue, mq::Define{wanted.revision.number, stored}},
                 [this, change](const mq::Answer& answer) {
-                    cache_.erase(change->queue);
+                    ++changes_of(change->queue);
                     if (answer.fault == mq::Fault::kConflict && ++change->tries < kChangeTries) {
                         try_change(change);
                     } else if (answer.fault != mq::Fault::kNone) {
@@ -232,11 +239,11 @@ void Catalog::erase(std::string_view queue, absl::AnyInvocable<void(mq::Fault)> 
             return;
         }
         await_sets(change->queue, 0, calls_.now() + kFollowMs, [this, change] {
-            cache_.erase(change->queue);
+            ++changes_of(change->queue);
             change->end(mq::Fault::kNone);
         });
     };
-    cache_.erase(change->queue);
+    ++changes_of(change->queue);
     describe(queue, [this, change, deleted](const Description& found) {
         if (found.fault == mq::Fault::kNone) {
             calls_.call({change->queue, mq::Delete{}}, deleted);

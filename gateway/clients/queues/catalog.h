@@ -1,6 +1,8 @@
 // The queues of all sets as one: their definitions, counts and jobs. See calls.h for callbacks.
 #pragma once
 
+#include <array>
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -27,6 +29,9 @@ struct Description : Definition {
     std::vector<GroupId> missing;  // sets that did not answer
 };
 
+// Changes of queues, counted by a hash of the name.
+using ChangeCounts = std::array<std::atomic<std::uint64_t>, 256>;
+
 class Catalog {
 public:
     using Known = absl::AnyInvocable<void(const Definition& definition)>;
@@ -34,6 +39,9 @@ public:
     using Edit = absl::AnyInvocable<bool(Definition& definition)>;
 
     explicit Catalog(Calls& calls) : calls_(calls) {}
+    // Effect: catalogs of other loops that have the same counts see this one's changes at once,
+    // and not only when the leader tells them. Before the first use.
+    void share(std::shared_ptr<ChangeCounts> counts) { changes_ = std::move(counts); }
 
     // From memory, where it stays until it changes, and for 4 s at most. Null: ask find().
     [[nodiscard]] std::shared_ptr<const Definition> cached(std::string_view queue) const;
@@ -62,9 +70,11 @@ private:
     struct Cached {
         std::shared_ptr<const Definition> definition;
         MonoMs until = 0;
+        std::uint64_t changes = 0;  // before it was read
     };
 
-    void keep(const std::string& queue, const Definition& definition);
+    [[nodiscard]] std::atomic<std::uint64_t>& changes_of(std::string_view queue) const;
+    void keep(const std::string& queue, const Definition& definition, std::uint64_t changes);
     void try_change(const std::shared_ptr<Change>& change);
     void define(const std::shared_ptr<Change>& change);
     // Until every set has `revision` or a later one; 0: until none has the queue.
@@ -72,6 +82,7 @@ private:
                     absl::AnyInvocable<void()> done);
 
     Calls& calls_;
+    std::shared_ptr<ChangeCounts> changes_ = std::make_shared<ChangeCounts>();
     absl::flat_hash_map<std::string, Cached> cache_;
     std::size_t cache_bytes_ = 0;  // that were put in since it was last emptied
     std::vector<Changed> watchers_;

@@ -11,7 +11,7 @@
 namespace causeway::queues {
 
 struct Client {
-    // It becomes the one watcher of the submitter's records, and must live while that has events.
+    // It watches the submitter's records, and must live while that has events.
     Client(Submitter& submitter, Calls::Now now) : calls(submitter, std::move(now)) {
         submitter.records()->watch([this](GroupId, const auto& keys) { catalog.on_changed(keys); });
     }

@@ -122,6 +122,16 @@ void Polls::cancel(std::uint64_t poll) {
     }
 }
 
+void Polls::cancel_all() {
+    std::set<std::uint64_t> all;
+    for (const auto& [id, poll] : polls_) {
+        all.insert(id);
+    }
+    for (const std::uint64_t id : all) {
+        cancel(id);
+    }
+}
+
 // Out of the table first: the answer may let the next request in.
 void Polls::conclude(std::uint64_t id, GroupId set, const mq::Answer& answer) {
     auto over = polls_.extract(id);

@@ -31,6 +31,7 @@ public:
     std::uint64_t take_checks(std::string_view queue, std::uint32_t max, MonoMs wait_ms, Done done);
     // Effect: it waits no longer. `done` is still called, perhaps with what was on its way.
     void cancel(std::uint64_t poll);
+    void cancel_all();
 
     // Both for Node::watch_queues().
     [[nodiscard]] const std::shared_ptr<std::atomic<std::size_t>>& waiters() const {

@@ -14,8 +14,8 @@
 #include "certs/issue.h"
 #include "core/io/loopback.h"
 #include "core/wal/posix_disk.h"
-#include "gateway/admin/access/token.h"
 #include "gateway/admin/api/secrets.h"
+#include "gateway/clients/access/token.h"
 #include "gateway/clients/auth/crypto.h"
 #include "gateway/clients/auth/password.h"
 

@@ -12,7 +12,7 @@
 #include <absl/strings/str_replace.h>
 
 #include "core/io/loopback.h"
-#include "gateway/admin/access/token.h"
+#include "gateway/clients/access/token.h"
 #include "gateway/clients/auth/device.h"
 
 namespace causeway::root {

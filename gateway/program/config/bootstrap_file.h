@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "gateway/admin/access/token.h"
+#include "gateway/clients/access/token.h"
 
 namespace causeway::root {
 

@@ -8,7 +8,7 @@
 
 #include "core/curl/url.h"
 #include "core/io/loopback.h"
-#include "gateway/admin/access/sign_in.h"
+#include "gateway/clients/access/sign_in.h"
 #include "gateway/program/config/bindings.h"
 #include "gateway/program/config/config_cluster.h"
 #include "gateway/program/config/config_section.h"

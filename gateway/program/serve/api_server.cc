@@ -6,10 +6,11 @@
 
 #include <spdlog/spdlog.h>
 
-#include "gateway/admin/access/token.h"
 #include "gateway/admin/api/rule_notes.h"
 #include "gateway/admin/api/secrets.h"
+#include "gateway/clients/access/token.h"
 #include "gateway/program/serve/data_folder.h"
+#include "gateway/program/serve/program.h"
 
 namespace causeway::root {
 namespace {
@@ -32,6 +33,7 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
         return tl::unexpected(opened.error());
     }
     api::ApiOptions options;
+    options.version = program_version();
     options.host = config.api.host;
     options.port = config.api.port;
     options.connections_max = config.api_connections_max;

@@ -6,8 +6,8 @@
 #include <spdlog/spdlog.h>
 
 #include "gateway/admin/api/documents_api.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/secrets.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::root {
 namespace {
@@ -101,17 +101,19 @@ void Bootstrap::take_step() {
                 on_answer(response);
             }
         });
-    api_.guard().change(
-        steps_.front().request, std::move(responder),
-        {"bootstrap_file", access::Role::kAdmin, {}, {}}, "",
-        [this, token = steps_.front().token](io::HttpRequest request, io::HttpResponder to,
-                                             const access::Principal& who) {
-            if (token) {
-                store_token(*token, std::move(to));
-            } else {
-                api_.handle(std::move(request), std::move(to), who);
-            }
-        });
+    api_.guard().change({loop_,
+                         steps_.front().request,
+                         std::move(responder),
+                         "",
+                         {"bootstrap_file", access::Role::kAdmin, {}, {}}},
+                        [this, token = steps_.front().token](api::Call& call) {
+                            if (token) {
+                                store_token(*token, std::move(call.responder));
+                            } else {
+                                api_.handle(std::move(call.request), std::move(call.responder),
+                                            call.who);
+                            }
+                        });
 }
 
 void Bootstrap::store_token(const access::Token& token, io::HttpResponder responder) {

@@ -4,7 +4,8 @@
 #include <utility>
 
 #include "cluster/members/problems.h"
-#include "gateway/admin/api/json_body.h"
+#include "gateway/clients/http/json_body.h"
+#include "gateway/clients/http/patience.h"
 
 namespace causeway::root {
 namespace {
@@ -92,18 +93,15 @@ private:
 void add_probes(io::Loop& loop, api::Routes& routes, node::Node& node, net::Gateway& gateway,
                 const ApiServer& api) {
     const auto probes = std::make_shared<Probes>(loop, node, gateway, api);
-    for (const auto& [path, probe] :
-         {std::pair("/livez", &Probes::live), std::pair("/readyz", &Probes::ready)}) {
-        routes.add_leaf(
-            path, [probes, answer = probe](const io::HttpRequest& request,
-                                           io::HttpResponder responder, const access::Principal&) {
-                if (request.method == "GET") {
-                    (*probes.*answer)(std::move(responder));
-                } else {
-                    responder.respond(api::not_allowed(request, "GET"));
-                }
-            });
-    }
+    const api::Handler ready = api::with_patience(
+        loop, api::kProbePatienceMs, ready_answer({"a thread of this node does not answer"}),
+        api::by(probes, &Probes::ready));
+    // clang-format off
+    routes.add("api.md", {
+        {"GET /livez", api::kAnybody, api::by(probes, &Probes::live), "Probe life", "{status!}"},
+        {"GET /readyz", api::kAnybody, ready, "Probe readiness", "{status! waits_for!:[text]}"},
+    });
+    // clang-format on
 }
 
 io::HttpResponse answer_before_start(const io::HttpRequest& request, const std::string& why) {

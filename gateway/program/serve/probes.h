@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cluster/node/node.h"
-#include "gateway/admin/api/routes.h"
+#include "gateway/clients/http/routes.h"
 #include "gateway/clients/net/gateway.h"
 #include "gateway/program/serve/api_server.h"
 

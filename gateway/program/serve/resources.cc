@@ -10,8 +10,8 @@
 #include "core/io/clock.h"
 #include "core/io/process.h"
 #include "core/io/processors.h"
-#include "gateway/admin/api/json_body.h"
 #include "gateway/admin/api/metrics.h"
+#include "gateway/clients/http/json_body.h"
 #include "gateway/program/serve/program.h"
 
 namespace causeway::root {
@@ -55,19 +55,15 @@ Resources::Resources(io::Loop& loop, api::Routes& routes, api::Questions& questi
     timer_.start(kProcessorSampleMs, kProcessorSampleMs);
     questions.add(kResourcesQuestion,
                   [this](std::string_view, api::Questions::Reply reply) { reply(own_figures()); });
-    routes.add_leaf("/v1/cluster/resources", [&questions](const io::HttpRequest& request,
-                                                          io::HttpResponder responder,
-                                                          const access::Principal&) {
-        if (request.method != "GET") {
-            responder.respond(api::not_allowed(request, "GET"));
-            return;
-        }
+    const auto show = [&questions](api::Call& call) {
         questions.ask_all(
             kResourcesQuestion, "",
-            [to = std::move(responder)](const std::vector<api::NodeSays>& said) mutable {
+            [to = std::move(call.responder)](const std::vector<api::NodeSays>& said) mutable {
                 to.respond(resources_of_all(said));
             });
-    });
+    };
+    routes.add("api.md", {{"GET /v1/cluster/resources", api::kReader, show, "Show what nodes use",
+                           "{nodes!:[{name!}] missing_nodes!:[text]}"}});
 }
 
 Resources::Sample Resources::sample() { return {io::boot_us(), io::processor_time_us()}; }

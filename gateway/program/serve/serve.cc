@@ -547,6 +547,9 @@ void Hub::run() {
 // From the outside in: nobody new, what is in flight, then the core, then the loops.
 void Hub::stop() {
     stop_signals_.reset();
+    if (api_) {
+        api_->served().shut_down();
+    }
     gateway_->shut_down(kGraceMs);
     sinks_.stop();
     leave_and_stop(*node_, config_);

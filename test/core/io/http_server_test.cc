@@ -338,6 +338,71 @@ TEST_F(HttpServerTest, SpeaksTls) {
     EXPECT_EQ(server_->connections(), 1U);
 }
 
+// A second server, which answers /far with "far". One loop is enough to see who gets what.
+class HttpServersTest : public HttpServerTest {
+protected:
+    void serve_both(HttpServerOptions options = {}) {
+        serve(std::move(options));
+        far_ = server_->beside(loop_, [](const HttpRequest&, HttpResponder to, std::string_view) {
+            to.respond({200, "", "(far)", {}, false, {}});
+        });
+        server_->pass_on([this](const HttpRequest& request) {
+            return request.path == "/far" ? far_.get() : nullptr;
+        });
+        far_->pass_on([this](const HttpRequest& request) {
+            return request.path == "/far" ? nullptr : server_.get();
+        });
+    }
+
+    std::unique_ptr<HttpServer> far_;
+};
+
+TEST_F(HttpServersTest, AConnectionMovesWhenItsAnswersAreSent) {
+    serve_both();
+    const std::string pair =
+        "GET /big HTTP/1.1\r\nHost: x\r\n\r\nGET /far HTTP/1.1\r\nHost: x\r\n\r\n";
+    send(pair + pair + pair + "HEAD /far HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+    ASSERT_TRUE(closed());
+    EXPECT_EQ(count(client_.received, "bHTTP/1.1 200"), 3U);
+    EXPECT_EQ(count(client_.received, "(far)HTTP/1.1 200"), 3U);
+    EXPECT_TRUE(client_.received.ends_with("\r\n\r\n"));
+    EXPECT_GT(client_.received.size(), 3U << 20);
+    EXPECT_EQ(server_->connections(), 0U);
+}
+
+TEST_F(HttpServersTest, ShareTheirLimits) {
+    HttpServerOptions options;
+    options.connections_max = 1;
+    options.requests_bytes_max = 100;
+    serve_both(options);
+    for (std::size_t i = 1; i <= 5; ++i) {
+        send(
+            "GET /far HTTP/1.1\r\nHost: x\r\n\r\nGET /near HTTP/1.1\r\nHost: x\r\n\r\n"
+            "GET /far HTTP/1.1\r\nHost: x\r\n\r\n");
+        ASSERT_TRUE(wait("(far)", 2 * i));
+    }
+    Recorder second;
+    second.stream = connect(second);
+    ASSERT_TRUE(run_until(loop_, [&] { return second.ends > 0; }));
+    EXPECT_EQ(count(second.received, "HTTP/1.1 503 "), 1U);
+}
+
+TEST_F(HttpServersTest, TlsMovesAlongAndEndsIfItWasReplacedMeanwhile) {
+    HttpServerOptions options;
+    options.tls = TestCerts::get().server();
+    serve_both(options);
+    Recorder client;
+    client.stream = TcpStream::connect(
+        loop_, {"127.0.0.1", server_->port(), TestCerts::get().client(), "localhost"}, client);
+    client.stream->write(
+        "GET /far HTTP/1.1\r\nHost: x\r\n\r\nGET /near HTTP/1.1\r\nHost: x\r\n\r\n");
+    ASSERT_TRUE(run_until(loop_, [&] { return count(client.received, "GET /near") == 1; }));
+    far_->set_tls(TestCerts::get().server());
+    client.stream->write("GET /far HTTP/1.1\r\nHost: x\r\n\r\n");
+    ASSERT_TRUE(run_until(loop_, [&] { return client.ends > 0; }));
+    EXPECT_EQ(count(client.received, "(far)"), 2U);
+}
+
 // On a connection that is there: the handshake would refuse it.
 TEST_F(HttpServerTest, ACertificateThatHasEndedIsRefused) {
     HttpServerOptions options;

@@ -127,7 +127,7 @@ protected:
             answer = Json::parse(response.body);
             answer["status"] = response.status;
         });
-        devices_.handle(request, std::move(responder));
+        routes_.handle({loop_, request, std::move(responder)});
         set_.work(records_);
         return answer;
     }
@@ -141,14 +141,18 @@ protected:
     registry::Directory directory_;
     bool offload_is_full_ = false;
     int offloaded_ = 0;
-    DevicesApi devices_{directory_, records_, [this](bool, io::Task work, io::Task done) {
+    io::Loop loop_;
+    Routes routes_;
+    DevicesApi devices_{directory_, records_,
+                        [this](bool, io::Task work, io::Task done) {
                             if (!offload_is_full_) {
                                 ++offloaded_;
                                 work();
                                 done();
                             }
                             return !offload_is_full_;
-                        }};
+                        },
+                        routes_};
 };
 
 bool has_password(const auth::Device& device, const Json& password) {

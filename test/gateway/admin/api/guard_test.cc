@@ -30,10 +30,8 @@ protected:
         responder.filter([&](const io::HttpResponse& response, const io::HttpResponder&) {
             status = response.status;
         });
-        guard.admit(std::move(request), std::move(responder), peer,
-                    [&](const io::HttpRequest&, io::HttpResponder to, const access::Principal&) {
-                        to.respond({});
-                    });
+        guard.admit({loop_, std::move(request), std::move(responder), std::string(peer)}, kReader,
+                    [](Call& call) { call.responder.respond({}); });
         foreign_ += guard.refused().foreign;
         return status;
     }

@@ -1,5 +1,5 @@
 // What apps send and consume by HTTP while the core has no room for more: they wait, as devices do.
-#include "gateway/admin/api/messages_api.h"
+#include "gateway/clients/apps/messages_api.h"
 
 #include <memory>
 #include <string>
@@ -11,8 +11,9 @@
 
 #include "core/io/http_connection.h"
 #include "core/message/command.h"
-#include "gateway/admin/api/json_body.h"
-#include "gateway/admin/api/queues_api.h"
+#include "gateway/admin/api/guard.h"
+#include "gateway/clients/apps/queues_api.h"
+#include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
 namespace messages_test {
@@ -60,6 +61,7 @@ private:
 struct IdleServer final : io::HttpHost {
     explicit IdleServer(io::Loop& loop) : wheel(loop, {}, [](std::uint64_t) {}) {}
     void handle(io::HttpRequest, io::HttpResponder, std::string_view) override {}
+    bool passes_on(const io::HttpRequest&, std::uint32_t) override { return false; }
     void retire(std::uint32_t) override {}
     [[nodiscard]] const io::HttpServerOptions& options() const override { return defaults; }
     [[nodiscard]] io::LoopTimers& timers() override { return wheel; }
@@ -73,7 +75,7 @@ struct IdleServer final : io::HttpHost {
 // By a queue, or else by a publish.
 class MessagesTest : public testing::TestWithParam<bool> {
 protected:
-    MessagesTest() { messages.attach(&set, &marking); }
+    MessagesTest() { add_queue_routes(queues_api, routes); }
 
     void ask(const std::string& path, const std::string& body) {
         io::HttpRequest request;
@@ -88,12 +90,7 @@ protected:
             of->connection = nullptr;
             answers.push_back(response.status);
         });
-        if (path == "/v1/publish") {
-            messages.publish(request, std::move(responder),
-                             {"local", access::Role::kAdmin, {}, {}});
-        } else {
-            queues_api.handle(request, std::move(responder), "127.0.0.1:9");
-        }
+        routes.serve(guard, {loop, request, std::move(responder), "127.0.0.1:9"});
         exchange->client_gone = leaves_at_once;
         if (leaves_at_once && exchange->on_gone) {
             std::exchange(exchange->on_gone, nullptr)();
@@ -131,11 +128,12 @@ protected:
     bool leaves_at_once = false;
     TestSet set;
     Marking marking{loop, nullptr};
-    MessagesApi messages;
+    Routes routes;
+    MessagesApi messages{set, marking, routes};
     registry::Directory directory;
     Guard guard{loop, {}, directory, nullptr};
     queues::Client client{set, [] { return MonoMs{1}; }};
-    QueuesApi queues_api{client, set, guard, nullptr, marking};
+    QueuesApi queues_api{loop, client, set, guard, nullptr, marking};
     std::shared_ptr<io::HttpExchange> exchange;  // of the last request
 };
 

@@ -1,0 +1,74 @@
+#include "gateway/clients/access/permit.h"
+
+#include <algorithm>
+#include <array>
+
+#include "core/message/topic.h"
+
+namespace causeway::access {
+namespace {
+
+bool names(const std::vector<std::string>& patterns, std::string_view queue) {
+    return std::any_of(patterns.begin(), patterns.end(), [queue](std::string_view pattern) {
+        return pattern.ends_with('*') ? queue.starts_with(pattern.substr(0, pattern.size() - 1))
+                                      : pattern == queue;
+    });
+}
+
+// Whether the token's areas leave room for it. Reading is in no area.
+bool in_areas(const Principal& who, const RequestNeed& need) {
+    return who.areas.empty() || (need.area && std::find(who.areas.begin(), who.areas.end(),
+                                                        *need.area) != who.areas.end());
+}
+
+}  // namespace
+
+Principal principal_of(const Token& token) {
+    return {"token:" + token.id, token.role,  token.queues,
+            token.topics,        token.areas, token.subscribe};
+}
+
+std::string_view name(Need need) {
+    constexpr std::array<std::string_view, 7> kNames = {"none", "known",   "queue", "publish",
+                                                        "read", "operate", "admin"};
+    return kNames.at(static_cast<std::size_t>(need));
+}
+
+bool may(const Principal& who, const RequestNeed& need) {
+    switch (need.need) {
+        case Need::kNothing:
+        case Need::kKnown:
+            return true;
+        case Need::kRead:
+            return who.role != Role::kApp;
+        case Need::kQueue:
+            return who.role == Role::kApp ? names(who.queues, need.queue)
+                                          : who.role >= Role::kOperator && in_areas(who, need);
+        case Need::kPublish:
+            return who.role == Role::kApp ? !who.topics.empty()
+                                          : who.role >= Role::kOperator && in_areas(who, need);
+        case Need::kOperate:
+            return who.role >= Role::kOperator && in_areas(who, need);
+        case Need::kAdmin:
+            return who.role == Role::kAdmin && in_areas(who, need);
+    }
+    return false;
+}
+
+bool may_see_rule_files(const Principal& who) {
+    return may(who, {Need::kOperate, {}, Area::kRules});
+}
+
+bool may_see_payloads(const Principal& who) {
+    return may(who, {Need::kOperate, {}, Area::kPublish});
+}
+
+bool may_publish(const Principal& who, std::string_view topic) {
+    return who.role >= Role::kOperator ||
+           (who.role == Role::kApp &&
+            std::any_of(who.topics.begin(), who.topics.end(), [topic](const std::string& filter) {
+                return topic_matches(filter, topic);
+            }));
+}
+
+}  // namespace causeway::access

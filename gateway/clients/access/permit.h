@@ -1,0 +1,63 @@
+// Who may have what a route of the HTTP API needs:
+//
+//                                      read-only  app        operator  admin
+//   read: status, lists, metrics       yes        –          yes       yes
+//   queue messages                     –          its queues yes       yes
+//   publish                            –          its topics yes       yes
+//   subscribe                          –          its list   yes       yes
+//   rules, products, devices, bans     –          –          yes       yes
+//   clients, traces, retained, sinks   –          –          yes       yes
+//   cluster, tokens                    –          –          –         yes
+//   audit log                          yes        –          yes       yes
+//
+// A token of an operator or admin that names areas changes nothing outside them. Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "gateway/clients/access/token.h"
+
+namespace causeway::access {
+
+// Who asks.
+struct Principal {
+    // As the audit log has it: "token:ID", "cert:NAME", "local" (the start's own token) or
+    // "loopback".
+    std::string id;
+    Role role = Role::kReadOnly;
+    std::vector<std::string> queues;
+    std::vector<std::string> topics;
+    std::vector<Area> areas{};  // none: whatever the role may
+    std::vector<std::string> subscribe{};
+};
+[[nodiscard]] Principal principal_of(const Token& token);
+
+enum class Need : std::uint8_t {
+    kNothing,  // health, and the console's page
+    kKnown,
+    kQueue,    // messages of Request::queue
+    kPublish,  // which topic is seen in the body: may_publish()
+    kRead,
+    kOperate,
+    kAdmin,
+};
+[[nodiscard]] std::string_view name(Need need);
+
+struct RequestNeed {
+    Need need = Need::kAdmin;
+    std::string_view queue;      // of the path
+    std::optional<Area> area{};  // none: only for who is not held to any
+};
+
+[[nodiscard]] bool may(const Principal& who, const RequestNeed& need);
+// Rule files may hold secrets that stand in them as text: only who may write them reads them.
+[[nodiscard]] bool may_see_rule_files(const Principal& who);
+// Those of any topic: retained, in an inbox, or in a rule's failure.
+[[nodiscard]] bool may_see_payloads(const Principal& who);
+[[nodiscard]] bool may_publish(const Principal& who, std::string_view topic);
+
+}  // namespace causeway::access

@@ -1,0 +1,156 @@
+// What apps publish by HTTP.
+#include "gateway/clients/apps/messages_api.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/message/body.h"
+#include "core/message/command.h"
+#include "core/message/output.h"
+#include "core/message/own_topic.h"
+#include "core/message/topic.h"
+#include "gateway/clients/apps/marking.h"
+#include "gateway/clients/apps/publish_options.h"
+#include "gateway/clients/http/json_body.h"
+
+namespace causeway::api {
+namespace {
+
+io::HttpResponse refusal_of(ResultCode code) {
+    switch (code) {
+        case ResultCode::kQuotaExceeded:
+            return error(507, "quota exceeded: the queue or the disk is full");
+        default:
+            return error(503, "the core did not take the request: try again");
+    }
+}
+
+}  // namespace
+
+MessagesApi::MessagesApi(Submitter& submitter, Marking& marking, Routes& routes)
+    : submitter_(submitter), marking_(marking) {
+    routes.add(
+        "api.md",
+        {{"POST /v1/publish",
+          {access::Need::kPublish, Area::kPublish},
+          by(this, &MessagesApi::publish),
+          "Publish a message",
+          "{subscribers!:bool}",
+          "{topic! payload! encoding:utf8|base64 retain:bool qos:0..2 expiry_s:1..4294967295 "
+          "payload_is_utf8:bool content_type response_topic correlation_data "
+          "user_properties:[[text]]}"}},
+        &ApiLatencies::publish);
+}
+
+// A message of nobody's session: logged at any QoS, through the rules, answered when it is applied.
+void MessagesApi::publish(Call& call) {
+    io::HttpResponder& responder = call.responder;
+    const auto body = parse_body(call);
+    if (!body) {
+        responder.respond(body.error());
+        return;
+    }
+    const auto options = publish_options_of(*body);
+    if (!options) {
+        responder.respond(error(400, options.error().message));
+        return;
+    }
+    const auto payload = payload_of(*body);
+    const Json topic = body->value("topic", Json());
+    const Json retain = body->value("retain", Json(false));
+    const std::string name = topic.is_string() ? topic.get<std::string>() : "";
+    if (!payload || !retain.is_boolean() || !valid_topic_name(name) || is_own_topic(name)) {
+        responder.respond(error(400,
+                                "topic must be a topic's name and none of the hub's own ($SYS, "
+                                "$share, $queue, $events), payload a string (with encoding utf8 "
+                                "or base64), retain a boolean"));
+        return;
+    }
+    const bool permitted = access::may_publish(call.who, name);
+    const std::string message =
+        marking_.body_of(call.request, name, options->properties, *payload, permitted);
+    const std::optional<trace::Mark> mark = trace::mark_in(message);
+    if (!permitted) {
+        marking_.answered(mark, "HTTP 403", trace::Outcome::kFailed);
+        responder.respond(error(403, "the token's topics do not allow this one"));
+        return;
+    }
+    const GroupId set = submitter_.home(name);
+    if (!submitter_.available(set)) {
+        marking_.answered(mark, "HTTP 503: the set has no leader", trace::Outcome::kFailed);
+        io::HttpResponse busy = error(503, "the set has no leader: try again");
+        busy.headers.emplace_back("Retry-After", "1");
+        responder.respond(std::move(busy));
+        return;
+    }
+    Publish command;
+    command.topic = name;
+    command.body = message;
+    command.qos = options->qos;
+    command.expiry_s = options->expiry_s;
+    command.retain = retain.get<bool>();
+    std::string bytes;
+    encode(CommandHeader{}, command, bytes);
+    const std::uint64_t ask = next_ask_++;
+    pending_.emplace(ask, std::move(responder));
+    if (mark) {
+        traced_.emplace(ask, *mark);
+    }
+    const bool first = std::none_of(held_.begin(), held_.end(),
+                                    [set](const Held& held) { return held.set == set; });
+    if (first && submitter_.has_room(set)) {
+        submitter_.submit_to(set, bytes, CommandTag{kSlot, 1, ask});
+    } else {
+        held_.push_back(Held{set, std::move(bytes), ask});
+        pending_.at(ask).on_gone([this, ask] { give_up(ask); });
+    }
+}
+
+// Out of the table first: the answer lets the connection's next request in, which is added to it.
+void MessagesApi::conclude(std::uint64_t ask, io::HttpResponse response, trace::Outcome outcome) {
+    if (const auto traced = traced_.extract(ask)) {
+        marking_.answered(traced.mapped(), "HTTP " + std::to_string(response.status), outcome);
+    }
+    if (auto over = pending_.extract(ask)) {
+        over.mapped().respond(std::move(response));
+    }
+}
+
+// Who gave up may send it again.
+void MessagesApi::give_up(std::uint64_t ask) {
+    const auto found = std::find_if(held_.begin(), held_.end(),
+                                    [ask](const Held& held) { return held.ask == ask; });
+    if (found != held_.end()) {
+        held_.erase(found);
+        on_result_lost(CommandTag{kSlot, 1, ask}, false);
+    }
+}
+
+void MessagesApi::on_room() {
+    for (Held& held : std::exchange(held_, {})) {
+        const CommandTag tag{kSlot, 1, held.ask};
+        if (!submitter_.available(held.set)) {
+            on_result_lost(tag, false);
+        } else if (submitter_.has_room(held.set)) {
+            submitter_.submit_to(held.set, held.command, tag);
+        } else {
+            held_.push_back(std::move(held));
+        }
+    }
+}
+
+void MessagesApi::on_result(const CommandTag& tag, ResultCode code) {
+    const bool taken = code == ResultCode::kOk || code == ResultCode::kNoSubscribers;
+    conclude(tag.token,
+             taken ? ok(Json{{"subscribers", code == ResultCode::kOk}}) : refusal_of(code),
+             taken ? trace::Outcome::kOk : trace::Outcome::kFailed);
+}
+
+void MessagesApi::on_result_lost(const CommandTag& tag, bool sent) {
+    conclude(tag.token,
+             error(503, sent ? "the outcome is not known: the core was lost"
+                             : "nothing was done: the set has no leader; try again"),
+             sent ? trace::Outcome::kSkipped : trace::Outcome::kFailed);
+}
+
+}  // namespace causeway::api

@@ -1,0 +1,30 @@
+// The OpenAPI 3.1 file of a table of routes, and the shapes that its rows are written in. Pure.
+//
+//   text bool int number any
+//   1..100            a whole number in these limits
+//   a|b               one of these words
+//   [shape]           a list
+//   {a b!:int ...}    an object with a text, a required number, and perhaps other keys
+//   Name              what Routes::define() was given
+//   text/plain        a body of this media type
+//
+// A query is written like the inside of an object. An answer may always have more keys.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace causeway::api {
+
+class Routes;
+
+// Of the members of an object, from behind its brace.
+[[nodiscard]] std::vector<std::string_view> keys_of(std::string_view members);
+[[nodiscard]] bool is_media_type(std::string_view shape);
+
+// `registration` is the table of that listener, or null.
+[[nodiscard]] std::string openapi_text(const Routes& routes, const Routes* registration,
+                                       std::string_view version);
+
+}  // namespace causeway::api

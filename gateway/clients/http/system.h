@@ -1,0 +1,14 @@
+// The system's clock and chance, for those who answer requests. Any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+namespace causeway::api {
+
+// Ends the process if the system has no generator.
+[[nodiscard]] std::string random_bytes(std::size_t count);
+[[nodiscard]] std::uint64_t now_s();
+
+}  // namespace causeway::api
