@@ -45,7 +45,6 @@
 #include "gateway/program/serve/kept_files.h"
 #include "gateway/program/serve/link_tls.h"
 #include "gateway/program/serve/listeners_tls.h"
-#include "gateway/program/serve/missing_rights.h"
 #include "gateway/program/serve/own_rules.h"
 #include "gateway/program/serve/probes.h"
 #include "gateway/program/serve/program.h"
@@ -578,19 +577,7 @@ int serve(const Config& config, const ConfigOptions& options) {
     if (auto opened = hub.open(); !opened) {
         end_log();
         std::string line = opened.error().message;
-        int status = hub.exit_status();
-        if (const std::string remedy = remedy_for_shortage(line); !remedy.empty()) {
-            status = kExitNotNow;
-            line += "; " + remedy;
-        } else if (const std::string rights = missing_rights(config);
-                   status != kExitConfiguration && !rights.empty()) {
-            status = kExitConfiguration;
-            line += "; " + rights;
-        } else if (line.ends_with("address already in use")) {
-            line +=
-                "; stop the program that has the port (`ss -ltnp` names it), or choose another "
-                "port in the configuration";
-        }
+        const int status = add_remedy(config, hub.exit_status(), line);
         print_refusal(config.log_format, "causeway: cannot start: " + line);
         // The node's threads may run; nothing was promised to anyone yet.
         std::_Exit(status);

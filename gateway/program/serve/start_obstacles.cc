@@ -26,6 +26,7 @@
 #include "core/io/text_file.h"
 #include "core/wal/disk.h"
 #include "gateway/program/config/bindings.h"
+#include "gateway/program/serve/disk_trouble.h"
 #include "gateway/program/serve/missing_rights.h"
 #include "gateway/program/serve/program.h"
 
@@ -212,6 +213,22 @@ void look_at_binding(Binding& binding, const std::string& data_dir, std::vector<
 }
 
 }  // namespace
+
+int add_remedy(const Config& config, int status, std::string& line) {
+    if (const std::string remedy = remedy_for_shortage(line); !remedy.empty()) {
+        status = kExitNotNow;
+        line += "; " + remedy;
+    } else if (const std::string rights = missing_rights(config);
+               status != kExitConfiguration && !rights.empty()) {
+        status = kExitConfiguration;
+        line += "; " + rights;
+    } else if (line.ends_with("address already in use")) {
+        line +=
+            "; stop the program that has the port (`ss -ltnp` names it), or choose another "
+            "port in the configuration";
+    }
+    return status;
+}
 
 std::uint32_t sets_to_open(const node::NodeOptions& options) {
     if (options.sets != 0) {

@@ -18,6 +18,9 @@ struct Obstacle {
 // The log, the store and the audit log are not read.
 [[nodiscard]] std::vector<Obstacle> start_obstacles(const Config& config);
 
+// Effect: the line of a start that has failed gets its remedy. Returns the exit status for that.
+int add_remedy(const Config& config, int status, std::string& line);
+
 // `cluster.sets`. Where that is 0: as many as the data has, or for new data as fit this machine.
 [[nodiscard]] std::uint32_t sets_to_open(const node::NodeOptions& options);
 

@@ -57,8 +57,9 @@ protected:
         options.data_dir = directory_.path();
         options.log.segment_bytes = 4U << 20;
         options.disk_reserve_bytes = 0;
-        auto node =
-            Node::open(options, clock, [this]() -> Router& { return router_; }, [](const std::string& line) { FAIL() << line; });
+        auto node = Node::open(
+            options, clock, [this]() -> Router& { return router_; },
+            [](const std::string& line) { FAIL() << line; });
         ASSERT_TRUE(node.has_value()) << node.error().message;
         node_ = std::move(*node);
         link_ = node_->link(loop_, *this);

@@ -165,10 +165,12 @@ protected:
             const std::lock_guard lock(notes_mutex_);
             notes_.push_back(line);
         };
-        auto opened = Node::open(std::move(options), clock_, [this]() -> Router& { return rules_; }, [](const std::string& line) {
-            ADD_FAILURE() << line;
-            std::abort();
-        });
+        auto opened = Node::open(
+            std::move(options), clock_, [this]() -> Router& { return rules_; },
+            [](const std::string& line) {
+                ADD_FAILURE() << line;
+                std::abort();
+            });
         ASSERT_TRUE(opened) << opened.error().message;
         node_ = std::move(*opened);
         link = node_->link(loop, *this);
