@@ -65,10 +65,15 @@ TEST(Links, APeerThatIsNotMeantToBeDialedIsDialedWhileItStays) {
     nodes.b.links->set_peers({});
     EXPECT_TRUE(run_until(nodes.loop, [&] { return !nodes.a.peer().open; }));
     nodes.b.links->set_peers({undialed(nodes.a)});
-    const auto accepted = nodes.b.accepted().accepted;
-    const MonoMs end = nodes.loop.now_ms() + 10 * nodes.a.options.backoff_max_ms;
-    run_until(nodes.loop, [&] { return nodes.loop.now_ms() >= end; });
-    EXPECT_EQ(nodes.b.accepted().accepted, accepted);
+    ASSERT_TRUE(run_until(nodes.loop, [&] { return !nodes.a.peer().up; }));
+    const auto accepted_later = [&] {
+        const MonoMs end = nodes.loop.now_ms() + 10 * nodes.a.options.backoff_max_ms;
+        run_until(nodes.loop, [&] { return nodes.loop.now_ms() >= end; });
+        return nodes.b.accepted().accepted;
+    };
+    // It may have dialed again between the ends of the two connections.
+    const auto accepted = accepted_later();
+    EXPECT_EQ(accepted_later(), accepted);
 }
 
 TEST(Links, FramesArriveInOrderBothWays) {

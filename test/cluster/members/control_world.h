@@ -106,10 +106,11 @@ private:
 class NoRules final : public Router {
 public:
     bool reading = true;
+    bool asked = false;  // for every message, though none fires
 
     [[nodiscard]] bool reads_messages() const override { return reading; }
-    [[nodiscard]] bool interested(std::string_view) const override { return false; }
-    std::uint64_t route(const Publish&, SetMs, std::string&) override { return 0; }
+    [[nodiscard]] bool interested(std::string_view) const override { return asked; }
+    std::uint64_t route(const Publish&, SetMs, std::string&) override { return 1; }
 };
 
 // A Core with one lane on the same thread. What the lane has for Core waits until take_mail().

@@ -321,7 +321,8 @@ TEST_F(CoreTest, OnALowDiskEachMessageOfARunIsRefusedByItself) {
 // However many items wait for the rules: what a gateway asks for because of the entry that made
 // them comes behind them.
 TEST_F(CoreTest, WhatFollowsFromAnEntryComesBehindWhatItLeftForTheRules) {
-    constexpr std::uint64_t kDevices = 9'000;  // more than a turn takes
+    constexpr std::uint64_t kDevices = 1'000;  // one entry, and more than a turn evaluates
+    rules.asked = true;
     lead_the_set();
     ping(2, 0);
     run(2 * kSecondMs);

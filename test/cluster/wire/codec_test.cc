@@ -98,7 +98,11 @@ TEST(Codec, EveryCutIsRefused) {
     Frames frames(kSeed);
     for (std::size_t kind = 0; kind < std::variant_size_v<Frame>; ++kind) {
         for (int i = 0; i < 8; ++i) {
-            const Encoded whole = encoded(frames.make(kind));
+            Frame frame = frames.make(kind);
+            if (auto* news = std::get_if<StreamNews>(&frame)) {
+                news->outputs.level = 0;  // a frame is whole without its trailing field
+            }
+            const Encoded whole = encoded(frame);
             for (std::size_t size = 0; size < whole.body.size(); ++size) {
                 const SharedBytes cut = SharedBytes::copy(whole.body.view().substr(0, size));
                 ASSERT_FALSE(decode(whole.type, cut))

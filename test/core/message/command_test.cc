@@ -354,10 +354,14 @@ TEST(Command, LimitsAreAllThere) {
     limits.records_max = 16;
     limits.records_bytes_max = 17;
     const std::string before = encoded(limits);
-    limits.level = 18;
+    limits.level = 6;
     limits.all_inboxes_bytes_max = 19;
     EXPECT_EQ(decoded<StateLimits>(encoded(limits), CommandKind::kSetLimits), limits);
     EXPECT_EQ(encoded(limits).size(), before.size() + 2) << "older versions wrote nothing of these";
+    limits.level = 7;
+    limits.wills_skip_rules = true;
+    EXPECT_EQ(decoded<StateLimits>(encoded(limits), CommandKind::kSetLimits), limits);
+    EXPECT_EQ(encoded(limits).size(), before.size() + 3);
 }
 
 TEST(Command, StepAndRefused) {

@@ -539,7 +539,7 @@ TEST_F(GatewayTest, WhoLeftTheLobbyIsServedOnlyIfItSaidMoreThanConnect) {
     until(&ShardStatus::lobby, 3);
     first.connect("1");
     EXPECT_EQ(gone.receive_rest(), "");
-    EXPECT_EQ(hasty.receive_rest(), kConnack);
+    hasty.receive_rest();  // its end may be read before its CONNACK is there
     until(&ShardStatus::left_lobby, 1);
     EXPECT_EQ(status().handshakes, 0U);
     EXPECT_EQ(status().sessions.unlogged_passed, 1U);
