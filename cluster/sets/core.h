@@ -172,11 +172,11 @@ void Core::ask(std::size_t index, Question question, Take take) {
 
 template <typename Question, typename Take>
 void Core::ask_lanes(const Question& question, Take take) {
-    using Answer = std::invoke_result_t<const Question&, Lane&>;
-    const auto all = std::make_shared<std::pair<std::vector<Answer>, Take>>(std::vector<Answer>(),
-                                                                            std::move(take));
+    using Told = std::invoke_result_t<const Question&, Lane&>;
+    const auto all =
+        std::make_shared<std::pair<std::vector<Told>, Take>>(std::vector<Told>(), std::move(take));
     for (std::size_t lane = 0; lane < options_.lanes; ++lane) {
-        ask(lane, question, [all, lanes = options_.lanes](Answer answer) {
+        ask(lane, question, [all, lanes = options_.lanes](Told answer) {
             all->first.push_back(std::move(answer));
             if (all->first.size() == lanes) {
                 all->second(std::move(all->first));

@@ -80,6 +80,19 @@ def rules(found: Json) -> dict[str, Row]:
             for way, label in ways.items()}
 
 
+def threads(found: Json) -> dict[str, Row]:
+    loads = {"rule": "a publish that a rule puts into a queue", "http": "a message that apps pass through a queue"}
+    rows = {}
+    for load, label in loads.items():
+        rows[f"{load}-cpu"] = alone(f"{label}: µs of processor time", found[load]["cpu_us"])
+        rows[load] = alone("percent of that in the busiest thread", 100 * found[load]["busiest_share"])
+    return rows
+
+
+def idle(found: Json) -> dict[str, Row]:
+    return {"cores": sides("cores that all nodes use together", found["rounds"], "cores")}
+
+
 def queues(found: Json) -> dict[str, Row]:
     return {"one": sides("one node: messages a second", found["nodes_1"], "per_s"),
             "three": sides("three nodes: messages a second", found["nodes_3"], "per_s")}
@@ -97,6 +110,8 @@ def overload(found: Json) -> dict[str, Row]:
 
 def storm(found: Json) -> dict[str, Row]:
     return {"back": alone("seconds until the last is back", *(one["back_s"]["max"] for one in found["rounds"])),
+            "p99": alone("ms that the others wait for a PUBACK, 99th percentile",
+                         *(one["puback_ms"]["storm"]["p99"] for one in found["rounds"])),
             "others": alone("longest wait of the others for a PUBACK, ms",
                             *(one["puback_ms"]["storm"]["max"] for one in found["rounds"]))}
 
@@ -145,6 +160,10 @@ MEASUREMENTS = {
         "Memory of a session over TLS",
         "The sessions are the same, under TLS 1.3 and without a client certificate.",
         "memory --tls --connections 9000 --settle 2 --rounds 2", memory, "mosquitto"),
+    "memory-certificate": Measurement(
+        "Memory of a session with a client certificate",
+        "The sessions are the same, under TLS 1.3 and with an ECDSA P-256 certificate of the client.",
+        "memory --client-certificate ec --connections 9000 --settle 2 --rounds 2", memory),
     "handshake": Measurement(
         "A TLS handshake",
         "This is what TLS 1.3 adds to a connection, with an ECDSA P-256 certificate of the server and none of the "
@@ -174,6 +193,11 @@ MEASUREMENTS = {
         "same round ([method](throughput.md#rules)).",
         "rules --program build/release/causeway --ways silent,queue,previous --rounds 5 --duration 0.6 --warmup 0.2",
         rules),
+    "threads": Measurement(
+        "The busiest thread",
+        "One node has 8 gateway loops, 8 sets and 8 lanes ([method](throughput.md#threads)). The command is run three "
+        "times.",
+        "threads --loops 8 --sets 8 --lanes 8 --duration 3", threads, runs=3),
     "queues": Measurement(
         "Queues",
         "32 producers and 32 consumers send, receive and acknowledge messages of 1 KiB through one queue, in batches "
@@ -202,6 +226,10 @@ MEASUREMENTS = {
         "Three nodes hold 100,000 devices, 10,000 persistent sessions and at least 100,000 queued messages, and take "
         "5,000 messages a second meanwhile ([method](cluster.md#backup-and-restore)).",
         "backup --devices 100000 --sessions 10000 --items 100000 --between 0.5 --into 1", backup),
+    "idle": Measurement(
+        "An idle cluster",
+        "Three nodes hold four sets, and 52 are only gateways ([method](cluster.md#an-idle-cluster)).",
+        "idle --gateways 52 --rounds 2 --duration 10", idle),
     "keys": Measurement(
         "Keys of a rule with memory",
         "`held_for` keeps a timer for each of 100,000 topics ([method](throughput.md#rules)).",
