@@ -23,7 +23,7 @@ std::string kept_bytes(std::string_view command) {
 void Unanswered::add(std::string command, const CommandTag& tag) {
     const auto behind = static_cast<std::uint32_t>(waiting_.size());
     if (static_cast<CommandKind>(command.front()) == CommandKind::kRun) {
-        ByteReader fields(std::string_view(command).substr(1));
+        ByteReader fields(std::string_view{command}.substr(1));
         PublishRun run;
         CW_CHECK(decode(fields, run));
         ByteReader messages(run.messages);

@@ -149,7 +149,7 @@ void RuleWatch::Parts::add_routes(api::Routes& routes) {
         {"POST /v1/sinks/{id}/retry", kEdit, by(this, &Parts::retry_sink), "Retry a sink", "{id!}"},
     });
     // clang-format on
-}
+}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it misses the end of the list of rows
 
 RuleWatch::RuleWatch(io::Loop& loop, router::RulesRouter& router,
                      std::function<void(const std::string&)> warn)

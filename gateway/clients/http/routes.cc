@@ -29,7 +29,7 @@ Segments segments_of(std::string_view path) {
 // SDKs of SQS choose their paths themselves.
 Segments segments_of(const io::HttpRequest& request) {
     const bool sqs = sqs::is_for_sqs(request.method, request.path, request.query);
-    return segments_of(sqs ? sqs::kPath : std::string_view(request.path));
+    return segments_of(sqs ? sqs::kPath : std::string_view{request.path});
 }
 
 bool is_variable(std::string_view segment) { return segment.starts_with('{'); }
