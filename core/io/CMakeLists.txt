@@ -10,4 +10,4 @@ causeway_library(core_io
           timer.h timer_wheel.h tls.h
           tls_hand_over.h tls_peer.h tls_psk.h tls_record_limit.h websocket.h process.h processors.h thread_name.h
   DEPS core_base core_tlsrecord absl::any_invocable absl::function_ref
-  PRIVATE_DEPS PkgConfig::uv OpenSSL::SSL OpenSSL::Crypto wslay)
+  PRIVATE_DEPS absl::flat_hash_map PkgConfig::uv OpenSSL::SSL OpenSSL::Crypto wslay)

@@ -72,6 +72,7 @@ void run_hooks(LoopState& state) {
 
 void on_turn_end(uv_prepare_t* handle) {
     LoopState& state = state_of(handle->data);
+    tell_ends(state);
     run_hooks(state);
     flush_streams(state);
     resume_handshakes(state);

@@ -52,6 +52,10 @@ public:
 // starved machine such a turn takes seconds, and others must not think that the loop stands still.
 inline constexpr MonoMs kMailOverdueMs = 100;
 
+// Closing a socket costs ten times as much as noticing that its peer has gone. So when thousands go
+// at once, a turn tells only about so many owners, and the clients that stay are served between.
+inline constexpr unsigned kEndsPerTurn = 64;
+
 // Life cycle: made anywhere, run() on one thread, destroyed after run() returned and after all that
 // was made on it (streams, listeners, timers, signal watchers, mailboxes) was destroyed. Making the
 // first Loop makes the process ignore SIGPIPE.

@@ -12,6 +12,8 @@
 #include <string>
 #include <vector>
 
+#include <absl/container/flat_hash_map.h>
+
 #include "core/io/loop.h"
 #include "core/io/output_queue.h"
 
@@ -73,6 +75,13 @@ struct LoopState {
     std::uint64_t handshakes_us = 0;                // Spent in this turn.
     std::deque<TcpStream*> deferred;                // Handshakes that go on in a later turn.
 
+    // Accepted streams whose peers have gone, and whose owners are told in a later turn.
+    struct {
+        std::size_t left = kEndsPerTurn;  // In this turn.
+        std::deque<TcpStream*> line;      // May name streams that were closed meanwhile.
+        absl::flat_hash_map<TcpStream*, int> status;  // Of libuv, for each that still waits.
+    } ends;
+
     // One read buffer for all streams: libuv fills it and the owner's callback empties it before
     // the next read, so an idle connection holds no buffer.
     std::unique_ptr<char[]> read_buffer = std::make_unique_for_overwrite<char[]>(kReadBufferBytes);
@@ -94,6 +103,8 @@ void take_overdue_mail(LoopState& state);
 void flush_streams(LoopState& state);
 // Effect: lets as many deferred handshakes go on as a turn may have (tcp_stream.cc).
 void resume_handshakes(LoopState& state);
+// Effect: tells a turn's share of the ends that wait (tcp_stream.cc).
+void tell_ends(LoopState& state);
 // Effect: closes the ownerless streams at once (tcp_stream.cc).
 void close_lingering(LoopState& state);
 

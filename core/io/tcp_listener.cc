@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
@@ -92,7 +93,9 @@ struct TcpListener::Handle {
         }
     }
     void on_turn_end() {
-        accepts_left = accepts_per_turn;
+        // Newcomers must not outrun the ends that free their descriptors.
+        accepts_left =
+            state->ends.line.empty() ? accepts_per_turn : std::min(accepts_per_turn, kEndsPerTurn);
         if (held && !paused) {
             take();
         }

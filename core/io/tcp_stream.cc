@@ -290,6 +290,36 @@ void TcpStream::announce_open() {
 }
 
 void TcpStream::on_read_end(int status) {
+    auto& ends = state_->ends;
+    if (accepted_ && ends.left == 0) {
+        pause_reading();
+        read_ended_ = true;
+        ends.line.push_back(this);
+        ends.status.emplace(this, status);
+        return;
+    }
+    ends.left -= accepted_ ? 1 : 0;
+    tell_read_end(status);
+}
+
+void tell_ends(LoopState& state) {
+    auto& ends = state.ends;
+    // The share grows with the line, which long turns would otherwise leave waiting for minutes.
+    for (std::size_t share = kEndsPerTurn + ends.line.size() / 256;
+         share != 0 && !ends.line.empty(); --share) {
+        const auto next = ends.status.extract(ends.line.front());
+        ends.line.pop_front();
+        if (next) {
+            next.key()->tell_read_end(next.mapped());
+        }
+    }
+    ends.left = ends.line.empty() ? kEndsPerTurn : 0;
+    if (!ends.line.empty()) {
+        stay_awake(state);
+    }
+}
+
+void TcpStream::tell_read_end(int status) {
     if (status == UV_EOF) {
         end(StreamEnd::kPeerClosed, "end of stream");
     } else {
@@ -349,6 +379,7 @@ void TcpStream::close() {
     closing_ = true;
     owner_ = nullptr;
     stop_deferring();
+    state_->ends.status.erase(this);
     if (dirty_) {
         (late_ ? state_->late[dirty_index_ - state_->late_first] : state_->dirty[dirty_index_]) =
             nullptr;

@@ -174,6 +174,7 @@ private:
     friend class TcpListener;
     friend void flush_streams(LoopState& state);
     friend void resume_handshakes(LoopState& state);
+    friend void tell_ends(LoopState& state);
     friend void close_lingering(LoopState& state);
     struct WriteRequest;
     struct ConnectRequest;
@@ -192,6 +193,7 @@ private:
     void close();
     void on_read(std::string_view bytes);
     void on_read_end(int status);
+    void tell_read_end(int status);
     void on_ciphertext(std::string_view bytes);
     bool take_plaintext(std::string_view bytes);
     void after_tls(TlsStatus status);

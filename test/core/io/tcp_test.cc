@@ -420,6 +420,46 @@ TEST(TcpListener, SeveralLoopsShareOnePort) {
     EXPECT_GT(sides[1]->accepted.size(), 0U);
 }
 
+TEST(TcpStream, ManyEndsAreToldOverSeveralTurns) {
+    Loop loop;
+    constexpr std::size_t kClients = 600;
+    std::vector<std::unique_ptr<Recorder>> servers;
+    std::size_t ends = 0;
+    auto listener = TcpListener::listen(loop, {}, [&](StreamPtr stream) {
+        Recorder& server = *servers.emplace_back(std::make_unique<Recorder>());
+        server.on_gone = [&] { ++ends; };
+        server.stream = std::move(stream);
+        server.stream->start(server);
+    });
+    ASSERT_TRUE(listener);
+    std::vector<Recorder> clients(kClients);
+    for (Recorder& client : clients) {
+        client.stream =
+            TcpStream::connect(loop, {"127.0.0.1", (*listener)->port(), nullptr, {}}, client);
+    }
+    ASSERT_TRUE(run_until(loop, [&] { return servers.size() == kClients; }));
+    clients.clear();
+    std::size_t told = 0;
+    std::size_t dropped = 0;
+    EXPECT_TRUE(run_until(loop, [&] {
+        EXPECT_LT(ends - std::exchange(told, ends), 3 * kEndsPerTurn);
+        // An owner that drops its stream while the end waits hears nothing more.
+        const auto waits = std::ranges::find_if(servers, [](const auto& server) {
+            return server->stream && server->ends == 0 && !server->stream->reading();
+        });
+        if (waits != servers.end()) {
+            (*waits)->stream.reset();
+            ++dropped;
+        }
+        return ends + dropped == kClients;
+    }));
+    EXPECT_GT(dropped, 0U);
+    for (const auto& server : servers) {
+        EXPECT_EQ(server->ends, server->stream ? 1 : 0);
+        EXPECT_EQ(server->end, StreamEnd::kPeerClosed);
+    }
+}
+
 TEST(TcpListener, ManyConnectionsEcho) {
     Loop loop;
     constexpr int kClients = 300;
