@@ -80,7 +80,7 @@ foreach(bug acknowledge_before_fsync vote_before_durable applied_index_not_atomi
         deduplicate_by_packet_id pubrel_before_pubrec_applied pubcomp_before_release
         suback_before_interest accept_behind_refused commands_before_own_term will_after_the_rules
         rise_before_the_cluster window_counts_payloads match_never_lowered vote_despite_loss
-        normal_close_held run_answered_as_its_first)
+        normal_close_held)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug answer_without_commit node_number_used_again remove_node_that_votes

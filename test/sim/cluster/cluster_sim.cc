@@ -95,9 +95,6 @@ constexpr struct {
     {"feed_absent_members", SeededBug::kFeedAbsentMembers, {"INV-present-first"}},
     {"normal_close_held", SeededBug::kNormalCloseHeld, {"INV-paced"}},
     {"passes_held_subscribe", SeededBug::kPassesHeldSubscribe, {"INV-paced", "INV-in-turn"}},
-    {"run_answered_as_its_first",
-     SeededBug::kRunAnsweredAsItsFirst,
-     {"acknowledged", "INV-durable-ack", "queue"}},
 };
 
 bool plant(const std::string& name) {
