@@ -80,14 +80,15 @@ void add_queue_traffic(const QueuesApi& api, Routes& routes) {
     routes.define("Held", "{id!:int set!:int uid payload! encoding receipt ...}");
     routes.add("queue-api.md", {
         {"POST /v1/queues/{queue}/messages", kQueueSender, for_queue(api, op::send),
-         "Send messages", "{id:int set:int uid results:[{}]}",
-         "{payload encoding:utf8|base64 messages:[Message] ...}"},
+         "Send messages", "{id:int set:int uid duplicate:bool results:[{}]}",
+         "{payload encoding:utf8|base64 key delay_s:0..604800 tags:[text] deduplication_id "
+         "attributes:{...} messages:[Message] ...}"},
         {"POST /v1/queues/{queue}/receive", kQueueReceiver, for_queue(api, op::receive),
          "Receive messages", "{messages!:[Held]}",
          "{max:1..256 visibility_timeout_s:1..43200 wait_s:0..30 tags:[text] consumer}"},
         {"POST /v1/queues/{queue}/ack", kQueueReceiver, for_queue(api, op::acknowledge),
-         "Acknowledge messages", "{acknowledged!:int failed!:[text]}",
-         "{receipts!:[text] send:[Message]}"},
+         "Acknowledge messages", "{acknowledged!:int failed!:[text] errors:[{}] results:[{}]}",
+         "{receipts!:[text] send:[{queue! payload! ...}]}"},
         {"POST /v1/queues/{queue}/extend", kQueueReceiver, for_queue(api, op::extend),
          "Extend leases", "{extended!:int failed!:[text]}",
          "{receipts!:[text] visibility_timeout_s!:0..43200}"},
