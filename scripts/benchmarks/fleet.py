@@ -36,6 +36,7 @@ from rig.report import Json, milliseconds
 # These fit a limit of 20,000 open files for each process.
 PER_GATEWAY = 18_750
 PER_GATEWAY_MAX = 19_000
+SENDERS_MIN = 64
 AVAILABLE_SHARE_MIN = 0.03
 LEAVE_LIMIT_S = 600
 ATTACHED = "causeway_sessions_attached"
@@ -152,7 +153,9 @@ class Fleet:
         staying = [whole - part for whole, part in zip(shares_of(options.sessions, options),
                                                        shares_of(options.storm, options))]
         # The devices with the lowest numbers come first to the first gateway.
-        self.targets = min(options.commands, shares_of(options.sessions // options.steps, options)[0], staying[0])
+        # Each that is sent commands has a sender of its own there, which needs an open file too.
+        room = PER_GATEWAY_MAX + SENDERS_MIN - shares_of(options.sessions, options)[0]
+        self.targets = min(options.commands, room, staying[0], shares_of(options.sessions // options.steps, options)[0])
         for index, gateway in enumerate(self.gateways):
             tls = index >= for_tcp
             kind = Kind(self.generator, gateway.tls if tls else gateway.tcp, tls, options.keep_alive, options.wills,
