@@ -30,7 +30,8 @@ def python(hub, *words):
 
 
 def check(hub, *options):
-    token = hub.post("/v1/tokens", {"role": "admin"})[1]["token"]
+    made = hub.post("/v1/tokens", {"role": "admin"})[1]
+    token, os.environ["OWN_TOKEN"] = made["token"], str(made["id"])
     python(hub, "-m", "schemathesis.cli", "run", hub.api + "/v1/openapi.json", "--checks", CHECKS, "--no-color",
            "--exclude-path-regex", LEFT_OUT, "--generation-database", "none", "--suppress-health-check", "all",
            "--request-timeout", "60", "--header", "Authorization: Bearer " + token, *options)

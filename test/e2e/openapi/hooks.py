@@ -1,5 +1,6 @@
-"""What schemathesis loads: no request that it makes up has the hub wait, or call an address."""
+"""What schemathesis loads: no request that it makes up has the hub wait, call an address, or revoke its token."""
 import json
+import os
 
 import schemathesis
 
@@ -23,3 +24,6 @@ def disarm(value):
 @schemathesis.hook
 def before_call(context, case, kwargs):
     disarm(case.body)
+    # It takes ids from the answers that it has seen.
+    if case.path == "/v1/tokens/{id}" and str((case.path_parameters or {}).get("id")) == os.environ["OWN_TOKEN"]:
+        case.path_parameters["id"] = "0"
