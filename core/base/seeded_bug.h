@@ -77,8 +77,6 @@ enum class SeededBug : std::uint8_t {
     // In the pacing of storms, for the same simulation.
     kNormalCloseHeld,      // cluster/streams: the CLOSE of a DISCONNECT waits like a lost one.
     kPassesHeldSubscribe,  // cluster/streams: a publish passes a SUBSCRIBE that is held back.
-    // In runs of publishes, for the same simulation.
-    kRunAnsweredAsItsFirst,  // core/state: all messages of a run get the result of the first.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)
