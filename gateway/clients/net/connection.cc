@@ -327,7 +327,9 @@ transport::Decision::Kind Connection::admit_connect(const mqtt::Connect& connect
     // The client has left while its CONNECT waited, and has sent nothing behind it.
     if (waited && bytes == own_bytes && channel_.stream().unread_at_end() == std::size_t{0}) {
         note_end({.cause = Cause::kGaveUp, .client_id = session_.client_id_for(connect.client_id)});
-        return transport::Decision::Kind::kBusy;  // the end of its stream is read next
+        // Its CONNECT is not kept, and the end of its stream may be told many turns later.
+        channel_.step(transport::event::Over{});
+        return transport::Decision::Kind::kBusy;
     }
     auth::Presented presented;
     presented.client_id = connect.client_id;

@@ -36,12 +36,15 @@ public:
 
     [[nodiscard]] GroupId home(std::string_view) const override { return sets_[0]; }
     bool submit_to(GroupId, std::string_view, const CommandTag& tag) override {
+        holds ? held.push_back(tag) : answer(tag);
+        return true;
+    }
+    void answer(const CommandTag& tag) {
         loop_.post([this, tag] {
             std::string opened;
             encode(OpenAnswer{kEpoch, 0, false}, opened);
             events_.on_result(tag, ResultCode::kOk, opened);
         });
-        return true;
     }
     bool withdraw(std::string_view, const CommandTag&) override { return false; }
     [[nodiscard]] const std::vector<GroupId>& sets() const override { return sets_; }
@@ -58,6 +61,8 @@ public:
     void flush() override {}
 
     std::function<void(const Publish&)> on_unlogged;
+    bool holds = false;  // The test answers by itself.
+    std::vector<CommandTag> held;
 
 private:
     io::Loop& loop_;
@@ -227,6 +232,37 @@ TEST_F(SmallOutput, WhoReadsGetsAllOfARound) {
         ASSERT_EQ(subscriber->receive(bytes).size(), bytes);
     }
     EXPECT_EQ(read, kMessages);
+}
+
+class OneConnectAtATime : public Turns {
+protected:
+    OneConnectAtATime()
+        : Turns({.limits = {}, .admission = {.connects_in_flight_max = 1}, .auth = {}}) {}
+};
+
+// A timer or a new ban would look for the CONNECT of one that still counts as queued.
+TEST_F(OneConnectAtATime, WhoHasLeftIsOutOfTheQueueBeforeItsEndIsTold) {
+    constexpr std::size_t kLeaving = std::size_t{4} * io::kEndsPerTurn;
+    core_->holds = true;
+    std::vector<std::unique_ptr<Client>> clients;
+    while (clients.size() <= kLeaving) {
+        clients.push_back(std::make_unique<Client>(port_));
+        clients.back()->send(packet(0x10, text("MQTT") + "\4\2\0\x3C"s + text("c")));
+        while (core_->held.size() + shard_.status().connect_queue != clients.size()) {
+            turn();
+        }
+    }
+    clients.resize(1);
+    core_->holds = false;
+    core_->answer(core_->held.front());
+    while (shard_.status().connect_queue == kLeaving) {
+        turn();
+    }
+    EXPECT_GT(shard_.status().connections, 1U);
+    EXPECT_EQ(shard_.status().connect_queue, 0U);
+    while (shard_.status().connections != 1) {
+        turn();
+    }
 }
 
 TEST_F(Turns, WhatWaitsForWhoIsGoneIsDropped) {
