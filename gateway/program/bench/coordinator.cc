@@ -183,7 +183,8 @@ void Coordinator::poll_once() {
             fds.push_back({child.channel.fd(), POLLIN, 0});
         }
     }
-    const bool holds = phase_ == Phase::kMeasuring && plan_.only_holds();
+    const bool holds = phase_ == Phase::kMeasuring
+ ? plan_.only_holds() : phase_ == Phase::kConnecting && plan_.only_holds_from_the_start();
     poll(fds.data(), fds.size(), holds ? int{kHoldingTickMs} : kPollMs);
     for (Child& child : children_) {
         if (!child.done) {

@@ -41,6 +41,10 @@ struct Plan {
     [[nodiscard]] std::uint32_t clients() const { return idle + publishers + subscribers; }
     // Once connected it waits for nothing but its end, and may look for that seldom.
     [[nodiscard]] bool only_holds() const { return publishers == 0 && subscribe.expected == 0; }
+    // The same holds while it connects: neither a rate nor the coordinator paces that.
+    [[nodiscard]] bool only_holds_from_the_start() const {
+        return only_holds() && steps == 0 && run.connect_rate <= 0;
+    }
     // Whether a message of this plan's publishers is wide enough for a stamp.
     [[nodiscard]] bool stamped() const;
 };

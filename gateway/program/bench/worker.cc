@@ -17,6 +17,8 @@ constexpr std::uint32_t kTicksPerProgress = 5;
 // same.
 constexpr std::uint32_t kConnectingMax = 64;
 constexpr std::uint32_t kConnectingAtRateMax = 4096;
+// A device sends its CONNECT as soon as it has a socket, and not when thousands of others have one.
+constexpr std::uint32_t kConnectsPerTurn = 16;
 
 std::uint64_t cpu_ns() {
     rusage usage{};
@@ -64,7 +66,7 @@ void Worker::make_clients() {
 void Worker::run() {
     outcome_.counters.publishing = 1;
     connect_begin_ns_ = io::PreciseTimer::now_ns();
-    tick_timer_.start(0, kTickMs);
+    tick_timer_.start(0, plan_.only_holds_from_the_start() ? kHoldingTickMs : kTickMs);
     while (!stopped_) {
         loop_.turn();
     }
@@ -89,7 +91,12 @@ void Worker::connect_more() {
                                          : plan_.run.connect_rate > 0
                                              ? kConnectingAtRateMax
                                              : std::max(kConnectingMax / plan_.run.processes, 1U);
-    while (next_to_connect_ < allowed && connecting_ < connecting_max) {
+    for (std::uint32_t left = kConnectsPerTurn;
+         next_to_connect_ < allowed && connecting_ < connecting_max; --left) {
+        if (left == 0) {
+            loop_.again();
+            return;
+        }
         Client& client = clients_[next_to_connect_++];
         ++connecting_;
         outcome_.first_connect_ns = std::min(outcome_.first_connect_ns, now_ns);
@@ -241,7 +248,8 @@ void Worker::tick() {
     take_commands();
     publishing_.end_if_due();
     // While it only holds its clients, the ticks themselves are rare.
-    const bool holding = plan_.only_holds() && publishing_.window().end_ns != 0;
+    const bool holding = plan_.only_holds_from_the_start() ||
+                         (plan_.only_holds() && publishing_.window().end_ns != 0);
     if (++ticks_ % kTicksPerProgress == 0 || holding) {
         channel_.send(FrameKind::kProgress, encode_counters(outcome_.counters));
     }
