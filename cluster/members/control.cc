@@ -111,6 +111,12 @@ void Control::end_turn() {
     settle_awaited();
 }
 
+// A later level comes into force only when every node has marked it. The first is in force at once.
+bool Control::admits_entries() const {
+    return level_marked_ != 0 || (!model().cluster_id.empty() && model().level == 0) ||
+           CAUSEWAY_BUG(kEntriesBeforeMark);
+}
+
 void Control::step(GroupId group, raft::Message message) {
     if (group == control::kControlGroup && group_.replica() != nullptr) {
         if (!founding_.waits() || !std::holds_alternative<raft::VoteRequest>(message.body)) {

@@ -90,6 +90,7 @@ public:
     // --- from Core -----------------------------------------------------------------------------
     void on_tick() override;
     void end_turn() override;
+    [[nodiscard]] bool admits_entries() const override;
     void on_appended(std::uint64_t seq) override { group_.on_appended(seq); }
     void step(GroupId group, raft::Message message) override;
     void take(NodeId from, wire::SnapshotChunk& chunk) override { group_.take(from, chunk); }

@@ -53,6 +53,7 @@ ControlHost::ControlHost(DataDirectory& data, Clock& clock, io::Loop& loop, Gate
       peers_(data, core_, control_, outgoing) {
     lanes.attach(core_);
     mark_.level = data.level_marked();
+    control_.set_level_marked(mark_.level);
 }
 
 Opened ControlHost::open() {
@@ -112,6 +113,7 @@ void ControlHost::control_changed(const SharedModel& model) {
     }
     model_ = model;
     control_.on_changed();
+    keep_level_mark();
     for (auto& watcher : watchers_) {
         watcher(model);
     }
@@ -162,7 +164,6 @@ void ControlHost::write_image(const std::string& bytes, Index applied, bool repl
 }
 
 void ControlHost::keep_level_mark() {
-    control_.set_level_marked(mark_.level);
     const std::uint32_t level = control_.model().level_required;
     if (level <= mark_.level || std::exchange(mark_.writing, true)) {
         return;
@@ -177,6 +178,7 @@ void ControlHost::keep_level_mark() {
 void ControlHost::on_marked(std::uint32_t level, const Result<>& written) {
     mark_.writing = false;
     mark_.level = written ? level : mark_.level;
+    control_.set_level_marked(mark_.level);
     const bool failed_before = std::exchange(mark_.failed, !written);
     if (written && data_.identity().boot > 1) {
         data_.note("from now on the data needs a program that knows level " +

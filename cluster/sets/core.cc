@@ -257,7 +257,10 @@ void Core::on_frame(NodeId from, wire::Frame& frame) {
         learn_leader(LeaderIs{items->from, from, items->term});
     }
     if (const GroupId set = set_of(frame); set != control::kControlGroup) {
-        mail_.frame_to_lane(options_.lane_of(set), from, frame);
+        const bool raft = std::holds_alternative<wire::RaftFrame>(frame);
+        if (!raft || control_ == nullptr || control_->admits_entries()) {
+            mail_.frame_to_lane(options_.lane_of(set), from, frame);
+        }
     } else {
         std::visit([this, from](auto& what) { this->take(from, what); }, frame);
     }

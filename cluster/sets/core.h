@@ -27,6 +27,8 @@ public:
     virtual ~ControlEnd() = default;
     virtual void on_tick() = 0;
     virtual void end_turn() = 0;
+    // False: an older program could still open the data directory, so no set may log anything.
+    [[nodiscard]] virtual bool admits_entries() const = 0;
     virtual void on_appended(std::uint64_t seq) = 0;
     // For the control group, or for a set that this node does not hold.
     virtual void step(GroupId group, raft::Message message) = 0;

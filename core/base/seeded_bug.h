@@ -50,6 +50,7 @@ enum class SeededBug : std::uint8_t {
     kHearEmptiedDisk,      // A node is known by its number, whatever its data directory.
     kStandWithOldRules,    // A node that does not evaluate the active rules stands for election.
     kLevelBeforeMarks,     // A level comes into force before every data directory requires it.
+    kEntriesBeforeMark,    // A founder follows a set before its data directory has a level.
     kStateOnlyFromLeader,  // A node that does not know the leader asks nobody else.
     kFoundBesideCluster,   // Empty founders found a cluster though another founder is in one.
     // In core/state/queue, for the same simulation.
@@ -77,6 +78,8 @@ enum class SeededBug : std::uint8_t {
     // In the pacing of storms, for the same simulation.
     kNormalCloseHeld,      // cluster/streams: the CLOSE of a DISCONNECT waits like a lost one.
     kPassesHeldSubscribe,  // cluster/streams: a publish passes a SUBSCRIBE that is held back.
+    // In runs of publishes, for the same simulation.
+    kRunAnsweredAsItsFirst,  // core/state: all messages of a run get the result of the first.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)

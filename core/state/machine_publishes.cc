@@ -38,7 +38,8 @@ bool Machine::Parts::apply_run(const CommandHeader& header, ByteReader in) {
         } else if (code == ResultCode::kDuplicate) {
             code = Streams::earlier_result(*stream, seq);
         }
-        if (count != 0 && (code != range.code || is_new != range_is_new)) {
+        const bool alike = code == range.code || CAUSEWAY_BUG(kRunAnsweredAsItsFirst);
+        if (count != 0 && !(alike && is_new == range_is_new)) {
             end_range();
         }
         if (count == 0) {

@@ -80,12 +80,12 @@ foreach(bug acknowledge_before_fsync vote_before_durable applied_index_not_atomi
         deduplicate_by_packet_id pubrel_before_pubrec_applied pubcomp_before_release
         suback_before_interest accept_behind_refused commands_before_own_term will_after_the_rules
         rise_before_the_cluster window_counts_payloads match_never_lowered vote_despite_loss
-        normal_close_held)
+        normal_close_held run_answered_as_its_first)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug answer_without_commit node_number_used_again remove_node_that_votes
         leave_before_arrival promote_empty_learner hear_emptied_disk
-        stand_with_old_rules level_before_marks state_only_from_leader found_beside_cluster)
+        stand_with_old_rules level_before_marks entries_before_the_mark state_only_from_leader found_beside_cluster)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --light --bug ${bug} --seeds 2000)
 endforeach()
 foreach(bug any_lease_acknowledges forget_deduplication key_freed_by_retry sends_without_receipt

@@ -71,6 +71,7 @@ constexpr struct {
     {"hear_emptied_disk", SeededBug::kHearEmptiedDisk, {"INV-no-strangers"}},
     {"stand_with_old_rules", SeededBug::kStandWithOldRules, {"INV-active-rules"}},
     {"level_before_marks", SeededBug::kLevelBeforeMarks, {"INV-marks-first"}},
+    {"entries_before_the_mark", SeededBug::kEntriesBeforeMark, {"INV-marks-first"}},
     {"state_only_from_leader", SeededBug::kStateOnlyFromLeader, {"INV-members-meet"}},
     {"any_lease_acknowledges",
      SeededBug::kAnyLeaseAcknowledges,
@@ -95,6 +96,9 @@ constexpr struct {
     {"feed_absent_members", SeededBug::kFeedAbsentMembers, {"INV-present-first"}},
     {"normal_close_held", SeededBug::kNormalCloseHeld, {"INV-paced"}},
     {"passes_held_subscribe", SeededBug::kPassesHeldSubscribe, {"INV-paced", "INV-in-turn"}},
+    {"run_answered_as_its_first",
+     SeededBug::kRunAnsweredAsItsFirst,
+     {"acknowledged", "INV-durable-ack", "queue"}},
 };
 
 bool plant(const std::string& name) {

@@ -406,6 +406,11 @@ void SimNode::watch_sending(const wire::RaftFrame& frame) {
     if (request != nullptr && frame.group != control::kControlGroup) {
         process_->counted.at(frame.group)->sending(*request);
     }
+    if (frame.group != control::kControlGroup && level_marked_ < control_check_.truth().level &&
+        std::holds_alternative<raft::AppendResponse>(frame.message.body)) {
+        world_.fail(absl::StrCat("INV-marks-first: node ", id_.value(), " follows set ",
+                                 frame.group.value(), " while an older program could open it"));
+    }
 }
 
 void SimNode::send(NodeId to, const wire::Frame& frame) {

@@ -44,6 +44,7 @@ struct NodeSettings {
     std::uint32_t apply_turns_per_stall = 200;
     TimeUs flush_every = 2 * kSecond;
     session::Limits limits;
+    std::uint64_t queue_messages_max = StateLimits{}.queue_messages_max;
     MonoMs round_ms = 500;  // as in ControlOptions, and the next two
     MonoMs balance_ms = 0;
     MonoMs finish_upgrade_ms = 0;
@@ -136,10 +137,6 @@ public:
     // The highest level that its program knows.
     void set_program_level(std::uint32_t level) { program_level_ = level; }
     [[nodiscard]] std::uint32_t program_level() const { return program_level_; }
-    // It has not heard of the founding yet, and must not be put back (ARCHITECTURE.md, "Not yet").
-    [[nodiscard]] bool lacks_first_mark() const {
-        return level_marked_ < control_check_.truth().level;
-    }
     // Effect: the process ends, and never begins again.
     void give_up();
     [[nodiscard]] bool given_up() const { return given_up_; }

@@ -133,6 +133,7 @@ bool SimNode::open_groups() {
     for (std::size_t index = 0; index < options.lanes; ++index) {
         node::NodeView view{.clock = *this, .router = router_, .ports = *this};
         view.limits.inbox_messages_max = 100'000;
+        view.limits.queue_messages_max = settings_.queue_messages_max;
         view.exchange = settings_.bounds.exchange;
         SimLane& one = process_->lanes.emplace_back();
         one.lane = std::make_unique<node::Lane>(options, index, std::move(view), *this);

@@ -66,6 +66,10 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     if (options.seed % 4 == 0) {
         settings.first_level = static_cast<std::uint32_t>(random.below(kLevel));
     }
+    // The rule's queue is often full then, and apply refuses some messages of a run.
+    if (options.seed % 4 == 1 && options.workload == Workload::kFull) {
+        settings.queue_messages_max = random.between(4, 16);
+    }
     return settings;
 }
 

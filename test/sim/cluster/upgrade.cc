@@ -31,7 +31,7 @@ void RollingUpgrade::next() {
     world_.after(world_.delay(200 * kMs, 2 * kSecond), [this] { next(); });
     const bool back = older == nodes_.end();
     SimNode& node = back ? *nodes_[random.below(nodes_.size())] : **older;
-    if (back && (node.id() > last_founder_ || random.chance(4, 5) || node.lacks_first_mark())) {
+    if (back && (node.id() > last_founder_ || random.chance(4, 5))) {
         finish();
         return;
     }
