@@ -24,6 +24,7 @@ Hub::Hub(io::Loop& on, const LinkOptions& with, LinkEvents& to)
       client(with.client),
       events(to),
       random(with.seed),
+      loops(on, with.loops),
       hook_(on.at_turn_end([this] { turn_end(); })) {
     CW_CHECK(server != nullptr && client != nullptr && options.backoff_min_ms > 0);
 }

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/link/link_loops.h"
 #include "cluster/link/links.h"
 #include "core/base/random.h"
 #include "core/io/loop.h"
@@ -60,6 +61,7 @@ public:
     LinkEvents& events;
     Random random;
     AcceptedStatus accepted;
+    LinkLoops loops;  // Outlives the connections.
 
 private:
     struct Peer {

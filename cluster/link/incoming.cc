@@ -23,14 +23,10 @@ Incoming::Incoming(Hub& hub, ConnectionId id, io::StreamPtr stream)
     : hub_(hub),
       id_(id),
       address_(stream->peer_address()),
-      stream_(std::move(stream)),
+      stream_(hub.loops.accept(std::move(stream), hub.server, *this)),
       reader_(wire::kHelloBytesMax + 1),
       timer_(hub.loop, [this] { on_timer(); }) {
-    auto session = io::TlsSession::server(hub_.server.get());
-    timer_.start(session ? hub_.options.handshake_ms : 0);
-    if (session) {
-        stream_->start(*this, std::move(*session));
-    }
+    timer_.start(hub_.options.handshake_ms);
 }
 
 void Incoming::on_timer() {
@@ -56,15 +52,14 @@ void Incoming::tick_later() {
     timer_.start(io::until_beat(hub_.loop.now_ms(), tick));
 }
 
-void Incoming::on_open(io::TcpStream& stream) {
-    auto name = certified_name(stream.tls());
+void Incoming::on_open(Conduit::Name name) {
     if (!name) {
         return refuse(name.error().certificate, name.error().why);
     }
     certified_name_ = std::move(*name);
 }
 
-void Incoming::on_bytes(io::TcpStream&, std::string_view bytes) {
+void Incoming::on_bytes(std::string_view bytes) {
     silent_ticks_ = 0;
     bytes_received += bytes.size();
     const bool good = reader_.feed(bytes, [this](std::uint8_t type, SharedBytes body) {
@@ -149,17 +144,17 @@ void Incoming::refuse(bool certificate, std::string_view why) {
     std::string frame;
     append(wire::Reply{0, false, std::string(why)}, frame);
     stream_->write(frame);
-    io::TcpStream::close_after_flush(std::move(stream_));
+    stream_->close_after_flush();
+    stream_.reset();
     hub_.refused(hub_.accepted.last_refusal);
     close();
 }
 
-void Incoming::on_end(io::TcpStream&, io::StreamEnd end, std::string_view why) {
+void Incoming::on_end(io::StreamEnd end, const std::string& why) {
     if (state_ == State::kShaking) {
-        const std::string reason(why);  // The stream owns the text.
-        const bool certificate = end == io::StreamEnd::kTlsFailed && is_about_certificate(reason);
+        const bool certificate = end == io::StreamEnd::kTlsFailed && is_about_certificate(why);
         ++(certificate ? hub_.accepted.certificates_refused : hub_.accepted.handshakes_refused);
-        hub_.accepted.last_refusal = who() + ": " + reason;
+        hub_.accepted.last_refusal = who() + ": " + why;
         hub_.refused(hub_.accepted.last_refusal);
     }
     close();

@@ -3,19 +3,20 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
+#include "cluster/link/conduit.h"
 #include "cluster/link/links.h"
 #include "cluster/wire/frame_reader.h"
-#include "core/io/tcp_stream.h"
 #include "core/io/timer.h"
 
 namespace causeway::link {
 
 class Hub;
 
-class Incoming final : public io::StreamOwner {
+class Incoming final : public Conduit::Owner {
 public:
     // Effect: begins the TLS handshake.
     Incoming(Hub& hub, ConnectionId id, io::StreamPtr stream);
@@ -34,10 +35,9 @@ public:
 private:
     enum class State : std::uint8_t { kShaking, kUp, kClosed };
 
-    void on_open(io::TcpStream& stream) override;
-    void on_bytes(io::TcpStream& stream, std::string_view bytes) override;
-    void on_writable(io::TcpStream&) override {}
-    void on_end(io::TcpStream& stream, io::StreamEnd end, std::string_view why) override;
+    void on_open(Conduit::Name name) override;
+    void on_bytes(std::string_view bytes) override;
+    void on_end(io::StreamEnd end, const std::string& why) override;
 
     void on_timer();
     void tick_later();
@@ -54,7 +54,7 @@ private:
     std::string address_;
     std::string certified_name_;
     Remote remote_;
-    io::StreamPtr stream_;
+    std::unique_ptr<Conduit> stream_;
     wire::FrameReader reader_;
     unsigned silent_ticks_ = 0;
     std::uint64_t ticks_ = 0;

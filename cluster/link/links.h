@@ -18,6 +18,7 @@
 #include <string_view>
 #include <vector>
 
+#include <absl/functional/any_invocable.h>
 #include <absl/types/span.h>
 
 #include "cluster/link/status.h"
@@ -79,6 +80,7 @@ struct LinkOptions {
 
     std::size_t queue_bytes_max = std::size_t{64} * 1024 * 1024;  // Per connection, to send.
     std::size_t accepted_max = 1024;
+    std::size_t loops = 0;         // Threads for the sockets and their TLS; 0: the owner's loop.
     std::uint64_t seed = 1;        // Of the jitter.
     MonoMs backoff_min_ms = 50;    // Before a connection is tried again; doubles up to the max.
     MonoMs backoff_max_ms = 1000;  // Jitter: between half of it and all.
@@ -174,6 +176,8 @@ public:
     void reject(NodeId peer, std::string_view why);
 
     [[nodiscard]] Status status() const;
+    // Effect: `done` runs, on any thread, once each of LinkOptions::loops has turned.
+    void ping(absl::AnyInvocable<void()> done);
 
 private:
     explicit Links(std::unique_ptr<Hub> hub);

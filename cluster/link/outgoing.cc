@@ -108,7 +108,7 @@ void Outgoing::connect_next() {
     options.port = place_.port;
     options.tls = hub_.client;
     options.any_server_name = true;  // Who it is: certified_name().
-    stream_ = io::TcpStream::connect(hub_.loop, options, *this);
+    stream_ = hub_.loops.connect({options, static_cast<unsigned>(hub_.options.silence_ms)}, *this);
     timer_.start(hub_.options.handshake_ms);
 }
 
@@ -166,8 +166,7 @@ void Outgoing::try_again_now() {
     dial();
 }
 
-void Outgoing::on_open(io::TcpStream& stream) {
-    auto name = certified_name(stream.tls());
+void Outgoing::on_open(Conduit::Name name) {
     if (!name) {
         return refuse(name.error().certificate, name.error().why);
     }
@@ -175,11 +174,10 @@ void Outgoing::on_open(io::TcpStream& stream) {
         return refuse(true, "its certificate is " + *name + "'s");
     }
     certified_name_ = std::move(*name);
-    stream.set_unacknowledged_limit(static_cast<unsigned>(hub_.options.silence_ms));
-    stream.write(hello_of(hub_.options, hub_.port()));
+    stream_->write(hello_of(hub_.options, hub_.port()));
 }
 
-void Outgoing::on_bytes(io::TcpStream&, std::string_view bytes) {
+void Outgoing::on_bytes(std::string_view bytes) {
     const bool good = reader_.feed(
         bytes, [this](std::uint8_t type, const SharedBytes& body) { return on_frame(type, body); });
     if (good || stream_ == nullptr) {
@@ -250,13 +248,12 @@ void Outgoing::refuse(bool certificate, std::string_view why) {
     hub_.refused(counters_.last_error);
 }
 
-void Outgoing::on_end(io::TcpStream&, io::StreamEnd end, std::string_view why) {
-    const std::string reason(why);  // The stream owns the text.
+void Outgoing::on_end(io::StreamEnd end, const std::string& why) {
     if (end == io::StreamEnd::kTlsFailed && state_ == State::kConnecting) {
-        return refuse(is_about_certificate(reason), "TLS: " + reason);
+        return refuse(is_about_certificate(why), "TLS: " + why);
     }
     counters_.failures += state_ == State::kConnecting ? 1 : 0;
-    close_and_tell(reason);
+    close_and_tell(why);
 }
 
 bool Outgoing::has_room(std::size_t bytes) {

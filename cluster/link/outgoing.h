@@ -12,17 +12,17 @@
 
 #include <absl/types/span.h>
 
+#include "cluster/link/conduit.h"
 #include "cluster/link/links.h"
 #include "cluster/wire/frame_reader.h"
 #include "core/io/name_lookup.h"
-#include "core/io/tcp_stream.h"
 #include "core/io/timer.h"
 
 namespace causeway::link {
 
 class Hub;
 
-class Outgoing final : public io::StreamOwner {
+class Outgoing final : public Conduit::Owner {
 public:
     // Effect: dials, if the address says so.
     Outgoing(Hub& hub, const PeerAddress& address);
@@ -46,10 +46,9 @@ public:
 private:
     enum class State : std::uint8_t { kWaiting, kResolving, kConnecting, kOpen };
 
-    void on_open(io::TcpStream& stream) override;
-    void on_bytes(io::TcpStream& stream, std::string_view bytes) override;
-    void on_writable(io::TcpStream&) override {}
-    void on_end(io::TcpStream& stream, io::StreamEnd end, std::string_view why) override;
+    void on_open(Conduit::Name name) override;
+    void on_bytes(std::string_view bytes) override;
+    void on_end(io::StreamEnd end, const std::string& why) override;
 
     [[nodiscard]] std::vector<Place> places() const;
     void dial();
@@ -81,7 +80,7 @@ private:
     std::vector<std::string> untried_;  // addresses of place_
     MonoMs tell_unresolved_at_ = 0;
     State state_ = State::kWaiting;
-    io::StreamPtr stream_;
+    std::unique_ptr<Conduit> stream_;
     wire::FrameReader reader_;
     std::string certified_name_;
     MonoMs backoff_ms_;

@@ -122,7 +122,12 @@ Opened DataDirectory::count_sets() {
                                  : "") +
                 ", or begin with an empty data directory");
     }
-    options_.lanes = options_.core ? std::clamp(options_.lanes, 1U, options_.sets) : 1;
+    // A node without replicas has one lane, but the processors of as many as it was allowed.
+    constexpr std::uint32_t kLinkLoopsMax = 4;
+    const std::uint32_t width =
+        options_.core ? std::clamp(options_.lanes, 1U, options_.sets) : options_.lanes;
+    options_.lanes = options_.core ? width : 1;
+    options_.link_loops = width > 1 ? std::min(width, kLinkLoopsMax) : 0;
     return {};
 }
 

@@ -31,7 +31,7 @@ public:
     // Effect: waits for the eraser, and flushes the store. After the apply threads have ended.
     void close();
 
-    // With what the directory knows better: the node's id, and the numbers of sets and lanes.
+    // With what the directory knows better: the node's id, and the numbers of sets and loops.
     [[nodiscard]] const NodeOptions& options() const { return options_; }
     [[nodiscard]] const Identity& identity() const { return identity_; }
     [[nodiscard]] bool joined() const { return membership_.joined; }

@@ -105,9 +105,12 @@ void Node::set_link_contexts(std::shared_ptr<ssl_ctx_st> server, std::shared_ptr
 // --- how it is ---------------------------------------------------------------------------------
 
 void Node::ping(io::Task done) {
-    runtime_->lanes.to_core([done = std::move(done)](Core& core) mutable {
-        core.ask_lanes([](Lane&) { return 0; },
-                       [done = std::move(done)](const std::vector<int>&) mutable { done(); });
+    auto ask_links = [this, done = std::move(done)](const std::vector<int>&) mutable {
+        link::Links* links = runtime_->host.peers().links();
+        links != nullptr ? links->ping(std::move(done)) : done();
+    };
+    runtime_->lanes.to_core([then = std::move(ask_links)](Core& core) mutable {
+        core.ask_lanes([](Lane&) { return 0; }, std::move(then));
     });
 }
 

@@ -90,6 +90,7 @@ struct NodeOptions {
     std::shared_ptr<keyring::Keyring> keys;  // null: the node has no sealing key
     std::uint32_t sets = 1;                  // fixed for the life of the cluster
     std::uint32_t lanes = 1;                 // the node takes no more than it has sets
+    std::uint32_t link_loops = 0;            // DataDirectory derives it from the lanes
     std::uint64_t random = 1;                // for a new node's identity and the election timeouts
     wal::LogOptions log;
     wal::WriterOptions writer;

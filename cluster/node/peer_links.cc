@@ -52,6 +52,7 @@ Result<> PeerLinks::open(io::Loop& loop) {
     options.client = options_.link_client;
     options.seed = options_.random;
     options.name = options_.name;
+    options.loops = options_.link_loops;
     const bool apart = options_.bind_port != 0;
     options.host = apart ? options_.bind_host : options_.host;
     options.port = apart ? options_.bind_port : options_.port;

@@ -12,10 +12,13 @@ import re
 import select
 import socket
 import sys
+import tempfile
 
 from faults_test import fill, small_disk
 from hub import Hub, run_tests, wait_until
 from local_cluster import chosen_tests
+from rig.cluster import own_hosts
+from rig.process import output_of
 from wire import Wire, come_in
 
 PROGRAM = sys.argv[1]
@@ -125,6 +128,24 @@ def test_a_lane_that_hangs_is_noticed():
                                            ("apply-1", sleeps, "an apply thread has not turned")):
             with halted(threads[name], between_turns):
                 hub.await_logged(words)
+            heard(manager)
+            wait_until("fed again", lambda: b"WATCHDOG=1" in heard(manager), 60)
+
+
+def test_a_link_loop_that_hangs_is_noticed():
+    with tempfile.TemporaryDirectory() as certs:
+        output_of(PROGRAM, "cert", "init", "--dir", certs)
+        output_of(PROGRAM, "cert", "issue-node", "--name", "n1", "--dir", certs)
+        hub = Hub(PROGRAM, config={"cluster": {
+            "name": "one", "sets": 2, "lanes": 2, "replicas": 1, "ca": f"{certs}/ca.crt",
+            "certificate": f"{certs}/nodes/n1.crt", "private_key": f"{certs}/nodes/n1.key",
+            "nodes": [{"id": 1, "name": "n1", "address": own_hosts().format(1) + ":7000"}]}})
+        hub.config["node"]["id"] = "n1"
+        with manager_of(hub) as manager, hub:
+            [thread] = [int(task.name) for task in pathlib.Path(f"/proc/{hub.pid}/task").iterdir()
+                        if (task / "comm").read_text() == "links-1\n"]
+            with halted(thread, waits_for_events):
+                hub.await_logged("a link loop or a lane has not turned")
             heard(manager)
             wait_until("fed again", lambda: b"WATCHDOG=1" in heard(manager), 60)
 

@@ -505,7 +505,8 @@ void Hub::start_watchdog() {
         watchdog_.watch_pulse(node_->lanes() == 1 ? "the apply thread" : "an apply thread",
                               [this, lane] { return node_->apply_pulse(lane); });
     }
-    watchdog_.watch(node_->lanes() == 1 ? "the core loop" : "the core loop or a lane",
+    const bool one_loop = node_->lanes() == 1 && config_.node.core;
+    watchdog_.watch(one_loop ? "the core loop" : "the core loop, a link loop or a lane",
                     [this](io::Task done) { node_->ping(std::move(done)); });
     watchdog_.watch("a sink loop", [this](io::Task done) { sinks_.ping(std::move(done)); });
     watchdog_.watch("a gateway loop", [this](io::Task done) {

@@ -75,6 +75,7 @@ public:
             Node like(loop_, names[id - 1], id);
             like.options.queue_bytes_max = 300'000;
             like.options.seed = seed;
+            like.options.loops = seed % 2 == 0 ? id - 1 : 0;
             members_.push_back(std::make_unique<Member>(like.options));
             start(*members_.back());
         }

@@ -1,0 +1,73 @@
+// The socket and the TLS of one connection, as Incoming and Outgoing see them. Internal to
+// cluster/link. All calls and events are on the loop of the owner, wherever the socket is.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "cluster/link/handshake.h"
+#include "core/io/tcp_stream.h"
+
+namespace causeway::link {
+
+// Its destructor closes the socket, and no event follows. That may be from within an event.
+class Conduit {
+public:
+    using Name = tl::expected<std::string, Refusal>;
+
+    // As io::StreamOwner.
+    class Owner {
+    public:
+        virtual ~Owner() = default;
+        // `name`: certified_name() of the other end.
+        virtual void on_open(Name name) = 0;
+        virtual void on_bytes(std::string_view bytes) = 0;
+        virtual void on_end(io::StreamEnd end, const std::string& why) = 0;
+    };
+    struct Dial {
+        io::ConnectOptions to;
+        unsigned unacknowledged_limit_ms = 0;
+    };
+
+    virtual ~Conduit() = default;
+    // As those of io::TcpStream, and only after on_open().
+    virtual void write(std::string_view bytes) = 0;
+    virtual void write(SharedBytes piece) = 0;
+    // Nothing but the destructor may follow.
+    virtual void close_after_flush() = 0;
+    [[nodiscard]] virtual std::size_t queued_bytes() const = 0;
+};
+
+// The socket is on the owner's loop.
+class DirectConduit final : public Conduit, io::StreamOwner {
+public:
+    DirectConduit(io::Loop& loop, const Dial& dial, Owner& owner);
+    // Without a stream, or without memory for TLS, no event ever comes.
+    DirectConduit(io::StreamPtr accepted, ssl_ctx_st* server, Owner& owner);
+
+    void write(std::string_view bytes) override { stream_->write(bytes); }
+    void write(SharedBytes piece) override { stream_->write(std::move(piece)); }
+    void close_after_flush() override { io::TcpStream::close_after_flush(std::move(stream_)); }
+    [[nodiscard]] std::size_t queued_bytes() const override {
+        return stream_ != nullptr ? stream_->queued_bytes() : 0;
+    }
+    void set_reading(bool reading) {
+        reading ? stream_->resume_reading() : stream_->pause_reading();
+    }
+
+private:
+    void on_open(io::TcpStream& stream) override;
+    void on_bytes(io::TcpStream&, std::string_view bytes) override { owner_.on_bytes(bytes); }
+    void on_writable(io::TcpStream&) override {}
+    // The stream owns the text, and the owner may end the stream.
+    void on_end(io::TcpStream&, io::StreamEnd end, std::string_view why) override {
+        owner_.on_end(end, std::string(why));
+    }
+
+    Owner& owner_;
+    unsigned unacknowledged_limit_ms_ = 0;
+    io::StreamPtr stream_;
+};
+
+}  // namespace causeway::link

@@ -1,0 +1,77 @@
+#include "cluster/link/link_loops.h"
+
+#include <algorithm>
+#include <atomic>
+#include <string>
+#include <utility>
+
+#include "core/io/thread_name.h"
+
+namespace causeway::link {
+
+LinkLoops::LinkLoops(io::Loop& own, std::size_t count) : own_(own) {
+    for (std::size_t i = 0; i < count; ++i) {
+        loops_.push_back(std::make_shared<io::Loop>());
+        threads_.emplace_back([&loop = *loops_.back(), i] {
+            io::name_thread("links-" + std::to_string(i));
+            loop.run();
+        });
+    }
+}
+
+LinkLoops::~LinkLoops() {
+    for (const auto& one : loops_) {
+        one->post([&loop = *one] { loop.stop(); });  // behind the ends of its relays
+    }
+    for (std::thread& thread : threads_) {
+        thread.join();
+    }
+}
+
+std::unique_ptr<Conduit> LinkLoops::connect(const Conduit::Dial& dial, Conduit::Owner& owner) {
+    const auto make = [dial](io::Loop& loop, Conduit::Owner& told) {
+        return std::make_unique<DirectConduit>(loop, dial, told);
+    };
+    return loops_.empty() ? make(own_, owner) : relay(make, owner);
+}
+
+std::unique_ptr<Conduit> LinkLoops::accept(io::StreamPtr stream, std::shared_ptr<ssl_ctx_st> server,
+                                           Conduit::Owner& owner) {
+    if (loops_.empty()) {
+        return std::make_unique<DirectConduit>(std::move(stream), server.get(), owner);
+    }
+    auto loose = std::make_unique<io::LooseStream>();
+    io::TcpStream::loosen(std::move(stream), io::SocketUse::kLink, *loose);
+    auto make = [loose = std::move(loose), server = std::move(server)](io::Loop& loop,
+                                                                       Conduit::Owner& told) {
+        return std::make_unique<DirectConduit>(io::TcpStream::adopt(loop, *loose), server.get(),
+                                               told);
+    };
+    return relay(std::move(make), owner);
+}
+
+std::unique_ptr<Conduit> LinkLoops::relay(Relay::Make make, Conduit::Owner& owner) {
+    const auto least = std::ranges::min_element(loops_, {}, &std::shared_ptr<io::Loop>::use_count);
+    return std::make_unique<Relay>(own_, *least, std::move(make), owner);
+}
+
+void LinkLoops::ping(io::Task done) {
+    struct Round {
+        std::atomic<std::size_t> missing;
+        io::Task done;
+    };
+    const auto round = std::make_shared<Round>();
+    round->missing = loops_.size() + 1;
+    round->done = std::move(done);
+    const auto one_less = [round] {
+        if (--round->missing == 0) {
+            round->done();
+        }
+    };
+    for (const auto& loop : loops_) {
+        loop->post(one_less);
+    }
+    one_less();
+}
+
+}  // namespace causeway::link

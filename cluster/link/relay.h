@@ -1,0 +1,43 @@
+// A conduit whose socket and TLS are on another loop than its owner. Plaintext passes between the
+// two threads. Internal to cluster/link.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string_view>
+
+#include <absl/functional/any_invocable.h>
+
+#include "cluster/link/conduit.h"
+#include "core/io/loop.h"
+
+namespace causeway::link {
+
+class Relay final : public Conduit {
+public:
+    // The socket is not read while so many bytes wait for the owner's loop.
+    static constexpr std::size_t kUnreadBytesMax = std::size_t{1} << 20;
+
+    // Called once, on the socket's loop.
+    using Make = absl::AnyInvocable<std::unique_ptr<DirectConduit>(io::Loop&, Owner&)>;
+
+    // `socket_loop` must run until it has done what the destructor posts.
+    Relay(io::Loop& owner_loop, std::shared_ptr<io::Loop> socket_loop, Make make, Owner& owner);
+    ~Relay() override;
+    Relay(const Relay&) = delete;
+    Relay& operator=(const Relay&) = delete;
+
+    void write(std::string_view bytes) override;
+    void write(SharedBytes piece) override;
+    void close_after_flush() override { flushes_ = true; }
+    [[nodiscard]] std::size_t queued_bytes() const override;
+
+private:
+    class Passage;
+
+    std::shared_ptr<io::Loop> socket_loop_;
+    std::shared_ptr<Passage> passage_;
+    bool flushes_ = false;
+};
+
+}  // namespace causeway::link
