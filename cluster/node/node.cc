@@ -1,5 +1,6 @@
 #include "cluster/node/node.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -58,6 +59,14 @@ std::unique_ptr<Submitter> Node::link(io::Loop& loop, SubmitterEvents& events) {
             [&parts] { parts.lanes.wake_apply(); });
     });
     parts.lanes.to_core([id = options.loop](Core& core) { core.on_new_loop(id); });
+    parts.watch(
+        [&parts, id = options.loop, told = std::size_t{0}](const SharedModel& model) mutable {
+            const auto gateways = static_cast<std::size_t>(std::ranges::count_if(
+                model->nodes, [](const auto& node) { return node.second.roles.gateway; }));
+            if (std::exchange(told, gateways) != gateways) {
+                parts.loops.tell(id, GatewayCount{gateways});
+            }
+        });
     return link;
 }
 

@@ -45,8 +45,12 @@ Pacer::Line Pacer::line_of(std::string_view command) {
     return kind == CommandKind::kOpen ? kOpens : kSubscribes;
 }
 
-std::uint32_t Pacer::first_window() const {
-    return std::min(2 * options_.window_min, options_.window_max);
+std::uint32_t Pacer::first_window() const { return std::min(2 * window_min_, options_.window_max); }
+
+void Pacer::share_among(std::size_t gateways) {
+    const std::size_t share = options_.window_min * kFewGateways / std::max(gateways, kFewGateways);
+    window_min_ = std::max(static_cast<std::uint32_t>(share), 1U);
+    window_ = empty() ? first_window() : std::max(window_, window_min_);
 }
 
 bool Pacer::must_wait(MonoMs now) {
@@ -132,8 +136,8 @@ void Pacer::answered(MonoMs now) {
     const bool slow = delay_ms > slow_from(delay_ms, now);
     if (sent_before_ != 0) {
         sent_before_ = std::min(sent_before_ - 1, sent_at_.size());
-    } else if (slow && window_ > options_.window_min) {
-        window_ = std::max(window_ / 2, options_.window_min);
+    } else if (slow && window_ > window_min_) {
+        window_ = std::max(window_ / 2, window_min_);
         sent_before_ = sent_at_.size();
         ++slowdowns_;
     } else if (!slow && !empty() && ++quick_ >= kQuickPerPlace) {

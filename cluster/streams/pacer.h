@@ -31,7 +31,7 @@
 namespace causeway::node {
 
 struct PacerOptions {
-    std::uint32_t window_min = 16;  // it begins with twice as many
+    std::uint32_t window_min = 16;  // it begins with twice as many; see share_among()
     std::uint32_t window_max = 1024;
     MonoMs slow_ms = 50;               // beyond what the disks and the links take by themselves
     std::size_t bytes_max = 4U << 20;  // of what waits; beyond that the oldest go on regardless
@@ -48,6 +48,11 @@ public:
 
     // `command`: its kind and its fields.
     [[nodiscard]] static bool paces(std::string_view command);
+
+    // Effect: the smallest windows of so many gateways add up to those of kFewGateways, but none is
+    // below 1. Else a large cluster would flood its leaders at the smallest window.
+    void share_among(std::size_t gateways);
+    static constexpr std::size_t kFewGateways = 4;
 
     // False: a command that comes now may be sent at once.
     [[nodiscard]] bool must_wait(MonoMs now);
@@ -84,6 +89,7 @@ private:
     MonoMs slow_from(MonoMs delay_ms, MonoMs now);
 
     PacerOptions options_;
+    std::uint32_t window_min_ = options_.window_min;
     std::array<std::list<Held>, kLines> lines_;
     absl::flat_hash_map<std::uint64_t, Place> of_connection_;  // all but the CLOSEs
     absl::flat_hash_map<std::uint64_t, Place> of_epoch_;       // the SUBSCRIBEs

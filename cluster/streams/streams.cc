@@ -332,6 +332,12 @@ void Streams::take(const PeerReset& reset) {
     }
 }
 
+void Streams::take(const GatewayCount& count) {
+    for (auto& [set, stream] : streams_) {
+        stream.pacer.share_among(count.nodes);
+    }
+}
+
 Streams::Stream* Streams::find(GroupId set, wire::Attachment attachment) {
     const auto found = streams_.find(set);
     return found == streams_.end() || found->second.attachment != attachment ? nullptr

@@ -43,6 +43,10 @@ struct LeaderIs {
 struct PeerReset {
     NodeId node;
 };
+// So many nodes of the cluster take clients.
+struct GatewayCount {
+    std::size_t nodes = 1;
+};
 // Outputs of a set this node leads itself, shared with the ring of its replica.
 struct LocalNews {
     GroupId set;
@@ -51,7 +55,7 @@ struct LocalNews {
     std::shared_ptr<const StreamOutputs> outputs;  // null: none
 };
 using ToLoop =
-    std::variant<LeaderIs, PeerReset, LocalNews, wire::StreamOpened, wire::Welcome,
+    std::variant<LeaderIs, PeerReset, GatewayCount, LocalNews, wire::StreamOpened, wire::Welcome,
                  wire::StreamRefused, wire::StreamNews, wire::RecordsRead, wire::RecordsChanged>;
 
 struct FromLoop {
@@ -160,6 +164,7 @@ private:
 
     void take(const LeaderIs& leader);
     void take(const PeerReset& reset);
+    void take(const GatewayCount& count);
     void take(const LocalNews& news);
     void take(const wire::StreamOpened& opened);
     void take(const wire::Welcome& welcome);

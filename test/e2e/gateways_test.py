@@ -55,6 +55,14 @@ def test_gateways_dial_only_core_nodes():
         wait_until(f"the links of node {node.number}", lambda: dialed_by(node) == wanted)
 
 
+def test_six_gateways_share_the_windows_of_four():
+    gateway = cluster.node(5)
+    loops = sum(name.read_text().startswith("gateway-")
+                for name in pathlib.Path(f"/proc/{gateway.pid}/task").glob("*/comm"))
+    first_window = 2 * (4 * 16 // 6)
+    wait_until("its windows", lambda: gateway.metrics()["causeway_pacing_window"] == loops * 2 * first_window)
+
+
 def test_a_gateway_answers_for_the_others():
     asked, other = cluster.node(4), cluster.node(5)
     wait_until("all answer", lambda: silent_for(asked) == [] and asked.read("/v1/cluster")["healthy"])

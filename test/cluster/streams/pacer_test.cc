@@ -65,6 +65,21 @@ TEST(Pacer, KeepsASlowSetBusyWithoutALongQueue) {
     EXPECT_EQ(figures_of(storm.pacer).window, 16U);
 }
 
+TEST(Pacer, ManyGatewaysShareTheSmallestWindow) {
+    const std::map<std::size_t, std::uint64_t> smallest{
+        {0, 16}, {4, 16}, {8, 8}, {54, 1}, {512, 1}};
+    for (const auto& [gateways, window] : smallest) {
+        Storm storm;
+        storm.pacer.share_among(gateways);
+        EXPECT_EQ(figures_of(storm.pacer).window, 2 * window) << gateways;
+        storm.run(500, 1, 2);
+        EXPECT_EQ(figures_of(storm.pacer).window, 1024U) << gateways;
+        storm.run(2'000, 500, 2);
+        storm.run(60'000, 500'000, 2);
+        EXPECT_EQ(figures_of(storm.pacer).window, window) << gateways;
+    }
+}
+
 TEST(Pacer, ASlowDiskIsNoQueue) {
     Storm storm;
     storm.run(5'000, 1, 120);
