@@ -23,8 +23,16 @@ void Lobby::set_open(bool open) {
     }
 }
 
+bool Lobby::lets_in() const {
+    if (!open_ || size_max_ == 0) {
+        return open_;
+    }
+    const std::uint64_t window = host_.core_window();
+    return entered_ < kPerTurn && (window == 0 || entered_ < window);
+}
+
 void Lobby::let_in(Guest guest) {
-    left_ -= left_ == 0 ? 0 : 1;
+    ++entered_;
     host_.let_in(std::move(guest));
 }
 
@@ -33,7 +41,7 @@ void Lobby::end_turn() {
     for (unsigned looks = 0; looks < 4 * kPerTurn && !guests_.empty(); ++looks) {
         const MonoMs first_ms = clock_.now_ms() - guests_.front().came_at;
         const bool overdue = first_ms >= patience_ms_;
-        if (overdue && guests_.front().stream->unread_at_end()) {
+        if (overdue && host_.has_left(guests_.front())) {
             guests_.pop_front();
             ++gave_up_;
             continue;
@@ -41,17 +49,18 @@ void Lobby::end_turn() {
         if (!lets_in()) {
             break;
         }
-        const auto next = overdue || first_ms < kLongMs ? guests_.begin() : guests_.end() - 1;
+        const bool first = overdue ? ++called_ % kOverdueOneIn == 0 : first_ms < kLongMs;
+        const auto next = first ? guests_.begin() : guests_.end() - 1;
         Guest guest = std::move(*next);
         guests_.erase(next);
         // Without TLS, it may have sent a CONNECT and its messages in one go.
-        if (guest.tls && guest.stream->unread_at_end()) {
+        if (guest.tls && host_.has_left(guest)) {
             ++gave_up_;
         } else {
             let_in(std::move(guest));
         }
     }
-    left_ = kPerTurn;
+    entered_ = 0;
     pace_listeners();
     if (!guests_.empty()) {
         constexpr MonoMs kLookAgainMs = 100;

@@ -3,7 +3,8 @@
 //
 // They go in the order of coming while that is quick. In a long line the first ones are about to
 // give up, and the work for them would be lost, so the last ones go. Who has outlasted
-// `patience_ms` is first again, or is dropped if it has left.
+// `patience_ms` is dropped if it has left. Else it may have one place in kOverdueOneIn, so that
+// nobody waits for ever.
 #pragma once
 
 #include <cstddef>
@@ -34,9 +35,15 @@ public:
         virtual void set_listening(bool listening) = 0;
         // It may call set_open().
         virtual void let_in(Guest guest) = 0;
+        // How many CONNECTs the core takes at a time. A turn lets in no more; 0: it does not say.
+        [[nodiscard]] virtual std::uint64_t core_window() const = 0;
+        [[nodiscard]] virtual bool has_left(const Guest& guest) const {
+            return guest.stream->unread_at_end().has_value();
+        }
     };
     static constexpr unsigned kPerTurn = 64;  // that are let in
     static constexpr MonoMs kLongMs = 2'000;
+    static constexpr unsigned kOverdueOneIn = 8;
 
     Lobby(std::size_t size_max, MonoMs patience_ms, TurnClock& clock, Host& host)
         : size_max_(size_max), patience_ms_(patience_ms), clock_(clock), host_(host) {}
@@ -54,7 +61,7 @@ public:
     [[nodiscard]] std::uint64_t gave_up() const { return gave_up_; }
 
 private:
-    [[nodiscard]] bool lets_in() const { return open_ && (left_ != 0 || size_max_ == 0); }
+    [[nodiscard]] bool lets_in() const;
     void let_in(Guest guest);
     void pace_listeners();
 
@@ -63,7 +70,8 @@ private:
     TurnClock& clock_;
     Host& host_;
     std::deque<Guest> guests_;
-    unsigned left_ = kPerTurn;  // in this turn
+    unsigned entered_ = 0;  // in this turn
+    unsigned called_ = 0;   // while the first was overdue
     bool open_ = false;
     bool listening_ = false;
     std::uint64_t gave_up_ = 0;

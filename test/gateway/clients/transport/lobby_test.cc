@@ -9,16 +9,21 @@
 
 namespace causeway::transport::lobby_test {
 
-// Its guests have no sockets, so none may become overdue.
+// Its guests have no sockets. Those named x have left.
 struct Door final : Lobby::Host {
     explicit Door(std::size_t size_max) : lobby(size_max, 10'000, clock, *this) {}
     void set_listening(bool now) override { listening = now; }
     void let_in(Lobby::Guest guest) override { names += guest.host; }
+    [[nodiscard]] std::uint64_t core_window() const override { return window; }
+    [[nodiscard]] bool has_left(const Lobby::Guest& guest) const override {
+        return guest.host == "x";
+    }
     void enter(std::string name) { lobby.enter({nullptr, std::move(name)}); }
 
     ManualClock clock;
     Lobby lobby;
     bool listening = false;
+    std::uint64_t window = 0;
     std::string names;
 };
 
@@ -48,6 +53,35 @@ TEST(Lobby, TheLastGoFirstWhenTheLineIsLong) {
     door.lobby.end_turn();
     EXPECT_EQ(door.names, "cba");
     EXPECT_TRUE(door.listening);
+}
+
+// If the overdue went first, each would be about to give up by the time that it is answered.
+TEST(Lobby, TheOverdueGetFewPlacesAndThoseThatHaveLeftNone) {
+    Door door(100);
+    for (const char name : std::string("xabcd")) {
+        door.enter({name});
+    }
+    door.clock.now += 10'000;
+    for (const char name : std::string("0123456789")) {
+        door.enter({name});
+    }
+    door.lobby.set_open(true);
+    door.lobby.end_turn();
+    EXPECT_EQ(door.names, "9876543a210dcb");
+    EXPECT_EQ(door.lobby.gave_up(), 1U);
+}
+
+TEST(Lobby, ATurnLetsInNoMoreThanTheCoreTakesAtATime) {
+    Door door(100);
+    door.window = 2;
+    door.lobby.set_open(true);
+    for (const char name : std::string("abcde")) {
+        door.enter({name});
+    }
+    door.lobby.end_turn();
+    EXPECT_EQ(door.names, "ab");
+    door.lobby.end_turn();
+    EXPECT_EQ(door.names, "abcd");
 }
 
 TEST(Lobby, WithoutPlacesItListensOnlyWhileItIsOpen) {
