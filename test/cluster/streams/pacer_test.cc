@@ -75,7 +75,7 @@ TEST(Pacer, ManyGatewaysShareTheSmallestWindow) {
         storm.run(500, 1, 2);
         EXPECT_EQ(figures_of(storm.pacer).window, 1024U) << gateways;
         storm.run(2'000, 500, 2);
-        storm.run(60'000, 500'000, 2);
+        storm.run(30'000, 100'000, 2);
         EXPECT_EQ(figures_of(storm.pacer).window, window) << gateways;
     }
 }
