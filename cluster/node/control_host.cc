@@ -184,7 +184,9 @@ void ControlHost::on_marked(std::uint32_t level, const Result<>& written) {
         data_.note("from now on the data needs a program that knows level " +
                    std::to_string(level));
     } else if (!written && !failed_before) {
-        data_.note("the upgrade waits until " + data_.options().data_dir +
+        const std::string what =
+            control_.admits_entries() ? "the upgrade waits" : "this node follows no set";
+        data_.note(what + " until " + data_.options().data_dir +
                    "/level can be written: " + written.error().message);
     }
 }

@@ -220,7 +220,7 @@ public:
     void watch_queues(io::Loop& loop, std::shared_ptr<const std::atomic<std::size_t>> waiters,
                       absl::AnyInvocable<void(const std::vector<std::string>&)> ready);
 
-    // Effect: `done` runs on the core loop, after a turn of every lane. Any thread.
+    // Effect: `done` runs on any thread, after a turn of every lane and link loop. Any thread.
     void ping(io::Task done);
     // Returns another number than the call before, unless the lane's apply thread is stuck: it has
     // done nothing since, and the store neither works nor looks for space. Any thread.

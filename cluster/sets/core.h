@@ -27,7 +27,7 @@ public:
     virtual ~ControlEnd() = default;
     virtual void on_tick() = 0;
     virtual void end_turn() = 0;
-    // False: an older program could still open the data directory, so no set may log anything.
+    // False: an older program could still open the data directory, so it follows no set.
     [[nodiscard]] virtual bool admits_entries() const = 0;
     virtual void on_appended(std::uint64_t seq) = 0;
     // For the control group, or for a set that this node does not hold.

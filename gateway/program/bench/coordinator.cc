@@ -184,7 +184,8 @@ void Coordinator::poll_once() {
         }
     }
     const bool holds = phase_ == Phase::kMeasuring
- ? plan_.only_holds() : phase_ == Phase::kConnecting && plan_.only_holds_from_the_start();
+                           ? plan_.only_holds()
+                           : phase_ == Phase::kConnecting && plan_.only_holds_from_the_start();
     poll(fds.data(), fds.size(), holds ? int{kHoldingTickMs} : kPollMs);
     for (Child& child : children_) {
         if (!child.done) {
