@@ -40,6 +40,7 @@ class Load:
         # Not a session of its own: Linux may share the processors out by sessions, and then all hubs together would
         # get no more than each generator.
         self._process = subprocess.Popen(self.words, stdout=self._output, stderr=self._progress, process_group=0)
+        self._interrupted = False
 
     def __enter__(self) -> Self:
         return self
@@ -74,8 +75,10 @@ class Load:
         os.setpriority(os.PRIO_PGRP, self._process.pid, os.nice(0) + by)
 
     def interrupt(self) -> None:
-        """Makes it end now, with a report."""
-        self._process.terminate()
+        """Makes it end now, with a report. A second signal could kill it while it exits."""
+        if not self._interrupted:
+            self._interrupted = True
+            self._process.terminate()
 
     def kill(self) -> None:
         """Ends all of its processes at once, as when the power fails."""

@@ -218,7 +218,7 @@ def test_the_pages_are_rewritten_from_the_kept_results_of_one_program():
         def write(*words):
             return script("bench", "figures", "--pages-only", "--program", program, "--results", folder,
                           "--pages", folder, "--work-dir", folder, *words, status=1)
-        assert "--only messages,handshake," in write("--commit=abc123")
+        assert "--only messages,memory-certificate,handshake," in write("--commit=abc123")
         text = page.read_text()
         for wanted in ("causeway 0.0.1, from commit abc123", "only peer is mosquitto 9.9", "no result: `messages`",
                        "    scripts/bench memory\n", "| devices imported a second | 20 (10 to 30) |",
