@@ -91,6 +91,8 @@ public:
     [[nodiscard]] GroupId home(std::string_view key) const override {
         return options_.sets.size() == 1 ? options_.sets.front() : options_.slots.set_of(key);
     }
+    [[nodiscard]] GroupId owner(Slot slot) const override { return options_.slots.owner(slot); }
+    [[nodiscard]] NodeId leader_of(GroupId set) const override { return streams_.at(set).leader; }
     bool submit_to(GroupId set, std::string_view command, const CommandTag& tag) override;
     bool withdraw(std::string_view key, const CommandTag& tag) override;
     [[nodiscard]] const std::vector<GroupId>& sets() const override { return options_.sets; }

@@ -80,6 +80,17 @@ enum class SeededBug : std::uint8_t {
     kPassesHeldSubscribe,  // cluster/streams: a publish passes a SUBSCRIBE that is held back.
     // In runs of publishes, for the same simulation.
     kRunAnsweredAsItsFirst,  // core/state: all messages of a run get the result of the first.
+    // In streams of records, for the same simulation.
+    kProduceAnsweredEarly,    // gateway: a batch is acknowledged before it is applied.
+    kRepeatAppendedAgain,     // core/state: a producer's repeated batch is stored twice.
+    kBatchBehindRefused,      // core/state: a batch is accepted behind a refused one.
+    kProducersNotLoaded,      // core/state: a restart forgets the producers.
+    kForwardedRecordEvicted,  // core/state: records for another set make way for messages.
+    kDeposedEndBelieved,      // gateway: a fetch beyond the end is refused without a command.
+    kOldGenerationCommits,    // core/state: a commit of an older generation is stored.
+    kEmptiedBeginsAtZero,     // core/state: a partition without records begins again at 0.
+    kRecordIntoNamesake,      // core/state: a deleted stream's record enters its successor.
+    kCompactsNewest,          // Compaction drops the newest record of a key.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)

@@ -62,6 +62,10 @@ enum class CommandKind : std::uint8_t {
     kBarrier,   // a client waits for what it has under way to other sets; from level 6 on
     kReadable,  // the permissions of a connected client have changed; from level 6 on
     kRun,       // publishes of one connection in a row (run.h); from level 7 on
+    // From level 8 on (core/streaming).
+    kStreaming,      // streams and their partitions
+    kConsumerGroup,  // the members and offsets of a consumer group
+    kCursor,         // records of a partition go to rules or subscribers, and a cursor moves
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.
@@ -373,6 +377,8 @@ struct StateLimits {
     // Of the set's inboxes together. Only in levels from 1.
     std::uint64_t all_inboxes_bytes_max = ~std::uint64_t{0};
     bool wills_skip_rules = false;  // no rule reads messages. Only from kLevelOfStorms on.
+    // Of the partitions of the set together. Only from kLevelOfStreaming on.
+    std::uint64_t streams_bytes_max = 32ULL << 30;
 
     friend bool operator==(const StateLimits&, const StateLimits&) = default;
 };
@@ -445,7 +451,16 @@ bool decode(std::string_view in, OpenAnswer& out);
 
 // What a rule made of a message. A Publish carries a list of them; apply performs all or none.
 // An observation (core/keyed/model.h) is the body of its output, and its key is the target.
-enum class RouteKind : std::uint8_t { kQueue = 1, kRepublish, kSink, kObservation };
+// A record for a stream has a body and may have a key. A capture has only its stream as the target:
+// it stores the message itself, and never makes the stream.
+enum class RouteKind : std::uint8_t {
+    kQueue = 1,
+    kRepublish,
+    kSink,
+    kObservation,
+    kStream,
+    kCapture,
+};
 
 struct RouteOutput {
     RouteKind kind{};

@@ -86,6 +86,7 @@ void fields(auto& a, flat::Is<StateLimits> auto& v) {
         a.varint("all inboxes bytes max", v.all_inboxes_bytes_max);
     });
     a.since(7, [&] { a.boolean("wills skip the rules", v.wills_skip_rules); });
+    a.since(8, [&] { a.varint("streams bytes max", v.streams_bytes_max); });
 }
 
 // --- sessions -----------------------------------------------------------------------------------

@@ -12,8 +12,8 @@
 namespace causeway {
 
 void fields(auto& a, flat::Is<RouteOutput> auto& v) {
-    a.fixed("kind (1 queue, 2 republish, 3 sink, 4 observation)", v.kind);
-    a.check("one of these", v.kind >= RouteKind::kQueue && v.kind <= RouteKind::kObservation);
+    a.fixed("kind (1 queue, 2 republish, 3 sink, 4 observation, 5 stream, 6 capture)", v.kind);
+    a.check("one of these", v.kind >= RouteKind::kQueue && v.kind <= RouteKind::kCapture);
     a.string("target", v.target);
     a.string("key", v.key);
     a.string("body", v.body);
@@ -101,7 +101,7 @@ void fields_from_level_6(auto& a, flat::Is<PeerItem> auto& v) {
     a.when("kind 10", v.kind == Kind::kMark, [&] { a.string("client id", v.client_id); });
     a.when("kind 10 or 11", v.kind == Kind::kMark || v.kind == Kind::kMarkPassed,
            [&] { a.varint("id of what waits (0: nothing)", v.session); });
-    a.when("kind 12 to 14", v.kind >= Kind::kPageAsk, [&] {
+    a.when("kind 12 to 14", v.kind >= Kind::kPageAsk && v.kind <= Kind::kPresence, [&] {
         a.string("filter", v.filter);
         a.check("a valid filter", [&] { return valid_topic_filter(v.filter); });
     });
@@ -120,7 +120,8 @@ void fields_from_level_6(auto& a, flat::Is<PeerItem> auto& v) {
 void fields(auto& a, flat::Is<PeerItem> auto& v) {
     using Kind = PeerItemKind;
     a.fixed("kind", v.kind);
-    a.check("1 to 14", v.kind >= Kind::kMessage && v.kind <= Kind::kPresence);
+    a.check("1 to 15", v.kind >= Kind::kMessage && v.kind <= Kind::kStreaming);
+    a.when("kind 15", v.kind == Kind::kStreaming, [&] { a.string("stream notice", v.body); });
     a.when("kind 8", v.kind == Kind::kQueue, [&] { a.string("queue command", v.body); });
     a.when("kind 9", v.kind == Kind::kObservation, [&] {
         a.constant("mark", std::uint8_t{0x40});

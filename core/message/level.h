@@ -38,8 +38,10 @@ inline constexpr std::uint32_t kLevelOfSealing = 6;
 inline constexpr std::uint32_t kLevelOfRuns = 7;
 // From this level on wills, subscriptions and dead streams take less work.
 inline constexpr std::uint32_t kLevelOfStorms = 7;
+// From this level on there are streams of records, and consumer groups.
+inline constexpr std::uint32_t kLevelOfStreaming = 8;
 
 // The highest level of these sources. They perform every level below it, too.
-inline constexpr std::uint32_t kLevel = 7;
+inline constexpr std::uint32_t kLevel = 8;
 
 }  // namespace causeway

@@ -59,6 +59,7 @@ enum class PeerItemKind : std::uint8_t {
     kPageAsk,     // as kRetainedAsk, but only one page of the topics behind `after`
     kPage,        // the answer
     kPresence,    // the members of the shared subscription `filter` in the sending set
+    kStreaming,   // from level 8 on: `body` is a Notice of core/streaming/command.h
 };
 
 // How many members of a shared subscription one set has.

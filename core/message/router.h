@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/message/command.h"
 
@@ -33,6 +34,13 @@ public:
 
     // Effect: outputs hold nothing of a level above this one, which is in force in the cluster.
     virtual void keep_to_level(std::uint32_t /*level*/) {}
+
+    // The commands that declare the streams of the rule files, and a number that changes whenever
+    // they may have. They are never older than the rules that have routed the last message.
+    [[nodiscard]] virtual std::vector<std::string> declarations() const { return {}; }
+    [[nodiscard]] virtual std::uint64_t generation() const { return 0; }
+    // Some rules that it has used fill or declare a stream.
+    [[nodiscard]] virtual bool has_streams() const { return false; }
 
     // The events that the rules ask for. Any thread.
     [[nodiscard]] virtual EventMask events() const { return 0; }

@@ -11,6 +11,7 @@
 #include "core/message/command.h"
 #include "core/message/output.h"
 #include "core/message/records.h"
+#include "core/message/slots.h"
 
 namespace causeway {
 
@@ -63,6 +64,8 @@ public:
 
     // The set that owns `key`: the home of a client, or the set of a topic.
     [[nodiscard]] virtual GroupId home(std::string_view key) const = 0;
+    // The set that owns a slot. A core with a single set need not override it.
+    [[nodiscard]] virtual GroupId owner(Slot /*slot*/) const { return sets().front(); }
 
     // Effect: queues one command for the set that owns `key` (a client id for session commands, a
     // topic for a publish). Sent at flush(). Each command's result comes back exactly once, in
@@ -98,6 +101,9 @@ public:
 
     // False: the set has had no leader for more than 2 s; refuse CONNECT with 0x88.
     [[nodiscard]] virtual bool available(GroupId set) const = 0;
+
+    // As far as this loop knows; 0: none. Records::watch() tells when it has reached another.
+    [[nodiscard]] virtual NodeId leader_of(GroupId /*set*/) const { return {}; }
 
     // available() of every set.
     [[nodiscard]] virtual bool all_available() const = 0;

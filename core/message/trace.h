@@ -79,10 +79,11 @@ enum class StepKind : std::uint8_t {
     kExpired,            // the subscriber, queue or sink, as Step::branch says
     kDropped,            // the same
     kDeadLettered,       // the same
+    kAppended,           // the stream
 };
 
 // To which copy of the message a step belongs.
-enum class Branch : std::uint8_t { kNone, kSubscriber, kQueue, kSink };
+enum class Branch : std::uint8_t { kNone, kSubscriber, kQueue, kSink, kStream };
 // kSkipped is no fault: a rule did not fire, or nobody has subscribed.
 enum class Outcome : std::uint8_t { kOk, kSkipped, kFailed };
 

@@ -9,6 +9,9 @@ causeway_library(core_state
           queue/messages.cc queue/model.cc queue/parts.cc queue/reads.cc queue/recollections.cc queue/survey.cc
           queue/sending.cc queue/service.cc queue/topics.cc queue/transactions.cc queue/trash.cc steps.cc
           queue/steps.cc
+          partition/decisions.cc partition/definitions.cc partition/intake.cc partition/model.cc
+          partition/partitions.cc partition/producers.cc partition/reads.cc partition/service.cc
+          partition/consumer_groups.cc partition/membership.cc
   HEADERS chunk_fields.h context.h drop_notices.h due.h events.h exchange.h fanout.h fences.h former_owners.h
           groups.h inbox.h inbox_store.h incoming.h interests.h item.h kv.h late_answers.h layout.h losses.h
           machine.h outgoing.h peers.h presences.h publish.h queues.h recipient.h records.h replays.h retained.h row_fields.h rows.h
@@ -18,14 +21,21 @@ causeway_library(core_state
           queue/blocks.h queue/consuming.h queue/definitions.h queue/jobs.h queue/lanes.h
           queue/messages.h queue/model.h queue/parts.h queue/reads.h queue/recollections.h queue/survey.h queue_survey.h
           queue/sending.h queue/service.h queue/topics.h queue/transactions.h queue/trash.h queue/fields.h
-          steps.h queue/steps.h
-  DEPS core_base core_keyed core_message absl::btree absl::flat_hash_map absl::inlined_vector absl::function_ref)
-# The parts on the way of a message are one compilation, so that calls between them can be inlined. Queues are another.
+          steps.h queue/steps.h read_plan.h row_codec.h partition/fields.h
+          partition/decisions.h partition/definitions.h partition/intake.h partition/model.h
+          partition/partitions.h partition/producers.h partition/reads.h partition/service.h
+          partition/consumer_groups.h partition/group_fields.h partition/membership.h
+  DEPS core_base core_keyed core_message core_streaming absl::btree absl::flat_hash_map absl::inlined_vector absl::function_ref)
+# The parts on the way of a message are one compilation, so that calls between them can be inlined. Queues are another,
+# and streams a third.
 get_target_property(sources core_state causeway_sources)
 set_source_files_properties(${sources} PROPERTIES UNITY_GROUP messages)
 set(queues ${sources})
 list(FILTER queues INCLUDE REGEX "/state/queue/")
 set_source_files_properties(${queues} PROPERTIES UNITY_GROUP queues)
+set(partitions ${sources})
+list(FILTER partitions INCLUDE REGEX "/state/partition/")
+set_source_files_properties(${partitions} PROPERTIES UNITY_GROUP partitions)
 # With sanitizers the first would take nearly two minutes after each change, so it is halved.
 if(CAUSEWAY_SANITIZE)
   list(FILTER sources INCLUDE REGEX "/state/[a-m][a-z_]*\\.cc$")

@@ -104,6 +104,9 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
         case PeerItemKind::kQueue:
             queues_.take_from_peer(item.body);
             break;
+        case PeerItemKind::kStreaming:
+            streams_.take_from_peer(from, item.body);
+            break;
         case PeerItemKind::kObservation:
             keys_.take_from_peer(item.body, item.from_event);
             break;

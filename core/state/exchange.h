@@ -39,6 +39,7 @@ public:
         QueueService& queues;
         KeyedState& keys;
         Replays& replays;
+        StreamService& streams;
     };
     Exchange(Context& context, const Uses& uses)
         : context_(context),
@@ -53,7 +54,8 @@ public:
           late_answers_(uses.late_answers),
           queues_(uses.queues),
           keys_(uses.keys),
-          replays_(uses.replays) {}
+          replays_(uses.replays),
+          streams_(uses.streams) {}
 
     ResultCode set_layout(const SetLayout& command);
     // Effect: long work tells the other sets what they lack of this set's subscriptions.
@@ -82,6 +84,7 @@ private:
     QueueService& queues_;
     KeyedState& keys_;
     Replays& replays_;
+    StreamService& streams_;
 };
 
 }  // namespace causeway::state

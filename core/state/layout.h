@@ -32,6 +32,9 @@ public:
     [[nodiscard]] GroupId owner(std::string_view topic_or_client) const {
         return layout_->slots.set_of(topic_or_client);
     }
+    [[nodiscard]] GroupId owner(Slot slot) const {
+        return shared() ? layout_->slots.owner(slot) : self();
+    }
     // The other sets that own topics the filter matches, ascending: one at most if the filter's key
     // levels are literal, else all.
     [[nodiscard]] std::vector<GroupId> reached(std::string_view filter) const;

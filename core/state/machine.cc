@@ -33,7 +33,7 @@ Result<> Machine::load() {
     const bool ok = p.context.layout.load(p.context.kv) && p.streams.load() && p.queues.load() &&
                     p.work.load() && p.peers.load() && p.interests.load() && p.fences.load() &&
                     p.sessions.load() && p.records.load() && p.refusals.load() &&
-                    p.queue_service.load() && p.keys.load();
+                    p.queue_service.load() && p.keys.load() && p.stream_service.load();
     if (!ok) {
         return fail(
             "a record of the state is damaged: refill this node from its peers or a backup");
@@ -58,6 +58,7 @@ void Machine::apply(Index index, const SharedBytes& entry, Outputs& out) {
         }
         p.queue_service.end_entry();
         p.keys.end_entry();
+        p.stream_service.end_entry();
         p.sessions.sharing.end_entry();
     }
     for (StreamOutputs& stream : out.streams) {
@@ -161,6 +162,11 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
         case CommandKind::kQueueAck:
         case CommandKind::kOutboxDone:
             result.code = perform_queue(header, in, result.detail);
+            break;
+        case CommandKind::kStreaming:
+        case CommandKind::kConsumerGroup:
+        case CommandKind::kCursor:
+            result.code = stream_service.perform(header.kind, in, result.detail);
             break;
         case CommandKind::kSetLayout:
         case CommandKind::kPeerItems:
@@ -450,6 +456,7 @@ void Machine::Parts::step(bool quiet) {
     }
     queue_service.step();
     keys.step();
+    stream_service.step();
 }
 
 void Machine::Parts::publish_unlogged(const Publish& publish, const SharedBytes& owner,
@@ -478,6 +485,7 @@ void Machine::skip_numbers(Index index, std::uint64_t count) {
     parts_->context.meta.next_id += count;
     parts_->queues.skip_numbers(count);
     parts_->queue_service.skip_numbers(count);
+    parts_->stream_service.skip_numbers(count);
 }
 
 void Machine::commit() {
@@ -492,6 +500,7 @@ void Machine::commit() {
     p.peers.flush();
     p.records.flush();
     p.keys.flush();
+    p.stream_service.flush();
     std::string record;
     encode(p.context.meta, record);
     p.context.kv.put(key_of(Table::kMeta), record);
@@ -504,13 +513,16 @@ const StateLimits& Machine::limits() const { return parts_->context.meta.limits;
 
 SetMs Machine::next_timer() const {
     const auto& timers = parts_->context.timers;
-    return earlier(timers.empty() ? 0 : timers.begin()->at,
+    const SetMs first = timers.empty() ? 0 : timers.begin()->at;
+    return earlier(earlier(first, parts_->stream_service.next_timer()),
                    earlier(parts_->queue_service.next_timer(), parts_->keys.next_timer()));
 }
 
 bool Machine::has_work() const { return !parts_->work.empty() || has_quiet_work(); }
 bool Machine::has_quiet_work() const {
-    return parts_->work.has_quiet() || parts_->queue_service.has_work() || parts_->keys.has_work();
+    const SetMs of_streams = parts_->stream_service.next_timer();
+    return parts_->work.has_quiet() || parts_->queue_service.has_work() ||
+           parts_->keys.has_work() || (of_streams != 0 && of_streams <= time());
 }
 
 }  // namespace causeway::state

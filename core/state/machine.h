@@ -21,6 +21,9 @@
 #include "core/state/context.h"
 #include "core/state/peers.h"
 #include "core/state/queues.h"
+#include "core/state/read_plan.h"
+#include "core/streaming/captures.h"
+#include "core/streaming/model.h"
 
 namespace causeway::state {
 
@@ -68,6 +71,7 @@ struct Statistics {
     std::uint64_t parked_work = 0;
     std::vector<PeerStatus> peers;  // by set
     Memory memory;
+    streaming::Totals streams;
 };
 
 class Machine {
@@ -127,6 +131,10 @@ public:
     [[nodiscard]] std::vector<PeerStatus> peers() const;
     // At most kRecordScanMax records and about kRecordScanBytes.
     [[nodiscard]] RecordsFound read_records(const RecordQuery& query) const;
+    // The same without the batches of a fetch, which the plan only names.
+    [[nodiscard]] ReadPlan plan_read(const RecordQuery& query) const;
+    // The pointer is another one whenever they have changed.
+    [[nodiscard]] const streaming::Captures& captures() const;
     [[nodiscard]] Statistics statistics() const;
     // Effect: takes the survey one slice further.
     void survey_queues(QueueSurvey& survey) const;

@@ -43,10 +43,10 @@ struct Machine::Parts {
           records(context),
           keys(context, queues, peers),
           publisher(context, {queues, peers, fences, retained, sessions.table, sessions.incoming,
-                              sessions.sharing, sessions.fanout, keys}),
+                              sessions.sharing, sessions.fanout, keys, stream_service}),
           exchange(context, {peers, work, publisher, sessions.table, sessions.index,
                              sessions.inboxes, sessions.sharing, sessions.fanout,
-                             sessions.late_answers, queue_service, keys, replays}) {}
+                             sessions.late_answers, queue_service, keys, replays, stream_service}) {}
 
     Context context;
     Items items;
@@ -63,6 +63,7 @@ struct Machine::Parts {
     Replays replays;
     Records records;
     KeyedState keys;
+    StreamService stream_service{context, peers};
     Publisher publisher;
     Exchange exchange;
     Steering steering{context, items, streams, sessions, retained};

@@ -43,8 +43,23 @@ PeerBatch Machine::read_peer(GroupId set, std::uint64_t after, std::uint64_t byt
 }
 
 RecordsFound Machine::read_records(const RecordQuery& query) const {
-    RecordsFound found;
-    if (auto view = parts_->queue_service.read(query.key)) {
+    ReadPlan plan = plan_read(query);
+    std::string batch;
+    for (const ReadPlan::Row& row : plan.rows) {
+        CW_CHECK(parts_->context.kv.get(row.key, batch));
+        plan.found.records[row.record].value += batch;
+    }
+    return std::move(plan.found);
+}
+
+const streaming::Captures& Machine::captures() const { return parts_->stream_service.captures(); }
+
+ReadPlan Machine::plan_read(const RecordQuery& query) const {
+    ReadPlan plan;
+    RecordsFound& found = plan.found;
+    if (auto of_streams = parts_->stream_service.read(query.key)) {
+        plan = std::move(*of_streams);
+    } else if (auto view = parts_->queue_service.read(query.key)) {
         found.records.push_back(Record{{}, 0, std::move(*view)});
     } else if (auto asked = steer::query_of(query.key);
                asked && parts_->context.since(kLevelOfInsight)) {
@@ -55,7 +70,7 @@ RecordsFound Machine::read_records(const RecordQuery& query) const {
         found = parts_->records.read(query);
     }
     found.index = parts_->applied;
-    return found;
+    return plan;
 }
 
 std::vector<PeerStatus> Machine::peers() const {
@@ -99,6 +114,7 @@ Statistics Machine::statistics() const {
     all.waiting_subscribes = p.interests.waiting();
     all.fences = p.fences.size();
     all.parked_work = p.work.parked().size();
+    all.streams = p.stream_service.totals();
     all.peers = peers();
     all.memory.sessions = p.sessions.table.sessions_bytes();
     all.memory.indexes = p.sessions.table.indexes_bytes();

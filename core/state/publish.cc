@@ -17,6 +17,10 @@ QueueKind queue_kind(RouteKind kind) {
     return kind == RouteKind::kSink ? QueueKind::kOutbox : QueueKind::kOperator;
 }
 
+bool is_for_stream(const RouteOutput& output) {
+    return output.kind == RouteKind::kStream || output.kind == RouteKind::kCapture;
+}
+
 trace::Copy copy_for(const RouteOutput& output) {
     return output.kind == RouteKind::kSink ? steps::sink(output.target)
                                            : steps::queue(output.target);
@@ -121,6 +125,11 @@ Item Publisher::item_of(const RouteOutput& output, const Origin& origin) {
     return item;
 }
 
+streaming::MqttRecord Publisher::record_of(const RouteOutput& output, const Origin& origin) const {
+    return {output.key, origin.topic, origin.client_id,
+            output.kind == RouteKind::kCapture ? origin.body : output.body, context_.now()};
+}
+
 ResultCode Publisher::check(const Publish& command, const Origin& origin) const {
     Needs needs(context_, retained_);
     if (!context_.layout.owns(command.topic)) {
@@ -133,6 +142,11 @@ ResultCode Publisher::check(const Publish& command, const Origin& origin) const 
     while (next_route_output(in, output)) {
         if (output.kind == RouteKind::kRepublish) {
             needs.add_republish(output, command.client_id);
+        } else if (is_for_stream(output)) {
+            if (const auto full = streams_.lack(output, record_of(output, origin)); !full.empty()) {
+                steps::refused(context_, command.body, full + " is full");
+                return ResultCode::kQuotaExceeded;
+            }
         } else if (output.kind == RouteKind::kObservation) {
             if (!context_.layout.owns(output.target)) {
                 needs.add_forwarded(output.target, output.body, {});
@@ -199,6 +213,10 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
         }
         if (output.kind == RouteKind::kObservation) {
             keys_.take(output.target, output.body);
+            continue;
+        }
+        if (is_for_stream(output)) {
+            streams_.take(output, record_of(output, origin), origin.checked);
             continue;
         }
         Item item = item_of(output, origin);
@@ -277,7 +295,7 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     }
     const SetMs expires_at =
         command.expiry_s == 0 ? 0 : context_.now() + std::uint64_t{command.expiry_s} * 1000;
-    const Origin origin{command.topic, command.client_id, expires_at, true};
+    const Origin origin{command.topic, command.client_id, expires_at, true, command.body};
     const bool ours = known.owns_topic ? *known.owns_topic : context_.layout.owns(command.topic);
     known.owns_topic = ours;
     const bool takes_room = !ours || command.retain || !command.outputs.empty();
@@ -452,7 +470,8 @@ void Publisher::publish_late_will(const SharedBytes& record, std::string_view ou
         keep(message);
     }
     context_.entry = entry;
-    perform_outputs(outputs, Origin{message.topic, message.client_id, message.expires_at});
+    perform_outputs(
+        outputs, Origin{message.topic, message.client_id, message.expires_at, false, message.body});
     context_.entry = &record;
     if (ours) {
         fanout_.deliver(message);
@@ -501,8 +520,8 @@ ResultCode Publisher::self_publish(const SelfPublish& command) {
         publish_late_will(SharedBytes::copy(record), command.outputs);
         return ResultCode::kOk;
     }
-    perform_outputs(command.outputs,
-                    Origin{item.message.topic, item.message.client_id, item.message.expires_at});
+    perform_outputs(command.outputs, Origin{item.message.topic, item.message.client_id,
+                                            item.message.expires_at, false, item.message.body});
     return ResultCode::kOk;
 }
 

@@ -12,6 +12,7 @@
 #include "core/state/fences.h"
 #include "core/state/incoming.h"
 #include "core/state/keyed_state.h"
+#include "core/state/partition/service.h"
 #include "core/state/peers.h"
 #include "core/state/queues.h"
 #include "core/state/retained.h"
@@ -33,6 +34,7 @@ public:
         Sharing& sharing;
         Fanout& fanout;
         KeyedState& keys;
+        StreamService& streams;
     };
     Publisher(Context& context, const Uses& uses)
         : context_(context),
@@ -44,7 +46,8 @@ public:
           incoming_(uses.incoming),
           sharing_(uses.sharing),
           fanout_(uses.fanout),
-          keys_(uses.keys) {}
+          keys_(uses.keys),
+          streams_(uses.streams) {}
 
     // What one message of a run has found out for the next.
     struct Known {
@@ -75,7 +78,10 @@ private:
         std::string_view client_id;
         SetMs expires_at = 0;
         bool checked = false;  // check() has found room for all its outputs
+        std::string_view body{};
     };
+    [[nodiscard]] streaming::MqttRecord record_of(const RouteOutput& output,
+                                                  const Origin& origin) const;
     static Item item_of(const RouteOutput& output, const Origin& origin);
     // kOk, kQuotaExceeded or kInvalid (bytes that are no outputs). The message, unless it goes to
     // subscribers only, and all outputs must fit together, before anything is done.
@@ -105,6 +111,7 @@ private:
     Sharing& sharing_;
     Fanout& fanout_;
     KeyedState& keys_;
+    StreamService& streams_;
 };
 
 }  // namespace causeway::state

@@ -36,6 +36,7 @@ public:
             copy_interests(from);
         }
         agree_on_queues();
+        agree_on_streams();
         for (Set& set : sets_) {
             end(set);
         }
@@ -79,6 +80,8 @@ private:
         // The control group numbers the alarms, and it may be behind this set.
         parts.context.kv.erase(key_of(Table::kAnnounced));
         parts.queue_service.end_entry();
+        parts.stream_service.ask_again();
+        parts.stream_service.end_entry();
         parts.context.out = nullptr;
         parts.context.entry = nullptr;
         parts.context.logged = false;
@@ -157,6 +160,17 @@ private:
             for (const std::string& filter : lacking) {
                 to.parts.sessions.index.add_interest(from.id, filter);
             }
+        }
+    }
+
+    // The first set learns from all, and then all from it.
+    void agree_on_streams() {
+        StreamService& first = sets_.front().parts.stream_service;
+        for (const Set& set : sets_) {
+            first.catch_up(set.parts.stream_service);
+        }
+        for (Set& set : sets_) {
+            set.parts.stream_service.catch_up(first);
         }
     }
 

@@ -26,6 +26,7 @@ struct MissedItems {
 // - each set holds exactly the interests that the others have asked of it;
 // - the newest definition of each queue is at its home and on its way to the others, and a queue
 //   that its home has deleted is deleted everywhere;
+// - every set has the newest decisions on streams of records that any of them has heard;
 // - epochs, ids, revisions and the numbers in queues and outboxes are `skipped` higher at least;
 // - no packet id of a client's QoS 2 publish is held, since its PUBREL may have been lost.
 // Returns the items that no set has any more, ordered by sender.

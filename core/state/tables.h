@@ -60,6 +60,19 @@ enum class Table : char {
     kKeptKey = 'N',    // storage, key
     kKeptTimer = 'E',  // due at, number: the key of that row
     kForgotten = 'W',  // storage: the key that erasing goes on from
+    // Streams of records, from level 8 on (core/state/partition).
+    kStreamTotals = '0',
+    kStreamDefinition = '1',  // name
+    kStreamHeard = '2',       // slot: the newest stream of a name in that slot
+    kPartition = '3',         // stream id, partition
+    kProducer = '4',          // storage, producer id
+    kUnplaced = '5',          // number: a record that waits for its stream's definition
+    kCursor = '6',            // see partition/cursors.h
+    kConsumerGroup = '7',     // name
+    kGroupMember = '8',       // group, member
+    kGroupOffset = '9',       // group, stream id, partition
+    kBatchIndex = 'J',        // storage, last offset
+    kBatch = 'K',             // storage, last offset: the bytes of a record batch
 };
 
 inline std::string key_of(Table table) { return {static_cast<char>(table)}; }

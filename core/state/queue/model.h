@@ -121,7 +121,7 @@ struct TopicCounts {
     std::uint64_t copies = 0;
 };
 
-// For the records above, mq::Defined and std::uint64_t.
+// For the records above, those of streams, mq::Defined and std::uint64_t.
 template <typename Row>
 struct RowCodec {
     static void write(const Row& row, std::string& out);

@@ -26,6 +26,19 @@ bool says_nothing_there(mq::Fault fault) {
            fault == mq::Fault::kNoRewind;
 }
 
+mq::Answer foreign_answer(ResultCode code, std::string_view detail) {
+    mq::Answer answer;
+    answer.messages = detail;
+    if (code == ResultCode::kInvalid) {
+        answer.fault = mq::Fault::kUpgrading;
+    } else if (code == ResultCode::kQuotaExceeded) {
+        answer.fault = mq::Fault::kDiskFull;
+    } else if (code != ResultCode::kOk || detail.empty()) {
+        answer.fault = mq::Fault::kUnknown;
+    }
+    return answer;
+}
+
 mq::View view_in(const RecordsFound* found) {
     mq::View view;
     if (found != nullptr && found->records.empty()) {
@@ -75,6 +88,11 @@ std::uint64_t Calls::call_encoded(GroupId set, std::string command, bool waits_f
         submit(id);
     }
     return id;
+}
+
+void Calls::call_foreign(GroupId set, std::string command, bool waits_for_room, Done done) {
+    calls_.at(call_encoded(set, std::move(command), waits_for_room, std::move(done))).foreign =
+        true;
 }
 
 void Calls::submit(std::uint64_t id) {
@@ -138,6 +156,10 @@ void Calls::on_result(const CommandTag& tag, ResultCode code, std::string_view d
     const std::uint64_t id = tag.token;
     const auto found = calls_.find(id);
     if (found == calls_.end()) {
+        return;
+    }
+    if (found->second.foreign) {
+        answer(id, foreign_answer(code, detail));
         return;
     }
     const auto kind = static_cast<CommandKind>(found->second.command.front());
@@ -221,11 +243,18 @@ void Calls::settle(std::string_view queue, const std::vector<SetReceipt>& receip
 }
 
 void Calls::read(GroupId set, const mq::Query& query, Seen seen) {
+    read_key(set, mq::record_key_of(query),
+             [this, told = std::move(seen)](const RecordsFound* found) mutable {
+                 told(opened(view_in(found)));
+             });
+}
+
+void Calls::read_key(GroupId set, std::string record_key, Records::Take take) {
     if (reads_.size() >= kWaitingReadsMax) {
-        after(0, [told = std::move(seen)]() mutable { told(view_in(nullptr)); });
+        after(0, [told = std::move(take)]() mutable { told(nullptr); });
         return;
     }
-    reads_.emplace(++last_id_, Read{set, mq::record_key_of(query), std::move(seen)});
+    reads_.emplace(++last_id_, Read{set, std::move(record_key), std::move(take)});
     read_next();
 }
 
@@ -235,7 +264,7 @@ void Calls::read_next() {
         reads_.erase(reads_.begin());
         if (!std::binary_search(sets().begin(), sets().end(), next.set) ||
             !submitter_.available(next.set)) {
-            after(0, [seen = std::move(next.seen)]() mutable { seen(view_in(nullptr)); });
+            after(0, [take = std::move(next.take)]() mutable { take(nullptr); });
             continue;
         }
         ++reading_;
@@ -243,10 +272,10 @@ void Calls::read_next() {
         query.key = std::move(next.key);
         submitter_.records()->read(
             next.set, query,
-            [this, seen = std::move(next.seen)](const RecordsFound* found) mutable {
+            [this, take = std::move(next.take)](const RecordsFound* found) mutable {
                 --reading_;
                 read_next();
-                seen(opened(view_in(found)));
+                take(found);
             });
     }
 }

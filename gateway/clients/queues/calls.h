@@ -55,6 +55,9 @@ public:
         return call(home(command.name), command, std::move(done));
     }
     std::uint64_t call_encoded(GroupId set, std::string command, bool waits_for_room, Done done);
+    // For a command of a later level that is not about queues. The answer has only a fault, and the
+    // detail of the result as `messages`.
+    void call_foreign(GroupId set, std::string command, bool waits_for_room, Done done);
     // Effect: if it still waits for room, it is not performed, and is answered kUnavailable.
     void withdraw(std::uint64_t call);
     // In every set, with the numbers summed. The fault is that of any set, though others may have
@@ -65,6 +68,7 @@ public:
     void settle(std::string_view queue, const std::vector<SetReceipt>& receipts, Done done);
 
     void read(GroupId set, const mq::Query& query, Seen seen);
+    void read_key(GroupId set, std::string record_key, Records::Take take);
     // The views are in the order of sets().
     void read_all(const mq::Query& query, absl::AnyInvocable<void(std::vector<mq::View>)> seen);
 
@@ -86,6 +90,7 @@ private:
         GroupId set;
         std::string command;
         Done done;
+        bool foreign = false;
     };
 
     void submit(std::uint64_t id);
@@ -99,7 +104,7 @@ private:
     struct Read {
         GroupId set;
         std::string key;
-        Seen seen;
+        Records::Take take;
     };
 
     Submitter& submitter_;

@@ -1,0 +1,162 @@
+#include "core/state/partition/decisions.h"
+
+#include <algorithm>
+
+namespace causeway::state {
+
+bool StreamDecisions::can_tell_others() const {
+    return std::ranges::all_of(context_.layout.others(),
+                               [this](GroupId set) { return peers_.has_room_for_control(set); });
+}
+
+streaming::Answer StreamDecisions::define(const streaming::Define& command) {
+    using streaming::Fault;
+    const streaming::Settings& settings = command.settings;
+    if (!context_.layout.owns(command.name) || !streaming::is_stream_name(command.name) ||
+        !problem_of(settings).empty()) {
+        return {Fault::kInvalid};
+    }
+    const streaming::Definition* known = definitions_.find(command.name);
+    if (known == nullptr && command.expected != 0) {
+        return {Fault::kNotFound};
+    }
+    if (known != nullptr && command.expected != known->revision) {
+        return {command.expected == 0 ? Fault::kExists : Fault::kConflict};
+    }
+    if (known != nullptr && known->settings == settings) {
+        return {Fault::kNone, known->revision};
+    }
+    const std::size_t before = known == nullptr ? 0 : known->slots.size();
+    if (settings.partitions < before) {
+        return {Fault::kInvalid};
+    }
+    if (!definitions_.has_room(known == nullptr ? 1 : 0, settings.partitions - before)) {
+        return {Fault::kTooMany};
+    }
+    if (!can_tell_others()) {
+        return {Fault::kFull};
+    }
+    return {Fault::kNone, decide(command.name, settings)};
+}
+
+streaming::Answer StreamDecisions::erase(std::string_view name) {
+    using streaming::Fault;
+    if (!context_.layout.owns(name) || definitions_.find(name) == nullptr) {
+        return {Fault::kNotFound};
+    }
+    if (!can_tell_others()) {
+        return {Fault::kFull};
+    }
+    const streaming::Erased erased{name, context_.meta.next_id++};
+    follow(erased);
+    intake_.tell_others(erased);
+    return {Fault::kNone, erased.revision};
+}
+
+streaming::Answer StreamDecisions::declare(const streaming::Declare& command) {
+    const streaming::Definition* known = definitions_.find(command.name);
+    if (!context_.layout.owns(command.name)) {
+        const GroupId home = context_.layout.owner(command.name);
+        if (known == nullptr && peers_.has_room_for_control(home)) {
+            intake_.tell(home, command);
+        }
+        return {};
+    }
+    streaming::Define wanted{command.name, 0, command.settings};
+    if (known != nullptr) {
+        wanted.expected = known->revision;
+        wanted.settings.partitions =
+            std::max(wanted.settings.partitions, known->settings.partitions);
+    }
+    return define(wanted);
+}
+
+void StreamDecisions::want(std::string_view name) {
+    if (!context_.layout.owns(name)) {
+        intake_.tell(context_.layout.owner(name), streaming::Wanted{name});
+    } else if (definitions_.find(name) == nullptr) {
+        decide(name, {});
+    }
+}
+
+std::uint64_t StreamDecisions::decide(std::string_view name, const streaming::Settings& settings) {
+    const streaming::Definition definition = definitions_.revise(name, settings);
+    intake_.tell_others(definition);
+    follow(definition);
+    return definition.revision;
+}
+
+void StreamDecisions::follow(const streaming::Definition& definition) {
+    if (definitions_.hear(slot_of(definition.name), definition.revision)) {
+        put(definition);
+    }
+}
+
+void StreamDecisions::follow(const streaming::Erased& erased) {
+    const streaming::Definition* known = definitions_.find(erased.name);
+    if (definitions_.hear(slot_of(erased.name), erased.revision) && known != nullptr) {
+        remove(*known);
+    }
+}
+
+void StreamDecisions::put(const streaming::Definition& definition) {
+    intake_.seal();
+    if (const streaming::Definition* known = definitions_.find(definition.name);
+        known != nullptr && known->id != definition.id) {
+        remove(*known);
+    }
+    definitions_.put(definition);
+    for (std::uint32_t index = 0; index < definition.slots.size(); ++index) {
+        if (context_.layout.owner(definition.slots[index]) == context_.layout.self()) {
+            partitions_.open({definition.id, index});
+        }
+    }
+    intake_.release(*definitions_.find(definition.name));
+}
+
+void StreamDecisions::remove(const streaming::Definition& definition) {
+    intake_.seal();
+    partitions_.doom(definition.id);
+    definitions_.erase(definition);
+}
+
+void StreamDecisions::catch_up(const StreamDefinitions& other) {
+    const auto is_behind = [&](std::string_view name) {
+        return definitions_.heard(slot_of(name)) < other.heard(slot_of(name));
+    };
+    for (auto at = definitions_.all().begin(); at != definitions_.all().end();) {
+        const streaming::Definition& own = at++->second;
+        if (is_behind(own.name) && other.find(own.name) == nullptr) {
+            remove(own);
+        }
+    }
+    for (const auto& [name, definition] : other.all()) {
+        if (is_behind(name)) {
+            put(definition);
+        }
+    }
+    for (std::uint16_t slot = 0; slot < kSlots; ++slot) {
+        definitions_.hear(Slot(slot), other.heard(Slot(slot)));
+    }
+}
+
+void StreamDecisions::ask_again() {
+    for (const auto& [id, partition] : partitions_.all()) {
+        if (!partition.doomed && definitions_.find(id.stream) == nullptr) {
+            partitions_.doom(id.stream);
+        }
+    }
+    for (const std::string& name : intake_.awaited()) {
+        want(name);
+    }
+    // The end of the entry tells of a set that is still full.
+    if (!definitions_.all().empty()) {
+        intake_.tell_others(streaming::Crowded{false});
+    }
+    intake_.set_full(context_.layout.self(), false);
+    for (const GroupId set : context_.layout.others()) {
+        intake_.set_full(set, false);
+    }
+}
+
+}  // namespace causeway::state

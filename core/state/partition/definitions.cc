@@ -1,0 +1,106 @@
+#include "core/state/partition/definitions.h"
+
+#include "core/state/partition/model.h"
+
+namespace causeway::state {
+
+bool StreamDefinitions::load() {
+    return load_table<streaming::Definition>(context_.kv, Table::kStreamDefinition,
+                                             [this](ByteReader, const auto& row) { keep(row); }) &&
+           load_table<std::uint64_t>(
+               context_.kv, Table::kStreamHeard,
+               [this](ByteReader key, std::uint64_t row) { heard_[key.key_u64()] = row; });
+}
+
+const streaming::Definition* StreamDefinitions::find(std::string_view name) const {
+    const auto found = by_name_.find(name);
+    return found == by_name_.end() ? nullptr : &found->second;
+}
+
+const streaming::Definition* StreamDefinitions::find(streaming::Id id) const {
+    const auto found = by_id_.find(id);
+    return found == by_id_.end() ? nullptr : found->second;
+}
+
+bool StreamDefinitions::was_deleted(streaming::Id id) const {
+    return find(id) == nullptr &&
+           id / kSlots <= heard(Slot(static_cast<std::uint16_t>(id % kSlots)));
+}
+
+std::uint64_t StreamDefinitions::heard(Slot slot) const {
+    const auto found = heard_.find(slot.value());
+    return found == heard_.end() ? 0 : found->second;
+}
+
+bool StreamDefinitions::hear(Slot slot, std::uint64_t revision) {
+    if (revision <= heard(slot)) {
+        return false;
+    }
+    heard_[slot.value()] = revision;
+    put_row(context_.kv, key_of(Table::kStreamHeard, slot.value()), revision);
+    return true;
+}
+
+bool StreamDefinitions::has_room(std::size_t streams, std::size_t partitions) const {
+    return (streams == 0 || by_name_.size() + streams <= streaming::kStreamsMax) &&
+           (partitions == 0 || partitions_ + partitions <= streaming::kAllPartitionsMax);
+}
+
+const streaming::Captures& StreamDefinitions::captures() const {
+    if (std::exchange(captures_stale_, false)) {
+        auto captures = std::make_shared<std::vector<streaming::Capture>>();
+        for (const auto& [name, stream] : by_name_) {
+            for (const std::string& filter : stream.settings.captures) {
+                captures->push_back({.filter = filter, .stream = name});
+            }
+        }
+        captures_ = captures->empty() ? nullptr : std::move(captures);
+    }
+    return captures_;
+}
+
+streaming::Definition StreamDefinitions::revise(std::string_view name,
+                                                const streaming::Settings& settings) {
+    const streaming::Definition* known = find(name);
+    streaming::Definition next = known == nullptr ? streaming::Definition{} : *known;
+    next.revision = context_.meta.next_id++;
+    next.settings = settings;
+    if (known == nullptr) {
+        next.name = name;
+        next.id = next.revision * kSlots + slot_of(name).value();
+        next.created_at = context_.now();
+    }
+    for (auto i = static_cast<std::uint32_t>(next.slots.size()); i < settings.partitions; ++i) {
+        next.slots.push_back(streaming::slot_of_partition(name, i, settings.partitions));
+    }
+    return next;
+}
+
+void StreamDefinitions::keep(const streaming::Definition& definition) {
+    streaming::Definition& kept = by_name_[definition.name];
+    partitions_ = partitions_ - kept.slots.size() + definition.slots.size();
+    captures_stale_ = captures_stale_ || kept.settings.captures != definition.settings.captures;
+    kept = definition;
+    by_id_[kept.id] = &kept;
+}
+
+void StreamDefinitions::put(const streaming::Definition& definition) {
+    keep(definition);
+    put_row(context_.kv, key_of(Table::kStreamDefinition, definition.name), definition);
+    tell_changed(definition.name);
+}
+
+void StreamDefinitions::erase(const streaming::Definition& definition) {
+    context_.kv.erase(key_of(Table::kStreamDefinition, definition.name));
+    tell_changed(definition.name);
+    partitions_ -= definition.slots.size();
+    captures_stale_ = captures_stale_ || !definition.settings.captures.empty();
+    by_id_.erase(definition.id);
+    by_name_.erase(by_name_.find(definition.name));
+}
+
+void StreamDefinitions::tell_changed(std::string_view name) {
+    context_.out->changed_records.push_back(std::string(streaming::kStreamChanged).append(name));
+}
+
+}  // namespace causeway::state

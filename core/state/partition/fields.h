@@ -1,0 +1,66 @@
+// The descriptions (core/base/flat.h) of the rows in model.h. For model.cc and test/formats only.
+#pragma once
+
+#include <type_traits>
+
+#include "core/state/partition/model.h"
+#include "core/streaming/fields.h"
+
+namespace causeway::state {
+
+void fields(auto& a, flat::Is<BatchRow> auto& v) {
+    a.varint("bytes", v.bytes);
+    a.varint("records", v.count);
+    a.varint("last offset minus base offset", v.last_delta);
+    a.boolean("of a producer", v.produced);
+    a.varint("appended at", v.at);
+    a.varint("highest timestamp", v.timestamp);
+    a.varint("highest timestamp so far", v.timestamp_so_far);
+}
+
+template <flat::Is<Partition> Row>
+void fields(auto& a, Row& v) {
+    using Status = streaming::PartitionStatus;
+    fields(a, static_cast<std::conditional_t<std::is_const_v<Row>, const Status&, Status&>>(v));
+    a.varint("storage", v.storage);
+    a.varint("highest timestamp so far", v.timestamp_so_far);
+    a.varint("last offset of the oldest batch", v.oldest_last);
+    a.varint("its bytes", v.oldest_bytes);
+    a.varint("swept at", v.swept_at);
+    a.boolean("its stream was deleted", v.doomed);
+}
+
+void fields(auto& a, flat::Is<ProducerRow::Batch> auto& v) {
+    a.varint("first sequence", v.sequence);
+    a.varint("records", v.count);
+    a.varint("base offset", v.base);
+}
+
+void fields(auto& a, flat::Is<ProducerRow> auto& v) {
+    a.varint("epoch", v.epoch);
+    a.varint("last append at", v.at);
+    a.list("batches", v.batches, ProducerRow::kBatchesMax);
+    a.check("at least one", !v.batches.empty());
+}
+
+void fields(auto& a, flat::Is<UnplacedRow> auto& v) {
+    a.string("stream", v.stream);
+    a.string("key", v.record.key);
+    a.string("topic", v.record.topic);
+    a.string("client id", v.record.client_id);
+    a.string("body", v.record.body);
+    a.varint("made at", v.record.at);
+}
+
+void fields(auto& a, flat::Is<StreamTotalsRow> auto& v) {
+    fields(a, v.records);
+    a.varint("made", v.made);
+    a.varint("arrived", v.arrived);
+    a.varint("routed", v.routed);
+    a.varint("forwarded", v.forwarded);
+    a.varint("waiting", v.waiting);
+    a.varint("dropped", v.dropped);
+    a.list("sets that are full", v.full_sets, flat::kAnyCount);
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,13 @@
+#include "core/state/partition/fields.h"
+#include "core/state/row_codec.h"
+
+namespace causeway::state {
+
+template struct RowCodec<streaming::Definition>;
+template struct RowCodec<BatchRow>;
+template struct RowCodec<Partition>;
+template struct RowCodec<ProducerRow>;
+template struct RowCodec<UnplacedRow>;
+template struct RowCodec<StreamTotalsRow>;
+
+}  // namespace causeway::state

@@ -1,0 +1,81 @@
+// The rows of streams (docs/formats/streams.md). They are written and read with put_row() and
+// read_row(). Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include <absl/container/inlined_vector.h>
+
+#include "core/state/queue/model.h"
+#include "core/state/tables.h"
+#include "core/streaming/model.h"
+#include "core/streaming/mqtt_record.h"
+
+namespace causeway::state {
+
+// What retention, fetches and the search by time know of a batch without reading it.
+struct BatchRow {
+    std::uint32_t bytes = 0;
+    std::uint32_t count = 0;
+    std::uint32_t last_delta = 0;
+    bool produced = false;  // else rules made it
+    SetMs at = 0;
+    std::uint64_t timestamp = 0;         // the highest of its records
+    std::uint64_t timestamp_so_far = 0;  // and of all earlier ones
+};
+
+struct Partition : streaming::PartitionStatus {
+    std::uint64_t storage = 0;  // in the keys of its rows
+    std::uint64_t timestamp_so_far = 0;
+    // Of the oldest batch, if there is one. Scans begin there, and not among erased rows.
+    streaming::Offset oldest_last = 0;
+    std::uint32_t oldest_bytes = 0;
+    SetMs swept_at = 0;   // when retention last found nothing more to erase
+    bool doomed = false;  // its stream was deleted, and steps erase its rows
+    // In memory only.
+    SetMs due = 0;
+    bool changed = false;
+};
+
+struct ProducerRow {
+    // Kafka's producers have at most so many batches under way for one partition.
+    static constexpr std::size_t kBatchesMax = 5;
+    struct Batch {
+        std::uint32_t sequence = 0;
+        std::uint32_t count = 0;
+        streaming::Offset base = 0;
+    };
+    std::uint16_t epoch = 0;
+    SetMs at = 0;
+    absl::InlinedVector<Batch, kBatchesMax> batches;  // oldest first
+};
+
+struct UnplacedRow {
+    std::string_view stream;
+    streaming::MqttRecord record;
+};
+
+struct StreamTotalsRow : streaming::Totals {
+    std::vector<std::uint32_t> full_sets;  // ascending; this one too
+};
+
+// Effect: gives take(key, row) each row of the table, with a reader of its key behind the letter.
+// False: one is damaged.
+template <typename Row>
+bool load_table(Kv& kv, Table table, auto take) {
+    bool ok = true;
+    const std::string prefix = key_of(table);
+    kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view value) {
+        Row row{};
+        ok = read_row(value, row);
+        if (ok) {
+            take(ByteReader(key.substr(1)), row);
+        }
+        return ok;
+    });
+    return ok;
+}
+
+}  // namespace causeway::state

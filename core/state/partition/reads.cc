@@ -1,0 +1,146 @@
+#include "core/state/partition/reads.h"
+
+#include <algorithm>
+
+namespace causeway::state {
+namespace {
+
+constexpr std::size_t kStreamsInPage = 128;
+
+class StreamRead {
+public:
+    StreamRead(const StreamDefinitions& definitions, const Partitions& partitions)
+        : definitions_(definitions), partitions_(partitions) {
+        plan_.found.records.emplace_back();
+    }
+
+    void operator()(const streaming::FindStream& query) {
+        if (const streaming::Definition* stream = definitions_.find(query.name)) {
+            view_.definitions.push_back(*stream);
+        } else {
+            view_.fault = streaming::Fault::kNotFound;
+        }
+    }
+
+    void operator()(const streaming::ListStreams& query) {
+        auto at = definitions_.all().upper_bound(query.after);
+        for (; at != definitions_.all().end() && view_.definitions.size() < kStreamsInPage; ++at) {
+            view_.definitions.push_back(at->second);
+        }
+        view_.more = at != definitions_.all().end();
+    }
+
+    void operator()(const streaming::ListPartitions& query) {
+        const auto& all = partitions_.all();
+        for (auto at = all.lower_bound({query.stream, 0});
+             at != all.end() && (query.stream == 0 || at->first.stream == query.stream); ++at) {
+            if (!at->second.doomed) {
+                view_.partitions.push_back(at->second);
+            }
+        }
+    }
+
+    void operator()(const streaming::Fetch& query) {
+        for (const streaming::Fetch::From& from : query.partitions) {
+            plan_.found.records.emplace_back();
+            streaming::Fetched& fetched = view_.fetched.emplace_back();
+            fetched.next = from.offset;
+            const Partition* partition = partitions_.find(from.partition);
+            if (partition == nullptr) {
+                fetched.fault = streaming::Fault::kNotFound;
+                continue;
+            }
+            fetched.start = partition->start;
+            fetched.end = partition->end;
+            if (from.offset < partition->start || from.offset > partition->end) {
+                fetched.fault = streaming::Fault::kOutOfRange;
+            } else if (from.offset < partition->end && !exhausted_) {
+                fetch(query, from, *partition, fetched);
+            }
+        }
+    }
+
+    ReadPlan finish(SetMs now) {
+        view_.now = now;
+        encode(view_, plan_.found.records.front().value);
+        return std::move(plan_);
+    }
+
+private:
+    void fetch(const streaming::Fetch& query, const streaming::Fetch::From& from,
+               const Partition& partition, streaming::Fetched& fetched) {
+        const std::uint64_t all_max = std::min(query.bytes_max, streaming::kFetchBytesMax);
+        const std::uint64_t before = bytes_;
+        bool cut = false;
+        partitions_.scan(partition, from.offset, [&](streaming::Offset last, const BatchRow& row) {
+            const bool wanted = row.produced || !query.produced_only;
+            const bool bounded = wanted && bytes_ != 0;
+            exhausted_ = ++batches_ > streaming::kFetchBatchesMax ||
+                         (bounded && bytes_ + row.bytes > all_max);
+            cut = exhausted_ || (bounded && bytes_ - before + row.bytes > from.bytes_max);
+            if (cut) {
+                return false;
+            }
+            fetched.next = last + 1;
+            if (wanted) {
+                bytes_ += row.bytes;
+                plan_.rows.push_back({view_.fetched.size(),
+                                      key_of(Table::kBatch, partition.storage, last), row.bytes});
+                if (query.with_times) {
+                    fetched.appended_at.push_back(row.at);
+                }
+            }
+            return true;
+        });
+        if (!cut) {
+            fetched.next = partition.end;
+            if (bytes_ == before && !query.produced_only) {
+                streaming::append_empty_batch(partition.end - 1, plan_.found.records.back().value);
+            }
+        }
+    }
+
+    const StreamDefinitions& definitions_;
+    const Partitions& partitions_;
+    streaming::View view_;
+    ReadPlan plan_;
+    std::uint64_t bytes_ = 0;
+    std::uint32_t batches_ = 0;
+    bool exhausted_ = false;
+};
+
+}  // namespace
+
+ReadPlan plan_stream_read(const streaming::Query& query, const StreamDefinitions& definitions,
+                          const Partitions& partitions, SetMs now) {
+    StreamRead read(definitions, partitions);
+    std::visit(read, query);
+    return read.finish(now);
+}
+
+streaming::Offset offset_by_time(const Partitions& partitions, const Partition& partition,
+                                 std::uint64_t timestamp) {
+    // The highest timestamp so far never falls, so it can be bisected.
+    streaming::Offset low = partition.start;
+    for (streaming::Offset high = partition.end; low < high;) {
+        const streaming::Offset middle = low + (high - low) / 2;
+        partitions.scan(partition, middle, [&](streaming::Offset last, const BatchRow& row) {
+            low = row.timestamp_so_far < timestamp ? last + 1 : low;
+            return false;
+        });
+        high = low > middle ? high : middle;
+    }
+    // The record that raised it may be gone.
+    std::uint32_t left = streaming::kFetchBatchesMax;
+    streaming::Offset found = partition.end;
+    partitions.scan(partition, low, [&](streaming::Offset last, const BatchRow& row) {
+        if (row.timestamp < timestamp && --left != 0) {
+            return true;
+        }
+        found = std::max(last - row.last_delta, partition.start);
+        return false;
+    });
+    return found;
+}
+
+}  // namespace causeway::state

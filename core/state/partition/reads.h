@@ -1,0 +1,20 @@
+// What is read of streams. It changes nothing, and reads no batch. Apply thread only.
+#pragma once
+
+#include <cstdint>
+
+#include "core/state/partition/partitions.h"
+#include "core/state/read_plan.h"
+#include "core/streaming/query.h"
+
+namespace causeway::state {
+
+[[nodiscard]] ReadPlan plan_stream_read(const streaming::Query& query,
+                                        const StreamDefinitions& definitions,
+                                        const Partitions& partitions, SetMs now);
+
+// No record before the returned offset has this timestamp or a later one.
+[[nodiscard]] streaming::Offset offset_by_time(const Partitions& partitions,
+                                               const Partition& partition, std::uint64_t timestamp);
+
+}  // namespace causeway::state

@@ -1,0 +1,222 @@
+#include "core/state/partition/service.h"
+
+#include "core/state/partition/consumer_groups.h"
+#include "core/state/partition/decisions.h"
+#include "core/state/partition/reads.h"
+#include "core/state/steps.h"
+
+namespace causeway::state {
+
+struct StreamService::Parts {
+    using Answer = streaming::Answer;
+    using Fault = streaming::Fault;
+
+    Parts(Context& of, Peers& others) : context(of), peers(others) {}
+
+    Context& context;
+    Peers& peers;
+    StreamTotalsRow totals;
+    std::string stored_totals;  // A set that never had streams has no such row.
+    StreamDefinitions definitions{context};
+    Producers producers{context};
+    Partitions partitions{context, definitions, producers, totals.records};
+    Intake intake{context, peers, definitions, partitions, totals};
+    StreamDecisions decisions{context, peers, definitions, partitions, intake};
+    ConsumerGroups groups{context,
+                          [this](streaming::Id id) { return definitions.find(id) != nullptr; }};
+
+    Answer perform(const streaming::Define& command) { return decisions.define(command); }
+    Answer perform(const streaming::Delete& command) { return decisions.erase(command.name); }
+    Answer perform(const streaming::Declare& command) { return decisions.declare(command); }
+    Answer perform(const streaming::NewProducer& /*command*/) {
+        constexpr unsigned kSetBits = 12;
+        return {Fault::kNone, context.meta.next_id++ << kSetBits | context.layout.self().value()};
+    }
+    Answer perform(const auto& command) {
+        intake.seal();
+        Partition* partition = partitions.find(command.partition);
+        const streaming::Definition* stream = definitions.find(command.partition.stream);
+        if (partition == nullptr || stream == nullptr) {
+            return {Fault::kNotFound};
+        }
+        Answer answer = perform(command, *partition, stream->settings);
+        answer.start = partition->start;
+        answer.end = partition->end;
+        return answer;
+    }
+
+    Answer perform(const streaming::Append& command, Partition& partition,
+                   const streaming::Settings& settings) {
+        const auto head = streaming::head_of(command.batch);
+        if (!head || head->size != command.batch.size() || head->count == 0 ||
+            head->count - 1 != head->last_delta) {
+            return {Fault::kInvalid};
+        }
+        const Producers::Verdict verdict = producers.judge(partition, *head);
+        if (verdict.repeats) {
+            return {Fault::kNone, *verdict.repeats};
+        }
+        if (head->size > settings.batch_bytes_max) {
+            return {Fault::kTooLarge};
+        }
+        if (intake.is_full(context.layout.self())) {
+            return {Fault::kFull};
+        }
+        if (verdict.fault != Fault::kNone) {
+            return {verdict.fault};
+        }
+        const streaming::Offset base = partitions.append(partition, *head, command.batch, true);
+        producers.note(partition, *head, base);
+        return {Fault::kNone, base};
+    }
+    Answer perform(const streaming::Locate& command, Partition& partition,
+                   const streaming::Settings& /*settings*/) const {
+        return {Fault::kNone,
+                command.timestamp ? offset_by_time(partitions, partition, *command.timestamp) : 0};
+    }
+    Answer perform(const streaming::Truncate& command, Partition& partition,
+                   const streaming::Settings& /*settings*/) {
+        return {partitions.truncate(partition, command.before.value_or(partition.end))};
+    }
+    Answer perform(const streaming::Compact& command, Partition& partition,
+                   const streaming::Settings& settings) {
+        Answer answer{Fault::kConflict};
+        if (settings.compacts) {
+            answer.fault = partitions.compact(partition, command, answer.number);
+        }
+        return answer;
+    }
+
+    void take(GroupId /*from*/, const auto& decision) { decisions.follow(decision); }
+    void take(GroupId /*from*/, const streaming::Wanted& wanted) { decisions.want(wanted.name); }
+    // It only makes the stream: the home's own leader may have declared newer settings.
+    void take(GroupId /*from*/, const streaming::Declare& declared) {
+        decisions.define({declared.name, 0, declared.settings});
+    }
+    void take(GroupId /*from*/, const streaming::Forwarded& forwarded) {
+        intake.seal();
+        intake.take(forwarded);
+    }
+    void take(GroupId from, const streaming::Crowded& crowded) {
+        intake.set_full(from, crowded.full);
+    }
+
+    // A leader may capture for a stream that an earlier entry deletes.
+    [[nodiscard]] bool is_void(const RouteOutput& output) const {
+        return output.kind == RouteKind::kCapture && definitions.find(output.target) == nullptr;
+    }
+};
+
+StreamService::StreamService(Context& context, Peers& peers)
+    : parts_(std::make_unique<Parts>(context, peers)) {
+    RowCodec<StreamTotalsRow>::write(parts_->totals, parts_->stored_totals);
+}
+StreamService::~StreamService() = default;
+
+bool StreamService::load() {
+    Parts& p = *parts_;
+    if (std::string row; p.context.kv.get(key_of(Table::kStreamTotals), row)) {
+        p.stored_totals = row;
+    }
+    return read_row(p.stored_totals, p.totals) && p.definitions.load() && p.producers.load() &&
+           p.partitions.load() && p.intake.load() && p.groups.load();
+}
+
+void StreamService::flush() {
+    Parts& p = *parts_;
+    p.partitions.flush();
+    std::string row;
+    RowCodec<StreamTotalsRow>::write(p.totals, row);
+    if (row != p.stored_totals) {
+        p.context.kv.put(key_of(Table::kStreamTotals), row);
+        p.stored_totals = std::move(row);
+    }
+}
+
+void StreamService::end_entry() { parts_->intake.end_entry(); }
+
+void StreamService::step() {
+    parts_->partitions.step();
+    parts_->groups.step();
+}
+
+SetMs StreamService::next_timer() const {
+    return earlier(parts_->partitions.next_timer(), parts_->groups.next_timer());
+}
+
+ResultCode StreamService::perform(CommandKind kind, ByteReader& in, std::string& detail) {
+    Parts& p = *parts_;
+    if (!p.context.since(kLevelOfStreaming)) {
+        return ResultCode::kInvalid;
+    }
+    if (kind == CommandKind::kConsumerGroup) {
+        return p.groups.perform(in, detail);
+    }
+    streaming::Command command;
+    if (kind != CommandKind::kStreaming || !decode(in, command)) {
+        return ResultCode::kInvalid;
+    }
+    encode(std::visit([&p](const auto& action) { return p.perform(action); }, command), detail);
+    return ResultCode::kOk;
+}
+
+void StreamService::take_from_peer(GroupId from, std::string_view notice) {
+    if (streaming::Notice read; decode(notice, read)) {
+        std::visit([&](const auto& one) { parts_->take(from, one); }, read);
+    }
+}
+
+std::string StreamService::lack(const RouteOutput& output,
+                                const streaming::MqttRecord& record) const {
+    return parts_->is_void(output) ? "" : parts_->intake.lack(output.target, record);
+}
+
+void StreamService::take(const RouteOutput& output, const streaming::MqttRecord& record,
+                         bool checked) {
+    Parts& p = *parts_;
+    if (p.is_void(output)) {
+        return;
+    }
+    ++p.totals.made;
+    if (const std::string full = checked ? "" : lack(output, record); !full.empty()) {
+        ++p.totals.dropped;
+        steps::dropped(p.context, record.body, {trace::Branch::kStream, output.target},
+                       full + " is full");
+    } else if (const streaming::Definition* stream = p.definitions.find(output.target)) {
+        p.intake.add(*stream, record);
+    } else if (p.intake.hold(output.target, record)) {
+        p.decisions.want(output.target);
+    }
+}
+
+std::optional<ReadPlan> StreamService::read(std::string_view record_key) const {
+    const Parts& p = *parts_;
+    if (!p.context.since(kLevelOfStreaming)) {
+        return std::nullopt;
+    }
+    if (auto page = p.groups.read(record_key)) {
+        ReadPlan plan;
+        plan.found.records.emplace_back().value = std::move(*page);
+        return plan;
+    }
+    if (const auto query = streaming::query_of(record_key)) {
+        return plan_stream_read(*query, p.definitions, p.partitions, p.context.now());
+    }
+    return std::nullopt;
+}
+
+const streaming::Totals& StreamService::totals() const { return parts_->totals; }
+
+const streaming::Captures& StreamService::captures() const {
+    return parts_->definitions.captures();
+}
+
+void StreamService::skip_numbers(std::uint64_t count) { parts_->partitions.skip_offsets(count); }
+
+void StreamService::catch_up(const StreamService& other) {
+    parts_->decisions.catch_up(other.parts_->definitions);
+}
+
+void StreamService::ask_again() { parts_->decisions.ask_again(); }
+
+}  // namespace causeway::state

@@ -1,0 +1,59 @@
+// Streams of records in one set (docs/formats/streams.md): their parts, and all that the machine
+// asks of them. Outputs of rules and notices are performed at any level of the set, because they
+// are made only when level 8 is in force in the cluster. Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/state/context.h"
+#include "core/state/peers.h"
+#include "core/state/read_plan.h"
+#include "core/streaming/captures.h"
+#include "core/streaming/mqtt_record.h"
+
+namespace causeway::state {
+
+class StreamService {
+public:
+    StreamService(Context& context, Peers& peers);
+    ~StreamService();
+    StreamService(const StreamService&) = delete;
+    StreamService& operator=(const StreamService&) = delete;
+
+    bool load();
+    void flush();
+    void end_entry();
+    void step();
+    // It may have passed: then work is waiting. 0: none.
+    [[nodiscard]] SetMs next_timer() const;
+
+    // A command of level 8.
+    ResultCode perform(CommandKind kind, ByteReader& in, std::string& detail);
+    void take_from_peer(GroupId from, std::string_view notice);
+
+    // For an output of kind kStream or kCapture. What has no room for it, in words; empty: it fits.
+    [[nodiscard]] std::string lack(const RouteOutput& output,
+                                   const streaming::MqttRecord& record) const;
+    // Without `checked` it is dropped and counted if it does not fit.
+    void take(const RouteOutput& output, const streaming::MqttRecord& record, bool checked);
+
+    // Nothing: the key is no query of streams.
+    [[nodiscard]] std::optional<ReadPlan> read(std::string_view record_key) const;
+    [[nodiscard]] const streaming::Totals& totals() const;
+    [[nodiscard]] const streaming::Captures& captures() const;
+
+    void skip_numbers(std::uint64_t count);
+    // For reconcile.h: see StreamDecisions.
+    void catch_up(const StreamService& other);
+    void ask_again();
+
+private:
+    struct Parts;
+    std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,131 @@
+// What changes a stream: the command kStreaming with its answer, and what sets tell each other.
+//
+// The result is kOk with an Answer as its detail. It is kInvalid from a set below level 8,
+// whichever program runs it, and kQuotaExceeded on a low disk. Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "core/message/command.h"
+#include "core/streaming/model.h"
+
+namespace causeway::streaming {
+
+// --- for the home of the name ---
+
+// `expected` is the revision that is there, or 0 to create. Answers the revision.
+struct Define {
+    std::string_view name;
+    std::uint64_t expected = 0;
+    Settings settings;
+};
+// With all its records.
+struct Delete {
+    std::string_view name;
+};
+
+// --- for any set ---
+
+// The home makes the stream, or gives it these settings without lowering its partitions. Another
+// set passes this on if it does not know the stream, so that it comes before any Wanted.
+struct Declare {
+    std::string_view name;
+    Settings settings;
+};
+// Answers a producer id that no set has given before.
+struct NewProducer {};
+
+// --- for the set of the partition ---
+
+// One batch that has passed check_batch(). Answers its base offset, for a repeat that of the first.
+struct Append {
+    PartitionId partition;
+    std::string_view batch;
+};
+// Answers only the bounds. Unlike a read, it cannot be answered by a deposed leader. With a
+// timestamp, no record before the answered offset is that late.
+struct Locate {
+    PartitionId partition;
+    std::optional<std::uint64_t> timestamp{};
+};
+// The records before the offset go. Without one, all do.
+struct Truncate {
+    PartitionId partition;
+    std::optional<Offset> before{};
+};
+// Each stored batch is replaced if it still has so many records: a batch only ever loses records,
+// so their number tells its versions apart. One that is gone is passed over, and one that has
+// changed ends the command with kConflict. Answers how many were replaced.
+struct Compact {
+    struct Swap {
+        Offset last = 0;
+        std::uint32_t count = 0;  // of the stored batch
+        std::string_view batch;   // the same base and last offset, with fewer records; empty: none
+    };
+    PartitionId partition;
+    std::vector<Swap> swaps;
+    Offset clean = 0;                 // PartitionStatus::clean rises to this
+    std::uint64_t cleaned_bytes = 0;  // and then dirty_bytes falls by this
+};
+inline constexpr std::size_t kSwapsMax = 1'024;
+
+using Command =
+    std::variant<Define, Delete, Declare, NewProducer, Append, Locate, Truncate, Compact>;
+
+struct Answer {
+    Fault fault{};
+    std::uint64_t number = 0;
+    // The bounds of the command's partition afterwards.
+    Offset start = 0;
+    Offset end = 0;
+};
+
+// --- between sets ---
+
+struct Erased {
+    std::string_view name;
+    std::uint64_t revision = 0;
+};
+// Records wait for this stream. The home makes it with defaults if there is none.
+struct Wanted {
+    std::string_view name;
+};
+// What rules made in one entry for the partitions of one set.
+struct Forwarded {
+    struct Traced {
+        std::uint32_t record = 0;  // its place in the batch
+        std::string mark;          // a body without content
+    };
+    struct Batch {
+        PartitionId partition;
+        std::string_view name;  // of the stream, for traces
+        std::string_view bytes;
+        std::vector<Traced> traced;
+    };
+    std::vector<Batch> batches;
+};
+// The streams of the sending set have reached their limit of bytes, or have room again.
+struct Crowded {
+    bool full = false;
+};
+using Notice = std::variant<Definition, Erased, Declare, Wanted, Forwarded, Crowded>;
+
+// Whether a leader with a low disk refuses it.
+[[nodiscard]] inline bool takes_space(const Command& command) {
+    return std::holds_alternative<Append>(command);
+}
+
+void encode(const CommandHeader& header, const Command& command, std::string& out);
+bool decode(ByteReader& in, Command& out);
+void encode(const Answer& answer, std::string& out);
+bool decode(std::string_view in, Answer& out);
+void encode(const Notice& notice, std::string& out);
+bool decode(std::string_view in, Notice& out);
+[[nodiscard]] std::size_t encoded_size(const Settings& settings);
+
+}  // namespace causeway::streaming

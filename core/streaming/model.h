@@ -1,0 +1,150 @@
+// What a stream of records is (docs/streams.md): its definition, its partitions and its faults.
+//
+// The set of a stream's name is its *home*. The home decides on the definition and tells all other
+// sets. Each partition lives in a slot, and so in the set that owns that slot. Pure; any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/time.h"
+#include "core/message/slots.h"
+
+namespace causeway::streaming {
+
+inline constexpr std::size_t kNameBytesMax = 249;
+inline constexpr std::uint32_t kPartitionsMax = 1'024;      // of one stream
+inline constexpr std::size_t kStreamsMax = 2'048;           // of a hub
+inline constexpr std::size_t kAllPartitionsMax = 32'768;    // of a hub
+inline constexpr std::size_t kCapturesMax = 16;             // of one stream
+inline constexpr std::size_t kSettingsBytesMax = 8U << 10;  // encoded
+inline constexpr std::uint32_t kBatchBytesMax = 4U << 20;
+
+// No two streams of a hub ever have the same id, even if they have the same name.
+using Id = std::uint64_t;
+using Offset = std::uint64_t;
+
+struct PartitionId {
+    Id stream = 0;
+    std::uint32_t index = 0;
+
+    auto operator<=>(const PartitionId&) const = default;  // NOLINT(modernize-use-nullptr)
+};
+
+// The numbers are part of the format.
+enum class Fault : std::uint8_t {
+    kNone,
+    kNotFound,
+    kExists,
+    kConflict,  // the revision, or what a command expected, has changed
+    kInvalid,
+    kTooMany,   // streams, partitions, groups or the like
+    kFull,      // the set's streams have reached their limit of bytes
+    kTooLarge,  // the batch
+    kOutOfRange,
+    kOutOfSequence,
+    kUnknownProducer,
+    kOldProducerEpoch,
+    // Only a gateway makes the rest.
+    kDiskFull,
+    kUpgrading,    // the set is below kLevelOfStreaming
+    kUnavailable,  // the set has no leader, and nothing was done
+    kUnknown,      // the command may have been performed
+};
+
+// A setting of Kafka's that means nothing here. It is kept for whoever describes the stream.
+struct ForeignSetting {
+    std::string name;
+    std::string value;
+
+    friend bool operator==(const ForeignSetting&, const ForeignSetting&) = default;
+};
+
+// A stream that a rule makes has these values, so they are part of the format and never change.
+struct Settings {
+    std::uint32_t partitions = 4;  // it can grow, but not shrink
+    bool deletes = true;           // the two limits of retention apply
+    bool compacts = false;
+    std::optional<std::uint64_t> retention_ms = 7 * 86'400'000;  // by set time
+    std::optional<std::uint64_t> retention_bytes{};              // of each partition
+    std::uint64_t compaction_lag_ms = 0;                         // younger records are left alone
+    std::uint64_t tombstone_retention_ms = 86'400'000;
+    std::uint32_t batch_bytes_max = 1'048'588;  // of a producer
+    std::vector<std::string> captures{};        // topic filters
+    // What producers append is published under this template of a topic. Empty: it is not.
+    std::string publish_topic{};
+    std::uint8_t publish_qos = 1;
+    std::vector<ForeignSetting> foreign{};
+
+    friend bool operator==(const Settings&, const Settings&) = default;
+};
+
+struct Definition {
+    std::string name;
+    Id id = 0;
+    std::uint64_t revision = 0;
+    SetMs created_at = 0;
+    Settings settings;
+    std::vector<Slot> slots;  // one for each partition
+};
+
+// appended = retained + expired + compacted + deleted.
+struct RecordCounts {
+    std::uint64_t appended = 0;
+    std::uint64_t retained = 0;
+    std::uint64_t expired = 0;  // by age or size
+    std::uint64_t compacted = 0;
+    std::uint64_t deleted = 0;  // on request, or with their stream
+    std::uint64_t bytes = 0;    // of what is retained
+
+    RecordCounts& operator+=(const RecordCounts& other);
+    friend bool operator==(const RecordCounts&, const RecordCounts&) = default;
+};
+
+struct PartitionStatus {
+    PartitionId id;
+    Offset start = 0;
+    Offset end = 0;                 // the offset of the next record
+    Offset clean = 0;               // compaction has looked at all before this
+    std::uint64_t dirty_bytes = 0;  // appended since then
+    SetMs oldest_at = 0;            // when the oldest batch was appended; 0: there is none
+    SetMs newest_at = 0;
+    RecordCounts counts;
+};
+
+// Of one set, or summed. made + arrived = routed + forwarded + waiting + dropped.
+struct Totals {
+    RecordCounts records;         // with those of deleted streams
+    std::uint64_t made = 0;       // by rules and captures
+    std::uint64_t arrived = 0;    // from other sets
+    std::uint64_t routed = 0;     // appended here; the rest of records.appended was produced
+    std::uint64_t forwarded = 0;  // to other sets
+    std::uint64_t waiting = 0;    // for the definition of their stream
+    std::uint64_t dropped = 0;    // the stream was deleted, or a will or an event found no room
+
+    Totals& operator+=(const Totals& other);
+};
+
+// Kafka's rule: 1 to 249 of A-Z a-z 0-9 . _ - and neither "." nor "..".
+[[nodiscard]] bool is_stream_name(std::string_view name);
+// Says in one line what is wrong and what is allowed. Empty: nothing is.
+[[nodiscard]] std::string problem_of(const Settings& settings);
+
+// The slots are cut into one range for each partition, and the name picks a slot in the range.
+[[nodiscard]] Slot slot_of_partition(std::string_view name, std::uint32_t index,
+                                     std::uint32_t partitions);
+// The partition whose range holds the topic's slot.
+[[nodiscard]] std::uint32_t partition_of_topic(std::string_view topic, std::uint32_t partitions);
+// By murmur2, as Java's producer chooses.
+[[nodiscard]] std::uint32_t partition_of_key(std::string_view key, std::uint32_t partitions);
+
+// Records::watch() tells of a changed definition by this and the stream's name.
+inline constexpr std::string_view kStreamChanged{"\0=", 2};
+// Node::watch_queues() tells by this name that a partition has grown or is gone.
+[[nodiscard]] std::string news_of(PartitionId partition);
+
+}  // namespace causeway::streaming

@@ -1,0 +1,72 @@
+// What is read of streams without a log entry. A query travels as the key of a RecordQuery. The
+// first record of the answer is the View, and a fetch has one more for each partition, with its
+// batches. A program that knows no streams answers no record. Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "core/streaming/model.h"
+
+namespace causeway::streaming {
+
+// One fetch from one set ends at these, but never before its first batch.
+inline constexpr std::uint32_t kFetchBytesMax = 4U << 20;
+inline constexpr std::uint32_t kFetchBatchesMax = 2'048;
+
+// Every set knows all definitions, and the home knows them first.
+struct FindStream {
+    std::string name;
+};
+// A page of definitions, by name.
+struct ListStreams {
+    std::string after;
+};
+// The partitions that this set has of one stream, or with 0 of all.
+struct ListPartitions {
+    Id stream = 0;
+};
+struct Fetch {
+    struct From {
+        PartitionId partition;
+        Offset offset = 0;
+        std::uint32_t bytes_max = kFetchBytesMax;
+    };
+    std::vector<From> partitions;  // earlier ones are served first
+    std::uint32_t bytes_max = kFetchBytesMax;
+    bool produced_only = false;  // what rules made is passed over
+    bool with_times = false;
+};
+using Query = std::variant<FindStream, ListStreams, ListPartitions, Fetch>;
+
+struct Fetched {
+    Fault fault{};  // kNone, kNotFound or kOutOfRange; in a gateway also its own
+    Offset start = 0;
+    Offset end = 0;
+    Offset next = 0;                 // where to go on
+    std::vector<SetMs> appended_at;  // of each stored batch, if it was asked for
+    // Whole batches in a row. The first may begin before the offset. If no record is left between
+    // the offset and the end, this is an empty batch that leads a consumer to the end.
+    std::string batches;
+};
+
+struct View {
+    Fault fault{};
+    SetMs now = 0;
+    bool more = false;  // of ListStreams
+    std::vector<Definition> definitions;
+    std::vector<PartitionStatus> partitions;
+    std::vector<Fetched> fetched;  // in the order of the Fetch
+};
+
+[[nodiscard]] std::string record_key_of(const Query& query);
+[[nodiscard]] std::optional<Query> query_of(std::string_view record_key);
+// Without Fetched::batches.
+void encode(const View& view, std::string& out);
+bool decode(std::string_view in, View& out);
+
+}  // namespace causeway::streaming

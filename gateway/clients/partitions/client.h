@@ -1,0 +1,29 @@
+// What one loop does with streams, whichever protocol asks for it. Its owner drives the calls of
+// queues underneath, and gives `news` what Node::watch_queues() tells.
+#pragma once
+
+#include "gateway/clients/partitions/calls.h"
+#include "gateway/clients/partitions/catalog.h"
+#include "gateway/clients/partitions/fetches.h"
+#include "gateway/clients/partitions/groups.h"
+#include "gateway/clients/partitions/news.h"
+
+namespace causeway::partitions {
+
+struct Client {
+    // It watches the submitter's records, and must live while that has events.
+    Client(Submitter& submitter, queues::Calls& underneath) : calls(submitter, underneath) {
+        submitter.records()->watch(
+            [this](GroupId set, const auto& keys) { catalog.on_changed(set, keys); });
+    }
+    Client(const Client&) = delete;
+    Client& operator=(const Client&) = delete;
+
+    Calls calls;
+    News news;
+    Catalog catalog{calls};
+    Fetches fetches{calls, news};
+    Groups groups{calls, news};
+};
+
+}  // namespace causeway::partitions
