@@ -82,6 +82,9 @@ public:
     IOStatus NewWritableFile(const std::string& name, const FileOptions& options,
                              std::unique_ptr<FSWritableFile>* result,
                              IODebugContext* dbg) override {
+        if (name.ends_with(".sst")) {
+            activity_.before_table_file();
+        }
         IOStatus made = open([&] { return target()->NewWritableFile(name, options, result, dbg); });
         if (made.ok()) {
             *result = std::make_unique<PatientFile>(std::move(*result), activity_);

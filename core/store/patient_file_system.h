@@ -23,6 +23,10 @@ struct FileActivity {
     std::atomic<Clock::time_point> last_at{};
     // Is called with the error after each try that found no descriptor. False: give up.
     std::function<bool(const std::string& error)> wait_for_descriptor;
+    // Is called before a table file is made. A flush has chosen its rows by then, and syncs the
+    // directory afterwards. RocksDB's own event would not do: it is left out while the database
+    // closes.
+    std::function<void()> before_table_file;
 };
 
 // `activity` outlives the result.

@@ -27,7 +27,8 @@ Table table_of(std::string_view row_key) {
 bool grows_with_a_backlog(Table table) {
     return table == Table::kBlock || table == Table::kLane || table == Table::kMarks ||
            table == Table::kAttempts || table == Table::kKey || table == Table::kSharedBody ||
-           table == Table::kBodyUsers || table == Table::kPrepared;
+           table == Table::kBodyUsers || table == Table::kPrepared || table == Table::kBatch ||
+           table == Table::kBatchIndex;
 }
 
 // The start of a key that the rows of its list share. Empty: no list that grows only at its end.
@@ -37,7 +38,8 @@ std::string_view list_of(std::string_view key) {
     if (row.size() <= kNumberBytes) {
         return {};
     }
-    if (table == Table::kBlock || table == Table::kSharedBody) {
+    if (table == Table::kBlock || table == Table::kSharedBody || table == Table::kBatch ||
+        table == Table::kBatchIndex) {
         return key.substr(0, key.size() - kNumberBytes);
     }
     return table == Table::kLane ? key.substr(0, key.size() - row.size() + 1 + 2 * kNumberBytes)

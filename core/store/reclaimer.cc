@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "core/store/queue_files.h"
+#include "core/store/segment_sweep.h"
 #include "core/store/store_impl.h"
 
 namespace causeway::store {
@@ -47,6 +48,7 @@ void Reclaimer::run() {
             return;
         }
         pause = interval;
+        sweep_segments();
         if (erased_.exchange(false)) {
             erased_seq = impl_.db->GetLatestSequenceNumber();
         }
@@ -65,6 +67,24 @@ void Reclaimer::run() {
                 break;
             }
         }
+    }
+}
+
+void Reclaimer::sweep_segments() {
+    using Steady = std::chrono::steady_clock;
+    constexpr int kPausePerLook =
+        50;  // However many segments there are, looking takes 2 % at most.
+    const std::lock_guard lock(impl_.sweep_mutex);
+    impl_.segments.remove_retired();
+    const std::uint64_t flushed_seq = impl_.flushed_seq;
+    const auto began = Steady::now();
+    if (swept_seq_ == flushed_seq || began < sweep_at_ || impl_.commits_wait) {
+        return;
+    }
+    const auto wasted = find_wasted_segments(impl_, Sweep::kThrifty);
+    sweep_at_ = began + (Steady::now() - began) * kPausePerLook;
+    if (empty_segments(impl_, wasted)) {
+        swept_seq_ = flushed_seq;
     }
 }
 

@@ -1,9 +1,11 @@
 // Gives back the space of erased queue rows (docs/decisions/0029). RocksDB compacts when levels
 // grow, and erasing makes none grow. So a thread looks for files that are mostly erased, and has
-// them compacted. It knows only what the files say, so a restart loses nothing.
+// them compacted. It knows only what the files say, so a restart loses nothing. The same
+// thread sweeps the segments (segment_sweep.h).
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <mutex>
@@ -30,6 +32,7 @@ public:
 
 private:
     void run();
+    void sweep_segments();
     // An erased key of each file that is worth compacting. None: they cannot be read now.
     std::optional<std::vector<std::string>> find_waste();
     // False: it has failed.
@@ -39,6 +42,8 @@ private:
     Store::Impl& impl_;
     std::atomic<bool> erased_ = false;
     std::atomic<bool> closing_ = false;
+    std::optional<std::uint64_t> swept_seq_;  // What was flushed at the last complete sweep.
+    std::chrono::steady_clock::time_point sweep_at_;
     std::mutex mutex_;  // Only for wake_.
     std::condition_variable wake_;
     std::thread thread_;

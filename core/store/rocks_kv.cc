@@ -1,17 +1,20 @@
 // The table of one set: reads see the pending changes, and commit writes them with the applied
 // index. RocksDB gets only the last change of each row, in the order of the keys.
-#include <rocksdb/write_batch.h>
-
 #include <algorithm>
 #include <map>
 #include <memory_resource>
 #include <optional>
 
 #include "core/base/encoding.h"
-#include "core/store/store_impl.h"
+#include "core/store/batch_rows.h"
 
 namespace causeway::store {
 namespace {
+
+bool holds_batches(std::string_view from, std::string_view to) {
+    const std::string table = state::key_of(state::Table::kBatch);
+    return from.substr(0, 1) <= table && table < to;
+}
 
 class RocksKv final : public state::Kv {
 public:
@@ -27,11 +30,15 @@ public:
             value = change->second.value_or(std::string_view());
             return change->second.has_value();
         }
-        const auto status = impl_.db->Get({}, full(key), &value);
-        if (status.IsNotFound()) {
+        if (!is_batch_key(key)) {
+            return get_stored(key, value);
+        }
+        const SegmentFiles::Pin pin(impl_.segments);
+        std::string row;
+        if (!get_stored(key, row)) {
             return false;
         }
-        impl_.require(status, "a read");
+        value = value_in(impl_, key, row, value);
         return true;
     }
 
@@ -39,6 +46,11 @@ public:
         if (from >= to) {
             return;
         }
+        std::optional<SegmentFiles::Pin> pin;
+        if (holds_batches(from, to)) {
+            pin.emplace(impl_.segments);
+        }
+        std::string scratch;
         const std::string first = prefix_ + std::string(from);
         const std::string last = prefix_ + std::string(to);
         const rocksdb::Slice upper(last);
@@ -61,7 +73,9 @@ public:
                 return;
             }
             const bool changed = change != pending_.end() && change->first == key;
-            const Value value = changed ? change++->second : stored->value().ToStringView();
+            const Value value = changed
+                                    ? change++->second
+                                    : value_in(impl_, key, stored->value().ToStringView(), scratch);
             if (value && !visitor(key, *value)) {
                 return;
             }
@@ -79,14 +93,17 @@ public:
     }
 
     void commit(Index applied) override {
-        batch_.Clear();
         for (const auto& [key, row] : pending_) {
-            impl_.require(row ? batch_.Put(full(key), *row) : batch_.Delete(full(key)), "a change");
+            if (row) {
+                writer_.put(full(key), *row);
+            } else {
+                writer_.erase(full(key));
+            }
         }
         std::string value;
         ByteWriter(value).u64(applied.value());
-        impl_.require(batch_.Put(applied_key(group_), value), "a put");
-        if (!impl_.write(batch_)) {
+        writer_.put(applied_key(group_), value);
+        if (!writer_.write()) {
             return;
         }
         pending_.clear();
@@ -103,6 +120,15 @@ public:
 private:
     using Value = std::optional<std::string_view>;  // nothing: erased
     static constexpr std::size_t kFirstArenaBytes = 16U << 10;
+
+    bool get_stored(std::string_view key, std::string& row) {
+        const auto status = impl_.db->Get({}, full(key), &row);
+        if (status.IsNotFound()) {
+            return false;
+        }
+        impl_.require(status, "a read");
+        return true;
+    }
 
     std::string_view keep(std::string_view bytes) {
         auto* copy = static_cast<char*>(arena_.allocate(bytes.size(), 1));
@@ -132,7 +158,7 @@ private:
     std::string key_;
     std::pmr::monotonic_buffer_resource arena_{kFirstArenaBytes};  // pending_, with its bytes
     std::pmr::map<std::string_view, Value> pending_{&arena_};
-    rocksdb::WriteBatch batch_;
+    RowWriter writer_{impl_};
     Index applied_;
     bool erased_large_ = false;  // in pending_
 };

@@ -1,13 +1,15 @@
 // Reading and installing the table of one set as chunks.
 #include "core/base/encoding.h"
-#include "core/store/store_impl.h"
+#include "core/store/batch_rows.h"
 
 namespace causeway::store {
 namespace {
 
 class RocksSnapshotReader final : public state::SnapshotReader {
 public:
-    RocksSnapshotReader(Store::Impl& impl, GroupId group) : impl_(impl), snapshot_(impl.db.get()) {
+    RocksSnapshotReader(Store::Impl& impl, GroupId group)
+        : impl_(impl), pin_(impl.segments), snapshot_(impl.db.get()) {
+        pin_.exclude_later_segments();
         rocksdb::ReadOptions how;
         how.snapshot = snapshot_.snapshot();
         prefix_ = table_prefix(group, impl_.number(how, generation_key(group)));
@@ -30,9 +32,12 @@ public:
         state::ChunkWriter writer(chunk, position_.number, bytes_max);
         position_.number += 1;
         bool more = false;
+        if (is_batch_key(position_.key)) {
+            prefetch(*it, 2 * std::min(bytes_max, state::kChunkBytesMax));
+        }
         for (it->Seek(prefix_ + position_.key); it->Valid() && !more; it->Next()) {
             const std::string_view key = it->key().ToStringView().substr(prefix_.size());
-            if (!writer.add(key, it->value().ToStringView())) {
+            if (!writer.add(key, value_of(key, it->value().ToStringView()))) {
                 position_.key = key;
                 more = true;
             }
@@ -43,12 +48,43 @@ public:
     }
 
 private:
+    // The batches of a partition lie far apart, and would otherwise be read one after another.
+    void prefetch(rocksdb::Iterator& it, std::size_t bytes_max) {
+        std::vector<Extent> extents;
+        it.Seek(prefix_ + position_.key);
+        for (std::size_t bytes = 0;
+             bytes < bytes_max && it.Valid() && is_batch_key(row_key_of(it.key().ToStringView()));
+             it.Next()) {
+            bytes += it.value().size();
+            if (const auto extent = extent_in(impl_, it.value().ToStringView())) {
+                extents.push_back(*extent);
+                bytes += extent->size;
+            }
+        }
+        impl_.segments.prefetch(extents);
+    }
+
+    // The batch that did not fit into one chunk is not read again for the next.
+    std::string_view value_of(std::string_view key, std::string_view row) {
+        if (!is_batch_key(key)) {
+            return row;
+        }
+        if (key != batch_key_) {
+            batch_ = value_in(impl_, key, row, batch_);
+            batch_key_ = key;
+        }
+        return batch_;
+    }
+
     Store::Impl& impl_;
+    SegmentFiles::Pin pin_;
     rocksdb::ManagedSnapshot snapshot_;
     std::string prefix_;
     std::string end_;
     Index applied_;
     state::SnapshotPosition position_;
+    std::string batch_key_;
+    std::string batch_;
 };
 
 class RocksSnapshotInstaller final : public state::SnapshotInstaller {
@@ -61,15 +97,15 @@ public:
     ~RocksSnapshotInstaller() override { remove(); }
 
     Result<> add(std::string_view chunk) override {
-        rocksdb::WriteBatch batch;
+        RowWriter rows(impl_);
         const auto taken = sequence_.take(chunk, [&](std::string_view key, std::string_view value) {
             key_.assign(prefix_).append(key);
-            impl_.require(batch.Put(key_, rocksdb::Slice(value.data(), value.size())), "a put");
+            rows.put(key_, value);
         });
         if (!taken) {
             return taken;
         }
-        return write(batch);
+        return outcome(rows.write());
     }
 
     Result<> finish(Index applied, std::string_view meta) override {
@@ -84,8 +120,8 @@ public:
     void abandon() override { remove(); }
 
 private:
-    Result<> write(rocksdb::WriteBatch& batch) {
-        return impl_.write(batch) ? Result<>() : fail("the store is stopping");
+    static Result<> outcome(bool written) {
+        return written ? Result<>() : fail("the store is stopping");
     }
 
     // What was written is always a prefix of the writes: if this one is durable, so are the chunks.
@@ -97,7 +133,7 @@ private:
         impl_.require(batch.Put(snapshot_key(group_), rocksdb::Slice(meta.data(), meta.size())),
                       "a put");
         impl_.erase_range(batch, old, end_of(old));
-        auto written = write(batch);
+        auto written = outcome(impl_.write(batch));
         live_ = written.has_value();
         impl_.reclaimer->note_erased();
         return written;

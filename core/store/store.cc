@@ -22,8 +22,10 @@
 
 #include "core/base/encoding.h"
 #include "core/base/shortage.h"
+#include "core/store/batch_rows.h"
 #include "core/store/private_file_system.h"
 #include "core/store/queue_files.h"
+#include "core/store/segment_sweep.h"
 #include "core/store/store_impl.h"
 
 namespace causeway::store {
@@ -99,7 +101,7 @@ rocksdb::Options rocks_options(Store::Impl& impl) {
     // option, RocksDB before 8.7 never recovers from a flush that failed (its pull request 11872).
     options.write_buffer_size = impl.options.write_buffer_bytes;
     options.max_write_buffer_number = 3;
-    options.max_open_files = impl.options.open_files_max;
+    options.max_open_files = impl.options.open_files_max - SegmentFiles::readers_max(impl.options);
     options.max_background_jobs = 2;  // One flush at a time, and one compaction.
     options.target_file_size_base = impl.options.file_bytes;
     options.max_bytes_for_level_base = 4 * impl.options.file_bytes;
@@ -126,6 +128,7 @@ rocksdb::Options rocks_options(Store::Impl& impl) {
         files = impl.options.layer(std::move(files));
     }
     impl.files.wait_for_descriptor = std::bind_front(&Store::Impl::wait_for_descriptor, &impl);
+    impl.files.before_table_file = [&impl] { impl.segments.sync(); };
     impl.env = rocksdb::NewCompositeEnv(make_patient_file_system(files, impl.files));
     options.env = impl.env.get();
     return options;
@@ -190,17 +193,36 @@ void Store::Impl::die(std::string_view operation, const rocksdb::Status& status)
     std::abort();
 }
 
-bool Store::Impl::write(rocksdb::WriteBatch& batch) {
+bool Store::Impl::had_space(const rocksdb::Status& status) {
+    if (!status.ok() && !is_no_space(status)) {
+        die("a write", status);
+    }
+    return status.ok();
+}
+
+bool Store::Impl::append(std::span<const std::string_view> values, SegmentFiles::Appended& where) {
+    while (!had_space(segments.append(SegmentFiles::Age::kNew, values, where))) {
+        appends_wait = true;
+        if (stopping) {
+            return false;
+        }
+        std::this_thread::sleep_for(kSpaceRetry);
+    }
+    appends_wait = false;
+    return true;
+}
+
+bool Store::Impl::write_once(rocksdb::WriteBatch& batch) {
     rocksdb::WriteOptions how;
     how.disableWAL = true;
+    return had_space(db->Write(how, &batch));
+}
+
+bool Store::Impl::write(rocksdb::WriteBatch& batch) {
     while (true) {
-        const rocksdb::Status status = db->Write(how, &batch);
-        if (status.ok()) {
+        if (const std::shared_lock lock(write_mutex); write_once(batch)) {
             commits_wait.store(false, std::memory_order_relaxed);
             return true;
-        }
-        if (!is_no_space(status)) {
-            die("a write", status);
         }
         out_of_space = true;
         commits_wait = true;
@@ -242,12 +264,15 @@ bool Store::Impl::wait_for_descriptor(const std::string& error) {
 
 tl::expected<std::unique_ptr<Store>, StoreError> Store::open(const std::string& directory,
                                                              const StoreOptions& options) {
-    auto impl = std::make_unique<Impl>(options);
+    auto impl = std::make_unique<Impl>(options, directory);
     rocksdb::DB* db = nullptr;
     rocksdb::Status status = rocksdb::DB::Open(rocks_options(*impl), directory, &db);
     if (status.ok()) {
         impl->db.reset(db);
         impl->flushed_seq = db->GetLatestSequenceNumber();  // No log to replay: all is in files.
+        status = load_segments(*impl);
+    }
+    if (status.ok()) {
         status = impl->remove_remains();
     }
     if (!status.ok()) {
@@ -289,6 +314,11 @@ Result<> Store::free_group(GroupId group) {
     }
     if (auto flushed = flush(); !flushed) {
         return flushed;
+    }
+    {
+        // What has to wait is left to the reclaimer.
+        const std::lock_guard lock(impl_->sweep_mutex);
+        empty_segments(*impl_, find_wasted_segments(*impl_, Sweep::kThorough));
     }
     const std::string first = group_prefix(group, Part::kMeta);
     const std::string end = group_prefix(group, Part::kEnd);
@@ -386,7 +416,7 @@ Index Store::flushed_applied(GroupId group) const {
     return Index(impl_->number(persisted, applied_key(group)));
 }
 
-bool Store::commits_wait() const { return impl_->commits_wait; }
+bool Store::commits_wait() const { return impl_->commits_wait || impl_->appends_wait; }
 
 std::uint64_t Store::pulse() {
     if ((impl_->out_of_space || impl_->commits_wait) &&
@@ -399,9 +429,10 @@ std::uint64_t Store::pulse() {
 StoreStatus Store::status() const {
     rocksdb::DB& db = *impl_->db;
     return StoreStatus{
-        .out_of_space = impl_->out_of_space,
+        .out_of_space = impl_->out_of_space || impl_->appends_wait,
         .unflushed_bytes = property(db, rocksdb::DB::Properties::kCurSizeAllMemTables),
-        .files_bytes = property(db, rocksdb::DB::Properties::kTotalSstFilesSize),
+        .files_bytes = property(db, rocksdb::DB::Properties::kTotalSstFilesSize) +
+                       impl_->segments.total_bytes(),
         .flushes = impl_->flushes,
         .cache_bytes = property(db, rocksdb::DB::Properties::kBlockCacheUsage),
         .reader_bytes = property(db, rocksdb::DB::Properties::kEstimateTableReadersMem),

@@ -6,6 +6,8 @@
 // A set's table has a generation, which is part of its keys. An installed snapshot is written as
 // the next generation beside the one in use, and one atomic write makes it the table; what is left
 // of others is removed when the store is opened (docs/decisions/0008, docs/formats/snapshot.md).
+// Large batches of streams lie in segment files beside RocksDB's, which no caller sees
+// (docs/decisions/0050).
 //
 // Threads: a Kv belongs to the apply thread of its set, a reader or installer to one thread at a
 // time; everything else may be called from any thread. Errors: no space is not an error of a
@@ -20,6 +22,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -41,8 +44,9 @@ using FileSystemLayer =
 struct StoreOptions {
     std::size_t write_buffer_bytes = 32U << 20;  // Unflushed writes; up to three such buffers.
     std::size_t block_cache_bytes = 32U << 20;
-    std::uint64_t file_bytes = 64U << 20;      // What compaction aims at.
-    std::uint32_t reclaim_interval_ms = 2000;  // The least time between looks for erased rows.
+    std::uint64_t file_bytes = 64U << 20;        // What compaction aims at, and a segment.
+    std::size_t segment_value_bytes_min = 1024;  // A smaller batch stays in its row.
+    std::uint32_t reclaim_interval_ms = 2000;    // The least time between looks for erased rows.
     int open_files_max = 256;
     bool flush_on_close = true;  // Only saves replaying the log at the next start.
     // Called at most once, from any thread, with one line for a person; must not return. If empty
@@ -80,16 +84,22 @@ public:
 
     // The table of a set; at most one at a time per group. Keys and values are the caller's own.
     std::unique_ptr<state::Kv> kv(GroupId group);
+    // Effect: appends the committed values of `keys`, which ascend, to `out`. They do not enter the
+    // block cache. False: one is absent, and `out` is unspecified.
+    [[nodiscard]] bool read_rows(GroupId group, std::span<const std::string> keys,
+                                 std::string& out);
 
     // Effect: removes every key of the set and its applied index (the replica has left). Takes
     // effect with the next flush. Precondition: no Kv or installer of the group is in use.
     void erase_group(GroupId group);
     // Effect: the same durably, and the files are rewritten without the set, which may take long.
+    // A segment of which it had less than an eighth stays.
     // Error: no space, or stop_waiting(); try again.
     Result<> free_group(GroupId group);
     // Effect: what was committed before the call is durable, and no file holds a value that had
     // been overwritten or erased by then. Every file is written anew, which may take long. Errors:
-    // no space, stop_waiting(), or a reader keeps old values; try again.
+    // no space, stop_waiting(), or a reader keeps old values; try again. Segments stay as they
+    // are, because nothing in them is sealed.
     Result<> rewrite_files();
 
     // The table of a set as it is now, at one commit. It keeps what is overwritten since from being

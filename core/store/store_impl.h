@@ -1,5 +1,5 @@
-// The inside of a Store, shared by store.cc and rocks_kv.cc. Not part of the module's interface:
-// the only headers that see RocksDB are this one, queue_files.h and those of the file systems.
+// The inside of a Store, shared by the files of core/store. Not part of the module's interface,
+// which is store.h alone and does not see RocksDB.
 #pragma once
 
 #include <rocksdb/db.h>
@@ -11,10 +11,12 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <shared_mutex>
 #include <string>
 
 #include "core/store/patient_file_system.h"
 #include "core/store/reclaimer.h"
+#include "core/store/segment_files.h"
 #include "core/store/store.h"
 
 namespace causeway::store {
@@ -37,13 +39,21 @@ std::string generation_key(GroupId group);
 std::string snapshot_key(GroupId group);
 
 struct Store::Impl {
-    explicit Impl(StoreOptions given) : options(std::move(given)) {}
+    Impl(StoreOptions given, const std::string& directory)
+        : options(std::move(given)), segments(*this, directory) {}
 
     // Ends the process unless the status is ok.
     void require(const rocksdb::Status& status, std::string_view operation);
     [[noreturn]] void die(std::string_view operation, const rocksdb::Status& status);
     // Repeats a write until there is space for it. False: stop_waiting(), nothing was written.
     [[nodiscard]] bool write(rocksdb::WriteBatch& batch);
+    // The same for batches that go into a segment.
+    [[nodiscard]] bool append(std::span<const std::string_view> values,
+                              SegmentFiles::Appended& where);
+    // One try, without write_mutex. False: no space.
+    [[nodiscard]] bool write_once(rocksdb::WriteBatch& batch);
+    // Whether a write has succeeded. Any error but a lack of space ends the process.
+    [[nodiscard]] bool had_space(const rocksdb::Status& status);
     // Notes that an operation found no space, and has RocksDB try again. True: there is some now.
     bool resume();
     // As FileActivity::wait_for_descriptor.
@@ -61,6 +71,7 @@ struct Store::Impl {
     StoreOptions options;
     std::atomic<bool> out_of_space = false;
     std::atomic<bool> commits_wait = false;  // A compaction without space does not stop them.
+    std::atomic<bool> appends_wait = false;  // for space in a segment
     std::atomic<bool> opened = false;
     std::atomic<bool> stopping = false;
     std::atomic<bool> dying = false;
@@ -70,8 +81,11 @@ struct Store::Impl {
     std::mutex mutex;                            // Guards the next two.
     std::map<GroupId, std::uint64_t> last_generation;
     std::optional<FileActivity::Clock::time_point> noted_at;
+    std::shared_mutex write_mutex;  // Writes share it. Moving a batch excludes them.
+    std::mutex sweep_mutex;
     FileActivity files;                 // Outlives env.
     std::unique_ptr<rocksdb::Env> env;  // Outlives db.
+    SegmentFiles segments;              // Outlives db, whose last flush syncs it.
     std::unique_ptr<rocksdb::DB> db;
     std::unique_ptr<Reclaimer> reclaimer;  // Ends before db.
 };
