@@ -1,0 +1,378 @@
+// Streams of records in three sets, with the way between them in the hands of the test.
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "core/state/partition/intake.h"
+#include "core/state/reconcile.h"
+#include "core/streaming/query.h"
+#include "test/core/state/sets.h"
+
+namespace causeway::state {
+namespace {
+
+using streaming::Fault;
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
+constexpr std::uint64_t kRestored = 1'000'000'000'000;
+
+std::string batch_of(const std::vector<std::string>& values, streaming::ProducerStamp stamp = {},
+                     std::int64_t timestamp = 1) {
+    streaming::BatchBuilder batch;
+    for (const std::string& value : values) {
+        batch.add({0, timestamp, "k", value, {}});
+    }
+    return batch.finish(stamp);
+}
+
+// The stream "s…" is at home in set 1. It has three partitions, and partition i is in set i + 1.
+class Partitioned : public ::testing::TestWithParam<Rig::Mode> {
+protected:
+    Partitioned() {
+        limit({});
+        while (sets.home(name) != 1) {
+            name += "s";
+        }
+    }
+
+    void TearDown() override {
+        if (!balanced) {
+            return;
+        }
+        sets.pump();
+        const streaming::Totals all = totals();
+        EXPECT_EQ(all.made, all.routed + all.dropped);
+        EXPECT_EQ(all.forwarded, all.arrived);
+        EXPECT_EQ(all.waiting, 0);
+        const streaming::RecordCounts& n = all.records;
+        EXPECT_EQ(n.appended, n.retained + n.expired + n.compacted + n.deleted);
+    }
+
+    streaming::Totals totals() {
+        streaming::Totals all;
+        for (std::uint32_t set = 1; set <= sets.count(); ++set) {
+            all += sets.rig(set).statistics().streams;
+        }
+        return all;
+    }
+    void limit(StateLimits limits) {
+        limits.level = kLevel;
+        sets.limits(limits);
+    }
+    streaming::Answer call(std::uint32_t set, const streaming::Command& command) {
+        streaming::Answer answer;
+        EXPECT_TRUE(decode(sets.run(set, command).detail, answer));
+        return answer;
+    }
+    streaming::View read(std::uint32_t set, const streaming::Query& query) {
+        RecordQuery asked;
+        asked.key = record_key_of(query);
+        const RecordsFound found = sets.rig(set).machine().read_records(asked);
+        streaming::View view;
+        EXPECT_TRUE(decode(found.records.at(0).value, view));
+        for (std::size_t i = 0; i < view.fetched.size(); ++i) {
+            view.fetched[i].batches = found.records.at(i + 1).value;
+        }
+        return view;
+    }
+    void learn_id() { id = read(1, streaming::FindStream{name}).definitions.at(0).id; }
+    void define(streaming::Settings settings = {}) {
+        settings.partitions = 3;
+        EXPECT_EQ(call(1, streaming::Define{name, 0, settings}).fault, Fault::kNone);
+        learn_id();
+    }
+    streaming::Answer append(const std::string& batch) {
+        return call(1, streaming::Append{{id, 0}, batch});
+    }
+    streaming::Fetched fetch(streaming::Offset from, std::uint32_t bytes_max = 1U << 20) {
+        return read(1, streaming::Fetch{{{{id, 0}, from, bytes_max}}}).fetched.at(0);
+    }
+    // "offset:value" of all that a set retains of the stream.
+    std::vector<std::string> records(std::uint32_t set = 1) {
+        std::vector<std::string> all;
+        for (const auto& one : read(set, streaming::ListPartitions{id}).partitions) {
+            const auto view = read(set, streaming::Fetch{{{one.id, one.start}}});
+            EXPECT_TRUE(
+                streaming::read_records(view.fetched.at(0).batches, [&](const auto& record) {
+                    all.push_back(std::to_string(record.offset) + ":" + std::string(*record.value));
+                    return true;
+                }));
+        }
+        return all;
+    }
+    // A rule in set `from` makes a record for a partition.
+    ResultCode route(std::uint32_t from, std::uint32_t partition, const std::string& value,
+                     RouteKind kind = RouteKind::kStream) {
+        std::string key = "k";
+        while (streaming::partition_of_key(key, 12) != partition) {
+            key += "k";
+        }
+        const std::string topic = sets.key_in(from);
+        std::string outputs;
+        append_route_output({kind, name, key, make_body({}, value), 0, 0, false, {}}, outputs);
+        Publish publish;
+        publish.topic = topic;
+        publish.outputs = outputs;
+        return sets.publish("c", 0, publish, "payload").code;
+    }
+    void deliver(std::uint32_t from, std::uint32_t to) {
+        const PeerBatch batch = sets.rig(from).machine().read_peer(GroupId(to), 0, 1U << 20);
+        sets.lead(to, PeerItems{GroupId(from), batch.first, batch.items});
+    }
+    std::size_t rows(Table table) {
+        std::size_t count = 0;
+        sets.rig(1).kv().scan(key_of(table), after_prefix(key_of(table)),
+                              [&](auto, auto) { return ++count != 0; });
+        return count;
+    }
+
+    Sets sets{3, GetParam()};
+    std::string name = "s";
+    streaming::Id id = 0;
+    bool balanced = true;
+};
+CAUSEWAY_STATE_TESTS_OF(RecordStream, Partitioned);
+
+TEST(Partitioning, KeysGoWhereJavasProducerPutsThem) {
+    constexpr std::uint32_t kAll = 1U << 31;
+    EXPECT_EQ(streaming::partition_of_key("21", kAll), -973932308 & 0x7FFFFFFF);
+    EXPECT_EQ(streaming::partition_of_key("foobar", kAll), -790332482 & 0x7FFFFFFF);
+    EXPECT_EQ(streaming::partition_of_key("abc", kAll), 479470107);
+}
+
+TEST(Partitioning, EachPartitionLivesInItsRangeOfSlots) {
+    for (const std::uint32_t count : {1, 3, 7, 256, 1000, 1024}) {
+        for (std::uint32_t index = 0; index < count; ++index) {
+            ASSERT_EQ(streaming::slot_of_partition("s", index, count).value() * count / kSlots,
+                      index);
+        }
+    }
+}
+
+TEST(Partitioning, ASetOfAnOlderLevelKnowsNoStreams) {
+    Rig rig(Rig::Mode::kLive);
+    EXPECT_EQ(rig.run(0, streaming::Command(streaming::NewProducer{})).code, ResultCode::kInvalid);
+    std::string row;
+    EXPECT_FALSE(rig.kv().get(key_of(Table::kStreamTotals), row));
+}
+
+TEST_P(RecordStream, ARepeatIsStoredOnceAndNothingBehindAGap) {
+    define();
+    EXPECT_EQ(append(batch_of({"x"}, {7, 0, 2})).fault, Fault::kUnknownProducer);
+    EXPECT_EQ(append(batch_of({"a", "b"}, {7, 0, 0})).number, 0);
+    EXPECT_EQ(append(batch_of({"c"}, {7, 0, 2})).number, 2);
+    EXPECT_EQ(append(batch_of({"c"}, {7, 0, 2})).number, 2);
+    EXPECT_EQ(append(batch_of({"x"}, {7, 0, 4})).fault, Fault::kOutOfSequence);
+    EXPECT_EQ(append(batch_of({"x"}, {7, 1, 3})).fault, Fault::kOutOfSequence);
+    EXPECT_EQ(append(batch_of({"d"}, {7, 1, 0})).number, 3);
+    EXPECT_EQ(append(batch_of({"x"}, {7, 0, 3})).fault, Fault::kOldProducerEpoch);
+    EXPECT_THAT(records(), ElementsAre("0:a", "1:b", "2:c", "3:d"));
+}
+
+TEST_P(RecordStream, AFetchHasItsFirstBatchAboveAnyLimit) {
+    define();
+    append(batch_of({"a", "b"}));
+    append(batch_of({"c"}));
+    EXPECT_EQ(fetch(1, 1).next, 2);
+    EXPECT_EQ(fetch(1).next, 3);
+    EXPECT_EQ(fetch(3).batches, "");
+    EXPECT_EQ(fetch(4).fault, Fault::kOutOfRange);
+}
+
+TEST_P(RecordStream, RecordsExpireAndOffsetsGoOn) {
+    define({.retention_ms = 10'000});
+    append(batch_of({"a"}));
+    sets.pass_s(6);
+    append(batch_of({"b"}));
+    sets.pass_s(6);
+    EXPECT_THAT(records(), ElementsAre("1:b"));
+    EXPECT_EQ(fetch(0).fault, Fault::kOutOfRange);
+    sets.pass_s(6);
+    EXPECT_EQ(rows(Table::kBatch) + rows(Table::kBatchIndex), 0);
+    EXPECT_EQ(sets.rig(1).machine().next_timer(), 0);
+    EXPECT_EQ(append(batch_of({"c"})).number, 2);
+}
+
+TEST_P(RecordStream, RetentionBySizeLeavesThatSizeAndWorksInSlices) {
+    const std::string batch = batch_of({"a"});
+    define({.retention_bytes = batch.size() + 1});
+    std::vector<std::string> commands(3'000);
+    for (std::string& command : commands) {
+        encode({}, streaming::Append{{id, 0}, batch}, command);
+    }
+    sets.rig(1).entry(commands);
+    EXPECT_EQ(fetch(0).next, streaming::kFetchBatchesMax);
+    sets.step(1);
+    EXPECT_TRUE(sets.rig(1).machine().has_work());
+    sets.pump();
+    EXPECT_THAT(records(), ElementsAre("2998:a", "2999:a"));
+}
+
+TEST_P(RecordStream, TheSearchByTimeBearsTimestampsOutOfOrder) {
+    define();
+    for (const std::int64_t timestamp : {10, 90, 20, 30, 100}) {
+        append(batch_of({"a", "b"}, {}, timestamp));
+    }
+    const auto at = [&](std::uint64_t t) { return call(1, streaming::Locate{{id, 0}, t}).number; };
+    EXPECT_THAT((std::vector{at(0), at(25), at(91), at(101)}), ElementsAre(0, 2, 8, 10));
+    EXPECT_EQ(call(1, streaming::Truncate{{id, 0}, 11}).fault, Fault::kOutOfRange);
+    EXPECT_EQ(call(1, streaming::Truncate{{id, 0}, 5}).start, 5);
+    EXPECT_THAT((std::vector{at(0), at(25)}), ElementsAre(5, 6));
+}
+
+TEST_P(RecordStream, CompactionEndsAtABatchThatHasChanged) {
+    define({.compacts = true});
+    append(batch_of({"a", "b"}));
+    append(batch_of({"c"}));
+    EXPECT_EQ(call(1, streaming::Compact{{id, 0}, {{1, 3, {}}, {2, 1, {}}}, 3}).fault,
+              Fault::kConflict);
+    EXPECT_EQ(call(1, streaming::Compact{{id, 0}, {{2, 1, {}}}, 3}).number, 1);
+    EXPECT_THAT(records(), ElementsAre("0:a", "1:b"));
+    const auto bridge = streaming::head_of(fetch(2).batches);
+    ASSERT_TRUE(bridge);
+    EXPECT_EQ(bridge->count, 0);
+    EXPECT_EQ(bridge->last(), 2);
+}
+
+TEST_P(RecordStream, RecordsOfAnUnknownStreamWaitInOrderUpToABound) {
+    route(2, 0, "a");
+    route(2, 0, "b");
+    constexpr std::size_t kLarge = Intake::kUnplacedBytesMax / 4;
+    for (int i = 0; i < 4; ++i) {
+        EXPECT_EQ(route(2, 3, std::string(kLarge, 'x')), ResultCode::kOk);
+    }
+    EXPECT_EQ(route(2, 0, "refused"), ResultCode::kQuotaExceeded);
+    sets.pump();
+    route(2, 0, "c");
+    sets.pump();
+    learn_id();
+    EXPECT_THAT(records(), ElementsAre("0:a", "1:b", "2:c"));
+    EXPECT_EQ(totals().routed, 7);
+}
+
+TEST_P(RecordStream, ADeclarationComesBeforeTheDefaults) {
+    call(2, streaming::Declare{name, {.partitions = 12}});
+    route(2, 0, "a");
+    sets.pump();
+    EXPECT_EQ(read(3, streaming::FindStream{name}).definitions.at(0).slots.size(), 12);
+}
+
+TEST_P(RecordStream, ARecordMayArriveBeforeTheDefinition) {
+    define();
+    deliver(1, 2);
+    route(2, 2, "early");
+    deliver(2, 3);
+    EXPECT_EQ(read(3, streaming::FindStream{name}).fault, Fault::kNotFound);
+    sets.pump();
+    EXPECT_THAT(records(3), ElementsAre("0:early"));
+}
+
+TEST_P(RecordStream, ARecordOfADeletedStreamStaysOutOfItsNamesake) {
+    define();
+    sets.pump();
+    append(batch_of({"a"}, {7, 0, 0}));
+    route(2, 0, "late");
+    call(1, streaming::Delete{name});
+    route(1, 0, "", RouteKind::kCapture);
+    define();
+    sets.pump();
+    EXPECT_THAT(records(), IsEmpty());
+    EXPECT_EQ(totals().dropped, 1);
+    EXPECT_EQ(rows(Table::kBatch) + rows(Table::kProducer), 0);
+    EXPECT_EQ(rows(Table::kPartition), 1);
+    route(1, 0, "", RouteKind::kCapture);
+    EXPECT_THAT(records(), ElementsAre("0:payload"));
+}
+
+TEST_P(RecordStream, AFullSetHasAllSetsRefuseButTakesWhatIsOnItsWay) {
+    limit({.streams_bytes_max = 1'000});
+    define();
+    sets.pump();
+    route(2, 0, "on its way");
+    const std::string large = batch_of({std::string(1'000, 'x')}, {7, 0, 0});
+    append(large);
+    EXPECT_EQ(append(large).fault, Fault::kNone) << "a repeat needs no room";
+    EXPECT_EQ(append(batch_of({"x"})).fault, Fault::kFull);
+    sets.pump();
+    EXPECT_EQ(route(2, 0, "x"), ResultCode::kQuotaExceeded);
+    EXPECT_EQ(route(2, 1, "elsewhere"), ResultCode::kOk);
+    call(1, streaming::Truncate{{id, 0}, 1});
+    sets.pump();
+    route(2, 0, "b");
+    sets.pump();
+    EXPECT_THAT(records(), ElementsAre("1:on its way", "2:b"));
+}
+
+TEST_P(RecordStream, RecordsTakeHalfOfTheWayToAnotherSet) {
+    limit({.peer_messages_max = 10});
+    define();
+    sets.pump();
+    for (int i = 0; i < 10; ++i) {
+        EXPECT_EQ(route(2, 0, "a"), i <= 5 ? ResultCode::kOk : ResultCode::kQuotaExceeded);
+    }
+}
+
+TEST_P(RecordStream, AHomeThatFellBehindLearnsItsStreamAndGivesNoOffsetAgain) {
+    sets.rig(1).kv().flush();
+    define();
+    append(batch_of({"lost"}));
+    route(1, 1, "kept");
+    sets.pump();
+    sets.rig(1).crash();
+    reconcile({&sets.rig(1).machine(), &sets.rig(2).machine(), &sets.rig(3).machine()}, kRestored);
+    sets.start_anew();
+    EXPECT_EQ(fetch(1).next, kRestored);
+    EXPECT_EQ(append(batch_of({"new"})).number, kRestored);
+    EXPECT_EQ(call(2, streaming::Append{{id, 1}, batch_of({"new"})}).number, kRestored + 1);
+    EXPECT_EQ(records(2).size(), 2);
+    balanced = false;  // The lost part of set 1 had counted the record that set 2 has.
+}
+
+class LargeStream : public Partitioned {};
+INSTANTIATE_TEST_SUITE_P(Modes, LargeStream, ::testing::Values(Rig::Mode::kLive), mode_name);
+
+TEST_P(LargeStream, AHubHasALimitOfPartitions) {
+    std::size_t made = 0;
+    std::vector<std::string> commands;
+    for (int i = 0; made <= streaming::kAllPartitionsMax; ++i) {
+        if (const std::string other = "n" + std::to_string(i); sets.home(other) == 1) {
+            encode({}, streaming::Define{other, 0, {.partitions = 1'024}}, commands.emplace_back());
+            made += 1'024;
+        }
+    }
+    sets.rig(1).entry(commands);
+    EXPECT_EQ(read(1, streaming::ListStreams{}).definitions.size(), commands.size() - 1);
+    EXPECT_EQ(call(1, streaming::Define{name, 0, {}}).fault, Fault::kTooMany);
+    EXPECT_EQ(route(1, 0, "a"), ResultCode::kQuotaExceeded);
+    balanced = false;
+}
+
+TEST(ProducerRows, TheOneThatIsSilentLongestMakesWay) {
+    sim::MemoryKv kv;
+    Context context{kv, {}, nullptr, nullptr, false, false, {}, {}};
+    Producers producers(context);
+    const Partition partition{};
+    const auto head = [](std::size_t producer, std::int32_t sequence) {
+        return streaming::BatchHead{.producer = static_cast<std::int64_t>(producer),
+                                    .epoch = 0,
+                                    .sequence = sequence,
+                                    .count = 1};
+    };
+    for (std::size_t i = 0; i < Producers::kRowsMax; ++i) {
+        ++context.meta.time;
+        producers.note(partition, head(i, 0), i);
+    }
+    producers.note(partition, head(0, 0x7FFFFFFF), 0);
+    producers.note(partition, head(Producers::kRowsMax, 1), 0);
+    EXPECT_EQ(producers.judge(partition, head(1, 1)).fault, Fault::kUnknownProducer);
+    EXPECT_EQ(producers.judge(partition, head(2, 1)).fault, Fault::kNone);
+    streaming::BatchHead wrapped = head(0, 0);
+    wrapped.count = 2;
+    EXPECT_EQ(producers.judge(partition, wrapped).fault, Fault::kNone);
+}
+
+}  // namespace
+}  // namespace causeway::state
