@@ -113,7 +113,8 @@ DocumentsApi::DocumentsApi(io::Loop& loop, node::Node& node, const registry::Dir
         {"POST /v1/tokens", {.change = true}, use(&DocumentsApi::make_token), "Make a token",
          "{id! token! access_key_id secret_access_key}",
          "{role!:read-only|app|operator|admin description expires_in_s:1..316224000 queues:[text] "
-         "topics:[text] subscribe:[text] areas:[text] sqs:bool}"},
+         "topics:[text] subscribe:[text] read_streams:[text] write_streams:[text] groups:[text] "
+         "areas:[text] sqs:bool}"},
         {"DELETE /v1/tokens/{id}", {.change = true}, use(&DocumentsApi::revoke_token),
          "Revoke a token", "{revoked!}"},
     });
@@ -461,7 +462,7 @@ void DocumentsApi::make_token(Call& call) {
         call.responder.respond(
             error(400, token.error().message +
                            "; role is read-only, app, operator or admin; areas are some of rules, "
-                           "products, devices, bans, queues, publish, cluster"));
+                           "products, devices, bans, queues, streams, publish, cluster"));
         return;
     }
     Json shown = Json::parse(access::to_json(*token, false));
@@ -479,6 +480,12 @@ void DocumentsApi::store_token(const access::Token& token, io::HttpResponder res
                                io::HttpResponse answer) {
     control::PutDocument put{std::string(access::kTokenDocuments), token.id, 0,
                              access::to_json(token, true)};
+    if (access::speaks_of_streams(token) && directory_.level() < kLevelOfStreaming) {
+        responder.respond(error(409,
+                                "rights to streams need level 8: run version 1.7 on every node, "
+                                "then `causeway cluster upgrade finish`"));
+        return;
+    }
     if (token.subscribe.empty()) {
         propose(std::move(put), std::move(responder), std::move(answer));
         return;

@@ -21,6 +21,7 @@ Json rights_of(const access::Principal& who) {
              {"payloads", access::may_see_payloads(who)},
              {"subscribe", !who.subscribe.empty() || access::may_see_payloads(who)},
              {"queues", !who.queues.empty() || has({access::Need::kQueue, Area::kQueues})},
+             {"streams", has({access::Need::kStream, Area::kStreams})},
              {"publish", has({access::Need::kPublish, Area::kPublish})},
              {"tokens", has({})}};
     for (const Area area :
@@ -50,6 +51,9 @@ io::HttpResponse SessionApi::describe(const access::Principal& who, std::string_
                  {"queues", who.queues},
                  {"topics", who.topics},
                  {"subscribe", who.subscribe},
+                 {"read_streams", who.streams.read},
+                 {"write_streams", who.streams.write},
+                 {"groups", who.streams.groups},
                  {"may", rights_of(who)},
                  {"expires_ms", sign_in ? Json(sign_in->ends_s * 1000) : Json()},
                  {"node", peers_.name()}});

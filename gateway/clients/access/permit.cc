@@ -21,16 +21,20 @@ bool in_areas(const Principal& who, const RequestNeed& need) {
                                                         *need.area) != who.areas.end());
 }
 
+bool operates_streams(const Principal& who) {
+    return who.role >= Role::kOperator && in_areas(who, {Need::kOperate, {}, Area::kStreams});
+}
+
 }  // namespace
 
 Principal principal_of(const Token& token) {
-    return {"token:" + token.id, token.role,  token.queues,
-            token.topics,        token.areas, token.subscribe};
+    return {"token:" + token.id, token.role,      token.queues, token.topics,
+            token.areas,         token.subscribe, token.streams};
 }
 
 std::string_view name(Need need) {
-    constexpr std::array<std::string_view, 7> kNames = {"none", "known",   "queue", "publish",
-                                                        "read", "operate", "admin"};
+    constexpr std::array<std::string_view, 8> kNames = {"none",    "known", "queue",   "stream",
+                                                        "publish", "read",  "operate", "admin"};
     return kNames.at(static_cast<std::size_t>(need));
 }
 
@@ -44,6 +48,8 @@ bool may(const Principal& who, const RequestNeed& need) {
         case Need::kQueue:
             return who.role == Role::kApp ? names(who.queues, need.queue)
                                           : who.role >= Role::kOperator && in_areas(who, need);
+        case Need::kStream:
+            return !who.streams.empty() || operates_streams(who);
         case Need::kPublish:
             return who.role == Role::kApp ? !who.topics.empty()
                                           : who.role >= Role::kOperator && in_areas(who, need);
@@ -69,6 +75,34 @@ bool may_publish(const Principal& who, std::string_view topic) {
             std::any_of(who.topics.begin(), who.topics.end(), [topic](const std::string& filter) {
                 return topic_matches(filter, topic);
             }));
+}
+
+bool may_see_stream(const Principal& who, std::string_view stream) {
+    return who.role != Role::kApp || may_read_stream(who, stream) || may_write_stream(who, stream);
+}
+
+bool may_read_stream(const Principal& who, std::string_view stream) {
+    return names(who.streams.read, stream) || operates_streams(who);
+}
+
+bool may_write_stream(const Principal& who, std::string_view stream) {
+    return names(who.streams.write, stream) || operates_streams(who);
+}
+
+bool may_manage_stream(const Principal& who, std::string_view stream) {
+    return may_read_stream(who, stream) && may_write_stream(who, stream);
+}
+
+bool may_link_streams(const Principal& who) {
+    return operates_streams(who) && may_see_payloads(who);
+}
+
+bool may_see_group(const Principal& who, std::string_view group) {
+    return who.role != Role::kApp || may_use_group(who, group);
+}
+
+bool may_use_group(const Principal& who, std::string_view group) {
+    return names(who.streams.groups, group) || operates_streams(who);
 }
 
 }  // namespace causeway::access

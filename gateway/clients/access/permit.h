@@ -5,6 +5,7 @@
 //   queue messages                     –          its queues yes       yes
 //   publish                            –          its topics yes       yes
 //   subscribe                          –          its list   yes       yes
+//   records, streams, consumer groups  –          its lists  yes       yes
 //   rules, products, devices, bans     –          –          yes       yes
 //   clients, traces, retained, sinks   –          –          yes       yes
 //   cluster, tokens                    –          –          –         yes
@@ -33,6 +34,7 @@ struct Principal {
     std::vector<std::string> topics;
     std::vector<Area> areas{};  // none: whatever the role may
     std::vector<std::string> subscribe{};
+    StreamRights streams{};
 };
 [[nodiscard]] Principal principal_of(const Token& token);
 
@@ -40,6 +42,7 @@ enum class Need : std::uint8_t {
     kNothing,  // health, and the console's page
     kKnown,
     kQueue,    // messages of Request::queue
+    kStream,   // some stream or consumer group; the handler asks which, as may_read_stream()
     kPublish,  // which topic is seen in the body: may_publish()
     kRead,
     kOperate,
@@ -59,5 +62,18 @@ struct RequestNeed {
 // Those of any topic: retained, in an inbox, or in a rule's failure.
 [[nodiscard]] bool may_see_payloads(const Principal& who);
 [[nodiscard]] bool may_publish(const Principal& who, std::string_view topic);
+
+// Its settings and offsets, but no record. An app needs one of the next two rights.
+[[nodiscard]] bool may_see_stream(const Principal& who, std::string_view stream);
+[[nodiscard]] bool may_read_stream(const Principal& who, std::string_view stream);
+// To append to it, and to create it.
+[[nodiscard]] bool may_write_stream(const Principal& who, std::string_view stream);
+// To change, truncate or delete it. An app needs both rights above.
+[[nodiscard]] bool may_manage_stream(const Principal& who, std::string_view stream);
+// To say what a stream captures or where it publishes, which reaches any topic.
+[[nodiscard]] bool may_link_streams(const Principal& who);
+[[nodiscard]] bool may_see_group(const Principal& who, std::string_view group);
+// To join it, commit its offsets or delete it.
+[[nodiscard]] bool may_use_group(const Principal& who, std::string_view group);
 
 }  // namespace causeway::access

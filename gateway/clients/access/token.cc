@@ -8,6 +8,7 @@
 
 #include "core/message/queue_name.h"
 #include "core/message/topic.h"
+#include "core/streaming/model.h"
 #include "gateway/clients/auth/crypto.h"
 
 namespace causeway::access {
@@ -17,7 +18,7 @@ using Json = nlohmann::json;
 
 constexpr std::string_view kPrefix = "cw_";
 constexpr std::size_t kHashDigits = 64;
-constexpr std::array<std::pair<Area, std::string_view>, 7> kAreas = {{
+constexpr std::array<std::pair<Area, std::string_view>, 8> kAreas = {{
     {Area::kRules, "rules"},
     {Area::kProducts, "products"},
     {Area::kDevices, "devices"},
@@ -25,6 +26,7 @@ constexpr std::array<std::pair<Area, std::string_view>, 7> kAreas = {{
     {Area::kQueues, "queues"},
     {Area::kPublish, "publish"},
     {Area::kCluster, "cluster"},
+    {Area::kStreams, "streams"},
 }};
 
 bool is_hex(std::string_view text, std::size_t digits) {
@@ -98,6 +100,36 @@ bool is_queue_pattern(std::string_view pattern) {
     return is_queue_name(open ? pattern.substr(0, pattern.size() - 1) : pattern);
 }
 
+bool is_stream_pattern(std::string pattern) {
+    if (pattern.ends_with('*')) {
+        pattern.back() = '_';
+    }
+    return streaming::is_stream_name(pattern);
+}
+
+bool is_group_pattern(std::string_view pattern) {
+    constexpr std::size_t kBytesMax = 255;
+    return !pattern.empty() && pattern.size() <= kBytesMax &&
+           pattern.find('*') >= pattern.size() - 1;
+}
+
+std::string check_stream_rights(const Token& token) {
+    const StreamRights& rights = token.streams;
+    if (token.role != Role::kApp && !rights.empty()) {
+        return "read_streams, write_streams and groups are for the role app";
+    }
+    if (!std::all_of(rights.read.begin(), rights.read.end(), is_stream_pattern)) {
+        return "read_streams: a stream's name, one that ends in *, or *";
+    }
+    if (!std::all_of(rights.write.begin(), rights.write.end(), is_stream_pattern)) {
+        return "write_streams: a stream's name, one that ends in *, or *";
+    }
+    if (!std::all_of(rights.groups.begin(), rights.groups.end(), is_group_pattern)) {
+        return "groups: a consumer group's name of 1 to 255 bytes, one that ends in *, or *";
+    }
+    return "";
+}
+
 bool is_live(const Token& token, std::uint64_t now_s) {
     return token.expires_s == 0 || now_s < token.expires_s;
 }
@@ -156,8 +188,9 @@ std::string check_scopes(const Token& token) {
         return "subscribe is for the role app";
     }
     if (token.role == Role::kApp && token.queues.empty() && token.topics.empty() &&
-        token.subscribe.empty()) {
-        return "an app needs queues, topics or subscribe: without it may do nothing";
+        token.subscribe.empty() && token.streams.empty()) {
+        return "an app needs queues, topics, subscribe, read_streams or write_streams: without it "
+               "may do nothing";
     }
     for (const std::string& queue : token.queues) {
         if (!is_queue_pattern(queue)) {
@@ -174,7 +207,12 @@ std::string check_scopes(const Token& token) {
             return "subscribe: a topic filter, such as plant/+/up";
         }
     }
-    return "";
+    return check_stream_rights(token);
+}
+
+bool speaks_of_streams(const Token& token) {
+    return !token.streams.empty() ||
+           std::find(token.areas.begin(), token.areas.end(), Area::kStreams) != token.areas.end();
 }
 
 Result<Token> parse_token(std::string_view text) {
@@ -194,6 +232,9 @@ Result<Token> parse_token(std::string_view text) {
         read_number(json, "expires_s", token.expires_s) &&
         read_names(json, "queues", token.queues) && read_names(json, "topics", token.topics) &&
         read_names(json, "subscribe", token.subscribe) && read_areas(json, token.areas) &&
+        read_names(json, "read_streams", token.streams.read) &&
+        read_names(json, "write_streams", token.streams.write) &&
+        read_names(json, "groups", token.streams.groups) &&
         read_text(json, "sqs_secret", kShort, token.sqs_secret);
     const auto parsed = parse_role(role);
     if (!sound || !parsed) {
@@ -214,14 +255,14 @@ std::string to_json(const Token& token, bool hash) {
     if (token.expires_s != 0) {
         json["expires_s"] = token.expires_s;
     }
-    if (!token.queues.empty()) {
-        json["queues"] = token.queues;
-    }
-    if (!token.topics.empty()) {
-        json["topics"] = token.topics;
-    }
-    if (!token.subscribe.empty()) {
-        json["subscribe"] = token.subscribe;
+    for (const auto& [key, list] :
+         {std::pair("queues", &token.queues), std::pair("topics", &token.topics),
+          std::pair("subscribe", &token.subscribe), std::pair("read_streams", &token.streams.read),
+          std::pair("write_streams", &token.streams.write),
+          std::pair("groups", &token.streams.groups)}) {
+        if (!list->empty()) {
+            json[key] = *list;
+        }
     }
     for (const Area area : token.areas) {
         json["areas"].push_back(name(area));
@@ -259,14 +300,18 @@ const Token* Tokens::find(std::string_view text, std::uint64_t now_s) const {
         return nullptr;
     }
     const Token& token = found->second;
-    const bool live = is_live(token, now_s);
-    return auth::equal_secrets(hash_of(text), token.sha256) && live ? &token : nullptr;
+    const bool lasts = is_live(token, now_s);
+    return auth::equal_secrets(hash_of(text), token.sha256) && lasts ? &token : nullptr;
+}
+
+const Token* Tokens::live(const std::string& id, std::uint64_t now_s) const {
+    const auto found = tokens_.find(id);
+    return found != tokens_.end() && is_live(found->second, now_s) ? &found->second : nullptr;
 }
 
 const Token* Tokens::signer(const std::string& id, std::uint64_t now_s) const {
-    const auto found = tokens_.find(id);
-    const bool signs = found != tokens_.end() && !found->second.sqs_secret.empty();
-    return signs && is_live(found->second, now_s) ? &found->second : nullptr;
+    const Token* token = live(id, now_s);
+    return token != nullptr && !token->sqs_secret.empty() ? token : nullptr;
 }
 
 }  // namespace causeway::access

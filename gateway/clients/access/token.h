@@ -21,7 +21,7 @@ inline constexpr std::string_view kTokenDocuments = "token";
 inline constexpr std::size_t kTokensMax = 2'048;
 inline constexpr std::size_t kTokenIdBytes = 12;  // hexadecimal digits
 inline constexpr std::size_t kTokenSecretBytes = 32;
-inline constexpr std::size_t kTokenNamesMax = 64;  // queues, topics, subscribe
+inline constexpr std::size_t kTokenNamesMax = 64;  // in each list
 inline constexpr std::size_t kTokenDescriptionBytesMax = 256;
 
 // What each may is in permit.h.
@@ -32,10 +32,29 @@ enum class Role : std::uint8_t { kReadOnly, kApp, kOperator, kAdmin };
 
 // What an operator's or admin's token may change, if it names any. Tokens are in no area: who makes
 // them can have every right.
-enum class Area : std::uint8_t { kRules, kProducts, kDevices, kBans, kQueues, kPublish, kCluster };
-// "rules", "products", "devices", "bans", "queues", "publish", "cluster".
+enum class Area : std::uint8_t {
+    kRules,
+    kProducts,
+    kDevices,
+    kBans,
+    kQueues,
+    kPublish,
+    kCluster,
+    kStreams
+};
+// "rules", "products", "devices", "bans", "queues", "publish", "cluster", "streams".
 [[nodiscard]] std::string_view name(Area area);
 [[nodiscard]] std::optional<Area> parse_area(std::string_view name);
+
+// Of an app. Each entry is a name, the beginning of one and "*", or "*".
+struct StreamRights {
+    std::vector<std::string> read{};
+    std::vector<std::string> write{};
+    std::vector<std::string> groups{};  // consumer groups
+
+    [[nodiscard]] bool empty() const { return read.empty() && write.empty() && groups.empty(); }
+    friend bool operator==(const StreamRights&, const StreamRights&) = default;
+};
 
 struct Token {
     std::string id;
@@ -54,6 +73,7 @@ struct Token {
     // is random, so neither the text nor the hash follows from it, nor it from them.
     std::string sqs_secret{};
     std::vector<std::string> subscribe{};  // of an app: filters of the topics it may read
+    StreamRights streams{};
 
     friend bool operator==(const Token&, const Token&) = default;
 };
@@ -64,6 +84,8 @@ Result<Token> parse_token(std::string_view json);
 [[nodiscard]] std::string to_json(const Token& token, bool hash);
 // One line that says what is wrong with the lists, or nothing.
 [[nodiscard]] std::string check_scopes(const Token& token);
+// Such a token may be stored only from kLevelOfStreaming on.
+[[nodiscard]] bool speaks_of_streams(const Token& token);
 
 // "cw_ID_SECRET", the secret in base64url. Preconditions: the sizes above.
 [[nodiscard]] std::string token_text(std::string_view id, std::string_view secret);
@@ -77,6 +99,8 @@ public:
     void add(Token token);
     // The token whose text this is, unless it has expired. Compares in constant time. Null: none.
     [[nodiscard]] const Token* find(std::string_view text, std::uint64_t now_s) const;
+    // The same by its id, for who has shown the text before.
+    [[nodiscard]] const Token* live(const std::string& id, std::uint64_t now_s) const;
     // The same by the id of one that has a secret for SQS. The caller checks the signature.
     [[nodiscard]] const Token* signer(const std::string& id, std::uint64_t now_s) const;
     [[nodiscard]] const absl::flat_hash_map<std::string, Token>& all() const { return tokens_; }

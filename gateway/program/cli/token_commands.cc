@@ -25,6 +25,9 @@ struct TokenArguments {
     std::vector<std::string> queues;
     std::vector<std::string> topics;
     std::vector<std::string> subscribe;
+    std::vector<std::string> read_streams;
+    std::vector<std::string> write_streams;
+    std::vector<std::string> groups;
     std::vector<std::string> areas;
     std::uint64_t expires_in_s = 0;
     bool sqs = false;
@@ -48,17 +51,15 @@ int create(const TokenArguments& arguments) {
     if (arguments.expires_in_s != 0) {
         body["expires_in_s"] = arguments.expires_in_s;
     }
-    if (!arguments.queues.empty()) {
-        body["queues"] = arguments.queues;
-    }
-    if (!arguments.topics.empty()) {
-        body["topics"] = arguments.topics;
-    }
-    if (!arguments.subscribe.empty()) {
-        body["subscribe"] = arguments.subscribe;
-    }
-    if (!arguments.areas.empty()) {
-        body["areas"] = arguments.areas;
+    for (const auto& [key, list] :
+         {std::pair("queues", &arguments.queues), std::pair("topics", &arguments.topics),
+          std::pair("subscribe", &arguments.subscribe),
+          std::pair("read_streams", &arguments.read_streams),
+          std::pair("write_streams", &arguments.write_streams),
+          std::pair("groups", &arguments.groups), std::pair("areas", &arguments.areas)}) {
+        if (!list->empty()) {
+            body[key] = *list;
+        }
     }
     if (arguments.sqs) {
         body["sqs"] = true;
@@ -173,6 +174,7 @@ void add_token_commands(CLI::App& app, int& exit_code) {
         "  causeway token create operator --description \"night shift\" --expires-in 86400\n"
         "  causeway token create app --queue alarms --topic 'plant/+/cmd'\n"
         "  causeway token create app --queue 'orders*' --sqs > orders.env\n"
+        "  causeway token create app --read-stream plant --group 'billing*'\n"
         "  causeway token create operator --area rules --area queues\n"
         "  causeway token revoke 0a1b2c3d4e5f\n"
         "A token is shown once, when it is made. Exit code: 0 done, 2 the request failed.");
@@ -189,11 +191,17 @@ void add_token_commands(CLI::App& app, int& exit_code) {
                          "Of an app: a topic filter it may publish to");
     creating->add_option("--subscribe", arguments->subscribe,
                          "Of an app: a topic filter it may subscribe to");
+    creating->add_option("--read-stream", arguments->read_streams,
+                         "Of an app: a stream it may read, or the beginning of a name and *");
+    creating->add_option("--write-stream", arguments->write_streams,
+                         "Of an app: a stream it may create and write to, in the same form");
+    creating->add_option("--group", arguments->groups,
+                         "Of an app: a consumer group it may use, in the same form");
     creating
         ->add_option("--area", arguments->areas,
                      "Of an operator or admin: what it may change [all its role may]")
         ->check(CLI::IsMember(
-            {"rules", "products", "devices", "bans", "queues", "publish", "cluster"}));
+            {"rules", "products", "devices", "bans", "queues", "streams", "publish", "cluster"}));
     creating->add_flag("--sqs", arguments->sqs,
                        "Also make keys for clients of SQS, and print all as NAME=VALUE lines");
     creating->callback([arguments, &exit_code] { exit_code = create(*arguments); });

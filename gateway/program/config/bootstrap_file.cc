@@ -95,9 +95,10 @@ private:
 
     Result<> add_token(const nlohmann::json& given) {
         // A misspelt limit must not leave a token without it.
-        static const std::set<std::string> keys{"token",       "id",       "sha256",    "role",
-                                                "queues",      "topics",   "subscribe", "areas",
-                                                "description", "expires_s"};
+        static const std::set<std::string> keys{
+            "token",     "id",    "sha256",      "role",      "queues",       "topics",
+            "subscribe", "areas", "description", "expires_s", "read_streams", "write_streams",
+            "groups"};
         if (!given.is_object()) {
             return fail("must be an object");
         }

@@ -117,6 +117,10 @@ void Bootstrap::take_step() {
 }
 
 void Bootstrap::store_token(const access::Token& token, io::HttpResponder responder) {
+    if (access::speaks_of_streams(token) && directory_.level() < kLevelOfStreaming) {
+        responder.respond(api::error(409, "rights to streams need level 8: finish the upgrade"));
+        return;
+    }
     node_.propose(loop_,
                   control::PutDocument{std::string(access::kTokenDocuments), token.id, 0,
                                        access::to_json(token, true)},
