@@ -6,7 +6,9 @@ add_library(gateway_program STATIC
   cli/device_table.cc
   cli/harmless_output.cc
   config/config_sealing.cc serve/key_source.cc serve/sealing_keys.cc cli/sealing_commands.cc
+  serve/upkeep.cc cli/rules_backfill_commands.cc
   serve/declared_queues.cc
+  serve/broker_watch.cc serve/kafka_loops.cc
   serve/alarm_setup.cc cli/alarm_commands.cc
   serve/api_server.cc serve/api_tls.cc serve/auth_setup.cc serve/config_watch.cc serve/data_folder.cc
   serve/descriptor_budget.cc serve/disk_trouble.cc serve/joining.cc serve/probes.cc config/config_cluster.cc
@@ -20,7 +22,8 @@ add_library(gateway_program STATIC
   cli/event_stream.cc cli/live_commands.cc cli/screen.cc cli/top_text.cc
   cli/password.cc cli/product_commands.cc cli/queue_commands.cc cli/rotate.cc cli/rules_cluster_commands.cc
   cli/queue_call.cc cli/queue_definitions.cc cli/queue_jobs.cc cli/queue_messages.cc cli/display.cc
-  cli/rules_commands.cc cli/rules_offline.cc cli/serve_command.cc cli/standard_output.cc cli/terminal.cc
+  cli/stream_call.cc cli/stream_commands.cc cli/stream_records.cc
+  cli/rules_commands.cc cli/rules_offline.cc cli/stream_history.cc cli/serve_command.cc cli/standard_output.cc cli/terminal.cc
   cli/token_commands.cc cli/completion_names.cc cli/rules_try_command.cc cli/shell_line.cc cli/sink_commands.cc cli/table.cc
   cli/migrate_commands.cc cli/retained_copy.cc cli/source_broker.cc
   cli/recover_commands.cc cli/rules_canary.cc cli/rules_state_commands.cc
@@ -28,9 +31,9 @@ add_library(gateway_program STATIC
 target_compile_definitions(gateway_program PUBLIC CAUSEWAY_VERSION="${PROJECT_VERSION}")
 target_link_libraries(gateway_program PUBLIC
   certs cluster_node gateway_access gateway_api gateway_audit gateway_auth gateway_backup gateway_bench gateway_callout gateway_net gateway_registry gateway_router gateway_tracing rules_engine rules_runner
-  gateway_alarms gateway_console gateway_live gateway_sessions
+  gateway_alarms gateway_streamwatch gateway_console gateway_kafka gateway_live gateway_sessions
   core_curl PkgConfig::json spdlog::spdlog)
-target_link_libraries(gateway_program PUBLIC gateway_rulewatch gateway_migrate rules_convert gateway_sealing absl::strings)
+target_link_libraries(gateway_program PUBLIC gateway_upkeep gateway_rulewatch gateway_migrate rules_convert gateway_sealing absl::strings)
 # CLI11 takes longer to compile than any of these files, so those that use it are compiled together.
 get_target_property(sources gateway_program SOURCES)
 foreach(source ${sources})

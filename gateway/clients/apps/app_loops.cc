@@ -14,6 +14,7 @@ struct AppLoops::OnLoop {
     OnLoop(net::Shard& shard, const AppParts& parts)
         : loop(shard.loop()), apps(loop, *shard.guest().submitter, parts, routes) {
         shard.guest().events = &apps;
+        shard.guest().streams = &apps.streams();
     }
 
     // Any thread, for no row is added any more. Only the main thread knows who has signed out.
@@ -59,7 +60,7 @@ void AppLoops::shut_down() {
     for (const auto& one : loops_) {
         one->loop.post([&there = *one] {
             there.server->end_connections();
-            there.apps.client().polls.cancel_all();
+            there.apps.end_polls();
         });
     }
 }
@@ -78,6 +79,7 @@ void AppLoops::add_latencies(io::Loop& loop, const ApiLatencies& sum,
             loop.post([gathering = std::move(kept), own = routes.latencies()] {
                 gathering->sum.publish.add(own.publish);
                 gathering->sum.queues.add(own.queues);
+                gathering->sum.streams.add(own.streams);
                 if (--gathering->missing == 0) {
                     gathering->take(gathering->sum);
                 }

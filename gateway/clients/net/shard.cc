@@ -55,7 +55,10 @@ void Shard::end_turn() {
         loop_.again();
         if (--shut_down_.last_reads == 0) {
             connections_.stop_reading();
-            grace_.start(status_.connections == 0 ? 0 : shut_down_.grace_ms);
+            if (guest_.driver != nullptr) {
+                guest_.driver->shut_down([this] { on_released(); });
+            }
+            grace_.start(connection_count() == 0 ? 0 : shut_down_.grace_ms);
         }
     }
     queues_.end_turn();
@@ -67,6 +70,9 @@ void Shard::set_tls(std::size_t listener, const ListenerTls& tls, bool recheck) 
     listeners_.set_tls(listener, tls);
     if (recheck) {
         recheck_.on_trust_changed();
+        if (guest_.driver != nullptr) {
+            guest_.driver->on_trust_changed();
+        }
     }
 }
 
@@ -85,13 +91,21 @@ void Shard::accept(io::StreamPtr stream, const transport::Listener& listener) {
 
 // One whose CLOSE is held back has no socket, and its device may be the one that asks.
 void Shard::let_in(transport::Lobby::Guest guest) {
-    if (status_.connections >= options_.connections_max &&
-        status_.connections >= options_.connections_max + submitter_->pacing().closes) {
+    if (connection_count() >= options_.connections_max &&
+        connection_count() >= options_.connections_max + submitter_->pacing().closes) {
         refuse(guest, history::Cause::kNodeFull);
+        return;
+    }
+    if (guest.listener->options.of_driver) {
+        guest_.driver->let_in(std::move(guest));
         return;
     }
     ++status_.accepted;
     connections_.add(std::move(guest));
+}
+
+std::uint64_t Shard::connection_count() const {
+    return status_.connections + (guest_.driver != nullptr ? guest_.driver->connection_count() : 0);
 }
 
 void Shard::refuse(const transport::Lobby::Guest& guest, history::Cause cause) {
@@ -104,6 +118,9 @@ void Shard::refuse(const transport::Lobby::Guest& guest, history::Cause cause) {
 }
 
 transport::Channel* Shard::channel(std::uint64_t nonce) const {
+    if ((nonce & transport::Driver::kNonceBit) != 0) {
+        return guest_.driver->channel(nonce);
+    }
     Connection* connection = connections_.find_open(nonce);
     return connection == nullptr ? nullptr : &connection->channel();
 }
@@ -127,7 +144,7 @@ void Shard::on_attempt(std::uint64_t nonce) {
 
 void Shard::on_released() {
     trimmer_.count();
-    if (!connections_.reads() && status_.connections == 0) {
+    if (!connections_.reads() && connection_count() == 0) {
         grace_.start(0);
     }
 }

@@ -25,10 +25,15 @@
 #include "gateway/clients/net/status.h"
 #include "gateway/clients/net/sys_topics.h"
 #include "gateway/clients/transport/admission.h"
+#include "gateway/clients/transport/driver.h"
 #include "gateway/clients/transport/heap_trimmer.h"
 #include "gateway/clients/transport/listeners.h"
 #include "gateway/clients/transport/lobby.h"
 #include "gateway/clients/transport/recheck.h"
+
+namespace causeway::partitions {
+struct Client;
+}
 
 namespace causeway::net {
 
@@ -39,6 +44,8 @@ struct Guest {
 
     Submitter* submitter = nullptr;
     SubmitterEvents* events = nullptr;
+    partitions::Client* streams = nullptr;  // whose results go to `events`
+    transport::Driver* driver = nullptr;    // needed if a listener has `of_driver`
 };
 
 // Large because it wires the parts of one loop: most of its methods are their ports, of one line.
@@ -109,6 +116,8 @@ private:
     void refuse(const transport::Lobby::Guest& guest, history::Cause cause);
     // Null: it is not open any more.
     [[nodiscard]] transport::Channel* channel(std::uint64_t nonce) const;
+    // Of all protocols.
+    [[nodiscard]] std::uint64_t connection_count() const;
     void on_released();
     void end_turn();
 

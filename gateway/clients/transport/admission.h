@@ -29,7 +29,8 @@ enum class Standing : std::uint8_t {
     kQueued,    // its CONNECT waits for others
     kOpening,   // its CONNECT is in the core
     kOnline,
-    kEnded,  // a result is still owed to it
+    kForeign,  // logged in by a Driver's protocol, which counts its clients itself
+    kEnded,    // a result is still owed to it
 };
 
 class Admission {

@@ -71,7 +71,7 @@ void Channel::start() {
 
 Standing Channel::standing() const {
     if (in<stage::Online>()) {
-        return Standing::kOnline;
+        return listener_.options.of_driver ? Standing::kForeign : Standing::kOnline;
     }
     if (in<stage::QueuedForCore, stage::Called>()) {
         return Standing::kQueued;

@@ -56,7 +56,7 @@ public:
     // Returns the lower inflight_bytes_max of its listener and its product; 0: neither has one.
     // Effect: bounds, by that limit, the output that an answer cannot pass any more.
     [[nodiscard]] std::uint32_t limit_output();
-    [[nodiscard]] io::TcpStream& stream() { return *stream_; }
+    [[nodiscard]] io::TcpStream& stream() const { return *stream_; }
 
     template <typename... Stages>
     [[nodiscard]] bool in() const {

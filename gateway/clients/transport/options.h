@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "gateway/clients/auth/admit.h"
@@ -43,6 +44,8 @@ struct ListenerOptions {
     bool proxy_protocol = false;  // a load balancer says first who the client is
     bool first = true;            // false: another loop of this gateway has the port already
     int backlog = 4096;           // connections the kernel holds until they are accepted
+    // Its place among the listeners whose clients go to the loop's Driver. Nothing: it is MQTT's.
+    std::optional<std::uint32_t> of_driver{};
 };
 
 // Who gets in when many come at once; of one loop. docs/configuration.md, "Limits of the gateway".

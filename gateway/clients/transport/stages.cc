@@ -190,6 +190,8 @@ public:
 
     void on(stage::Opening&, const event::Accepted&) { enter(stage::Online{}); }
 
+    void on(stage::AwaitsConnect&, const event::LoggedIn&) { enter(stage::Online{}); }
+
     template <typename AnyStage>
     void on(AnyStage&, const event::Over&) {
         enter(stage::Ended{});

@@ -125,12 +125,13 @@ struct Connect {
 };
 struct Submitted {};  // to the core
 struct Accepted {};   // by the core
+struct LoggedIn {};   // in the place of those three, by a protocol with logins of its own
 struct Over {};
 
 }  // namespace event
 
-using Event =
-    std::variant<event::Bytes, event::PskNamed, event::HandshakeDone, event::Turn, event::PskFound,
-                 event::Answered, event::Connect, event::Submitted, event::Accepted, event::Over>;
+using Event = std::variant<event::Bytes, event::PskNamed, event::HandshakeDone, event::Turn,
+                           event::PskFound, event::Answered, event::Connect, event::Submitted,
+                           event::Accepted, event::LoggedIn, event::Over>;
 
 }  // namespace causeway::transport

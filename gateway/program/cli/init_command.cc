@@ -71,6 +71,8 @@ void add_init_command(CLI::App& app, int& exit_code) {
                         "Also take MQTT over WebSocket with TLS, usually on 8084");
     command->add_option("--plaintext-port", options.plaintext_port,
                         "Also take passwords without TLS, usually on 1883");
+    command->add_option("--kafka-port", options.kafka_port,
+                        "Also take Kafka's clients with TLS and tokens, usually on 9093");
     command->add_flag("--if-missing", arguments->if_missing,
                       "Do nothing, and succeed, if DIR has a configuration");
     command->footer(

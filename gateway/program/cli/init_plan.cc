@@ -283,6 +283,12 @@ Result<InitPlan> plan_init(InitOptions options) {
 std::string init_config_text(const InitPlan& plan, const InitNode& node) {
     const InitOptions& options = plan.options;
     std::vector<std::string> listeners{init_listener(options, "tls", {node.bind, options.port})};
+    if (options.kafka_port) {
+        listeners.push_back(absl::StrCat(
+            R"(    { "protocol": "kafka", "type": "tls", "bind": ")",
+            Endpoint{node.bind, *options.kafka_port}.text(), "\",\n      ",
+            R"("certificate": "certs/server.crt", "private_key": "certs/server.key" })"));
+    }
     if (options.websocket_port) {
         listeners.push_back(init_listener(options, "wss", {node.bind, *options.websocket_port}));
     }

@@ -27,6 +27,7 @@ struct InitOptions {
     std::uint16_t api_port = 8080;
     std::optional<std::uint16_t> plaintext_port;
     std::optional<std::uint16_t> websocket_port;
+    std::optional<std::uint16_t> kafka_port;
 };
 
 struct InitNode {

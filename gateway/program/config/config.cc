@@ -105,6 +105,8 @@ std::string read_limits(const Json& json, Config& out) {
     section.number("inbox_messages_max", state.inbox_messages_max, 1, 1'000'000'000);
     section.number("inbox_bytes_max", state.inbox_bytes_max, 1024, kTiB);
     section.number("all_inboxes_bytes_max", state.all_inboxes_bytes_max, 0, 1024 * kTiB);
+    section.number("streams_bytes_max", state.streams_bytes_max, 1024, 1024 * kTiB);
+    section.seconds("kafka_idle_timeout_s", out.kafka_idle_timeout_ms, 1, 86'400);
     section.number("retained_messages_max", state.retained_messages_max, 0, 1'000'000'000);
     section.number("retained_bytes_max", state.retained_bytes_max, 0, kTiB);
     section.number("queue_messages_max", state.queue_messages_max, 1, 1'000'000'000'000);
@@ -363,6 +365,8 @@ std::string read_alarms(const Json& json, alarms::Options& out) {
     section.seconds("backlog_age_s", out.backlog_age_ms, 0, 31'536'000);
     section.number("queue_full_percent", out.queue_full_percent, 0, 100);
     section.number("dead_letters", out.dead_letters, 0, 1'000'000'000);
+    section.number("group_lag_records", out.group_lag_records, 0, 1'000'000'000'000);
+    section.number("streams_full_percent", out.streams_full_percent, 0, 100);
     return section.done();
 }
 
@@ -511,6 +515,11 @@ std::string fault_of_config(const Config& config) {
     }
     if (!config.listeners.empty() && !config.node.gateway) {
         return "listeners: a node without the role gateway has none";
+    }
+    for (const ListenerConfig& listener : config.listeners) {
+        if (listener.kafka && !config.api_enabled) {
+            return "api.enabled: a Kafka listener needs the API, which may stay on loopback";
+        }
     }
     return "";
 }

@@ -41,7 +41,10 @@ struct CertificateConfig {
     std::string private_key;
 };
 
+// Large because it is a plain record with a member for each key.
 struct ListenerConfig {
+    bool kafka = false;         // else MQTT
+    Endpoint advertise{"", 0};  // to Kafka's clients; without a port the hub chooses
     bool tls = false;
     bool websocket = false;
     bool proxy_protocol = false;  // a load balancer stands in front and says who the client is
@@ -114,6 +117,7 @@ struct Config {
     bool keep_last_good = true;  // copies of the files it runs with, for a start with broken ones
     std::uint32_t listen_backlog = 4096;
     std::vector<ListenerConfig> listeners;
+    std::uint64_t kafka_idle_timeout_ms = 600'000;
     bool api_enabled = true;
     Endpoint api{"127.0.0.1", 8080};
     std::size_t api_connections_max = 16'384;

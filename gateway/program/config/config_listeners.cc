@@ -143,6 +143,35 @@ void read_listener_auth(Section& section, ListenerConfig& out) {
     }
 }
 
+void read_listener_protocol(Section& section, ListenerConfig& out) {
+    std::size_t protocol = 0;
+    section.word("protocol", protocol, {"mqtt", "kafka"});
+    out.kafka = protocol == 1;
+    section.endpoint("advertise", out.advertise);
+    const std::string& host = out.advertise.host;
+    if (!out.kafka) {
+        if (!host.empty()) {
+            section.fault("advertise", R"(belongs to a listener with "protocol": "kafka")");
+        }
+        return;
+    }
+    out.bind.port = out.tls ? 9093 : 9092;
+    if (out.websocket) {
+        section.fault("type", "Kafka's clients speak no WebSocket: use tls or tcp");
+    }
+    if (host.empty() != (out.advertise.port == 0) || host == "0.0.0.0" || host == "::" ||
+        host.size() > 253 || host.find_first_of("/*, \n") != std::string::npos) {
+        section.fault("advertise", "must be the HOST:PORT at which clients reach this listener");
+    }
+    for (const char* key : {"auth", "permissions", "anonymous_permissions", "product",
+                            "filter_deliveries", "inflight_bytes_max", "psk_file"}) {
+        if (section.take(key) != nullptr) {
+            section.fault(key,
+                          "is for MQTT: leave it out, for Kafka's clients log in with a token");
+        }
+    }
+}
+
 std::string read_listener(const Json& json, const std::string& path, ListenerConfig& out) {
     Section section(json, path);
     std::size_t type = 0;
@@ -151,6 +180,7 @@ std::string read_listener(const Json& json, const std::string& path, ListenerCon
     out.tls = type == 1 || type == 3;
     out.websocket = type >= 2;
     out.bind.port = kPorts[type];
+    read_listener_protocol(section, out);
     section.flag("proxy_protocol", out.proxy_protocol);
     section.endpoint("bind", out.bind);
     section.flag("anonymous", out.policy.anonymous);
@@ -168,7 +198,7 @@ std::string read_listener(const Json& json, const std::string& path, ListenerCon
                       "plaintext is for loopback: use type tls or wss, or say \"plaintext\": true");
     }
     if (!out.policy.anonymous && out.verify != Verify::kRequired && out.policy.schemes.empty() &&
-        out.psk_file.empty()) {
+        out.psk_file.empty() && !out.kafka) {
         section.fault(
             "anonymous",
             "nobody could be told apart here: set verify to required (type tls), "

@@ -174,7 +174,7 @@ std::vector<std::string> without_permissions(const std::vector<ListenerConfig>& 
     for (std::size_t i = 0; i < listeners.size(); ++i) {
         const ListenerConfig& one = listeners[i];
         const bool others = one.policy.schemes.empty() || !one.psk_file.empty();
-        if (others && !one.policy.anonymous && one.policy.of_others() == nullptr) {
+        if (others && !one.kafka && !one.policy.anonymous && one.policy.of_others() == nullptr) {
             lines.push_back("listeners[" + std::to_string(i) +
                             "]: clients of a certificate or a key of psk_file may publish and "
                             "subscribe nothing here; say what they may: listeners[" +

@@ -179,4 +179,28 @@ void ListenersTls::warn(std::int64_t now_s) const {
     }
 }
 
+std::vector<net::ListenerOptions> listener_options(const Config& config,
+                                                   const ListenersTls& contexts) {
+    std::vector<net::ListenerOptions> all;
+    std::uint32_t for_kafka = 0;
+    for (const ListenerConfig& listener : config.listeners) {
+        net::ListenerOptions made;
+        made.host = listener.bind.host;
+        made.port = listener.bind.port;
+        made.backlog = static_cast<int>(config.listen_backlog);
+        made.policy = listener.policy;
+        made.websocket = listener.websocket;
+        made.proxy_protocol = listener.proxy_protocol;
+        made.output = listener.output;
+        if (listener.kafka) {
+            made.of_driver = for_kafka++;
+        }
+        const net::ListenerTls tls = contexts.of(all.size());
+        made.tls = tls.context;
+        made.psks = tls.psks;
+        all.push_back(std::move(made));
+    }
+    return all;
+}
+
 }  // namespace causeway::root

@@ -64,4 +64,8 @@ private:
     std::vector<Listener> listeners_;
 };
 
+// The configuration's listeners as the gateway takes them.
+[[nodiscard]] std::vector<net::ListenerOptions> listener_options(const Config& config,
+                                                                 const ListenersTls& contexts);
+
 }  // namespace causeway::root

@@ -43,9 +43,12 @@ void Readiness::note_ports(const net::Gateway& gateway, const ApiServer* api) {
         const char* type =
             listener.websocket ? (listener.tls ? "wss" : "ws") : (listener.tls ? "tls" : "tcp");
         ports["listeners"].push_back({{"type", type}, {"port", gateway.ports()[i]}});
+        if (listener.kafka) {
+            ports["listeners"].back()["protocol"] = "kafka";
+        }
         Endpoint bound = listener.bind;
         bound.port = gateway.ports()[i];
-        spdlog::info("listening on {} ({})", bound.text(), type);
+        spdlog::info("listening on {} ({}{})", bound.text(), type, listener.kafka ? ", kafka" : "");
     }
     if (api != nullptr) {
         ports["api"] = api->port();

@@ -42,6 +42,7 @@
 #include "gateway/program/serve/descriptor_budget.h"
 #include "gateway/program/serve/disk_trouble.h"
 #include "gateway/program/serve/joining.h"
+#include "gateway/program/serve/kafka_loops.h"
 #include "gateway/program/serve/kept_files.h"
 #include "gateway/program/serve/link_tls.h"
 #include "gateway/program/serve/listeners_tls.h"
@@ -58,6 +59,7 @@
 #include "gateway/program/serve/sinks.h"
 #include "gateway/program/serve/standing.h"
 #include "gateway/program/serve/start_obstacles.h"
+#include "gateway/program/serve/upkeep.h"
 #include "gateway/program/serve/watchdog.h"
 
 namespace causeway::root {
@@ -176,7 +178,9 @@ private:
     std::optional<tracing::Tracing> tracing_;
     std::unique_ptr<alarms::Alarms> alarms_;
     std::optional<sealing::Keeper> sealing_;
+    Upkeep upkeep_{config_, router_};
     std::unique_ptr<ApiServer> api_;
+    std::optional<KafkaLoops> kafka_;
     io::Timer rules_timer_;
     io::Timer files_timer_;
     io::Timer warn_timer_;
@@ -258,13 +262,14 @@ Result<> Hub::open() {
                      tracing::Parts{admin_, *node_, ring_, routes_, *questions_,
                                     [](const std::string& line) { spdlog::warn("{}", line); }});
     alarms_ = open_alarms({admin_, *node_, *gateway_, routes_, *questions_}, config_.alarms,
-                          router_, sinks_, [this] { return standings(); });
+                          router_, sinks_, std::bind_front(&Hub::standings, this), api_);
     open_sealing();
     if (config_.api_enabled) {
         if (auto opened = open_api(); !opened) {
             return opened;
         }
     }
+    upkeep_.attach(*node_, api_ ? &api_->served() : nullptr, routes_);
     rule_watch_.attach(
         *node_, routes_, *questions_,
         {std::bind_front(&Sinks::health, &sinks_), std::bind_front(&Sinks::retry_now, &sinks_)},
@@ -303,6 +308,8 @@ Result<> Hub::open_api() {
         return fail(api.error().message);
     }
     api_ = std::move(*api);
+    kafka_.emplace(config_, KafkaLoops::Parts{admin_, *node_, *gateway_, directory_, *questions_,
+                                              *api_->audit_log(), router_});
     own_rules_.on_change(std::bind_front(&ApiServer::record_own_rules, api_.get()));
     live_->serve(api_->served(), routes_, api_->public_url());
     add_probes(admin_, routes_, *node_, *gateway_, *api_);
@@ -368,20 +375,7 @@ Result<> Hub::open_gateway() {
     for (const std::string& line : without_permissions(config_.listeners)) {
         spdlog::warn("{}", line);
     }
-    for (const ListenerConfig& listener : config_.listeners) {
-        net::ListenerOptions made;
-        made.host = listener.bind.host;
-        made.port = listener.bind.port;
-        made.backlog = static_cast<int>(config_.listen_backlog);
-        made.policy = listener.policy;
-        made.websocket = listener.websocket;
-        made.proxy_protocol = listener.proxy_protocol;
-        made.output = listener.output;
-        const net::ListenerTls tls = tls_.of(options.listeners.size());
-        made.tls = tls.context;
-        made.psks = tls.psks;
-        options.listeners.push_back(std::move(made));
-    }
+    options.listeners = listener_options(config_, tls_);
     auto gateway = net::Gateway::open(options, [this](io::Loop& loop, SubmitterEvents& events) {
         return node_->link(loop, events);
     });
@@ -401,6 +395,7 @@ void Hub::activate(const std::shared_ptr<const rules::RuleSet>& set, bool own_fi
     // Sinks first: a delivery the new rules owe finds its sink.
     sinks_.use(set, reach(own_files));
     router_.activate(set);
+    upkeep_.on_rules();
     for (const rules::Diagnostic& warning : set->warnings()) {
         spdlog::warn("rules: {}", rules::to_string(warning));
     }
@@ -480,7 +475,7 @@ std::string Hub::more_metrics() {
     return router::rule_metrics(router_.statistics()) +
            router::untaken_metric(router_.untaken_recalls()) + standing_metrics(standings()) +
            tracing_->metrics() + alarms_->metrics() + process_metrics(config_.node.data_dir) +
-           (sealing_ ? sealing_->metrics() : "");
+           (sealing_ ? sealing_->metrics() : "") + (kafka_ ? kafka_->metrics() : "") + api_->stream_watch().metrics();
 }
 
 std::vector<Standing> Hub::standings() const {
@@ -551,11 +546,14 @@ void Hub::stop() {
         api_->served().shut_down();
     }
     gateway_->shut_down(kGraceMs);
+    upkeep_.stop();
     sinks_.stop();
     leave_and_stop(*node_, config_);
     gateway_->stop();
+    kafka_.reset();
     api_.reset();
     clients_.reset();
+    upkeep_.close();
     sealing_.reset();
     rule_watch_.detach();
     gateway_.reset();
