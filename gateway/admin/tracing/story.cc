@@ -150,6 +150,8 @@ std::vector<StepKind> causes_of(StepKind kind) {
             return {kStored, kQueueReceived, kApplied};
         case kAcknowledged:
             return {kDelivered, kStored, kApplied};
+        case kAppended:
+            return {kForwarded, kApplied};
         case kQueueReceived:
             return {kQueued, kApplied};
         case kQueueReleased:
@@ -171,7 +173,7 @@ bool may_cause(const trace::Step& cause, const trace::Step& step) {
         // A connection can end without an answer at any time.
         return cause.outcome == trace::Outcome::kFailed && step.outcome == cause.outcome;
     }
-    if (cause.kind == StepKind::kForwarded) {
+    if (cause.kind == StepKind::kForwarded && cause.branch == trace::Branch::kNone) {
         return cause.subject == std::to_string(step.set);
     }
     if (cause.kind == StepKind::kProposed || cause.kind == StepKind::kDurable) {

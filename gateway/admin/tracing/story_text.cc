@@ -39,8 +39,9 @@ constexpr auto kStepWords = std::to_array<StepWords>({
     {"expired", "expired"},
     {"dropped", "dropped"},
     {"dead_lettered", "dead-lettered"},
+    {"appended", "appended"},
 });
-static_assert(kStepWords.size() == static_cast<std::size_t>(trace::StepKind::kDeadLettered) + 1);
+static_assert(kStepWords.size() == static_cast<std::size_t>(trace::StepKind::kAppended) + 1);
 
 std::string phrase_of(const trace::Step& step) {
     using enum trace::StepKind;
@@ -48,6 +49,9 @@ std::string phrase_of(const trace::Step& step) {
         return std::array{ok, skipped, failed}.at(static_cast<std::size_t>(step.outcome));
     };
     const char* phrase = kStepWords.at(static_cast<std::size_t>(step.kind)).phrase;
+    if (step.kind == kForwarded && step.branch == trace::Branch::kStream) {
+        return "forwarded";
+    }
     switch (step.kind) {
         case kPermission:
             return by_outcome("permitted", "permitted", "not permitted");
@@ -121,7 +125,8 @@ std::string_view name_of(trace::StepKind kind) {
 }
 
 std::string_view name_of(trace::Branch branch) {
-    return std::array{"", "subscriber", "queue", "sink"}.at(static_cast<std::size_t>(branch));
+    constexpr std::array kNames{"", "subscriber", "queue", "sink", "stream"};
+    return kNames.at(static_cast<std::size_t>(branch));
 }
 
 std::string_view name_of(trace::Outcome outcome) {

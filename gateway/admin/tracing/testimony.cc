@@ -53,8 +53,8 @@ void fields(auto& a, flat::Is<Noted> auto& v) {
     a.fixed("kind", step.kind);
     a.fixed("branch", step.branch);
     a.fixed("outcome", step.outcome);
-    a.check("known", step.kind <= trace::StepKind::kDeadLettered &&
-                         step.branch <= trace::Branch::kSink &&
+    a.check("known", step.kind <= trace::StepKind::kAppended &&
+                         step.branch <= trace::Branch::kStream &&
                          step.outcome <= trace::Outcome::kFailed);
     a.string("subject", step.subject);
     a.string("detail", step.detail);

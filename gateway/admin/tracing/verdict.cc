@@ -1,6 +1,7 @@
 #include "gateway/admin/tracing/verdict.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
 #include <utility>
@@ -18,7 +19,7 @@ using trace::StepKind;
 
 constexpr std::size_t kClausesMax = 8;
 
-// What one subscriber, queue or sink has got. Rules can give it several copies.
+// What one subscriber, queue, sink or stream has got. Rules can give it several copies.
 struct Fate {
     int open = 0;
     bool arrived = false;
@@ -30,13 +31,13 @@ struct Fate {
         const StepKind kind = step.kind;
         const bool ok = step.outcome == Outcome::kOk;
         last = &step;
-        if (kind == kStored || kind == kQueued || kind == kSinkQueued) {
+        if (kind == kStored || kind == kQueued || kind == kSinkQueued || kind == kForwarded) {
             open += ok ? 1 : 0;
             loss = step.outcome == Outcome::kFailed ? &step : loss;
         } else if (kind == kExpired || kind == kDropped || kind == kDeadLettered) {
             open = std::max(open - 1, 0);
             loss = step.outcome == Outcome::kFailed ? &step : loss;
-        } else if (kind == kAcknowledged || kind == kQueueAcknowledged ||
+        } else if (kind == kAcknowledged || kind == kQueueAcknowledged || kind == kAppended ||
                    (kind == kDelivered && step.qos == 0 && step.branch == Branch::kSubscriber) ||
                    (kind == kSinkAttempt && ok && step.branch == Branch::kSink)) {
             open = std::max(open - 1, 0);
@@ -146,8 +147,8 @@ private:
         }
         const bool queue = last.branch == Branch::kQueue;
         const bool sink = last.branch == Branch::kSink;
-        const char* other = sink ? " for sink " : " for ";
-        const std::string where = (queue ? " in queue " : other) + last.subject;
+        constexpr std::array kPlaces{"", " for ", " in queue ", " for sink ", " for stream "};
+        const std::string where = kPlaces.at(static_cast<std::size_t>(last.branch)) + last.subject;
         if (fate.loss != nullptr) {
             const char* lost = fate.loss->kind == StepKind::kExpired ? "expired" : "dropped";
             fail((fate.loss->kind == StepKind::kDeadLettered ? "dead-lettered" : lost) + where,
@@ -158,6 +159,8 @@ private:
             const std::string clause = (whole_ ? "waits" : "was last seen waiting") + where;
             clauses_.push_back(last.outcome == Outcome::kFailed ? with_reason(clause, last)
                                                                 : clause);
+        } else if (last.kind == StepKind::kAppended) {
+            clauses_.push_back(with_reason("appended to stream " + last.subject, last));
         } else if (fate.loss == nullptr && !fate.arrived && queue) {
             clauses_.push_back(with_reason("is not" + where, last));
         } else if (fate.loss == nullptr && (queue || sink) && fate.arrived) {
@@ -188,7 +191,8 @@ private:
         std::set<std::string> due;
         std::set<std::pair<std::uint64_t, std::uint64_t>> logged;
         for (const Event& event : story_.events) {
-            if (event.step.kind == StepKind::kForwarded && event.step.index != 0) {
+            if (event.step.kind == StepKind::kForwarded && event.step.index != 0 &&
+                event.step.branch == Branch::kNone) {
                 due.insert(event.step.subject);
             } else if (event.step.kind == StepKind::kProposed ||
                        event.step.kind == StepKind::kDurable) {

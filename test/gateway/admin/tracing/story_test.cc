@@ -157,14 +157,29 @@ TEST(Verdict, EachCopyCounts) {
     EXPECT_EQ(judge(nodes.story()).state, "failed");
 }
 
+TEST(Verdict, ARecordWaitsUntilItIsAppended) {
+    constexpr trace::Copy kStream{Branch::kStream, "plant"};
+    Nodes nodes;
+    nodes.at(0, step_of(Kind::kReceived));
+    nodes.at(0, step_of(Kind::kAnswered));
+    nodes.everywhere(step_of(Kind::kForwarded, 5, kStream, Outcome::kOk, "to set 2"));
+    EXPECT_EQ(judge(nodes.story()).text, "acknowledged; waits for stream plant");
+    nodes.everywhere(step_of(Kind::kAppended, 6, kStream, Outcome::kOk, "partition 1, offset 7"));
+    EXPECT_EQ(judge(nodes.story()).text,
+              "acknowledged; appended to stream plant (partition 1, offset 7)");
+    EXPECT_EQ(judge(nodes.story()).state, "done");
+    nodes.everywhere(step_of(Kind::kDropped, 7, kStream, Outcome::kFailed, "it is full"));
+    EXPECT_EQ(judge(nodes.story()).text, "acknowledged; dropped for stream plant (it is full)");
+}
+
 TEST(Story, AnyStepsMakeATreeAndJson) {
     for (unsigned seed = 1; seed <= 60; ++seed) {
         SCOPED_TRACE(seed);
         std::mt19937 random(seed);
         Nodes nodes;
         for (int count = 0; count < 30; ++count) {
-            const auto kind = static_cast<Kind>(1 + random() % 21);
-            const auto branch = static_cast<Branch>(kind < Kind::kStored ? 0 : 1 + random() % 3);
+            const auto kind = static_cast<Kind>(1 + random() % 22);
+            const auto branch = static_cast<Branch>(kind < Kind::kStored ? 0 : 1 + random() % 4);
             trace::Step step = step_of(kind, random() % 3, {branch, std::to_string(random() % 2)},
                                        static_cast<Outcome>(random() % 3), "\"\xff\x1b");
             step.set = random() % 2;
