@@ -5,12 +5,15 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/sets/advances.h"
 #include "cluster/sets/runs.h"
 #include "cluster/sets/set_replica.h"
 #include "core/base/seeded_bug.h"
 #include "core/keyed/model.h"
 #include "core/message/command_parts.h"
 #include "core/message/queue_command.h"
+#include "core/streaming/command.h"
+#include "core/streaming/cursor.h"
 
 namespace causeway::node {
 namespace {
@@ -18,6 +21,12 @@ namespace {
 bool takes_space(CommandKind kind, ByteReader in) {
     if (mq::Command command; kind == CommandKind::kQueue && decode(in, command)) {
         return mq::takes_space(command);
+    }
+    if (streaming::Command command; kind == CommandKind::kStreaming && decode(in, command)) {
+        return streaming::takes_space(command);
+    }
+    if (streaming::cursor::Command command; kind == CommandKind::kCursor && decode(in, command)) {
+        return streaming::cursor::takes_space(command);
     }
     return kind == CommandKind::kPublish || kind == CommandKind::kQueueSend ||
            kind == CommandKind::kRecordPut;
@@ -182,6 +191,10 @@ void SetReplica::take_command(std::string_view command, StreamId stream, SetMs a
         add_refusal(header, in, replica_.open_entry(arrived));
     } else if (header.kind == CommandKind::kPublish) {
         add_publish(command, in, arrived);
+    } else if (header.kind == CommandKind::kCursor) {
+        const std::string routed = route_advance(command, router(), now());
+        prepare_streams();
+        append_frame(routed, replica_.open_entry(arrived));
     } else {
         const auto client = client_of(header.kind, in);
         append_frame(command,
@@ -198,8 +211,9 @@ void SetReplica::add_publish(std::string_view command, ByteReader fields, SetMs 
     Publish publish;
     outputs_.clear();
     std::uint64_t rule_version = 0;
-    if (decode(fields, publish) && is_for_rules(view_.router, publish)) {
-        rule_version = view_.router.route(publish, now(), outputs_);
+    if (decode(fields, publish) && is_for_rules(router(), publish)) {
+        rule_version = router().route(publish, now(), outputs_);
+        prepare_streams();
     }
     std::string& entry = order_.open_entry(UnloggedOrder::key_of(publish.client_id), arrived);
     frame_in_place(entry, [&](std::string& out) {
@@ -220,16 +234,17 @@ void SetReplica::add_run(const CommandHeader& header, const PublishRun& run, Set
         }
         return;
     }
-    RunRouter router(view_.router, header, run);
-    while (!router.done()) {
-        const std::size_t count = router.route_part(now(), outputs_);
+    RunRouter parts(router(), header, run);
+    while (!parts.done()) {
+        const std::size_t count = parts.route_part(now(), outputs_);
         if (count == 0) {
             break;
         }
+        prepare_streams();
         counters_.commands += count;
         counters_.publishes += count;
         frame_in_place(order_.open_entry(UnloggedOrder::key_of(run.client_id), arrived),
-                       [&](std::string& out) { router.append_part(out); });
+                       [&](std::string& out) { parts.append_part(out); });
     }
 }
 
@@ -281,8 +296,9 @@ void SetReplica::route_unlogged(std::string_view command) {
         return;
     }
     outputs_.clear();
-    if (is_for_rules(view_.router, publish)) {
-        publish.rule_version = view_.router.route(publish, now(), outputs_);
+    if (is_for_rules(router(), publish)) {
+        publish.rule_version = router().route(publish, now(), outputs_);
+        prepare_streams();
     }
     const UnloggedOrder::Keys client{UnloggedOrder::key_of(publish.client_id), publish.epoch};
     publish.live = publish.retain && !view_.disk_low && level() >= kLevelOfOneBroker &&
@@ -364,6 +380,7 @@ bool SetReplica::propose_self(const state::SelfItem& item) {
     outputs_.clear();
     command.rule_version = item.event.empty() ? route_self(item) : route_event(item);
     command.outputs = outputs_;
+    prepare_streams();
     scratch_.clear();
     encode(CommandHeader{}, command, scratch_);
     propose(scratch_);
@@ -393,7 +410,7 @@ std::uint64_t SetReplica::route_self(const state::SelfItem& item) {
     publish.body = item.body;
     publish.qos = item.qos;
     publish.retain = item.retain;
-    return view_.router.interested(item.topic) ? view_.router.route(publish, now(), outputs_) : 0;
+    return router().interested(item.topic) ? router().route(publish, now(), outputs_) : 0;
 }
 
 void SetReplica::declare_dead(StreamId stream) {
@@ -438,8 +455,24 @@ bool SetReplica::performs_alike(NodeId node) const {
 // Without waiting for a tick: a rule sees every will of what is proposed after it became active.
 void SetReplica::notice_new_rules() {
     const StateLimits& limits = proposed_limits_ ? *proposed_limits_ : applied_limits_;
-    if (limits.wills_skip_rules && view_.router.reads_messages()) {
+    if (limits.wills_skip_rules && router().reads_messages()) {
         propose_limits();
+    }
+}
+
+// Rules may change between any two messages, so this is asked after they have run, and before
+// their outputs go into the entry.
+void SetReplica::prepare_streams() {
+    const std::uint64_t generation = view_.router.generation();
+    if (generation == prepared_ || view_.level < kLevelOfStreaming) {
+        return;
+    }
+    prepared_ = generation;
+    if (view_.router.has_streams()) {
+        propose_limits();
+        for (const std::string& command : view_.router.declarations()) {
+            propose(command);
+        }
     }
 }
 
@@ -448,12 +481,21 @@ void SetReplica::propose_limits() {
     wanted.events = view_.router.events();
     wanted.level = std::max(applied_limits_.level, proposed_level_);
     const std::uint32_t in_force = CAUSEWAY_BUG(kRiseBeforeTheCluster) ? kLevel : view_.level;
-    if (wanted.level < in_force && all_know(in_force)) {
+    // Rules make records as soon as the cluster has the level, so their set cannot wait for a
+    // replica that is away. No program that is too old can come back by then.
+    const bool needed = view_.level >= kLevelOfStreaming && view_.router.has_streams();
+    if (wanted.level < in_force && (needed || all_know(in_force))) {
         wanted.level = in_force;
     }
-    wanted.wills_skip_rules = wanted.level >= kLevelOfStorms && !view_.router.reads_messages();
+    wanted.wills_skip_rules = wanted.level >= kLevelOfStorms && !router().reads_messages();
     if (wanted.level == 0) {
         wanted.all_inboxes_bytes_max = StateLimits{}.all_inboxes_bytes_max;
+    }
+    if (wanted.level < kLevelOfStreaming) {
+        wanted.streams_bytes_max = StateLimits{}.streams_bytes_max;
+    } else if (view_.disk_low) {
+        // Records from other sets are never refused, so the set counts as full and tells them.
+        wanted.streams_bytes_max = 1;
     }
     if (wanted == proposed_limits_.value_or(applied_limits_)) {
         return;

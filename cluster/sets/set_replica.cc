@@ -70,6 +70,7 @@ void SetReplica::tick(MonoMs now_ms) {
     }
     if (serving_) {
         propose_limits();  // the rules may ask for other events than before
+        prepare_streams();
     }
 }
 
@@ -130,6 +131,7 @@ void SetReplica::on_role(GroupId group, bool serving) {
     work_since_ = 0;
     proposed_limits_.reset();
     announced_ = 0;
+    prepared_ = 0;
     view_.ports.apply(group, replica::Serve{serving, ++reign_});
     view_.ports.role_changed(group, serving);
     if (serving) {
@@ -144,6 +146,7 @@ void SetReplica::on_role(GroupId group, bool serving) {
         propose_layout();
         propose_limits();
         propose_queues();
+        prepare_streams();
     }
 }
 
@@ -151,6 +154,7 @@ void SetReplica::on_role(GroupId group, bool serving) {
 
 void SetReplica::on_applied(replica::Applied& applied) {
     applied_limits_ = applied.limits;
+    const bool other_captures = capturing_.use(applied.captures);
     replica_.observe_time(applied.time, view_.clock.mono_ms());
     replica_.on_applied(applied.index);
     counters_.unlogged_dropped += applied.unlogged_dropped;
@@ -162,6 +166,9 @@ void SetReplica::on_applied(replica::Applied& applied) {
     }
     if (!serving_) {
         return;
+    }
+    if (other_captures) {
+        notice_new_rules();
     }
     if (applied.reign == reign_) {
         std::move(applied.self_items.begin(), applied.self_items.end(),

@@ -21,6 +21,7 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/functional/any_invocable.h>
 
+#include "cluster/sets/capturing_router.h"
 #include "cluster/sets/peer_arrivals.h"
 #include "cluster/sets/ports.h"
 #include "cluster/sets/queue_declaration.h"
@@ -211,6 +212,10 @@ private:
     // What apply decides by: the limits, and the events that the rules ask for.
     void propose_limits();
     void notice_new_rules();
+    // Effect: proposes what must come before the rules' records: the level, and the declarations.
+    void prepare_streams();
+    // The rules, with the captures of streams.
+    Router& router() { return capturing_.in_charge(); }
 
     replica::ReplicaOptions options_;
     NodeView& view_;
@@ -218,6 +223,8 @@ private:
     SnapshotExchange snapshots_;
     UnloggedOrder order_{replica_, [this](replica::Work work) { give_to_apply(std::move(work)); }};
     PeerArrivals arrivals_{replica_, order_};
+    CapturingRouter capturing_{view_.router};
+    std::uint64_t prepared_ = 0;  // the Router::generation() for which this leader has done so
     bool serving_ = false;
     bool held_ = false;
     std::uint64_t messages_heard_ = 0;

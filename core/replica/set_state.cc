@@ -122,7 +122,8 @@ void SetState::hand_out_outputs(Index index, std::string_view entry) {
     }
     outputs_.opened.clear();
     outputs_.closed.clear();
-    if (serving_ && !outputs_.self_items.empty()) {
+    // The leader knows of these before any gateway can act on this entry.
+    if (serving_ && (!outputs_.self_items.empty() || machine_->captures() != reported_captures_)) {
         move_to_end(outputs_.self_items, news_.self_items);
         report();
     }
@@ -295,8 +296,17 @@ void SetState::perform(ReadPeer& work) {
 }
 
 void SetState::perform(ReadRecords& work) {
-    if (serving_) {
-        sink_.on_records(group_, work.route, work.question, machine_->read_records(work.query));
+    if (!serving_) {
+        return;
+    }
+    state::ReadPlan plan = sink_.reads_batches()
+                               ? machine_->plan_read(work.query)
+                               : state::ReadPlan{machine_->read_records(work.query), {}};
+    if (plan.rows.empty()) {
+        sink_.on_records(group_, work.route, work.question, std::move(plan.found));
+    } else {
+        store();
+        sink_.on_read_plan(group_, work, plan);
     }
 }
 
@@ -412,6 +422,7 @@ void SetState::report() {
     news_.has_work = machine_->has_work();
     news_.has_quiet_work = machine_->has_quiet_work();
     news_.limits = machine_->limits();
+    news_.captures = reported_captures_ = machine_->captures();
     news_.urgent =
         serving_ && (news_.has_work || !news_.leader.empty() || !news_.self_items.empty() ||
                      !news_.ready_sinks.empty() || !news_.ready_peers.empty() ||

@@ -25,6 +25,7 @@
 #include "core/message/output.h"
 #include "core/raft/types.h"
 #include "core/state/machine.h"
+#include "core/streaming/captures.h"
 #include "core/state/peers.h"
 
 namespace causeway::replica {
@@ -62,6 +63,7 @@ struct Applied {
     bool has_work = false;
     bool has_quiet_work = false;  // Machine::has_quiet_work()
     StateLimits limits;
+    streaming::Captures captures;
     std::vector<CommandResult> leader;  // results of the leader's own commands
     std::vector<state::SelfItem> self_items;
     std::vector<std::string> ready_queues;
@@ -81,6 +83,8 @@ enum class AttachRefusal : std::uint8_t {
     kGap,   // outputs behind the index received are no longer kept
     kDead,  // the stream was declared dead, or never was
 };
+
+struct ReadRecords;
 
 // Where a SetState puts what it has for others. On its thread.
 class SetSink {
@@ -108,6 +112,10 @@ public:
     // The answer to ReadRecords.
     virtual void on_records(GroupId group, const Route& to, std::uint64_t question,
                             RecordsFound found) = 0;
+    // True: the sink reads the batches of a fetch itself, and gets on_read_plan() for it.
+    [[nodiscard]] virtual bool reads_batches() const { return false; }
+    // The rows of the plan are committed. Both may be moved from.
+    virtual void on_read_plan(GroupId, ReadRecords&, state::ReadPlan&) {}
 };
 
 // What a SetState is asked to do, in order.
@@ -269,6 +277,7 @@ private:
     trace::Recorder* recorder_ = nullptr;
     Index replayed_;
     Applied news_;
+    streaming::Captures reported_captures_;
     std::deque<Unlogged> unlogged_;
     std::size_t unlogged_slice_;
     bool touched_ = false;  // since the last report

@@ -24,6 +24,8 @@ public:
         action_.where = file_.at(body.offset);
         if (kind == "queue") {
             queue(body);
+        } else if (kind == "stream") {
+            stream(body);
         } else if (kind == "republish") {
             republish(body);
         } else if (kind == "http") {
@@ -106,6 +108,13 @@ private:
         action_.delay_s =
             static_cast<std::uint32_t>(file_.integer(object, "delay_s", {0, kDelayMaxS, 0}));
         tags(object);
+    }
+
+    void stream(const JsonNode& object) {
+        file_.check_keys(object, {"name", "key", "body", "missing"});
+        action_.kind = ActionKind::kStream;
+        action_.target = read_stream_name(file_, object, "name");
+        action_.key = text(object, "key", Place::kKey);
     }
 
     void tags(const JsonNode& object) {
@@ -228,7 +237,7 @@ private:
 
 bool known_action(std::string_view kind) {
     return kind == "queue" || kind == "republish" || kind == "http" || kind == "file" ||
-           kind == "console";
+           kind == "console" || kind == "stream";
 }
 
 std::optional<Action> read_action(const FileReader& file, const JsonNode& node,
@@ -237,13 +246,14 @@ std::optional<Action> read_action(const FileReader& file, const JsonNode& node,
         return std::nullopt;
     }
     if (node.members.size() != 1) {
-        file.report(node.offset, "an action has one key: queue, republish, http, file or console");
+        file.report(node.offset,
+                    "an action has one key: queue, stream, republish, http, file or console");
         return std::nullopt;
     }
     const JsonMember& member = node.members[0];
     if (!known_action(member.key)) {
         file.report(member.key_offset, "unknown action '" + member.key +
-                                           "'; known: queue republish http file console");
+                                           "'; known: queue stream republish http file console");
         return std::nullopt;
     }
     Action action;

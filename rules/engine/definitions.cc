@@ -108,7 +108,7 @@ constexpr FunctionSpec kDefinitionFunctions[] = {
 std::span<const FunctionSpec> definition_functions() { return kDefinitionFunctions; }
 
 std::string_view Definitions::kind_of(const JsonNode& object) {
-    for (const std::string_view other : {"id", "sql", "sink", "queue"}) {
+    for (const std::string_view other : {"id", "sql", "sink", "queue", "stream"}) {
         if (object.find(other) != nullptr) {
             return {};
         }

@@ -12,7 +12,7 @@
 namespace causeway::rules {
 
 // Those from kHttp on are deliveries to a sink of that type.
-enum class ActionKind : std::uint8_t { kQueue, kRepublish, kHttp, kFile, kConsole };
+enum class ActionKind : std::uint8_t { kQueue, kRepublish, kStream, kHttp, kFile, kConsole };
 [[nodiscard]] std::string_view name(ActionKind kind);
 
 // Why a rule or an action failed.
@@ -40,8 +40,8 @@ struct Output {
     std::uint32_t rule = 0;    // index in the RuleSet
     std::uint32_t action = 0;  // index in the rule's actions, or error actions
     bool error_action = false;
-    std::string target;                // queue name, topic name, or sink id
-    std::string key;                   // queue, sinks: ordering key; empty: none
+    std::string target;                // queue or stream, topic name, or sink id
+    std::string key;                   // queue, sinks: ordering key; stream: its key; empty: none
     std::string body;                  // republish: the payload
     std::uint32_t delay_s = 0;         // queue
     std::vector<std::string> tags;     // queue
@@ -52,6 +52,7 @@ struct Output {
     std::vector<Property> properties;  // republish: user properties; http: headers of the action
     std::string method;                // http
     std::string path;                  // http: appended to the sink's url; percent-encoded
+    std::string forwarded;             // stream: the message's MQTT properties, encoded
 };
 
 // `resource` is what the action names: queue, topic template, sink; empty when the SQL failed.

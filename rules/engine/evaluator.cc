@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
+#include "core/streaming/mqtt_record.h"
 #include "rules/engine/codecs/births.h"
 #include "rules/engine/definitions.h"
 #include "rules/engine/machine.h"
@@ -25,7 +26,7 @@ constexpr std::size_t kFailuresMax = 32;
 
 std::size_t size_of(const Output& output) {
     std::size_t size = output.target.size() + output.key.size() + output.body.size() +
-                       output.path.size() + 8 * output.trail.size();
+                       output.path.size() + output.forwarded.size() + 8 * output.trail.size();
     for (const Property& property : output.properties) {
         size += property.name.size() + property.value.size();
     }
@@ -37,6 +38,30 @@ std::size_t size_of(const Output& output) {
 
 bool contains(std::span<const std::uint64_t> trail, std::uint64_t rule) {
     return std::find(trail.begin(), trail.end(), rule) != trail.end();
+}
+
+// A record keeps the properties of its message, but the content type only with the same payload.
+std::optional<RenderError> make_record(const Machine& machine, Output& made) {
+    if (machine.context().level < kLevelOfStreaming) {
+        return RenderError{FailReason::kType,
+                           "a stream can be used once the upgrade to version 1.7 is finished: "
+                           "`causeway cluster upgrade finish`"};
+    }
+    using enum streaming::MqttProperty;
+    const MessageView& message = machine.message();
+    if (message.content_type && made.body == message.payload) {
+        append_property(kContentType, *message.content_type, made.forwarded);
+    }
+    if (message.response_topic) {
+        append_property(kResponseTopic, *message.response_topic, made.forwarded);
+    }
+    if (message.correlation_data) {
+        append_property(kCorrelationData, *message.correlation_data, made.forwarded);
+    }
+    for (const UserProperty& property : message.user_properties) {
+        streaming::append_user_property(property.name, property.value, made.forwarded);
+    }
+    return std::nullopt;
 }
 
 }  // namespace
@@ -434,7 +459,10 @@ std::optional<RenderError> Evaluator::Impl::make(const Action& action,
                                "the user property '" + property + "' is no MQTT string"};
         }
     }
-    return render(action.body, render_context, made.body);
+    if (auto error = render(action.body, render_context, made.body)) {
+        return error;
+    }
+    return action.kind == ActionKind::kStream ? make_record(machine, made) : std::nullopt;
 }
 
 std::optional<RenderError> Evaluator::Impl::make_republish(const Action& action,

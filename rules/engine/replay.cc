@@ -57,6 +57,7 @@ std::string to_json(const RuleSet& set, const Output& output) {
     out += output.error_action ? ",\"error\":true" : "";
     switch (output.kind) {
         case ActionKind::kQueue:
+        case ActionKind::kStream:
             text("name", output.target);
             if (output.delay_s > 0) {
                 out += ",\"delay_s\":" + std::to_string(output.delay_s);

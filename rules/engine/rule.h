@@ -23,9 +23,9 @@ namespace causeway::rules {
 
 struct Action {
     ActionKind kind = ActionKind::kQueue;
-    std::string target;  // queue or sink; of a republish: the topic template as written
+    std::string target;  // queue, stream or sink; of a republish: the topic template as written
     Template topic;      // republish
-    Template key;        // queue, http
+    Template key;        // queue, stream, http
     Template body;
     Template path;       // http
     std::string method;  // http; empty: the sink's
@@ -73,22 +73,26 @@ struct Rule {
     std::vector<Diagnostic> suspicions;
 };
 
+// Large because it is plain data: a list and an index for each kind of object in rule files.
 struct RuleSetImpl {
     std::vector<Rule> rules;
     std::vector<RuleInfo> infos;
     std::vector<SinkConfig> sinks;
     std::vector<Diagnostic> sink_where;
     std::vector<QueueConfig> queues;
+    std::vector<StreamConfig> streams;
     std::vector<Diagnostic> warnings;
     std::optional<Diagnostic> novelty;         // the first thing that version 1.1 refuses
     std::optional<Diagnostic> novelty_of_1_3;  // and 1.2
     std::optional<Diagnostic> novelty_of_1_5;  // and 1.4
+    std::optional<Diagnostic> novelty_of_1_7;  // and 1.6
     absl::flat_hash_map<std::string, std::uint32_t> with_memory;  // enabled rules, by id
     // The enabled rules that may ask for a Sparkplug birth, by the hash of their id.
     absl::flat_hash_map<std::uint64_t, std::uint32_t> with_births;
     std::shared_ptr<const Definitions> definitions;  // may be null
     absl::flat_hash_map<std::string, std::uint32_t> sink_index;
     absl::flat_hash_map<std::string, std::uint32_t> queue_index;
+    absl::flat_hash_map<std::string, std::uint32_t> stream_index;
     TopicTrie<std::uint32_t> trie;                                        // of enabled rules
     std::array<std::vector<std::uint32_t>, kEventNames.size()> of_event;  // by kind; ascending
     EventMask events = 0;                                                 // those with a rule

@@ -266,7 +266,7 @@ void check_expectation(const FileReader& file, const JsonNode& node) {
                      "user_properties", "sink", "path", "method", "headers", "body"});
     const std::string action = file.string(node, "action", "");
     if (!known_action(action)) {
-        file.report(node.offset, "'action' must be queue, republish, http, file or console");
+        file.report(node.offset, "'action' must be queue, stream, republish, http, file or console");
     }
     file.boolean(node, "error", false);
 }

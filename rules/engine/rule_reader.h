@@ -37,9 +37,10 @@ public:
     [[nodiscard]] bool empty() const { return list_.empty(); }
     [[nodiscard]] bool full() const { return list_.size() >= kDiagnosticsMax; }
 
-    // The first thing met that version 1.1 refuses, and the first that 1.2 does.
+    // The first thing met that version 1.1 refuses, and the first that 1.2 and 1.6 do.
     std::optional<Diagnostic> novelty;
     std::optional<Diagnostic> novelty_of_1_3;
+    std::optional<Diagnostic> novelty_of_1_7;
 
 private:
     std::vector<Diagnostic> list_;
@@ -55,6 +56,7 @@ public:
     void report(std::uint32_t offset, std::string message) const;
     void novel(std::uint32_t offset, std::string what) const;
     void novel_in_1_3(std::uint32_t offset, std::string what) const;
+    void novel_in_1_7(std::uint32_t offset, std::string what) const;
     // As JSON: see plain_json().
     [[nodiscard]] std::string_view text() const { return plain_; }
 
@@ -103,6 +105,10 @@ private:
 [[nodiscard]] std::optional<TestCase> read_test(const FileReader& file, const JsonNode& node);
 [[nodiscard]] SinkConfig read_sink(const FileReader& file, const JsonNode& object);
 [[nodiscard]] QueueConfig read_queue(const FileReader& file, const JsonNode& object);
+[[nodiscard]] StreamConfig read_stream(const FileReader& file, const JsonNode& object);
+// Empty: something was reported.
+[[nodiscard]] std::string read_stream_name(const FileReader& file, const JsonNode& object,
+                                           std::string_view key);
 
 // True for 1 or more characters that RFC 9110 allows in a field name.
 [[nodiscard]] bool valid_header_name(std::string_view name);

@@ -95,6 +95,7 @@ public:
         set_->version = version_of(files);
         set_->novelty = diagnostics_.novelty;
         set_->novelty_of_1_3 = diagnostics_.novelty_of_1_3;
+        set_->novelty_of_1_7 = diagnostics_.novelty_of_1_7;
         set_->definitions = definitions_;
         return std::move(set_);
     }
@@ -214,12 +215,29 @@ private:
                 }
             }
             set_->rules.push_back(std::move(*rule));
+        } else if (object.find("stream") != nullptr) {
+            add_stream(file, object);
         } else {
             file.report(
                 object.offset,
                 "this is no rule ('id', 'sql'), and has none of the keys 'sink', 'queue', 'table', "
-                "'schema' and 'product'");
+                "'schema', 'product' and 'stream'");
         }
+    }
+
+    void add_stream(const FileReader& file, const JsonNode& object) {
+        StreamConfig stream = read_stream(file, object);
+        if (!is_new(file, object, "stream", stream.name)) {
+            return;
+        }
+        partitions_ += stream.settings.partitions;
+        if (set_->streams.size() == streaming::kStreamsMax ||
+            partitions_ > streaming::kAllPartitionsMax) {
+            return file.report(object.offset,
+                               "a hub has at most 2,048 streams, with 32,768 partitions in all");
+        }
+        set_->stream_index[stream.name] = static_cast<std::uint32_t>(set_->streams.size());
+        set_->streams.push_back(std::move(stream));
     }
 
     static std::string file_id(const JsonNode& object) {
@@ -375,6 +393,7 @@ private:
     std::vector<std::pair<const FileReader*, JsonNode>> roots_;  // outlines
     std::shared_ptr<Definitions> definitions_;                   // null: the files have none
     absl::flat_hash_map<std::string, Diagnostic> seen_;
+    std::size_t partitions_ = 0;  // of the declared streams
 };
 
 }  // namespace
@@ -432,8 +451,8 @@ std::string to_string(const Diagnostic& diagnostic, std::span<const SourceFile> 
 }
 
 std::string_view name(ActionKind kind) {
-    constexpr std::array<std::string_view, 5> kNames = {"queue", "republish", "http", "file",
-                                                        "console"};
+    constexpr std::array<std::string_view, 6> kNames = {"queue", "republish", "stream",
+                                                        "http",  "file",      "console"};
     return kNames[static_cast<std::size_t>(kind)];
 }
 
@@ -468,11 +487,13 @@ std::span<const RuleInfo> RuleSet::rules() const { return impl_->infos; }
 std::span<const SinkConfig> RuleSet::sinks() const { return impl_->sinks; }
 std::span<const Diagnostic> RuleSet::sink_places() const { return impl_->sink_where; }
 std::span<const QueueConfig> RuleSet::queues() const { return impl_->queues; }
+std::span<const StreamConfig> RuleSet::streams() const { return impl_->streams; }
 std::span<const Diagnostic> RuleSet::warnings() const { return impl_->warnings; }
 
 std::optional<Diagnostic> RuleSet::novelty(std::uint32_t level) const {
     for (auto [found, needed, version] :
-         {std::tuple(impl_->novelty_of_1_5, kLevelOfDeviceTime, "1.5"),
+         {std::tuple(impl_->novelty_of_1_7, kLevelOfStreaming, "1.7"),
+          std::tuple(impl_->novelty_of_1_5, kLevelOfDeviceTime, "1.5"),
           std::tuple(impl_->novelty_of_1_3, kLevelOfRuleState, "1.3"),
           std::tuple(impl_->novelty, kLevelOfInsight, "1.2")}) {
         if (found && level < needed) {
@@ -484,6 +505,8 @@ std::optional<Diagnostic> RuleSet::novelty(std::uint32_t level) const {
     }
     return std::nullopt;
 }
+
+bool RuleSet::has_streams() const { return impl_->novelty_of_1_7.has_value(); }
 
 bool RuleSet::has_memory() const {
     return !impl_->with_memory.empty() || !impl_->with_births.empty();
@@ -525,6 +548,11 @@ const SinkConfig* RuleSet::find_sink(std::string_view id) const {
 const QueueConfig* RuleSet::find_queue(std::string_view name) const {
     const auto found = impl_->queue_index.find(absl::string_view(name.data(), name.size()));
     return found == impl_->queue_index.end() ? nullptr : &impl_->queues[found->second];
+}
+
+const StreamConfig* RuleSet::find_stream(std::string_view name) const {
+    const auto found = impl_->stream_index.find(absl::string_view(name.data(), name.size()));
+    return found == impl_->stream_index.end() ? nullptr : &impl_->streams[found->second];
 }
 
 bool RuleSet::interested(std::string_view topic) const {

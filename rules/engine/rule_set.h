@@ -18,6 +18,7 @@
 
 #include "core/keyed/model.h"
 #include "core/message/event.h"
+#include "core/streaming/model.h"
 #include "rules/engine/evaluation.h"
 
 namespace causeway::rules {
@@ -137,6 +138,11 @@ struct QueueConfig {
     std::uint32_t max_receive_count = 0;  // then to dead_letter; 0: no limit
 };
 
+struct StreamConfig {
+    std::string name;
+    streaming::Settings settings;
+};
+
 // What can be told of a rule without running it.
 struct ActionInfo {
     ActionKind kind = ActionKind::kQueue;
@@ -187,8 +193,9 @@ public:
     // In the order of files and of rules in a file; Output::rule is an index into it.
     [[nodiscard]] std::span<const RuleInfo> rules() const;
     [[nodiscard]] std::span<const SinkConfig> sinks() const;
-    // The declared ones; an action may name others, which have QueueConfig's defaults.
+    // The declared ones; an action may name others, which have the defaults.
     [[nodiscard]] std::span<const QueueConfig> queues() const;
+    [[nodiscard]] std::span<const StreamConfig> streams() const;
     // What is taken and may not be what was meant, rule by rule; at most
     // kDiagnosticsMax.
     [[nodiscard]] std::span<const Diagnostic> warnings() const;
@@ -197,6 +204,8 @@ public:
     [[nodiscard]] std::optional<Diagnostic> novelty(std::uint32_t level) const;
     // A rule has memory, or may ask for a Sparkplug birth.
     [[nodiscard]] bool has_memory() const;
+    // An action fills a stream, or one is declared.
+    [[nodiscard]] bool has_streams() const;
     // The enabled rule that can go on with this recall. Nothing: there is none of that id, or it
     // has another key or other functions by now.
     [[nodiscard]] std::optional<std::uint32_t> rule_for(const keyed::Recall& recall) const;
@@ -205,6 +214,7 @@ public:
     // Where each of sinks() is defined; the messages are empty.
     [[nodiscard]] std::span<const Diagnostic> sink_places() const;
     [[nodiscard]] const QueueConfig* find_queue(std::string_view name) const;
+    [[nodiscard]] const StreamConfig* find_stream(std::string_view name) const;
 
     // True when an enabled rule has a source that matches. Precondition: valid_topic_name(topic).
     [[nodiscard]] bool interested(std::string_view topic) const;

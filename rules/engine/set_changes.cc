@@ -14,7 +14,7 @@ void add_definition(std::string_view text, const JsonNode& object, ObjectsById& 
     for (const auto& [key, prefix] :
          {std::pair("sink", "sink:"), std::pair("queue", "queue:"), std::pair("id", ""),
           std::pair("table", "table:"), std::pair("schema", "schema:"),
-          std::pair("product", "product:")}) {
+          std::pair("product", "product:"), std::pair("stream", "stream:")}) {
         if (const JsonNode* id = object.find(key)) {
             all[prefix + id->text] = text.substr(object.offset, object.end - object.offset);
             return;

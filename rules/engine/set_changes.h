@@ -9,7 +9,7 @@
 
 namespace causeway::rules {
 
-// Sorted ids of rules. A sink is "sink:ID", and a queue "queue:NAME".
+// Sorted ids of rules. A sink is "sink:ID", a queue "queue:NAME", and a stream "stream:NAME".
 struct SetChanges {
     std::vector<std::string> added;
     std::vector<std::string> changed;

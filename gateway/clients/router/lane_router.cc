@@ -8,6 +8,7 @@
 #include "core/base/hash.h"
 #include "core/message/body.h"
 #include "core/message/device_facts.h"
+#include "core/streaming/command.h"
 #include "gateway/clients/mqtt/property.h"
 #include "rules/engine/codecs/births.h"
 #include "rules/engine/memory/kept_message.h"
@@ -139,6 +140,9 @@ void LaneRouter::adopt() const {
         using_ = InUse(active_);
     }
     trying_share_ = share_;
+    ++generation_;
+    has_streams_ =
+        has_streams_ || (active_ && active_->has_streams()) || (canary_ && canary_->has_streams());
     changed_.store(false, std::memory_order_release);
 }
 
@@ -146,6 +150,34 @@ bool LaneRouter::interested(std::string_view topic) const {
     adopt();
     return (using_.set && using_.set->interested(topic)) ||
            (trying_.set && trying_.set->interested(topic)) || rules::is_birth_topic(topic);
+}
+
+std::uint64_t LaneRouter::generation() const {
+    adopt();
+    return generation_;
+}
+
+bool LaneRouter::has_streams() const {
+    adopt();
+    return has_streams_;
+}
+
+// A canary adds streams, but changes none of the active set.
+std::vector<std::string> LaneRouter::declarations() const {
+    adopt();
+    std::vector<std::string> commands;
+    for (const InUse* one : {&using_, &trying_}) {
+        if (!one->set) {
+            break;
+        }
+        for (const rules::StreamConfig& stream : one->set->streams()) {
+            if (one == &using_ || using_.set->find_stream(stream.name) == nullptr) {
+                streaming::encode({}, streaming::Declare{stream.name, stream.settings},
+                                  commands.emplace_back());
+            }
+        }
+    }
+    return commands;
 }
 
 EventMask LaneRouter::events() const {
@@ -166,6 +198,17 @@ LaneRouter::InUse& LaneRouter::in_charge_of(const rules::MessageView& message) {
                                kWholeShare <
                            trying_share_;
     return tried ? trying_ : using_;
+}
+
+bool LaneRouter::route_alone(const Set& set, std::uint32_t rule, const Publish& publish, SetMs at,
+                             std::string& outputs) {
+    if (using_.set != set) {
+        using_ = InUse(set);
+    }
+    only_rule_ = rule;
+    using_.counters[rule].over_budget_in_row = 0;
+    route(publish, at, outputs);
+    return evaluation_.failures.empty();
 }
 
 std::uint64_t LaneRouter::route(const Publish& publish, SetMs now, std::string& outputs) {
@@ -318,6 +361,9 @@ void LaneRouter::count(InUse& rules, const rules::MessageView& message, const ke
 std::uint64_t LaneRouter::run(InUse& rules, const rules::MessageView& message,
                               const keyed::Recall* recall, rules::EvalContext context,
                               std::string& outputs) {
+    context.only_rule = only_rule_;
+    // A birth of the past must not replace today's.
+    context.knows_births = only_rule_ == rules::EvalContext::kAllRules;
     context.level = recall == nullptr ? level_ : std::max(level_, kLevelOfRuleState);
     {
         const std::lock_guard lock(mutex_);
@@ -364,6 +410,10 @@ void LaneRouter::append(const rules::Output& output, std::string& outputs) {
                 ByteWriter(tags_).string(tag);
             }
             route.tags = tags_;
+            break;
+        case rules::ActionKind::kStream:
+            route.kind = RouteKind::kStream;
+            append_body(output.forwarded, output.body, body_);
             break;
         case rules::ActionKind::kRepublish: {
             route.kind = RouteKind::kRepublish;

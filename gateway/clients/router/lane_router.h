@@ -60,10 +60,18 @@ public:
     // runs.
     void on_failure(std::function<void(FailedRule)> tell) { tell_ = std::move(tell); }
 
+    // Effect: one rule without memory runs for a message of the past, and is never suspended.
+    // False: it has failed. A router that is used for this serves no lane.
+    bool route_alone(const Set& set, std::uint32_t rule, const Publish& publish, SetMs at,
+                     std::string& outputs);
+
     std::uint64_t route(const Publish& publish, SetMs now, std::string& outputs) override;
     std::uint64_t route_event(const Event& event, SetMs now, std::string& outputs) override;
     std::uint64_t route_recall(std::string_view recall, SetMs now, std::string& outputs) override;
     void keep_to_level(std::uint32_t level) override { level_ = level; }
+    [[nodiscard]] std::vector<std::string> declarations() const override;
+    [[nodiscard]] std::uint64_t generation() const override;
+    [[nodiscard]] bool has_streams() const override;
     [[nodiscard]] EventMask events() const override;
     [[nodiscard]] bool reads_messages() const override;
     [[nodiscard]] bool interested(std::string_view topic) const override;
@@ -95,6 +103,7 @@ private:
     std::string node_id_;
     Random random_;
     std::uint32_t level_ = kLevel;
+    std::uint32_t only_rule_ = rules::EvalContext::kAllRules;
     rules::Evaluator evaluator_;
     rules::Evaluation evaluation_;
     std::function<void(FailedRule)> tell_;
@@ -119,6 +128,8 @@ private:
     mutable InUse former_;    // for the recalls of messages that it has observed
     mutable std::uint32_t trying_share_ = 0;
     mutable std::uint64_t tried_ = 0;
+    mutable std::uint64_t generation_ = 0;
+    mutable bool has_streams_ = false;
 };
 
 }  // namespace causeway::router

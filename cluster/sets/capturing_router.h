@@ -1,0 +1,40 @@
+// Adds to what the rules make of a publish one output for each stream that captures its topic.
+// Events and recalls are not captured, and go to the rules directly. Deterministic; a lane's loop
+// only.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/message/router.h"
+#include "core/message/trie.h"
+#include "core/streaming/captures.h"
+
+namespace causeway::node {
+
+class CapturingRouter final : public Router {
+public:
+    explicit CapturingRouter(Router& rules) : rules_(rules) {}
+
+    // Effect: the next publish is matched against these. True: they are others than before.
+    bool use(const streaming::Captures& captures);
+    // Whom to ask about a publish. Without captures that is the rules, so nothing is added to the
+    // cost of a message.
+    [[nodiscard]] Router& in_charge() { return streams_ ? *this : rules_; }
+
+    std::uint64_t route(const Publish& publish, SetMs now, std::string& outputs) override;
+    [[nodiscard]] bool interested(std::string_view topic) const override;
+    [[nodiscard]] bool reads_messages() const override {
+        return streams_ != nullptr || rules_.reads_messages();
+    }
+
+private:
+    Router& rules_;
+    streaming::Captures captures_;
+    std::unique_ptr<TopicTrie<std::string_view>> streams_;  // views of captures_; null: none
+    std::vector<std::string_view> matched_;
+};
+
+}  // namespace causeway::node
