@@ -1,6 +1,5 @@
 // `causeway audit`: what was changed, by whom; and whether the log is whole.
 #include <algorithm>
-#include <ctime>
 #include <iostream>
 #include <map>
 #include <memory>
@@ -114,22 +113,6 @@ int search_audit(const AuditArguments& arguments) {
     return records.empty() ? 1 : 0;
 }
 
-// Effect: "2h" or "2026-03-01T12:00:00Z" becomes milliseconds since 1970. Returns the complaint.
-std::string to_audit_time(std::string& text) {
-    std::tm fields{};
-    std::time_t at = 0;
-    if (const auto ago = display::seconds_of(text)) {
-        at = std::time(nullptr) - *ago;
-    } else if (::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%SZ", &fields) ==
-               text.c_str() + text.size()) {
-        at = ::timegm(&fields);
-    } else {
-        return "expected how long ago, such as 2h, or a time such as 2026-03-01T12:00:00Z";
-    }
-    text = std::to_string(std::max<std::time_t>(at, 0) * 1000);
-    return "";
-}
-
 void add_audit_search_options(CLI::App& command, AuditArguments& arguments) {
     auto& filter = arguments.filter;
     add_api_option(command, arguments.api);
@@ -138,7 +121,7 @@ void add_audit_search_options(CLI::App& command, AuditArguments& arguments) {
     command.add_option("--who", filter["who"], "Only of this caller, such as a token's id");
     command.add_option("--text", filter["text"], "Only with this in the request or its details");
     command.add_option("--node", filter["node"], "Only what was asked of this node");
-    const CLI::Validator when(to_audit_time, "");
+    const CLI::Validator when(display::to_past_ms, "");
     command
         .add_option("--since", filter["since_ms"], "Only since then: 2h, or 2026-03-01T12:00:00Z")
         ->transform(when);

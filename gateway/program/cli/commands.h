@@ -21,6 +21,8 @@ void add_rules_try_command(CLI::App& rules, int& exit_code);
 // Of the commands that give past messages to rules.
 void add_then_option(CLI::App& command, std::uint64_t& then_ms);
 void add_rules_state_commands(CLI::App& rules, int& exit_code);
+void add_rules_diff_command(CLI::App& rules, int& exit_code);
+void add_rules_backfill_commands(CLI::App& rules, int& exit_code);
 void add_rules_replay_command(CLI::App& rules, int& exit_code);
 void add_rules_convert_command(CLI::App& rules, int& exit_code);
 void add_sink_commands(CLI::App& app, int& exit_code);
@@ -37,6 +39,8 @@ void add_migrate_commands(CLI::App& app, int& exit_code);
 void add_sealing_commands(CLI::App& app, int& exit_code);
 // Queues and their topics.
 void add_queue_commands(CLI::App& app, int& exit_code);
+// Streams and their consumer groups.
+void add_stream_commands(CLI::App& app, int& exit_code);
 // After those, because it adds to `causeway topic`.
 void add_client_commands(CLI::App& app, int& exit_code);
 void add_trace_commands(CLI::App& app, int& exit_code);

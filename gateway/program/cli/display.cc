@@ -6,6 +6,7 @@
 #include <array>
 #include <cctype>
 #include <charconv>
+#include <ctime>
 #include <iostream>
 #include <limits>
 
@@ -77,6 +78,21 @@ std::optional<std::uint32_t> seconds_of(std::string_view text) {
         at = read.ptr + 1;
     }
     return static_cast<std::uint32_t>(seconds);
+}
+
+std::string to_past_ms(std::string& text) {
+    std::tm fields{};
+    std::time_t at = 0;
+    if (const auto ago = seconds_of(text)) {
+        at = std::time(nullptr) - *ago;
+    } else if (::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%SZ", &fields) ==
+               text.c_str() + text.size()) {
+        at = ::timegm(&fields);
+    } else {
+        return "expected how long ago, such as 2h, or a time such as 2026-03-01T12:00:00Z";
+    }
+    text = std::to_string(std::max<std::time_t>(at, 0) * 1000);
+    return "";
 }
 
 std::string duration_text(std::uint64_t seconds) {

@@ -17,6 +17,9 @@ using Rows = std::vector<std::vector<std::string>>;
 
 // "90", "90s", "1h30m" or "7d".
 [[nodiscard]] std::optional<std::uint32_t> seconds_of(std::string_view text);
+// For an option. Effect: "2h", which means that long ago, or a date becomes milliseconds since
+// 1970. Returns what is wrong; empty: nothing.
+std::string to_past_ms(std::string& text);
 [[nodiscard]] std::string duration_text(std::uint64_t seconds);
 // "1 message", "2 messages".
 [[nodiscard]] std::string counted(std::uint64_t count, const std::string& noun);

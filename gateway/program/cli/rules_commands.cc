@@ -131,7 +131,7 @@ void add_explain(CLI::App& command, const Shared& arguments, int& exit_code) {
     explaining->callback([arguments, &exit_code] { exit_code = explain_rules(*arguments); });
 }
 
-void add_replays(CLI::App& command, const Shared& arguments, int& exit_code) {
+void add_run(CLI::App& command, const Shared& arguments, int& exit_code) {
     CLI::App* running = command.add_subcommand(
         "run", "Give the messages of a capture to the rules and print what they make");
     running->add_option("DIR", arguments->dir, kDirHelp)->required();
@@ -143,18 +143,6 @@ void add_replays(CLI::App& command, const Shared& arguments, int& exit_code) {
         "Prints one JSON object a line; sums go to standard error.\n"
         "Exit code: 0 done, 1 something failed or the set is refused, 2 something cannot be read.");
     running->callback([arguments, &exit_code] { exit_code = run_rules(*arguments); });
-    CLI::App* comparing = command.add_subcommand(
-        "diff", "Which messages of a capture two rule sets would route differently");
-    comparing->add_option("A", arguments->dir, kDirHelp)->required();
-    comparing->add_option("B", arguments->other, kDirHelp)->required();
-    comparing
-        ->add_option("--input", arguments->input, "JSON Lines, one message a line; - for stdin")
-        ->required();
-    comparing->add_flag("--json", arguments->json, "Print JSON");
-    add_devices_option(*comparing, arguments);
-    add_then_option(*comparing, arguments->then_ms);
-    comparing->footer("Exit code: 0 none, 1 some, 2 something cannot be read or is refused.");
-    comparing->callback([arguments, &exit_code] { exit_code = diff_rules(*arguments); });
 }
 
 }  // namespace
@@ -186,17 +174,20 @@ void add_rules_commands(CLI::App& app, int& exit_code) {
         "'{\"topic\": \"plant/7/up\", \"payload\": {\"temp\": 31}}'\n"
         "  causeway rules run docs/examples/rules --input messages.jsonl\n"
         "  causeway rules diff rules-old rules-new --input messages.jsonl\n"
+        "  causeway rules diff rules-new --stream plant --since 24h\n"
         "  causeway rules apply docs/examples/rules --api http://10.0.0.1:8080");
     add_check(*command, arguments, exit_code);
     add_test(*command, arguments, exit_code);
     add_explain(*command, arguments, exit_code);
-    add_replays(*command, arguments, exit_code);
+    add_run(*command, arguments, exit_code);
+    add_rules_diff_command(*command, exit_code);
     add_rules_convert_command(*command, exit_code);
     add_rules_replay_command(*command, exit_code);
     add_rules_try_command(*command, exit_code);
     add_rules_cluster_commands(*command, exit_code);
     add_rules_canary_command(*command, exit_code);
     add_rules_state_commands(*command, exit_code);
+    add_rules_backfill_commands(*command, exit_code);
 }
 
 }  // namespace causeway::root

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include <absl/strings/str_replace.h>
 #include <nlohmann/json.hpp>
 
 #include "core/base/one_line.h"
@@ -79,6 +80,78 @@ void print_counters(const rules::Replay& replay) {
                   << ", repeated " << totals.repeated << ", refused " << totals.refused << "\n";
     }
 }
+
+// Prints differences as they come, since a stream can have more of them than memory holds.
+class DifferencePrinter {
+public:
+    explicit DifferencePrinter(bool json) : json_(json) {}
+
+    // Without a number, they are those after the last message.
+    void add(const rules::LineDifference& change, const MessagePlace& place,
+             const std::string& topic) {
+        if (change.removed.empty() && change.added.empty()) {
+            return;
+        }
+        json_ ? add_json(change, place, topic) : add_text(change, place, topic);
+        of_messages_ += place.number == 0 ? 0 : 1;
+        found_any_ = true;
+    }
+    void finish(std::uint64_t messages) const {
+        if (json_) {
+            std::cout << held_ << (found_any_ ? "\n  " : "") << "],\n  \"messages\": " << messages
+                      << "\n}\n";
+        } else {
+            std::cout << of_messages_ << " of " << messages << " messages are routed differently\n";
+        }
+    }
+    [[nodiscard]] bool found_any() const { return found_any_; }
+
+private:
+    // An error within so much output leaves no half of a JSON object behind.
+    static constexpr std::size_t kHeldBytesMax = 1U << 20;
+
+    void add_json(const rules::LineDifference& change, const MessagePlace& place,
+                  const std::string& topic) {
+        nlohmann::json one{{"message", place.number},
+                           {"topic", topic},
+                           {"removed", change.removed},
+                           {"added", change.added}};
+        if (place.partition) {
+            one["partition"] = *place.partition;
+            one["offset"] = place.offset;
+        }
+        held_ += found_any_ ? ",\n    " : "\n    ";
+        held_ += absl::StrReplaceAll(
+            one.dump(2, ' ', false, nlohmann::json::error_handler_t::replace), {{"\n", "\n    "}});
+        if (held_.size() > kHeldBytesMax) {
+            std::cout << std::exchange(held_, {});
+        }
+    }
+
+    void add_text(const rules::LineDifference& change, const MessagePlace& place,
+                  const std::string& topic) const {
+        if (place.number == 0) {
+            std::cout << "after the last message\n";
+        } else if (place.partition) {
+            std::cout << "partition " << *place.partition << ", offset " << place.offset << " on "
+                      << one_line(topic) << "\n";
+        } else {
+            std::cout << "message " << place.number << " on " << one_line(topic) << "\n";
+        }
+        for (const std::string& output : change.removed) {
+            std::cout << terminal_.paint("- " + one_line(output), Colour::kRed) << "\n";
+        }
+        for (const std::string& output : change.added) {
+            std::cout << terminal_.paint("+ " + one_line(output), Colour::kGreen) << "\n";
+        }
+    }
+
+    bool json_;
+    Terminal terminal_{1};
+    std::string held_ = "{\n  \"changed\": [";
+    std::uint64_t of_messages_ = 0;
+    bool found_any_ = false;
+};
 
 }  // namespace
 
@@ -175,7 +248,7 @@ bool read_capture(const RulesArguments& arguments, const EachMessage& each) {
             return false;
         }
         devices->complete(*message);
-        each(*message, line);
+        each(*message, {line});
     }
     return is_read_whole(*in);
 }
@@ -231,7 +304,8 @@ int run_rules(const RulesArguments& arguments) {
         }
     };
     const bool read =
-        read_capture(arguments, [&](const rules::CapturedMessage& message, std::uint32_t line) {
+        read_capture(arguments, [&](const rules::CapturedMessage& message, MessagePlace place) {
+            const std::uint64_t line = place.number;
             ++messages;
             pass_time(message.timestamp_ms);
             print(replay.run(message, line), "\"message\":" + std::to_string(line) + ",\"topic\":" +
@@ -254,65 +328,23 @@ int run_rules(const RulesArguments& arguments) {
     return failures > 0 ? 1 : 0;
 }
 
-int diff_rules(const RulesArguments& arguments) {
-    int exit_code = 0;
-    const auto before = load_rules(arguments.dir, false, exit_code);
-    const auto after = before ? load_rules(arguments.other, false, exit_code) : nullptr;
-    if (!after) {
-        return 2;
-    }
-    return compare_rules(before, after, arguments,
-                         [&](const EachMessage& each) { return read_capture(arguments, each); });
-}
-
 int compare_rules(const std::shared_ptr<const rules::RuleSet>& before,
                   const std::shared_ptr<const rules::RuleSet>& after,
                   const RulesArguments& arguments,
                   const std::function<bool(const EachMessage&)>& source) {
-    const bool json = arguments.json;
     rules::Comparison comparison(before, after);
-    const Terminal terminal(1);
-    nlohmann::json changes = nlohmann::json::array();
+    DifferencePrinter printer(arguments.json);
     std::uint64_t messages = 0;
-    const auto tell = [&](const rules::LineDifference& change, std::uint32_t line,
-                          const std::string& topic) {
-        if (change.removed.empty() && change.added.empty()) {
-            return;
-        }
-        changes.push_back({{"message", line},
-                           {"topic", topic},
-                           {"removed", change.removed},
-                           {"added", change.added}});
-        if (json) {
-            return;
-        }
-        std::cout << (line == 0 ? "after the last message"
-                                : "message " + std::to_string(line) + " on " + one_line(topic))
-                  << "\n";
-        for (const std::string& output : change.removed) {
-            std::cout << terminal.paint("- " + one_line(output), Colour::kRed) << "\n";
-        }
-        for (const std::string& output : change.added) {
-            std::cout << terminal.paint("+ " + one_line(output), Colour::kGreen) << "\n";
-        }
-    };
-    const bool read = source([&](const rules::CapturedMessage& message, std::uint32_t line) {
+    const bool read = source([&](const rules::CapturedMessage& message, const MessagePlace& place) {
         ++messages;
-        tell(comparison.run(message, line), line, message.topic);
+        printer.add(comparison.run(message, place.number), place, message.topic);
     });
     if (!read) {
         return 2;
     }
-    const std::size_t of_messages = changes.size();
-    tell(comparison.pass_time(comparison.now_ms() + arguments.then_ms), 0, "");
-    if (json) {
-        std::cout << nlohmann::json{{"messages", messages}, {"changed", changes}}.dump(
-                         2, ' ', false, nlohmann::json::error_handler_t::replace)
-                  << "\n";
-    } else {
-        std::cout << of_messages << " of " << messages << " messages are routed differently\n";
-    }
-    return changes.empty() ? 0 : 1;
+    printer.add(comparison.pass_time(comparison.now_ms() + arguments.then_ms), {}, "");
+    printer.finish(messages);
+    return printer.found_any() ? 1 : 0;
 }
 
 }  // namespace causeway::root

@@ -20,6 +20,10 @@ struct RulesArguments {
     std::string input;    // run, diff: a capture; "-" is standard input
     std::string devices;  // a list of them; may be empty
     std::string junit;
+    std::string api;
+    std::string stream;  // diff: its records of this time take the place of a capture
+    std::uint64_t since_ms = 0;
+    std::uint64_t until_ms = ~std::uint64_t{0};
     std::uint64_t then_ms = 0;  // pass after the last message
     bool json = false;
     bool all = false;
@@ -32,7 +36,12 @@ std::shared_ptr<const rules::RuleSet> load_rules(const std::string& dir, bool js
 // The devices of a list, or none for an empty path; nullopt after what is wrong was printed.
 std::optional<rules::KnownDevices> load_devices(const std::string& path);
 
-using EachMessage = std::function<void(const rules::CapturedMessage&, std::uint32_t number)>;
+struct MessagePlace {
+    std::uint64_t number = 0;  // from 1; in a capture, its line
+    std::optional<std::uint32_t> partition{};
+    std::uint64_t offset = 0;
+};
+using EachMessage = std::function<void(const rules::CapturedMessage&, const MessagePlace&)>;
 // Calls `each` with every message of the capture `input`, and its line. False: it cannot be read,
 // and why was printed.
 bool read_capture(const RulesArguments& arguments, const EachMessage& each);
@@ -44,6 +53,5 @@ int compare_rules(const std::shared_ptr<const rules::RuleSet>& before,
 
 int explain_rules(const RulesArguments& arguments);
 int run_rules(const RulesArguments& arguments);
-int diff_rules(const RulesArguments& arguments);
 
 }  // namespace causeway::root

@@ -1,6 +1,6 @@
-// `causeway rules replay`: what rule files that are not applied yet would have made of past
-// messages, against the hub's active rules. Both sets are evaluated here, and nothing in the hub
-// changes.
+// `causeway rules replay` and `diff`: what rule files that are not applied yet would have made of
+// past messages, against the hub's active rules or other files. Both sets are evaluated here, and
+// nothing in the hub changes.
 #include <algorithm>
 #include <iostream>
 #include <memory>
@@ -13,9 +13,11 @@
 #include "gateway/clients/auth/crypto.h"
 #include "gateway/program/cli/api_json.h"
 #include "gateway/program/cli/commands.h"
+#include "gateway/program/cli/display.h"
 #include "gateway/program/cli/queue_call.h"
 #include "gateway/program/cli/rule_files.h"
 #include "gateway/program/cli/rules_offline.h"
+#include "gateway/program/cli/stream_history.h"
 
 namespace causeway::root {
 namespace {
@@ -79,7 +81,7 @@ bool read_queue(const ReplayArguments& arguments, const EachMessage& each) {
                 rules::CapturedMessage message = captured_of(queued);
                 devices->complete(message);
                 if (valid_topic_name(message.topic)) {
-                    each(message, ++count);
+                    each(message, {++count});
                 } else {
                     ++without_topic;
                 }
@@ -98,12 +100,12 @@ bool read_queue(const ReplayArguments& arguments, const EachMessage& each) {
 bool read_queue_by_time(const ReplayArguments& arguments, const EachMessage& each) {
     std::vector<rules::CapturedMessage> all;
     if (!read_queue(arguments,
-                    [&](const auto& message, std::uint32_t) { all.push_back(message); })) {
+                    [&](const auto& message, MessagePlace) { all.push_back(message); })) {
         return false;
     }
     std::ranges::stable_sort(all, {}, &rules::CapturedMessage::timestamp_ms);
     for (std::uint32_t i = 0; i < all.size(); ++i) {
-        each(all[i], i + 1);
+        each(all[i], {i + 1});
     }
     return true;
 }
@@ -122,7 +124,62 @@ int replay_rules(const ReplayArguments& arguments) {
     });
 }
 
+int diff_rules(const RulesArguments& arguments) {
+    int exit_code = 0;
+    const bool of_hub = arguments.other.empty();
+    const auto first = load_rules(arguments.dir, false, exit_code);
+    if (!first) {
+        return 2;
+    }
+    const auto second =
+        of_hub ? active_rules(arguments.api) : load_rules(arguments.other, false, exit_code);
+    if (!second) {
+        return 2;
+    }
+    const auto read = arguments.stream.empty() ? read_capture : read_stream_history;
+    return compare_rules(of_hub ? second : first, of_hub ? first : second, arguments,
+                         [&](const EachMessage& each) { return read(arguments, each); });
+}
+
 }  // namespace
+
+void add_rules_diff_command(CLI::App& rules, int& exit_code) {
+    auto arguments = std::make_shared<RulesArguments>();
+    arguments->api = kDefaultApi;
+    CLI::App* command = rules.add_subcommand(
+        "diff", "Which messages of a capture or a stream two rule sets would route differently");
+    command->add_option("A", arguments->dir, "Directory of rule files, or one file")->required();
+    command->add_option("B", arguments->other,
+                        "The changed rules. Without them, A is a change of the hub's active rules");
+    CLI::Option* input = command->add_option("--input", arguments->input,
+                                             "JSON Lines, one message a line; - for stdin");
+    CLI::Option* stream =
+        command->add_option("--stream", arguments->stream, "A stream of messages as they came")
+            ->excludes(input);
+    const CLI::Validator when(display::to_past_ms, "");
+    command->add_option("--since", arguments->since_ms, "From then: 24h, or 2026-03-01T12:00:00Z")
+        ->type_name("TIME")
+        ->transform(when)
+        ->needs(stream);
+    command->add_option("--until", arguments->until_ms, "Only before then")
+        ->type_name("TIME")
+        ->transform(when)
+        ->needs(stream);
+    add_api(command, arguments->api, arguments->json);
+    command->add_option("--devices", arguments->devices,
+                        "A list as for `device import`, which stands in for the registry");
+    add_then_option(*command, arguments->then_ms);
+    command->footer("Exit code: 0 none, 1 some, 2 something cannot be read or is refused.");
+    command->callback([arguments, &exit_code] {
+        if (arguments->stream.empty() && (arguments->input.empty() || arguments->other.empty())) {
+            throw CLI::RequiredError(arguments->input.empty() ? "--input or --stream" : "B");
+        }
+        if (arguments->until_ms <= arguments->since_ms) {
+            throw CLI::ValidationError("--until", "must be later than --since");
+        }
+        exit_code = diff_rules(*arguments);
+    });
+}
 
 void add_rules_replay_command(CLI::App& rules, int& exit_code) {
     auto arguments = std::make_shared<ReplayArguments>();
