@@ -12,6 +12,14 @@
 namespace causeway::rules {
 namespace {
 
+// What is read of an action that fills a log, and then how and where its records were sent.
+constexpr std::string_view kStreamActionKeys =
+    "topic topicName streamName pulsar_topic message key partitionKey payload_template "
+    "payload_tmpl "
+    "enable connector $resource roleArn role destinationArn clientProperties instance region "
+    "regionName projectName type compression required_acks max_batch_bytes max_inflight buffer "
+    "query_mode sync_query_timeout partition_count_refresh_interval resource_opts";
+
 // A JSON object, member by member.
 class Members {
 public:
@@ -126,6 +134,11 @@ private:
             kind == "data_to_webserver") {
             return http(theirs);
         }
+        if (re2::RE2::FullMatch(kind,
+                                "(data_to_)?(c?kafka|confluent|kinesis|pulsar|azure_event_hub|"
+                                "datahub)(_producer)?")) {
+            return stream(theirs, kind);
+        }
         const Block& target = settings.child({"queueUrl", "queueName", "targetArn", "streamName",
                                               "deliveryStreamName", "functionArn", "tableName",
                                               "bucketName", "topic"});
@@ -148,6 +161,57 @@ private:
             made_.queues.emplace(name, given);
         }
         return queue(name);
+    }
+
+    // The action itself, or the part of EMQX's action or bridge that says what a record is.
+    const Block& record_settings(const ForeignAction& theirs) {
+        if (theirs.name.empty()) {
+            return theirs.settings;
+        }
+        const Block& own = *parts_of_action(from_.whole, theirs)[1];
+        if (own.empty()) {
+            notes_.check("the input lacks the settings of " + theirs.name +
+                         ", so the stream has that name and gets the whole output");
+        }
+        if (!own["fallback_actions"].empty()) {
+            notes_.cannot("the fallback_actions; a stream that has no room refuses the publish");
+        }
+        if (!own["local_topic"].empty()) {
+            notes_.cannot("the local_topic; add it to the captures of the stream");
+        }
+        const Block& inner = own.child({"parameters", "kafka"});
+        return inner.empty() ? own : inner;
+    }
+
+    NativeAction stream(const ForeignAction& theirs, const std::string& kind) {
+        const Block& settings = record_settings(theirs);
+        const Block& message = settings["message"];
+        report_other_keys(settings, kStreamActionKeys, "the " + theirs.kind + " action", notes_);
+        report_other_keys(message, "key value", "the record", notes_);
+        const Block& target = settings.child({"topic", "topicName", "streamName", "pulsar_topic"});
+        const std::string given = target.children.empty() ? target.text : target["name"].text;
+        const std::string name = last_name(given.empty() ? theirs.name : given, theirs.kind);
+        if (given.find("${") != std::string::npos) {
+            notes_.differs("the name of a stream cannot come from a template, so it is " + name);
+        } else if (name != given && !given.empty() && !target.computed()) {
+            notes_.changed(given + " is the stream '" + name + "' here");
+        }
+        notes_.differs("the output stays in the hub's stream '" + name + "' and is not sent to " +
+                       theirs.kind + ": let its consumers read it there with a client of Kafka");
+        if (dialect_ == Dialect::kTencent) {
+            notes_.differs("the output is sent as it is, without Tencent's envelope");
+        }
+        std::string key = message["key"].text + settings.child({"key", "partitionKey"}).text;
+        if (kind == "data_to_kafka" && key.find("${") == std::string::npos) {
+            key = key.empty() || key == "none" ? "" : "${" + key + "}";  // it names a field
+        }
+        if (key.empty()) {
+            notes_.check("the action names no key, so a record's key is its message's topic");
+        }
+        NativeAction made{"stream", Members().text("name", name).text("key", text(key, false))};
+        set_body(message["value"].text + settings.child({"payload_template", "payload_tmpl"}).text,
+                 made);
+        return made;
     }
 
     // Of a URL, an ARN or a reference such as aws_sqs_queue.alarms.url.

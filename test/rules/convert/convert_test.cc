@@ -680,15 +680,40 @@ TEST(Convert, ReadsTheConfigurationOfEmqx) {
     EXPECT_THAT(
         converted.run(R"({"topic": "t/1", "payload": {"t": 5}})", true),
         AllOf(HasSubstr(R"("sink":"hook","method":"PUT","path":"/hot/test-client","body":5})"),
-              HasSubstr(R"("action":"queue","name":"archive")"),
+              HasSubstr(R"("action":"stream","name":"archive")"),
               HasSubstr(R"("topic":"out/t/1","qos":1,"body":{"t": 5}})")));
     EXPECT_EQ(converted.set->find_sink("hook")->url.text, "https://shop.example/api");
     EXPECT_THAT(converted.made.file,
                 AllOf(Not(HasSubstr("hush")), HasSubstr(R"("x-tenant": "seven")"),
                       Not(HasSubstr("south")), HasSubstr("CAUSEWAY_SINK_HOOK_AUTHORIZATION")));
-    EXPECT_THAT(converted.notes, HasSubstr("cannot: the hub has no kafka_producer action"));
+    EXPECT_THAT(converted.notes, HasSubstr("the input lacks the settings of archive"));
     ASSERT_EQ(converted.set->rules().size(), 2U);
     EXPECT_FALSE(converted.set->rules()[1].enabled);
+}
+
+TEST(Convert, ActionsThatFillALogFillAStream) {
+    const std::string message = R"({"topic": "t/1", "payload": {"t": 5}})";
+    const Converted emqx(kEmqx, R"(
+      actions.kafka_producer.out.parameters { topic = plant, required_acks = all_isr
+        kafka_headers = "${pub_props}", message { key = "${.clientid}", value = "${.payload.t}" } }
+      rule_engine.rules.r { sql = "SELECT * FROM \"t/#\"", actions = ["kafka_producer:out"] })");
+    EXPECT_THAT(emqx.run(message, true),
+                HasSubstr(R"("action":"stream","name":"plant","key":"test-client","body":5})"));
+    EXPECT_THAT(emqx.notes, AllOf(HasSubstr("differs: the output stays in the hub's stream"),
+                                  HasSubstr("kafka_headers"), Not(HasSubstr("required_acks"))));
+    const Converted aws(kAws, R"j({"sql": "SELECT t FROM 't/#'", "actions": [
+      {"kinesis": {"streamName": "a", "partitionKey": "${topic(2)}", "roleArn": "r"}},
+      {"kafka": {"topic": "b", "clientProperties": {"sasl.plain.password": "hush"}}},
+      {"firehose": {"deliveryStreamName": "c"}}]})j");
+    EXPECT_THAT(aws.run(message, true),
+                AllOf(HasSubstr(R"("stream","name":"a","key":"1","body":{"t":5}})"),
+                      HasSubstr(R"("stream","name":"b","body":{"t":5}})"),
+                      HasSubstr(R"("queue","name":"c")")));
+    EXPECT_THAT(aws.made.file, Not(HasSubstr("hush")));
+    const Converted tencent(kTencent, R"({"Sql": "SELECT t FROM 't/#'", "Actions": [
+      {"ckafka": {"instance": {"id": "i"}, "topic": {"id": "x", "name": "d"}, "region": "gz"}}]})");
+    EXPECT_THAT(tencent.run(message, true), HasSubstr(R"("stream","name":"d")"));
+    EXPECT_THAT(tencent.notes, HasSubstr("without Tencent's envelope"));
 }
 
 TEST(Convert, ReadsARuleOfAwsAsJsonAndAsTerraform) {
