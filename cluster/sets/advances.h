@@ -1,0 +1,15 @@
+// Routing the records that a stream publishes, before their command is logged. A lane's loop.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "core/message/router.h"
+
+namespace causeway::node {
+
+// Returns the kCursor as it is to be logged. Each record that it publishes has the outputs of the
+// rules, and the command ends early if these make it too large.
+[[nodiscard]] std::string route_advance(std::string_view command, Router& router, SetMs now);
+
+}  // namespace causeway::node

@@ -1,0 +1,264 @@
+#include "core/state/partition/cursors.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/state/partition/definitions.h"
+#include "core/state/publish.h"
+#include "core/state/tables.h"
+
+namespace causeway::state {
+namespace {
+
+namespace cursor = streaming::cursor;
+
+// `rows` is "j" for jobs and "c" for cursors. The stream 0 stands for all.
+std::string job_prefix(std::string_view rows, streaming::Id stream) {
+    std::string key = key_of(Table::kCursor, rows);
+    if (stream != 0) {
+        ByteWriter(key).key_u64(stream);
+    }
+    return key;
+}
+
+std::string job_key(const cursor::JobId& job, std::string_view rows = "j") {
+    std::string key = job_prefix(rows, job.stream) + static_cast<char>(job.kind);
+    ByteWriter(key).key_u64(job.number);
+    return key;
+}
+
+std::string cursor_key(const cursor::JobId& job, std::uint32_t partition) {
+    std::string key = job_key(job, "c");
+    ByteWriter(key).key_u64(partition);
+    return key;
+}
+
+bool get_job_row(Kv& kv, const std::string& key, auto& row) {
+    std::string bytes;
+    return kv.get(key, bytes) && cursor::decode(bytes, row);
+}
+
+void put_job_row(Kv& kv, const std::string& key, const auto& row) {
+    std::string bytes;
+    cursor::encode(row, bytes);
+    kv.put(key, bytes);
+}
+
+template <typename Row>
+std::vector<Row> job_rows(Kv& kv, const std::string& prefix) {
+    std::vector<Row> rows;
+    kv.scan(prefix, after_prefix(prefix), [&](std::string_view, std::string_view bytes) {
+        if (Row row; cursor::decode(bytes, row)) {
+            rows.push_back(std::move(row));
+        }
+        return true;
+    });
+    return rows;
+}
+
+bool is_through(Kv& kv, const cursor::JobId& backfill) {
+    const auto all = job_rows<cursor::Cursor>(kv, job_key(backfill, "c"));
+    return std::all_of(all.begin(), all.end(), [](const auto& at) { return at.next >= at.end; });
+}
+
+}  // namespace
+
+void Cursors::follow(const streaming::Definition& stream, const std::vector<cursor::Cursor>& ends) {
+    const bool publishes = !stream.settings.publish_topic.empty();
+    for (const auto& [kind, wanted] :
+         {std::pair(cursor::Kind::kPublishing, publishes),
+          std::pair(cursor::Kind::kCompaction, stream.settings.compacts)}) {
+        Job job;
+        job.id = {stream.id, kind, 0};
+        job.stream = stream.name;
+        job.started_at = context_.now();
+        const bool exists = get_job_row(context_.kv, job_key(job.id), job);
+        if (wanted && !ends.empty()) {
+            job.version = stream.revision;
+            announce(job);
+        } else if (exists) {
+            end(job, cursor::State::kCancelled);
+        }
+    }
+    for (const cursor::Cursor& at : ends) {
+        const std::string key = cursor_key({stream.id, cursor::Kind::kPublishing, 0}, at.partition);
+        if (cursor::Cursor there; publishes && !get_job_row(context_.kv, key, there)) {
+            put_job_row(context_.kv, key, at);
+        }
+    }
+}
+
+void Cursors::drop(streaming::Id stream) {
+    for (Job& job : job_rows<Job>(context_.kv, job_prefix("j", stream))) {
+        if (job.state == cursor::State::kRunning) {
+            end(job, cursor::State::kStreamDeleted);
+        }
+    }
+}
+
+void Cursors::announce(const Job& job) {
+    put_job_row(context_.kv, job_key(job.id), job);
+    context_.out->changed_records.push_back(std::string(streaming::kStreamChanged) + job.stream);
+}
+
+void Cursors::end(Job& job, cursor::State state) {
+    for (const auto& one : job_rows<cursor::Cursor>(context_.kv, job_key(job.id, "c"))) {
+        context_.kv.erase(cursor_key(job.id, one.partition));
+    }
+    job.state = state;
+    job.waits = false;
+    job.ended_at = context_.now();
+    announce(job);
+    if (job.id.kind != cursor::Kind::kBackfill) {
+        context_.kv.erase(job_key(job.id));
+    }
+}
+
+ResultCode Cursors::perform(ByteReader& in, Publisher& publisher, std::string& detail) {
+    cursor::Command command;
+    if (!cursor::decode(in, command)) {
+        return ResultCode::kInvalid;
+    }
+    Answer answer{streaming::Fault::kNone, context_.now()};
+    if (const auto* advanced = std::get_if<cursor::Advance>(&command)) {
+        answer = advance(*advanced, publisher);
+    } else if (auto* started = std::get_if<cursor::Start>(&command)) {
+        answer = start(std::move(started->job));
+    } else if (const auto* steered = std::get_if<cursor::Steer>(&command)) {
+        answer = steer(*steered);
+    } else if (const auto* marked = std::get_if<cursor::Mark>(&command)) {
+        answer = mark(*marked);
+    }
+    cursor::encode(answer, detail);
+    return ResultCode::kOk;
+}
+
+cursor::Answer Cursors::advance(const cursor::Advance& command, Publisher& publisher) {
+    const std::string key = cursor_key(command.job, command.partition);
+    Job job;
+    cursor::Cursor at;
+    if (!get_job_row(context_.kv, job_key(command.job), job) || job.version != command.version ||
+        !get_job_row(context_.kv, key, at)) {
+        return {streaming::Fault::kNotFound};
+    }
+    if (at.next != command.from) {
+        return {streaming::Fault::kConflict, at.next};
+    }
+    at.next = take_effects(command, publisher, job.counts);
+    const std::uint64_t passed = cursor::offsets_between(command.from, at.next);
+    job.counts.passed += passed;
+    job.counts.missed += command.missed ? passed : 0;
+    job.waits = at.next != command.to;
+    put_job_row(context_.kv, key, at);
+    if (job.id.kind == cursor::Kind::kBackfill && job.counts.passed >= job.backfill.offsets &&
+        is_through(context_.kv, job.id)) {
+        end(job, cursor::State::kDone);
+    } else {
+        put_job_row(context_.kv, job_key(job.id), job);
+    }
+    return {job.waits ? streaming::Fault::kFull : streaming::Fault::kNone, at.next};
+}
+
+// A record can wait where it is, so it leaves half of each way to another set to those who cannot.
+streaming::Offset Cursors::take_effects(const cursor::Advance& command, Publisher& publisher,
+                                        cursor::Counts& counts) {
+    using cursor::Outcome;
+    const auto performs = [&](const cursor::Effect& effect) {
+        Publisher::Known known;
+        return std::none_of(peers_.all().begin(), peers_.all().end(),
+                            [&](const auto& peer) { return peers_.crowded(peer.first); }) &&
+               publisher.publish(publish_of(command, effect), 0, known) !=
+                   ResultCode::kQuotaExceeded;
+    };
+    for (const cursor::Effect& effect : command.effects) {
+        if (!effect.topic.empty() && !performs(effect)) {
+            return effect.offset;
+        }
+        counts.taken += effect.outcome == Outcome::kTaken ? 1 : 0;
+        counts.ignored += effect.outcome == Outcome::kIgnored ? 1 : 0;
+        counts.failed += effect.outcome == Outcome::kFailed ? 1 : 0;
+        counts.unfit += effect.outcome == Outcome::kUnfit ? 1 : 0;
+    }
+    return command.to;
+}
+
+cursor::Answer Cursors::start(Job job) {
+    if (definitions_.find(job.id.stream) == nullptr) {
+        return {streaming::Fault::kNotFound};
+    }
+    std::size_t running = 0;
+    std::vector<std::pair<SetMs, cursor::JobId>> ended;
+    for (const Job& other : job_rows<Job>(context_.kv, job_prefix("j", 0))) {
+        if (other.state != cursor::State::kRunning) {
+            ended.emplace_back(other.ended_at, other.id);
+        } else if (other.id.stream == job.id.stream && other.backfill.rule == job.backfill.rule) {
+            return {streaming::Fault::kExists, other.id.number};
+        } else if (other.id.kind == cursor::Kind::kBackfill) {
+            ++running;
+        }
+    }
+    if (running >= cursor::kRunningBackfillsMax) {
+        return {streaming::Fault::kTooMany};
+    }
+    if (running + ended.size() >= cursor::kBackfillsMax) {
+        context_.kv.erase(job_key(std::min_element(ended.begin(), ended.end())->second));
+    }
+    job.id = {job.id.stream, cursor::Kind::kBackfill, context_.meta.next_id++};
+    job.started_at = context_.now();
+    for (const cursor::Cursor& range : std::exchange(job.cursors, {})) {
+        job.backfill.offsets += cursor::offsets_between(range.next, range.end);
+        put_job_row(context_.kv, cursor_key(job.id, range.partition), range);
+    }
+    if (is_through(context_.kv, job.id)) {
+        end(job, cursor::State::kDone);
+    } else {
+        announce(job);
+    }
+    return {streaming::Fault::kNone, job.id.number};
+}
+
+cursor::Answer Cursors::steer(const cursor::Steer& command) {
+    Job job;
+    if (command.job.kind != cursor::Kind::kBackfill ||
+        !get_job_row(context_.kv, job_key(command.job), job)) {
+        return {streaming::Fault::kNotFound};
+    }
+    if (job.state != cursor::State::kRunning) {
+        return {streaming::Fault::kConflict};
+    }
+    if (command.state == cursor::State::kRunning) {
+        job.version = command.version;
+        announce(job);
+    } else {
+        end(job, command.state);
+    }
+    return {streaming::Fault::kNone, job.id.number};
+}
+
+cursor::Answer Cursors::mark(const cursor::Mark& command) {
+    const cursor::JobId id{command.partition.stream, cursor::Kind::kCompaction, 0};
+    if (Job job; !get_job_row(context_.kv, job_key(id), job)) {
+        return {streaming::Fault::kNotFound};
+    }
+    put_job_row(context_.kv, cursor_key(id, command.partition.index),
+                cursor::Cursor{command.partition.index, command.next, context_.now()});
+    return {};
+}
+
+std::optional<std::string> Cursors::read(std::string_view record_key) const {
+    const auto query = cursor::query_of(record_key);
+    if (!query) {
+        return std::nullopt;
+    }
+    cursor::View view{job_rows<Job>(context_.kv, job_prefix("j", query->stream))};
+    for (Job& job : view.jobs) {
+        if (query->with_cursors && job.state == cursor::State::kRunning) {
+            job.cursors = job_rows<cursor::Cursor>(context_.kv, job_key(job.id, "c"));
+        }
+    }
+    std::string bytes;
+    cursor::encode(view, bytes);
+    return bytes;
+}
+
+}  // namespace causeway::state

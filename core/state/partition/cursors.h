@@ -1,0 +1,57 @@
+// A set's background jobs on streams, and their cursors (core/streaming/cursor.h). They are only
+// rows, and nothing of them is kept in memory. Apply thread only.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/state/context.h"
+#include "core/streaming/cursor.h"
+
+namespace causeway::state {
+
+class Peers;
+class Publisher;
+class StreamDefinitions;
+
+class Cursors {
+public:
+    Cursors(Context& context, const Peers& peers, const StreamDefinitions& definitions)
+        : context_(context), peers_(peers), definitions_(definitions) {}
+
+    // Effect: the set has the jobs that the definition asks for. `ends` has each partition of this
+    // set with its end, which is where publishing begins.
+    void follow(const streaming::Definition& stream,
+                const std::vector<streaming::cursor::Cursor>& ends);
+    // Effect: the jobs of a deleted stream end.
+    void drop(streaming::Id stream);
+
+    // The fields of a kCursor.
+    ResultCode perform(ByteReader& in, Publisher& publisher, std::string& detail);
+    // Nothing: the key is no query for jobs.
+    [[nodiscard]] std::optional<std::string> read(std::string_view record_key) const;
+
+private:
+    using Answer = streaming::cursor::Answer;
+    using Job = streaming::cursor::Job;
+
+    Answer advance(const streaming::cursor::Advance& command, Publisher& publisher);
+    // Returns where the cursor comes to stand.
+    streaming::Offset take_effects(const streaming::cursor::Advance& command, Publisher& publisher,
+                                   streaming::cursor::Counts& counts);
+    Answer start(Job job);
+    Answer steer(const streaming::cursor::Steer& command);
+    Answer mark(const streaming::cursor::Mark& command);
+    // Effect: its cursors go. Only a backfill is remembered.
+    void end(Job& job, streaming::cursor::State state);
+    // Effect: stores it, and has the leader look at its jobs again.
+    void announce(const Job& job);
+
+    Context& context_;
+    const Peers& peers_;
+    const StreamDefinitions& definitions_;
+};
+
+}  // namespace causeway::state

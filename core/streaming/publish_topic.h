@@ -1,0 +1,19 @@
+// The template of Settings::publish_topic (docs/stream-rules.md). Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/streaming/batch.h"
+
+namespace causeway::streaming {
+
+// Says in one line what is wrong with the template. Empty: nothing is, or there is no template.
+[[nodiscard]] std::string problem_of_publish_topic(std::string_view pattern);
+
+// Empty: the record lacks what the template names, or that makes no topic that may be published.
+[[nodiscard]] std::string publish_topic_of(std::string_view pattern, std::string_view stream,
+                                           std::uint32_t partition, const BatchRecord& record);
+
+}  // namespace causeway::streaming

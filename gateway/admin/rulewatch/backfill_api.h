@@ -1,0 +1,14 @@
+// /v1/rules/backfills, and how far a stream has published (docs/stream-rules.md). Admin loop.
+#pragma once
+
+#include "gateway/clients/http/routes.h"
+#include "gateway/clients/partitions/client.h"
+#include "gateway/clients/router/rules_router.h"
+
+namespace causeway::rulewatch {
+
+// `streams` and `router` must live while requests come.
+void add_backfill_routes(api::Routes& routes, partitions::Client& streams,
+                         const router::RulesRouter& router);
+
+}  // namespace causeway::rulewatch
