@@ -79,7 +79,7 @@ def _routes_in_row(cell: str, base: str) -> Iterator[str]:
 
 def routes_in(page: str) -> Iterator[str]:
     for method, path in re.findall(rf"(?:`|^    )({METHOD}) ({WHOLE_PATH}[\w/{{}}.-]*)[`?\s]", page, re.MULTILINE):
-        if not re.match(r"/v1/queues/\w", path):  # an example of what a table has
+        if not re.match(r"/v1/(queues|streams|consumer-groups)/\w", path):  # an example of what a table has
             yield f"route {method} {path}"
     for head, rows in re.findall(r"^(\|.*)\n\|[-|]+\n((?:\|.*\n)+)", page, re.MULTILINE):
         base = "".join(re.findall(r"below `(/v1/[^`]*)`", head))

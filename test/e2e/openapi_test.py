@@ -16,8 +16,8 @@ PROGRAM, INSTALLED = sys.argv[1], Path(sys.argv[2]).resolve()
 OWN = Path(__file__).resolve().parent / "openapi"
 CHECKS = ("not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance,"
           "unsupported_method,allow_header_conformance")
-# A stream has no end. A backup holds the hub up, and its pieces answer 503 for a cut that is not there.
-LEFT_OUT = "^/v1/(stream|backups)"
+# Events have no end. A backup holds the hub up, and its pieces answer 503 for a cut that is not there.
+LEFT_OUT = "^/v1/(stream$|backups)"
 RULES = [{"id": "a", "sql": "SELECT counter() AS n FROM 'a'", "actions": [{"queue": {"name": "b"}}]}]
 VALIDATE = "import schemathesis, sys; schemathesis.openapi.from_path(sys.argv[1]).validate()"
 
@@ -57,6 +57,8 @@ def test_so_are_those_for_things_that_exist():
                               ("PUT topics/a", {}), ("PUT topics/a/subscriptions/a", {"queue": "a"}),
                               ("POST queues/a/messages", {"messages": [{"payload": "1"}] * 100}),
                               ("PUT queues/a/transactions/a", {"messages": [{"payload": "1"}]}),
+                              ("PUT streams/a", {}), ("POST streams/a/records", {"records": [{"value": "1"}] * 9}),
+                              ("POST consumer-groups/a/reset", {"stream": "a", "to": 0, "confirm": True}),
                               ("POST publish", {"topic": "a", "payload": "1", "retain": True}),
                               ("POST bans", {"kind": "client_id", "value": "b"}), ("POST traces", {"topic": "a"})):
             method, path = request.split()
@@ -66,7 +68,8 @@ def test_so_are_those_for_things_that_exist():
         client.subscribe("a", 1)
         client.disconnect()
         (hub.folder / "schemathesis.toml").write_text("[parameters]\n" + "".join(
-            f'"path.{name}" = "a"\n' for name in ("product", "device", "queue", "topic", "name", "id", "filter")))
+            f'"path.{name}" = "a"\n'
+            for name in ("product", "device", "queue", "stream", "group", "topic", "name", "id", "filter")))
         for methods in (["GET"], ["POST", "PUT", "PATCH"], ["DELETE"]):
             check(hub, "--phases", "fuzzing", "--mode", "positive", "--max-examples", "10",
                   *(f"--include-method={method}" for method in methods))

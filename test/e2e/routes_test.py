@@ -64,13 +64,18 @@ def test_the_file_and_the_manual_have_the_same_routes():
 
 def test_every_role_and_request():
     cases = {  # r read-only, a app, o operator, A admin
-        "roA": ["GET /metrics", "GET /v1/memory", "GET /v1/queues", "GET /v1/rules", "GET /v1/rules/metrics",
+        "roA": ["GET /v1/rules/backfills", "GET /v1/rules/backfills/1-1",
+                "GET /metrics", "GET /v1/memory", "GET /v1/queues", "GET /v1/rules", "GET /v1/rules/metrics",
                 "GET /v1/products", "GET /v1/devices/p/d", "GET /v1/bans", "GET /v1/audit", "GET /v1/cluster",
-                "GET /v1/clients", "GET /v1/sinks", "GET /v1/log", "GET /v1/rules/nothing", "GET /v1/queues/other"],
-        "raoA": ["GET /v1/session", "GET /v1/openapi.json", "GET /v1/topics", "GET /v1/queues/alarms"],
+                "GET /v1/clients", "GET /v1/sinks", "GET /v1/log", "GET /v1/rules/nothing", "GET /v1/queues/other",
+                "GET /v1/streams/other", "GET /v1/consumer-groups/other"],
+        "raoA": ["GET /v1/session", "GET /v1/openapi.json", "GET /v1/topics", "GET /v1/queues/alarms",
+                 "GET /v1/streams", "GET /v1/consumer-groups"],
         "aoA": ["POST /v1/queues/alarms/messages", "POST /v1/queues/alarms/ack", "POST /v1/queues/plant-7/ack",
                 "POST /v1/publish", "POST /v1/queues/alarms/nothing"],
-        "oA": ["POST /v1/queues/alarms2/ack", "POST /v1/queues/plan/nothing", "PUT /v1/rules", "POST /v1/rules/test",
+        "oA": ["POST /v1/rules/backfills", "DELETE /v1/rules/backfills/1-1", "POST /v1/rules/backfills/1-1/resume",
+               "POST /v1/queues/alarms2/ack", "POST /v1/queues/plan/nothing", "PUT /v1/rules", "POST /v1/rules/test",
+               "PUT /v1/streams/s", "GET /v1/streams/s/records", "DELETE /v1/consumer-groups/g",
                "POST /v1/rules/activate", "PUT /v1/products/p", "POST /v1/products/p/rotate", "POST /v1/bans",
                "POST /v1/devices/import", "DELETE /v1/devices/p/d", "POST /v1/clients/a/kick", "POST /v1/traces",
                "DELETE /v1/retained/a", "POST /v1/sinks/a/retry", "POST /v1/rules/test/../activate"],
@@ -80,7 +85,7 @@ def test_every_role_and_request():
         "": ["POST /v1/backups", "GET /v1/backups/1"]}
     areas = {"rules": "POST /v1/rules/test", "products": "PUT /v1/products/p", "devices": "POST /v1/clients/ban/kick",
              "bans": "POST /v1/clients/a/ban", "queues": "POST /v1/queues/q/ack", "publish": "POST /v1/publish",
-             "cluster": "POST /v1/cluster/drain"}
+             "streams": "POST /v1/streams/s/records", "cluster": "POST /v1/cluster/drain"}
     with Hub(PROGRAM) as hub:
         def token(**wishes):
             return hub.post("/v1/tokens", wishes)[1]["token"]

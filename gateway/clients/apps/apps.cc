@@ -10,6 +10,7 @@ Apps::Apps(io::Loop& loop, Submitter& submitter, const AppParts& parts, Routes& 
       marking_(loop, parts.recorder),
       client_(submitter, [&loop] { return loop.now_ms(); }),
       queues_{loop, client_, submitter, parts.door, parts.active_rules, marking_},
+      streams_api_{streams_, parts.door, parts.active_rules},
       messages_(submitter, marking_, routes),
       timer_(loop, [this] { client_.calls.on_timer(); }),
       hook_(loop.at_turn_end([this] { end_turn(); })) {
@@ -18,9 +19,18 @@ Apps::Apps(io::Loop& loop, Submitter& submitter, const AppParts& parts, Routes& 
     add_queue_routes(queues_, routes);
     add_topic_routes(queues_, routes);
     add_sqs_routes(queues_, routes);
+    add_stream_routes(streams_api_, routes);
     parts.watch_queues(
         loop, client_.polls.waiters(),
         [this](const std::vector<std::string>& names) { client_.polls.wake(names); });
+    parts.watch_queues(
+        loop, streams_.news.waiters(),
+        [this](const std::vector<std::string>& names) { streams_.news.wake(names); });
+}
+
+void Apps::end_polls() {
+    client_.polls.cancel_all();
+    streams_api_.end_polls();
 }
 
 void Apps::end_turn() {

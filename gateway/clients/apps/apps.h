@@ -1,4 +1,4 @@
-// What apps send by HTTP, on one loop: queues, fan-out topics, SQS and publishes. Made and
+// What apps send by HTTP, on one loop: queues, fan-out topics, SQS, streams and publishes. Made and
 // destroyed while that loop does not run.
 #pragma once
 
@@ -13,6 +13,8 @@
 #include "core/io/timer.h"
 #include "gateway/clients/apps/messages_api.h"
 #include "gateway/clients/apps/queues_api.h"
+#include "gateway/clients/apps/streams_api.h"
+#include "gateway/clients/partitions/client.h"
 
 namespace causeway::api {
 
@@ -36,6 +38,9 @@ public:
     Apps(io::Loop& loop, Submitter& submitter, const AppParts& parts, Routes& routes);
 
     [[nodiscard]] queues::Client& client() { return client_; }
+    [[nodiscard]] partitions::Client& streams() { return streams_; }
+    // Effect: the long polls of HTTP are answered soon.
+    void end_polls();
 
     void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) override;
     void on_result_lost(const CommandTag& tag, bool sent) override;
@@ -50,7 +55,9 @@ private:
     Submitter& submitter_;
     Marking marking_;
     queues::Client client_;
+    partitions::Client streams_{submitter_, client_.calls};
     QueuesApi queues_;
+    StreamsApi streams_api_;
     MessagesApi messages_;
     io::Timer timer_;
     MonoMs timer_at_ = 0;

@@ -79,6 +79,7 @@ struct Row {
 struct ApiLatencies {
     LatencyCounts publish;  // and fan-out topics
     LatencyCounts queues;   // and SQS; a long poll counts with its wait
+    LatencyCounts streams;
     LatencyCounts other;
 };
 

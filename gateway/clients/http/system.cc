@@ -16,8 +16,10 @@ std::string random_bytes(std::size_t count) {
     return bytes;
 }
 
-std::uint64_t now_s() {
-    return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(
+std::uint64_t now_s() { return wall_now_ms() / 1000; }
+
+std::uint64_t wall_now_ms() {
+    return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(
                                           std::chrono::system_clock::now().time_since_epoch())
                                           .count());
 }
