@@ -49,6 +49,7 @@ int run_command_line(int argc, char** argv) {
     add_token_commands(app, exit_code);
     add_audit_commands(app, exit_code);
     add_queue_commands(app, exit_code);
+    add_stream_commands(app, exit_code);
     add_client_commands(app, exit_code);
     add_trace_commands(app, exit_code);
     add_cluster_commands(app, exit_code);

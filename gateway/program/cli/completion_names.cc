@@ -33,6 +33,8 @@ constexpr std::array kNameSources = {
     NameSource{"queue", "/v1/queues", "queues", "name"},
     NameSource{"dead-letter", "/v1/queues", "queues", "name"},
     NameSource{"redrive to", "/v1/queues", "queues", "name"},
+    NameSource{"stream", "/v1/streams", "streams", "name"},
+    NameSource{"group", "/v1/consumer-groups", "groups", "name"},
     NameSource{"set", "/v1/cluster", "sets", "set"},
     NameSource{"node", "/v1/cluster", "nodes", "name"},
     NameSource{"client", "/v1/clients?limit=200&prefix=", "clients", "client_id"},

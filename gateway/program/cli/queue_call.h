@@ -24,7 +24,7 @@ using display::seconds_of;
 
 struct Call {
     std::string api = kDefaultApi;
-    std::string kind;  // "queue" or "topic"
+    std::string kind;  // "queue" or "topic"; for stream_call.h, "stream" or "consumer-group"
     std::string verb;  // the subcommand
     std::string name;
     std::string id;  // of a job, transaction or subscription
@@ -39,6 +39,7 @@ struct Call {
     bool keep = false;
     bool receipts = false;
     bool detach = false;
+    bool follow = false;
     bool allow_similar = false;
 
     // `path` is below the queue or topic.

@@ -6,18 +6,10 @@
 
 #include "core/message/queue_name.h"
 #include "gateway/program/cli/commands.h"
-#include "gateway/program/cli/queue_call.h"
+#include "gateway/program/cli/verb.h"
 
 namespace causeway::root::queue_cli {
 namespace {
-
-// How the text of an option changes its member of the request.
-struct Form {
-    const char* name;
-    const char* expected;
-    bool (*put)(const std::string& text, Json& member);  // false: it is not as expected
-    bool repeats = false;
-};
 
 std::vector<std::string> between_commas(const std::string& text) {
     std::vector<std::string> parts;
@@ -28,34 +20,6 @@ std::vector<std::string> between_commas(const std::string& text) {
     return parts;
 }
 
-bool put_text(const std::string& text, Json& member) {
-    member = text;
-    return true;
-}
-
-// An empty shell variable must not turn a filter into none.
-bool put_word(const std::string& text, Json& member) {
-    return !text.empty() && put_text(text, member);
-}
-
-bool put_item(const std::string& text, Json& member) {
-    member.push_back(text);
-    return true;
-}
-
-bool put_number(const std::string& text, Json& member) {
-    std::uint64_t number = 0;
-    const bool read = !text.starts_with('-') && CLI::detail::lexical_cast(text, number);
-    member = number;
-    return read;
-}
-
-bool put_duration(const std::string& text, Json& member) {
-    const auto seconds = seconds_of(text);
-    member = seconds.value_or(0);
-    return seconds.has_value() || put_number(text, member);
-}
-
 bool put_durations(const std::string& text, Json& member) {
     member = Json::array();
     for (const std::string& one : between_commas(text)) {
@@ -64,12 +28,6 @@ bool put_durations(const std::string& text, Json& member) {
         }
     }
     return true;
-}
-
-// The hub reads it, by its own clock. It would take a short number for a time in 1970.
-bool put_time(const std::string& text, Json& member) {
-    constexpr std::size_t kDigitsOfMs = 13;
-    return put_number(text, member) ? text.size() == kDigitsOfMs : put_word(text, member);
 }
 
 bool put_pair(const std::string& text, Json& member) {
@@ -96,57 +54,14 @@ bool put_endpoint(const std::string& text, Json& member) {
     return true;
 }
 
-constexpr Form kText{"TEXT", "", put_text};
-constexpr Form kWord{"TEXT", "at least one character", put_word};
-constexpr Form kItems{"TEXT", "", put_item, true};
-constexpr Form kNumber{"UINT", "a whole number", put_number};
 constexpr Form kDuration{"DURATION", "seconds, or a duration such as 90s, 1h30m or 7d",
                          put_duration};
 constexpr Form kDurations{"DURATION,...", "durations such as 10s,1m,1h", put_durations};
-constexpr Form kTime{"TIME", "how long ago, such as 10m, or a time such as 2026-03-01T12:00:00Z",
-                     put_time};
 constexpr Form kPairs{"NAME=VALUE", "NAME=VALUE", put_pair, true};
 constexpr Form kGrants{"WHO=RIGHTS", "WHO=RIGHTS, such as token:0a1b2c3d4e5f=send,receive",
                        put_grant, true};
 constexpr Form kRemovals{"NAME", "", put_removal, true};
 constexpr Form kEndpoint{"URL", "", put_endpoint};
-
-struct Verb {
-    CLI::App* app;
-    Call* call;  // the callback of `app` owns it
-
-    CLI::Option* into(Json& object, const char* flag, const char* key, Form form,
-                      const char* help) const {
-        const auto put = [&object, flag, key, form](const CLI::results_t& texts) {
-            for (const std::string& text : texts) {
-                if (!form.put(text, object[key])) {
-                    throw CLI::ValidationError(
-                        flag, std::string("expected ") + form.expected + ", not '" + text + "'");
-                }
-            }
-            return true;
-        };
-        CLI::Option* added =
-            app->add_option(flag, CLI::callback_t(put), help)->type_name(form.name);
-        return form.repeats ? added->expected(1, -1)->allow_extra_args(flag[0] != '-')->take_all()
-                            : added;
-    }
-    CLI::Option* option(const char* flag, const char* key, Form form, const char* help) const {
-        return into(call->body, flag, key, form, help);
-    }
-    void toggle(const char* flags, const char* key, const char* help) const {
-        app->add_flag_function(
-            flags, [to = call, key](std::int64_t count) { to->body[key] = count > 0; }, help);
-    }
-    CLI::Option* id(const char* flag, const char* help) const {
-        return app->add_option(flag, call->id, help)
-            ->check([](const std::string& text) -> std::string {
-                return text.empty() || text == "." || text == ".." ? "must not be empty, . or .."
-                                                                   : "";
-            });
-    }
-    void asks() const { app->add_flag("-y,--yes", call->yes, "Do not ask"); }
-};
 
 struct Family {
     CLI::App* app;

@@ -78,7 +78,7 @@ int create(const Call& call) {
     const std::string what = call.kind + " " + call.name;
     if (code == "conflict") {
         std::cerr << what << " exists already; change it with `causeway " << call.kind
-                  << " update`\n";
+                  << (call.kind == "stream" ? " set`\n" : " update`\n");
         return 2;
     }
     if (!good(answer)) {
