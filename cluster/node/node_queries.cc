@@ -24,6 +24,7 @@ void add_statistics(state::Statistics& sum, state::Statistics one) {
     sum.records_bytes += one.records_bytes;
     sum.counters += one.counters;
     sum.memory += one.memory;
+    sum.streams += one.streams;
     sum.peers.insert(sum.peers.end(), one.peers.begin(), one.peers.end());
     const auto add_queues = [](std::vector<QueueStatus>& into, std::vector<QueueStatus>& from) {
         into.reserve(into.size() + from.size());  // so that the names stay where they are

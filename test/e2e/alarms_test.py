@@ -205,6 +205,9 @@ def test_prometheus_takes_the_examples():
     assert checked.returncode == 0 and "rules found" in checked.stdout, checked
     for topic in ("job", "order"):
         wait_until(topic, lambda: publish(topic) == 200, LIMIT_S)
+    for method, path, body in (("PUT", "streams/s", {}),
+                               ("POST", "consumer-groups/g/reset", {"stream": "s", "to": 0, "confirm": True})):
+        wait_until(path, lambda: living()[0].send(method, "/v1/" + path, body)[0] in (200, 201), LIMIT_S)
     folder = shutil.copytree(MONITORING, cluster.folder / "monitoring")
     config = folder / "prometheus.yml"
     targets = json.dumps([node.api.removeprefix("http://") for node in cluster.nodes])

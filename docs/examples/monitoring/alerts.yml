@@ -69,6 +69,16 @@ groups:
           summary: "{{ $labels.cluster }} has given up deliveries to a sink."
           description: "They are lost unless the sink has a queue for dead letters. The log says why."
 
+      - alert: CausewayRecordsDropped
+        expr: >
+          sum by (cluster) (causeway_streams_routed_total{outcome="dropped"})
+          > max_over_time(sum by (cluster) (causeway_streams_routed_total{outcome="dropped"})[1h:1m] offset 10m)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }} has dropped records that were meant for a stream."
+          description: "The stream was deleted, or a will or an event found no room. See `causeway stream list`."
+
       - alert: CausewayPushesFail
         expr: sum by (cluster) (rate(causeway_push_deliveries_total{outcome="failed"}[10m])) > 0
         for: 15m

@@ -68,6 +68,13 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
     {"sink_failing",
      "Deliveries wait or are given up. A full outbox refuses the publishes that rules route to it.",
      "Mend the endpoint or the sink's settings. `causeway sink show NAME` shows its backlog."},
+    {"group_lag", "Records are handled late, and retention may remove them before they are read.",
+     "Start or add consumers, or delete the group if nobody needs it. `causeway group list` shows "
+     "the members and the lag."},
+    {"streams_full",
+     "A full set refuses producers, and the publishes that rules and captures store in it.",
+     "Shorten the retention of streams or truncate them, or raise limits.streams_bytes_max. "
+     "`causeway stream list` shows their sizes."},
 }};
 
 const Meaning& meaning_of(Kind kind) { return kMeanings.at(static_cast<std::size_t>(kind)); }

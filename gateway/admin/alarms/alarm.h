@@ -30,8 +30,10 @@ enum class Kind : std::uint8_t {
     kQueueFull,
     kDeadLetters,
     kSinkFailing,
+    kGroupLag,
+    kStreamsFull,
 };
-inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kSinkFailing) + 1;
+inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kStreamsFull) + 1;
 
 enum class Severity : std::uint8_t { kNone, kWarning, kCritical };
 

@@ -150,6 +150,21 @@ struct Examination {
             StrCat("The queue ", name, " is at ", figures.full_percent, " % of its limit."));
     }
 
+    void streams() {
+        for (const auto& [group, records] : facts.streams.lag_of_groups) {
+            add(grade(records, options.group_lag_records), Kind::kGroupLag, {}, group,
+                StrCat("The consumer group ", first_words(group, kSubjectBytesMax), " is ", records,
+                       " records behind."));
+        }
+        for (const auto& [set, bytes] : facts.streams.bytes_of_sets) {
+            const std::uint64_t percent =
+                bytes * 100 / std::max<std::uint64_t>(facts.streams.set_bytes_max, 1);
+            add(grade(percent, options.streams_full_percent, percent >= kAsGoodAsFullPercent),
+                Kind::kStreamsFull, {}, StrCat(set),
+                StrCat("The streams in set ", set, " are at ", percent, " % of their limit."));
+        }
+    }
+
     void members() {
         std::pair<std::int64_t, std::string> earliest(0, facts.node);
         std::pair<std::int64_t, std::string> latest = earliest;
@@ -257,6 +272,7 @@ std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
     for (const auto& [name, figures] : facts.queues) {
         examine.queue(name, figures);
     }
+    examine.streams();
     examine.members();
     examine.groups();
     examine.stuck();

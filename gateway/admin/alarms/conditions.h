@@ -25,6 +25,7 @@ struct Facts {
     std::vector<std::string> suspended_rules;
     std::vector<SinkState> sinks;
     std::map<std::string, state::QueueFigures> queues;
+    StreamsState streams;
 };
 
 [[nodiscard]] std::vector<Finding> findings_of(const Facts& facts, const Options& options);

@@ -85,6 +85,10 @@ void Lookout::take(const node::Vitals& vitals) {
     facts_.wall_s = static_cast<std::int64_t>(parts_.node.clock().wall_ms() / 1000);
     facts_.files = sources_.files();
     facts_.suspended_rules = sources_.suspended_rules();
+    if (sources_.streams && vitals.level >= kLevelOfStreaming) {
+        facts_.streams =
+            sources_.streams(vitals.groups.at(control::kControlGroup).leader == vitals.self);
+    }
     seen_(vitals, Sight{findings_of(facts_, options_), surveyed_});
 }
 

@@ -19,6 +19,8 @@ struct Options {
     std::uint64_t backlog_age_ms = 3'600'000;
     std::uint64_t queue_full_percent = 80;
     std::uint64_t dead_letters = 1;
+    std::uint64_t group_lag_records = 100'000;
+    std::uint64_t streams_full_percent = 80;
 };
 
 }  // namespace causeway::alarms

@@ -4,7 +4,9 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace causeway::alarms {
@@ -22,6 +24,13 @@ struct SinkState {
     std::uint64_t oldest_age_ms = 0;
 };
 
+// Of the whole hub.
+struct StreamsState {
+    std::vector<std::pair<std::string, std::uint64_t>> lag_of_groups{};
+    std::map<std::uint64_t, std::uint64_t> bytes_of_sets{};
+    std::uint64_t set_bytes_max = 0;
+};
+
 struct Sources {
     using TakeSinks = std::function<void(std::vector<SinkState>)>;
 
@@ -29,6 +38,7 @@ struct Sources {
     std::function<std::vector<std::string>()> suspended_rules;
     std::function<std::vector<std::string>()> sink_dead_letters;  // names of queues
     std::function<void(TakeSinks)> sinks;                         // answers later
+    std::function<StreamsState(bool in_charge)> streams;          // one node is
 };
 
 }  // namespace causeway::alarms

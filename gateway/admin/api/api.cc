@@ -179,6 +179,8 @@ void Api::set_tls(std::shared_ptr<ssl_ctx_st> api, std::shared_ptr<ssl_ctx_st> r
 
 void Api::shut_down() { app_loops_->shut_down(); }
 
+partitions::Client& Api::streams() { return apps_->streams(); }
+
 void Api::serve(io::HttpRequest request, io::HttpResponder responder, std::string_view peer) {
     parts_.routes.serve(guard_,
                         {loop_, std::move(request), std::move(responder), std::string(peer)});

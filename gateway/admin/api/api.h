@@ -26,6 +26,9 @@
 #include "rules/engine/rule_set.h"
 #include "rules/runner/reach.h"
 
+namespace causeway::partitions {
+struct Client;
+}
 namespace causeway::push {
 class Pusher;
 }
@@ -109,6 +112,7 @@ public:
     void handle(io::HttpRequest request, io::HttpResponder responder, const access::Principal& who);
     [[nodiscard]] Guard& guard() { return guard_; }
     [[nodiscard]] Submitter& submitter() { return *submitter_; }
+    [[nodiscard]] partitions::Client& streams();
 
     // SubmitterEvents.
     void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) override;

@@ -88,6 +88,25 @@ private:
     std::vector<MetricFamily> families_;
 };
 
+void add_streams(const streaming::Totals& t, Families& out) {
+    out.add(MetricType::Counter, "causeway_streams_records_total",
+            "Records of all streams by what became of them", "outcome",
+            {{"appended", t.records.appended},
+             {"expired", t.records.expired},
+             {"compacted", t.records.compacted},
+             {"deleted", t.records.deleted}});
+    out.add(MetricType::Counter, "causeway_streams_routed_total",
+            "Records of rules and captures on their way into streams", "outcome",
+            {{"made", t.made},
+             {"arrived", t.arrived},
+             {"appended", t.routed},
+             {"forwarded", t.forwarded},
+             {"dropped", t.dropped}});
+    out.gauge("causeway_streams_retained_records", "Records in all streams", t.records.retained);
+    out.gauge("causeway_streams_retained_bytes", "Bytes in all streams", t.records.bytes);
+    out.gauge("causeway_streams_waiting_records", "Records whose stream is being made", t.waiting);
+}
+
 void add_auth(const net::ShardStatus& gateway, Families& out) {
     std::vector<Sample> denied;
     for (std::size_t i = 1; i < auth::kDenials; ++i) {  // 0: none
@@ -359,6 +378,7 @@ std::string render_api(const ApiLatencies& latencies) {
                        "From a whole request to its answer",
                        {series_of(latencies.publish, {{"part", "publish"}}),
                         series_of(latencies.queues, {{"part", "queues"}}),
+                        series_of(latencies.streams, {{"part", "streams"}}),
                         series_of(latencies.other, {{"part", "other"}})});
     return families.text();
 }
@@ -450,6 +470,7 @@ std::string render_metrics(const node::NodeStatus& node, const net::ShardStatus&
     add_gateway(gateway, families);
     add_auth(gateway, families);
     add_core(node, families);
+    add_streams(node.state.streams, families);
     add_latencies(node, gateway, families);
     return families.text();
 }

@@ -32,6 +32,18 @@ Json account(const char* name, std::uint64_t total, const char* rest, Json outco
     return outcomes;
 }
 
+// What is pending between two sets comes out only in the sum over all nodes.
+Json records_of(const streaming::Totals& t) {
+    const std::uint64_t produced = t.records.appended - t.routed;
+    return account("made", t.made + produced, "unaccounted",
+                   {{"retained", t.records.retained},
+                    {"pending", static_cast<std::int64_t>(t.waiting + t.forwarded - t.arrived)},
+                    {"expired", t.records.expired},
+                    {"compacted", t.records.compacted},
+                    {"deleted", t.records.deleted},
+                    {"dropped", t.dropped}});
+}
+
 Json copies_of(const state::Statistics& state) {
     const state::Counters& c = state.counters;
     Json all;
@@ -53,6 +65,7 @@ Json copies_of(const state::Statistics& state) {
                             {"pending", messages_in(state.outboxes)},
                             {"evicted", c.sink_evicted},
                             {"dead_lettered", c.sink_dead_lettered}});
+    all["streams"] = records_of(state.streams);
     return all;
 }
 

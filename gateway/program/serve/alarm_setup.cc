@@ -30,7 +30,8 @@ std::vector<alarms::SinkState> sink_states(const std::vector<rules::SinkHealth>&
 std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,
                                             const alarms::Options& options,
                                             const router::RulesRouter& router, Sinks& sinks,
-                                            std::function<std::vector<Standing>()> standings) {
+                                            std::function<std::vector<Standing>()> standings,
+                                            const std::unique_ptr<ApiServer>& server) {
     alarms::Sources sources;
     sources.files = [standings = std::move(standings)] {
         std::vector<alarms::FilesState> states;
@@ -54,6 +55,9 @@ std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,
         sinks.health([take = std::move(take)](const std::vector<rules::SinkHealth>& health) {
             take(sink_states(health));
         });
+    };
+    sources.streams = [&server](bool in_charge) {
+        return server ? server->stream_watch().look(in_charge) : alarms::StreamsState{};
     };
     return std::make_unique<alarms::Alarms>(
         parts, options, std::move(sources), [](bool raised, const std::string& line) {

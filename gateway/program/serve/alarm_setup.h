@@ -7,14 +7,17 @@
 
 #include "gateway/admin/alarms/alarms.h"
 #include "gateway/clients/router/rules_router.h"
+#include "gateway/program/serve/api_server.h"
 #include "gateway/program/serve/sinks.h"
 #include "gateway/program/serve/standing.h"
 
 namespace causeway::root {
 
+// `server` is opened later, if the node has an API.
 std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,
                                             const alarms::Options& options,
                                             const router::RulesRouter& router, Sinks& sinks,
-                                            std::function<std::vector<Standing>()> standings);
+                                            std::function<std::vector<Standing>()> standings,
+                                            const std::unique_ptr<ApiServer>& server);
 
 }  // namespace causeway::root

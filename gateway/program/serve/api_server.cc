@@ -63,6 +63,8 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
         return tl::unexpected(audit::OpenError{api.error()});
     }
     server->api_ = std::move(*api);
+    server->stream_watch_ = std::make_unique<streamwatch::Watch>(
+        server->api_->submitter(), server->api_->streams(), config.node.limits.streams_bytes_max);
     if (config.bootstrap) {
         server->bootstrap_ =
             std::make_unique<Bootstrap>(loop, *server->api_, parts, *config.bootstrap);

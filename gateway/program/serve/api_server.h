@@ -9,6 +9,7 @@
 #include "core/io/timer.h"
 #include "gateway/admin/api/api.h"
 #include "gateway/admin/audit/log.h"
+#include "gateway/admin/streamwatch/watch.h"
 #include "gateway/program/config/config.h"
 #include "gateway/program/serve/api_tls.h"
 #include "gateway/program/serve/bootstrap.h"
@@ -27,6 +28,7 @@ public:
     // Where browsers reach it.
     [[nodiscard]] std::string public_url() const;
     [[nodiscard]] api::Api& served() { return *api_; }
+    [[nodiscard]] streamwatch::Watch& stream_watch() { return *stream_watch_; }
     // 0: there is no listener for devices that register.
     [[nodiscard]] std::uint16_t registration_port() const { return api_->registration_port(); }
     [[nodiscard]] audit::Log* audit_log() const { return log_.get(); }
@@ -51,6 +53,7 @@ private:
     ApiTls& tls_;
     std::unique_ptr<audit::Log> log_;
     std::unique_ptr<api::Api> api_;
+    std::unique_ptr<streamwatch::Watch> stream_watch_;
     std::unique_ptr<Bootstrap> bootstrap_;  // null: there is no such file
     io::Timer timer_;
 };

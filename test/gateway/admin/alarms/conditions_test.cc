@@ -56,6 +56,16 @@ TEST_F(Conditions, Disk) {
     EXPECT_EQ(found(), "disk/n1!");
 }
 
+TEST_F(Conditions, StreamsAndTheirGroups) {
+    std::uint64_t& lag = facts.streams.lag_of_groups.emplace_back("a/#", 0).second;
+    EXPECT_EQ(with(lag, 100'000), "group_lag/a%2F%23");
+    EXPECT_EQ(with(lag, 75'000), "group_lag/a%2F%23?");
+    EXPECT_EQ(with(lag, 74'999), "");
+    facts.streams.set_bytes_max = 1'000;
+    EXPECT_EQ(with(facts.streams.bytes_of_sets[2], 800), "streams_full/2");
+    EXPECT_EQ(with(facts.streams.bytes_of_sets[2], 980), "streams_full/2!");
+}
+
 TEST_F(Conditions, SlowAndStalledFsync) {
     EXPECT_EQ(with(facts.mean_sync_ms, 187), "");
     EXPECT_EQ(with(facts.mean_sync_ms, 249), "fsync_slow/n1?");

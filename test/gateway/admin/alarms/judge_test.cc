@@ -112,11 +112,17 @@ TEST_F(Judging, ANewLeaderRaisesAtOnceAndClearsNothingEarly) {
 
 TEST_F(Judging, TheLargestBookFitsItsDocument) {
     round.now = 4'000'000'000'000;
-    const auto flood = [this](char letter) {
+    // These have neither a node nor a subject, so there is one of each.
+    const std::set<Kind> single{Kind::kClocks, Kind::kSetLeaderless, Kind::kSetStuck,
+                                Kind::kSetWeak};
+    const auto flood = [&](char letter) {
         round.findings.clear();
         for (std::size_t i = 0; i < 12 * kKinds; ++i) {
             // A name of a node and a long subject come together only for rules.
             const auto kind = static_cast<Kind>(i % kKinds);
+            if (i >= kKinds && single.contains(kind)) {
+                continue;
+            }
             round.findings.push_back({kind, std::string(kind == Kind::kRuleSuspended ? 64 : 0, 'n'),
                                       std::string(kSubjectBytesMax - 3, letter) + std::to_string(i),
                                       Severity::kWarning, std::string(kCauseBytesMax, 'c')});
@@ -128,7 +134,7 @@ TEST_F(Judging, TheLargestBookFitsItsDocument) {
     };
     flood('a');
     flood('b');
-    EXPECT_EQ(book.raised.size(), kKinds * (kOfOneKindMax + 1));
+    EXPECT_EQ(book.raised.size(), kKinds + (kKinds - single.size()) * kOfOneKindMax);
     EXPECT_TRUE(book.raised.contains("queue_old/*"));
     EXPECT_EQ(book.cleared.size(), kClearedMax);
     EXPECT_LE(text_of(book).size(), control::kDocumentBytesMax);

@@ -1,0 +1,1 @@
+causeway_test(gateway_streamwatch_test SOURCES figures_test.cc DEPS gateway_streamwatch)
