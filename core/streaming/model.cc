@@ -8,6 +8,7 @@
 #include "core/base/hash.h"
 #include "core/message/topic.h"
 #include "core/streaming/command.h"
+#include "core/streaming/publish_topic.h"
 
 namespace causeway::streaming {
 namespace {
@@ -85,7 +86,7 @@ std::string problem_of(const Settings& settings) {
         return absl::StrCat("the settings take more than ", kSettingsBytesMax,
                             " bytes; shorten the filters or leave some settings out");
     }
-    return {};
+    return problem_of_publish_topic(settings.publish_topic);
 }
 
 Slot slot_of_partition(std::string_view name, std::uint32_t index, std::uint32_t partitions) {

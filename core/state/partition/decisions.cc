@@ -106,16 +106,19 @@ void StreamDecisions::put(const streaming::Definition& definition) {
         remove(*known);
     }
     definitions_.put(definition);
+    std::vector<streaming::cursor::Cursor> ends;
     for (std::uint32_t index = 0; index < definition.slots.size(); ++index) {
         if (context_.layout.owner(definition.slots[index]) == context_.layout.self()) {
-            partitions_.open({definition.id, index});
+            ends.push_back({index, partitions_.open({definition.id, index}).end});
         }
     }
+    cursors_.follow(definition, ends);
     intake_.release(*definitions_.find(definition.name));
 }
 
 void StreamDecisions::remove(const streaming::Definition& definition) {
     intake_.seal();
+    cursors_.drop(definition.id);
     partitions_.doom(definition.id);
     definitions_.erase(definition);
 }

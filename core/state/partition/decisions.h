@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "core/state/partition/cursors.h"
 #include "core/state/partition/intake.h"
 
 namespace causeway::state {
@@ -12,12 +13,13 @@ namespace causeway::state {
 class StreamDecisions {
 public:
     StreamDecisions(Context& context, const Peers& peers, StreamDefinitions& definitions,
-                    Partitions& partitions, Intake& intake)
+                    Partitions& partitions, Intake& intake, Cursors& cursors)
         : context_(context),
           peers_(peers),
           definitions_(definitions),
           partitions_(partitions),
-          intake_(intake) {}
+          intake_(intake),
+          cursors_(cursors) {}
 
     streaming::Answer define(const streaming::Define& command);
     streaming::Answer erase(std::string_view name);
@@ -46,6 +48,7 @@ private:
     StreamDefinitions& definitions_;
     Partitions& partitions_;
     Intake& intake_;
+    Cursors& cursors_;
 };
 
 }  // namespace causeway::state
