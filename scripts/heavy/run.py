@@ -9,6 +9,7 @@ from heavy.bulk import Bulk
 from heavy.devices import Devices
 from heavy.faults import DECK, Faults
 from heavy.nodes import Nodes
+from heavy.records import Records
 from rig.network_namespaces import Network, Unsupported
 from rig.process import Failed, require
 from rig.report import Json
@@ -22,6 +23,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     group.add_argument("--heavy", action="store_true", help="default limits, much load and long faults")
     group.add_argument("--load", type=float, default=0.7, metavar="SHARE",
                        help="the bulk load, as a share of what the cluster took at the start; default: 0.7")
+    group.add_argument("--records", type=int, default=0, metavar="N",
+                       help="so many publishes at QoS 2 go through a rule into a stream, and are judged there")
     instead = group.add_mutually_exclusive_group()
     instead.add_argument("--faults", nargs="+", choices=DECK, metavar="KIND", help=f"only these of: {', '.join(DECK)}")
     instead.add_argument("--rolling", type=float, metavar="SECONDS",
@@ -39,6 +42,8 @@ class Run:
         self.devices = Devices(self.nodes, options.rate, options.seed)
         self.bulk = Bulk(self.nodes, options.program, options.seed)
         self.faults = Faults(self.nodes, network, self.devices, self.bulk, options.seed, self.say)
+        self.records = Records(self.nodes.all, self.nodes.well, options.records)
+        self.wrong_records: list[str] = []
         self.seconds = 0.0
 
     def say(self, text: str) -> None:
@@ -51,11 +56,15 @@ class Run:
 
     def perform(self) -> None:
         self.nodes.create()
+        if self.records.count:
+            self.records.define()
         self.devices.start()
         self.bulk.measure()
         self.say("the cluster takes, in messages a second: "
                  + ", ".join(f"{rate:.0f} of {size} bytes" for size, rate in self.bulk.capacity.items()))
         self.bulk.start(self.options.load)
+        if self.records.count:
+            self.records.start(max(self.options.duration, 1))
         self.began = time.monotonic()
         try:
             if self.options.rolling:
@@ -68,6 +77,8 @@ class Run:
             self.seconds = time.monotonic() - self.began
         self.bulk.stop()
         self.devices.finish()
+        if self.records.count:
+            self.wrong_records = self.records.finish()
         for node in self.nodes.all:
             self.nodes.stop(node)
 
@@ -79,9 +90,12 @@ class Run:
     def _torment(self) -> None:
         kinds = self.options.faults or list(DECK)
         deck = self.faults.deal(kinds)
-        while time.monotonic() < self.began + self.options.duration:
+        until, accepted = self.began + self.options.duration, -1
+        # Faults go on while records are left, unless those stand still.
+        while time.monotonic() < until or accepted < self.records.accepted() < self.records.count:
+            accepted = self.records.accepted()
             self.faults.play(next(deck))
-            if self.devices.problem() or self.bulk.problem:
+            if self.devices.problem() or self.bulk.problem or self.records.problem():
                 return
         if self.options.duration >= FLOORS_FROM_S:
             # How many faults fit into the time depends on the machine, so what is missing is played now.
@@ -118,16 +132,19 @@ def run(options: argparse.Namespace, folder: Path, network: Network) -> Json:
             one.say(f"  node {node.number}: {node.health()}")
     finally:
         one.devices.abandon()
+        one.records.abandon()
         one.bulk.stop()
         one.nodes.close()
     verdict, broken = one.judge(finished=not failures)
-    failures += [problem for problem in (one.devices.problem(), one.bulk.problem) if problem]
-    failures += broken + one.nodes.findings()[:20]
+    failures += [problem for problem in (one.devices.problem(), one.bulk.problem, one.records.problem()) if problem]
+    failures += broken + one.wrong_records + one.nodes.findings()[:20]
     return {"seed": options.seed, "seconds": round(one.seconds), "faults": dict(sorted(one.faults.counts.items())),
             "snapshots": one.faults.recovery.snapshots, "slowest_recovery_s": round(one.faults.recovery.slowest_s, 1),
             "acknowledged": one.devices.acknowledged(), "acknowledged_bytes": one.devices.acknowledged_bytes(),
             "bulk_acknowledged": one.bulk.acknowledged, "bulk_bytes": one.bulk.acknowledged_bytes,
             "capacity": one.bulk.capacity, "resident_bytes_max": one.nodes.resident_bytes_max,
+            "records": {"accepted": one.records.accepted(), "read_meanwhile": one.records.follower.count,
+                        "stored": one.records.final.count},
             "failures": failures, "verdict": verdict, "dir": str(folder)}
 
 
@@ -138,3 +155,6 @@ def show(summary: Json) -> None:
           f"{summary['slowest_recovery_s']} s; the largest node had {summary['resident_bytes_max'] >> 20} MiB")
     print(f"acknowledged: {summary['acknowledged']} judged messages with {summary['acknowledged_bytes'] >> 20} MiB, "
           f"and {summary['bulk_acknowledged']} others with {summary['bulk_bytes'] >> 20} MiB")
+    if summary["records"]["accepted"]:
+        print("into the stream: {accepted} publishes accepted, {read_meanwhile} records read during the run, "
+              "and {stored} at its end".format(**summary["records"]))
