@@ -1,0 +1,1 @@
+causeway_test(gateway_broker_test SOURCES configs_test.cc connection_test.cc DEPS gateway_broker)
