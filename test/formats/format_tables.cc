@@ -11,8 +11,12 @@
 #include "core/message/steer_fields.h"
 #include "core/raft/stored_fields.h"
 #include "core/state/chunk_fields.h"
+#include "core/state/partition/fields.h"
+#include "core/state/partition/group_fields.h"
 #include "core/state/queue/fields.h"
 #include "core/state/row_fields.h"
+#include "core/store/extent_fields.h"
+#include "core/streaming/cursor_fields.h"
 #include "core/wal/record_fields.h"
 #include "rules/engine/memory/kept_message_fields.h"
 #include "test/formats/describer.h"
@@ -100,11 +104,30 @@ std::string control_records() {
     });
 }
 
+std::string consumer_group_records() {
+    namespace g = streaming::group;
+    return records({row<g::Command>("command"), row<g::Answer>("answer"), row<g::Query>("query"),
+                    row<g::Page>("page")});
+}
+
+std::string consumer_group_rows() {
+    return records({row<state::ConsumerGroupRow>("group"), row<state::ServedClockRow>("clock"),
+                    row<state::AttendanceRow>("attendance"), row<state::MemberRow>("member"),
+                    row<streaming::group::Position>("position")});
+}
+
 struct Table {
     std::string page;
     std::string name;
     std::string text;
 };
+
+std::string cursor_records() {
+    namespace cursor = streaming::cursor;
+    return records({row<cursor::Job>("job"), row<cursor::Cursor>("cursor"),
+                    row<cursor::Answer>("answer"), row<cursor::Query>("query"),
+                    row<cursor::View>("view")});
+}
 
 std::vector<Table> tables() {
     return {
@@ -142,8 +165,23 @@ std::vector<Table> tables() {
                   row<keyed::Row>("row")})},
         {"rule-state.md", "reading",
          records({row<keyed::Query>("query"), row<keyed::View>("view")})},
+        {"streams.md", "actions", kinds("action", streaming::kActionKinds)},
+        {"streams.md", "notices", kinds("notice", streaming::kNoticeKinds)},
+        {"streams.md", "queries", kinds("query", streaming::kQueryKinds)},
+        {"streams.md", "answers",
+         records({row<streaming::Answer>("answer to a command"), row<streaming::View>("view")})},
+        {"streams.md", "rows",
+         records({row<state::StreamTotalsRow>("totals"), row<state::Partition>("partition"),
+                  row<state::ProducerRow>("producer"), row<state::UnplacedRow>("unplaced record"),
+                  row<state::BatchRow>("batch index")})},
+        {"consumer-groups.md", "records", consumer_group_records()},
+        {"consumer-groups.md", "actions", kinds("action", streaming::group::kActionKinds)},
+        {"consumer-groups.md", "rows", consumer_group_rows()},
+        {"cursors.md", "actions", kinds("action", streaming::cursor::kCursorKinds)},
+        {"cursors.md", "records", cursor_records()},
         {"snapshot.md", "chunk",
          records({row<state::ChunkHead>("head"), row<state::ChunkRecord>("record")})},
+        {"segments.md", "extent", records({row<store::Extent>("extent")})},
         {"snapshot.md", "origin", records({row<raft::SnapshotMeta>("origin")})},
         {"wal.md", "header",
          "| offset | field |\n|---|---|\n" +

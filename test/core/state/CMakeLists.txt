@@ -15,6 +15,8 @@ causeway_test(core_state_random_test OPTIMIZED SECONDS 15
 causeway_test(core_state_peers_test SECONDS 15
   SOURCES interests_test.cc keyed_state_test.cc one_broker_test.cc peers_test.cc reconcile_test.cc routing_test.cc world_test.cc
   DEPS core_state state_rig)
+causeway_test(core_state_partitions_test SECONDS 5 SOURCES partitions_test.cc DEPS core_state state_rig)
+causeway_test(core_state_groups_test SECONDS 12 SOURCES consumer_groups_test.cc DEPS core_state state_rig)
 causeway_test(core_state_runs_test SOURCES runs_test.cc DEPS core_state state_rig)
 causeway_test(core_state_users_test SOURCES users_test.cc DEPS core_state state_rig)
 causeway_test(core_state_queue_test

@@ -1,0 +1,394 @@
+#include "core/state/partition/consumer_groups.h"
+
+#include <algorithm>
+
+#include "core/state/partition/group_fields.h"
+#include "core/state/row_codec.h"
+#include "core/state/tables.h"
+
+namespace causeway::state {
+
+template struct RowCodec<ConsumerGroupRow>;
+template struct RowCodec<ServedClockRow>;
+template struct RowCodec<AttendanceRow>;
+template struct RowCodec<MemberRow>;
+
+namespace {
+
+// While there are members, the clock is read at least at each pulse. So a much longer gap means
+// that the set could not serve, whatever the cause was.
+constexpr SetMs kPulseMs = 1'000;
+constexpr SetMs kCountedGapMsMax = 1'500;
+constexpr SetMs kOutageMs = 2'000;
+constexpr SetMs kGraceMsMax = 10'000;
+
+constexpr SetMs kGroupReviewMs = 3'600'000;
+// A commit can arrive before its stream's definition, so an unknown stream may not be deleted.
+constexpr SetMs kUnknownStreamMs = 86'400'000;
+constexpr std::size_t kGroupStepRows = 4'096;
+constexpr std::size_t kGroupPageBytes = 512U << 10;
+
+constexpr char kAttendanceRow = 'a';
+constexpr char kMemberRow = 'm';
+constexpr std::size_t kGroupKeyBytes = 9;  // the table and the group's id
+
+std::string member_key(std::uint64_t group, char row, const std::string& member) {
+    return key_of(Table::kGroupMember, group).append(1, row).append(member);
+}
+
+std::string position_key(std::uint64_t group, streaming::PartitionId partition) {
+    std::string key = key_of(Table::kGroupOffset, group, partition.stream);
+    ByteWriter(key).key_u64(partition.index);
+    return key;
+}
+
+std::size_t weight_of(const cg::Position& position) { return 112 + position.note.size(); }
+
+std::size_t group_room(std::size_t of_group, std::size_t of_set) {
+    return std::min(cg::kGroupBytesMax - std::min(of_group, cg::kGroupBytesMax),
+                    cg::kSetBytesMax - std::min(of_set, cg::kSetBytesMax));
+}
+
+// False: `take` has refused a row.
+bool load_group_rows(Kv& kv, const std::string& prefix, Kv::Visitor take) {
+    bool ok = true;
+    kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view row) {
+        ok = take(key, row);
+        return ok;
+    });
+    return ok;
+}
+
+bool load_member(std::string_view key, std::string_view row, Membership& group) {
+    if (key.size() <= kGroupKeyBytes) {
+        return false;
+    }
+    ConsumerMember& member = group.members[std::string(key.substr(kGroupKeyBytes + 1))];
+    return key[kGroupKeyBytes] == kMemberRow ? read_row<MemberRow>(row, member)
+                                             : read_row<AttendanceRow>(row, member);
+}
+
+std::vector<cg::Position> positions_in(const std::map<streaming::PartitionId, cg::Position>& all,
+                                       const cg::ReadOffsets& read) {
+    std::vector<cg::Position> found;
+    const std::set wanted(read.partitions.begin(), read.partitions.end());
+    for (const auto& [partition, position] : all) {
+        if (read.all || wanted.contains(partition)) {
+            found.push_back(position);
+        }
+    }
+    return found;
+}
+
+// Nothing: the command makes the group.
+std::optional<cg::Answer> answer_without_group(const cg::Command& command, bool room) {
+    using enum cg::Refusal;
+    if (const auto* join = std::get_if<cg::Join>(&command.what)) {
+        if (!join->who.member.empty()) {
+            return cg::Answer{.refusal = kUnknownMember, .member = join->who.member};
+        }
+        return room ? std::nullopt : std::optional(cg::Answer{kFull});
+    }
+    if (const auto* commit = std::get_if<cg::Commit>(&command.what)) {
+        if (static_cast<std::int32_t>(commit->generation) >= 0) {
+            return cg::Answer{kIllegalGeneration};
+        }
+        return room ? std::nullopt : std::optional(cg::Answer{kOffsetsFull});
+    }
+    if (const auto* leave = std::get_if<cg::Leave>(&command.what)) {
+        return cg::Answer{.left = std::vector(leave->members.size(), kUnknownMember)};
+    }
+    if (std::holds_alternative<cg::Erase>(command.what)) {
+        return cg::Answer{kNotFound};
+    }
+    return cg::Answer{std::holds_alternative<cg::ReadOffsets>(command.what) ? kNone
+                                                                            : kUnknownMember};
+}
+
+}  // namespace
+
+bool ConsumerGroups::load() {
+    Kv& kv = context_.kv;
+    std::string clock;
+    bool ok = !kv.get(key_of(Table::kGroupMember), clock) || read_row(clock, clock_);
+    ok = ok && load_group_rows(kv, key_of(Table::kConsumerGroup), [this](auto key, auto row) {
+             return read_row<ConsumerGroupRow>(row, groups_[std::string(key.substr(1))]);
+         });
+    for (auto& named : groups_) {
+        Group& group = named.second;
+        const auto member = [&](std::string_view key, std::string_view row) {
+            return load_member(key, row, group.membership);
+        };
+        const auto offset = [&](std::string_view, std::string_view row) {
+            cg::Position position;
+            const bool sound = read_row(row, position);
+            group.position_bytes += weight_of(position);
+            group.positions[position.partition] = position;
+            return sound;
+        };
+        ok = ok && load_group_rows(kv, key_of(Table::kGroupMember, group.id), member) &&
+             load_group_rows(kv, key_of(Table::kGroupOffset, group.id), offset);
+        group.name = named.first;
+        group.member_bytes = group.membership.bytes();
+        member_bytes_ += group.member_bytes;
+        position_bytes_ += group.position_bytes;
+        reviews_.emplace(group.review_at, group.name);
+        if (group.due != 0) {
+            deadlines_.emplace(group.due, group.name);
+        }
+    }
+    return ok;
+}
+
+void ConsumerGroups::read_clock() {
+    const SetMs gap = context_.now() - std::min(clock_.read_at, context_.now());
+    if (gap == 0) {
+        return;
+    }
+    clock_.read_at = context_.now();
+    clock_.served += std::min(gap, kCountedGapMsMax);
+    if (deadlines_.empty()) {
+        clock_.grace_until = 0;
+    } else if (gap > kOutageMs) {
+        clock_.grace_until =
+            std::max(clock_.grace_until, clock_.served + std::min(gap, kGraceMsMax));
+    }
+    put_row(context_.kv, key_of(Table::kGroupMember), clock_);
+}
+
+ResultCode ConsumerGroups::perform(ByteReader& in, std::string& detail) {
+    cg::Command command;
+    if (!decode(in, command)) {
+        return ResultCode::kInvalid;
+    }
+    const cg::Refusal refusal = cg::refusal_of(command);
+    cg::encode(refusal == cg::Refusal::kNone ? perform(command) : cg::Answer{refusal}, detail);
+    return ResultCode::kOk;
+}
+
+cg::Answer ConsumerGroups::perform(const cg::Command& command) {
+    if (const auto found = groups_.find(command.group); found != groups_.end()) {
+        return perform(command, found->second);
+    }
+    if (auto answer = answer_without_group(command, groups_.size() < cg::kGroupsMax)) {
+        return std::move(*answer);
+    }
+    Group& group = groups_[command.group];
+    group.name = command.group;
+    group.id = context_.meta.next_id++;
+    group.review_at = context_.now() + kGroupReviewMs;
+    reviews_.emplace(group.review_at, group.name);
+    store(group);
+    cg::Answer answer = perform(command, group);
+    if (group.membership.members.empty() && group.positions.empty()) {
+        erase(group);
+    }
+    return answer;
+}
+
+cg::Answer ConsumerGroups::perform(const cg::Command& command, Group& group) {
+    const auto* what = &command.what;
+    if (const auto* offsets = std::get_if<cg::ReadOffsets>(what)) {
+        return {.positions = positions_in(group.positions, *offsets)};
+    }
+    if (const auto* some = std::get_if<cg::Erase>(what)) {
+        if (group.membership.generation.phase != cg::Phase::kEmpty) {
+            return {cg::Refusal::kNotEmpty};
+        }
+        const std::set named(some->partitions.begin(), some->partitions.end());
+        drop_positions(group, [&](const auto& one) { return named.contains(one.partition); });
+        if (some->all) {
+            erase(group);
+        }
+        return {};
+    }
+    read_clock();
+    Rebalancer members(group.membership, clock_.served,
+                       group_room(group.member_bytes, member_bytes_));
+    cg::Answer answer;
+    if (const auto* heartbeat = std::get_if<cg::Heartbeat>(what)) {
+        answer.refusal = members.heartbeat(*heartbeat);
+    } else if (const auto* offsets = std::get_if<cg::Commit>(what)) {
+        const cg::Refusal refusal = members.admit(*offsets);
+        answer.refusal = refusal == cg::Refusal::kNone ? commit(*offsets, group) : refusal;
+    } else {
+        if (const auto* join = std::get_if<cg::Join>(what)) {
+            answer = members.join(*join, context_.meta.next_id++);
+        } else if (const auto* again = std::get_if<cg::AwaitJoin>(what)) {
+            answer = members.await_join(again->who);
+        } else if (const auto* sync = std::get_if<cg::Sync>(what)) {
+            answer = members.sync(*sync);
+        } else {
+            answer = members.leave(std::get<cg::Leave>(*what));
+        }
+        store(group);
+    }
+    store_members(group, members.changes());
+    return answer;
+}
+
+cg::Refusal ConsumerGroups::commit(const cg::Commit& command, Group& group) {
+    std::map<streaming::PartitionId, const cg::Position*> newest;
+    for (const cg::Position& position : command.positions) {
+        newest[position.partition] = &position;
+    }
+    std::size_t before = 0;
+    std::size_t after = 0;
+    for (const auto& [partition, position] : newest) {
+        const auto found = group.positions.find(partition);
+        before += found == group.positions.end() ? 0 : weight_of(found->second);
+        after += weight_of(*position);
+    }
+    if (after > before + group_room(group.position_bytes, position_bytes_)) {
+        return cg::Refusal::kOffsetsFull;
+    }
+    group.position_bytes = group.position_bytes - before + after;
+    position_bytes_ = position_bytes_ - before + after;
+    for (const auto& [partition, position] : newest) {
+        cg::Position& kept = group.positions[partition];
+        kept = *position;
+        kept.note.shrink_to_fit();
+        kept.committed_at = context_.now();
+        put_row(context_.kv, position_key(group.id, partition), kept);
+    }
+    return cg::Refusal::kNone;
+}
+
+void ConsumerGroups::store_members(const Group& group, const Rebalancer::Changes& changes) {
+    Kv& kv = context_.kv;
+    const auto& members = group.membership.members;
+    for (const std::string& id : changes.attendances) {
+        put_row<AttendanceRow>(kv, member_key(group.id, kAttendanceRow, id), members.at(id));
+    }
+    for (const std::string& id : changes.members) {
+        if (const auto found = members.find(id); found != members.end()) {
+            put_row<MemberRow>(kv, member_key(group.id, kMemberRow, id), found->second);
+        } else {
+            kv.erase(member_key(group.id, kMemberRow, id));
+            kv.erase(member_key(group.id, kAttendanceRow, id));
+        }
+    }
+    if (changes.news) {
+        context_.out->ready_queues.push_back(cg::news_of(group.name));
+    }
+}
+
+void ConsumerGroups::store(Group& group) {
+    if (group.due != 0) {
+        group.used_at = context_.now();
+        deadlines_.erase({group.due, group.name});
+    }
+    group.due = group.membership.due();
+    if (group.due != 0) {
+        deadlines_.emplace(group.due, group.name);
+    }
+    member_bytes_ -= group.member_bytes;
+    group.member_bytes = group.membership.bytes();
+    member_bytes_ += group.member_bytes;
+    put_row<ConsumerGroupRow>(context_.kv, key_of(Table::kConsumerGroup, group.name), group);
+}
+
+void ConsumerGroups::drop_positions(Group& group,
+                                    absl::FunctionRef<bool(const cg::Position&)> goes) {
+    for (auto one = group.positions.begin(); one != group.positions.end();) {
+        if (!goes(one->second)) {
+            ++one;
+            continue;
+        }
+        group.position_bytes -= weight_of(one->second);
+        position_bytes_ -= weight_of(one->second);
+        context_.kv.erase(position_key(group.id, one->first));
+        one = group.positions.erase(one);
+    }
+}
+
+void ConsumerGroups::erase(Group& group) {
+    drop_positions(group, [](const cg::Position&) { return true; });
+    for (const auto& [id, invited] : group.membership.members) {
+        context_.kv.erase(member_key(group.id, kMemberRow, id));
+        context_.kv.erase(member_key(group.id, kAttendanceRow, id));
+    }
+    member_bytes_ -= group.member_bytes;
+    deadlines_.erase({group.due, group.name});
+    reviews_.erase({group.review_at, group.name});
+    context_.kv.erase(key_of(Table::kConsumerGroup, group.name));
+    groups_.erase(groups_.find(group.name));
+}
+
+void ConsumerGroups::review(Group& group) {
+    const SetMs now = context_.now();
+    const bool unused = group.membership.members.empty();
+    drop_positions(group, [&](const cg::Position& position) {
+        const SetMs at = position.committed_at;
+        return (unused && now >= std::max(at, group.used_at) + cg::kOffsetRetentionMs) ||
+               (now >= at + kUnknownStreamMs && !has_stream_(position.partition.stream));
+    });
+    if (unused && group.positions.empty()) {
+        erase(group);
+        return;
+    }
+    reviews_.erase({group.review_at, group.name});
+    group.review_at = now + kGroupReviewMs;
+    reviews_.emplace(group.review_at, group.name);
+    store(group);
+}
+
+void ConsumerGroups::step() {
+    constexpr std::size_t kRowsOfGroup = 16;  // what looking at a group counts as
+    if (!deadlines_.empty()) {
+        read_clock();
+    }
+    std::size_t rows = 0;
+    while (rows < kGroupStepRows && !deadlines_.empty() &&
+           std::max(deadlines_.begin()->first, clock_.grace_until) <= clock_.served) {
+        Group& group = groups_.at(deadlines_.begin()->second);
+        rows += kRowsOfGroup + group.membership.members.size();
+        Rebalancer members(group.membership, clock_.served, 0);
+        members.expire();
+        store_members(group, members.changes());
+        store(group);
+    }
+    while (rows < kGroupStepRows && !reviews_.empty() &&
+           reviews_.begin()->first <= context_.now()) {
+        Group& group = groups_.at(reviews_.begin()->second);
+        rows += kRowsOfGroup + group.positions.size();
+        review(group);
+    }
+}
+
+SetMs ConsumerGroups::next_timer() const {
+    const SetMs review_at = reviews_.empty() ? 0 : reviews_.begin()->first;
+    if (deadlines_.empty()) {
+        return review_at;
+    }
+    const ServedMs due = std::max({deadlines_.begin()->first, clock_.grace_until, clock_.served});
+    return earlier(review_at, clock_.read_at + std::min(due - clock_.served, kPulseMs));
+}
+
+std::optional<std::string> ConsumerGroups::read(std::string_view record_key) const {
+    const std::optional<cg::Query> query = cg::query_of(record_key);
+    if (!query) {
+        return std::nullopt;
+    }
+    cg::Page page;
+    std::size_t bytes = 0;
+    const auto end = query->page ? groups_.end() : groups_.upper_bound(query->name);
+    for (auto one = groups_.lower_bound(query->name); one != end; ++one) {
+        const Group& group = one->second;
+        if (bytes >= kGroupPageBytes) {
+            page.next = group.name;
+            break;
+        }
+        auto& view = page.groups.emplace_back(group.membership.describe(query->with_members));
+        view.name = group.name;
+        if (query->with_positions) {
+            view.positions = positions_in(group.positions, {});
+        }
+        bytes += sizeof(view) + flat::size_of(view);
+    }
+    std::string encoded;
+    cg::encode(page, encoded);
+    return encoded;
+}
+
+}  // namespace causeway::state

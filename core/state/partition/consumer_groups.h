@@ -1,0 +1,80 @@
+// The consumer groups of a set, with their offsets, timers, limits and rows. All of it is also in
+// memory. docs/formats/consumer-groups.md describes the commands. Apply thread only.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/state/context.h"
+#include "core/state/partition/membership.h"
+
+namespace causeway::state {
+
+struct ConsumerGroupRow {
+    std::uint64_t id = 0;  // in the keys of its other rows
+    Membership membership{};
+    ServedMs due = 0;     // never later than membership.due()
+    SetMs used_at = 0;    // when it last had members
+    SetMs review_at = 0;  // when old offsets are next looked for
+};
+
+struct ServedClockRow {
+    SetMs read_at = 0;
+    ServedMs served = 0;
+    ServedMs grace_until = 0;  // after an outage, members first have to find their way back
+};
+
+class ConsumerGroups {
+public:
+    using HasStream = std::function<bool(streaming::Id stream)>;
+
+    ConsumerGroups(Context& context, HasStream has_stream)
+        : context_(context), has_stream_(std::move(has_stream)) {}
+
+    // False: a row is damaged.
+    bool load();
+    // kConsumerGroup. Precondition: the set is at kLevelOfStreaming.
+    ResultCode perform(ByteReader& in, std::string& detail);
+    // Effect: a bounded slice of what is due.
+    void step();
+    [[nodiscard]] SetMs next_timer() const;
+    // The encoded page; nothing: the key is no query of groups.
+    [[nodiscard]] std::optional<std::string> read(std::string_view record_key) const;
+
+private:
+    struct Group : ConsumerGroupRow {
+        std::string name{};
+        std::map<streaming::PartitionId, cg::Position> positions{};
+        std::size_t member_bytes = 0;
+        std::size_t position_bytes = 0;
+    };
+    using Timers = std::set<std::pair<std::uint64_t, std::string>>;  // with the groups' names
+
+    cg::Answer perform(const cg::Command& command);
+    cg::Answer perform(const cg::Command& command, Group& group);
+    cg::Refusal commit(const cg::Commit& command, Group& group);
+    void drop_positions(Group& group, absl::FunctionRef<bool(const cg::Position&)> goes);
+    void review(Group& group);
+    void erase(Group& group);
+    void read_clock();
+    void store_members(const Group& group, const Rebalancer::Changes& changes);
+    // Effect: its timer, its count of bytes and its row follow its membership.
+    void store(Group& group);
+
+    Context& context_;
+    HasStream has_stream_;
+    std::map<std::string, Group> groups_;
+    ServedClockRow clock_;
+    Timers deadlines_;  // of the groups with members, in served time
+    Timers reviews_;    // of all groups, in set time
+    std::size_t member_bytes_ = 0;
+    std::size_t position_bytes_ = 0;
+};
+
+}  // namespace causeway::state
