@@ -5,9 +5,11 @@ set(simulator app.cc checker.cc device.cc device_packets.cc faults.cc gateway.cc
     bounds.cc node_volume.cc slow_ways.cc ../history/delivery_check.cc ../history/register_check.cc)
 # One compilation: most of its time goes into headers.
 set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
-set(apps one_broker.cc probe.cc queue_apps.cc queue_requests.cc)
+set(apps one_broker.cc probe.cc queue_apps.cc queue_requests.cc
+    stream_apps.cc stream_consumer.cc stream_producer.cc stream_requests.cc)
 set_source_files_properties(${apps} PROPERTIES UNITY_GROUP apps)
-set(judge ../history/queue_check.cc ../history/queue_lease_check.cc ../history/queue_ledger.cc)
+set(judge ../history/queue_check.cc ../history/queue_lease_check.cc ../history/queue_ledger.cc
+    ../history/stream_check.cc)
 set_source_files_properties(${judge} PROPERTIES UNITY_GROUP judge)
 
 # The product once more, optimized and without sanitizers (docs/decisions/0014). Only what the
@@ -35,6 +37,7 @@ simulate(keyring core_keyring)
 simulate(cluster core_replica cluster_wire cluster_control cluster_placement cluster_streams cluster_sets
          cluster_members)
 simulate(clients gateway_mqtt gateway_auth gateway_queues gateway_session)
+simulate(streams core_streaming gateway_partitions gateway_upkeep)
 add_library(sim_fast STATIC EXCLUDE_FROM_ALL ${product} ${simulator} ${apps} ${judge})
 set_target_properties(sim_fast PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 target_include_directories(sim_fast PUBLIC ${PROJECT_SOURCE_DIR})
@@ -43,7 +46,7 @@ target_compile_options(sim_fast PUBLIC -fno-sanitize=all -O2)
 target_link_options(sim_fast PUBLIC -fno-sanitize=all)
 target_link_libraries(sim_fast PUBLIC PkgConfig::xxhash absl::any_invocable absl::btree absl::flat_hash_map
   absl::flat_hash_set absl::function_ref absl::hash absl::inlined_vector absl::span absl::strings
-  OpenSSL::Crypto ZLIB::ZLIB)
+  OpenSSL::Crypto PkgConfig::batches ZLIB::ZLIB)
 
 add_executable(cluster_sim cluster_sim.cc)
 target_link_libraries(cluster_sim PRIVATE sim_fast)
@@ -56,6 +59,7 @@ causeway_add_test(cluster_sim_light LONG simulation SECONDS 30 COMMAND cluster_s
 causeway_add_test(cluster_sim_queues LONG simulation SECONDS 20 COMMAND cluster_sim --queues --seeds 200)
 causeway_add_test(cluster_sim_rules LONG simulation SECONDS 50 COMMAND cluster_sim --rules --seeds 300)
 causeway_add_test(cluster_sim_broker LONG simulation SECONDS 40 COMMAND cluster_sim --broker --seeds 100)
+causeway_add_test(cluster_sim_streams LONG simulation SECONDS 60 COMMAND cluster_sim --streams --seeds 200)
 
 # A seed is the whole run: its trace is the same each time.
 causeway_add_test(cluster_sim_replays LONG simulation
@@ -67,12 +71,13 @@ set_target_properties(cluster_sim_sanitized PROPERTIES UNITY_BUILD ON UNITY_BUIL
 causeway_compile_as(cluster_sim_sanitized hot)
 target_include_directories(cluster_sim_sanitized PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(cluster_sim_sanitized PRIVATE cluster_members gateway_session gateway_mqtt gateway_queues
-  absl::strings)
+  gateway_upkeep absl::strings)
 causeway_add_test(cluster_sim_sanitized_first SECONDS 15 COMMAND cluster_sim_sanitized --seeds 9)
 causeway_add_test(cluster_sim_sanitized LONG simulation SECONDS 70 COMMAND cluster_sim_sanitized --first 10 --seeds 50)
 causeway_needed_by(simulation cluster_sim_sanitized)
 causeway_add_test(cluster_sim_sanitized_queues COMMAND cluster_sim_sanitized --queues --seeds 4)
 causeway_add_test(cluster_sim_sanitized_broker COMMAND cluster_sim_sanitized --broker --seeds 1)
+causeway_add_test(cluster_sim_sanitized_streams SECONDS 8 COMMAND cluster_sim_sanitized --streams --seeds 3)
 
 # The test of the tests: each bug of core/base/seeded_bug.h that is planted for it must be found, and by
 # the check that is there for it.
@@ -98,4 +103,9 @@ endforeach()
 foreach(bug publish_passes_subscribe no_barrier unlogged_passes_log log_passes_unlogged copy_passes_stream
         retain_behind_delivery will_only_to_its_set replay_unpaced feed_absent_members passes_held_subscribe)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --broker --bug ${bug} --seeds 300)
+endforeach()
+foreach(bug produce_answered_early repeat_appended_again batch_behind_refused producers_not_loaded
+        forwarded_record_evicted deposed_end_believed old_generation_commits emptied_begins_at_zero
+        record_into_namesake compacts_newest)
+  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --streams --bug ${bug} --seeds 300)
 endforeach()

@@ -1,12 +1,13 @@
 // cluster_sim --seeds N [--first S]: N runs; cluster_sim --seed S [--trace]: one, told line by
-// line. --light, --queues, --rules and --broker choose other workloads. Every failing seed is
-// listed, also one that ends its process; the first is run again, and the last lines of its trace
-// are printed.
+// line. --light, --queues, --rules, --broker and --streams choose other workloads. Every failing
+// seed is listed, also one that ends its process; the first is run again, and the last lines of its
+// trace are printed.
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <csignal>
@@ -28,6 +29,8 @@ using causeway::sim::RunTotals;
 using causeway::sim::Workload;
 
 constexpr std::size_t kTraceLines = 60;
+// In the order of Workload.
+constexpr std::array kSwitches{"", " --light", " --queues", " --rules", " --broker", " --streams"};
 
 bool hunting = false;  // a planted bug: it must be found
 
@@ -101,6 +104,24 @@ constexpr struct {
     {"run_answered_as_its_first",
      SeededBug::kRunAnsweredAsItsFirst,
      {"acknowledged", "INV-durable-ack", "queue"}},
+    {"produce_answered_early",
+     SeededBug::kProduceAnsweredEarly,
+     {"INV-durable-ack", "stream reused"}},
+    {"repeat_appended_again", SeededBug::kRepeatAppendedAgain, {"stream twice", "stream sequence"}},
+    {"batch_behind_refused", SeededBug::kBatchBehindRefused, {"stream sequence", "stream order"}},
+    {"producers_not_loaded",
+     SeededBug::kProducersNotLoaded,
+     {"stream sequence", "stream twice", "INV-same-state"}},
+    {"forwarded_record_evicted",
+     SeededBug::kForwardedRecordEvicted,
+     {"stream lost", "stream counts"}},
+    {"deposed_end_believed", SeededBug::kDeposedEndBelieved, {"stream beyond"}},
+    {"old_generation_commits", SeededBug::kOldGenerationCommits, {"stream generation"}},
+    {"emptied_begins_at_zero",
+     SeededBug::kEmptiedBeginsAtZero,
+     {"stream reused", "stream bounds", "stream beyond"}},
+    {"record_into_namesake", SeededBug::kRecordIntoNamesake, {"stream namesake"}},
+    {"compacts_newest", SeededBug::kCompactsNewest, {"stream compacted"}},
 };
 
 bool plant(const std::string& name) {
@@ -148,12 +169,9 @@ bool parse(int argc, char** argv, Arguments& out) {
             out.lines = 10'000'000;
             continue;
         }
-        if (name == "--light" || name == "--queues") {
-            out.workload = name == "--light" ? Workload::kLight : Workload::kQueues;
-            continue;
-        }
-        if (name == "--rules" || name == "--broker") {
-            out.workload = name == "--rules" ? Workload::kRules : Workload::kBroker;
+        if (const auto* found = std::find(kSwitches.begin(), kSwitches.end(), " " + name);
+            found != kSwitches.end()) {
+            out.workload = static_cast<Workload>(found - kSwitches.begin());
             continue;
         }
         if (++i == argc) {
@@ -217,7 +235,6 @@ std::string run_seed(const Arguments& arguments, Progress& progress) {
     if (++progress.failed == 1 && !hunting && !arguments.trace) {
         options.trace_lines = arguments.lines;
         print_trace(run_cluster(options));
-        constexpr std::array kSwitches{"", " --light", " --queues", " --rules", " --broker"};
         std::printf("again: cluster_sim%s --seed %llu --trace\n",
                     kSwitches.at(static_cast<std::size_t>(arguments.workload)), progress.seed);
     }
@@ -286,11 +303,9 @@ int main(int argc, char** argv) {
     Arguments arguments;
     if (!parse(argc, argv, arguments)) {
         std::fputs(
-            "usage: cluster_sim [--light|--queues|--rules|--broker] [--bug NAME] [--seeds N] "
-            "[--first S] "
-            "[--seconds "
-            "T]\n"
-            "       cluster_sim [--light|--queues|--rules|--broker] --seed S [--trace]\n",
+            "usage: cluster_sim [WORKLOAD] [--bug NAME] [--seeds N] [--first S] [--seconds T]\n"
+            "       cluster_sim [WORKLOAD] --seed S [--trace]\n"
+            "WORKLOAD is --light, --queues, --rules, --broker or --streams.\n",
             stderr);
         return 2;
     }

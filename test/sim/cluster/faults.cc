@@ -54,6 +54,9 @@ void Faults::next() {
     }
     world_.after(world_.delay(50 * kMs, 2500 * kMs), [this] { next(); });
     ++totals.faults;
+    if (settings_.stream_rules && world_.random.chance(1, 7)) {
+        return depose_unawares();
+    }
     switch (world_.random.below(18)) {
         case 0:
         case 1:
@@ -171,6 +174,28 @@ void Faults::freeze_one() {
     world_.note("node " + std::to_string(node.id().value()) + " is stopped");
     node.freeze();
     world_.after(world_.delay(50 * kMs, 9 * kSecond), [&node] { node.thaw(); });
+}
+
+// A leader sleeps through an election, and answers reads for a moment before it hears of that.
+void Faults::depose_unawares() {
+    SimNode* led =
+        leader(GroupId(static_cast<std::uint32_t>(1 + world_.random.below(settings_.sets))));
+    if (led == nullptr) {
+        return;
+    }
+    ++totals.freezes;
+    world_.note("node " + std::to_string(led->id().value()) + " is stopped and deaf");
+    led->freeze();
+    const TimeUs asleep = world_.delay(1'500 * kMs, 3 * kSecond);
+    world_.after(asleep, [led] { led->thaw(); });
+    for (const SimNode* peer : nodes_) {
+        if (peer != led) {
+            network_.block(peer->id(), led->id(), true);
+            world_.after(asleep + 200 * kMs, [this, from = peer->id(), to = led->id()] {
+                network_.block(from, to, false);
+            });
+        }
+    }
 }
 
 void Faults::slow_one_way() {

@@ -55,6 +55,7 @@ private:
     void crash_all();
     void cut_some();
     void freeze_one();
+    void depose_unawares();
     void slow_one_way();
     void transfer();
     void slow_disk();

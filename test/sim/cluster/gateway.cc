@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "gateway/clients/mqtt/decode.h"
+#include "gateway/clients/upkeep/keeper.h"
 
 namespace causeway::sim {
 namespace {
@@ -20,6 +21,14 @@ constexpr std::uint64_t nonce_of(std::uint32_t slot, std::uint32_t generation) {
 
 }  // namespace
 
+struct SimGateway::Streaming {
+    Streaming(Submitter& submitter, queues::Calls& calls) : client(submitter, calls) {}
+
+    partitions::Client client;
+    upkeep::Keeper keeper{
+        client, {.leads = [](GroupId) { return true; }, .keys_max = 6, .compaction_rest_ms = 700}};
+};
+
 SimGateway::SimGateway(World& world, GatewayHost& host, const node::StreamsOptions& options,
                        const session::Limits& limits, std::uint64_t random)
     : world_(world),
@@ -34,6 +43,14 @@ SimGateway::SimGateway(World& world, GatewayHost& host, const node::StreamsOptio
 }
 
 SimGateway::~SimGateway() = default;
+
+void SimGateway::serve_streams() {
+    streaming_ = std::make_unique<Streaming>(streams_, calls_);
+    streams_.records()->watch(
+        [this](GroupId set, const auto& keys) { streaming_->keeper.on_changed(set, keys); });
+}
+
+partitions::Client& SimGateway::stream_client() { return streaming_->client; }
 
 void SimGateway::tick() {
     host_.soon(kTick, [this] { tick(); });
@@ -66,9 +83,12 @@ void SimGateway::take(std::vector<node::ToLoop>& messages) {
 }
 
 void SimGateway::queues_ready(std::vector<std::string> queues) {
-    if (polls_.waiters()->load() != 0) {
+    if (polls_.waiters()->load() != 0 || streaming_) {
         host_.soon(world_.delay(20, 2 * kMs), [this, queues = std::move(queues)] {
             polls_.wake(queues);
+            if (streaming_) {
+                streaming_->client.news.wake(queues);
+            }
             flush();
         });
     }

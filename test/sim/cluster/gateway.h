@@ -15,6 +15,10 @@
 #include "gateway/clients/session/session.h"
 #include "test/sim/cluster/world.h"
 
+namespace causeway::partitions {
+struct Client;
+}
+
 namespace causeway::sim {
 
 class SimGateway;
@@ -78,6 +82,9 @@ public:
     // Who has used these calls flush().
     [[nodiscard]] queues::Calls& calls() { return calls_; }
     [[nodiscard]] queues::Polls& polls() { return polls_; }
+    // Effect: it has a client of streams, and compacts those of all sets whoever leads them.
+    void serve_streams();
+    [[nodiscard]] partitions::Client& stream_client();
     void flush() { streams_.flush(); }
 
     [[nodiscard]] const session::Counters& counters() const { return counters_; }
@@ -106,6 +113,7 @@ private:
         bool paused = false;
         bool left = false;  // the device is gone; it ends when all that it sent was taken
     };
+    struct Streaming;
     struct Slot {
         std::unique_ptr<Connection> connection;
         std::uint32_t generation = 0;
@@ -132,6 +140,7 @@ private:
     node::Streams streams_;
     queues::Calls calls_{streams_, [this] { return host_.now_ms(); }};
     queues::Polls polls_{calls_};
+    std::unique_ptr<Streaming> streaming_;
     session::Limits limits_;
     session::Counters counters_;
     std::uint64_t random_;

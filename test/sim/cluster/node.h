@@ -45,6 +45,10 @@ struct NodeSettings {
     TimeUs flush_every = 2 * kSecond;
     session::Limits limits;
     std::uint64_t queue_messages_max = StateLimits{}.queue_messages_max;
+    std::uint64_t peer_messages_max = StateLimits{}.peer_messages_max;
+    std::uint64_t streams_bytes_max = StateLimits{}.streams_bytes_max;
+    // Only in a run with streams, where each lane has rules of its own.
+    std::function<std::unique_ptr<Router>()> stream_rules;
     MonoMs round_ms = 500;  // as in ControlOptions, and the next two
     MonoMs balance_ms = 0;
     MonoMs finish_upgrade_ms = 0;
@@ -123,6 +127,12 @@ public:
     [[nodiscard]] bool unmounted() const { return unmounted_.has_value(); }
     // Effect: another one fills the disk, or makes room again.
     void fill_disk(bool full);
+    // Effect: the process takes the limit of streams that the settings now have.
+    void reload_stream_limit() {
+        for (std::size_t i = 0; process_ && i < process_->lanes.size(); ++i) {
+            process_->lanes[i].lane->view().limits.streams_bytes_max = settings_.streams_bytes_max;
+        }
+    }
     // SIGSTOP and SIGCONT.
     void freeze();
     void thaw();
@@ -262,6 +272,7 @@ private:
     };
     // A lane with its apply thread.
     struct SimLane {
+        std::unique_ptr<Router> rules;  // null: those of the surroundings
         std::unique_ptr<node::Lane> lane;
         std::unique_ptr<node::Departures> departures;
         Lane inbox;

@@ -131,11 +131,15 @@ bool SimNode::open_groups() {
     options.slots = SlotMap::even(GroupId(1), settings_.sets);
     options.lanes = 1 + world_.random.below(settings_.sets);
     for (std::size_t index = 0; index < options.lanes; ++index) {
-        node::NodeView view{.clock = *this, .router = router_, .ports = *this};
+        SimLane& one = process_->lanes.emplace_back();
+        one.rules = settings_.stream_rules ? settings_.stream_rules() : nullptr;
+        node::NodeView view{
+            .clock = *this, .router = one.rules ? *one.rules : router_, .ports = *this};
         view.limits.inbox_messages_max = 100'000;
         view.limits.queue_messages_max = settings_.queue_messages_max;
+        view.limits.peer_messages_max = settings_.peer_messages_max;
+        view.limits.streams_bytes_max = settings_.streams_bytes_max;
         view.exchange = settings_.bounds.exchange;
-        SimLane& one = process_->lanes.emplace_back();
         one.lane = std::make_unique<node::Lane>(options, index, std::move(view), *this);
         one.departures = std::make_unique<node::Departures>(*one.lane, *this);
         CW_CHECK(one.departures->recover(process_->log->groups()).has_value());
@@ -181,6 +185,9 @@ void SimNode::begin_process() {
     streams.slots = process_->core->options().slots;
     process_->gateway = std::make_unique<SimGateway>(world_, *this, streams, settings_.limits,
                                                      world_.random.next());
+    if (settings_.stream_rules) {
+        process_->gateway->serve_streams();
+    }
     later(0, [this] {
         process_->core->on_new_loop(0);
         maintain();

@@ -79,9 +79,28 @@ DeviceOptions draw_reader(Random& random, std::size_t publisher) {
     return options;
 }
 
+// The subscriber's copies compete with records for the way between sets, and may be evicted there.
+std::vector<DeviceOptions> draw_for_streams(Random& random) {
+    constexpr std::size_t kPublishers = 3;
+    std::vector<DeviceOptions> devices{draw_subscriber(random, 0)};
+    devices[0].persistent = false;
+    for (std::size_t i = 0; i < kPublishers; ++i) {
+        DeviceOptions& publisher = devices.emplace_back(draw_publisher(random, i, kPublishers));
+        publisher.will = false;
+        publisher.will_delay_s = 0;
+        publisher.retained.clear();
+        publisher.topics[1] = topic(i + kPublishers, 2);  // and not that of the queue
+        publisher.act_every += 100 * kMs;
+    }
+    return devices;
+}
+
 }  // namespace
 
 std::vector<DeviceOptions> draw_devices(Random& random, Workload workload) {
+    if (workload == Workload::kStreams) {
+        return draw_for_streams(random);
+    }
     if (workload != Workload::kFull && workload != Workload::kRules) {
         DeviceOptions publisher = draw_publisher(random, 0, 1);
         DeviceOptions subscriber = draw_subscriber(random, 0);

@@ -15,8 +15,9 @@ inline constexpr std::string_view kQueueFilter = "d/+/t1";
 // All have all faults and all that an operator does. A light run has one slow publisher without a
 // will and one subscriber, so that many more seeds fit into the same time. A run of queues has
 // these two, and the apps of queue_apps.h. A run of rules is a full one with those of rule_state.h.
-// A broker run is a light one with the rounds of one_broker.h.
-enum class Workload : std::uint8_t { kFull, kLight, kQueues, kRules, kBroker };
+// A broker run is a light one with the rounds of one_broker.h. A run of streams has three
+// publishers, a subscriber that is owed nothing, and the apps of stream_apps.h.
+enum class Workload : std::uint8_t { kFull, kLight, kQueues, kRules, kBroker, kStreams };
 
 std::vector<DeviceOptions> draw_devices(Random& random, Workload workload);
 

@@ -13,6 +13,7 @@
 #include "test/sim/cluster/queue_apps.h"
 #include "test/sim/cluster/rule_state.h"
 #include "test/sim/cluster/settled.h"
+#include "test/sim/cluster/stream_apps.h"
 #include "test/sim/cluster/upgrade.h"
 #include "test/sim/history/delivery_check.h"
 #include "test/sim/history/queue_check.h"
@@ -50,8 +51,11 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     settings.founders = random.chance(1, 8) ? 1 : 3;
     const bool broker = options.workload == Workload::kBroker;
     settings.sets = static_cast<std::uint32_t>(1 + random.below(light ? 2 : broker ? 4 : 3));
+    const bool streams = options.workload == Workload::kStreams;
+    // The records that have waited for a definition are forwarded as one item.
+    const std::size_t command_bytes = streams ? 32U << 10 : 4096;
     settings.bounds = draw_bounds(random, light || broker || options.workload == Workload::kQueues,
-                                  broker ? state::kPageBytes + (32U << 10) : 4096);
+                                  broker ? state::kPageBytes + (32U << 10) : command_bytes);
     settings.sync_max = random.chance(1, 4) ? 30 * kMs : 3 * kMs;
     settings.apply_max = random.chance(1, 4) ? 20 * kMs : 1 * kMs;
     settings.apply_turns_per_stall = random.chance(1, 2) ? 100 : 1000;
@@ -69,6 +73,12 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     // The rule's queue is often full then, and apply refuses some messages of a run.
     if (options.seed % 4 == 1 && options.workload == Workload::kFull) {
         settings.queue_messages_max = random.between(4, 16);
+    }
+    if (streams && random.chance(1, 3)) {
+        settings.streams_bytes_max = random.between(20'000, 80'000) / settings.sets;
+    }
+    if (streams && random.chance(1, 2)) {
+        settings.peer_messages_max = random.between(6, 24);
     }
     return settings;
 }
@@ -95,6 +105,7 @@ private:
     void expect_leaders();
     void expect_one_broker();
     void expect_drained();
+    void expect_streams();
     void expect_quiet();
     [[nodiscard]] bool queues_empty();
     [[nodiscard]] bool nothing_owed();
@@ -124,6 +135,7 @@ private:
     QueueCheck queue_{world_, history};
     std::vector<std::unique_ptr<SimApp>> apps_;
     std::unique_ptr<QueueApps> queue_apps_;  // null: another workload
+    std::unique_ptr<StreamApps> stream_apps_;
     OneBroker one_broker_{world_, *this};
     DeviceTotals device_totals_;
     RunTotals totals_;
@@ -150,6 +162,10 @@ void ClusterRun::make_devices() {
     }
     if (options_.workload == Workload::kQueues) {
         queue_apps_ = std::make_unique<QueueApps>(world_, *this, settings_.sets);
+    }
+    if (options_.workload == Workload::kStreams) {
+        stream_apps_ = std::make_unique<StreamApps>(world_, *this, checker_);
+        settings_.stream_rules = [this] { return stream_apps_->make_router(); };
     }
     // The queue is owed what the rule sends there.
     Event event;
@@ -273,6 +289,31 @@ void ClusterRun::expect_drained() {
                    ? ""
                    : "the apps cannot empty the queues";
     });
+}
+
+void ClusterRun::expect_streams() {
+    // The level may have risen only now.
+    world_.run_until(world_.now() + (upgrade_ ? 2 * kSecond : 0));
+    // Producers and 3.1.1 devices repeat what a full set refuses until there is room.
+    settings_.streams_bytes_max = StateLimits{}.streams_bytes_max;
+    for (SimNode* node : nodes_) {
+        node->reload_stream_limit();
+    }
+    stream_apps_->finish();
+    expect("INV-liveness", kQuietWithin, [this] { return stream_apps_->unfinished(); });
+    stream_apps_->stop_consumers();
+    world_.run_until(world_.now() + kSecond);  // for requests that are still on their way
+    expect_quiet();
+    stream_apps_->read_all();
+    expect("INV-liveness", kQuietWithin,
+           [this] { return stream_apps_->has_read_all() ? "" : "a partition cannot be read"; });
+    if (world_.failure.empty()) {
+        streaming::Totals counted;
+        for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
+            counted += voters(GroupId(set)).front()->machine(GroupId(set)).statistics().streams;
+        }
+        stream_apps_->judge(counted);
+    }
 }
 
 void ClusterRun::expect_quiet() {
@@ -452,6 +493,7 @@ void ClusterRun::collect(RunTotals& totals) {
     totals.faults = faults_.totals;
     totals.queue = queue_.totals;
     totals.requests = queue_apps_ ? queue_apps_->requests().totals() : RequestTotals{};
+    totals.streams = stream_apps_ ? stream_apps_->totals() : StreamTotals{};
     totals.operators = operator_.totals;
     for (const auto& node : operator_.machines()) {
         if (node->alive()) {
@@ -486,6 +528,9 @@ RunResult ClusterRun::run() {
     }
     if (world_.failure.empty() && queue_apps_) {
         expect_drained();
+    }
+    if (world_.failure.empty() && stream_apps_) {
+        expect_streams();
     }
     if (world_.failure.empty()) {
         expect_quiet();

@@ -70,11 +70,15 @@ std::string RunTotals::text() const {
             << kSlowWayNames[i];
     }
     out << "\n";
+    const char* before = "apps: ";
+    const auto tell = [&](std::string_view what, std::uint64_t count, std::uint64_t) {
+        out << std::exchange(before, ", ") << count << " " << what;
+    };
     if (requests.outcomes != RequestTotals{}.outcomes) {
-        const char* before = "apps: ";
-        each_count(requests, [&](std::string_view what, std::uint64_t count, std::uint64_t) {
-            out << std::exchange(before, ", ") << count << " " << what;
-        });
+        each_count(requests, tell);
+        out << "\n";
+    } else if (streams.fetched != 0) {
+        streams.each_count(tell);
         out << "\n";
     }
     return out.str();
@@ -100,9 +104,10 @@ std::string RunTotals::too_few(Workload workload) const {
         at_least("rounds judged as of one broker", broker_rounds, 2'000);
         return out.str();
     }
-    if (workload == Workload::kQueues) {
+    if (workload == Workload::kQueues || workload == Workload::kStreams) {
         if (runs >= 100) {
-            each_count(requests, at_least);
+            workload == Workload::kQueues ? each_count(requests, at_least)
+                                          : streams.each_count(at_least);
         }
         return out.str();
     }

@@ -15,6 +15,7 @@
 #include "test/sim/cluster/operator.h"
 #include "test/sim/cluster/population.h"
 #include "test/sim/cluster/queue_requests.h"
+#include "test/sim/cluster/stream_totals.h"
 
 namespace causeway::sim {
 
@@ -47,6 +48,7 @@ struct RunTotals {
     NodeTotals nodes;
     QueueTotals queue;
     RequestTotals requests;
+    StreamTotals streams;
     ControlTotals control;
     OperatorTotals operators;
 
