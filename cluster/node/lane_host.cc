@@ -25,13 +25,34 @@ LaneHost::LaneHost(const LaneShare& share, const CoreOptions& options, std::size
       loop_(own_loop_ ? *own_loop_ : share.core_loop),
       inbox_(loop_, [this](std::vector<Letter>& letters) { receive(letters); }),
       applied_(loop_, [this](std::vector<replica::Applied>& all) { on_applied(all); }),
-      outputs_(options.self, share.loops, share.outgoing, applied_),
+      batches_(batch_calls(), std::chrono::milliseconds(RecordReads::kWaitMs)),
+      outputs_(options.self, share.loops, share.outgoing, applied_, batches_),
       tables_(share.data, [this](LaneMail::LaneTask task) { post(std::move(task)); }),
       lane_(options, index, NodeView{.clock = share.clock, .router = router, .ports = *this},
             share.mail),
       departures_(lane_, *this),
       tick_(loop_, [this] { on_tick(); }) {
     lane_.view().limits = share.data.options().limits;
+}
+
+BatchReader::Calls LaneHost::batch_calls() {
+    BatchReader::Calls calls;
+    calls.read_rows = [this](GroupId set, std::span<const std::string> keys, std::string& out) {
+        return share_.data.store().read_rows(set, keys, out);
+    };
+    calls.has_room = [this](NodeId to) { return link_has_room(to); };
+    calls.answer = [this](GroupId set, const replica::ReadRecords& asked, RecordsFound found) {
+        outputs_.on_records(set, asked.route, asked.question, std::move(found));
+    };
+    // By way of the lane, which knows whether the set is still here.
+    calls.plan_again = [this](GroupId set, replica::ReadRecords asked) {
+        post([this, set, work = std::move(asked)](Lane& lane) {
+            if (lane.find_set(set) != nullptr) {
+                apply_.push(set, work);
+            }
+        });
+    };
+    return calls;
 }
 
 // --- the start and the end ---------------------------------------------------------------------
@@ -121,6 +142,11 @@ void LaneHost::stop_loop() {
         loop_.stop();
         thread_.join();
     }
+}
+
+void LaneHost::stop_apply() {
+    apply_.stop();
+    batches_.stop();
 }
 
 // --- what comes in -----------------------------------------------------------------------------

@@ -50,6 +50,8 @@ public:
     Opened open();
     void start();
     void stop_loop();
+    // Effect: the apply thread finishes its work and ends, and so does the batch reader.
+    void stop_apply();
 
     // --- any thread ----------------------------------------------------------------------------
     void post(LaneMail::LaneTask task) { inbox_.push(std::move(task)); }
@@ -102,6 +104,7 @@ private:
     };
     using Letter = std::variant<Appended, Arrived, LaneMail::LaneTask>;
 
+    [[nodiscard]] BatchReader::Calls batch_calls();
     void receive(std::vector<Letter>& letters);
     void on_applied(std::vector<replica::Applied>& all);
     [[nodiscard]] replica::ReplicaOptions replica_options(GroupId set) const;
@@ -114,6 +117,7 @@ private:
     io::Loop& loop_;
     io::Mailbox<Letter> inbox_;
     io::Mailbox<replica::Applied> applied_;
+    BatchReader batches_;
     SetOutputs outputs_;
     SetTables tables_;
     replica::ApplyThread& apply_ = tables_.apply_thread();

@@ -170,7 +170,7 @@ void Node::Runtime::stop() {
     }
     data.stop_writing();
     for (const auto& lane : lanes.hosts()) {
-        lane->apply_thread().stop();
+        lane->stop_apply();
     }
     data.close();
 }

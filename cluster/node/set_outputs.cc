@@ -16,11 +16,11 @@ void SetOutputs::on_applied(replica::Applied& applied) {
 }
 
 template <typename Message>
-void SetOutputs::answer(const replica::Route& to, const Message& message) {
+void SetOutputs::answer(const replica::Route& to, Message message) {
     if (to.address.node == self_) {
-        loops_.tell(to.address.loop, message);
+        loops_.tell(to.address.loop, std::move(message));
     } else {
-        outgoing_.push(to.address.node, message);
+        outgoing_.push(to.address.node, std::move(message));
     }
 }
 

@@ -1,9 +1,10 @@
 // Where the outputs of one apply thread go: to the gateway loops of this node and of others, and
-// what was applied to the thread's lane. Apply thread.
+// what was applied to the thread's lane. Apply thread; on_records() also the batch reader's.
 #pragma once
 
 #include <memory>
 
+#include "cluster/node/batch_reader.h"
 #include "cluster/node/gateway_loops.h"
 #include "cluster/node/outgoing_frames.h"
 #include "core/replica/set_state.h"
@@ -14,8 +15,8 @@ class SetOutputs final : public replica::SetSink {
 public:
     // All must outlive it.
     SetOutputs(NodeId self, GatewayLoops& loops, OutgoingFrames& outgoing,
-               io::Mailbox<replica::Applied>& applied)
-        : self_(self), loops_(loops), outgoing_(outgoing), applied_(applied) {}
+               io::Mailbox<replica::Applied>& applied, BatchReader& batches)
+        : self_(self), loops_(loops), outgoing_(outgoing), applied_(applied), batches_(batches) {}
 
     void on_applied(replica::Applied& applied) override;
     void on_opened(GroupId group, const replica::Route& to, StreamId stream, Index index) override;
@@ -27,6 +28,10 @@ public:
                           std::shared_ptr<const StreamOutputs> outputs) override;
     void on_records(GroupId group, const replica::Route& to, std::uint64_t question,
                     RecordsFound found) override;
+    [[nodiscard]] bool reads_batches() const override { return true; }
+    void on_read_plan(GroupId set, replica::ReadRecords& asked, state::ReadPlan& plan) override {
+        batches_.add(set, std::move(asked), std::move(plan));
+    }
     [[nodiscard]] bool unlogged_waits(GroupId set) const override {
         return loops_.unlogged_waits(set);
     }
@@ -36,12 +41,13 @@ public:
 
 private:
     template <typename Message>
-    void answer(const replica::Route& to, const Message& message);
+    void answer(const replica::Route& to, Message message);
 
     NodeId self_;
     GatewayLoops& loops_;
     OutgoingFrames& outgoing_;
     io::Mailbox<replica::Applied>& applied_;
+    BatchReader& batches_;
 };
 
 }  // namespace causeway::node

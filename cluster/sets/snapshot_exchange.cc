@@ -35,9 +35,13 @@ void SnapshotExchange::tick(MonoMs now) {
         if (offer_.state != Offer::State::kNone) {
             close_offer();
         }
+        catch_ups_.clear();
         return;
     }
     settle_offer(now);
+    if (!catch_ups_.empty()) {
+        catch_ups_.look(replica_.raft().status().peers, replica_.applied(), now);
+    }
     for (auto at = senders_.begin(); at != senders_.end();) {
         replica::SnapshotSender& sender = at->second;
         sender.tick();
@@ -49,6 +53,7 @@ void SnapshotExchange::tick(MonoMs now) {
         const bool delivered = sender.state() == replica::TransferState::kDelivered;
         if (delivered) {
             network_.send(at->first, wire::RaftFrame{replica_.group(), sender.install()});
+            catch_ups_.begin(at->first, offer_.applied, now);
         }
         replica_.report_snapshot(at->first, delivered);
         at = senders_.erase(at);
@@ -104,11 +109,11 @@ void SnapshotExchange::on_opened(Index applied) {
 Index SnapshotExchange::compaction_limit() const {
     switch (offer_.state) {
         case Offer::State::kNone:
-            return replica_.applied();
+            return catch_ups_.bound(replica_.applied());
         case Offer::State::kOpening:
             return Index{};
         default:
-            return offer_.applied;
+            return catch_ups_.bound(offer_.applied);
     }
 }
 

@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 
+#include "cluster/sets/catch_ups.h"
 #include "cluster/sets/ports.h"
 #include "core/replica/replica.h"
 #include "core/replica/snapshot_receiver.h"
@@ -77,6 +78,7 @@ private:
     std::uint32_t opening_ = 0;  // readers asked for and not yet answered; the last one counts
     std::map<NodeId, replica::SnapshotSender> senders_;
     std::uint32_t transfers_ = 0;
+    CatchUps catch_ups_;
 
     replica::SnapshotReceiver receiver_{replica::SnapshotReceiverOptions{}};
     NodeId receiving_from_;

@@ -1,2 +1,2 @@
-causeway_test(cluster_node_test THREADS SOURCES node_test.cc DEPS cluster_node)
+causeway_test(cluster_node_test THREADS SOURCES node_test.cc batch_reader_test.cc DEPS cluster_node)
 causeway_test(cluster_pressure_test THREADS SOURCES pressure_test.cc DEPS cluster_node core_io certs)

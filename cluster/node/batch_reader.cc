@@ -1,0 +1,84 @@
+#include "cluster/node/batch_reader.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "core/io/thread_name.h"
+
+namespace causeway::node {
+
+void BatchReader::add(GroupId set, replica::ReadRecords asked, state::ReadPlan plan) {
+    const std::lock_guard lock(mutex_);
+    if (stopping_ || waiting_rows_ + plan.rows.size() > kWaitingRowsMax) {
+        return;
+    }
+    waiting_rows_ += plan.rows.size();
+    waiting_.push_back(
+        {set, std::move(asked), std::move(plan), std::chrono::steady_clock::now() + patience_});
+    if (!thread_.joinable()) {
+        thread_ = std::thread([this] {
+            io::name_thread("batch-reader");
+            while (auto fetch = take()) {
+                complete(*fetch);
+            }
+        });
+    }
+    wake_.notify_one();
+}
+
+void BatchReader::stop() {
+    {
+        const std::lock_guard lock(mutex_);
+        stopping_ = true;
+    }
+    wake_.notify_one();
+    if (thread_.joinable()) {
+        thread_.join();
+    }
+}
+
+std::optional<BatchReader::Fetch> BatchReader::take() {
+    constexpr auto kLookForRoom = std::chrono::milliseconds(5);
+    std::unique_lock lock(mutex_);
+    while (!stopping_) {
+        const auto now = std::chrono::steady_clock::now();
+        const auto next = std::ranges::find_if(waiting_, [this, now](const Fetch& one) {
+            return one.until <= now || calls_.has_room(one.asked.route.address.node);
+        });
+        if (waiting_.empty()) {
+            wake_.wait(lock);
+        } else if (next == waiting_.end()) {
+            wake_.wait_for(lock, kLookForRoom);
+        } else {
+            Fetch fetch = std::move(*next);
+            waiting_.erase(next);
+            waiting_rows_ -= fetch.plan.rows.size();
+            if (now < fetch.until) {
+                return fetch;
+            }
+        }
+    }
+    return std::nullopt;
+}
+
+void BatchReader::complete(Fetch& fetch) const {
+    std::vector<state::ReadPlan::Row>& rows = fetch.plan.rows;
+    RecordsFound& found = fetch.plan.found;
+    std::vector<std::string> keys;
+    for (auto row = rows.begin(); row != rows.end(); keys.clear()) {
+        const std::size_t record = row->record;
+        for (; row != rows.end() && row->record == record; ++row) {
+            keys.push_back(std::move(row->key));
+        }
+        if (!calls_.read_rows(fetch.set, keys, found.records[record].value)) {
+            calls_.plan_again(fetch.set, std::move(fetch.asked));
+            return;
+        }
+    }
+    // A loop asks again if it has heard of a changed record behind this index. No such change
+    // outdates batches, and during an import of devices no fetch would ever be answered.
+    found.index = Index(UINT64_MAX);
+    calls_.answer(fetch.set, fetch.asked, std::move(found));
+}
+
+}  // namespace causeway::node
