@@ -56,3 +56,8 @@ def resident_bytes(pid: int, field: str = "VmRSS") -> int:
         if line.startswith(field + ":"):
             return int(line.split()[1]) * 1024
     raise Failed(f"process {pid} has ended")
+
+
+def io_bytes(pid: int, field: str) -> int:
+    """A counter of /proc/PID/io, such as rchar or write_bytes."""
+    return int(dict(line.split(": ") for line in Path(f"/proc/{pid}/io").read_text().splitlines())[field])
