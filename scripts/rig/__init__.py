@@ -3,6 +3,7 @@
 process  runs commands, waits for conditions, and reads what a process has used
 hub      one hub, its certificates and its HTTP API
 cluster  several nodes, which may outlive the script that started them
+kafka    Apache Kafka's tools and brokers, and a hub's listener for its clients
 load     the load generator, `causeway bench`
 report   the order of turns, statistics and tables; it does no I/O
 """

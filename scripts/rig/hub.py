@@ -175,7 +175,8 @@ class Hub(Api):
         bound = json.loads((self.data / "ports.json").read_text())
 
         def first_port(kind: str) -> Any:
-            return next((one["port"] for one in bound["listeners"] if one["type"] == kind), None)
+            return next((one["port"] for one in bound["listeners"]
+                         if one["type"] == kind and "protocol" not in one), None)
         self.tcp, self.tls, self.ws, self.wss = map(first_port, ("tcp", "tls", "ws", "wss"))
         self.api = f"{'http' if self.context is None else 'https'}://127.0.0.1:{bound['api']}"
         wait_until("health", lambda: self.get("/healthz")[0] in (200, 503), 30)

@@ -1,7 +1,7 @@
-"""Types every line of docs/tutorial.md into one bash, and looks for what the page says that they print.
+"""Types every line of a page of docs into one bash, and looks for what the page says that they print.
 
 Like a reader, it pastes the passwords, waits for "ready", and does not type on while a killed hub is still ending.
-Usage: tutorial_test.py PATH_OF_CAUSEWAY
+Usage: tutorial_test.py PATH_OF_CAUSEWAY [PAGE, by default tutorial.md]
 """
 import contextlib
 import os
@@ -94,7 +94,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="causeway-tutorial-") as folder:
         terminal = Terminal(pathlib.Path(folder), pathlib.Path(sys.argv[1]).resolve())
         try:
-            follow(terminal, (ROOT / "docs/tutorial.md").read_text())
+            follow(terminal, (ROOT / "docs" / (sys.argv[2:] or ["tutorial.md"])[0]).read_text())
         except AssertionError:
             for log in terminal.folder.glob("*.log"):
                 print(f"--- {log.name}\n{log.read_text()[-2000:]}")

@@ -162,6 +162,39 @@ def test_users_wait_for_level_6():
         wait_until("the login", lambda: login() == 0)
 
 
+def test_streams_wait_for_level_8():
+    def put(path, body):
+        def answer():
+            got = hub.nodes[0].send("PUT", path, body)
+            return (got[0] != 503 or got[1].get("code") == "upgrading") and got
+        return wait_until("an answer", answer, 60)
+
+    def tries():
+        rule = {"id": "new", "sql": "SELECT topic FROM 'new/#'", "actions": [{"stream": {"name": "made"}}]}
+        return [put("/v1/streams/asked", {"captures": ["new/#"]}),
+                *(put("/v1/rules", {"files": [{"name": "new.json", "text": json.dumps(one)}]})
+                  for one in ({"stream": "declared"}, rule))]
+
+    def counts():
+        return [hub.nodes[0].get(f"/v1/streams/{name}")[1].get("counts", {}).get("appended")
+                for name in ("asked", "made")]
+    with copy_of(ARCHIVE, PROGRAM) as (hub, _):
+        hub.start()
+        for status, answer in tries():
+            assert status >= 400 and "the upgrade" in answer["error"], answer
+        for token in ({"role": "app", "read_streams": ["a"]}, {"role": "operator", "areas": ["streams"]}):
+            assert hub.nodes[0].post("/v1/tokens", token)[0] == 409
+        finish(hub)
+        answers = tries()
+        assert [status for status, _ in answers] == [201, 200, 200], answers
+        wait_until("the rule on every node", lambda: {
+            node["active"] for node in hub.ask("GET", "rules")["nodes"]} == {answers[-1][1]["active"]}, 60)
+        with hub.connect() as device:
+            for number in range(16):
+                device.publish(f"new/{number}", b"")
+        wait_until("the records", lambda: counts() == [16, 16], 60)
+
+
 def test_after_the_upgrade():
     with copy_of(ARCHIVE, PROGRAM) as (hub, expected):
         hub.start()
@@ -191,6 +224,8 @@ if __name__ == "__main__":
         tests.append(test_earlier_handles_of_sqs_wait_for_level_6)
         tests.append(test_a_products_bytes_in_flight_wait_for_level_6)
         tests.append(test_users_wait_for_level_6)
+    if STORED_LEVEL == 7 and ARCHIVE.name == "three-nodes.tar.xz":
+        tests.append(test_streams_wait_for_level_8)
     if STORED_LEVEL != current_level():
         tests.append(test_after_the_upgrade)
         if ARCHIVE.name not in ("one-node.tar.xz", BACKUP):  # the other two cover a node alone and a flushed store
