@@ -14,6 +14,7 @@ import types
 import chromium
 import console_form_walks
 import console_rule_walks
+import console_stream_walks
 import node_clients
 from client import Client
 from console_form_walks import DEVICE_PORT
@@ -585,8 +586,8 @@ def main():
     options = parser.parse_args()
     folder = node_clients.install_or_skip(options.folder, chromium.install, "the browser")
     *first, fatal = [test for name, test in globals().items() if name.startswith("test_")]  # the last kills a node
-    tests = [test for test in (*first, *console_rule_walks.TESTS, *console_form_walks.TESTS, fatal)
-             if any(part in test.__name__ for part in options.tests or [""])]
+    walks = (*first, *console_stream_walks.TESTS, *console_rule_walks.TESTS, *console_form_walks.TESTS, fatal)
+    tests = [test for test in walks if any(part in test.__name__ for part in options.tests or [""])]
     assert tests, "no test has such a name"
     for may_repeat in True, True, False:
         with chromium.Browser(folder, options.limit, options.screenshots) as page:

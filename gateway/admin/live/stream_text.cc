@@ -23,7 +23,7 @@ constexpr std::size_t kWatchedBytesMax = std::size_t{1} << 20;
 constexpr std::size_t kPayloadBytesMax = std::size_t{64} << 10;
 
 bool can_be_watched(const std::string& target) {
-    return target.starts_with("/v1/") && !target.starts_with("/v1/stream") &&
+    return target.starts_with("/v1/") && target.substr(0, target.find('?')) != "/v1/stream" &&
            !target.starts_with("/v1/session") && !target.starts_with("/v1/backups");
 }
 

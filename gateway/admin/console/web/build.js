@@ -5,6 +5,14 @@ import { readFileSync, writeFileSync } from "node:fs";
 const outdir = process.argv[2];
 const banner = "/* Built from gateway/admin/console/web. licenses.txt credits the libraries in it. */";
 
+// uPlot hangs its kinds of chart and its utilities on its constructor, where no bundler can see that they are unused.
+const UNUSED = /^\t*(\(paths\.(stepped|bars|spline)|uPlot\.(join|tzDate)) += .*$/gm;
+const onlyLineCharts = {
+  name: "only-line-charts",
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /uPlot\.esm\.js$/ }, ({ path }) => ({ contents: readFileSync(path, "utf8").replace(UNUSED, "") })),
+};
+
 const { metafile } = await build({
   entryPoints: [
     { in: "src/main.tsx", out: "app" },
@@ -14,6 +22,7 @@ const { metafile } = await build({
     { in: "src/icon.svg", out: "icon" },
   ],
   loader: { ".html": "copy", ".svg": "copy" },
+  plugins: [onlyLineCharts],
   banner: { js: banner, css: banner },
   target: ["chrome111", "firefox115", "safari16.4"],
   format: "esm",

@@ -11,6 +11,7 @@ import { Overview } from "../views/overview/overview";
 import { Queues } from "../views/queues/queues";
 import { Rules } from "../views/rules/rules";
 import { Sinks } from "../views/sinks/sinks";
+import { Streams } from "../views/streams/streams";
 import { Topics } from "../views/topics";
 import { Trace } from "../views/trace/trace";
 
@@ -37,6 +38,12 @@ const GROUPS: Record<string, Entry[]> = {
   Messages: [
     { label: "Topics", roots: ["retained", "subscribers"], Component: Topics },
     { label: "Queues", roots: ["queues", "app-topics"], Component: Queues, offered: () => true },
+    {
+      label: "Streams",
+      roots: ["streams", "groups", "backfills"],
+      Component: Streams,
+      offered: () => may("read") || may("streams"),
+    },
     { label: "Rules", roots: ["rules"], Component: Rules },
     { label: "Sinks", roots: ["sinks"], Component: Sinks },
     { label: "Trace", roots: ["trace"], Component: Trace },

@@ -48,15 +48,15 @@ export function useWatch<T>(path: string | false): Answer<T & Page> {
 
 /**
  * The answer to a GET that is large, or should hold still while it is read. It is asked again after each change, and
- * a few times while it is incomplete.
+ * a few times while it is incomplete. `wishes` that may be too long for a URL are POSTed.
  */
-export function useRead<T>(path: string | false): Answer<T & Page> {
+export function useRead<T>(path: string | false, wishes?: object): Answer<T & Page> {
   const [answer, setAnswer] = useState<Answer<T & Page> & { path?: string }>({});
   useLayoutEffect(() => {
     if (!path) return;
     let wanted = true;
     const read = async (pauseMs: number) => {
-      const { data, error }: Answer<T & Page> = await request<T & Page>("GET", path).then(
+      const { data, error }: Answer<T & Page> = await request<T & Page>(wishes ? "POST" : "GET", path, wishes).then(
         (body) => ({ data: body }),
         (refusal: Refusal) => ({ error: refusal }),
       );
@@ -69,6 +69,6 @@ export function useRead<T>(path: string | false): Answer<T & Page> {
     return () => {
       wanted = false;
     };
-  }, [path, useStore(generation)]);
+  }, [path, JSON.stringify(wishes), useStore(generation)]);
   return answer.path === path ? answer : {};
 }

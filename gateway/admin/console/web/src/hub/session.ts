@@ -3,7 +3,17 @@ import { Store } from "../store";
 import { Refusal, messageOf, request } from "./request";
 
 export type Right =
-  "read" | "rules" | "products" | "devices" | "bans" | "queues" | "publish" | "subscribe" | "payloads" | "tokens";
+  | "read"
+  | "rules"
+  | "products"
+  | "devices"
+  | "bans"
+  | "queues"
+  | "streams"
+  | "publish"
+  | "subscribe"
+  | "payloads"
+  | "tokens";
 
 export interface Session {
   who: string;

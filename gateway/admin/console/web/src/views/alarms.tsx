@@ -29,6 +29,8 @@ function placeOf({ kind, subject, node }: Alarm): string {
   const places: Record<string, string> = {
     refusals: "#/refusals",
     sink_failing: "#/sinks",
+    group_lag: "#/groups",
+    streams_full: "#/streams",
     rule_suspended: "#/rules",
     node_away: "#/overview",
   };

@@ -28,6 +28,7 @@ const BALANCES = {
   inboxes: ["made", "acknowledged", "pending", "expired", "evicted", "handed_over", "session_ended"],
   queues: ["made", "acknowledged", "pending", "expired", "evicted", "dead_lettered"],
   sinks: ["made", "delivered", "pending", "evicted", "dead_lettered"],
+  streams: ["made", "retained", "pending", "expired", "compacted", "deleted", "dropped"],
 };
 
 const LABELS: Record<string, string> = { qos0_passed: "Passed at QoS 0", made: "Enqueued" };
@@ -87,18 +88,20 @@ function Balance({ balance, nodes }: Summary) {
       }
     >
       <div class="columns quarters">
-        {Object.entries(BALANCES).map(([part, keys]) => (
-          <div>
-            <h3>{words(part)}</h3>
-            <Facts
-              look="sums"
-              of={{
-                ...Object.fromEntries(keys.map((key) => [label(key), balance[part]?.[key]])),
-                Unaccounted: balance[part]?.unaccounted || null,
-              }}
-            />
-          </div>
-        ))}
+        {Object.entries(BALANCES)
+          .filter(([part]) => part !== "streams" || balance[part]?.made)
+          .map(([part, keys]) => (
+            <div>
+              <h3>{words(part)}</h3>
+              <Facts
+                look="sums"
+                of={{
+                  ...Object.fromEntries(keys.map((key) => [label(key), balance[part]?.[key]])),
+                  Unaccounted: balance[part]?.unaccounted || null,
+                }}
+              />
+            </div>
+          ))}
       </div>
     </Card>
   );

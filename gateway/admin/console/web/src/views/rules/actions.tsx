@@ -1,4 +1,5 @@
 // The actions of a rule as fields (docs/formats/rule-file.md, "Actions").
+import { words } from "../../text/format";
 import { type Path, withValue } from "../../text/json";
 import { Action, Bound, Input, Repeat, useDocument } from "../../ui";
 import { addSink } from "../sinks/form";
@@ -6,6 +7,7 @@ import type { Entry } from "./entries";
 
 const KINDS: [string, string][] = [
   ["queue", "Put into a queue"],
+  ["stream", "Append to a stream"],
   ["republish", "Publish to a topic"],
   ["http", "Send to an HTTP sink"],
   ["file", "Write to a file sink"],
@@ -13,10 +15,10 @@ const KINDS: [string, string][] = [
 ];
 
 function Target({ at, kind, sinks }: { at: Path; kind: string; sinks: Entry[] }) {
-  if (kind === "queue")
+  if (kind === "queue" || kind === "stream")
     return (
       <>
-        <Bound at={[...at, "name"]} label="Queue" required />
+        <Bound at={[...at, "name"]} label={words(kind)} required />
         <Bound at={[...at, "key"]} label="Key" example="${device}" />
       </>
     );

@@ -105,7 +105,7 @@ export function Status({ sets }: { sets: RuleSets }) {
             <Table
               rows={rules}
               id={(rule) => rule.id}
-              empty="There is no rule yet. A rule routes messages to queues, topics and sinks. Operators make one with New rule."
+              empty="There is no rule yet. A rule routes messages to queues, streams, topics and sinks. Operators make one with New rule."
               columns={[
                 ["Rule", describe, "wide"],
                 may("rules") && [

@@ -5,13 +5,14 @@ import { bytes, duration, words } from "../../text/format";
 import { Badge, Card, Facts, Loaded, Name, Notice, Text, Time, View } from "../../ui";
 import { clientLink } from "../clients/model";
 import { queueLink } from "../queues/model";
+import { streamLink } from "../streams/model";
 
 export const STATE_TONES = { done: "good", waiting: "warn", failed: "bad", unknown: "plain" } as const;
 const OUTCOME_TONES = { ok: "good", skipped: "plain", failed: "bad" } as const;
 
 interface Step {
   outcome: keyof typeof OUTCOME_TONES;
-  branch: "" | "subscriber" | "queue" | "sink";
+  branch: "" | "subscriber" | "queue" | "stream" | "sink";
   subject: string;
   text: string;
   nodes: { node: string }[];
@@ -56,6 +57,7 @@ function headingOf({ branch, subject }: Step) {
   const links = {
     subscriber: clientLink(subject),
     queue: queueLink(subject),
+    stream: streamLink(subject),
     sink: <Name of={subject} to="#/sinks" />,
   };
   return (

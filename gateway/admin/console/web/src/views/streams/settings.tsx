@@ -1,0 +1,107 @@
+import { change } from "../../hub/request";
+import { may } from "../../hub/session";
+import { go } from "../../route";
+import { bytes, duration } from "../../text/format";
+import { type Field, type Question, type Values, Action, Card, Facts } from "../../ui";
+import { type Settings, type Stream, linkOf, pathOf } from "./model";
+
+const NO_LIMIT = "no limit";
+
+const FIELDS: (Field & { name: keyof Settings })[] = [
+  { name: "partitions", label: "Partitions", type: "number" },
+  { name: "retention_ms", label: "Retention", type: "number", example: NO_LIMIT },
+  { name: "retention_bytes", label: "Size of a partition", type: "number", example: NO_LIMIT },
+  { name: "max_batch_bytes", label: "Largest batch", type: "number" },
+  { name: "delete", label: "Delete by age and size", type: "checkbox" },
+  { name: "compact", label: "Compact by key", type: "checkbox" },
+  { name: "compaction_lag_ms", label: "Compact after", type: "number" },
+  { name: "tombstone_retention_ms", label: "Keep tombstones", type: "number" },
+  { name: "captures", label: "Captures", type: "lines", hint: "One topic filter a line." },
+  { name: "publish_topic", label: "Publish to topic" },
+  { name: "publish_qos", label: "QoS", type: "number" },
+];
+
+const isTime = (name: string) => name.endsWith("_ms");
+const isSize = (name: string) => name.endsWith("_bytes");
+
+function typed(name: string, value?: Settings[keyof Settings]): string {
+  if (typeof value === "number" && isTime(name)) return String(Math.ceil(value / 1000));
+  return [value || value === 0 ? value : ""].flat().join("\n");
+}
+
+function parsed({ name, type, example }: Field, text = "") {
+  if (type === "checkbox") return !!text;
+  if (type === "lines") return text.split(/\r?\n/).filter(Boolean);
+  if (type !== "number") return text;
+  if (!text) return example ? null : undefined;
+  return Number(text) * (isTime(name) ? 1000 : 1);
+}
+
+function fieldsOf(settings: Partial<Settings>): Field[] {
+  return FIELDS.map(({ name, label, ...field }) => ({
+    ...field,
+    name,
+    label: label + (isTime(name) ? " in seconds" : isSize(name) ? " in bytes" : ""),
+    value: typed(name, settings[name]),
+  }));
+}
+
+/** Only what was edited, so that the milliseconds which a client of Kafka has set are not rounded. */
+const edited = (fields: Field[], values: Values) =>
+  Object.fromEntries(
+    fields
+      .filter(({ name, value }) => (values[name] ?? "") !== value)
+      .map((field) => [field.name, parsed(field, values[field.name])]),
+  );
+
+export function createStream(): Question {
+  const fields = fieldsOf({ partitions: 4, retention_ms: 7 * 86_400_000, delete: true });
+  return {
+    title: "New stream",
+    wide: true,
+    submit: "Create",
+    fields: [{ name: "name", label: "Name", required: true }, ...fields],
+    async run({ name = "", ...values }) {
+      await change("PUT", pathOf(name), { ...edited(fields, values), revision: 0 });
+      go(linkOf(name));
+      return `${name} is created.`;
+    },
+  };
+}
+
+function edit(stream: Stream): Question {
+  const fields = fieldsOf(stream);
+  return {
+    title: `Settings of ${stream.name}`,
+    wide: true,
+    submit: "Save",
+    fields,
+    run: (values) =>
+      change("PATCH", pathOf(stream.name), { ...edited(fields, values), revision: stream.revision }).then(
+        () => "The settings are saved.",
+      ),
+  };
+}
+
+function told(name: string, value: Settings[keyof Settings]) {
+  if (typeof value === "boolean") return value ? "yes" : "no";
+  if (typeof value !== "number") return [value ?? NO_LIMIT].flat().join(", ");
+  return isTime(name) ? duration(value / 1000) : isSize(name) ? bytes(value) : value;
+}
+
+export function StreamSettings({ stream }: { stream: Stream }) {
+  return (
+    <Card
+      title="Settings"
+      actions={
+        stream.declared ? (
+          <small>A rule file declares them.</small>
+        ) : (
+          may("streams") && <Action label="Edit" ask={() => edit(stream)} />
+        )
+      }
+    >
+      <Facts of={Object.fromEntries(FIELDS.map(({ name, label }) => [label, told(name, stream[name])]))} />
+    </Card>
+  );
+}
