@@ -1,8 +1,10 @@
 #include "cluster/sets/capturing_router.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/message/body.h"
+#include "core/streaming/command.h"
 
 namespace causeway::node {
 
@@ -10,21 +12,45 @@ bool CapturingRouter::use(const streaming::Captures& captures) {
     if (captures == captures_) {
         return false;
     }
-    streams_.reset();
     captures_ = captures;
-    if (captures_ && !captures_->empty()) {
-        streams_ = std::make_unique<TopicTrie<std::string_view>>();
-        for (const streaming::Capture& capture : *captures_) {
-            streams_->insert(capture.filter, capture.stream);
+    index();
+    return true;
+}
+
+void CapturingRouter::declare(const std::vector<std::string>& commands) {
+    declared_.clear();
+    for (const std::string& bytes : commands) {
+        ByteReader in(bytes);
+        CommandHeader header;
+        streaming::Command command;
+        CW_CHECK(decode_header(in, header) && decode(in, command));
+        const auto& stream = std::get<streaming::Declare>(command);
+        for (const std::string& filter : stream.settings.captures) {
+            declared_.push_back({filter, std::string(stream.name)});
         }
     }
-    return true;
+    index();
+}
+
+void CapturingRouter::index() {
+    streams_ = std::make_unique<TopicTrie<Taker>>();
+    if (captures_) {
+        for (const streaming::Capture& capture : *captures_) {
+            streams_->insert(capture.filter, {capture.stream, false});
+        }
+    }
+    for (const streaming::Capture& capture : declared_) {
+        streams_->insert(capture.filter, {capture.stream, true});
+    }
+    if (streams_->empty()) {
+        streams_.reset();
+    }
 }
 
 bool CapturingRouter::interested(std::string_view topic) const {
     bool captured = false;
     if (streams_) {
-        streams_->match(topic, [&captured](std::string_view) { captured = true; });
+        streams_->match(topic, [&captured](const Taker&) { captured = true; });
     }
     return captured || rules_.interested(topic);
 }
@@ -32,14 +58,17 @@ bool CapturingRouter::interested(std::string_view topic) const {
 std::uint64_t CapturingRouter::route(const Publish& publish, SetMs now, std::string& outputs) {
     matched_.clear();
     if (streams_) {
-        streams_->match(publish.topic, [this](std::string_view name) { matched_.push_back(name); });
+        streams_->match(publish.topic, [this](const Taker& one) { matched_.push_back(one); });
     }
     std::ranges::sort(matched_);
-    matched_.erase(std::unique(matched_.begin(), matched_.end()), matched_.end());
-    for (const std::string_view name : matched_) {
-        RouteOutput output;
-        output.kind = RouteKind::kCapture;
-        output.target = name;
+    RouteOutput output;
+    for (const Taker& taker : matched_) {
+        if (std::exchange(output.target, taker.stream) == taker.stream) {
+            continue;
+        }
+        // Unlike a capture, a rule's record waits for the definition of its stream.
+        output.kind = taker.only_declared ? RouteKind::kStream : RouteKind::kCapture;
+        output.body = taker.only_declared ? publish.body : std::string_view();
         append_route_output(output, outputs);
     }
     // Whoever calls for a topic that no stream captures has asked interested() already.

@@ -20,6 +20,9 @@ public:
 
     // Effect: the next publish is matched against these. True: they are others than before.
     bool use(const streaming::Captures& captures);
+    // Effect: and against those of Router::declarations(), which hold before the set has heard of
+    // their streams.
+    void declare(const std::vector<std::string>& commands);
     // Whom to ask about a publish. Without captures that is the rules, so nothing is added to the
     // cost of a message.
     [[nodiscard]] Router& in_charge() { return streams_ ? *this : rules_; }
@@ -31,10 +34,20 @@ public:
     }
 
 private:
+    struct Taker {
+        std::string_view stream{};
+        bool only_declared = false;
+
+        auto operator<=>(const Taker&) const = default;  // NOLINT(modernize-use-nullptr)
+    };
+
+    void index();
+
     Router& rules_;
     streaming::Captures captures_;
-    std::unique_ptr<TopicTrie<std::string_view>> streams_;  // views of captures_; null: none
-    std::vector<std::string_view> matched_;
+    std::vector<streaming::Capture> declared_;
+    std::unique_ptr<TopicTrie<Taker>> streams_;  // views of those two; null: they are empty
+    std::vector<Taker> matched_;
 };
 
 }  // namespace causeway::node

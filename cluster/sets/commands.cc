@@ -454,14 +454,15 @@ bool SetReplica::performs_alike(NodeId node) const {
 
 // Without waiting for a tick: a rule sees every will of what is proposed after it became active.
 void SetReplica::notice_new_rules() {
+    prepare_streams();
     const StateLimits& limits = proposed_limits_ ? *proposed_limits_ : applied_limits_;
     if (limits.wills_skip_rules && router().reads_messages()) {
         propose_limits();
     }
 }
 
-// Rules may change between any two messages, so this is asked after they have run, and before
-// their outputs go into the entry.
+// Rules may change between any two messages, so this is also asked after they have run, and
+// before their outputs go into the entry.
 void SetReplica::prepare_streams() {
     const std::uint64_t generation = view_.router.generation();
     if (generation == prepared_ || view_.level < kLevelOfStreaming) {
@@ -469,8 +470,10 @@ void SetReplica::prepare_streams() {
     }
     prepared_ = generation;
     if (view_.router.has_streams()) {
+        const std::vector<std::string> commands = view_.router.declarations();
+        capturing_.declare(commands);
         propose_limits();
-        for (const std::string& command : view_.router.declarations()) {
+        for (const std::string& command : commands) {
             propose(command);
         }
     }

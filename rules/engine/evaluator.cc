@@ -49,6 +49,9 @@ std::optional<RenderError> make_record(const Machine& machine, Output& made) {
     }
     using enum streaming::MqttProperty;
     const MessageView& message = machine.message();
+    if (made.key.empty() && message.topic.empty()) {
+        made.key = message.clientid;
+    }
     if (message.content_type && made.body == message.payload) {
         append_property(kContentType, *message.content_type, made.forwarded);
     }

@@ -113,6 +113,22 @@ TEST(StreamAction, KeepsPropertiesAndFailsBelowItsLevel) {
     EXPECT_FALSE(set.value()->novelty(kLevelOfStreaming));
 }
 
+TEST(StreamAction, TheKeyOfAnEventIsItsClient) {
+    router::LaneRouter lane("n1", 1);
+    lane.activate(compile(R"({"id": "r", "sql": "SELECT 1 AS n FROM '$events/client/connected'",
+                              "actions": [{"stream": {"name": "a"}}]})")
+                      .value());
+    Event event;
+    event.kind = EventKind::kClientConnected;
+    event.client_id = "c";
+    std::string outputs;
+    lane.route_event(event, 1, outputs);
+    ByteReader in(outputs);
+    RouteOutput output;
+    ASSERT_TRUE(next_route_output(in, output));
+    EXPECT_EQ(output.key, "c");
+}
+
 TEST(StreamAction, PropertiesCountAgainstTheBudget) {
     router::LaneRouter lane("n1", 1);
     lane.activate(compile(R"({"id": "r", "sql": "FOREACH payload.a FROM 't'",
@@ -261,6 +277,15 @@ TEST_F(StreamLeader, CapturesAsSoonAsAGatewayHearsOfTheStream) {
     answer_ = [this] { publish(); };
     run(node::kSecondMs);
     EXPECT_EQ(appended(), 2U);
+}
+
+TEST_F(StreamLeader, ADeclaredCaptureHoldsBeforeItsStreamIsThere) {
+    router_.activate(compile(R"({"stream": "s", "captures": ["t", "#"]})").value());
+    for (const std::uint64_t count : {1U, 2U}) {
+        publish();
+        run(node::kSecondMs);
+        EXPECT_EQ(appended(), count);
+    }
 }
 
 TEST_F(StreamLeader, ALowDiskRefusesOnlyWhatTakesSpace) {
