@@ -117,7 +117,7 @@ struct Config {
     bool keep_last_good = true;  // copies of the files it runs with, for a start with broken ones
     std::uint32_t listen_backlog = 4096;
     std::vector<ListenerConfig> listeners;
-    std::uint64_t kafka_idle_timeout_ms = 600'000;
+    std::uint32_t kafka_idle_timeout_s = 600;
     bool api_enabled = true;
     Endpoint api{"127.0.0.1", 8080};
     std::size_t api_connections_max = 16'384;

@@ -50,7 +50,7 @@ kafka::DriverOptions kafka_options(const Config& config, const KafkaLoops::Parts
     kafka::DriverOptions options;
     options.requests.packet_bytes_max = limits.packet_bytes_max;
     options.login_timeout_ms = MonoMs{limits.connect_timeout_s} * 1000;
-    options.idle_timeout_ms = config.kafka_idle_timeout_ms;
+    options.idle_timeout_ms = MonoMs{config.kafka_idle_timeout_s} * 1000;
     options.tokens = [&directory = parts.directory] { return directory.shared_tokens(); };
     options.audit = [&log = parts.log](const kafka::Administered& what) {
         log.append({what.who, what.host, "KAFKA " + what.api, 202, 0, {{"name", what.name}}},

@@ -475,7 +475,8 @@ std::string Hub::more_metrics() {
     return router::rule_metrics(router_.statistics()) +
            router::untaken_metric(router_.untaken_recalls()) + standing_metrics(standings()) +
            tracing_->metrics() + alarms_->metrics() + process_metrics(config_.node.data_dir) +
-           (sealing_ ? sealing_->metrics() : "") + (kafka_ ? kafka_->metrics() : "") + api_->stream_watch().metrics();
+           (sealing_ ? sealing_->metrics() : "") + (kafka_ ? kafka_->metrics() : "") +
+           api_->stream_watch().metrics();
 }
 
 std::vector<Standing> Hub::standings() const {
