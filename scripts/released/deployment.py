@@ -89,7 +89,8 @@ class Deployment:
             {"type": "tls", "bind": "127.0.0.1:0", "auth": ["x509", "psk", "http"], "verify": "optional",
              "certificate": f"{certs}/server.crt", "private_key": f"{certs}/server.key",
              "client_ca": f"{self.folder}/device-ca.crt"},
-            {"type": "tcp", "bind": "127.0.0.1:0", "auth": ["password"], "product": "users"}]
+            {"type": "tcp", "bind": "127.0.0.1:0", "auth": ["password"], "product": "users"},
+            {"protocol": "kafka", "type": "tcp", "bind": "127.0.0.1:0", "anonymous": True}]
         config["registration"] = {"bind": "127.0.0.1:0"}
         config["auth"] = {"jwks_file": f"{self.folder}/keys.jwks", "http_url": f"{self.service.url}/auth"}
         config["limits"] = {"loops": 2, "session_expiry_max_s": YEAR_S, "inbox_messages_max": 100_000}
