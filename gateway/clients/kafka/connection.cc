@@ -5,6 +5,10 @@
 namespace causeway::kafka {
 namespace {
 
+// Encrypting and sending a whole fetch at once would hold up the loop's devices for milliseconds.
+constexpr std::size_t kSentInTurnBytes = 256U << 10;
+static_assert(kSentInTurnBytes > io::kWritableMarkBytes, "or on_writable() would not come");
+
 std::string_view cause_of(broker::Ending ending) {
     switch (ending) {
         case broker::Ending::kLeft:
@@ -114,6 +118,7 @@ void Connection::on_bytes(std::string_view bytes) {
 // These two may come behind the turn's hooks, which send what the machine submits.
 void Connection::on_writable() {
     active_at_ = services_.loop.now_ms();
+    pass_on(kSentInTurnBytes);
     machine_.on_writable();
     services_.loop.again();
 }
@@ -135,12 +140,26 @@ void Connection::write(SharedBytes bytes) {
         channel_.step(transport::event::LoggedIn{});
     }
     active_at_ = services_.loop.now_ms();
-    channel_.begin_message(bytes.size());
-    channel_.stream().write(std::move(bytes));
+    held_bytes_ += bytes.size();
+    held_.push_back(std::move(bytes));
+    pass_on(kSentInTurnBytes);
+}
+
+void Connection::pass_on(std::size_t bytes_max) {
+    while (!held_.empty() && channel_.open() && channel_.stream().queued_bytes() < bytes_max) {
+        SharedBytes part = held_.front().slice(0, bytes_max);
+        held_bytes_ -= part.size();
+        held_.front() = held_.front().slice(part.size());
+        if (held_.front().empty()) {
+            held_.pop_front();
+        }
+        channel_.begin_message(part.size());
+        channel_.stream().write(std::move(part));
+    }
 }
 
 std::size_t Connection::unsent_bytes() const {
-    return channel_.open() ? channel_.stream().queued_bytes() : 0;
+    return channel_.open() ? channel_.stream().queued_bytes() + held_bytes_ : 0;
 }
 
 void Connection::set_reading(bool reading) {
@@ -214,6 +233,7 @@ void Connection::end(bool flush) {
     if (!channel_.open()) {
         return;
     }
+    pass_on(flush ? SIZE_MAX : 0);
     channel_.close(flush);
     channel_.step(transport::event::Over{});
     channel_.retire();

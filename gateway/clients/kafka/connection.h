@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -92,6 +93,8 @@ private:
     [[nodiscard]] bool may(broker::Right right, std::string_view name) const override;
     void on_administered(std::string_view api, std::string_view name) override;
 
+    // Effect: the stream gets what is held, until it has `bytes_max` to send.
+    void pass_on(std::size_t bytes_max);
     // Both end the connection if they return false.
     bool check_address();
     bool check_token();
@@ -110,6 +113,8 @@ private:
     MonoMs active_at_;
     std::uint64_t trust_changes_;
     bool shutting_down_ = false;
+    std::deque<SharedBytes> held_;  // of responses, for later turns
+    std::size_t held_bytes_ = 0;
     broker::Connection machine_;
 };
 
