@@ -25,8 +25,8 @@
 #include "core/message/output.h"
 #include "core/raft/types.h"
 #include "core/state/machine.h"
-#include "core/streaming/captures.h"
 #include "core/state/peers.h"
+#include "core/streaming/captures.h"
 
 namespace causeway::replica {
 

@@ -9,7 +9,7 @@ causeway_library(core_state
           queue/messages.cc queue/model.cc queue/parts.cc queue/reads.cc queue/recollections.cc queue/survey.cc
           queue/sending.cc queue/service.cc queue/topics.cc queue/transactions.cc queue/trash.cc steps.cc
           queue/steps.cc
-          partition/decisions.cc partition/definitions.cc partition/intake.cc partition/model.cc
+          partition/cursors.cc partition/decisions.cc partition/definitions.cc partition/intake.cc partition/model.cc
           partition/partitions.cc partition/producers.cc partition/reads.cc partition/service.cc
           partition/consumer_groups.cc partition/membership.cc
   HEADERS chunk_fields.h context.h drop_notices.h due.h events.h exchange.h fanout.h fences.h former_owners.h
@@ -22,7 +22,7 @@ causeway_library(core_state
           queue/messages.h queue/model.h queue/parts.h queue/reads.h queue/recollections.h queue/survey.h queue_survey.h
           queue/sending.h queue/service.h queue/topics.h queue/transactions.h queue/trash.h queue/fields.h
           steps.h queue/steps.h read_plan.h row_codec.h partition/fields.h
-          partition/decisions.h partition/definitions.h partition/intake.h partition/model.h
+          partition/cursors.h partition/decisions.h partition/definitions.h partition/intake.h partition/model.h
           partition/partitions.h partition/producers.h partition/reads.h partition/service.h
           partition/consumer_groups.h partition/group_fields.h partition/membership.h
   DEPS core_base core_keyed core_message core_streaming absl::btree absl::flat_hash_map absl::inlined_vector absl::function_ref)

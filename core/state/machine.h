@@ -50,6 +50,7 @@ struct Memory {
     Memory& operator+=(const Memory& other);
 };
 
+// Large because it is a plain record of what each part of the state counts.
 struct Statistics {
     std::uint64_t sessions = 0;
     std::uint64_t attached = 0;

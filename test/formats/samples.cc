@@ -571,6 +571,8 @@ std::vector<Sample> samples() {
     add_keyed_samples(all);
     add_one_broker_samples(all);
     add_run_samples(all);
+    add_stream_samples(all);
+    add_cursor_samples(all);
     add_user_samples(all);
     return all;
 }

@@ -57,6 +57,10 @@ void add_keyed_samples(std::vector<Sample>& all);
 void add_one_broker_samples(std::vector<Sample>& all);
 // And in run_samples.cc.
 void add_run_samples(std::vector<Sample>& all);
+// And in stream_samples.cc.
+void add_stream_samples(std::vector<Sample>& all);
+// And in cursor_samples.cc.
+void add_cursor_samples(std::vector<Sample>& all);
 // And in user_samples.cc.
 void add_user_samples(std::vector<Sample>& all);
 

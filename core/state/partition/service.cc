@@ -21,7 +21,8 @@ struct StreamService::Parts {
     Producers producers{context};
     Partitions partitions{context, definitions, producers, totals.records};
     Intake intake{context, peers, definitions, partitions, totals};
-    StreamDecisions decisions{context, peers, definitions, partitions, intake};
+    Cursors cursors{context, peers, definitions};
+    StreamDecisions decisions{context, peers, definitions, partitions, intake, cursors};
     ConsumerGroups groups{context,
                           [this](streaming::Id id) { return definitions.find(id) != nullptr; }};
 
@@ -144,13 +145,17 @@ SetMs StreamService::next_timer() const {
     return earlier(parts_->partitions.next_timer(), parts_->groups.next_timer());
 }
 
-ResultCode StreamService::perform(CommandKind kind, ByteReader& in, std::string& detail) {
+ResultCode StreamService::perform(CommandKind kind, ByteReader& in, Publisher& publisher,
+                                  std::string& detail) {
     Parts& p = *parts_;
     if (!p.context.since(kLevelOfStreaming)) {
         return ResultCode::kInvalid;
     }
     if (kind == CommandKind::kConsumerGroup) {
         return p.groups.perform(in, detail);
+    }
+    if (kind == CommandKind::kCursor) {
+        return p.cursors.perform(in, publisher, detail);
     }
     streaming::Command command;
     if (kind != CommandKind::kStreaming || !decode(in, command)) {
@@ -194,7 +199,11 @@ std::optional<ReadPlan> StreamService::read(std::string_view record_key) const {
     if (!p.context.since(kLevelOfStreaming)) {
         return std::nullopt;
     }
-    if (auto page = p.groups.read(record_key)) {
+    auto page = p.groups.read(record_key);
+    if (!page) {
+        page = p.cursors.read(record_key);
+    }
+    if (page) {
         ReadPlan plan;
         plan.found.records.emplace_back().value = std::move(*page);
         return plan;

@@ -17,6 +17,8 @@
 
 namespace causeway::state {
 
+class Publisher;
+
 class StreamService {
 public:
     StreamService(Context& context, Peers& peers);
@@ -32,7 +34,7 @@ public:
     [[nodiscard]] SetMs next_timer() const;
 
     // A command of level 8.
-    ResultCode perform(CommandKind kind, ByteReader& in, std::string& detail);
+    ResultCode perform(CommandKind kind, ByteReader& in, Publisher& publisher, std::string& detail);
     void take_from_peer(GroupId from, std::string_view notice);
 
     // For an output of kind kStream or kCapture. What has no room for it, in words; empty: it fits.

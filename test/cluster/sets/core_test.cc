@@ -126,6 +126,19 @@ TEST_F(CoreTest, ASetKeepsToTheOldestProgramOfItsReplicas) {
     EXPECT_EQ(limits().level, kLevel);
 }
 
+// Other sets would go on sending it records, which it cannot refuse.
+TEST_F(CoreTest, OnALowDiskTheStreamsOfASetCountAsFull) {
+    core->on_peer_up(NodeId(2), 2, 2);
+    lead_the_set();
+    ping(2, 0);
+    for (const bool low : {true, false}) {
+        lane->view().disk_low = low;
+        run(2 * kSecondMs);
+        EXPECT_EQ(state_->machine().limits().streams_bytes_max,
+                  low ? 1 : StateLimits{}.streams_bytes_max);
+    }
+}
+
 // Its data would drift apart: it does not know what the others do.
 TEST_F(CoreTest, WhoComesBackWithAnOlderProgramIsToldNothing) {
     voter_ = NodeId(2);
