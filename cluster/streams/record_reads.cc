@@ -34,7 +34,7 @@ std::vector<std::uint64_t> RecordReads::of(GroupId set) const {
     return numbers;
 }
 
-bool RecordReads::take(const wire::RecordsRead& answer) {
+bool RecordReads::take(wire::RecordsRead answer) {
     const auto asked = questions_.find(answer.question);
     if (asked == questions_.end() || asked->second.set != answer.set) {
         return false;  // answered before, or too late

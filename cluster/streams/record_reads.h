@@ -30,7 +30,7 @@ public:
     [[nodiscard]] std::vector<std::uint64_t> of(GroupId set) const;
 
     // Effect: hands the answer on. True: it is too old, ask again.
-    [[nodiscard]] bool take(const wire::RecordsRead& answer);
+    [[nodiscard]] bool take(wire::RecordsRead answer);
     void take(const wire::RecordsChanged& changed);
     // Effect: anything of the set may have changed.
     void take_all_changed(GroupId set);

@@ -271,8 +271,8 @@ void Streams::flush(Stream& stream) {
 
 void Streams::take(std::vector<ToLoop>& messages, MonoMs now) {
     give_up_silent(now);
-    for (const ToLoop& message : messages) {
-        std::visit([this](const auto& what) { take(what); }, message);
+    for (ToLoop& message : messages) {
+        std::visit([this](auto& what) { take(what); }, message);
     }
     tell_room();
 }
@@ -408,10 +408,11 @@ void Streams::ask_all(const Stream& stream) {
     }
 }
 
-void Streams::take(const wire::RecordsRead& answer) {
+void Streams::take(wire::RecordsRead& answer) {
     const Stream* stream = find(answer.set, answer.attachment);
-    if (stream != nullptr && stream->open && reads_.take(answer)) {
-        ask(*stream, answer.question);
+    const std::uint64_t question = answer.question;
+    if (stream != nullptr && stream->open && reads_.take(std::move(answer))) {
+        ask(*stream, question);
     }
 }
 

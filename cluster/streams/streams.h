@@ -172,7 +172,7 @@ private:
     void take(const wire::Welcome& welcome);
     void take(const wire::StreamRefused& refused);
     void take(const wire::StreamNews& news);
-    void take(const wire::RecordsRead& answer);
+    void take(wire::RecordsRead& answer);
     void take(const wire::RecordsChanged& changed) { reads_.take(changed); }
     void take_news(GroupId set, wire::Attachment attachment, Index upto,
                    const StreamOutputs* outputs);

@@ -53,8 +53,8 @@ public:
     // it: one record or none. Null: nobody answered within 3 s, or too many questions wait
     // (kRecordReadsMax): it is not known. A write that was answered before the question is seen,
     // unless the leader that answers has been deposed and does not know it yet (at most a few
-    // seconds).
-    using Take = absl::AnyInvocable<void(const RecordsFound* found)>;
+    // seconds). `take` may move from what it gets.
+    using Take = absl::AnyInvocable<void(RecordsFound* found)>;
     virtual void find(std::string_view key, Take take) = 0;
     // The same with `query`, of one set.
     virtual void read(GroupId set, const RecordQuery& query, Take take) = 0;

@@ -46,7 +46,8 @@ struct Machine::Parts {
                               sessions.sharing, sessions.fanout, keys, stream_service}),
           exchange(context, {peers, work, publisher, sessions.table, sessions.index,
                              sessions.inboxes, sessions.sharing, sessions.fanout,
-                             sessions.late_answers, queue_service, keys, replays, stream_service}) {}
+                             sessions.late_answers, queue_service, keys, replays, stream_service}) {
+    }
 
     Context context;
     Items items;

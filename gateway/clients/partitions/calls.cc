@@ -29,7 +29,7 @@ Fault fault_of_read(const RecordsFound* found) {
     return found->records.empty() ? Fault::kUpgrading : Fault::kNone;
 }
 
-streaming::View stream_view_in(const RecordsFound* found) {
+streaming::View stream_view_in(RecordsFound* found) {
     streaming::View view;
     view.fault = fault_of_read(found);
     if (view.fault != Fault::kNone) {
@@ -41,7 +41,7 @@ streaming::View stream_view_in(const RecordsFound* found) {
         view.fault = Fault::kUnavailable;
     }
     for (std::size_t i = 0; i < view.fetched.size(); ++i) {
-        view.fetched[i].batches = found->records[i + 1].value;
+        view.fetched[i].batches = std::move(found->records[i + 1].value);
     }
     return view;
 }
@@ -72,10 +72,9 @@ void Calls::call_encoded(GroupId set, std::string command, bool waits_for_room, 
 }
 
 void Calls::read(GroupId set, const streaming::Query& query, Seen seen) {
-    calls_.read_key(set, record_key_of(query),
-                    [told = std::move(seen)](const RecordsFound* found) mutable {
-                        told(stream_view_in(found));
-                    });
+    calls_.read_key(
+        set, record_key_of(query),
+        [told = std::move(seen)](RecordsFound* found) mutable { told(stream_view_in(found)); });
 }
 
 void Calls::read_encoded(GroupId set, std::string record_key, Bytes seen) {

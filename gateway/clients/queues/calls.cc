@@ -271,8 +271,7 @@ void Calls::read_next() {
         RecordQuery query;
         query.key = std::move(next.key);
         submitter_.records()->read(
-            next.set, query,
-            [this, take = std::move(next.take)](const RecordsFound* found) mutable {
+            next.set, query, [this, take = std::move(next.take)](RecordsFound* found) mutable {
                 --reading_;
                 read_next();
                 take(found);

@@ -95,7 +95,7 @@ protected:
         if (leaves_at_once && exchange->on_gone) {
             std::exchange(exchange->on_gone, nullptr)();
         }
-        const RecordsFound nothing{};
+        RecordsFound nothing{};
         for (auto& take : std::exchange(set.reads, {})) {
             take(&nothing);
         }
