@@ -66,9 +66,8 @@ std::uint64_t CapturingRouter::route(const Publish& publish, SetMs now, std::str
         if (std::exchange(output.target, taker.stream) == taker.stream) {
             continue;
         }
-        // Unlike a capture, a rule's record waits for the definition of its stream.
-        output.kind = taker.only_declared ? RouteKind::kStream : RouteKind::kCapture;
-        output.body = taker.only_declared ? publish.body : std::string_view();
+        output.kind = RouteKind::kCapture;
+        output.retain = taker.only_declared;  // the record then waits for the stream's definition
         append_route_output(output, outputs);
     }
     // Whoever calls for a topic that no stream captures has asked interested() already.

@@ -101,7 +101,8 @@ void add_message(const MqttRecord& message, BatchBuilder& batch) {
     if (!message.client_id.empty()) {
         headers.push_back({kClientHeader, message.client_id});
     }
-    for (ByteReader in(body.properties); !in.at_end();) {
+    constexpr std::size_t kHeadersOfMessageMax = 1U << 18;  // what read_records() takes
+    for (ByteReader in(body.properties); !in.at_end() && headers.size() < kHeadersOfMessageMax;) {
         const Header header = read_property_header(in, names);
         if (!in.failed()) {
             headers.push_back(header);

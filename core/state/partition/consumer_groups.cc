@@ -27,6 +27,8 @@ constexpr SetMs kGroupReviewMs = 3'600'000;
 constexpr SetMs kUnknownStreamMs = 86'400'000;
 constexpr std::size_t kGroupStepRows = 4'096;
 constexpr std::size_t kGroupPageBytes = 512U << 10;
+// A small command can have a large answer, and all that one entry sends must fit into a frame.
+constexpr std::size_t kAnsweredBytesMax = 16U << 20;
 
 constexpr char kAttendanceRow = 'a';
 constexpr char kMemberRow = 'm';
@@ -161,8 +163,12 @@ ResultCode ConsumerGroups::perform(ByteReader& in, std::string& detail) {
     if (!decode(in, command)) {
         return ResultCode::kInvalid;
     }
+    if (context_.pushed >= kAnsweredBytesMax) {
+        return ResultCode::kQuotaExceeded;
+    }
     const cg::Refusal refusal = cg::refusal_of(command);
     cg::encode(refusal == cg::Refusal::kNone ? perform(command) : cg::Answer{refusal}, detail);
+    context_.pushed += detail.size();
     return ResultCode::kOk;
 }
 

@@ -9,7 +9,7 @@ bool StreamDecisions::can_tell_others() const {
                                [this](GroupId set) { return peers_.has_room_for_control(set); });
 }
 
-streaming::Answer StreamDecisions::define(const streaming::Define& command) {
+streaming::Answer StreamDecisions::define(const streaming::Define& command, bool declared) {
     using streaming::Fault;
     const streaming::Settings& settings = command.settings;
     if (!context_.layout.owns(command.name) || !streaming::is_stream_name(command.name) ||
@@ -33,7 +33,7 @@ streaming::Answer StreamDecisions::define(const streaming::Define& command) {
     if (!definitions_.has_room(known == nullptr ? 1 : 0, settings.partitions - before)) {
         return {Fault::kTooMany};
     }
-    if (!can_tell_others()) {
+    if (!declared && !can_tell_others()) {
         return {Fault::kFull};
     }
     return {Fault::kNone, decide(command.name, settings)};
@@ -56,9 +56,8 @@ streaming::Answer StreamDecisions::erase(std::string_view name) {
 streaming::Answer StreamDecisions::declare(const streaming::Declare& command) {
     const streaming::Definition* known = definitions_.find(command.name);
     if (!context_.layout.owns(command.name)) {
-        const GroupId home = context_.layout.owner(command.name);
-        if (known == nullptr && peers_.has_room_for_control(home)) {
-            intake_.tell(home, command);
+        if (known == nullptr) {
+            intake_.tell(context_.layout.owner(command.name), command);
         }
         return {};
     }
@@ -68,7 +67,13 @@ streaming::Answer StreamDecisions::declare(const streaming::Declare& command) {
         wanted.settings.partitions =
             std::max(wanted.settings.partitions, known->settings.partitions);
     }
-    return define(wanted);
+    const streaming::Answer answer = define(wanted, true);
+    if (answer.fault != streaming::Fault::kTooMany) {
+        return answer;
+    }
+    // Its retention matters more than its partitions: the default one would delete records.
+    wanted.settings.partitions = known == nullptr ? 1 : known->settings.partitions;
+    return define(wanted, true);
 }
 
 void StreamDecisions::want(std::string_view name) {

@@ -21,7 +21,8 @@ public:
           intake_(intake),
           cursors_(cursors) {}
 
-    streaming::Answer define(const streaming::Define& command);
+    // Nobody asks again for what is `declared`, so a full way to another set does not refuse it.
+    streaming::Answer define(const streaming::Define& command, bool declared = false);
     streaming::Answer erase(std::string_view name);
     streaming::Answer declare(const streaming::Declare& command);
     // Effect: the stream is made with defaults, here or by its home. No limit refuses that, since

@@ -92,7 +92,9 @@ struct StreamService::Parts {
     void take(GroupId /*from*/, const streaming::Wanted& wanted) { decisions.want(wanted.name); }
     // It only makes the stream: the home's own leader may have declared newer settings.
     void take(GroupId /*from*/, const streaming::Declare& declared) {
-        decisions.define({declared.name, 0, declared.settings});
+        if (definitions.find(declared.name) == nullptr) {
+            decisions.declare(declared);
+        }
     }
     void take(GroupId /*from*/, const streaming::Forwarded& forwarded) {
         intake.seal();
@@ -102,9 +104,11 @@ struct StreamService::Parts {
         intake.set_full(from, crowded.full);
     }
 
-    // A leader may capture for a stream that an earlier entry deletes.
+    // A leader may capture for a stream that an earlier entry deletes. `retain` says that the
+    // stream is declared, so that its definition is still to come.
     [[nodiscard]] bool is_void(const RouteOutput& output) const {
-        return output.kind == RouteKind::kCapture && definitions.find(output.target) == nullptr;
+        return output.kind == RouteKind::kCapture && !output.retain &&
+               definitions.find(output.target) == nullptr;
     }
 };
 

@@ -91,6 +91,8 @@ void Groups::take(std::uint64_t id, Fault fault, std::string_view bytes) {
         finish(id, Fault::kUnknown, {});
         return;
     }
+    // No disk refuses these commands: their entry had too much to answer.
+    fault = fault == Fault::kDiskFull ? Fault::kUnavailable : fault;
     const bool may_retry = fault == Fault::kUnavailable ||
                            (fault == Fault::kUnknown && is_repeatable(request.command));
     if (may_retry && calls_.now() < request.answered_at + request.patience_ms) {

@@ -299,6 +299,17 @@ TEST_P(LargeGroups, AGroupHasALimitOfMembers) {
     EXPECT_TRUE(ask(join_of(last)).pending);
 }
 
+TEST_P(LargeGroups, TheAnswersOfOneEntryAreBounded) {
+    cg::Commit large;
+    for (std::uint32_t i = 0; i < 200; ++i) {
+        large.positions.push_back({{7, i}, 1, std::string(4'000, 'n')});
+    }
+    ask(large);
+    ask_many(30, [](const auto&) { return cg::Command{"g", cg::ReadOffsets{}}; });
+    EXPECT_EQ(rig.last_result(0).code, ResultCode::kQuotaExceeded);
+    EXPECT_EQ(ask(cg::ReadOffsets{}).positions.size(), 200);
+}
+
 TEST_P(LargeGroups, ASetHasALimitOfBytes) {
     const cg::Join join = join_of({}, {{"x", std::string(1'000'000, 'm')}});
     ask_many(66, [&](const std::string& name) { return cg::Command{name, join}; });

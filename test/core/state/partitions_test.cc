@@ -260,6 +260,15 @@ TEST_P(RecordStream, ADeclarationComesBeforeTheDefaults) {
     EXPECT_EQ(read(3, streaming::FindStream{name}).definitions.at(0).slots.size(), 12);
 }
 
+TEST_P(RecordStream, AFullWayDoesNotRefuseADeclaration) {
+    limit({.peer_messages_max = 1});
+    define();
+    EXPECT_EQ(call(1, streaming::Delete{name}).fault, Fault::kFull);
+    call(1, streaming::Declare{name, {.deletes = false}});
+    sets.pump();
+    EXPECT_FALSE(read(3, streaming::FindStream{name}).definitions.at(0).settings.deletes);
+}
+
 TEST_P(RecordStream, ARecordMayArriveBeforeTheDefinition) {
     define();
     deliver(1, 2);
@@ -348,6 +357,16 @@ TEST_P(LargeStream, AHubHasALimitOfPartitions) {
     EXPECT_EQ(call(1, streaming::Define{name, 0, {}}).fault, Fault::kTooMany);
     EXPECT_EQ(route(1, 0, "a"), ResultCode::kQuotaExceeded);
     balanced = false;
+}
+
+TEST(LargeRecord, AMessageWithAnyNumberOfPropertiesCanBeReadBack) {
+    std::string properties;
+    for (int i = 0; i < 300'000; ++i) {
+        properties.append("\x26\0\0\0\0", 5);
+    }
+    streaming::BatchBuilder batch;
+    streaming::add_message({{}, "t", "c", make_body(properties, "x"), 1}, batch);
+    EXPECT_TRUE(streaming::read_records(batch.finish(), [](const auto&) { return true; }));
 }
 
 TEST(ProducerRows, TheOneThatIsSilentLongestMakesWay) {
