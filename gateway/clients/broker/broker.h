@@ -25,6 +25,8 @@ struct Broker {
     partitions::Client& streams;
     Options options;
     Counters counters{};
+    // The hub had no room for another stream. Each refresh of metadata would try again.
+    MonoMs no_creation_until = 0;
     Room room{streams.calls, kLoopBytesMax};
     Turns turns{streams.calls};
 };

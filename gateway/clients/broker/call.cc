@@ -73,9 +73,10 @@ void Call::abandon(std::string_view why) {
     }
 }
 
-void Call::on_gone(absl::AnyInvocable<void()> cancel) {
+void Call::on_gone(absl::AnyInvocable<void()> cancel, bool polls) {
     if (!gone() && !finished_) {
         cancel_ = std::move(cancel);
+        polls_ = polls;
     }
 }
 

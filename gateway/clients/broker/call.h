@@ -59,9 +59,9 @@ public:
     // Effect: closes the connection in place of the response. For an unknown outcome (promise 8).
     void abandon(std::string_view why = "the outcome of a request is not known");
 
-    // Effect: `cancel` is called if the connection ends before the call does. Such a call is not
-    // waited for when the client sends no more.
-    void on_gone(absl::AnyInvocable<void()> cancel);
+    // Effect: `cancel` is called if the connection ends before the call does. A call that `polls`
+    // is not waited for when the client sends no more.
+    void on_gone(absl::AnyInvocable<void()> cancel, bool polls = true);
     // Effect: the next request may begin if it is of the same API.
     void let_next_begin();
     // Effect: tells the audit log that this call changes a stream or a group. Call it before the
@@ -85,6 +85,7 @@ private:
     absl::AnyInvocable<void()> cancel_;
     std::vector<SharedBytes> response_;
     std::string abandoned_;  // why
+    bool polls_ = false;
     bool finished_ = false;
     bool lets_next_begin_ = false;
 };

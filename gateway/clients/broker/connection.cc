@@ -186,7 +186,7 @@ void Connection::await_turn() {
 }
 
 void Connection::settle() {
-    const bool polls = !calls_.empty() && calls_.front()->cancel_ != nullptr;
+    const bool polls = !calls_.empty() && calls_.front()->polls_;
     if (left_ && (polls || (calls_.empty() && !frames_.whole() && !frames_.announced()))) {
         close(Ending::kLeft, "it has closed the connection");
         return;

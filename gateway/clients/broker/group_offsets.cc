@@ -148,13 +148,11 @@ void delete_found(const CallPtr& call, const kafka::OffsetDeleteRequest& request
         }
     }
     ask_group(call, {request.group, std::move(erase)},
-              [call, name = request.group, response = std::move(checked)](Error error,
-                                                                          const cg::Answer&) {
+              [call, response = std::move(checked)](Error error, const cg::Answer&) {
                   if (error != Error::kNone) {
                       call->answer(kafka::OffsetDeleteResponse{error});
                       return;
                   }
-                  call->note_administered(name);
                   call->answer(response);
               });
 }

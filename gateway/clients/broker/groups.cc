@@ -64,6 +64,11 @@ void ask_group(const CallPtr& call, cg::Command command, GroupDone done) {
         return;
     }
     partitions::Groups& groups = call->streams().groups;
+    const bool polls = std::holds_alternative<cg::Join>(command.what) ||
+                       std::holds_alternative<cg::Sync>(command.what);
+    if (std::holds_alternative<cg::Erase>(command.what)) {
+        call->note_administered(command.group);
+    }
     const std::uint64_t id = groups.call(
         std::move(command),
         [call, told = std::move(done)](Fault fault, const cg::Answer& answer) mutable {
@@ -74,7 +79,7 @@ void ask_group(const CallPtr& call, cg::Command command, GroupDone done) {
             }
         },
         kGroupPatienceMs);
-    call->on_gone([&groups, id] { groups.cancel(id); });
+    call->on_gone([&groups, id] { groups.cancel(id); }, polls);
 }
 
 void serve(const CallPtr& call, const kafka::FindCoordinatorRequest& request) {
@@ -237,13 +242,10 @@ void serve(const CallPtr& call, const kafka::DeleteGroupsRequest& request) {
                 call->abandon();
                 return;
             }
-            auto& group = response->groups[place];
-            group.error = group_error(fault, answer.refusal);
-            if (group.error == Error::kNone) {
-                call->note_administered(group.group);
-            }
+            response->groups[place].error = group_error(fault, answer.refusal);
             then();
         };
+        call->note_administered(name);
         call->streams().groups.call({name, cg::Erase{}}, std::move(done));
     };
     for_each_place(call, request.groups.size(), erase,

@@ -95,10 +95,20 @@ void create_if_missing(const InquiryPtr& inquiry, std::size_t place, Next next) 
         next();
         return;
     }
+    Broker& broker = inquiry->call->broker();
+    if (broker.streams.calls.now() < broker.no_creation_until) {
+        inquiry->found[place].fault = Fault::kTooMany;
+        next();
+        return;
+    }
     inquiry->call->note_administered(name);
     inquiry->call->streams().catalog.create(
         name, {},
-        [inquiry, place, then = std::move(next)](Fault fault, const auto& stream) mutable {
+        [&broker, inquiry, place, then = std::move(next)](Fault fault, const auto& stream) mutable {
+            constexpr MonoMs kPauseMs = 10'000;
+            if (fault == Fault::kTooMany) {
+                broker.no_creation_until = broker.streams.calls.now() + kPauseMs;
+            }
             inquiry->found[place] = {stream, false, fault};
             then();
         });

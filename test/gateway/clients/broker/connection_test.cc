@@ -1,4 +1,5 @@
 // Order, bounds and lost outcomes, which a test against the whole program cannot arrange.
+#include "core/kafka/group_fields.h"
 #include "test/gateway/clients/broker/rig.h"
 
 namespace causeway::broker {
@@ -175,6 +176,17 @@ TEST_F(KafkaBroker, ALongPollEndsWithItsClient) {
     EXPECT_EQ(client.ended, Ending::kLeft);
     EXPECT_EQ(calls.deadline(), 0U);
     EXPECT_EQ(broker.room.held_bytes(), 0U);
+}
+
+TEST_F(KafkaBroker, ACommandOfAGroupIsAuditedFirstAndOutlastsItsClient) {
+    kafka::OffsetDeleteRequest request;
+    request.group = "g";
+    client.send(request);
+    turn();
+    client.connection.on_left();
+    EXPECT_EQ(set.commands.size(), 1U);
+    EXPECT_EQ(client.audited, "OffsetDelete");
+    EXPECT_FALSE(client.ended);
 }
 
 TEST_F(KafkaBroker, OnlyASetWithoutALeaderFailsAFetch) {
