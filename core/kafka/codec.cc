@@ -104,7 +104,7 @@ void Writer::length(std::optional<std::size_t> size, std::size_t width) {
 }
 
 void Writer::field(const std::string& value) {
-    const std::string_view fitting = std::string_view(value).substr(0, kStringBytesMax);
+    const std::string_view fitting = std::string_view{value}.substr(0, kStringBytesMax);
     length(fitting.size(), 2);
     out_.append(fitting);
 }

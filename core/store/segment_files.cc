@@ -25,7 +25,7 @@ rocksdb::Status write_gathered(rocksdb::FSWritableFile& file,
             i + 1 == values.size() ||
             gathered.size() + values[i].size() + values[i + 1].size() > kGatheredBytesMax;
         const std::string_view bytes =
-            ends && gathered.empty() ? values[i] : std::string_view(gathered.append(values[i]));
+            ends && gathered.empty() ? values[i] : std::string_view{gathered.append(values[i])};
         if (ends) {
             status = file.Append(bytes, {}, nullptr);
             gathered.clear();

@@ -66,7 +66,7 @@ std::string publish_topic_of(std::string_view pattern, std::string_view stream,
             return record.key;
         }
         if (!names_header(name)) {
-            return name == "stream" ? stream : std::string_view(number);
+            return name == "stream" ? stream : std::string_view{number};
         }
         Filling last;
         for (const Header& header : record.headers) {

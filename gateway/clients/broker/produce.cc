@@ -143,7 +143,7 @@ private:
             calls.set_of(stream, index),
             streaming::Append{
                 {stream.id, index},
-                checked->mended.empty() ? batch.records : std::string_view(checked->mended)},
+                checked->mended.empty() ? batch.records : std::string_view{checked->mended}},
             [self = shared_from_this(), topic = topic_, &outcome, head = checked->head](
                 const streaming::Answer& answer) { self->take(topic, head, answer, outcome); });
     }
