@@ -279,11 +279,13 @@ def test_the_command_line():
     assert "retention 1h30m max batch bytes 1048588 captures x/#,y/+" in words("stream show cli")
     says("stream set cli --retention unlimited --no-capture --retention-bytes 99999999")
     says("stream set cli --retention soon", code=2, says="or unlimited")
+    says("stream set cli --retention 30", code=2, says="such as 7d")
     shown = json.loads(says("stream show cli --json"))
     assert (shown["retention_ms"], shown["captures"], shown["retention_bytes"]) == (None, [], 99_999_999)
     says("stream read cli", code=1, says="no record")
     lines = "".join(f"{number}\n" for number in range(10_500)).encode()
-    assert words("stream write cli --lines", input=lines) == "wrote 10500 records"
+    from_windows = b"\xef\xbb\xbf" + lines.replace(b"\n", b"\r\n")
+    assert words("stream write cli --lines", input=from_windows) == "wrote 10500 records"
     assert says("stream read cli --since 1h") == lines
     says("stream truncate cli", code=2, says="Add --yes")
     assert "cli 2 10500" in words("stream list")

@@ -25,7 +25,7 @@ tl::expected<BackfillWish, io::HttpResponse> backfill_wish(const api::Json& body
     const auto since = api::number(body, "since_ms", 0, kAny, 0);
     const auto until = api::number(body, "until_ms", 1, kAny, 0);
     if (!since || !until || (*until != 0 && *until <= *since)) {
-        return refuse("since_ms and until_ms must be milliseconds since 1970, in this order");
+        return refuse("the range must begin before it ends; since_ms and until_ms count from 1970");
     }
     const auto from = api::number(body, "from", 0, kAny, 0);
     const auto to = api::number(body, "to", 1, kAny, kAny);

@@ -137,7 +137,8 @@ void StreamRequest::locate(const std::vector<std::uint32_t>& indexes, StreamPlac
                 refuse({416, "out_of_range",
                         sentence({"partition ", std::to_string(index), " of ", name, " starts at ",
                                   std::to_string(status->start), " and ends at ",
-                                  std::to_string(status->end), ": take an offset between them"})});
+                                  std::to_string(status->end), ": take an offset between them",
+                                  indexes.size() > 1 ? ", or name one partition" : ""})});
                 return;
             }
         }

@@ -20,7 +20,8 @@ using queue_cli::Verb;
 bool put_span(const std::string& text, Json& member) {
     const auto seconds = display::seconds_of(text);
     member = std::uint64_t{seconds.value_or(0)} * 1000;
-    return seconds.has_value();
+    // Whoever says 30 for a month must not lose all records after 30 seconds.
+    return seconds && (*seconds == 0 || text.find_first_not_of("0123456789") != std::string::npos);
 }
 
 // The member stays null.
@@ -83,7 +84,8 @@ void add_settings(const Verb& verb) {
     verb.option("--retention-bytes", "retention_bytes", kSizeLimit,
                 "How much a partition keeps, or unlimited");
     verb.toggle("--delete,!--no-delete", "delete", "Whether those two limits apply");
-    verb.toggle("--compact,!--no-compact", "compact", "Keep only the newest record of each key");
+    verb.toggle("--compact,!--no-compact", "compact",
+                "Keep only the newest record of each key; for ever only with --no-delete");
     verb.option("--compaction-lag", "compaction_lag_ms", kSpan, "Younger records are left alone");
     verb.option("--tombstone-retention", "tombstone_retention_ms", kSpan,
                 "How long compaction keeps a record without a value");

@@ -117,6 +117,12 @@ int write_lines(const Call& call) {
         std::size_t bytes = 0;
         for (std::string line; bytes < kWrittenBytesAtOnce && records.size() < kRecordsAtOnceMax &&
                                std::getline(std::cin, line);) {
+            if (written == 0 && records.empty() && line.starts_with("\xEF\xBB\xBF")) {
+                line.erase(0, 3);
+            }
+            if (line.ends_with('\r')) {
+                line.pop_back();
+            }
             bytes += records.emplace_back(record_with(next, line)).dump().size();
         }
         if (records.empty()) {
