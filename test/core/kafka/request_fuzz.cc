@@ -17,7 +17,7 @@ void try_batch(std::string_view batch) {
     const bool mended = checked && !checked->mended.empty();
     std::uint32_t count = 0;
     const auto read = streaming::read_records(
-        mended ? std::string_view(checked->mended) : batch,
+        mended ? std::string_view{checked->mended} : batch,
         [&](const streaming::BatchRecord& record) {
             CW_CHECK(!checked || record.offset == checked->head.base + count);
             ++count;

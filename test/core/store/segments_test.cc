@@ -279,6 +279,7 @@ TEST_F(Segments, ASnapshotKeepsItsBatchesAndCarriesThem) {
 TEST_F(Segments, ACommitWaitsForSpaceAndAMoveGivesUp) {
     std::atomic<bool> full = false;
     std::atomic<int> refusals = 0;
+    // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): the status frees its text
     open_with([&] { return full && ++refusals > 0 ? IOStatus::NoSpace("full") : IOStatus::OK(); });
     fill(1);
     put(batch_key(9, 0));
