@@ -18,10 +18,14 @@ bool leaves_out(const auto& members, NodeId node) {
            std::count(members.learners.begin(), members.learners.end(), node) == 0;
 }
 
+const wal::GroupSummary* summary_in(const std::vector<wal::GroupSummary>& log, GroupId group) {
+    const auto found = std::ranges::find(log, group, &wal::GroupSummary::group);
+    return found == log.end() ? nullptr : &*found;
+}
+
 }  // namespace
 
-wal::Batch Departures::record(GroupId set, bool erased) const {
-    const Departure& departure = departures_.at(set);
+wal::Batch Departures::record(GroupId set, const Departure& departure, bool erased) {
     std::string bytes;
     ByteWriter out(bytes);
     out.u8(erased ? 1 : 0);
@@ -32,34 +36,67 @@ wal::Batch Departures::record(GroupId set, bool erased) const {
     wal::Batch batch;
     batch.group = record_of(set);
     batch.hard_state = SharedBytes::take(std::move(bytes));
+    if (departure.members) {
+        batch.configuration = raft::encode(*departure.members);
+    }
     return batch;
 }
 
+Result<Departures::Departure> Departures::read(GroupId set,
+                                               const std::vector<wal::GroupSummary>& log) {
+    Departure departure;
+    const wal::GroupSummary* kept = summary_in(log, record_of(set));
+    if (kept == nullptr) {
+        return departure;
+    }
+    ByteReader in(kept->hard_state);
+    if (in.u8() != 0) {
+        departure.stage = summary_in(log, set) == nullptr ? Stage::kErased : Stage::kBack;
+    }
+    departure.said.term = Term(in.u64());
+    departure.said.vote = NodeId(in.u64());
+    departure.end.term = Term(in.u64());
+    departure.end.index = Index(in.u64());
+    departure.members = raft::decode_configuration(kept->configuration);
+    if (in.failed()) {
+        return fail("the log's record that set " + std::to_string(set.value()) +
+                    " was moved away is damaged");
+    }
+    return departure;
+}
+
 Result<> Departures::recover(const std::vector<wal::GroupSummary>& log) {
-    const auto find = [&log](GroupId group) {
-        return std::find_if(log.begin(), log.end(),
-                            [group](const wal::GroupSummary& one) { return one.group == group; });
-    };
-    for (const GroupId set : lane_.own_sets()) {
-        const auto kept = find(record_of(set));
-        if (kept == log.end()) {
+    for (const wal::GroupSummary& kept : log) {
+        const GroupId set(kept.group.value() & ~kRecordGroupBit);
+        if (!set || kept.group != record_of(set) || !lane_.owns(set)) {
             continue;
         }
-        Departure& departure = departures_[set];
-        ByteReader in(kept->hard_state);
-        if (in.u8() != 0) {
-            departure.stage = find(set) == log.end() ? Stage::kErased : Stage::kBack;
+        auto departure = read(set, log);
+        if (!departure) {
+            return fail(departure.error().message);
         }
-        departure.said.term = Term(in.u64());
-        departure.said.vote = NodeId(in.u64());
-        departure.end.term = Term(in.u64());
-        departure.end.index = Index(in.u64());
-        if (in.failed()) {
-            return fail("the log's record that set " + std::to_string(set.value()) +
-                        " was moved away is damaged");
-        }
+        departures_[set] = std::move(*departure);
     }
     return {};
+}
+
+Result<wal::Batch> Departures::given_up(GroupId set, const std::vector<wal::GroupSummary>& log) {
+    const std::string name = "set " + std::to_string(set.value());
+    const wal::GroupSummary* held = summary_in(log, set);
+    if (!set || set == record_of(set) || held == nullptr) {
+        return fail("this node holds no replica of " + name);
+    }
+    auto departure = read(set, log);
+    if (!departure) {
+        return fail(departure.error().message);
+    }
+    if (!held->hard_state.empty() &&
+        !replica::decode_hard_state(held->hard_state, departure->said)) {
+        return fail("the hard state of " + name + " is damaged: replace the whole node");
+    }
+    departure->end = std::max(departure->end, {held->last_term, held->last});
+    departure->members = raft::decode_configuration(held->configuration);
+    return record(set, *departure, false);
 }
 
 bool Departures::is_away(GroupId set) const {
@@ -80,11 +117,16 @@ std::optional<raft::Start> Departures::welcome(GroupId set) {
     }
     Departure& departure = found->second;
     if (departure.stage == Stage::kBack) {
-        return raft::Start{departure.said, Index{}, {}};
+        // Even if those members are of a later index, it cannot stand before it has caught up.
+        raft::Start start{departure.said, Index{}, {}};
+        if (departure.members) {
+            start.configurations.push_back({Index{}, *departure.members});
+        }
+        return start;
     }
     if (departure.stage == Stage::kErased) {
         departure.stage = Stage::kReturning;
-        wal::Batch batch;
+        wal::Batch batch = record(set, departure, true);  // for its members
         batch.group = set;
         batch.hard_state = SharedBytes::take(replica::encode_hard_state(departure.said));
         ports_.record(std::move(batch), [&departure] { departure.stage = Stage::kBack; });
@@ -107,6 +149,7 @@ bool Departures::tick(const control::Model& model) {
     if (model.level < kLevelOfDepartures) {
         return false;
     }
+    erase_abandoned(model);
     suspects_.clear();
     for (const auto& [set, held] : lane_.sets()) {
         const auto members = model.groups.find(set);
@@ -116,6 +159,16 @@ bool Departures::tick(const control::Model& model) {
     }
     asking_ = !suspects_.empty();
     return asking_;
+}
+
+void Departures::erase_abandoned(const control::Model& model) {
+    const Lane::Sets& sets = lane_.sets();
+    for (auto next = sets.begin(); next != sets.end();) {
+        const replica::Replica& held = (next++)->second->replica();
+        if (control::is_abandoned(model, held.group()) && !held.installing()) {
+            depart(held.group(), held.raft());
+        }
+    }
 }
 
 // The control state may be old, so the set's leader decides. If the replica has heard anything
@@ -142,7 +195,7 @@ void Departures::depart(GroupId set, const raft::Raft& raft) {
     departure.end = std::max(departure.end, {raft.log().last_term(), raft.log().last()});
     lane_.remove_set(set);
     ports_.close_set(set);
-    ports_.record(record(set, false), [this, set] { erase(set); });
+    ports_.record(record(set, departure, false), [this, set] { erase(set); });
 }
 
 void Departures::erase(GroupId set) {
@@ -158,7 +211,8 @@ void Departures::erase(GroupId set) {
 void Departures::on_erased(GroupId set, bool erased) {
     Departure& departure = departures_.at(set);
     if (erased) {
-        ports_.record(record(set, true), [&departure] { departure.stage = Stage::kErased; });
+        ports_.record(record(set, departure, true),
+                      [&departure] { departure.stage = Stage::kErased; });
     } else {
         departure.stage = Stage::kInterrupted;
     }

@@ -1,6 +1,7 @@
 // Frees the log and the state of replicas that were moved away from this node, and keeps of each
 // what makes it safe to come back empty: its term, its vote and where its log ended
-// (docs/decisions/0027).
+// (docs/decisions/0027). The same frees the child of a split that was abandoned, and a replica that
+// is to be refilled.
 //
 // The steps, each durable before the next: the record says "erasing"; the log forgets the set; the
 // store erases it; the record says "erased". A node that starts and finds "erasing" does them
@@ -17,6 +18,7 @@
 
 #include "cluster/members/steward.h"
 #include "cluster/sets/lane.h"
+#include "cluster/sets/recovery.h"
 #include "core/base/result.h"
 
 namespace causeway::node {
@@ -52,8 +54,15 @@ public:
     [[nodiscard]] bool tick(const control::Model& model);
     void on_reports(const Reports& reports);
 
+    // Appended to the log of a node that is stopped, this makes it erase its replica at the next
+    // start. It stays a member, and its leader refills it. Errors: the log does not hold the set;
+    // damage.
+    static Result<wal::Batch> given_up(GroupId set, const std::vector<wal::GroupSummary>& log);
+
     // The number under which the log keeps the record of a set; no set has such a number.
-    static constexpr GroupId record_of(GroupId set) { return GroupId(set.value() | 1U << 31U); }
+    static constexpr GroupId record_of(GroupId set) {
+        return GroupId(set.value() | kRecordGroupBit);
+    }
 
 private:
     enum class Stage : std::uint8_t { kInterrupted, kErasing, kErased, kReturning, kBack };
@@ -61,12 +70,16 @@ private:
         Stage stage = Stage::kInterrupted;
         raft::HardState said;
         replica::LogEnd end;
+        // Of one that is refilled: no entry names the members that a set was founded with.
+        std::optional<raft::Configuration> members;
     };
 
     void depart(GroupId set, const raft::Raft& raft);
     void erase(GroupId set);
     void on_erased(GroupId set, bool erased);
-    [[nodiscard]] wal::Batch record(GroupId set, bool erased) const;
+    void erase_abandoned(const control::Model& model);
+    static wal::Batch record(GroupId set, const Departure& departure, bool erased);
+    static Result<Departure> read(GroupId set, const std::vector<wal::GroupSummary>& log);
 
     Lane& lane_;
     DeparturePorts& ports_;

@@ -27,6 +27,20 @@ void Core::set_disk_low(bool low) {
     }
 }
 
+void Core::found_mirror(GroupId parent, GroupId child) {
+    const auto prepared_at = [parent, child](Lane& lane) {
+        const SetReplica* held = lane.find_set(parent);
+        return held != nullptr && held->is_prepared_for(child) ? held->split().kept_from : Index{};
+    };
+    ask_lane(parent, prepared_at, [this, parent, child](Index prepared) {
+        tell_lane(child, [parent, child, prepared](Lane& lane) {
+            if (SetReplica* empty = lane.find_set(child); empty != nullptr && prepared) {
+                empty->found(parent, prepared);
+            }
+        });
+    });
+}
+
 // --- time --------------------------------------------------------------------------------------
 
 void Core::on_tick() {
@@ -124,6 +138,10 @@ void Core::on_led(const LeaderIs& leader) {
 }
 
 void Core::learn_leader(const LeaderIs& leader) {
+    // A child is heard of before the control state has it. No more sets than slots can exist.
+    if (!leader.set || (leaders_.size() >= kSlots && !leaders_.contains(leader.set))) {
+        return;
+    }
     const LeaderIs known = leader_of(leader.set);
     if (leader.term < known.term || (leader.term == known.term && leader.node == known.node)) {
         return;
@@ -252,8 +270,7 @@ void Core::on_frame(NodeId from, wire::Frame& frame) {
     peers_[from].heard_at = clock_.mono_ms();
     // Before its ping, perhaps.
     if (const auto* items = std::get_if<wire::PeerItems>(&frame);
-        items != nullptr && leaders_.contains(items->from) &&
-        items->term > leader_of(items->from).term) {
+        items != nullptr && items->term > leader_of(items->from).term) {
         learn_leader(LeaderIs{items->from, from, items->term});
     }
     if (const GroupId set = set_of(frame); set != control::kControlGroup) {
@@ -282,13 +299,11 @@ void Core::take(NodeId from, wire::Ping& ping) {
     if (control_ != nullptr) {
         control_->on_ping(from, ping);
     }
-    for (const auto& [id, leader] : leaders_) {
-        const GroupId set = id;
-        const auto led = std::find_if(ping.led.begin(), ping.led.end(),
-                                      [set](const wire::Led& one) { return one.group == set; });
-        if (led != ping.led.end()) {
-            learn_leader(LeaderIs{set, from, led->term});
-        } else if (leader.node == from) {
+    for (const wire::Led& led : ping.led) {
+        learn_leader(LeaderIs{led.group, from, led.term});
+    }
+    for (const auto& [set, leader] : leaders_) {
+        if (leader.node == from && std::ranges::count(ping.led, set, &wire::Led::group) == 0) {
             set_leader({set, NodeId{}, leader.term});  // it says that it does not lead any more
         }
     }

@@ -94,6 +94,11 @@ public:
         mail_.to_lane(options_.lane_of(set), std::move(task));
     }
 
+    // Effect: the empty replica of `child` is filled from this node's table of `parent`, and is
+    // its only voter. Nothing happens unless the parent is prepared for it here, and the replica
+    // has never been in any term. Only one node may ever be told so for a child.
+    void found_mirror(GroupId parent, GroupId child);
+
     // --- events --------------------------------------------------------------------------------
 
     // Every 10 ms of the boot clock, or every `ping_ms` on a node where nothing waits. After a
@@ -153,7 +158,7 @@ private:
     LaneMail& mail_;
     ControlEnd* control_ = nullptr;
     std::map<NodeId, Peer> peers_;
-    std::map<GroupId, LeaderIs> leaders_;  // of every set, as far as known
+    std::map<GroupId, LeaderIs> leaders_;  // of the founding sets, and of all that were heard of
     std::map<GroupId, Term> led_;          // the sets that are served here
     bool disk_low_ = false;
     std::uint64_t wall_at_boot_ms_ = 0;  // as in NodeView

@@ -18,14 +18,11 @@ void add_counters(SetCounters& sum, const SetCounters& one) {
 }
 
 Lane::Lane(const CoreOptions& options, std::size_t index, NodeView view, LaneMail& mail)
-    : options_(options), view_(std::move(view)), mail_(mail) {
+    : options_(options), index_(index), view_(std::move(view)), mail_(mail) {
     view_.self = options.self;
     view_.slots = options.slots;
     for (const GroupId set : options.sets) {
         view_.leaders[set] = LeaderIs{set, NodeId{}, Term{}};
-        if (options.lane_of(set) == index) {
-            own_sets_.push_back(set);
-        }
     }
     senders_[options.self] = Sender{options.self, options.uuid, options.boot};
 }
@@ -35,13 +32,18 @@ SetReplica& Lane::add_set(const replica::ReplicaOptions& options, const raft::St
     replica::ReplicaOptions with = options;
     // Followers' outputs reach nobody: a message and two wake-ups less per entry.
     with.raft.announce_commit_at_tick = true;
-    // The sets share one link to each node, and a link whose queue overflows is reset.
-    constexpr std::size_t kAllWindowsBytes = 32U << 20;
-    with.raft.window.bytes_max =
-        std::min(with.raft.window.bytes_max,
-                 kAllWindowsBytes / std::max<std::size_t>(options_.sets.size(), 1));
     sets_[options.group] = std::make_unique<SetReplica>(with, start, reader, view_, machine);
+    share_windows();
     return *find_set(options.group);
+}
+
+// The sets share one link to each node, and a link whose queue overflows is reset.
+void Lane::share_windows() {
+    constexpr std::size_t kAllWindowsBytes = 32U << 20;
+    for (const auto& [id, held] : sets_) {
+        held->replica().narrow_window(kAllWindowsBytes /
+                                      std::max(view_.leaders.size(), sets_.size()));
+    }
 }
 
 void Lane::remove_set(GroupId id) {
@@ -169,8 +171,7 @@ void Lane::drain(SetReplica& set) {
         return;
     }
     with_work_.insert(set.id());  // A new leader has made proposals while it was drained.
-    LeaderIs& known = view_.leaders[set.id()];
-    if (leader.node || known.node == options_.self) {
+    if (leader.node || view_.leader_of(set.id()).node == options_.self) {
         on_leader(leader);
     }
     mail_.to_core([leader](Core& core) { core.on_led(leader); });
@@ -179,8 +180,20 @@ void Lane::drain(SetReplica& set) {
 // --- peers -------------------------------------------------------------------------------------
 
 void Lane::on_leader(const LeaderIs& leader) {
-    LeaderIs& known = view_.leaders[leader.set];
-    known = leader.term < known.term ? known : leader;
+    const LeaderIs known = view_.leader_of(leader.set);
+    if (leader.term < known.term) {
+        return;
+    }
+    if (view_.leaders.insert_or_assign(leader.set, leader).second) {
+        share_windows();
+    }
+    if (leader.node && (leader.node != known.node || leader.term != known.term)) {
+        for (const auto& [id, held] : sets()) {
+            if (id != leader.set && held->serving()) {
+                held->retry_exchange(leader.set);
+            }
+        }
+    }
 }
 
 void Lane::on_connected(NodeId peer) {
@@ -229,7 +242,7 @@ void Lane::take(NodeId from, wire::PeerItems& items) {
     // Before its ping, perhaps: what its predecessor sent is late from now on.
     const auto known = view_.leaders.find(items.from);
     if (known != view_.leaders.end() && items.term > known->second.term) {
-        known->second = LeaderIs{items.from, from, items.term};
+        on_leader(LeaderIs{items.from, from, items.term});
     }
     if (SetReplica* to = find_set(items.to)) {
         to->take(sender(from), items);
@@ -250,6 +263,16 @@ void Lane::take(NodeId from, Message& message) {
     } else if constexpr (kIsOneOf<Message, wire::PeerItemsAck>) {
         if (SetReplica* to = find_set(message.from)) {
             to->take(message);
+        }
+    } else if constexpr (kIsOneOf<Message, wire::FetchEntries>) {
+        if (SetReplica* to = find_set(message.parent)) {
+            to->take(from, message);
+        } else {
+            view_.ports.send(from, wire::ParentEntries{message.child, message.after});
+        }
+    } else if constexpr (kIsOneOf<Message, wire::ParentEntries>) {
+        if (SetReplica* to = find_set(message.child)) {
+            to->take(from, message);
         }
     }
 }

@@ -35,8 +35,9 @@ public:
     using Sets = std::map<GroupId, std::unique_ptr<SetReplica>>;
     [[nodiscard]] const Sets& sets();
     [[nodiscard]] const Sets& sets() const { return sets_; }
-    // The sets that are this lane's whenever the node holds them.
-    [[nodiscard]] const std::vector<GroupId>& own_sets() const { return own_sets_; }
+    [[nodiscard]] std::size_t index() const { return index_; }
+    // The set is this lane's whenever the node holds it.
+    [[nodiscard]] bool owns(GroupId set) const { return options_.lane_of(set) == index_; }
     // Of all replicas, including those that were removed.
     [[nodiscard]] SetCounters counters() const;
     [[nodiscard]] NodeView& view() { return view_; }
@@ -68,11 +69,12 @@ private:
     template <typename Message>
     void take(NodeId from, Message& message);
     [[nodiscard]] Sender sender(NodeId node) const;
+    void share_windows();
     void tell_changes();
     void drain(SetReplica& set);
 
     CoreOptions options_;
-    std::vector<GroupId> own_sets_;
+    std::size_t index_;
     NodeView view_;
     LaneMail& mail_;
     Sets sets_;

@@ -19,10 +19,10 @@ struct CoreOptions {
     NodeId self;
     std::uint64_t uuid = 0;  // random, of the data directory
     std::uint64_t boot = 0;
-    std::vector<GroupId> sets;  // of the whole cluster
+    std::vector<GroupId> sets;  // with which the cluster was founded; splits add others
     std::size_t nodes = 1;      // of the whole cluster
     std::size_t lanes = 1;
-    SlotMap slots;
+    SlotMap slots;  // of the founding sets
     MonoMs ping_ms = 500;
     MonoMs gateway_silence_ms = 8'000;  // then it is declared dead (INV-dead-gateway)
     MonoMs gateway_gone_ms = 2'000;     // ... after its connection was closed
@@ -50,6 +50,10 @@ inline GroupId set_of(const wire::Frame& frame) {
             return one.to;
         } else if constexpr (kIsOneOf<Frame, wire::PeerItemsAck>) {
             return one.from;
+        } else if constexpr (kIsOneOf<Frame, wire::FetchEntries>) {
+            return one.parent;
+        } else if constexpr (kIsOneOf<Frame, wire::ParentEntries>) {
+            return one.child;
         } else {
             return GroupId{};
         }

@@ -62,6 +62,9 @@ public:
     virtual void list_streams(GroupId group) = 0;
     // Effect: what was taken becomes the state; SnapshotExchange::on_installed when it is durable.
     virtual void install_snapshot(GroupId group, const raft::SnapshotMeta& meta) = 0;
+    // Effect: as SnapshotStore::open_snapshot(child), but the reader is of the parent's table as
+    // the store has it then. The parent may be on another lane, or be gone.
+    virtual void open_parent_snapshot(GroupId child, GroupId parent) = 0;
     // So much waits to be sent to some node that what can wait should.
     [[nodiscard]] virtual bool links_crowded() const { return false; }
     // The most that a gateway loop of this node has yet to take of the set: NewsBacklog::bytes().

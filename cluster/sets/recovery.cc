@@ -1,7 +1,9 @@
 #include "cluster/sets/recovery.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "core/base/seeded_bug.h"
 #include "core/replica/snapshot_install.h"
 
 namespace causeway::node {
@@ -13,15 +15,32 @@ tl::unexpected<RecoveryError> not_recovered(RecoveryFault fault, const Error& er
 
 }  // namespace
 
-bool Recovery::holds(GroupId group) const {
-    return !founders_.voters.empty() || replica::knows(log_, group);
+bool Recovery::founds(GroupId group) const {
+    return !founders_.voters.empty() &&
+           (group.value() <= founding_sets_ || CAUSEWAY_BUG(kFounderFoundsChild));
+}
+
+bool Recovery::holds(GroupId group) const { return founds(group) || replica::knows(log_, group); }
+
+std::vector<GroupId> Recovery::sets(std::vector<GroupId> stored) const {
+    for (std::uint32_t set = 1; set <= founding_sets_ && !founders_.voters.empty(); ++set) {
+        stored.emplace_back(set);
+    }
+    for (const wal::GroupSummary& logged : log_.groups()) {
+        stored.push_back(logged.group);
+    }
+    std::erase_if(stored, [](GroupId group) { return !group || group.value() >= kRecordGroupBit; });
+    std::sort(stored.begin(), stored.end());
+    stored.erase(std::unique(stored.begin(), stored.end()), stored.end());
+    return stored;
 }
 
 tl::expected<RecoveredReplica, RecoveryError> Recovery::open_replica(
     const replica::ReplicaOptions& options, Index applied, std::string_view origin) {
     const GroupId group = options.group;
+    const raft::Configuration first = founds(group) ? founders_ : raft::Configuration{};
     if (!replica::knows(log_, group) && applied.value() == 0) {
-        if (auto written = append_(replica::bootstrap_batch(group, founders_)); !written) {
+        if (auto written = append_(replica::bootstrap_batch(group, first)); !written) {
             return not_recovered(RecoveryFault::kNotWritten, written.error());
         }
     }
@@ -34,7 +53,7 @@ tl::expected<RecoveredReplica, RecoveryError> Recovery::open_replica(
             return not_recovered(RecoveryFault::kNotWritten, written.error());
         }
     }
-    auto start = replica::start_of(log_, group, applied, founders_);
+    auto start = replica::start_of(log_, group, applied, first);
     if (!start) {
         return not_recovered(RecoveryFault::kDamage, start.error());
     }

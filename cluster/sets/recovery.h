@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string_view>
+#include <vector>
 
 #include <absl/functional/any_invocable.h>
 
@@ -11,6 +12,9 @@
 #include "core/replica/wal_reader.h"
 
 namespace causeway::node {
+
+// Groups of the log that have this bit are no sets, but records about them (Departures).
+inline constexpr std::uint32_t kRecordGroupBit = 1U << 31U;
 
 enum class RecoveryFault : std::uint8_t {
     kNotWritten,  // the log took no append
@@ -31,12 +35,21 @@ public:
     // Appends to the log, and returns when that is durable.
     using Append = absl::AnyInvocable<Result<>(wal::Batch)>;
 
-    // `founders`: the voters that every group begins with; none on a node that joined.
-    Recovery(const wal::Log& log, raft::Configuration founders, Append append)
-        : log_(log), founders_(std::move(founders)), append_(std::move(append)) {}
+    // `founders`: the voters that the control group and the sets 1 to `founding_sets` begin with;
+    // none on a node that joined.
+    Recovery(const wal::Log& log, raft::Configuration founders, std::uint32_t founding_sets,
+             Append append)
+        : log_(log),
+          founders_(std::move(founders)),
+          founding_sets_(founding_sets),
+          append_(std::move(append)) {}
 
-    // A node that joined holds what its log knows; the rest comes when a leader calls for it.
+    // A node holds what it founds and what its log knows; the rest comes when a leader calls for
+    // it.
     [[nodiscard]] bool holds(GroupId group) const;
+    // The sets to open, ascending: those that it holds, and those with a table in the store. A
+    // crash may have come before the log was told of such a table.
+    [[nodiscard]] std::vector<GroupId> sets(std::vector<GroupId> stored) const;
 
     // Effect: the log is told of a group that begins, and of a snapshot that was installed just
     // before a crash. `applied` and `origin` are those of the group's durable state.
@@ -44,8 +57,11 @@ public:
         const replica::ReplicaOptions& options, Index applied, std::string_view origin);
 
 private:
+    [[nodiscard]] bool founds(GroupId group) const;
+
     const wal::Log& log_;
     raft::Configuration founders_;
+    std::uint32_t founding_sets_;
     Append append_;
 };
 

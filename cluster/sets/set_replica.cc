@@ -27,6 +27,7 @@ SetReplica::SetReplica(const replica::ReplicaOptions& options, const raft::Start
       replica_(options, start, reader, *this),
       snapshots_(replica_, view.ports.snapshots(), view.ports,
                  [this](NodeId node) { return performs_alike(node); }),
+      split_(machine.split()),
       applied_limits_(machine.limits()) {
     replica_.observe_time(machine.time(), view_.clock.mono_ms());
     had_time_at_ = started_at_ = view_.clock.mono_ms();
@@ -61,7 +62,7 @@ void SetReplica::tick(MonoMs now_ms) {
         replica_.hand_over();
     }
     retry_exchanges(now_ms);
-    snapshots_.tick(now_ms);
+    snapshots_.tick(now_ms, is_mirror() ? view_.copy_bytes_per_s : 0);
     if (serving_ && step_at_ != 0 && step_at_ <= now()) {
         propose_step();
     }
@@ -84,8 +85,76 @@ void SetReplica::step(raft::Message message) {
 void SetReplica::drain() {
     check_time();
     propose_in_order();
+    if (follower_) {
+        follower_->go_on();
+    }
     replica_.drain();
     snapshots_.after_drain();
+    feed_.answer();
+}
+
+void SetReplica::nudge() {
+    if (follower_) {
+        (void)replica_.propose(SharedBytes{});
+    }
+    propose_step();
+}
+
+Index SetReplica::compaction_limit() const {
+    const Index limit = snapshots_.compaction_limit();
+    return split_.kept_from && !is_mirror() ? std::min(limit, split_.kept_from) : limit;
+}
+
+// --- splits ------------------------------------------------------------------------------------
+
+bool SetReplica::is_mirror() const {
+    return split_.stage == SplitStage::kMirror ||
+           (!replica_.applied() && view_.slots.count(id()) == 0);
+}
+
+MirrorProgress SetReplica::mirror() const {
+    return {snapshots_.founds(), snapshots_.copied_bytes(), follower_ && follower_->stranded()};
+}
+
+bool SetReplica::order(const Split& command) {
+    if (!serving_ || level() < kLevelOfSplits || command.parent != id()) {
+        return false;
+    }
+    if (command.action != Split::Action::kDivide) {
+        feed_.forget_division();
+        propose_split(command);
+    } else if (is_prepared_for(command.child)) {
+        feed_.want_division();
+    }
+    return true;
+}
+
+void SetReplica::propose_split(const Split& command) {
+    scratch_.clear();
+    encode(CommandHeader{}, command, scratch_);
+    if (command.action == Split::Action::kDivide) {
+        order_.propose_behind_all(scratch_, now());
+    } else {
+        propose(scratch_);
+    }
+}
+
+void SetReplica::found(GroupId parent, Index prepared) {
+    if (snapshots_.begin_founding(prepared)) {
+        view_.ports.open_parent_snapshot(id(), parent);
+    }
+}
+
+void SetReplica::take(NodeId from, const wire::FetchEntries& fetch) {
+    if (const auto command = feed_.take(from, fetch)) {
+        propose_split(*command);
+    }
+}
+
+void SetReplica::take(NodeId from, const wire::ParentEntries& given) {
+    if (follower_) {
+        follower_->take(from, given);
+    }
 }
 
 // --- ReplicaPorts ------------------------------------------------------------------------------
@@ -106,18 +175,31 @@ void SetReplica::give_to_apply(replica::Work work) {
 }
 
 void SetReplica::send(GroupId group, const raft::Message& message) {
-    if (performs_alike(message.to)) {
+    if (message.to != MirrorFounding::kNobody && performs_alike(message.to)) {
         view_.ports.send(message.to, wire::RaftFrame{group, message});
     }
 }
 
-void SetReplica::send_snapshot(GroupId, raft::Message message) { snapshots_.send(std::move(message)); }
+void SetReplica::send_snapshot(GroupId, raft::Message message) {
+    snapshots_.send(std::move(message));
+}
 
 void SetReplica::install(GroupId group, const raft::SnapshotMeta& meta) {
     view_.ports.install_snapshot(group, meta);
 }
 
 void SetReplica::on_role(GroupId group, bool serving) {
+    follower_.reset();
+    feed_.forget_division();
+    if (serving) {
+        snapshots_.abandon();  // of a leader before
+    }
+    if (split_.stage == SplitStage::kMirror) {
+        if (serving) {
+            follower_.emplace(replica_, split_, view_);
+        }
+        return;
+    }
     serving_ = serving;
     serving_since_ = view_.clock.mono_ms();
     attached_.clear();
@@ -135,7 +217,6 @@ void SetReplica::on_role(GroupId group, bool serving) {
     view_.ports.apply(group, replica::Serve{serving, ++reign_});
     view_.ports.role_changed(group, serving);
     if (serving) {
-        snapshots_.abandon();  // of a leader before
         // Numbers no other leader uses: what it proposed may still come to be applied here.
         // In the same term they go on: what it proposed before it tried to hand over is under way.
         const std::uint64_t first = (replica_.term().value() << 32U) + 1;
@@ -157,6 +238,10 @@ void SetReplica::on_applied(replica::Applied& applied) {
     const bool other_captures = capturing_.use(applied.captures);
     replica_.observe_time(applied.time, view_.clock.mono_ms());
     replica_.on_applied(applied.index);
+    split_ = applied.split;
+    if (follower_ && split_.stage != SplitStage::kMirror) {
+        on_role(id(), true);  // the child is born
+    }
     counters_.unlogged_dropped += applied.unlogged_dropped;
     from_peers_bytes_ -= std::min(from_peers_bytes_, applied.from_peers_done);
     for (const CommandResult& result : applied.leader) {

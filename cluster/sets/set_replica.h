@@ -17,14 +17,14 @@
 #include <variant>
 #include <vector>
 
-#include <absl/container/btree_set.h>
 #include <absl/container/flat_hash_map.h>
 #include <absl/functional/any_invocable.h>
 
 #include "cluster/sets/capturing_router.h"
+#include "cluster/sets/mirror_feed.h"
+#include "cluster/sets/mirror_follower.h"
+#include "cluster/sets/node_view.h"
 #include "cluster/sets/peer_arrivals.h"
-#include "cluster/sets/ports.h"
-#include "cluster/sets/queue_declaration.h"
 #include "cluster/sets/snapshot_exchange.h"
 #include "cluster/sets/unlogged_order.h"
 #include "core/message/router.h"
@@ -32,40 +32,6 @@
 #include "core/replica/replica.h"
 
 namespace causeway::node {
-
-// Of the streams between sets.
-struct ExchangeLimits {
-    std::uint64_t batch_bytes = 256U << 10;  // of one frame; a single item may exceed it
-    // QoS 0 of other sets that apply has not handed out: nothing holds those sets back.
-    std::size_t from_peers_bytes_max = 16U << 20;
-};
-
-// What the sets of a lane share. It belongs to the Lane, and Core keeps it true.
-struct NodeView {
-    Clock& clock;
-    Router& router;
-    Ports& ports;
-    NodeId self{};
-    bool disk_low = false;
-    // Wall clock less boot clock, of the node in the middle; 0: no majority was within 10 s of it
-    // for a day.
-    std::uint64_t wall_at_boot_ms = 0;
-    StateLimits limits{};
-    std::vector<QueueDeclaration> queues{};
-    SlotMap slots{};
-    std::map<GroupId, LeaderIs> leaders{};        // of every set, as far as known
-    absl::btree_set<std::string> ready_queues{};  // the other nodes are told at the next tick
-    // Records changed in sets led here; told at the next tick.
-    struct Changed {
-        Index index;
-        absl::btree_set<std::string> keys;
-        bool all = false;  // too many to name
-    };
-    std::map<GroupId, Changed> changed_records{};
-    std::map<NodeId, std::uint32_t> levels{};  // the highest that each peer that is there knows
-    std::uint32_t level = kLevel;              // in force in the cluster: sets rise to it
-    ExchangeLimits exchange{};
-};
 
 // Who speaks: a gateway loop, of the node whose random number and boot these are.
 struct Sender {
@@ -84,6 +50,13 @@ struct SetCounters {
     std::uint64_t gateways_down = 0;
 };
 
+// What a replica of a mirror says of its work, beside its SplitStatus.
+struct MirrorProgress {
+    bool founding = false;
+    std::uint64_t copied_bytes = 0;  // by this process: to found it, and to other replicas
+    bool stranded = false;           // MirrorFollower::stranded()
+};
+
 // Large because all that a leader does for a set must end together when it loses the lead, and goes
 // into one line of entries in an order that only one owner can keep.
 class SetReplica final : public replica::ReplicaPorts {
@@ -94,6 +67,7 @@ public:
     [[nodiscard]] GroupId id() const { return options_.group; }
     replica::Replica& replica() { return replica_; }
     [[nodiscard]] const replica::Replica& replica() const { return replica_; }
+    // It leads and takes commands, which the leader of a mirror does not.
     [[nodiscard]] bool serving() const { return serving_; }
     [[nodiscard]] const SetCounters& counters() const { return counters_; }
     // Who leads as far as the replica knows: 0 nobody.
@@ -119,11 +93,29 @@ public:
     [[nodiscard]] std::uint64_t messages_heard() const { return messages_heard_; }
     SnapshotExchange& snapshots() { return snapshots_; }
     // The log may be compacted up to here and no further.
-    [[nodiscard]] Index compaction_limit() const { return snapshots_.compaction_limit(); }
+    [[nodiscard]] Index compaction_limit() const;
 
     // Between sets.
     void take(const Sender& from, wire::PeerItems& items);
     void take(const wire::PeerItemsAck& ack);
+    // That set has another leader. Effect: what it has not acknowledged is sent again now.
+    void retry_exchange(GroupId set);
+
+    // Splits (docs/decisions/0051-splits.md). The status is the one applied here.
+    [[nodiscard]] const SplitStatus& split() const { return split_; }
+    [[nodiscard]] bool is_prepared_for(GroupId child) const {
+        return split_.stage == SplitStage::kPrepared && split_.child == child;
+    }
+    // Also true of a child's replica that is still empty, and so cannot know.
+    [[nodiscard]] bool is_mirror() const;
+    [[nodiscard]] MirrorProgress mirror() const;
+    // Effect: the parent proposes it; kDivide only if the mirror is heard close behind within a
+    // second. It may be repeated. False: it does not lead, or is below the level of splits.
+    bool order(const Split& command);
+    // For Core::found_mirror().
+    void found(GroupId parent, Index prepared);
+    void take(NodeId from, const wire::FetchEntries& fetch);
+    void take(NodeId from, const wire::ParentEntries& given);
 
     // Effect: proposes a command of the node's own; dropped when this node does not lead.
     void propose(std::string_view command);
@@ -137,7 +129,7 @@ public:
     // Effect: while held this replica votes and does not stand for election.
     void hold(bool held);
     // Effect: proposes something that changes nothing, so that there is an entry behind the last.
-    void nudge() { propose_step(); }
+    void nudge();
     // The node's program performs entries as this replica does: it knows the level applied here.
     // Who does not would drift apart, so the set neither tells it anything nor hears it.
     [[nodiscard]] bool performs_alike(NodeId node) const;
@@ -188,6 +180,7 @@ private:
     void retry_exchanges(MonoMs now);
     void propose_layout();
 
+    void propose_split(const Split& command);
     void give_to_apply(replica::Work work);
     void note_changed(std::vector<std::string>& keys);
     void refuse(const Sender& from, wire::LoopId loop, wire::Attachment attachment);
@@ -223,6 +216,9 @@ private:
     SnapshotExchange snapshots_;
     UnloggedOrder order_{replica_, [this](replica::Work work) { give_to_apply(std::move(work)); }};
     PeerArrivals arrivals_{replica_, order_};
+    SplitStatus split_;
+    MirrorFeed feed_{replica_, split_, view_};
+    std::optional<MirrorFollower> follower_;  // while it leads a mirror
     CapturingRouter capturing_{view_.router};
     std::uint64_t prepared_ = 0;  // the Router::generation() for which this leader has done so
     bool serving_ = false;

@@ -1,5 +1,6 @@
 #include "cluster/sets/snapshot_exchange.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -25,7 +26,9 @@ void SnapshotExchange::send(raft::Message install) {
         to, replica::SnapshotSender(replica_.options().snapshots, transfer, std::move(install)));
 }
 
-void SnapshotExchange::tick(MonoMs now) {
+void SnapshotExchange::tick(MonoMs now, std::uint64_t bytes_per_s) {
+    pace_.refill(now, bytes_per_s);
+    founding_.tick();
     if (!stepped_) {  // else the replica is about to install what a tick might give up
         replica::SnapshotReceiver::Actions actions;
         receiver_.tick(actions);
@@ -44,7 +47,9 @@ void SnapshotExchange::tick(MonoMs now) {
     }
     for (auto at = senders_.begin(); at != senders_.end();) {
         replica::SnapshotSender& sender = at->second;
-        sender.tick();
+        if (pace_.allowed() != 0) {
+            sender.tick();  // else the silence is not the receiver's
+        }
         if (sender.state() == replica::TransferState::kSending) {
             read_next(sender);
             ++at;
@@ -100,7 +105,9 @@ void SnapshotExchange::close_offer() {
 }
 
 void SnapshotExchange::on_opened(Index applied) {
-    if (--opening_ == 0 && offer_.state == Offer::State::kOpening) {
+    if (founds()) {
+        founding_.on_opened(applied);
+    } else if (--opening_ == 0 && offer_.state == Offer::State::kOpening) {
         offer_.state = Offer::State::kOpen;
         offer_.applied = applied;
     }
@@ -121,19 +128,25 @@ void SnapshotExchange::read_next(replica::SnapshotSender& sender) {
     if (!network_.link_has_room(sender.to())) {
         return;  // the transfers of many sets together would overflow it
     }
-    if (const auto read = sender.next_read()) {
+    if (auto read = pace_.allowed() != 0 ? sender.next_read() : std::nullopt) {
+        read->bytes = std::min(read->bytes, pace_.allowed());
         store_.read_snapshot(replica_.group(), sender.to(), sender.transfer(), *read);
     }
 }
 
 void SnapshotExchange::on_pieces(NodeId to, replica::TransferId transfer,
                                  const replica::SnapshotPieces& pieces) {
+    if (founds()) {
+        founding_.on_pieces(pieces);
+        return;
+    }
     const auto found = senders_.find(to);
     if (found == senders_.end() || found->second.transfer() != transfer) {
         return;
     }
     for (const replica::SnapshotChunk& chunk : found->second.on_pieces(pieces)) {
         if (can_read_(to) && network_.link_has_room(to)) {
+            pace_.spend(chunk.bytes.size());
             network_.send(to, wire::SnapshotChunk{replica_.group(), chunk.meta, chunk.transfer,
                                                   chunk.number, chunk.last, chunk.bytes});
         }
@@ -158,7 +171,7 @@ void SnapshotExchange::on_peer_reset(NodeId peer) {
 // --- the follower ------------------------------------------------------------------------------
 
 void SnapshotExchange::take(NodeId from, wire::SnapshotChunk& chunk) {
-    if (stepped_) {
+    if (stepped_ || founds()) {
         return;  // it might replace what the replica is about to install, and is sent again
     }
     receiving_from_ = from;
@@ -170,6 +183,10 @@ void SnapshotExchange::take(NodeId from, wire::SnapshotChunk& chunk) {
 }
 
 void SnapshotExchange::on_added(replica::TransferId transfer, std::uint64_t number, bool added) {
+    if (founds()) {
+        founding_.on_added(added);
+        return;
+    }
     replica::SnapshotReceiver::Actions actions;
     receiver_.on_added(transfer, number, added, actions);
     perform(actions);
@@ -194,6 +211,9 @@ void SnapshotExchange::perform(const replica::SnapshotReceiver::Actions& actions
 }
 
 void SnapshotExchange::step(raft::Message message) {
+    if (founds()) {
+        return;
+    }
     if (const auto* install = std::get_if<raft::InstallSnapshot>(&message.body)) {
         const bool holds = receiver_.holds(install->meta);
         if (!holds && install->meta.index > replica_.raft().status().commit) {
@@ -222,6 +242,7 @@ void SnapshotExchange::hold_elections(bool held) {
 }
 
 void SnapshotExchange::on_installed() {
+    founding_.on_installed();
     receiver_.installed();
     replica_.hold_elections(receiver_.coming() || held_);
     replica_.on_installed();

@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "cluster/sets/catch_ups.h"
+#include "cluster/sets/mirror_founding.h"
 #include "cluster/sets/ports.h"
 #include "core/replica/replica.h"
 #include "core/replica/snapshot_receiver.h"
@@ -26,7 +27,14 @@ public:
     SnapshotExchange(replica::Replica& replica, SnapshotStore& store, NodePorts& network,
                      CanRead can_read);
 
-    void tick(MonoMs now);
+    // `bytes_per_s`: of all that is read of the table together; 0: no limit.
+    void tick(MonoMs now, std::uint64_t bytes_per_s = 0);
+    // See MirrorFounding::begin(): the snapshot comes from this node's table of another set.
+    [[nodiscard]] bool begin_founding(Index prepared) {
+        return !receives() && founding_.begin(prepared);
+    }
+    [[nodiscard]] bool founds() const { return founding_.under_way(); }
+    [[nodiscard]] std::uint64_t copied_bytes() const { return pace_.spent(); }
     // Effect: gives the message to the replica, unless it names a snapshot that has not arrived.
     void step(raft::Message message);
     // Call after Replica::drain(). Effect: drops a snapshot that the replica did not want.
@@ -53,7 +61,9 @@ public:
     // The log may be compacted up to here and no further.
     [[nodiscard]] Index compaction_limit() const;
     // The state is arriving, or is being put in place.
-    [[nodiscard]] bool receives() const { return receiver_.busy() || replica_.installing(); }
+    [[nodiscard]] bool receives() const {
+        return receiver_.busy() || founds() || replica_.installing();
+    }
 
 private:
     // The snapshot this leader can send: one reader, for all followers that need it.
@@ -73,6 +83,8 @@ private:
     NodePorts& network_;
     CanRead can_read_;
     bool held_ = false;
+    CopyPace pace_;
+    MirrorFounding founding_{replica_, store_, pace_};
 
     Offer offer_;
     std::uint32_t opening_ = 0;  // readers asked for and not yet answered; the last one counts

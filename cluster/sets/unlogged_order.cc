@@ -37,6 +37,13 @@ std::string& UnloggedOrder::open_entry(Key client, SetMs now) {
     return entry;
 }
 
+void UnloggedOrder::propose_behind_all(std::string_view command, SetMs now) {
+    replica_.close_entry();
+    append_frame(command, replica_.open_entry(now));
+    around_[replica_.last_entry()].first = ~std::uint64_t{0};
+    replica_.close_entry();
+}
+
 void UnloggedOrder::note_logged(Key client) {
     Last& last = last_of(client);
     last.entry = replica_.last_entry();

@@ -43,6 +43,8 @@ public:
     [[nodiscard]] bool waits_for_last_entry(Key client) const;
     // Replica::open_entry() for a command of this client.
     std::string& open_entry(Key client, SetMs now);
+    // Effect: the command gets an entry of its own, before which apply hands out all QoS 0 it has.
+    void propose_behind_all(std::string_view command, SetMs now);
     // Effect: the last entry has a command of this client. Precondition: no QoS 0 of it waits
     // there.
     void note_logged(Key client);

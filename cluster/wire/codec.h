@@ -42,6 +42,8 @@ enum class FrameType : std::uint8_t {
     kReadRecords = 18,
     kRecordsRead = 19,
     kRecordsChanged = 20,
+    kFetchEntries = 21,
+    kParentEntries = 22,
 };
 
 // Effect: appends the whole frame. One above kFrameBytesMax resets the link that it is given to.
@@ -69,6 +71,8 @@ void append(const QueuesReady& frame, std::string& out);
 void append(const ReadRecords& frame, std::string& out);
 void append(const RecordsRead& frame, std::string& out);
 void append(const RecordsChanged& frame, std::string& out);
+void append(const FetchEntries& frame, std::string& out);
+void append(const ParentEntries& frame, std::string& out);
 void append(const Frame& frame, std::string& out);
 
 // Whether decode() knows frames of this type. Others are skipped: a later version sent them.

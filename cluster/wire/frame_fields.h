@@ -82,7 +82,7 @@ namespace causeway {
 void fields(auto& a, flat::Is<CommandResult> auto& v) {
     a.varint("seq", v.seq);
     a.fixed("result", v.code);
-    a.check("a known one", v.code <= ResultCode::kConflict);
+    a.check("a known one", v.code <= ResultCode::kMoved);
     a.string("detail", v.detail);
 }
 
@@ -131,8 +131,11 @@ void fields(auto& a, flat::Is<StreamOutputs> auto& v) {
     });
     a.list("takeovers", v.takeovers, flat::kAnyCount);
     a.list("late answers", v.settled, flat::kAnyCount);
-    a.trailing("it is told, from level 7", v.level != 0,
-               [&] { a.varint("level of the set", v.level); });
+    a.trailing("it is told, from level 7", v.level != 0 || v.child, [&] {
+        a.varint("level of the set", v.level);
+        a.trailing("the set has split, from level 9", v.child.value() != 0,
+                   [&] { a.varint("child", v.child); });
+    });
 }
 
 void fields(auto& a, flat::Is<Record> auto& v) {
@@ -195,6 +198,10 @@ void fields(auto& a, flat::Is<StreamOpened> auto& v) {
     stream_head(a, v);
     a.varint("stream", v.stream);
     a.varint("index", v.index);
+    a.trailing("the set knows of a split, from level 9", !v.layout.empty(), [&] {
+        a.varint("applied", v.applied);
+        a.string("layout command", v.layout);
+    });
 }
 
 void fields(auto& a, flat::Is<Welcome> auto& v) {
@@ -281,6 +288,21 @@ void fields(auto& a, flat::Is<RecordsChanged> auto& v) {
     a.list("keys (none: any of the set's)", v.keys, flat::kAnyCount);
 }
 
+void fields(auto& a, flat::Is<FetchEntries> auto& v) {
+    a.varint("parent", v.parent);
+    a.varint("child", v.child);
+    a.varint("after", v.after);
+    a.varint("followed", v.followed);
+}
+
+void fields(auto& a, flat::Is<ParentEntries> auto& v) {
+    a.varint("child", v.child);
+    a.varint("after", v.after);
+    a.fixed("source (0 leader, 1 follower, 2 compacted, 3 not held)", v.source);
+    a.check("one of these", v.source <= ParentEntries::Source::kNotHeld);
+    a.list("entries", v.entries, flat::kAnyCount, [&](auto& entry) { a.string("entry", entry); });
+}
+
 // All but the hello, which is protobuf (hello.h).
 inline constexpr flat::Kinds kFrameKinds{
     flat::Kind<RaftFrame>(FrameType::kRaft, "raft"),
@@ -302,6 +324,8 @@ inline constexpr flat::Kinds kFrameKinds{
     flat::Kind<ReadRecords>(FrameType::kReadRecords, "read records"),
     flat::Kind<RecordsRead>(FrameType::kRecordsRead, "records read"),
     flat::Kind<RecordsChanged>(FrameType::kRecordsChanged, "records changed"),
+    flat::Kind<FetchEntries>(FrameType::kFetchEntries, "fetch entries"),
+    flat::Kind<ParentEntries>(FrameType::kParentEntries, "parent entries"),
 };
 
 }  // namespace causeway::wire

@@ -49,6 +49,27 @@ struct SnapshotAck {
     bool refused = false;  // damaged or not wanted: begin again or give up
 };
 
+// From the leader of a mirror to any node: the parent's committed entries behind `after`. The
+// parent's leader waits a moment for some, and others answer at once.
+struct FetchEntries {
+    GroupId parent{};
+    GroupId child{};
+    Index after{};
+    Index followed{};  // the child has committed and applied the parent's log up to here
+};
+struct ParentEntries {
+    enum class Source : std::uint8_t {
+        kLeader,
+        kFollower,
+        kCompacted,  // its log begins behind what was asked for
+        kNotHeld,
+    };
+    GroupId child{};
+    Index after{};
+    Source source = Source::kNotHeld;
+    std::vector<SharedBytes> entries{};  // an empty one had no commands
+};
+
 // --- a gateway loop to the leader of a set (INV-once-in-order, INV-reattach) ---------------------
 
 // HELLO: a stream for this loop. The node and its boot are those of the connection.
@@ -82,6 +103,9 @@ struct StreamOpened {
     Attachment attachment = 0;
     StreamId stream = 0;
     Index index;  // outputs behind this entry follow
+    // Only from a set that knows of a split: the stream's position, and a SetLayout command.
+    std::uint64_t applied = 0;
+    std::string layout{};
 };
 // WELCOME: every command up to `applied` was applied; send the rest again. What became of those not
 // answered yet follows as outputs.
@@ -181,9 +205,9 @@ struct Reply {
     std::string body;  // of an error: one line
 };
 
-using Frame =
-    std::variant<RaftFrame, SnapshotChunk, SnapshotAck, OpenStream, AttachStream, Commands,
-                 StreamOpened, Welcome, StreamRefused, StreamNews, Ping, PeerItems, PeerItemsAck,
-                 Call, Reply, QueuesReady, ReadRecords, RecordsRead, RecordsChanged>;
+using Frame = std::variant<RaftFrame, SnapshotChunk, SnapshotAck, OpenStream, AttachStream,
+                           Commands, StreamOpened, Welcome, StreamRefused, StreamNews, Ping,
+                           PeerItems, PeerItemsAck, Call, Reply, QueuesReady, ReadRecords,
+                           RecordsRead, RecordsChanged, FetchEntries, ParentEntries>;
 
 }  // namespace causeway::wire

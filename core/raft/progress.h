@@ -47,6 +47,7 @@ public:
     // Whether any append may leave, and whether one with entries may.
     [[nodiscard]] bool may_send() const;
     [[nodiscard]] bool window_full() const;
+    void limit_window(WindowLimits limits) { limits_ = limits; }
     // Bytes that still fit; entries larger than that may go only into an empty window.
     [[nodiscard]] std::size_t window_left() const;
 

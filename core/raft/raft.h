@@ -130,6 +130,9 @@ public:
     // While held this node votes but does not stand: its disk stalls, or a snapshot is half here.
     void hold_elections(bool held) { held_ = held; }
 
+    // Effect: lowers Options::window to so many bytes, unless it is smaller.
+    void narrow_window(std::size_t bytes_max);
+
     // Entries <= upto will not be read again; call it BEFORE the WAL forgets them.
     // Precondition: upto is applied, and durably so in the state machine.
     void compact(Index upto);

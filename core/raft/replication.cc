@@ -198,6 +198,15 @@ void Raft::report_snapshot(NodeId to, bool delivered) {
     }
 }
 
+void Raft::narrow_window(std::size_t bytes_max) {
+    options_.window.bytes_max = std::min(options_.window.bytes_max, bytes_max);
+    if (auto* leader = std::get_if<Leader>(&role_)) {
+        for (Peer& peer : leader->peers) {
+            peer.progress.limit_window(options_.window);
+        }
+    }
+}
+
 void Raft::report_restarted(NodeId peer) {
     if (Peer* known = find_peer(peer)) {
         known->progress.on_restarted();

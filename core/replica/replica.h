@@ -132,6 +132,7 @@ public:
     [[nodiscard]] Term term() const { return raft_.term(); }
     void report_disconnected(NodeId peer) { raft_.report_disconnected(peer); }
     void report_restarted(NodeId peer) { raft_.report_restarted(peer); }
+    void narrow_window(std::size_t bytes_max) { raft_.narrow_window(bytes_max); }
     // While held this replica votes and does not stand for election. Nor does it while it has much
     // to apply, as after a restart: it would be elected and serve nobody until that is done. Nor
     // while its log stalls.

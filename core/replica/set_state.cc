@@ -150,7 +150,7 @@ void SetState::hand_out_outputs(Index index, std::string_view entry) {
 
 void SetState::keep(Index index, std::size_t bytes,
                     const std::shared_ptr<const StreamOutputs>& outputs) {
-    if (limits_.bytes_max == 0) {
+    if (ring_.empty() && ring_bytes_max() == 0) {
         forget(*outputs, index);
         return;
     }
@@ -168,10 +168,20 @@ void SetState::forget(const StreamOutputs& outputs, Index index) {
     }
 }
 
+// A half settles only when every stream has crossed, for which it must have attached.
+std::size_t SetState::ring_bytes_max() const {
+    if (limits_.bytes_max != 0) {
+        return limits_.bytes_max;
+    }
+    const SplitStatus split = machine_->split();
+    return split.stage == SplitStage::kHalf && split.child == group_ ? RingLimits{}.bytes_max : 0;
+}
+
 void SetState::trim() {
+    const std::size_t bytes_max = ring_bytes_max();
     const SetMs now = machine_->time();
     while (!ring_.empty() &&
-           (ring_bytes_ > limits_.bytes_max || ring_.front().time + limits_.age_ms_max < now)) {
+           (ring_bytes_ > bytes_max || ring_.front().time + limits_.age_ms_max < now)) {
         const Kept& oldest = ring_.front();
         forget(*oldest.outputs, oldest.index);
         ring_bytes_ -= oldest.bytes;
@@ -230,6 +240,7 @@ void SetState::perform_unlogged_slice() {
     };
     while (!unlogged_.empty() && !full()) {
         Unlogged& next = unlogged_.front();
+        next.position = machine_->stream_position(next.stream).value_or(0);
         const std::size_t done = next.done;
         ByteReader in(next.frames.view().substr(done));
         std::string_view command;
@@ -256,6 +267,12 @@ std::size_t SetState::publish_unlogged(std::string_view command, const Unlogged&
     Publish publish;
     std::size_t bytes = command.size();
     if (!decode_header(fields, header) || !decode(fields, publish)) {
+        return bytes;
+    }
+    // It was routed before a split, and would pass the commands that its loop now sends again.
+    if (header.seq != 0 && header.seq + kSplitLeap / 2 < from.position) {
+        ++news_.unlogged_dropped;
+        touched_ = true;
         return bytes;
     }
     const std::size_t named = outputs_.unlogged_peers.size();
@@ -337,10 +354,17 @@ void SetState::perform(Serve& work) {
 }
 
 void SetState::perform(OpenRoute& work) {
-    if (serving_) {
-        routes_[work.stream] = work.route;
-        sink_.on_opened(group_, work.route, work.stream, machine_->applied());
+    if (!serving_) {
+        return;
     }
+    routes_[work.stream] = work.route;
+    OpenedStream opened{work.stream, machine_->applied()};
+    if (const SetLayout* layout = machine_->layout();
+        layout != nullptr && machine_->split().child) {
+        opened.applied = machine_->stream_position(work.stream).value_or(0);
+        encode(CommandHeader{}, *layout, opened.layout);
+    }
+    sink_.on_opened(group_, work.route, opened);
 }
 
 void SetState::perform(AttachRoute& work) {
@@ -352,6 +376,7 @@ void SetState::perform(AttachRoute& work) {
         sink_.on_refused(group_, work.route, AttachRefusal::kDead);
         return;
     }
+    work.received = work.received ? work.received : machine_->split().born;
     const auto trimmed = trimmed_.find(work.stream);
     if (work.received < ring_from_ ||
         (trimmed != trimmed_.end() && work.received < trimmed->second)) {
@@ -428,6 +453,11 @@ void SetState::report() {
                      !news_.ready_sinks.empty() || !news_.ready_peers.empty() ||
                      !news_.unlogged_peers.empty() || !news_.peer_reads.empty() || news_.accepted ||
                      !news_.changed_records.empty());
+    news_.split = machine_->split();
+    if (news_.split.stage != reported_split_.stage || news_.split.child != reported_split_.child) {
+        store();  // who is told of a prepare may copy the table
+    }
+    news_.urgent = std::exchange(reported_split_, news_.split) != news_.split || news_.urgent;
     sink_.on_applied(news_);
     news_ = Applied{};
 }

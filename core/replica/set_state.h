@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <variant>
@@ -63,6 +64,7 @@ struct Applied {
     bool has_work = false;
     bool has_quiet_work = false;  // Machine::has_quiet_work()
     StateLimits limits;
+    SplitStatus split;
     streaming::Captures captures;
     std::vector<CommandResult> leader;  // results of the leader's own commands
     std::vector<state::SelfItem> self_items;
@@ -70,7 +72,7 @@ struct Applied {
     std::vector<std::string> ready_sinks;
     std::vector<GroupId> ready_peers;  // sets there are new items for
     std::vector<state::UnloggedPeers> unlogged_peers;
-    std::uint64_t unlogged_dropped = 0;  // QoS 0 for other sets for which there was no room
+    std::uint64_t unlogged_dropped = 0;  // QoS 0 without room for other sets, or late for a split
     std::size_t from_peers_done = 0;     // bytes of UnloggedFromPeer, handed out or dropped
     std::vector<PeerRead> peer_reads;
     // Once when it begins to lead: how far it has applied the stream of each other set.
@@ -84,6 +86,14 @@ enum class AttachRefusal : std::uint8_t {
     kDead,  // the stream was declared dead, or never was
 };
 
+// The answer to OpenRoute, as in wire::StreamOpened.
+struct OpenedStream {
+    StreamId stream = 0;
+    Index index{};
+    std::uint64_t applied = 0;
+    std::string layout{};
+};
+
 struct ReadRecords;
 
 // Where a SetState puts what it has for others. On its thread.
@@ -94,7 +104,7 @@ public:
     // anybody is told of the entry that made them, so that the leader can put them in front of what
     // follows from it.
     virtual void on_applied(Applied& applied) = 0;
-    virtual void on_opened(GroupId group, const Route& to, StreamId stream, Index index) = 0;
+    virtual void on_opened(GroupId group, const Route& to, const OpenedStream& opened) = 0;
     virtual void on_welcome(GroupId group, const Route& to, std::uint64_t applied_seq) = 0;
     virtual void on_refused(GroupId group, const Route& to, AttachRefusal why) = 0;
     // One entry's outputs for one stream, or none (null): nothing up to `upto` is missing.
@@ -149,7 +159,7 @@ struct OpenRoute {
 struct AttachRoute {
     Route route;
     StreamId stream = 0;
-    Index received;
+    Index received;  // 0: a child gives all since its birth
 };
 // Reads items of the stream to another set; the answer is in Applied::peer_reads.
 struct ReadPeer {
@@ -175,7 +185,7 @@ using Work = std::variant<ApplyEntries, ApplyUnlogged, Serve, OpenRoute, AttachR
                           ReadRecords, UnloggedFromPeer, UnloggedFirst, Beat>;
 
 struct RingLimits {
-    std::size_t bytes_max = 16U << 20;
+    std::size_t bytes_max = 16U << 20;  // 0: only a new child keeps any, until loops have attached
     SetMs age_ms_max = 10'000;  // a gateway that heard nothing for 5 s has given its sessions up
 };
 
@@ -253,7 +263,8 @@ private:
         Term term;
         std::uint64_t batch = 0;
         std::size_t logged_bytes = 0;
-        std::size_t done = 0;  // bytes
+        std::size_t done = 0;        // bytes
+        std::uint64_t position = 0;  // of the stream, at this slice
     };
     void perform_unlogged_slice();
     // Returns the bytes it takes, here and for other sets.
@@ -266,6 +277,7 @@ private:
     void report();
     [[nodiscard]] bool store_is_due() const;
     void keep(Index index, std::size_t bytes, const std::shared_ptr<const StreamOutputs>& outputs);
+    [[nodiscard]] std::size_t ring_bytes_max() const;
     void trim();
     void forget(const StreamOutputs& outputs, Index index);
 
@@ -278,6 +290,7 @@ private:
     Index replayed_;
     Applied news_;
     streaming::Captures reported_captures_;
+    SplitStatus reported_split_ = machine_->split();
     std::deque<Unlogged> unlogged_;
     std::size_t unlogged_slice_;
     bool touched_ = false;  // since the last report

@@ -46,6 +46,7 @@ struct LeftNode final : DeparturePorts {
     }
     // As a voter: the configuration that it finds in the first entries of the log.
     void open(raft::Start start) {
+        start.configurations.clear();
         start.configurations.emplace_back().configuration.voters = {NodeId(1), NodeId(2),
                                                                     NodeId(3)};
         replica::ReplicaOptions options;
@@ -92,6 +93,9 @@ struct LeftNode final : DeparturePorts {
             } else {
                 log[batch.group].group = batch.group;
                 log[batch.group].hard_state = batch.hard_state->view();
+                if (batch.configuration) {
+                    log[batch.group].configuration = batch.configuration->view();
+                }
             }
             done();
         });
@@ -139,6 +143,42 @@ TEST(Departures, ACrashAtAnyStepEndsWithTheSpaceFreeAndTheVoteBound) {
     for (int steps = 0; steps <= 4; ++steps) {
         crash_after(steps);
     }
+}
+
+TEST(Departures, AVoterThatIsGivenUpComesBackEmptyWithItsVoteAndItsMembers) {
+    LeftNode node;
+    raft::Configuration founders;
+    founders.voters = {NodeId(1), NodeId(2), NodeId(3)};
+    node.model.groups[kMoved].voters = {NodeId(1), NodeId(2), NodeId(3)};
+    wal::GroupSummary& held = node.log[kMoved];
+    held.hard_state = replica::encode_hard_state({Term(5), NodeId(2), Index(40)});
+    held.configuration = raft::encode(founders).view();
+    held.last = Index(40);
+    held.last_term = Term(4);
+    EXPECT_FALSE(Departures::given_up(GroupId(2), {held}));
+    node.record(Departures::given_up(kMoved, {held}).value(), [] {});
+    node.finish();
+    node.boot();
+    node.look();
+    node.finish();
+    EXPECT_FALSE(node.holds() || node.has_state);
+    node.come_back();
+    EXPECT_EQ(node.departures->welcome(kMoved)->configurations.at(0).configuration, founders);
+    EXPECT_EQ(node.log[kMoved].configuration, raft::encode(founders).view());
+    EXPECT_FALSE(node.votes_for(39));
+    EXPECT_TRUE(node.votes_for(40));
+}
+
+TEST(Departures, AnAbandonedChildIsErasedWithoutItsLeadersWord) {
+    LeftNode node;
+    node.leader.leads = false;
+    node.model.growth.last_child = node.model.growth.split.child = kMoved;
+    node.look();
+    EXPECT_TRUE(node.holds());
+    node.model.growth.split = {};
+    node.look();
+    node.finish();
+    EXPECT_FALSE(node.holds() || node.has_state || node.log.contains(kMoved));
 }
 
 TEST(Departures, NothingIsErasedWhileThereIsADoubt) {

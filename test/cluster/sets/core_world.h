@@ -208,9 +208,10 @@ protected:
     [[nodiscard]] bool links_crowded() const override { return crowded_; }
     // SetSink.
     void on_applied(replica::Applied& applied) override { lane->on_applied(applied); }
-    void on_opened(GroupId, const replica::Route& to, StreamId stream, Index) override {
-        stream_ = stream;
-        opened_[to.address.loop] = stream;
+    void on_opened(GroupId, const replica::Route& to,
+                   const replica::OpenedStream& opened) override {
+        stream_ = opened.stream;
+        opened_[to.address.loop] = opened.stream;
     }
     void on_welcome(GroupId, const replica::Route&, std::uint64_t) override {}
     void on_refused(GroupId, const replica::Route&, replica::AttachRefusal) override {}

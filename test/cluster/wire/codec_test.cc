@@ -100,7 +100,10 @@ TEST(Codec, EveryCutIsRefused) {
         for (int i = 0; i < 8; ++i) {
             Frame frame = frames.make(kind);
             if (auto* news = std::get_if<StreamNews>(&frame)) {
-                news->outputs.level = 0;  // a frame is whole without its trailing field
+                news->outputs.level = 0;  // a frame is whole without its trailing fields
+                news->outputs.child = {};
+            } else if (auto* opened = std::get_if<StreamOpened>(&frame)) {
+                opened->layout.clear();
             }
             const Encoded whole = encoded(frame);
             for (std::size_t size = 0; size < whole.body.size(); ++size) {

@@ -54,7 +54,7 @@ inline auto fields(const Commands& f) {
     return std::tie(f.set, f.loop, f.attachment, f.stream, f.frames, f.unlogged);
 }
 inline auto fields(const StreamOpened& f) {
-    return std::tie(f.set, f.loop, f.attachment, f.stream, f.index);
+    return std::tie(f.set, f.loop, f.attachment, f.stream, f.index, f.applied, f.layout);
 }
 inline auto fields(const Welcome& f) { return std::tie(f.set, f.loop, f.attachment, f.applied); }
 inline auto fields(const StreamRefused& f) {
@@ -72,6 +72,14 @@ inline auto fields(const RecordsRead& f) {
     return std::tie(f.set, f.loop, f.attachment, f.question, f.found);
 }
 inline auto fields(const RecordsChanged& f) { return std::tie(f.set, f.index, f.keys); }
+inline auto fields(const FetchEntries& f) {
+    return std::tie(f.parent, f.child, f.after, f.followed);
+}
+inline auto fields(const ParentEntries& f) {
+    std::vector<std::string_view> entries(f.entries.size());
+    std::ranges::transform(f.entries, entries.begin(), &SharedBytes::view);
+    return std::tuple(f.child, f.after, f.source, entries);
+}
 
 template <typename T>
 bool same(const T& a, const T& b) {
@@ -97,8 +105,8 @@ inline bool same(const StreamNews& a, const StreamNews& b) {
     const StreamOutputs& y = b.outputs;
     return std::tie(a.set, a.loop, a.attachment, a.upto, a.unlogged_dropped) ==
                std::tie(b.set, b.loop, b.attachment, b.upto, b.unlogged_dropped) &&
-           std::tie(x.stream, x.time, x.dead, x.unlogged_bytes_done, x.level) ==
-               std::tie(y.stream, y.time, y.dead, y.unlogged_bytes_done, y.level) &&
+           std::tie(x.stream, x.time, x.dead, x.unlogged_bytes_done, x.level, x.child) ==
+               std::tie(y.stream, y.time, y.dead, y.unlogged_bytes_done, y.level, y.child) &&
            same_all(x.results, y.results) && same_all(x.messages, y.messages) &&
            same_all(x.deliveries, y.deliveries) && same_all(x.takeovers, y.takeovers) &&
            same_all(x.settled, y.settled);
@@ -140,7 +148,8 @@ public:
             case 5:
                 return Commands{id<GroupId>(), small(), number(), small(), text(), text()};
             case 6:
-                return StreamOpened{id<GroupId>(), small(), number(), small(), id<Index>()};
+                return StreamOpened{id<GroupId>(), small(),  number(), small(),
+                                    id<Index>(),   number(), "layout"};
             case 7:
                 return Welcome{id<GroupId>(), small(), number(), number()};
             case 8:
@@ -171,6 +180,13 @@ public:
                                  {{text(), number(), text()}, {text(), number(), text()}}}};
             case 17:
                 return RecordsChanged{id<GroupId>(), id<Index>(), {text(), text()}};
+            case 18:
+                return FetchEntries{id<GroupId>(), id<GroupId>(), id<Index>(), id<Index>()};
+            case 19:
+                return ParentEntries{id<GroupId>(),
+                                     id<Index>(),
+                                     static_cast<ParentEntries::Source>(random_.below(4)),
+                                     {bytes(), bytes()}};
             default:
                 return Reply{number(), coin(), text()};
         }
@@ -268,6 +284,7 @@ private:
         made.unlogged_bytes_done = number();
         made.dead = coin();
         made.level = kLevel;
+        made.child = GroupId(small() | 1U);
         for (std::uint64_t i = random_.below(6); i > 0; --i) {
             made.results.push_back({number(), static_cast<ResultCode>(random_.below(10)),
                                     random_.chance(1, 2) ? "" : text()});

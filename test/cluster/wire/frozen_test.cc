@@ -90,6 +90,17 @@ TEST(Frozen, StreamsToTheLeader) {
                  "0c000000 07 02 01 8201 09 03616263 0164");
 }
 
+TEST(Frozen, Splits) {
+    expect_frame(FetchEntries{GroupId(1), GroupId(2), Index(130), Index(9)},
+                 "06000000 15 01 02 8201 09");
+    expect_frame(
+        ParentEntries{
+            GroupId(2), Index(9), ParentEntries::Source::kFollower, {SharedBytes::copy("a"), {}}},
+        "08000000 16 02 09 01 02 0161 00");
+    expect_frame(StreamOpened{GroupId(2), 1, 130, 9, Index(77), 5, "a"},
+                 "0a000000 08 02 01 8201 09 4d 05 0161");
+}
+
 TEST(Frozen, StreamsFromTheLeader) {
     expect_frame(StreamOpened{GroupId(2), 1, 130, 9, Index(77)}, "07000000 08 02 01 8201 09 4d");
     expect_frame(Welcome{GroupId(2), 1, 130, 500}, "07000000 09 02 01 8201 f403");

@@ -92,7 +92,7 @@ protected:
             said_.push_back(items);
         }
     }
-    void on_opened(GroupId, const Route&, StreamId, Index) override {}
+    void on_opened(GroupId, const Route&, const OpenedStream&) override {}
     void on_welcome(GroupId, const Route&, std::uint64_t) override {}
     void on_refused(GroupId, const Route&, AttachRefusal) override { said_.push_back("refused"); }
     void on_records(GroupId, const Route&, std::uint64_t, RecordsFound) override {}

@@ -1,0 +1,48 @@
+// Keeps the copying of a mirror's table to so many bytes a second, and counts them. A chunk's size
+// is known only when it is read, so it is paid for afterwards. Pure; one loop.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+
+#include "core/base/time.h"
+
+namespace causeway::node {
+
+class CopyPace {
+public:
+    // Call at each tick. `bytes_per_s` 0: no limit.
+    void refill(MonoMs now, std::uint64_t bytes_per_s) {
+        rate_ = static_cast<std::int64_t>(std::min(bytes_per_s, kRateMax));
+        const auto passed_ms = std::min(static_cast<std::int64_t>(now - refilled_at_), kBurstMs);
+        refilled_at_ = now;
+        credit_ = std::clamp(credit_ + passed_ms * rate_, -kDebtMs * rate_, kBurstMs * rate_);
+    }
+    // The bytes that may be read now; 0: wait.
+    [[nodiscard]] std::uint64_t allowed() const {
+        if (rate_ == 0) {
+            return std::numeric_limits<std::uint64_t>::max();
+        }
+        return credit_ > 0 ? static_cast<std::uint64_t>(credit_ / kMsPerS) : 0;
+    }
+    void spend(std::uint64_t bytes) {
+        spent_ += bytes;
+        credit_ -= static_cast<std::int64_t>(bytes) * kMsPerS;
+    }
+    [[nodiscard]] std::uint64_t spent() const { return spent_; }
+
+private:
+    static constexpr std::uint64_t kRateMax = std::uint64_t{1} << 40U;
+    static constexpr std::int64_t kMsPerS = 1'000;
+    static constexpr std::int64_t kBurstMs = 100;
+    // A receiver gives up after 30 s without a chunk, so no chunk costs more than this.
+    static constexpr std::int64_t kDebtMs = 20'000;
+
+    std::int64_t rate_ = 0;
+    std::int64_t credit_ = 0;  // in thousandths of a byte
+    MonoMs refilled_at_ = 0;
+    std::uint64_t spent_ = 0;
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,55 @@
+// Founds a mirror: copies this node's table of the parent to the child's empty replica, which then
+// installs it as a snapshot of term 1 with itself as the only voter.
+//
+// Until that installation nothing is durable, so after a crash the copy begins again. From then on
+// the replica has a term, which it keeps even when it is erased, and is never founded again.
+//
+// Deterministic; the child's lane only.
+#pragma once
+
+#include <cstdint>
+
+#include "cluster/sets/copy_pace.h"
+#include "cluster/sets/ports.h"
+#include "core/replica/replica.h"
+
+namespace causeway::node {
+
+class MirrorFounding {
+public:
+    // Raft takes a snapshot only from a leader, so this stands for one. It is no node.
+    static constexpr NodeId kNobody{~std::uint64_t{0}};
+
+    MirrorFounding(replica::Replica& child, SnapshotStore& store, CopyPace& pace)
+        : child_(child), store_(store), pace_(pace) {}
+
+    // True: it has begun, and the caller opens the parent's table. `prepared`: a table that has not
+    // applied this entry is of no use.
+    [[nodiscard]] bool begin(Index prepared);
+    // Meanwhile the answers of the store belong here, and the replica must hear no other node.
+    [[nodiscard]] bool under_way() const { return stage_ != Stage::kIdle; }
+    void tick() { read_next(); }
+
+    void on_opened(Index applied);
+    void on_pieces(const replica::SnapshotPieces& pieces);
+    void on_added(bool added);
+    void on_installed();
+
+private:
+    enum class Stage : std::uint8_t { kIdle, kOpening, kCopying, kAllRead, kFailed, kInstalling };
+
+    void read_next();
+    void add(std::uint64_t number, const SharedBytes& chunk);
+    void install();
+    void give_up();
+
+    replica::Replica& child_;
+    SnapshotStore& store_;
+    CopyPace& pace_;
+    Stage stage_ = Stage::kIdle;
+    Index index_;  // of the parent's table; until that is open, the least that will do
+    state::SnapshotPosition next_;
+    std::uint64_t unanswered_ = 0;  // one read, or the adds of what it gave
+};
+
+}  // namespace causeway::node
