@@ -106,16 +106,24 @@ Pacer::Held Pacer::take(Place place) {
     return held;
 }
 
-std::vector<CommandTag> Pacer::clear() {
-    std::vector<CommandTag> tags;
+Pacer Pacer::sibling() const {
+    Pacer other(options_);
+    other.window_min_ = window_min_;
+    other.window_ = window_;
+    other.ended_ = ended_;
+    return other;
+}
+
+std::vector<Pacer::Held> Pacer::clear() {
+    std::vector<Held> all;
     for (std::list<Held>& line : lines_) {
         while (!line.empty()) {
-            tags.push_back(take(line.begin()).tag);
+            all.push_back(take(line.begin()));
         }
     }
     sent_at_.clear();
     sent_before_ = 0;
-    return tags;
+    return all;
 }
 
 // A command may wait for the append before its own, so twice the shortest delay is no queue.

@@ -25,6 +25,7 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include "cluster/streams/unanswered.h"
 #include "core/base/time.h"
 #include "core/message/submitter.h"
 
@@ -42,6 +43,7 @@ public:
     struct Held {
         CommandTag tag;
         std::string command;  // its kind and its fields
+        Slot slot = kNoSlot;
     };
 
     explicit Pacer(const PacerOptions& options = {}) : options_(options), window_(first_window()) {}
@@ -56,7 +58,7 @@ public:
 
     // False: a command that comes now may be sent at once.
     [[nodiscard]] bool must_wait(MonoMs now);
-    // Preconditions: paces() and must_wait(), and the connection has no command here.
+    // Preconditions: paces(), and the connection has no command here. Ask next() afterwards.
     void hold(Held held);
     // Effect: takes out one that may be sent now.
     [[nodiscard]] std::optional<Held> next();
@@ -65,8 +67,10 @@ public:
     [[nodiscard]] std::optional<Held> take_of_epoch(std::uint64_t epoch);
     // Effect: from now on everything may be sent.
     void end() { ended_ = true; }
-    // Effect: nothing waits or is under way any more. Returns the tags of those that waited.
-    [[nodiscard]] std::vector<CommandTag> clear();
+    // Effect: nothing waits or is under way any more. Returns those that waited.
+    [[nodiscard]] std::vector<Held> clear();
+    // An empty one with the same window, for the other half of a split.
+    [[nodiscard]] Pacer sibling() const;
 
     // Of every command that paces(): it is sent; the oldest has its answer; one will have none.
     void sent(MonoMs now) { sent_at_.push_back(now); }

@@ -5,14 +5,24 @@
 
 namespace causeway::node {
 
-std::uint64_t RecordReads::add(GroupId set, RecordQuery query, Records::Take take, MonoMs now) {
+std::uint64_t RecordReads::add(GroupId set, Slot slot, RecordQuery query, Records::Take take,
+                               MonoMs now) {
     if (questions_.size() >= Records::kRecordReadsMax) {
         refused_.push_back(std::move(take));
         return 0;
     }
     const std::uint64_t question = next_++;
-    questions_.emplace(question, Question{set, std::move(query), std::move(take), now});
+    questions_.emplace(question, Question{set, slot, std::move(query), std::move(take), now});
     return question;
+}
+
+void RecordReads::divide(GroupId parent, absl::FunctionRef<GroupId(Slot)> half_of, MonoMs now) {
+    for (const std::uint64_t number : of(parent)) {
+        Question asked = std::move(questions_.extract(number).mapped());
+        asked.set = half_of(asked.slot);
+        asked.since = now;
+        questions_.emplace(next_++, std::move(asked));
+    }
 }
 
 wire::ReadRecords RecordReads::frame_of(std::uint64_t question) const {

@@ -24,7 +24,9 @@ class RecordReads {
 public:
     // Effect: keeps the question. Returns its number, or 0: too many wait; then it is answered with
     // null at the next tick.
-    std::uint64_t add(GroupId set, RecordQuery query, Records::Take take, MonoMs now);
+    std::uint64_t add(GroupId set, Slot slot, RecordQuery query, Records::Take take, MonoMs now);
+    // Effect: the questions to `parent` are new ones to its halves, so that no older answer counts.
+    void divide(GroupId parent, absl::FunctionRef<GroupId(Slot)> half_of, MonoMs now);
     [[nodiscard]] wire::ReadRecords frame_of(std::uint64_t question) const;
     // The questions to a set, in order.
     [[nodiscard]] std::vector<std::uint64_t> of(GroupId set) const;
@@ -45,6 +47,7 @@ public:
 private:
     struct Question {
         GroupId set;
+        Slot slot;
         RecordQuery query;
         Records::Take take;
         MonoMs since = 0;

@@ -23,6 +23,12 @@ bool ends_ownership(std::string_view command) {
     return kind == CommandKind::kClose || kind == CommandKind::kOpen;
 }
 
+void tell_lost(SubmitterEvents& events, const CommandTag& tag, bool sent) {
+    if (tag.generation != 0) {
+        events.on_result_lost(tag, sent);
+    }
+}
+
 }  // namespace
 
 Streams::Streams(const StreamsOptions& options, SubmitterEvents& events, Send send, MonoMs now)
@@ -32,12 +38,7 @@ Streams::Streams(const StreamsOptions& options, SubmitterEvents& events, Send se
       now_(now),
       last_attachment_(options.boot << 32U) {
     for (const GroupId set : options_.sets) {
-        Stream& stream = streams_[set];
-        stream.set = set;
-        stream.pacer = Pacer(options_.pacer);
-        stream.closed_at = now;
-        stream.heard_at = now;
-        stream.unlogged = Uncredited(options_.window_bytes);
+        add_stream(set, Pacer(options_.pacer));
     }
 }
 
@@ -49,9 +50,12 @@ Streams::Stream& Streams::stream_of(GroupId set) {
 
 // --- Submitter ---------------------------------------------------------------------------------
 
-bool Streams::submit_to(GroupId set, std::string_view command, const CommandTag& tag) {
+bool Streams::submit_for(GroupId set, Slot slot, std::string_view command, const CommandTag& tag) {
     Stream& stream = stream_of(set);
     std::string kept = kept_bytes(command);
+    if (crosses_ && joins_crossing(stream, slot, kept, tag)) {
+        return has_room(stream);
+    }
     const bool paced = Pacer::paces(kept);
     if (!stream.pacer.empty() && (paced || !CAUSEWAY_BUG(kPassesHeldSubscribe))) {
         if (auto before = stream.pacer.take_of(tag)) {
@@ -60,17 +64,17 @@ bool Streams::submit_to(GroupId set, std::string_view command, const CommandTag&
     }
     if (paced) {
         if (stream.pacer.must_wait(now_)) {
-            stream.pacer.hold({tag, std::move(kept)});
+            stream.pacer.hold({tag, std::move(kept), slot});
             go_on(stream);
         } else {
-            add_paced(stream, {tag, std::move(kept)});
+            add_paced(stream, {tag, std::move(kept), slot});
         }
         return has_room(stream);
     }
     if (ends_ownership(kept)) {
         send_acks(stream);
     }
-    add(stream, std::move(kept), tag);
+    add(stream, std::move(kept), tag, slot);
     return has_room(stream);
 }
 
@@ -89,16 +93,16 @@ void Streams::note_work(Stream& stream) {
     }
 }
 
-void Streams::add(Stream& stream, std::string command, const CommandTag& tag) {
+void Streams::add(Stream& stream, std::string command, const CommandTag& tag, Slot slot) {
     note_work(stream);
-    stream.commands.add(std::move(command), tag);
+    stream.commands.add(std::move(command), tag, slot);
 }
 
 void Streams::add_paced(Stream& stream, Pacer::Held held) {
     if (ends_ownership(held.command)) {
         send_acks(stream);
     }
-    add(stream, std::move(held.command), held.tag);
+    add(stream, std::move(held.command), held.tag, held.slot);
     stream.pacer.sent(now_);
 }
 
@@ -131,7 +135,8 @@ void Streams::end_pacing() {
 
 bool Streams::withdraw(std::string_view key, const CommandTag& tag) {
     Stream& stream = stream_of(key);
-    if (stream.pacer.take_of(tag)) {
+    const auto is_it = [&tag](const Unnumbered& one) { return one.tag == tag; };
+    if (stream.pacer.take_of(tag) || !crossing_.take_if(is_it).empty()) {
         return true;  // a connection has nothing else while its OPEN waits
     }
     const Unanswered::Waiting* found = stream.commands.find(tag);
@@ -175,7 +180,7 @@ void Streams::send_acks(Stream& stream) {
 
 bool Streams::submit_unlogged(std::string_view key, const Publish& publish) {
     Stream& stream = stream_of(key);
-    if (!stream.open) {
+    if (!stream.open && !stream.newborn) {
         ++unlogged_dropped_;  // there is no leader (INV-qos0-unlogged)
         return true;
     }
@@ -274,6 +279,9 @@ void Streams::take(std::vector<ToLoop>& messages, MonoMs now) {
     for (ToLoop& message : messages) {
         std::visit([this](auto& what) { take(what); }, message);
     }
+    if (crosses_) {
+        go_on_crossing();
+    }
     tell_room();
 }
 
@@ -313,6 +321,8 @@ void Streams::detach(Stream& stream) {
 void Streams::take(const LeaderIs& leader) {
     const auto found = streams_.find(leader.set);
     if (found == streams_.end()) {
+        LeaderIs& known = early_leaders_[leader.set];
+        known = leader.term < known.term ? known : leader;
         return;
     }
     Stream& stream = found->second;
@@ -351,6 +361,7 @@ void Streams::take(const wire::StreamOpened& opened) {
     }
     stream->id = opened.stream;
     stream->received = opened.index;
+    follow_opened(*stream, opened);
     stream->open = true;
     stream->heard_at = now_;
     flush(*stream);
@@ -364,6 +375,8 @@ void Streams::take(const wire::Welcome& welcome) {
     }
     stream->open = true;
     stream->heard_at = now_;
+    stream->newborn = false;
+    stream->welcomed_at = welcome.applied;
     // Those it has applied are not sent again; their results follow.
     stream->commands.send_again(welcome.applied);
     flush(*stream);
@@ -377,44 +390,14 @@ void Streams::take(const wire::StreamRefused& refused) {
     }
     if (refused.reason == wire::StreamRefused::Reason::kNotLeader) {
         detach(*stream);  // and again when somebody is known to lead, or a little later
+        // A child serves within moments.
+        stream->tried_at = stream->newborn ? now_ - options_.retry_ms : stream->tried_at;
         return;
     }
     lose(*stream);
 }
 
-// --- records -----------------------------------------------------------------------------------
-
-void Streams::read(GroupId set, const RecordQuery& query, Take take) {
-    const Stream& stream = stream_of(set);
-    stir();
-    const std::uint64_t question = reads_.add(set, query, std::move(take), now_);
-    if (question != 0 && stream.open) {
-        ask(stream, question);
-    }
-}
-
-void Streams::ask(const Stream& stream, std::uint64_t question) {
-    wire::ReadRecords frame = reads_.frame_of(question);
-    frame.loop = options_.loop;
-    frame.attachment = stream.attachment;
-    send_(FromLoop{stream.leader, std::move(frame)});
-}
-
-// What was changed while it was away was told to nobody here.
-void Streams::ask_all(const Stream& stream) {
-    reads_.take_all_changed(stream.set);
-    for (const std::uint64_t question : reads_.of(stream.set)) {
-        ask(stream, question);
-    }
-}
-
-void Streams::take(wire::RecordsRead& answer) {
-    const Stream* stream = find(answer.set, answer.attachment);
-    const std::uint64_t question = answer.question;
-    if (stream != nullptr && stream->open && reads_.take(std::move(answer))) {
-        ask(*stream, question);
-    }
-}
+// --- results -----------------------------------------------------------------------------------
 
 void Streams::take(const LocalNews& news) {
     take_news(news.set, news.attachment, news.upto, news.outputs.get());
@@ -439,8 +422,13 @@ void Streams::take_news(GroupId set, wire::Attachment attachment, Index upto,
     stream->level = std::max(stream->level, outputs->level);
     stream->unlogged.credit(outputs->unlogged_bytes_done, now_);
     for (const CommandResult& result : outputs->results) {
-        answer(*stream, result);
+        if (result.code != ResultCode::kResync || !outputs->child) {  // a split sends all again
+            answer(*stream, result);
+        }
         if (!stream->open) {
+            if (outputs->child && stream->id != 0) {
+                lose(*stream);  // nobody knows what was performed before the split
+            }
             return;
         }
     }
@@ -452,6 +440,8 @@ void Streams::take_news(GroupId set, wire::Attachment attachment, Index upto,
     }
     if (outputs->dead) {
         lose(*stream);
+    } else if (outputs->child && stream->open) {
+        take_split(*stream, outputs->child);
     }
 }
 
@@ -481,7 +471,7 @@ void Streams::answer(Stream& stream, const CommandResult& result) {
         go_on(stream);
     }
     if (result.code == ResultCode::kLater) {
-        stream.later[result.seq] = Later{waiting.tag, now_};
+        stream.later[result.seq] = Later{waiting.tag, now_, waiting.slot};
         // Of those only an OPEN can be withdrawn, and has kRefused in its place then.
         const auto kind = static_cast<CommandKind>(waiting.command.front());
         if (kind == CommandKind::kOpen || kind == CommandKind::kRefused) {
@@ -493,7 +483,8 @@ void Streams::answer(Stream& stream, const CommandResult& result) {
 }
 
 void Streams::settle(Stream& stream, const Settled& settled) {
-    if (const auto found = stream.later.extract(settled.seq)) {
+    if (const auto found = stream.later.extract(settled.seq);
+        found && found.mapped().tag.generation != 0) {
         events_.on_result(found.mapped().tag, ResultCode::kOk, settled.detail);
     }
 }
@@ -508,23 +499,27 @@ void Streams::lose(Stream& stream) {
     stream.level = 0;
     stream.acks.ranges.clear();
     stream.heard_at = now_;
+    stream.unlogged = Uncredited(options_.window_bytes);
+    stream.welcomed_at = 0;
+    stream.newborn = stream.owes_crossed = false;
+    for (Unnumbered& one :
+         crossing_.take_if([&](const auto& it) { return it.set == stream.set; })) {
+        stream.commands.add(std::move(one));
+    }
     const Unanswered lost = std::exchange(stream.commands, {});
     const auto later = std::exchange(stream.later, {});
-    const std::vector<CommandTag> held = stream.pacer.clear();
+    const std::vector<Pacer::Held> held = stream.pacer.clear();
     // The sessions at home there first: what others owed to this set is theirs to end.
     events_.on_home_lost(stream.set);
     std::uint64_t seq = lost.first();
     for (const Unanswered::Waiting& one : lost.waiting()) {
-        if (one.tag.generation != 0) {
-            events_.on_result_lost(one.tag, seq <= lost.sent());
-        }
-        ++seq;
+        tell_lost(events_, one.tag, seq++ <= lost.sent());
     }
-    for (const CommandTag& tag : held) {
-        events_.on_result_lost(tag, false);
+    for (const Pacer::Held& one : held) {
+        tell_lost(events_, one.tag, false);
     }
     for (const auto& [number, unsettled] : later) {
-        events_.on_result_lost(unsettled.tag, true);
+        tell_lost(events_, unsettled.tag, true);
     }
     reach(stream);
 }
@@ -555,6 +550,7 @@ MonoMs Streams::on_tick(MonoMs now) {
         if (acks_due) {
             send_acks(stream);
         }
+        follow_told_layout(stream);
         if (!stream.open && stream.leader && now - stream.tried_at >= options_.retry_ms) {
             reach(stream);
         }
@@ -562,12 +558,15 @@ MonoMs Streams::on_tick(MonoMs now) {
         // every command has an end.
         while (!stream.later.empty() && now - stream.later.begin()->second.since > kLaterMaxMs) {
             const auto unsettled = stream.later.extract(stream.later.begin());
-            events_.on_result_lost(unsettled.mapped().tag, true);
+            tell_lost(events_, unsettled.mapped().tag, true);
         }
         flush(stream);
     }
     if (acks_due) {
         acks_since_ = 0;
+    }
+    if (crosses_) {
+        go_on_crossing();
     }
     reads_.on_tick(now);
     tell_room();
@@ -576,13 +575,13 @@ MonoMs Streams::on_tick(MonoMs now) {
         return stream.open && !stream.blocked && stream.commands.waiting().empty() &&
                stream.later.empty() && !stream.unlogged.has_unsent();
     };
-    asleep_ = acks_since_ == 0 && reads_.empty() && std::ranges::all_of(streams_, rests);
+    asleep_ =
+        acks_since_ == 0 && !crosses_ && reads_.empty() && std::ranges::all_of(streams_, rests);
     return asleep_ ? give_up_at_ - now : kTickMs;
 }
 
 bool Streams::all_available() const {
-    return std::all_of(streams_.begin(), streams_.end(),
-                       [this](const auto& item) { return available(item.first); });
+    return std::ranges::all_of(options_.sets, [this](GroupId set) { return available(set); });
 }
 
 }  // namespace causeway::node

@@ -6,7 +6,8 @@
 // A set is reached like this: whoever leads it is told by the node (LeaderIs); the loop attaches
 // there with the index of the outputs it has received (or opens a stream); what was not applied is
 // sent again, what was applied comes back as outputs. A set nobody speaks for during 5 s is given
-// up: its sessions here are closed, and another stream is opened.
+// up: its sessions here are closed, and another stream is opened. When a set splits, so does its
+// stream (division.cc).
 //
 // Deterministic: no clock, socket or thread of its own. Used on the gateway loop's thread, or by a
 // simulator.
@@ -14,6 +15,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <string>
@@ -23,6 +25,7 @@
 
 #include <absl/functional/any_invocable.h>
 
+#include "cluster/streams/crossing.h"
 #include "cluster/streams/pacer.h"
 #include "cluster/streams/record_reads.h"
 #include "cluster/streams/unanswered.h"
@@ -47,6 +50,10 @@ struct PeerReset {
 struct GatewayCount {
     std::size_t nodes = 1;
 };
+// Who owns each slot, as the control group has it.
+struct LayoutIs {
+    std::shared_ptr<const SlotMap> slots;
+};
 // Outputs of a set this node leads itself, shared with the ring of its replica.
 struct LocalNews {
     GroupId set;
@@ -54,9 +61,9 @@ struct LocalNews {
     Index upto;
     std::shared_ptr<const StreamOutputs> outputs;  // null: none
 };
-using ToLoop =
-    std::variant<LeaderIs, PeerReset, GatewayCount, LocalNews, wire::StreamOpened, wire::Welcome,
-                 wire::StreamRefused, wire::StreamNews, wire::RecordsRead, wire::RecordsChanged>;
+using ToLoop = std::variant<LeaderIs, PeerReset, GatewayCount, LayoutIs, LocalNews,
+                            wire::StreamOpened, wire::Welcome, wire::StreamRefused,
+                            wire::StreamNews, wire::RecordsRead, wire::RecordsChanged>;
 
 struct FromLoop {
     NodeId to;
@@ -93,7 +100,14 @@ public:
     }
     [[nodiscard]] GroupId owner(Slot slot) const override { return options_.slots.owner(slot); }
     [[nodiscard]] NodeId leader_of(GroupId set) const override { return streams_.at(set).leader; }
-    bool submit_to(GroupId set, std::string_view command, const CommandTag& tag) override;
+    bool submit_to(GroupId set, std::string_view command, const CommandTag& tag) override {
+        return Streams::submit_for(set, kNoSlot, command, tag);
+    }
+    bool submit_for(GroupId set, Slot slot, std::string_view command,
+                    const CommandTag& tag) override;
+    void watch_splits(SplitWatcher&& split) override {
+        split_watchers_.push_back(std::move(split));
+    }
     bool withdraw(std::string_view key, const CommandTag& tag) override;
     [[nodiscard]] const std::vector<GroupId>& sets() const override { return options_.sets; }
     void acknowledge(std::string_view client_id, const AckRange& range, bool urgent) override;
@@ -109,9 +123,13 @@ public:
 
     // Records.
     void find(std::string_view key, Take take) override {
-        read(home(key), RecordQuery{std::string(key), false, {}, 1}, std::move(take));
+        read_for(home(key), slot_of(key), RecordQuery{std::string(key), false, {}, 1},
+                 std::move(take));
     }
-    void read(GroupId set, const RecordQuery& query, Take take) override;
+    void read(GroupId set, const RecordQuery& query, Take take) override {
+        read_for(set, kNoSlot, query, std::move(take));
+    }
+    void read_for(GroupId set, Slot slot, const RecordQuery& query, Take take) override;
     void watch(Changed changed) override { reads_.watch(std::move(changed)); }
 
     // Effect: takes what came from the node, calls the events, then on_room() if a window opened.
@@ -139,6 +157,7 @@ private:
     struct Later {
         CommandTag tag;
         MonoMs since = 0;
+        Slot slot = kNoSlot;
     };
     // Large because it is a plain record of all that a new attachment to one set must carry over or
     // reset.
@@ -162,11 +181,19 @@ private:
         MonoMs tried_at = 0;
         MonoMs heard_at = 0;   // the last word of a leader
         MonoMs closed_at = 0;  // since when it is not open; meaningful while !open
+        GroupId last_child;
+        bool newborn = false;           // it was made by a split, and has not been open since
+        std::uint64_t welcomed_at = 0;  // Welcome::applied
+        bool owes_crossed = false;
+
+        // The set has split, and the news of that is still to come.
+        [[nodiscard]] bool split_ahead() const { return welcomed_at >= commands.next(); }
     };
 
     void take(const LeaderIs& leader);
     void take(const PeerReset& reset);
     void take(const GatewayCount& count);
+    void take(const LayoutIs& layout);
     void take(const LocalNews& news);
     void take(const wire::StreamOpened& opened);
     void take(const wire::Welcome& welcome);
@@ -185,7 +212,9 @@ private:
     void tell_room();
     void stir();
     void note_work(Stream& stream);
-    void add(Stream& stream, std::string command, const CommandTag& tag);
+    void add(Stream& stream, std::string command, const CommandTag& tag, Slot slot = kNoSlot);
+    // Effect: numbers it, whatever the pacer's window says.
+    void give_number(Unnumbered one);
     // Effect: numbers a command for which Pacer::paces() holds.
     void add_paced(Stream& stream, Pacer::Held held);
     // Effect: numbers what the pacer lets go.
@@ -200,6 +229,27 @@ private:
     void ask(const Stream& stream, std::uint64_t question);
     void ask_all(const Stream& stream);
 
+    // division.cc. The parent is the last of `halves`.
+    Stream& add_stream(GroupId set, Pacer pacer);
+    void follow_opened(Stream& stream, const wire::StreamOpened& opened);
+    void follow_told_layout(Stream& stream);
+    // Effect: the parent's slots go to the new sets that `layout` has for them. Returns those.
+    std::vector<GroupId> adopt(const Stream& parent, const SlotMap& layout);
+    void take_split(Stream& parent, GroupId child);
+    // Effect: all that the parent has under way follows its slot, and the callers hear of it. The
+    // numbers of the streams that have an id grow by `leap`.
+    void divide(Stream& parent, const std::vector<GroupId>& children, std::uint64_t leap);
+    [[nodiscard]] GroupId half_of(const std::vector<GroupId>& halves, Slot slot) const;
+    void move_commands(Stream& parent, const Unanswered& before,
+                       const std::vector<GroupId>& halves);
+    // Of `frames`, those in front of the command `before`.
+    void move_unlogged(ByteReader& frames, std::uint64_t before,
+                       const std::vector<GroupId>& halves);
+    bool joins_crossing(const Stream& stream, Slot slot, const std::string& command,
+                        const CommandTag& tag);
+    // Effect: sends what has its turn now, and behind the last of it Crossed.
+    void go_on_crossing();
+
     StreamsOptions options_;
     SubmitterEvents& events_;
     Send send_;
@@ -209,6 +259,11 @@ private:
     bool asleep_ = false;
     MonoMs give_up_at_ = 0;  // no set is given up before
     RecordReads reads_;
+    Crossing crossing_{options_.slots};
+    bool crosses_ = false;                       // go_on_crossing() has more to do
+    std::map<GroupId, LeaderIs> early_leaders_;  // of sets that are not known here yet
+    std::shared_ptr<const SlotMap> told_layout_;
+    std::deque<SplitWatcher> split_watchers_;
     std::string packet_ids_;  // of the range that is being answered
     wire::Attachment last_attachment_;
     MonoMs acks_since_ = 0;  // 0: no acknowledgement waits

@@ -20,7 +20,7 @@ std::string kept_bytes(std::string_view command) {
     return kept;
 }
 
-void Unanswered::add(std::string command, const CommandTag& tag) {
+void Unanswered::add(std::string&& command, const CommandTag& tag, Slot slot) {
     const auto behind = static_cast<std::uint32_t>(waiting_.size());
     if (static_cast<CommandKind>(command.front()) == CommandKind::kRun) {
         ByteReader fields(std::string_view{command}.substr(1));
@@ -33,11 +33,58 @@ void Unanswered::add(std::string command, const CommandTag& tag) {
         }
         CW_CHECK(place != 0);
     } else {
-        waiting_.push_back(Waiting{tag, behind, 0, 0, {}});
+        waiting_.push_back(Waiting{tag, behind, 0, 0, {}, slot});
     }
     unsent_ += waiting_.size() - behind;
     bytes_ += command.size();
     waiting_.back().command = std::move(command);
+}
+
+void Unanswered::add(Unnumbered one) {
+    const std::uint64_t seq = next();
+    add(std::move(one.command), one.tag, one.slot);
+    waiting_.back().behind = static_cast<std::uint32_t>(seq - one.oldest.value_or(first_));
+}
+
+void Unanswered::for_each(Visit visit) const {
+    std::uint64_t seq = first_;
+    for (const Waiting& one : waiting_) {
+        if (one.packet_id == 0) {
+            visit(seq, {one.tag, one.command, one.slot, {}, seq - one.behind});
+        } else if (!one.command.empty()) {
+            for_each_of_run(seq, one, visit);
+        }
+        ++seq;
+    }
+}
+
+void Unanswered::for_each_of_run(std::uint64_t last, const Waiting& run, Visit visit) const {
+    ByteReader fields(std::string_view{run.command}.substr(1));
+    PublishRun head;
+    CW_CHECK(decode(fields, head));
+    ByteReader messages(std::exchange(head.messages, {}));
+    std::uint64_t seq = last - run.place;
+    const std::uint64_t oldest = seq - run.behind;
+    std::string piece;
+    const auto end_piece = [&] {
+        if (!piece.empty()) {
+            visit(seq - 1, {run.tag, std::exchange(piece, {}), slot_of(head.topic), {}, oldest});
+        }
+    };
+    for (RunMessage message; next_run_message(messages, message); ++seq) {
+        if (!message.topic.empty()) {
+            end_piece();
+            head.topic = std::exchange(message.topic, {});
+        }
+        if (seq < first_) {
+            continue;
+        }
+        if (piece.empty()) {
+            piece = kept_form(head);
+        }
+        append_run_message(message, piece);
+    }
+    end_piece();
 }
 
 const Unanswered::Waiting* Unanswered::find(const CommandTag& tag) const {
@@ -86,6 +133,7 @@ void Unanswered::encode_unsent(StreamId stream, std::size_t bytes_max, std::stri
 void Unanswered::send_again(std::uint64_t applied) {
     const std::uint64_t done = applied >= first_ ? applied - first_ + 1 : 0;
     unsent_ = waiting_.size() - std::min<std::uint64_t>(done, waiting_.size());
+    sent_ = std::max(sent_, next() - unsent_ - 1);  // behind a split, `applied` is beyond all
 }
 
 Unanswered::Waiting Unanswered::pop() {
@@ -135,6 +183,11 @@ std::string Uncredited::take(std::uint64_t unsent, bool all, MonoMs now) {
         probe_at_ = now;
     }
     return std::exchange(frames_, std::move(later));
+}
+
+std::string Uncredited::take_back() {
+    bytes_ -= std::min(bytes_, frames_.size());
+    return std::exchange(frames_, {});
 }
 
 void Uncredited::credit(std::size_t bytes, MonoMs now) {

@@ -5,8 +5,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <string_view>
+
+#include <absl/functional/function_ref.h>
 
 #include "core/base/time.h"
 #include "core/message/submitter.h"
@@ -22,6 +25,19 @@ template <typename Command>
     return kept_bytes(encoded);
 }
 
+// Of a command or a read that stays with its set when that splits.
+inline constexpr Slot kNoSlot{kSlots};
+
+// A command between two streams.
+struct Unnumbered {
+    CommandTag tag{};
+    std::string command{};  // as kept_bytes() gives it
+    Slot slot = kNoSlot;
+    GroupId set{};
+    // The first number that had no answer when it came; CommandHeader::behind reaches back to it.
+    std::optional<std::uint64_t> oldest{};
+};
+
 // The commands, in the order of their numbers. Each message of a run has a number.
 class Unanswered {
 public:
@@ -33,9 +49,18 @@ public:
         // As kept_bytes() gives it. Of a run only the last has it, so that it is there until all of
         // them are answered.
         std::string command;
+        Slot slot = kNoSlot;  // which it follows at a split; not of a run
     };
 
-    void add(std::string command, const CommandTag& tag);
+    Unanswered() = default;
+    explicit Unanswered(std::uint64_t first) : first_(first), sent_(first - 1) {}
+
+    void add(std::string&& command, const CommandTag& tag, Slot slot = kNoSlot);
+    void add(Unnumbered one);
+    // Effect: gives each command with its number. What is unanswered of a run is cut into runs of
+    // one topic.
+    using Visit = absl::FunctionRef<void(std::uint64_t seq, Unnumbered one)>;
+    void for_each(Visit visit) const;
     // Null: it has had its result.
     [[nodiscard]] const Waiting* find(const CommandTag& tag) const;
     // Effect: the command, which is no run, is taken out or replaced by a refusal. With
@@ -61,6 +86,8 @@ public:
     [[nodiscard]] std::uint64_t sent() const { return sent_; }
 
 private:
+    void for_each_of_run(std::uint64_t last, const Waiting& run, Visit visit) const;
+
     std::deque<Waiting> waiting_;
     std::uint64_t first_ = 1;
     std::uint64_t sent_ = 0;
@@ -79,6 +106,8 @@ public:
     void add(const Publish& publish, std::uint64_t before);
     // Effect: takes out the frames that come in front of the command `unsent`, or `all`.
     [[nodiscard]] std::string take(std::uint64_t unsent, bool all, MonoMs now);
+    // Effect: takes out all frames, which then count as never added.
+    [[nodiscard]] std::string take_back();
     void credit(std::size_t bytes, MonoMs now);
 
     [[nodiscard]] bool has_unsent() const { return !frames_.empty(); }

@@ -8,11 +8,13 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <absl/functional/any_invocable.h>
 
 #include "core/base/tagged.h"
+#include "core/message/slots.h"
 
 namespace causeway {
 
@@ -56,8 +58,12 @@ public:
     // seconds). `take` may move from what it gets.
     using Take = absl::AnyInvocable<void(RecordsFound* found)>;
     virtual void find(std::string_view key, Take take) = 0;
-    // The same with `query`, of one set.
+    // The same with `query`, of one set. If that splits meanwhile, the parent is asked anew.
     virtual void read(GroupId set, const RecordQuery& query, Take take) = 0;
+    // The same, but the half that has `slot` is asked anew, as it is for find().
+    virtual void read_for(GroupId set, Slot /*slot*/, const RecordQuery& query, Take take) {
+        read(set, query, std::move(take));
+    }
 
     // Effect: `changed` is called when records of the set were changed, with their keys, or with
     // none: any of them may have been. Every change is told within a second or so, also those that

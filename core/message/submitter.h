@@ -56,6 +56,10 @@ public:
     // The stream to this set is lost: every session at home there is. A new stream is opened by
     // itself.
     virtual void on_home_lost(GroupId home) = 0;
+    // `child` has taken slots of `parent`, and sets() and owner() say so already. Every result and
+    // answer of the parent before this call is from before the split, and none after it is, but
+    // for the second result of an OPEN or the result of a SUBSCRIBE that waited for other sets.
+    virtual void on_split(GroupId /*parent*/, GroupId /*child*/) {}
 };
 
 class Submitter {
@@ -73,16 +77,31 @@ public:
     // that set is full now: send nothing more that may need it until on_room().
     // `command` is an encoded command whose stream and seq are zero; they are filled in here.
     bool submit(std::string_view key, std::string_view command, const CommandTag& tag) {
-        return submit_to(home(key), command, tag);
+        return submit_for(home(key), slot_of(key), command, tag);
     }
-    // The same for a set of the caller's choice, one of sets().
+    // The same for the set that owns a slot.
+    bool submit_at(Slot slot, std::string_view command, const CommandTag& tag) {
+        return submit_for(owner(slot), slot, command, tag);
+    }
+    // The same for a set of the caller's choice, one of sets(). If that splits before it has
+    // performed the command, the command follows `slot`, as those above do.
+    virtual bool submit_for(GroupId set, Slot /*slot*/, std::string_view command,
+                            const CommandTag& tag) {
+        return submit_to(set, command, tag);
+    }
+    // The same, but the command stays with the parent. Whoever asks every set must then ask the
+    // child too.
     virtual bool submit_to(GroupId set, std::string_view command, const CommandTag& tag) = 0;
     // Effect: nobody wants the command for the set that owns `key` any more. True: it was not sent
     // yet, will never be performed and has no result. False: it is performed or refused, whichever
     // comes first, and its result tells which.
     virtual bool withdraw(std::string_view key, const CommandTag& tag) = 0;
-    // All sets, ascending.
+    // All sets, ascending. Splits add to them, at any place, but never inside a call of the
+    // Submitter. So their number tells whether they have changed.
     [[nodiscard]] virtual const std::vector<GroupId>& sets() const = 0;
+    // Effect: `split` is called just before SubmitterEvents::on_split(). Many watchers.
+    using SplitWatcher = absl::AnyInvocable<void(GroupId parent, GroupId child)>;
+    virtual void watch_splits(SplitWatcher&& /*split*/) {}
 
     // Effect: notes that a client has acknowledged inbox items. Sent lazily, many sessions in one
     // command: within 20 ms, in front of the next CLOSE or OPEN of its set, or at the next flush()

@@ -61,8 +61,8 @@ bool Connections::submit(Connection& connection) {
     for (const auto& submission : effects.submissions) {
         CommandTag own = tag;
         own.token = shared_.stopwatch.stamped(submission.token);
-        full |= !submitter_->submit_to(submission.set_of(session.client_id(), *submitter_),
-                                       commands.substr(submission.begin, submission.size), own);
+        full |= !submission.give_to(*submitter_, session.client_id(),
+                                    commands.substr(submission.begin, submission.size), own);
     }
     if (effects.has_unlogged) {
         full |= !submitter_->submit_unlogged(effects.unlogged.topic, effects.unlogged);
@@ -236,6 +236,15 @@ void Connections::on_home_lost(GroupId home) {
         Connection* connection = slots_.at(slot);
         if (connection != nullptr && submitter_->home(connection->session().client_id()) == home) {
             step(*connection, [](auto& session, auto& out) { session.on_stream_lost(out); });
+        }
+    }
+}
+
+void Connections::on_split(GroupId parent, GroupId child) {
+    shared_.several_sets = submitter_;
+    for (std::size_t slot = 0; slot < slots_.slot_count(); ++slot) {
+        if (Connection* connection = slots_.at(slot)) {
+            connection->session().on_split(parent, child, *submitter_);
         }
     }
 }

@@ -20,6 +20,7 @@
 
 namespace causeway::net {
 
+// Large because it has a method for each event of the core, and for each need of a connection.
 class Connections final : public FanOut::Host, Connection::Host {
 public:
     // The references outlive it. `released` is called whenever a connection is gone.
@@ -63,6 +64,7 @@ public:
     void on_takeover(const Takeover& takeover);
     void on_room();
     void on_home_lost(GroupId home);
+    void on_split(GroupId parent, GroupId child);
     void hand_out(const Delivery& delivery, const std::vector<Message>& messages,
                   SetMs set_now) override;
 

@@ -191,6 +191,13 @@ void Shard::on_home_lost(GroupId home) {
     }
 }
 
+void Shard::on_split(GroupId parent, GroupId child) {
+    connections_.on_split(parent, child);
+    if (guest_.events != nullptr) {
+        guest_.events->on_split(parent, child);
+    }
+}
+
 void Shard::shut_down(std::uint64_t grace_ms, io::Task done) {
     shut_down_.begun = true;
     shut_down_.grace_ms = grace_ms;

@@ -145,6 +145,8 @@ public:
     void limit_inflight(std::uint32_t bytes_max);
     // The core lost this loop's stream: what was submitted has no result.
     void on_stream_lost(Effects& out);
+    // As SubmitterEvents has it. What is under way may now be so between other sets.
+    void on_split(GroupId parent, GroupId child, const Submitter& core);
     // The result of one submission will never be known: nothing of it may be answered, so the
     // connection ends; the session at home goes on. Not `sent`: it was not performed. Only a
     // barrier has nothing to answer, and is over.
@@ -526,6 +528,7 @@ private:
     bool no_problem_information_ : 1 = false;  // it wants no reason texts
     bool bridge_ : 1 = false;                  // mqtt::Connect::bridge
     bool readable_changed_ : 1 = false;        // since the core was last told
+    bool crossing_ : 1 = false;  // after a split, some of its commands may be held back
 };
 
 }  // namespace causeway::session

@@ -43,10 +43,45 @@ bool Session::has_its_turn(const mqtt::Packet& packet, const Submitter& core, Ef
         out_of_turn_ = (under_way_ && under_way_->has_asked()) ||
                        core.home(topic_of(*publish)) != core.home(client_id_);
     }
+    if (crossing_ && publish != nullptr) {  // at QoS 0 it would pass what is held back
+        crossing_ = results_due_ != 0;
+        out_of_turn_ = out_of_turn_ || crossing_;
+    }
     while (takes_packets() && !note_under_way(packet, core) && !CAUSEWAY_BUG(kNoBarrier)) {
         submit_barriers(core, out);
     }
     return takes_packets();
+}
+
+void Session::on_split(GroupId parent, GroupId child, const Submitter& core) {
+    if (under_way_) {
+        under_way_->split(UnderWay::bit_of(parent), UnderWay::bit_of(child));
+    }
+    if (!online() || (results_due_ == 0 && !page_ended_)) {
+        return;
+    }
+    const GroupId home = core.home(client_id_);
+    const bool at_home = home == parent || home == child;
+    const auto halves =
+        static_cast<UnderWay::Sets>(UnderWay::bit_of(parent) | UnderWay::bit_of(child));
+    if (barriers_due_ != 0) {  // they were for the sets as they were
+        under_way().assume(at_home ? UnderWay::kAllSets : halves, {true, true, true});
+    }
+    if (!at_home) {
+        return;
+    }
+    // Nothing was noted of what stayed inside the home.
+    UnderWay::Kinds kinds{unanswered_ != 0, false, page_ended_};
+    if (extras_) {
+        const auto at_qos2 = static_cast<std::uint32_t>(
+            std::ranges::count(extras_->receiving, Stage::kUnanswered, &Receiving::stage));
+        kinds.direct = unanswered_ > at_qos2;
+        kinds.forwarded = at_qos2 != 0;
+        kinds.filters =
+            page_ended_ || !extras_->subscribes.empty() || !extras_->unsubscribes.empty();
+    }
+    under_way().assume(halves, kinds);
+    crossing_ = crossing_ || kinds.filters || (kinds.direct && kinds.forwarded);
 }
 
 UnderWay& Session::under_way() {

@@ -139,6 +139,12 @@ struct Effects {
         std::string_view topic;  // a view that lives until the next event
         GroupId set{};           // instead of a key; 0: none
 
+        // As Submitter::submit(). A run follows the topics of its messages by itself.
+        bool give_to(Submitter& core, std::string_view client_id, std::string_view command,
+                     const CommandTag& tag) const {
+            return set ? core.submit_to(set, command, tag)
+                       : core.submit_at(slot_of(topic.empty() ? client_id : topic), command, tag);
+        }
         [[nodiscard]] GroupId set_of(std::string_view client_id, const Submitter& core) const {
             return set.value() != 0 ? set : core.home(topic.empty() ? client_id : topic);
         }

@@ -47,6 +47,30 @@ public:
     }
     [[nodiscard]] bool has_asked() const { return asked_ != 0; }
 
+    // Effect: what is under way to or from the parent may be so for the child.
+    void split(Sets parent, Sets child) {
+        for (Sets* sets : {&forwarded_, &published_, &asked_}) {
+            *sets |= (*sets & parent) != 0 ? child : Sets{0};
+        }
+    }
+    // Effect: as if there had been such packets for every topic of these sets.
+    struct Kinds {
+        bool direct = false;     // QoS 0 or 1
+        bool forwarded = false;  // QoS 2
+        bool filters = false;
+    };
+    void assume(Sets sets, Kinds kinds) {
+        if (kinds.direct || kinds.filters) {
+            returning_ = ~std::uint64_t{0};
+        }
+        if (kinds.forwarded || kinds.filters) {
+            outward_ = ~std::uint64_t{0};
+            forwarded_ |= sets;
+        }
+        published_ |= kinds.direct || kinds.forwarded ? sets : Sets{0};
+        asked_ |= kinds.filters ? sets : Sets{0};
+    }
+
     // Effect: the next barrier is sent, and counts as passed. First one goes from the home to these
     // sets. Then one goes from each of those to the home.
     struct Barriers {
