@@ -2,6 +2,7 @@
 set(simulator app.cc checker.cc device.cc device_packets.cc faults.cc gateway.cc network.cc node.cc
     node_applied.cc population.cc rule_state.cc run.cc totals.cc upgrade.cc ../disk/sim_disk.cc
     control_check.cc node_control.cc node_start.cc operator.cc settled.cc world.cc
+    node_mail.cc outboxes.cc settings.cc slot_watch.cc split_check.cc split_faults.cc
     bounds.cc node_volume.cc slow_ways.cc ../history/delivery_check.cc ../history/register_check.cc)
 # One compilation: most of its time goes into headers.
 set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
@@ -9,7 +10,7 @@ set(apps one_broker.cc probe.cc queue_apps.cc queue_requests.cc
     stream_apps.cc stream_consumer.cc stream_producer.cc stream_requests.cc)
 set_source_files_properties(${apps} PROPERTIES UNITY_GROUP apps)
 set(judge ../history/queue_check.cc ../history/queue_lease_check.cc ../history/queue_ledger.cc
-    ../history/stream_check.cc)
+    ../history/stream_check.cc ../../core/state/audit.cc ../../core/state/queue_audit.cc)
 set_source_files_properties(${judge} PROPERTIES UNITY_GROUP judge)
 
 # The product once more, optimized and without sanitizers (docs/decisions/0014). Only what the
@@ -60,6 +61,7 @@ causeway_add_test(cluster_sim_queues LONG simulation SECONDS 20 COMMAND cluster_
 causeway_add_test(cluster_sim_rules LONG simulation SECONDS 50 COMMAND cluster_sim --rules --seeds 300)
 causeway_add_test(cluster_sim_broker LONG simulation SECONDS 40 COMMAND cluster_sim --broker --seeds 100)
 causeway_add_test(cluster_sim_streams LONG simulation SECONDS 60 COMMAND cluster_sim --streams --seeds 200)
+causeway_add_test(cluster_sim_splits LONG simulation SECONDS 80 COMMAND cluster_sim --splits --seeds 300)
 
 # A seed is the whole run: its trace is the same each time.
 causeway_add_test(cluster_sim_replays LONG simulation
@@ -78,6 +80,7 @@ causeway_needed_by(simulation cluster_sim_sanitized)
 causeway_add_test(cluster_sim_sanitized_queues COMMAND cluster_sim_sanitized --queues --seeds 4)
 causeway_add_test(cluster_sim_sanitized_broker COMMAND cluster_sim_sanitized --broker --seeds 1)
 causeway_add_test(cluster_sim_sanitized_streams SECONDS 8 COMMAND cluster_sim_sanitized --streams --seeds 3)
+causeway_add_test(cluster_sim_sanitized_splits SECONDS 8 COMMAND cluster_sim_sanitized --splits --seeds 3)
 
 # The test of the tests: each bug of core/base/seeded_bug.h that is planted for it must be found, and by
 # the check that is there for it.

@@ -66,6 +66,9 @@ void QueueCheck::finish() {
 
 void SimApp::act() {
     world_.after(world_.delay(20 * kMs, 300 * kMs), [this] { act(); });
+    if (fleet_.rests()) {
+        return;
+    }
     if (!work_.empty() && world_.random.chance(2, 3)) {
         acknowledge();
     } else {
@@ -78,21 +81,27 @@ void SimApp::ask(GroupId set, std::string command, Answer answer) {
     if (to.gateway == nullptr) {
         return;
     }
-    to.host->soon(world_.delay(100, 3 * kMs), [this, gateway = to.gateway, set,
-                                               command = std::move(command),
-                                               answer = std::move(answer)]() mutable {
-        gateway->ask(
-            set, command,
-            [this, answer = std::move(answer)](ResultCode code, std::string_view detail) mutable {
-                world_.after(world_.delay(100, 3 * kMs),
-                             [answer = std::move(answer), code,
-                              kept = std::string(detail)]() mutable { answer(code, kept); });
-            });
-    });
+    to.host->soon(world_.delay(100, 3 * kMs),
+                  [this, gateway = to.gateway, set, command = std::move(command),
+                   answer = std::move(answer)]() mutable {
+                      if (!gateway->calls().has_set(set)) {
+                          return;
+                      }
+                      gateway->ask(set, command,
+                                   [this, gateway, set, answer = std::move(answer)](
+                                       ResultCode code, std::string_view detail) mutable {
+                                       world_.after(world_.delay(100, 3 * kMs),
+                                                    [answer = std::move(answer), code,
+                                                     at_home = gateway->calls().home(kQueue) == set,
+                                                     kept = std::string(detail)]() mutable {
+                                                        answer(code, kept, at_home);
+                                                    });
+                                   });
+                  });
 }
 
 void SimApp::receive() {
-    const GroupId set(static_cast<std::uint32_t>(1 + world_.random.below(sets_)));
+    const GroupId set = world_.any_of(fleet_.sets());
     QueueReceive command;
     command.queue = kQueue;
     command.max = static_cast<std::uint32_t>(1 + world_.random.below(16));
@@ -101,36 +110,36 @@ void SimApp::receive() {
     encode({}, command, bytes);
     ask(set, std::move(bytes),
         [this, set, visibility_ms = command.visibility_timeout_s * std::uint64_t{1000},
-         asked_at = world_.now()](ResultCode code, std::string_view detail) {
+         asked_at = world_.now()](ResultCode code, std::string_view detail, bool at_home) {
             if (code == ResultCode::kOk) {
-                take_messages(set, visibility_ms, asked_at, detail);
+                take_messages(set, at_home, visibility_ms, asked_at, detail);
             }
         });
 }
 
-void SimApp::take_messages(GroupId set, std::uint64_t visibility_ms, TimeUs asked_at,
+void SimApp::take_messages(GroupId set, bool at_home, std::uint64_t visibility_ms, TimeUs asked_at,
                            std::string_view detail) {
     ByteReader in(detail);
     in.varint();  // when the next one is due
     QueueMessage message;
     while (next_queue_message(in, message)) {
-        const QueueCheck::Item item{set, message.n};
+        const QueueCheck::Item item{at_home ? GroupId() : set, message.n};
         check_.received(item, id_of(parse_body(message.body).payload),
                         {message.visible_at - visibility_ms, message.visible_at}, asked_at);
         // Sometimes the application dies with it.
         if (!world_.random.chance(1, 12)) {
-            work_.push_back(Receipt{item, message.lease});
+            work_.push_back(Receipt{set, item, message.lease});
         }
     }
 }
 
 void SimApp::acknowledge() {
-    const GroupId set = work_.front().item.set;
+    const GroupId set = work_.front().set;
     QueueAck command;
     command.queue = kQueue;
     std::vector<QueueCheck::Item> items;
     std::erase_if(work_, [&](const Receipt& receipt) {
-        if (receipt.item.set != set || items.size() == 8) {
+        if (receipt.set != set || items.size() == 8) {
             return false;
         }
         command.receipts.push_back(QueueReceipt{receipt.item.n, receipt.lease});
@@ -140,7 +149,7 @@ void SimApp::acknowledge() {
     std::string bytes;
     encode({}, command, bytes);
     ask(set, std::move(bytes),
-        [this, items = std::move(items)](ResultCode code, std::string_view detail) {
+        [this, items = std::move(items)](ResultCode code, std::string_view detail, bool) {
             if (code != ResultCode::kOk) {
                 return;
             }

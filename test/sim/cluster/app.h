@@ -33,7 +33,7 @@ public:
     QueueCheck(World& world, History& history) : world_(world), history_(history) {}
 
     struct Item {
-        GroupId set;
+        GroupId set;  // 0: the queue's home, whose part moves with the name
         std::uint64_t n = 0;
         auto operator<=>(const Item&) const = default;
     };
@@ -61,8 +61,8 @@ private:
 
 class SimApp {
 public:
-    SimApp(World& world, Fleet& fleet, QueueCheck& check, std::uint32_t sets)
-        : world_(world), fleet_(fleet), check_(check), sets_(sets) {}
+    SimApp(World& world, Fleet& fleet, QueueCheck& check)
+        : world_(world), fleet_(fleet), check_(check) {}
 
     void start() {
         world_.after(world_.random.below(500 * kMs), [this] { act(); });
@@ -70,22 +70,22 @@ public:
 
 private:
     struct Receipt {
+        GroupId set;
         QueueCheck::Item item;
         std::uint64_t lease = 0;
     };
     void act();
     void receive();
     void acknowledge();
-    void take_messages(GroupId set, std::uint64_t visibility_ms, TimeUs asked_at,
+    void take_messages(GroupId set, bool at_home, std::uint64_t visibility_ms, TimeUs asked_at,
                        std::string_view detail);
     // Effect: sends a command to a set through any gateway; `answer` may never be called.
-    using Answer = absl::AnyInvocable<void(ResultCode code, std::string_view detail)>;
+    using Answer = absl::AnyInvocable<void(ResultCode code, std::string_view detail, bool at_home)>;
     void ask(GroupId set, std::string command, Answer answer);
 
     World& world_;
     Fleet& fleet_;
     QueueCheck& check_;
-    std::uint32_t sets_;
     std::vector<Receipt> work_;
 };
 

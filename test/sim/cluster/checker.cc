@@ -35,8 +35,9 @@ std::uint64_t id_of(std::string_view payload) {
     return id;
 }
 
-ClusterChecker::ClusterChecker(World& world, std::size_t founders, const raft::Options& limits)
-    : world_(world), limits_(limits) {
+ClusterChecker::ClusterChecker(World& world, std::size_t founders, std::uint32_t sets,
+                               const raft::Options& limits)
+    : world_(world), limits_(limits), last_founding_set_(sets) {
     for (std::uint64_t id = 1; id <= founders; ++id) {
         founders_.voters.push_back(NodeId(id));
     }
@@ -44,8 +45,16 @@ ClusterChecker::ClusterChecker(World& world, std::size_t founders, const raft::O
 
 const ClusterChecker::Configurations& ClusterChecker::configurations(GroupId group) {
     Configurations& all = configurations_[group];
-    all.try_emplace(Index{}, founders_);
+    if (all.empty()) {
+        all[Index{}] = group <= last_founding_set_ ? founders_ : raft::Configuration{};
+    }
     return all;
+}
+
+void ClusterChecker::founded(NodeId node, GroupId child, Index index) {
+    configurations_[child][Index{}].voters = {node};
+    applied_[child].assign(index.value(), Fact{Term(1)});
+    applied_under_[child].assign(index.value(), Term(1));
 }
 
 void ClusterChecker::fail(const char* rule, NodeId node, GroupId group, const std::string& what) {

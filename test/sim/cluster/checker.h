@@ -35,7 +35,11 @@ struct CheckTotals {
 
 class ClusterChecker {
 public:
-    ClusterChecker(World& world, std::size_t founders, const raft::Options& limits);
+    ClusterChecker(World& world, std::size_t founders, std::uint32_t sets,
+                   const raft::Options& limits);
+
+    // The log of a split's child begins behind `index`, with that node as its only voter.
+    void founded(NodeId node, GroupId child, Index index);
 
     // What a node hands to its log, and what its log has confirmed.
     void appending(NodeId node, const wal::Batch& batch);  // INV-log-matching, INV-safe-truncation
@@ -133,6 +137,7 @@ private:
     World& world_;
     raft::Options limits_;
     raft::Configuration founders_;
+    GroupId last_founding_set_;
     std::map<GroupId, Configurations> configurations_;
     std::map<std::pair<GroupId, NodeId>, Shadow> shadows_;
     // Of every entry ever appended anywhere: its hash, and the term before it (INV-log-matching by

@@ -1,5 +1,6 @@
 // cluster_sim --seeds N [--first S]: N runs; cluster_sim --seed S [--trace]: one, told line by
-// line. --light, --queues, --rules, --broker and --streams choose other workloads. Every failing
+// line. --light, --queues, --rules, --broker and --streams choose other workloads than --full. With
+// --splits the sets split, and the seed chooses the workload unless one is named. Every failing
 // seed is listed, also one that ends its process; the first is run again, and the last lines of its
 // trace are printed.
 #include <sys/mman.h>
@@ -15,6 +16,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <new>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -30,7 +32,13 @@ using causeway::sim::Workload;
 
 constexpr std::size_t kTraceLines = 60;
 // In the order of Workload.
-constexpr std::array kSwitches{"", " --light", " --queues", " --rules", " --broker", " --streams"};
+constexpr std::array kSwitches{" --full",  " --light",  " --queues",
+                               " --rules", " --broker", " --streams"};
+// Their number is odd, because every eighth seed is an upgrade.
+constexpr std::array kSplitWorkloads{
+    Workload::kLight,   Workload::kFull, Workload::kQueues, Workload::kStreams, Workload::kLight,
+    Workload::kRules,   Workload::kFull, Workload::kQueues, Workload::kLight,   Workload::kBroker,
+    Workload::kStreams, Workload::kFull, Workload::kQueues};
 
 bool hunting = false;  // a planted bug: it must be found
 
@@ -41,7 +49,7 @@ using causeway::SeededBug;
 constexpr struct {
     const char* name;
     SeededBug bug;
-    std::array<std::string_view, 3> findings;
+    std::array<std::string_view, 4> findings;
 } kBugs[] = {
     {"none", SeededBug::kNone, {}},
     {"acknowledge_before_fsync",
@@ -122,6 +130,20 @@ constexpr struct {
      {"stream reused", "stream bounds", "stream beyond"}},
     {"record_into_namesake", SeededBug::kRecordIntoNamesake, {"stream namesake"}},
     {"compacts_newest", SeededBug::kCompactsNewest, {"stream compacted"}},
+    {"ghost_will_fires", SeededBug::kGhostWillFires, {"twice", "the will of"}},
+    {"command_behind_split",
+     SeededBug::kCommandBehindSplit,
+     {"twice", "queue", "order", "INV-rule-state"}},
+    {"layout_from_control", SeededBug::kLayoutFromControl, {"INV-one-set-acts", "twice", "queue"}},
+    {"trim_on_parents_word",
+     SeededBug::kTrimOnParentsWord,
+     {"acknowledged", "stream lost", "queue lost"}},
+    {"child_overtakes_mark", SeededBug::kChildOvertakesMark, {"order", "stream order"}},
+    {"withdraw_early", SeededBug::kWithdrawEarly, {"acknowledged"}},
+    {"both_take_shared", SeededBug::kBothTakeShared, {"shared twice"}},
+    {"ghost_fences_nothing", SeededBug::kGhostFencesNothing, {"INV-publisher-fence"}},
+    {"abandon_divided_split", SeededBug::kAbandonDividedSplit, {"INV-parent-decides"}},
+    {"founder_founds_child", SeededBug::kFounderFoundsChild, {"INV-true-members", "INV-one-child"}},
 };
 
 bool plant(const std::string& name) {
@@ -156,7 +178,8 @@ struct Arguments {
     std::uint64_t first = 1;
     std::uint64_t seeds = 10;
     bool trace = false;
-    Workload workload = Workload::kFull;
+    bool splits = false;
+    std::optional<Workload> workload;
     std::uint64_t seconds_max = 0;  // of this machine's time; 0: no limit
     std::size_t lines = kTraceLines;
 };
@@ -167,6 +190,10 @@ bool parse(int argc, char** argv, Arguments& out) {
         if (name == "--trace") {
             out.trace = true;
             out.lines = 10'000'000;
+            continue;
+        }
+        if (name == "--splits") {
+            out.splits = true;
             continue;
         }
         if (const auto* found = std::find(kSwitches.begin(), kSwitches.end(), " " + name);
@@ -223,20 +250,27 @@ struct Progress {
 
 // Returns what failed, or nothing.
 std::string run_seed(const Arguments& arguments, Progress& progress) {
-    RunOptions options{progress.seed, arguments.trace ? arguments.lines : 0, arguments.workload};
+    const Workload workload = arguments.workload.value_or(
+        arguments.splits ? kSplitWorkloads.at(progress.seed % kSplitWorkloads.size())
+                         : Workload::kFull);
+    const std::string switches = std::string(arguments.splits ? " --splits" : "") +
+                                 kSwitches.at(static_cast<std::size_t>(workload));
+    RunOptions options{progress.seed, arguments.trace ? arguments.lines : 0, workload,
+                       arguments.splits};
     const RunResult result = run_cluster(options);
     progress.totals.add(result.totals);
     print_trace(result);
     if (result.failure.empty()) {
         return "";
     }
-    std::printf("seed %llu FAILED: %s\n(%s)\n", progress.seed, result.failure.c_str(),
-                result.settings.c_str());
-    if (++progress.failed == 1 && !hunting && !arguments.trace) {
+    const bool first = ++progress.failed == 1;
+    const std::string told = first ? result.failure + "\n(" + result.settings + ")"
+                                   : result.failure.substr(0, result.failure.find('\n'));
+    std::printf("seed %llu%s FAILED: %s\n", progress.seed, switches.c_str(), told.c_str());
+    if (first && arguments.lines != 0 && !hunting && !arguments.trace) {
         options.trace_lines = arguments.lines;
         print_trace(run_cluster(options));
-        std::printf("again: cluster_sim%s --seed %llu --trace\n",
-                    kSwitches.at(static_cast<std::size_t>(arguments.workload)), progress.seed);
+        std::printf("again: cluster_sim%s --seed %llu --trace\n", switches.c_str(), progress.seed);
     }
     return result.failure;
 }
@@ -263,7 +297,8 @@ int run_seeds(const Arguments& arguments, Progress& progress) {
             break;
         }
     }
-    const std::string missed = progress.totals.too_few(arguments.workload);
+    const std::string missed =
+        progress.totals.too_few(arguments.workload.value_or(Workload::kFull));
     std::printf("%s%s%llu seeds failed\n", progress.totals.text().c_str(), missed.c_str(),
                 progress.failed);
     return missed.empty() && progress.failed == 0 ? 0 : 1;
@@ -305,7 +340,8 @@ int main(int argc, char** argv) {
         std::fputs(
             "usage: cluster_sim [WORKLOAD] [--bug NAME] [--seeds N] [--first S] [--seconds T]\n"
             "       cluster_sim [WORKLOAD] --seed S [--trace]\n"
-            "WORKLOAD is --light, --queues, --rules, --broker or --streams.\n",
+            "WORKLOAD is --full, --light, --queues, --rules, --broker or --streams.\n"
+            "With --splits, alone or beside one of them, the sets split.\n",
             stderr);
         return 2;
     }

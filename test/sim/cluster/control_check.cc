@@ -115,14 +115,15 @@ bool ControlCheck::record_is_ahead(GroupId group) {
 void ControlCheck::erases(NodeId node, GroupId set) {
     ++totals.replicas_erased;
     world_.note(absl::StrCat("node ", node.value(), " erases set ", set.value()));
-    if (!record_is_ahead(set) && logs_.members(set).has_voter(node)) {
+    if (!control::is_abandoned(truth(), set) && !record_is_ahead(set) &&
+        logs_.members(set).has_voter(node)) {
         world_.fail(absl::StrCat("INV-copies-kept: node ", node.value(), " erases set ",
                                  set.value(), ", in which it votes"));
     }
 }
 
 void ControlCheck::check_voters(GroupId group, const raft::Configuration& members) {
-    if (record_is_ahead(group)) {
+    if (record_is_ahead(group) || control::is_abandoned(truth(), group)) {
         return;
     }
     for (const NodeId id : members.voters) {
@@ -174,8 +175,8 @@ void ControlCheck::check_change(GroupId group, const raft::Configuration& next) 
 
 void ControlCheck::answered(const control::Command& command, Index since,
                             const control::Outcome& outcome) {
-    if (outcome.code == control::Code::kStillMember) {
-        return;  // the leader may say so by itself
+    if (outcome.code == control::Code::kStillMember || outcome.code == control::Code::kUpgrading) {
+        return;  // a node may say so by itself
     }
     const std::string bytes = control::encode(command);
     for (std::size_t index = since.value() + 1; index < applied_.size(); ++index) {

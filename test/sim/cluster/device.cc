@@ -109,7 +109,11 @@ void SimDevice::note(EventKind kind, std::uint64_t id, std::uint8_t qos, std::st
     event.id = id;
     event.connection = connection_;
     event.at_us = world_.now();
-    fleet_.history.events.push_back(event);
+    if (options_.of_crew) {
+        fleet_.crew.note(event);
+    } else {
+        fleet_.history.events.push_back(event);
+    }
     if (world_.traced()) {
         constexpr const char* kNames[] = {"sends",   "has acknowledged", "is refused",   "gets",
                                           "drained", "is subscribed",    "unsubscribes", "ends",
@@ -156,7 +160,21 @@ void SimDevice::act() {
         subscribe_wanted();
         return;
     }
-    act_online();
+    if (!fleet_.rests()) {
+        act_online();
+    }
+}
+
+void SimDevice::flee_from(const GatewayHost& host) {
+    if (!online_ || socket_->host != &host) {
+        return;
+    }
+    for (std::size_t count = options_.topics.size(); count > 0; --count) {
+        publish();
+    }
+    ++totals_.takeovers;
+    drop(false);
+    connect();
 }
 
 void SimDevice::leave() {
@@ -189,7 +207,7 @@ void SimDevice::act_online() {
         connect();
         return;
     }
-    if (random.chance(1, 100) && !options_.reader) {
+    if (random.chance(1, 100) && !options_.reader && !options_.of_crew) {
         unsubscribe_one();
     }
     subscribe_wanted();
@@ -257,7 +275,7 @@ void SimDevice::connect() {
     Random& random = world_.random;
     const bool v5 = options_.version == mqtt::Version::k5;
     wiping_ = wiping_ || (options_.persistent && v5 && has_session_ && !fleet_.finishing &&
-                          random.chance(1, 40));
+                          !options_.of_crew && random.chance(1, 40));
     // Whether a session with an expiry is still there may be unsure; before its time it must be.
     const TimeUs expiry = options_.expiry_s * kSecond;
     may_have_expired_ = options_.persistent && options_.expiry_s != ~0U &&
@@ -288,10 +306,10 @@ void SimDevice::connect() {
         packet.will = mqtt::Will{};
         packet.will->topic = will_topic;
         packet.will->payload = will_payload;
-        packet.will->qos = 1;
+        packet.will->qos = options_.will_qos;
         packet.will->properties.will_delay_interval_s = options_.will_delay_s;
         wills_.back().event = fleet_.history.events.size();
-        note(EventKind::kSent, wills_.back().id, 1, will_topic);
+        note(EventKind::kSent, wills_.back().id, options_.will_qos, will_topic);
     }
     if (clean_) {
         note(EventKind::kEnded, 0, 0, "");
@@ -388,7 +406,8 @@ void SimDevice::settle_wills() {
         const bool stands = online_ && will.id == wills_.back().id;
         if (will.accepted && !will.normal && !stands) {
             ++totals_.wills_due;
-            note(EventKind::kAcknowledged, will.id, 1, "w/" + options_.name + "/will");
+            note(EventKind::kAcknowledged, will.id, options_.will_qos,
+                 "w/" + options_.name + "/will");
         }
     }
 }

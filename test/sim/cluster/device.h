@@ -17,6 +17,7 @@
 #include "gateway/clients/mqtt/packet.h"
 #include "test/sim/cluster/bounds.h"
 #include "test/sim/cluster/checker.h"
+#include "test/sim/cluster/crew.h"
 #include "test/sim/cluster/gateway.h"
 #include "test/sim/cluster/world.h"
 #include "test/sim/history/event.h"
@@ -37,7 +38,12 @@ public:
     virtual void will_delivered(std::uint64_t id) = 0;
     // Whether every set performs entries at level 1 or above: before that wills have no place.
     [[nodiscard]] virtual bool risen() = 0;
+    [[nodiscard]] virtual std::vector<GroupId> sets() const = 0;
+    // Whoever asks leaves out its next piece of work. Runs that split spend their time on the
+    // moments of the splits, and have a trickle in between.
+    [[nodiscard]] virtual bool rests() = 0;
     History history;
+    Crew crew;
     PayloadSizes payloads;
     // A will, or the first word of a connection: whose, on which connection, and when that began.
     struct Presence {
@@ -79,7 +85,9 @@ struct DeviceOptions {
     std::string name;
     mqtt::Version version = mqtt::Version::k311;
     bool persistent = true;
+    bool of_crew = false;
     bool will = false;
+    std::uint8_t will_qos = 1;
     std::uint32_t will_delay_s = 0;  // 5.0 only, as the next
     std::uint32_t expiry_s = ~0U;    // of a persistent session
     bool reader = false;   // connects again and again to see what is retained, with one filter
@@ -103,6 +111,8 @@ public:
     ~SimDevice() override;
 
     void start();
+    // Effect: if it is online there, it publishes once more and takes its session to any gateway.
+    void flee_from(const GatewayHost& host);
     // Nothing of it waits, and if its session outlives connections, it is connected to take it.
     [[nodiscard]] bool quiet() const;
     // After the run: wills that must have been published count as acknowledged. One whose CONNECT
@@ -111,6 +121,7 @@ public:
     // A will was delivered to somebody: it must not be early.
     void will_delivered(std::uint64_t id);
     [[nodiscard]] const DeviceOptions& options() const { return options_; }
+    [[nodiscard]] bool online() const { return online_; }
     [[nodiscard]] std::string describe() const;
 
     // SocketOwner.

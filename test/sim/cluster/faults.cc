@@ -6,7 +6,8 @@
 namespace causeway::sim {
 
 Faults::Faults(const Surroundings& around, Nodes& nodes)
-    : world_(around.world),
+    : around_(around),
+      world_(around.world),
       network_(around.network),
       checker_(around.checker),
       nodes_(nodes),
@@ -52,7 +53,7 @@ void Faults::next() {
     if (healed_) {
         return;
     }
-    world_.after(world_.delay(50 * kMs, 2500 * kMs), [this] { next(); });
+    world_.after(world_.delay(50 * kMs, settings_.fault_pause_max), [this] { next(); });
     ++totals.faults;
     if (settings_.stream_rules && world_.random.chance(1, 7)) {
         return depose_unawares();
@@ -66,7 +67,7 @@ void Faults::next() {
         case 4:
             return cut_some();
         case 5:
-            return freeze_one();
+            return freeze(any_node());
         case 6:
             return network_.reset(any_node().id(), any_node().id());
         case 7:
@@ -78,7 +79,7 @@ void Faults::next() {
         case 10:
             return jump_clock();
         case 11:
-            return world_.random.chance(1, 2) ? fill_disk() : flicker_disk();
+            return world_.random.chance(1, 2) ? fill_disk(any_node()) : flicker_disk();
         case 12:
             return damage();
         case 13:
@@ -90,6 +91,32 @@ void Faults::next() {
             return lose_last_batch();
         default:
             return crash_all();
+    }
+}
+
+SimNode* Faults::find(NodeId id) const {
+    const auto found = std::ranges::find(nodes_, id, &SimNode::id);
+    return found == nodes_.end() ? nullptr : *found;
+}
+
+void Faults::strike(SimNode& node) {
+    if (healed_ || !node.alive()) {
+        return;
+    }
+    ++totals.aimed_at_splits;
+    switch (world_.random.below(7)) {
+        case 0:
+            return freeze(node);
+        case 1:
+            return cut_off(node);
+        case 2:
+            return fill_disk(node);
+        case 3:
+            node.crash(world_.random.chance(1, 2));
+            return restart_later(node);
+        default:
+            node.crash(world_.random.chance(1, 2));
+            return restart_after(node, world_.delay(20 * kMs, kSecond));
     }
 }
 
@@ -140,10 +167,13 @@ void Faults::crash_all() {
 }
 
 void Faults::cut_some() {
+    const SimNode* led = world_.random.chance(1, 2) ? leader(any_set()) : nullptr;
+    cut_off(led != nullptr ? *led : any_node());
+}
+
+void Faults::cut_off(const SimNode& node) {
     Random& random = world_.random;
     ++totals.cuts;
-    const SimNode* led = random.chance(1, 2) ? leader(any_set()) : nullptr;
-    const SimNode& node = led != nullptr ? *led : any_node();
     const SimNode& other = any_node();
     const bool alone = random.chance(1, 2);
     const bool both = random.chance(1, 2);
@@ -168,8 +198,7 @@ void Faults::cut_some() {
     }
 }
 
-void Faults::freeze_one() {
-    SimNode& node = any_node();
+void Faults::freeze(SimNode& node) {
     ++totals.freezes;
     world_.note("node " + std::to_string(node.id().value()) + " is stopped");
     node.freeze();
@@ -178,8 +207,7 @@ void Faults::freeze_one() {
 
 // A leader sleeps through an election, and answers reads for a moment before it hears of that.
 void Faults::depose_unawares() {
-    SimNode* led =
-        leader(GroupId(static_cast<std::uint32_t>(1 + world_.random.below(settings_.sets))));
+    SimNode* led = leader(world_.any_of(around_.sets()));
     if (led == nullptr) {
         return;
     }
@@ -220,8 +248,7 @@ void Faults::slow_disk() {
     world_.after(world_.delay(100 * kMs, 4 * kSecond), [&node] { node.slow_disk(0); });
 }
 
-void Faults::fill_disk() {
-    SimNode& node = any_node();
+void Faults::fill_disk(SimNode& node) {
     ++totals.full_disks;
     world_.note("the disk of node " + std::to_string(node.id().value()) + " is full");
     node.fill_disk(true);
@@ -373,7 +400,9 @@ void Faults::jump_clock() {
 void Faults::on_snapshot_step(SimNode& node, SnapshotStep step) {
     const bool installing = step == SnapshotStep::kInstalled || step == SnapshotStep::kLogged;
     const bool erasing = step == SnapshotStep::kErasing;
-    if (healed_ || !world_.random.chance(1, installing || erasing ? 4 : 60)) {
+    // Every split copies a table to each voter, often in hundreds of pieces.
+    const std::uint64_t rarity = settings_.splits == 0 ? 1 : 5;
+    if (healed_ || !world_.random.chance(1, rarity * (installing || erasing ? 4 : 60))) {
         return;
     }
     ++(erasing      ? totals.crashes_in_erasure

@@ -27,6 +27,9 @@ struct FaultTotals {
     std::uint64_t long_outages = 0;
     std::uint64_t majorities_unmounted = 0;  // of the founders
     std::uint64_t batches_lost = 0;          // the last one of a log
+    std::uint64_t aimed_at_splits = 0;
+    std::uint64_t dozing_gateways = 0;
+    std::uint64_t slow_ways_between_sets = 0;
 };
 
 class Faults {
@@ -42,6 +45,11 @@ public:
     // Effect: no more of them; every node runs, every link and disk is well.
     void heal();
     void put_clocks_right();
+    // Effect: some fault befalls this node now, unless all is healed.
+    void strike(SimNode& node);
+    [[nodiscard]] SimNode& any_node() { return *nodes_[world_.random.below(nodes_.size())]; }
+    // Null: it is given up.
+    [[nodiscard]] SimNode* find(NodeId id) const;
     // The node that serves the set; null: none.
     [[nodiscard]] SimNode* leader(GroupId set) const;
     // No volume is missing, and no log lacks entries that it had confirmed.
@@ -54,12 +62,13 @@ private:
     void crash_one();
     void crash_all();
     void cut_some();
-    void freeze_one();
+    void cut_off(const SimNode& node);
+    void freeze(SimNode& node);
     void depose_unawares();
     void slow_one_way();
     void transfer();
     void slow_disk();
-    void fill_disk();
+    void fill_disk(SimNode& node);
     void flicker_disk();
     void damage();
     void long_outage();
@@ -69,12 +78,10 @@ private:
     void on_snapshot_step(SimNode& node, SnapshotStep step);
     void restart_later(SimNode& node);
     void restart_after(SimNode& node, TimeUs down);
-    [[nodiscard]] SimNode& any_node() { return *nodes_[world_.random.below(nodes_.size())]; }
     // Or the control group.
-    [[nodiscard]] GroupId any_set() {
-        return GroupId(static_cast<std::uint32_t>(world_.random.below(settings_.sets + 1)));
-    }
+    [[nodiscard]] GroupId any_set() { return world_.any_of(around_.groups()); }
 
+    Surroundings around_;
     World& world_;
     Network& network_;
     ClusterChecker& checker_;

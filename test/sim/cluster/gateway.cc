@@ -39,6 +39,7 @@ SimGateway::SimGateway(World& world, GatewayHost& host, const node::StreamsOptio
       limits_(limits),
       random_(random) {
     effects_.run.core = &streams_;
+    streams_.watch_splits([this](GroupId, GroupId) { polls_.wake({}); });
     host_.soon(world_.random.below(kTick), [this] { tick(); });
 }
 
@@ -257,17 +258,17 @@ void SimGateway::take_packets(Connection& connection) {
     }
 }
 
-bool SimGateway::submit(Connection& connection, GroupId set, std::string_view command,
-                        const CommandTag& tag) {
+bool SimGateway::submit(Connection& connection, const session::Effects::Submission& submission,
+                        std::string_view command, const CommandTag& tag) {
     const session::Ticket ticket = session::ticket_of(tag.token);
     if (ticket == session::Ticket::kSubscribe) {
         connection.subscribe_is_next = connection.session.answered();
     }
     if (ticket != session::Ticket::kClose) {
-        return streams_.submit_to(set, command, tag);
+        return submission.give_to(streams_, connection.session.client_id(), command, tag);
     }
     const std::uint64_t held = streams_.pacing().closes;
-    const bool room = streams_.submit_to(set, command, tag);
+    const bool room = submission.give_to(streams_, connection.session.client_id(), command, tag);
     ByteReader in(command);
     CommandHeader header;
     Close close;
@@ -308,8 +309,8 @@ void SimGateway::perform(Connection& connection) {
     bool full = false;
     for (const auto& submission : effects.submissions) {
         const CommandTag tag = tag_of(submission.token);
-        full |= !submit(connection, submission.set_of(connection.session.client_id(), streams_),
-                        commands.substr(submission.begin, submission.size), tag);
+        full |= !submit(connection, submission, commands.substr(submission.begin, submission.size),
+                        tag);
     }
     if (effects.has_unlogged) {
         full |= !streams_.submit_unlogged(effects.unlogged.topic, effects.unlogged);
@@ -457,6 +458,14 @@ void SimGateway::on_room() {
         take_packets(*connection);
         end_if_left(*connection);
         release_if_done(*connection);
+    }
+}
+
+void SimGateway::on_split(GroupId parent, GroupId child) {
+    for (const Slot& slot : slots_) {
+        if (slot.connection) {
+            slot.connection->session.on_split(parent, child, streams_);
+        }
     }
 }
 

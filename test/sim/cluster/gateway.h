@@ -99,6 +99,7 @@ public:
     void on_outputs(const StreamOutputs& outputs) override;
     void on_room() override;
     void on_home_lost(GroupId home) override;
+    void on_split(GroupId parent, GroupId child) override;
 
 private:
     struct Connection {
@@ -122,8 +123,8 @@ private:
     Connection* find(std::uint64_t nonce);
     void perform(Connection& connection);
     // False: the set is full. With check_order(), it watches INV-paced.
-    bool submit(Connection& connection, GroupId set, std::string_view command,
-                const CommandTag& tag);
+    bool submit(Connection& connection, const session::Effects::Submission& submission,
+                std::string_view command, const CommandTag& tag);
     void check_order(Connection& connection, std::uint64_t token);
     void take_packets(Connection& connection);
     void end_if_left(Connection& connection);

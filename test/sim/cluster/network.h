@@ -5,6 +5,7 @@
 // buffers until the cut ends or the link has been silent too long.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <map>
@@ -71,6 +72,15 @@ public:
     void block(NodeId from, NodeId to, bool blocked);
     void slow(NodeId from, NodeId to, TimeUs extra);
     void reset(NodeId from, NodeId to);
+    // Effect: what one set sends another stays in its node for so long, also if both are led there.
+    void hold(GroupId from, GroupId to, TimeUs span) {
+        TimeUs& until = held_[{from, to}];
+        until = std::max(until, world_.now() + span);
+    }
+    [[nodiscard]] TimeUs held_until(GroupId from, GroupId to) const {
+        const auto found = held_.find({from, to});
+        return found == held_.end() ? 0 : found->second;
+    }
     void heal();
     // Effect: no frame takes longer from now on.
     void shorten(TimeUs delay_max) { options_.delay_max = delay_max; }
@@ -107,6 +117,7 @@ private:
     std::array<std::array<Way, kIdsMax>, kIdsMax> ways_;
     std::map<NodeId, std::uint64_t> stops_;
     std::map<NodeId, bool> stopped_;
+    std::map<std::pair<GroupId, GroupId>, TimeUs> held_;
     std::uint64_t blockades_ = 0;
 };
 

@@ -5,8 +5,6 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "cluster/wire/codec.h"
-
 namespace causeway::sim {
 namespace {
 
@@ -17,11 +15,33 @@ constexpr std::uint64_t kWallStart = 1'800'000'000'000;
 
 }  // namespace
 
+std::vector<GroupId> Surroundings::sets() const {
+    std::vector<GroupId> all = groups();
+    std::erase_if(all, [this](GroupId group) {
+        return !group || control::is_mirror(control_check.truth(), group);
+    });
+    return all;
+}
+
+std::vector<GroupId> Surroundings::groups() const {
+    std::vector<GroupId> all;
+    for (std::uint32_t group = 0; group <= settings.sets; ++group) {
+        all.emplace_back(group);
+    }
+    for (const auto& [group, members] : control_check.truth().groups) {
+        if (group > all.back()) {
+            all.push_back(group);
+        }
+    }
+    return all;
+}
+
 SimNode::SimNode(const Surroundings& around, NodeId id, std::string name, control::Roles roles)
     : world_(around.world),
       network_(around.network),
       checker_(around.checker),
       control_check_(around.control_check),
+      split_check_(around.split_check),
       router_(around.router),
       settings_(around.settings),
       id_(id),
@@ -283,6 +303,20 @@ void SimNode::transfer(GroupId set, NodeId to) {
     }
 }
 
+void SimNode::end_deliveries(GroupId set, std::string_view sink,
+                             const std::vector<state::OutboxItem>& items) {
+    node::SetReplica& led = *lane_of(set).lane->find_set(set);
+    if (led.replica().has_waiting()) {
+        return;
+    }
+    for (const state::OutboxItem& item : items) {
+        std::string command;
+        encode(CommandHeader{}, OutboxDone{sink, item.n, true, {}, {}}, command);
+        led.propose(command);
+    }
+    turn();
+}
+
 // --- the log -----------------------------------------------------------------------------------
 
 void SimNode::append(GroupId group, std::uint64_t seq, wal::Batch batch) {
@@ -372,7 +406,7 @@ void SimNode::finish_commit() {
     std::vector<Append> done;
     done.swap(process_->committing);
     for (const Append& append : done) {
-        if (append.group.value() <= settings_.sets) {  // else it is the record of a departure
+        if (append.group.value() < node::kRecordGroupBit) {  // else it is the record of a departure
             checker_.durable(id_, append.batch);
         }
         if (append.done) {
@@ -392,137 +426,6 @@ void SimNode::finish_commit() {
         }
     }
     begin_commit();
-}
-
-// --- frames and messages -----------------------------------------------------------------------
-
-void SimNode::watch_sending(const wire::RaftFrame& frame) {
-    if (!is_stranger()) {
-        checker_.sending(id_, frame.group, frame.message);
-    }
-    check_standing(frame);
-    check_own_vote(frame);
-    const auto* request = std::get_if<raft::AppendRequest>(&frame.message.body);
-    if (request != nullptr && frame.group != control::kControlGroup) {
-        process_->counted.at(frame.group)->sending(*request);
-    }
-    if (frame.group != control::kControlGroup && level_marked_ < control_check_.truth().level &&
-        std::holds_alternative<raft::AppendResponse>(frame.message.body)) {
-        world_.fail(absl::StrCat("INV-marks-first: node ", id_.value(), " follows set ",
-                                 frame.group.value(), " while an older program could open it"));
-    }
-}
-
-void SimNode::send(NodeId to, const wire::Frame& frame) {
-    if (to == id_) {
-        from_loop(node::FromLoop{to, frame});
-        return;
-    }
-    totals.slow_ways.sending(frame, settings_.bounds);
-    if (const auto* raft = std::get_if<wire::RaftFrame>(&frame)) {
-        watch_sending(*raft);
-        if (is_in_blind_vote(*raft)) {
-            return;
-        }
-    }
-    // What a lane of its own sends goes by way of the core loop.
-    if (process_->lanes.size() > 1 && node::set_of(frame)) {
-        later(process_->outgoing.next(world_.now(), world_.random.below(100)),
-              [this, to, frame] { send_out(to, frame); });
-    } else {
-        send_out(to, frame);
-    }
-}
-
-void SimNode::send_out(NodeId to, const wire::Frame& frame) {
-    if (!process_->gate->speaks_to(to, frame) || !network_.is_open(id_, to)) {
-        return;
-    }
-    ++totals.frames;
-    std::string bytes;
-    wire::append(frame, bytes);
-    network_.send(id_, to, std::move(bytes));
-}
-
-void SimNode::from_loop(node::FromLoop message) {
-    if (message.to != id_) {
-        totals.slow_ways.sending(message.frame, settings_.bounds);
-        later(process_->outgoing.next(world_.now(), world_.random.below(100)),
-              [this, message = std::move(message)] { send_out(message.to, message.frame); });
-    } else if (const GroupId set = node::set_of(message.frame)) {
-        post(lane_of(set), [this, set, frame = std::move(message.frame)]() mutable {
-            lane_of(set).lane->on_frame(id_, frame);
-        });
-    }
-}
-
-SimNode::SimLane& SimNode::lane_of(GroupId group) const {
-    return process_->lanes[group ? (group.value() - 1) % process_->lanes.size() : 0];
-}
-
-// Now and then a lane is busy, and falls behind the core loop and the other lanes.
-void SimNode::post(SimLane& lane, Action action) {
-    const bool busy = process_->lanes.size() > 1 && world_.random.chance(1, 500);
-    later(lane.inbox.next(world_.now(), world_.random.below(busy ? 20 * kMs : 100)),
-          [this, &lane, action = std::move(action)]() mutable {
-              hear_applied(lane);
-              action();
-          });
-}
-
-void SimNode::to_lane(std::size_t index, LaneTask task) {
-    SimLane& to = process_->lanes[index];
-    if (process_->lanes.size() == 1) {
-        task(*to.lane);
-    } else {
-        post(to, [&to, task = std::move(task)]() mutable { task(*to.lane); });
-    }
-}
-
-void SimNode::frame_to_lane(std::size_t index, NodeId from, wire::Frame& frame) {
-    SimLane& to = process_->lanes[index];
-    if (process_->lanes.size() == 1) {
-        hear_applied(to);
-        take_on_lane(to, from, frame);
-    } else {
-        post(to, [this, &to, from, frame = std::move(frame)]() mutable {
-            take_on_lane(to, from, frame);
-        });
-    }
-}
-
-void SimNode::to_core(CoreTask task) {
-    later(process_->for_core.next(world_.now(), world_.random.below(100)),
-          [this, task = std::move(task)]() mutable {
-              task(*process_->core);
-              turn();
-          });
-}
-
-void SimNode::tell_loop(wire::LoopId loop, node::ToLoop message) {
-    if (loop != 0) {
-        return;
-    }
-    later(process_->to_loops.next(world_.now(), world_.random.below(100)),
-          [this, message = std::move(message)]() mutable {
-              std::vector<node::ToLoop> messages;
-              messages.push_back(std::move(message));
-              process_->gateway->take(messages);
-          });
-}
-
-void SimNode::tell_loops(const node::ToLoop& message) { tell_loop(0, message); }
-
-void SimNode::queues_ready(std::vector<std::string> queues) {
-    if (process_->gateway) {
-        process_->gateway->queues_ready(std::move(queues));
-    }
-}
-
-void SimNode::role_changed(GroupId set, bool serving) {
-    world_.note("node " + std::to_string(id_.value()) + (serving ? " serves" : " leaves") +
-                " set " + std::to_string(set.value()));
-    turn();
 }
 
 }  // namespace causeway::sim

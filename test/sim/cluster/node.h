@@ -26,6 +26,7 @@
 #include "test/sim/cluster/gateway.h"
 #include "test/sim/cluster/network.h"
 #include "test/sim/cluster/slow_ways.h"
+#include "test/sim/cluster/split_check.h"
 #include "test/sim/cluster/world.h"
 #include "test/sim/disk/sim_disk.h"
 #include "test/sim/kv/memory_kv.h"
@@ -35,7 +36,10 @@ namespace causeway::sim {
 // What every node of a run shares; drawn from the seed.
 struct NodeSettings {
     std::size_t founders = 3;
-    std::uint32_t sets = 1;
+    std::uint32_t sets = 1;    // at the founding
+    std::uint32_t splits = 0;  // that the operator wants
+    MonoMs split_patience_ms = node::ControlOptions{}.split_patience_ms;
+    TimeUs fault_pause_max = 2'500 * kMs;
     Bounds bounds;
     TimeUs sync_min = 100;
     TimeUs sync_max = 3 * kMs;
@@ -88,8 +92,14 @@ struct Surroundings {
     Network& network;
     ClusterChecker& checker;
     ControlCheck& control_check;
+    SplitCheck& split_check;
     Router& router;
     const NodeSettings& settings;
+
+    // Those that own slots, as the control group has it; ascending.
+    [[nodiscard]] std::vector<GroupId> sets() const;
+    // The control group, those, and a mirror.
+    [[nodiscard]] std::vector<GroupId> groups() const;
 };
 
 class SimNode final : public node::Ports,
@@ -136,6 +146,12 @@ public:
     // SIGSTOP and SIGCONT.
     void freeze();
     void thaw();
+    // Effect: in between, the gateway reads its sockets, but its mail to and from the sets waits.
+    void doze_gateway();
+    void wake_gateway();
+    // Precondition: it leads the set. Effect: logs them as delivered, unless it is still busy.
+    void end_deliveries(GroupId set, std::string_view sink,
+                        const std::vector<state::OutboxItem>& items);
     // Effect: the wall clock is off by so much from now on.
     void set_wall(std::int64_t offset_ms) { wall_offset_ms_ = offset_ms; }
     [[nodiscard]] std::int64_t wall_offset_ms() const { return wall_offset_ms_; }
@@ -197,6 +213,7 @@ public:
     void apply(GroupId group, replica::Work work) override;
     void list_streams(GroupId group) override;
     void open_snapshot(GroupId group) override;
+    void open_parent_snapshot(GroupId child, GroupId parent) override;
     void close_snapshot(GroupId group) override;
     void read_snapshot(GroupId group, NodeId to, replica::TransferId transfer,
                        const replica::SnapshotRead& read) override;
@@ -215,6 +232,7 @@ public:
     void save_control(node::ControlImage image) override;
     void control_changed(const node::SharedModel& model) override;
     void open_group(GroupId group) override;
+    void note(const std::string& line) override;
     void reply(std::uint64_t connection, const wire::Reply& reply) override;
 
     // DeparturePorts.
@@ -224,7 +242,8 @@ public:
 
     // SetSink.
     void on_applied(replica::Applied& applied) override;
-    void on_opened(GroupId group, const replica::Route& to, StreamId stream, Index index) override;
+    void on_opened(GroupId group, const replica::Route& to,
+                   const replica::OpenedStream& opened) override;
     void on_welcome(GroupId group, const replica::Route& to, std::uint64_t applied_seq) override;
     void on_refused(GroupId group, const replica::Route& to, replica::AttachRefusal why) override;
     void on_news(GroupId group, const replica::Route& to, Index upto,
@@ -301,9 +320,10 @@ private:
         Lane rules;
         std::uint64_t ticks = 0;
         std::map<GroupId, Told> told_of;
-        std::map<GroupId, Term> led;         // as the checker was told
+        std::map<GroupId, Term> led;  // as the checker was told
         std::map<GroupId, Term> served;
         std::unique_ptr<SimGateway> gateway;
+        std::optional<std::vector<Action>> dozed;  // its mail, while it dozes
         std::deque<Append> to_append;
         std::vector<Append> committing;
         std::size_t staged = 0;  // the first so many of them are in the log's hands
@@ -380,6 +400,10 @@ private:
     // Effect: it happens on the lane's loop, behind what was posted there before.
     void post(SimLane& lane, Action action);
     void take_on_lane(SimLane& lane, NodeId from, wire::Frame& frame);
+    [[nodiscard]] TimeUs held_until(const wire::Frame& frame) const;
+    void send_now(NodeId to, const wire::Frame& frame);
+    void pass_on(node::FromLoop message);
+    void read_table(GroupId of, GroupId reader);
     void send_out(NodeId to, const wire::Frame& frame);
     void run_apply(SimLane& lane);
     // On the apply thread, in order with what it has to apply; and from there to the lane.
@@ -390,7 +414,6 @@ private:
     void hear_applied(SimLane& lane, std::uint64_t upto = ~std::uint64_t{0});
     void install(GroupId group, const raft::SnapshotMeta& meta);
     void step(SnapshotStep step);
-    [[nodiscard]] std::uint64_t hash_of_table(GroupId group) const;
     void note_table(GroupId group);
     template <typename Message>
     void answer(const replica::Route& to, const Message& message);
@@ -400,6 +423,7 @@ private:
     Network& network_;
     ClusterChecker& checker_;
     ControlCheck& control_check_;
+    SplitCheck& split_check_;
     Router& router_;
     const NodeSettings& settings_;
     NodeId id_;

@@ -4,7 +4,6 @@
 
 #include "cluster/wire/codec.h"
 #include "core/base/check.h"
-#include "core/base/hash.h"
 #include "core/message/level.h"
 #include "core/replica/snapshot_install.h"
 #include "test/sim/cluster/node.h"
@@ -18,6 +17,7 @@ void SimNode::apply(GroupId group, replica::Work work) {
     if (const auto* entries = std::get_if<replica::ApplyEntries>(&work)) {
         for (const raft::Entry& entry : entries->entries) {
             checker_.applying(id_, group, entry);
+            split_check_.applying(group, entry);
         }
     }
     SimLane& lane = lane_of(group);
@@ -118,16 +118,11 @@ void SimNode::on_applied(replica::Applied& applied) {
 
 // --- snapshots, as SetTables -------------------------------------------------------------------
 
-std::uint64_t SimNode::hash_of_table(GroupId group) const {
-    std::uint64_t hash = 0;
-    for (const auto& [key, value] : kvs_.at(group).committed()) {
-        hash = hash64(value, hash64(key, hash));
-    }
-    return hash;
-}
-
 void SimNode::note_table(GroupId group) {
-    checker_.table(id_, group, kvs_.at(group).applied(), hash_of_table(group));
+    const MemoryKv& kv = kvs_.at(group);
+    const std::uint64_t hash = hash_of_rows(kv.committed());
+    split_check_.table(id_, group, kv, hash);
+    checker_.table(id_, group, kv.applied(), hash);
 }
 
 void SimNode::step(SnapshotStep step) {
@@ -136,16 +131,24 @@ void SimNode::step(SnapshotStep step) {
     }
 }
 
+void SimNode::read_table(GroupId of, GroupId reader) {
+    const MemoryKv& kv = kvs_.at(of);
+    note_table(of);
+    process_->held[reader].snapshot = std::make_unique<MemorySnapshotReader>(kv);
+    tell_exchange(reader,
+                  [applied = kv.applied()](auto& exchange) { exchange.on_opened(applied); });
+    step(SnapshotStep::kOpened);
+}
+
 void SimNode::open_snapshot(GroupId group) {
     ask(group, [this, group] {
         process_->states.at(group)->store();
-        const MemoryKv& kv = kvs_.at(group);
-        note_table(group);
-        process_->held[group].snapshot = std::make_unique<MemorySnapshotReader>(kv);
-        tell_exchange(group,
-                      [applied = kv.applied()](auto& exchange) { exchange.on_opened(applied); });
-        step(SnapshotStep::kOpened);
+        read_table(group, group);
     });
+}
+
+void SimNode::open_parent_snapshot(GroupId child, GroupId parent) {
+    ask(child, [this, child, parent] { read_table(parent, child); });
 }
 
 void SimNode::close_snapshot(GroupId group) {
@@ -208,7 +211,14 @@ void SimNode::install(GroupId group, const raft::SnapshotMeta& meta) {
     held.snapshot.reset();
     state.drop();
     MemoryKv& kv = kvs_.at(group);
-    checker_.snapshot_installed(id_, group, kv.applied(), hash_of_table(group));
+    // No other node could send a snapshot of the first term in which this one votes alone.
+    if (group.value() > settings_.sets && meta.term == Term(1) &&
+        meta.configuration.has_voter(id_)) {
+        checker_.founded(id_, group, meta.index);
+        split_check_.founded(group, kv);
+    } else {
+        checker_.snapshot_installed(id_, group, kv.applied(), hash_of_rows(kv.committed()));
+    }
     auto machine = std::make_unique<state::Machine>(kv);
     if (const auto loaded = machine->load(); !loaded) {
         world_.fail("an installed table is damaged: " + loaded.error().message);
@@ -236,8 +246,10 @@ void SimNode::answer(const replica::Route& to, const Message& message) {
           });
 }
 
-void SimNode::on_opened(GroupId group, const replica::Route& to, StreamId stream, Index index) {
-    answer(to, wire::StreamOpened{group, to.address.loop, to.attachment, stream, index});
+void SimNode::on_opened(GroupId group, const replica::Route& to,
+                        const replica::OpenedStream& opened) {
+    answer(to, wire::StreamOpened{group, to.address.loop, to.attachment, opened.stream,
+                                  opened.index, opened.applied, opened.layout});
 }
 
 void SimNode::on_welcome(GroupId group, const replica::Route& to, std::uint64_t applied_seq) {

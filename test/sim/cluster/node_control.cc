@@ -33,6 +33,7 @@ void SimNode::save_control(node::ControlImage image) {
 
 void SimNode::control_changed(const node::SharedModel& model) {
     control_check_.knows(id_, *model, process_->readers[control::kControlGroup].get());
+    split_check_.check_control();
     if (model->level_required > program_level_) {
         // The program ends, and its operator installs the one that it asks for.
         later(0, [this] {
@@ -54,6 +55,10 @@ void SimNode::control_changed(const node::SharedModel& model) {
     for (const control::RemovedNode& removed : model->removed) {
         network_.reset(id_, removed.id);
     }
+}
+
+void SimNode::note(const std::string& line) {
+    world_.note(absl::StrCat("node ", id_.value(), " says: ", line));
 }
 
 void SimNode::open_group(GroupId group) {
@@ -93,6 +98,8 @@ void SimNode::watch_departures() {
         };
         control::Model known;
         known.level = model().level;
+        known.growth = model().growth;
+        known.slots = model().slots;
         known.groups = model().groups;
         to_lane(index, [this, departures, on_view, known = std::move(known)](node::Lane&) {
             if (departures->tick(known)) {
@@ -122,7 +129,7 @@ void SimNode::close_set(GroupId set) {
 void SimNode::erase_state(GroupId set, std::function<void(bool)> done) {
     ask(set, [this, set, done = std::move(done)] {
         if (!disk_full_) {
-            kvs_.at(set).replace({}, Index{}, "");
+            kvs_[set].replace({}, Index{}, "");
         }
         tell_lane(set, [done, erased = !disk_full_] { done(erased); });
     });

@@ -55,7 +55,7 @@ Result<> SimNode::append_at_start(const wal::Batch& batch) {
 }
 
 bool SimNode::open_set(GroupId set, node::Recovery& recovery) {
-    const MemoryKv& kv = kvs_.at(set);
+    const MemoryKv& kv = kvs_[set];
     note_table(set);
     auto recovered = recovery.open_replica(replica_options(set), kv.applied(), kv.snapshot_meta());
     if (!recovered) {
@@ -67,7 +67,7 @@ bool SimNode::open_set(GroupId set, node::Recovery& recovery) {
 }
 
 bool SimNode::add_set(GroupId set, const raft::Start& start) {
-    auto machine = std::make_unique<state::Machine>(kvs_.at(set));
+    auto machine = std::make_unique<state::Machine>(kvs_[set]);
     if (const auto loaded = machine->load(); !loaded) {
         world_.fail("a table is damaged: " + loaded.error().message);
         return false;
@@ -93,6 +93,7 @@ bool SimNode::open_control(node::Recovery& recovery) {
     options.sets = settings_.sets;
     options.level = program_level_;
     options.round_ms = settings_.round_ms;
+    options.split_patience_ms = settings_.split_patience_ms;
     options.balance_ms = settings_.balance_ms;
     options.finish_upgrade_ms = settings_.finish_upgrade_ms;
     for (std::size_t id = 1; is_founder() && id <= settings_.founders; ++id) {
@@ -124,12 +125,10 @@ bool SimNode::open_groups() {
     options.self = id_;
     options.uuid = uuid_;
     options.boot = boot_;
-    for (const auto& [set, kv] : kvs_) {
-        options.sets.push_back(set);
-    }
     options.nodes = is_founder() ? settings_.founders : 1;
     options.slots = SlotMap::even(GroupId(1), settings_.sets);
-    options.lanes = 1 + world_.random.below(settings_.sets);
+    options.sets = options.slots.sets();
+    options.lanes = 1 + world_.random.below(settings_.sets + std::min(settings_.splits, 1U));
     for (std::size_t index = 0; index < options.lanes; ++index) {
         SimLane& one = process_->lanes.emplace_back();
         one.rules = settings_.stream_rules ? settings_.stream_rules() : nullptr;
@@ -145,15 +144,22 @@ bool SimNode::open_groups() {
         CW_CHECK(one.departures->recover(process_->log->groups()).has_value());
     }
     process_->core = std::make_unique<node::Core>(options, *this, *this, *this);
-    for (std::uint32_t group = 0; group <= settings_.sets && !is_stranger(); ++group) {
+    const std::uint32_t last_set =
+        std::max(settings_.sets, control_check_.truth().growth.last_child.value());
+    for (std::uint32_t group = 0; group <= last_set && !is_stranger(); ++group) {
         checker_.recovered(id_, GroupId(group), *process_->log);
     }
-    node::Recovery recovery(*process_->log,
-                            is_founder() ? checker_.founders() : raft::Configuration{},
-                            [this](const wal::Batch& batch) { return append_at_start(batch); });
-    for (const GroupId set : options.sets) {
-        if (!lane_of(set).departures->is_away(set) && recovery.holds(set) &&
-            !open_set(set, recovery)) {
+    node::Recovery recovery(
+        *process_->log, is_founder() ? checker_.founders() : raft::Configuration{}, settings_.sets,
+        [this](const wal::Batch& batch) { return append_at_start(batch); });
+    std::vector<GroupId> stored;
+    for (GroupId set(1); set.value() <= last_set; set = set.next()) {
+        if (kvs_[set].applied() || recovery.holds(set)) {
+            stored.push_back(set);
+        }
+    }
+    for (const GroupId set : recovery.sets(std::move(stored))) {
+        if (!lane_of(set).departures->is_away(set) && !open_set(set, recovery)) {
             return false;
         }
     }
@@ -181,8 +187,8 @@ void SimNode::begin_process() {
     }
     node::StreamsOptions streams = settings_.bounds.streams;
     streams.boot = boot_;
-    streams.sets = process_->core->options().sets;
-    streams.slots = process_->core->options().slots;
+    streams.slots = model().growth.splits != 0 ? model().slots : process_->core->options().slots;
+    streams.sets = streams.slots.sets();
     process_->gateway = std::make_unique<SimGateway>(world_, *this, streams, settings_.limits,
                                                      world_.random.next());
     if (settings_.stream_rules) {

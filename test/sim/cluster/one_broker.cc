@@ -49,14 +49,19 @@ std::size_t distinct(const std::vector<Probe*>& probes, char first) {
 
 }  // namespace
 
-void OneBroker::judge(std::uint32_t rounds) {
+void OneBroker::judge(std::uint32_t rounds, std::uint32_t burst_at) {
     end_round();
     judged_ = true;
     rounds_left_ = rounds;
+    burst_left_ = rounds - burst_at;
 }
 
 void OneBroker::poll() {
     if (done()) {
+        return;
+    }
+    if (steps_.empty() && !judged_ && fleet_.rests()) {
+        world_.after(200 * kMs, [this] { poll(); });
         return;
     }
     world_.after(2 * kMs, [this] { poll(); });
@@ -94,7 +99,7 @@ void OneBroker::fail(const std::string& what) {
 void OneBroker::begin_round() {
     rounds_left_ -= judged_ ? 1 : 0;
     // A burst costs more than all other rounds together.
-    const bool burst = judged_ ? rounds_left_ == 0 : world_.random.chance(1, 200);
+    const bool burst = judged_ ? rounds_left_ == burst_left_ : world_.random.chance(1, 200);
     const std::uint64_t kind = burst ? 0 : 1 + world_.random.below(15);
     invariant_ = kind == 0 ? "INV-paced-replay" : kind < 3 ? "INV-present-first" : "INV-in-turn";
     if (kind == 0) {

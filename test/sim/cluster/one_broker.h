@@ -20,8 +20,9 @@ public:
     OneBroker(World& world, Fleet& fleet) : world_(world), fleet_(fleet) {}
 
     void start() { poll(); }
-    // Effect: the round under way is given up, and so many more are judged.
-    void judge(std::uint32_t rounds);
+    // Effect: the round under way is given up, and so many more are judged. The one with
+    // the number `burst_at`, from 1, is a burst; 0: none is.
+    void judge(std::uint32_t rounds, std::uint32_t burst_at);
     [[nodiscard]] bool done() const { return judged_ && rounds_left_ == 0 && steps_.empty(); }
     [[nodiscard]] std::uint64_t rounds_passed() const { return passed_; }
 
@@ -55,6 +56,7 @@ private:
     std::uint64_t names_ = 0;
     std::uint64_t passed_ = 0;
     std::uint32_t rounds_left_ = 0;
+    std::uint32_t burst_left_ = 0;  // rounds behind the burst
     bool judged_ = false;
 };
 

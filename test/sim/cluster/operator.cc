@@ -32,6 +32,9 @@ std::string Operator::unfinished() const {
     if (drain_) {
         return absl::StrCat("the drain of node ", drain_->node->id().value(), " does not end");
     }
+    if (grows()) {
+        return "the sets do not split";
+    }
     return applicants_.empty() ? "" : "a node is not let in";
 }
 
@@ -39,6 +42,9 @@ void Operator::act() {
     world_.after(world_.delay(50 * kMs, kSecond), [this] { act(); });
     if (!finishing_) {
         begin_job();
+    }
+    if (around_.settings.splits != 0) {
+        ask_for_sets();
     }
     if (drain_) {
         go_on_draining(*drain_);
@@ -126,7 +132,10 @@ bool Operator::survives_lost_disk() const {
            std::all_of(nodes_.begin(), nodes_.end(),
                        [](const SimNode* node) { return node->remembers_cluster(); }) &&
            std::all_of(truth().groups.begin(), truth().groups.end(), [this](const auto& group) {
-               return around_.checker.members(group.first).voters.size() >= 3;
+               // A mirror that is lost before it has its voters is given up.
+               return (control::is_mirror(truth(), group.first)
+                           ? truth().growth.split.voters.size()
+                           : around_.checker.members(group.first).voters.size()) >= 3;
            });
 }
 
@@ -194,6 +203,41 @@ void Operator::end_drain(Drain drain) {
     }
 }
 
+// --- growing -----------------------------------------------------------------------------------
+
+void Operator::ask_for_sets() {
+    Random& random = world_.random;
+    if (finishing_) {
+        if (truth().sets < wanted_sets_ && !control::is_growing(truth())) {
+            propose(control::Grow{wanted_sets_});
+        }
+        return;
+    }
+    if (random.chance(1, 150)) {
+        propose(control::RaiseVoters{5}, [this] { ++totals.voters_raised; });
+    }
+    if (random.chance(1, 100)) {
+        cancel_growth();
+    }
+    // It also asks twice, for too few sets, and during an upgrade.
+    const std::uint32_t most = around_.settings.sets + around_.settings.splits;
+    if (!random.chance(1, truth().sets == most || control::is_growing(truth()) ? 15 : 1)) {
+        return;
+    }
+    control::Grow grow;
+    const auto more = static_cast<std::uint32_t>(random.between(1, 2));
+    grow.sets = random.chance(1, 20) ? 1 : std::min(most, truth().sets + more);
+    grow.bytes_per_s = random.chance(1, 4) ? random.between(100'000, 1'000'000) : 0;
+    grow.hot = more == 1 ? world_.any_of(around_.sets()) : GroupId();  // as the hub itself asks
+    propose(grow);
+}
+
+void Operator::cancel_growth() {
+    if (!finishing_) {
+        propose(control::CancelGrowth{}, [this] { ++totals.growths_cancelled; });
+    }
+}
+
 // --- rules and leaders -------------------------------------------------------------------------
 
 void Operator::change_rules() {
@@ -209,7 +253,7 @@ void Operator::change_rules() {
 }
 
 void Operator::transfer() {
-    const GroupId group(static_cast<std::uint32_t>(world_.random.below(around_.settings.sets + 1)));
+    const GroupId group = world_.any_of(around_.groups());
     const NodeId to = any_node().id();
     any_node().with_control([this, group, to](node::Control& control) {
         control.transfer(group, to, [this](const node::Answer& answer) {

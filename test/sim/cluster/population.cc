@@ -97,6 +97,24 @@ std::vector<DeviceOptions> draw_for_streams(Random& random) {
 
 }  // namespace
 
+void vary_for_splits(Random& random, std::vector<DeviceOptions>& devices) {
+    for (DeviceOptions& device : devices) {
+        device.will_qos = 2;
+        if (device.topics.empty()) {
+            device.name += "-" + std::to_string(random.below(100));
+        }
+    }
+}
+
+void draw_crew(Random& random, std::vector<DeviceOptions>& devices) {
+    for (std::size_t i = random.between(1, 3); i > 0; --i) {
+        DeviceOptions& member = devices.emplace_back(draw_subscriber(random, i));
+        member.name = "m/c" + std::to_string(i);
+        member.persistent = member.of_crew = true;
+        member.filters = {{std::string{Crew::kShare}.append(Crew::kFilter), 2}};
+    }
+}
+
 std::vector<DeviceOptions> draw_devices(Random& random, Workload workload) {
     if (workload == Workload::kStreams) {
         return draw_for_streams(random);

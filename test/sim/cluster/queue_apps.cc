@@ -13,8 +13,8 @@ T one_of(Random& random, std::initializer_list<T> all) {
 
 }  // namespace
 
-QueueApps::QueueApps(World& world, Fleet& fleet, std::uint32_t sets)
-    : world_(world), random_(world.random), fleet_(fleet), sets_(sets), requests_(world, fleet) {
+QueueApps::QueueApps(World& world, Fleet& fleet)
+    : world_(world), random_(world.random), fleet_(fleet), requests_(world, fleet) {
     // The name decides the home.
     const std::string suffix = std::to_string(random_.below(100));
     const std::array names{"work", "ordered", "keeping", "brief", "plain", "scratch", "dead"};
@@ -54,7 +54,7 @@ void QueueApps::act() {
             look(queue);
         }
     }
-    if (finishing_) {
+    if (finishing_ || fleet_.rests()) {
         return;
     }
     const std::uint64_t draw = random_.below(20);
@@ -277,12 +277,14 @@ void QueueApps::settle(const Queue& queue, std::vector<Op> held) {
 // --- the administrator -------------------------------------------------------------------------
 
 void QueueApps::administer() {
+    std::vector<GroupId> sets = fleet_.sets();
+    sets.emplace(sets.begin());  // all
     Op op{.kind = one_of(random_, {Kind::kRedrive, Kind::kRedrive, Kind::kRedrive, Kind::kRewind,
                                    Kind::kRewind, Kind::kCancel, Kind::kDrop, Kind::kPurge,
                                    Kind::kDefine, Kind::kDefineTopic, Kind::kDelete}),
           // Seldom another, because what may have been removed is not missed.
           .queue = queues_[one_in(10) ? any_before(kRoles) : kScratch].name,
-          .set = random_.below(sets_ + 1),
+          .set = world_.any_of(sets).value(),
           .tags = maybe_tag()};
     switch (op.kind) {
         case Kind::kRedrive:

@@ -16,7 +16,7 @@ namespace causeway::sim {
 class QueueApps {
 public:
     // Effect: they begin.
-    QueueApps(World& world, Fleet& fleet, std::uint32_t sets);
+    QueueApps(World& world, Fleet& fleet);
 
     // Effect: from now on they only empty the queues and answer check-backs.
     void finish() { finishing_ = true; }
@@ -73,7 +73,6 @@ private:
     World& world_;
     Random& random_;
     Fleet& fleet_;
-    std::uint32_t sets_;
     QueueRequests requests_;
     std::array<Queue, kRoles> queues_;
     std::string topic_;

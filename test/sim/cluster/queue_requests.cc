@@ -1,5 +1,6 @@
 #include "test/sim/cluster/queue_requests.h"
 
+#include <algorithm>
 #include <deque>
 
 #include "core/message/body.h"
@@ -228,8 +229,25 @@ void QueueRequests::ask(QueueRequest request, Then then) {
     // A few are overtaken by what the app does next.
     const TimeUs way = world_.delay(500, world_.random.chance(1, 20) ? 400 * kMs : 3 * kMs);
     to.host->soon(way, [this, to, request = std::move(request), then = std::move(then)]() mutable {
-        submit(*to.gateway, request, std::move(then));
+        arrive(*to.gateway, std::move(request), std::move(then));
         to.gateway->flush();
+    });
+}
+
+// A receipt may name a set that this gateway has not heard of yet.
+void QueueRequests::arrive(SimGateway& gateway, QueueRequest request, Then then) {
+    if (std::ranges::all_of(request.operations, [&gateway](const QueueOp& op) {
+            return op.set == 0 ||
+                   gateway.calls().has_set(GroupId(static_cast<std::uint32_t>(op.set)));
+        })) {
+        submit(gateway, request, std::move(then));
+        return;
+    }
+    gateway.calls().learn_sets([this, &gateway, kept = std::move(request),
+                                told = std::move(then)](mq::Fault fault) mutable {
+        if (fault == mq::Fault::kNone) {
+            submit(gateway, kept, std::move(told));
+        }
     });
 }
 
@@ -253,11 +271,11 @@ void QueueRequests::submit(SimGateway& gateway, const QueueRequest& request, The
     const auto set_of = [&](const QueueOp& op) {
         return op.set == 0 ? calls.home(op.queue) : GroupId(static_cast<std::uint32_t>(op.set));
     };
-    queues::Calls::Done done = [this, set = set_of(first), number = first.request,
+    queues::Calls::Done done = [this, number = first.request,
                                 then = std::move(then)](const mq::Answer& heard) mutable {
         std::vector<QueueOp> all = requests_[number - 1];
         for (std::size_t i = 0; i < all.size(); ++i) {
-            note_answer(all[i], i, set, heard);
+            note_answer(all[i], i, heard.set, heard);
         }
         answer(number, std::move(all), std::move(then));
     };

@@ -49,6 +49,7 @@ public:
     [[nodiscard]] TimeUs last_answer() const { return last_answer_; }
 
 private:
+    void arrive(SimGateway& gateway, QueueRequest request, Then then);
     void submit(SimGateway& gateway, const QueueRequest& request, Then then);
     void answer(std::uint64_t request, std::vector<QueueOperation> heard, Then then);
 

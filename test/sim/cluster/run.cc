@@ -6,13 +6,16 @@
 
 #include <absl/strings/str_join.h>
 
-#include "core/state/session.h"
 #include "test/sim/cluster/app.h"
 #include "test/sim/cluster/one_broker.h"
+#include "test/sim/cluster/outboxes.h"
 #include "test/sim/cluster/population.h"
 #include "test/sim/cluster/queue_apps.h"
+#include "test/sim/cluster/queue_rule.h"
 #include "test/sim/cluster/rule_state.h"
+#include "test/sim/cluster/settings.h"
 #include "test/sim/cluster/settled.h"
+#include "test/sim/cluster/split_faults.h"
 #include "test/sim/cluster/stream_apps.h"
 #include "test/sim/cluster/upgrade.h"
 #include "test/sim/history/delivery_check.h"
@@ -28,61 +31,6 @@ constexpr TimeUs kLinksWithin = 5 * kSecond;
 constexpr TimeUs kSettledWithin = 60 * kSecond;
 constexpr std::uint64_t kConfigurationsMax = 100'000;  // of a register; then nothing is said of it
 
-// One rule: what is published to kQueueFilter goes to the queue as it is.
-class QueueRule final : public Router {
-public:
-    std::uint64_t route(const Publish& publish, SetMs, std::string& outputs) override {
-        RouteOutput output;
-        output.kind = RouteKind::kQueue;
-        output.target = kQueue;
-        output.key = publish.client_id;
-        output.body = publish.body;
-        append_route_output(output, outputs);
-        return 1;
-    }
-    [[nodiscard]] bool interested(std::string_view topic) const override {
-        return filter_selects(kQueueFilter, topic);
-    }
-};
-
-NodeSettings draw_settings(Random& random, const RunOptions& options) {
-    const bool light = options.workload == Workload::kLight;
-    NodeSettings settings;
-    settings.founders = random.chance(1, 8) ? 1 : 3;
-    const bool broker = options.workload == Workload::kBroker;
-    settings.sets = static_cast<std::uint32_t>(1 + random.below(light ? 2 : broker ? 4 : 3));
-    const bool streams = options.workload == Workload::kStreams;
-    // The records that have waited for a definition are forwarded as one item.
-    const std::size_t command_bytes = streams ? 32U << 10 : 4096;
-    settings.bounds = draw_bounds(random, light || broker || options.workload == Workload::kQueues,
-                                  broker ? state::kPageBytes + (32U << 10) : command_bytes);
-    settings.sync_max = random.chance(1, 4) ? 30 * kMs : 3 * kMs;
-    settings.apply_max = random.chance(1, 4) ? 20 * kMs : 1 * kMs;
-    settings.apply_turns_per_stall = random.chance(1, 2) ? 100 : 1000;
-    settings.flush_every = random.between(1, 6) * kSecond;
-    // QoS 0 passes what waits for a subscriber's window, so the judged rounds need a wide one.
-    settings.limits.inflight_max =
-        static_cast<std::uint16_t>(random.chance(1, 2) && !broker ? 4 : 1024);
-    // Mostly quicker than in the product, so that whole moves fit between the faults.
-    settings.round_ms = random.chance(1, 4) ? node::ControlOptions{}.round_ms : 150;
-    settings.balance_ms = random.chance(1, 2) ? 0 : 1'000;
-    settings.finish_upgrade_ms = random.chance(1, 2) ? 0 : 1'000;
-    if (options.seed % 4 == 0) {
-        settings.first_level = static_cast<std::uint32_t>(random.below(kLevel));
-    }
-    // The rule's queue is often full then, and apply refuses some messages of a run.
-    if (options.seed % 4 == 1 && options.workload == Workload::kFull) {
-        settings.queue_messages_max = random.between(4, 16);
-    }
-    if (streams && random.chance(1, 3)) {
-        settings.streams_bytes_max = random.between(20'000, 80'000) / settings.sets;
-    }
-    if (streams && random.chance(1, 2)) {
-        settings.peer_messages_max = random.between(6, 24);
-    }
-    return settings;
-}
-
 class ClusterRun final : public Fleet {
 public:
     explicit ClusterRun(const RunOptions& options);
@@ -91,6 +39,11 @@ public:
     Gateway pick_gateway() override;
     void will_delivered(std::uint64_t id) override;
     bool risen() override;
+    bool rests() override {
+        return options_.splits && !finishing && !split_faults_.is_near_a_moment() &&
+               world_.random.chance(7, 8);
+    }
+    [[nodiscard]] std::vector<GroupId> sets() const override { return around_.sets(); }
 
 private:
     [[nodiscard]] bool light() const {
@@ -99,6 +52,8 @@ private:
     // Effect: the world runs until nothing is `missing` any more, and fails if that takes longer.
     void expect(const char* invariant, TimeUs within, absl::FunctionRef<std::string()> missing);
     [[nodiscard]] Faults::Nodes voters(GroupId group);
+    void finish_upgrade();
+    void expect_grown();
     void expect_settled();
     void make_devices();
     void heal();
@@ -109,8 +64,10 @@ private:
     void expect_quiet();
     [[nodiscard]] bool queues_empty();
     [[nodiscard]] bool nothing_owed();
+    [[nodiscard]] bool all_detached();
     void expect_equal();
     void check_history();
+    void check_queue_history();
     void check_rules();
     [[nodiscard]] bool speaks_5(std::string_view client_id) const;
     void collect(RunTotals& totals);
@@ -123,15 +80,19 @@ private:
     RulesWithMemory with_memory_{queue_rule_};
     Router& rules_ =
         options_.workload == Workload::kRules ? static_cast<Router&>(with_memory_) : queue_rule_;
-    ClusterChecker checker_{world_, settings_.founders, settings_.bounds.replica.raft};
+    ClusterChecker checker_{world_, settings_.founders, settings_.sets,
+                            settings_.bounds.replica.raft};
     ControlCheck control_check_{world_, checker_};
+    SplitCheck split_check_{world_, options_.splits ? settings_.sets : 0, control_check_.truth()};
     Network network_{world_, NetworkOptions{}};
-    Surroundings around_{world_, network_, checker_, control_check_, rules_, settings_};
+    Surroundings around_{world_,       network_, checker_, control_check_,
+                         split_check_, rules_,   settings_};
     Faults::Nodes nodes_;
     Faults faults_{around_, nodes_};
     Operator operator_{around_, faults_, nodes_};
     std::unique_ptr<RollingUpgrade> upgrade_;  // null: one program all the time
     std::vector<std::unique_ptr<SimDevice>> devices_;
+    SplitFaults split_faults_{around_, faults_, operator_, devices_};
     QueueCheck queue_{world_, history};
     std::vector<std::unique_ptr<SimApp>> apps_;
     std::unique_ptr<QueueApps> queue_apps_;  // null: another workload
@@ -153,15 +114,22 @@ ClusterRun::ClusterRun(const RunOptions& options)
 }
 
 void ClusterRun::make_devices() {
-    for (DeviceOptions& options : draw_devices(world_.random, options_.workload)) {
+    std::vector<DeviceOptions> drawn = draw_devices(world_.random, options_.workload);
+    if (options_.splits) {
+        if (options_.workload == Workload::kFull && !upgrade_) {
+            draw_crew(world_.random, drawn);
+        }
+        vary_for_splits(world_.random, drawn);
+    }
+    for (DeviceOptions& options : drawn) {
         devices_.push_back(std::make_unique<SimDevice>(world_, *this, checker_, device_totals_,
                                                        std::move(options)));
     }
     for (std::uint64_t apps = light() ? 0 : 1 + world_.random.below(2); apps > 0; --apps) {
-        apps_.push_back(std::make_unique<SimApp>(world_, *this, queue_, settings_.sets));
+        apps_.push_back(std::make_unique<SimApp>(world_, *this, queue_));
     }
     if (options_.workload == Workload::kQueues) {
-        queue_apps_ = std::make_unique<QueueApps>(world_, *this, settings_.sets);
+        queue_apps_ = std::make_unique<QueueApps>(world_, *this);
     }
     if (options_.workload == Workload::kStreams) {
         stream_apps_ = std::make_unique<StreamApps>(world_, *this, checker_);
@@ -192,10 +160,9 @@ Fleet::Gateway ClusterRun::pick_gateway() {
 }
 
 bool ClusterRun::risen() {
-    for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
+    for (const GroupId set : sets()) {
         const bool one = std::any_of(nodes_.begin(), nodes_.end(), [&](const auto& node) {
-            return node->replica_of(GroupId(set)) != nullptr &&
-                   node->machine(GroupId(set)).limits().level >= 1;
+            return node->replica_of(set) != nullptr && node->machine(set).limits().level >= 1;
         });
         if (!one) {
             return false;
@@ -226,6 +193,7 @@ Faults::Nodes ClusterRun::voters(GroupId group) {
 
 void ClusterRun::heal() {
     totals_.control = control_check_.totals;
+    split_check_.totals.runs_completed_amid_faults = split_check_.totals.completed != 0 ? 1 : 0;
     operator_.finish();
     if (upgrade_) {
         upgrade_->stop();
@@ -249,22 +217,41 @@ void ClusterRun::heal() {
 // The control group and the sets have the same time, in which a cluster may have to be founded too.
 void ClusterRun::expect_leaders() {
     const TimeUs until = world_.now() + kLeaderWithin;
-    for (std::uint32_t set = 0; set <= settings_.sets; ++set) {
+    std::vector<GroupId> groups = sets();
+    groups.insert(groups.begin(), control::kControlGroup);
+    for (const GroupId set : groups) {
         expect("INV-liveness", until - std::min(until, world_.now()), [this, set] {
-            return faults_.leader(GroupId(set)) != nullptr
+            return faults_.leader(set) != nullptr
                        ? ""
-                       : "set " + std::to_string(set) + " has no leader in time";
+                       : "set " + std::to_string(set.value()) + " has no leader in time";
         });
     }
+}
+
+void ClusterRun::finish_upgrade() {
+    if (upgrade_ && settings_.finish_upgrade_ms == 0 &&
+        control_check_.truth().level_required < kLevel) {
+        upgrade_->finish();
+    }
+}
+
+// Devices and apps go on for a while, so that the last split has work to divide too.
+void ClusterRun::expect_grown() {
+    if (split_check_.totals.divided == 0) {
+        operator_.grow_by_one();
+    }
+    const TimeUs until = world_.now() + 6 * kSecond;
+    while (world_.failure.empty() && operator_.grows() && world_.now() < until) {
+        finish_upgrade();
+        world_.run_until(world_.now() + 100 * kMs);
+    }
+    split_faults_.stop();
 }
 
 void ClusterRun::expect_settled() {
     finishing = true;
     expect("INV-settles", kSettledWithin, [this] {
-        if (upgrade_ && settings_.finish_upgrade_ms == 0 &&
-            control_check_.truth().level_required < kLevel) {
-            upgrade_->finish();
-        }
+        finish_upgrade();
         const std::string job = operator_.unfinished();
         return job.empty() ? unsettled(around_, nodes_) : job;
     });
@@ -274,10 +261,24 @@ void ClusterRun::expect_settled() {
 void ClusterRun::expect_one_broker() {
     constexpr std::uint32_t kRounds = 24;
     world_.run_until(world_.now() + 2 * kSecond);
-    one_broker_.judge(kRounds);
+    if (options_.splits) {  // The rounds are judged across a split, which may close no client.
+        operator_.grow_by_one();
+        expect("INV-settles", kSettledWithin, [this] {
+            const GroupId child = control_check_.truth().growth.split.child;
+            return (child && split_check_.is_staffed(child)) || !operator_.grows()
+                       ? ""
+                       : "the child does not get its voters";
+        });
+    }
+    const auto burst_at = static_cast<std::uint32_t>(options_.splits ? world_.random.below(40) : 0);
+    options_.splits ? one_broker_.judge(kRounds / 2, burst_at < 6 ? burst_at : 0)
+                    : one_broker_.judge(kRounds, kRounds);
     expect("INV-liveness", 10 * kQuietWithin,
            [this] { return one_broker_.done() ? "" : "the rounds do not end"; });
     totals_.broker_rounds = one_broker_.rounds_passed();
+    if (options_.splits) {
+        expect_settled();
+    }
 }
 
 void ClusterRun::expect_drained() {
@@ -309,8 +310,8 @@ void ClusterRun::expect_streams() {
            [this] { return stream_apps_->has_read_all() ? "" : "a partition cannot be read"; });
     if (world_.failure.empty()) {
         streaming::Totals counted;
-        for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
-            counted += voters(GroupId(set)).front()->machine(GroupId(set)).statistics().streams;
+        for (const GroupId set : sets()) {
+            counted += voters(set).front()->machine(set).statistics().streams;
         }
         stream_apps_->judge(counted);
     }
@@ -322,17 +323,19 @@ void ClusterRun::expect_quiet() {
     std::size_t seen = history.events.size();
     // Quiet for 18 s, so that silent gateways are declared dead, connections whose device went
     // without a word end by their keep-alive, and wills come. A light run has no wills, and waits
-    // for its inboxes instead.
+    // for its inboxes instead. A run that splits waits for those too, and until just the devices
+    // that are online are attached.
     constexpr TimeUs kStep = 250 * kMs;
-    const std::size_t calm_steps = light() ? 1 : 72;
+    const std::size_t calm_steps = light() ? 1 : options_.splits ? 6 : 72;
     while (world_.failure.empty() && calm < calm_steps && world_.now() < until) {
         world_.run_until(world_.now() + kStep);
         const bool quiet = std::all_of(devices_.begin(), devices_.end(),
                                        [](const auto& device) { return device->quiet(); });
-        calm =
-            quiet && queues_empty() && (!light() || nothing_owed()) && seen == history.events.size()
-                ? calm + 1
-                : 0;
+        calm = quiet && queues_empty() &&
+                       (light() ? nothing_owed() : !options_.splits || all_detached()) &&
+                       seen == history.events.size()
+                   ? calm + 1
+                   : 0;
         seen = history.events.size();
     }
     if (calm < calm_steps) {
@@ -347,11 +350,11 @@ void ClusterRun::expect_quiet() {
 }
 
 bool ClusterRun::converged() {
-    for (std::uint32_t set = 0; set <= settings_.sets; ++set) {
-        const Faults::Nodes holders = voters(GroupId(set));
-        const raft::Status first = holders.front()->replica_of(GroupId(set))->status();
+    for (const GroupId set : around_.groups()) {
+        const Faults::Nodes holders = voters(set);
+        const raft::Status first = holders.front()->replica_of(set)->status();
         for (SimNode* node : holders) {
-            const raft::Status status = node->replica_of(GroupId(set))->status();
+            const raft::Status status = node->replica_of(set)->status();
             if (status.applied != first.applied || status.commit != first.commit ||
                 status.last != first.commit || status.applied != status.commit) {
                 return false;
@@ -365,35 +368,34 @@ void ClusterRun::expect_equal() {
     expect("INV-liveness", 10 * kSecond, [this]() -> std::string {
         return converged() ? "" : "the replicas do not reach the same entry";
     });
-    for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
-        for (SimNode* node : voters(GroupId(set))) {
-            node->machine(GroupId(set)).commit();
+    for (const GroupId set : sets()) {
+        for (SimNode* node : voters(set)) {
+            node->machine(set).commit();
         }
-        const MemoryKv::Table& first = voters(GroupId(set)).front()->kv(GroupId(set)).committed();
-        for (const SimNode* node : voters(GroupId(set))) {
-            if (node->kv(GroupId(set)).committed() != first) {
-                world_.fail("INV-same-state: the tables of set " + std::to_string(set) +
+        const MemoryKv::Table& first = voters(set).front()->kv(set).committed();
+        for (const SimNode* node : voters(set)) {
+            if (node->kv(set).committed() != first) {
+                world_.fail("INV-same-state: the tables of set " + std::to_string(set.value()) +
                             " on node " + std::to_string(node->id().value()) +
                             " differ from those of its first voter");
             }
         }
-        const state::Statistics statistics =
-            voters(GroupId(set)).front()->machine(GroupId(set)).statistics();
+        const state::Statistics statistics = voters(set).front()->machine(set).statistics();
         for (const state::PeerStatus& peer : statistics.peers) {
             if (peer.messages != 0) {
-                world_.fail("set " + std::to_string(set) + " still owes set " +
+                world_.fail("set " + std::to_string(set.value()) + " still owes set " +
                             std::to_string(peer.set.value()) + " messages");
             }
         }
         for (const QueueStatus& queue : statistics.queues) {
             if (queue.name == kQueue && queue.sent != queue.acknowledged) {
-                world_.fail("queue: set " + std::to_string(set) + " counts " +
+                world_.fail("queue: set " + std::to_string(set.value()) + " counts " +
                             std::to_string(queue.sent) + " sent and " +
                             std::to_string(queue.acknowledged) + " acknowledged");
             }
         }
         if (statistics.inbox_messages != 0) {
-            world_.fail("set " + std::to_string(set) + " still holds messages in inboxes");
+            world_.fail("set " + std::to_string(set.value()) + " still holds messages in inboxes");
         }
     }
 }
@@ -405,9 +407,8 @@ void ClusterRun::will_delivered(std::uint64_t id) {
 }
 
 bool ClusterRun::queues_empty() {
-    for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
-        for (const auto& queue :
-             voters(GroupId(set)).front()->machine(GroupId(set)).statistics().queues) {
+    for (const GroupId set : sets()) {
+        for (const auto& queue : voters(set).front()->machine(set).statistics().queues) {
             if (queue.messages != 0) {
                 return false;
             }
@@ -417,8 +418,8 @@ bool ClusterRun::queues_empty() {
 }
 
 bool ClusterRun::nothing_owed() {
-    for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
-        const auto statistics = voters(GroupId(set)).front()->machine(GroupId(set)).statistics();
+    for (const GroupId set : sets()) {
+        const auto statistics = voters(set).front()->machine(set).statistics();
         if (statistics.inbox_messages != 0 ||
             std::any_of(statistics.peers.begin(), statistics.peers.end(),
                         [](const auto& peer) { return peer.messages != 0; })) {
@@ -426,6 +427,17 @@ bool ClusterRun::nothing_owed() {
         }
     }
     return converged();
+}
+
+bool ClusterRun::all_detached() {
+    state::Statistics sum;
+    for (const GroupId set : sets()) {
+        const auto statistics = voters(set).front()->machine(set).statistics();
+        sum.attached += statistics.attached;
+        sum.inbox_messages += statistics.inbox_messages;
+    }
+    return sum.inbox_messages == 0 &&
+           std::cmp_equal(sum.attached, std::ranges::count_if(devices_, &SimDevice::online));
 }
 
 bool ClusterRun::speaks_5(std::string_view client_id) const {
@@ -436,15 +448,30 @@ bool ClusterRun::speaks_5(std::string_view client_id) const {
     });
 }
 
+void ClusterRun::check_queue_history() {
+    std::vector<QueueOperation> operations = queue_apps_->requests().history();
+    std::set<std::string> queues;
+    for (const QueueOperation& operation : operations) {
+        queues.insert(operation.queue);
+    }
+    for (const std::string& queue : queues) {
+        follow_moves(operations, split_check_.moves_of(queue));
+    }
+    if (const auto all = check_queues(std::move(operations)); !all.empty()) {
+        world_.fail("queue " + absl::StrJoin(all, "\nqueue "));
+    }
+}
+
 void ClusterRun::check_history() {
     for (const auto& device : devices_) {
         device->settle_wills();
     }
     queue_.finish();
     if (queue_apps_) {
-        if (const auto all = check_queues(queue_apps_->requests().history()); !all.empty()) {
-            world_.fail("queue " + absl::StrJoin(all, "\nqueue "));
-        }
+        check_queue_history();
+    }
+    if (std::string wrong = crew.judge(history); !wrong.empty()) {
+        world_.fail(std::move(wrong));
     }
     const RegisterReport registers = check_registers(history, kConfigurationsMax);
     for (const std::string& violation : registers.violations) {
@@ -457,8 +484,7 @@ void ClusterRun::check_history() {
     totals_.redelivered = report.totals.redelivered;
     totals_.owed = report.totals.owed;
     std::uint64_t evicted = 0;
-    for (std::uint32_t set = 1; set <= settings_.sets && stream_apps_; ++set) {
-        const GroupId id(set);
+    for (const GroupId id : stream_apps_ ? sets() : std::vector<GroupId>{}) {
         evicted += voters(id).front()->machine(id).statistics().counters.peer_evicted;
     }
     for (const Violation& violation : report.violations) {
@@ -477,18 +503,8 @@ void ClusterRun::check_history() {
 }
 
 void ClusterRun::check_rules() {
-    std::vector<state::OutboxItem> accepted;
-    std::vector<state::OutboxItem> outputs;
-    for (std::uint32_t set = 1; set <= settings_.sets; ++set) {
-        // Reading moves only the machine's own hints.
-        auto& machine =
-            const_cast<state::Machine&>(voters(GroupId(set)).front()->machine(GroupId(set)));
-        for (auto [name, items] : {std::pair(RulesWithMemory::kAccepted, &accepted),
-                                   std::pair(RulesWithMemory::kOutputs, &outputs)}) {
-            std::ranges::move(machine.read_outbox(name, 0, ~std::uint64_t{0}),
-                              std::back_inserter(*items));
-        }
-    }
+    const auto accepted = drain_outboxes(around_, faults_, RulesWithMemory::kAccepted);
+    const auto outputs = drain_outboxes(around_, faults_, RulesWithMemory::kOutputs);
     totals_.rule_outputs = outputs.size();
     if (std::string fault = check_rule_state(accepted, outputs); !fault.empty()) {
         world_.fail(std::move(fault));
@@ -504,6 +520,9 @@ void ClusterRun::collect(RunTotals& totals) {
     totals.queue = queue_.totals;
     totals.requests = queue_apps_ ? queue_apps_->requests().totals() : RequestTotals{};
     totals.streams = stream_apps_ ? stream_apps_->totals() : StreamTotals{};
+    totals.splits = split_check_.totals;
+    totals.splits.runs = options_.splits ? 1 : 0;
+    totals.splits.runs_completed = totals.splits.completed != 0 ? 1 : 0;
     totals.operators = operator_.totals;
     for (const auto& node : operator_.machines()) {
         if (node->alive()) {
@@ -525,12 +544,19 @@ RunResult ClusterRun::run() {
         one_broker_.start();
     }
     faults_.start();
-    world_.run_until((light() ? 12 : 16) * kSecond);
+    const TimeUs until = (light() || options_.splits ? 12 : 16) * kSecond;
+    while (world_.failure.empty() && world_.now() < until &&
+           (!options_.splits || split_check_.totals.completed < settings_.splits)) {
+        world_.run_until(world_.now() + 250 * kMs);
+    }
     if (world_.failure.empty()) {
         heal();
     }
     if (world_.failure.empty()) {
         expect_leaders();
+        if (options_.splits) {
+            expect_grown();
+        }
         expect_settled();
     }
     if (world_.failure.empty() && options_.workload == Workload::kBroker) {
@@ -551,6 +577,9 @@ RunResult ClusterRun::run() {
     if (world_.failure.empty()) {
         check_rules();
         check_history();
+    }
+    if (world_.failure.empty() && options_.splits) {
+        split_check_.check_end();
     }
     collect(totals_);
     RunResult result;

@@ -14,6 +14,7 @@ struct RunOptions {
     std::uint64_t seed = 1;
     std::size_t trace_lines = 0;  // the last so many are kept; 0: none
     Workload workload = Workload::kFull;
+    bool splits = false;
 };
 
 struct RunResult {

@@ -53,10 +53,15 @@ std::string describe(const replica::Replica& replica) {
     return text;
 }
 
-std::string describe(const state::Statistics& statistics) {
+std::string describe(const state::Machine& machine) {
+    const state::Statistics statistics = machine.statistics();
     std::string text = absl::StrCat("; ", statistics.inbox_messages, " in inboxes");
     for (const state::PeerStatus& peer : statistics.peers) {
         absl::StrAppend(&text, ", ", peer.messages, " for set ", peer.set.value());
+    }
+    if (const SplitStatus split = machine.split(); split.stage != SplitStage::kSettled) {
+        absl::StrAppend(&text, "; stage ", static_cast<int>(split.stage), " of the split for ",
+                        split.child.value(), ", followed ", split.followed.value());
     }
     return text;
 }
@@ -90,7 +95,7 @@ std::string unsettled(const Surroundings& around, const Faults::Nodes& nodes) {
         }
         for (const node::SetReplica* group : node->sets()) {
             const GroupId set = group->id();
-            if (!around.checker.members(set).has_voter(node->id())) {
+            if (!truth.groups.contains(set) || !around.checker.members(set).has_voter(node->id())) {
                 return absl::StrCat("node ", node->id().value(), " keeps set ", set.value());
             }
             if (group->level() != kLevel) {
@@ -106,13 +111,13 @@ std::string describe_replicas(const Surroundings& around, const Faults::Nodes& n
     for (SimNode* node : nodes) {
         absl::StrAppend(&text, "\n  node ", node->id().value(), " knows the control state at ",
                         node->alive() ? node->model().applied.value() : 0);
-        for (std::uint32_t set = 0; set <= around.settings.sets; ++set) {
-            const replica::Replica* replica = node->replica_of(GroupId(set));
+        for (const GroupId set : around.groups()) {
+            const replica::Replica* replica = node->replica_of(set);
             if (replica == nullptr) {
                 continue;
             }
             text += describe(*replica);
-            text += set == 0 ? "" : describe(node->machine(GroupId(set)).statistics());
+            text += set ? describe(node->machine(set)) : "";
         }
     }
     return text;

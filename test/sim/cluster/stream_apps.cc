@@ -86,7 +86,7 @@ void StreamApps::act() {
     if (!stream) {
         look(role);
     }
-    if (!stream || requests_.finishing) {
+    if (!stream || requests_.finishing || requests_.fleet.rests()) {
         return;
     }
     const StreamPart part{stream, static_cast<std::uint32_t>(random.below(stream->slots.size()))};
@@ -152,7 +152,7 @@ void StreamApps::renew_scratch() {
     requests_.visit([this](partitions::Client& client) {
         const std::string& name = names_[kScratch];
         client.calls.call(
-            client.calls.home(name), streaming::Delete{name},
+            slot_of(name), streaming::Delete{name},
             [this, name, call = world_.now()](const streaming::Answer& answer) {
                 if (answer.fault == streaming::Fault::kNone) {
                     requests_.history.deletions.push_back({name, call, answer.number});
@@ -247,8 +247,8 @@ void StreamApps::judge(const streaming::Totals& counted) {
     note_publishes();
     std::vector<std::string> all = check_streams(requests_.history);
     const streaming::RecordCounts& records = counted.records;
-    if (records.appended !=
-            records.retained + records.expired + records.compacted + records.deleted ||
+    if (records.appended != records.retained + records.expired + records.compacted +
+                                records.deleted + counted.moved ||
         counted.made != counted.routed + counted.dropped || counted.forwarded != counted.arrived ||
         counted.waiting != 0) {
         all.emplace_back("counts: those of the sets do not add up");

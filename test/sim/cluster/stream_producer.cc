@@ -19,6 +19,9 @@ void StreamProducer::act() {
         ask_for_id();
         return;
     }
+    if (window_.empty() && requests_.fleet.rests()) {
+        return;
+    }
     if (window_.empty() && requests_.one_in(20)) {
         ++stamp_.epoch;
         stamp_.sequence = 0;
@@ -85,8 +88,7 @@ void StreamProducer::send() {
     }
     requests_.visit([this, due, first = window_.front()](partitions::Client& client) {
         for (const auto& batch : due) {
-            client.calls.call(client.calls.set_of(*part_.stream, part_.index),
-                              streaming::Append{part_.id(), batch->bytes},
+            client.calls.call(part_.slot(), streaming::Append{part_.id(), batch->bytes},
                               [this, batch, first](const streaming::Answer& answer) {
                                   if (requests_.hears()) {
                                       take(*batch, batch == first, answer);

@@ -50,7 +50,7 @@ void StreamRequests::ask_bounds(const StreamPart& part, const streaming::Command
         }
     };
     visit([part, command, done](partitions::Client& client) {
-        client.calls.call(client.calls.set_of(*part.stream, part.index), command, done);
+        client.calls.call(part.slot(), command, done);
     });
 }
 
@@ -73,7 +73,7 @@ void StreamRequests::fetch(const StreamPart& part, streaming::Offset from, bool 
         }
     };
     visit([part, request, done](partitions::Client& client) mutable {
-        request.sets = {client.calls.set_of(*part.stream, part.index)};
+        request.slots = {part.slot()};
         client.fetches.fetch(request, done);
     });
 }

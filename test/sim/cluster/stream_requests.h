@@ -18,6 +18,7 @@ struct StreamPart {
     std::uint32_t index = 0;
 
     [[nodiscard]] streaming::PartitionId id() const { return {stream->id, index}; }
+    [[nodiscard]] Slot slot() const { return stream->slots[index]; }
     [[nodiscard]] StreamHistory::Partition key() const { return {stream->id, index}; }
 };
 

@@ -20,6 +20,24 @@ void each_count(const RequestTotals& totals, auto take) {
     take("sends below level 3", totals.below_level, 20);
 }
 
+void each_split_count(const RunTotals& totals, auto take) {
+    const SplitTotals& splits = totals.splits;
+    take("runs completed a split", splits.runs_completed, 50);
+    take("runs did so amid faults", splits.runs_completed_amid_faults, 40);
+    take("splits prepared", splits.prepared, 100);
+    take("abandoned", splits.abandoned, 5);
+    take("completed", splits.completed, 100);
+    take("of an only set", splits.of_only_set, 15);
+    take("of a child", splits.of_children, 5);
+    take("tables of mirrors compared", splits.tables_compared, 500);
+    take("pending copies divided", splits.inbox_copies + splits.queue_copies, 10);
+    take("faults aimed at them", totals.faults.aimed_at_splits, 50);
+    take("dozing gateways", totals.faults.dozing_gateways, 30);
+    take("slow ways between sets", totals.faults.slow_ways_between_sets, 100);
+    take("cancels", totals.operators.growths_cancelled, 10);
+    take("times replicas were raised", totals.operators.voters_raised, 3);
+}
+
 }  // namespace
 
 void RunTotals::add(const RunTotals& one) { sum_counters(*this, one); }
@@ -77,8 +95,15 @@ std::string RunTotals::text() const {
     if (requests.outcomes != RequestTotals{}.outcomes) {
         each_count(requests, tell);
         out << "\n";
-    } else if (streams.fetched != 0) {
+    }
+    if (streams.fetched != 0) {
+        before = "apps: ";
         streams.each_count(tell);
+        out << "\n";
+    }
+    if (splits.runs != 0) {
+        before = "splits: ";
+        each_split_count(*this, tell);
         out << "\n";
     }
     return out.str();
@@ -92,6 +117,12 @@ std::string RunTotals::too_few(Workload workload) const {
             out << "too few " << what << ": " << is << " of " << runs * wanted / 100 << "\n";
         }
     };
+    if (splits.runs != 0) {
+        if (runs >= 100) {
+            each_split_count(*this, at_least);
+        }
+        return out.str();
+    }
     // Two slow devices do not fill every buffer.
     if (runs >= 100 && (workload == Workload::kFull || workload == Workload::kRules)) {
         for (std::size_t i = 0; i < kSlowWayNames.size(); ++i) {

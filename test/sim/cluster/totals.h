@@ -51,6 +51,7 @@ struct RunTotals {
     StreamTotals streams;
     ControlTotals control;
     OperatorTotals operators;
+    SplitTotals splits;
 
     void add(const RunTotals& one);
     // Several lines.

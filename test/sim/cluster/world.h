@@ -47,6 +47,11 @@ public:
         return low + (one < other ? one : other);
     }
 
+    template <typename T>
+    T any_of(const std::vector<T>& all) {
+        return all[random.below(all.size())];
+    }
+
     // The first violation ends the run.
     void fail(std::string text) {
         if (failure.empty()) {

@@ -91,6 +91,7 @@ struct History {
     std::vector<Event> events;
     std::vector<Operation> operations;
     std::vector<QueueOperation> queue_operations;
+    std::vector<QueueMove> queue_moves;
 };
 
 }  // namespace causeway::sim

@@ -82,10 +82,11 @@ bool show_registers(const History& history) {
 }
 
 bool show_queues(const History& history) {
-    const auto& all = history.queue_operations;
+    std::vector<QueueOperation> all = history.queue_operations;
+    follow_moves(all, history.queue_moves);
     std::printf("queues: operations %zu, done %td\n", all.size(),
                 std::count_if(all.begin(), all.end(), [](const auto& op) { return op.done(); }));
-    const std::vector<std::string> violations = check_queues(all);
+    const std::vector<std::string> violations = check_queues(std::move(all));
     for (const std::string& text : violations) {
         std::printf("FAIL queue %s\n", text.c_str());
     }

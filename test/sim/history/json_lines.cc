@@ -90,6 +90,17 @@ const char* read_queue_operation(const simdjson::dom::object& object, QueueOpera
     return good ? nullptr : "has a field of the wrong type";
 }
 
+const char* read_queue_move(const simdjson::dom::object& object, QueueMove& move) {
+    const auto field = [&](std::string_view key, auto& into, bool needed) {
+        simdjson::dom::element value;
+        return object[key].get(value) == simdjson::SUCCESS ? read_value(value, into) : !needed;
+    };
+    const bool good = field("queue", move.queue, true) && field("parent", move.parent, true) &&
+                      field("child", move.child, true) && field("lease", move.lease, false) &&
+                      field("call", move.call_us, false) && field("return", move.return_us, false);
+    return good ? nullptr : "lacks a field, or has one of the wrong type";
+}
+
 class Reader {
 public:
     // Nullptr: added to the history. Else what is wrong.
@@ -101,6 +112,9 @@ public:
         Line line;
         if (object["e"].get(line.kind) == simdjson::SUCCESS && line.kind == "queue") {
             return read_queue_operation(object, history.queue_operations.emplace_back());
+        }
+        if (line.kind == "queue_move") {
+            return read_queue_move(object, history.queue_moves.emplace_back());
         }
         for (const auto field : object) {
             if (const char* wrong = take(field.key, field.value, line, history)) {

@@ -243,10 +243,41 @@ void check_definition(Ledger& ledger, const Op& define) {
     }
 }
 
+// The parent may get a new part of the queue, as any set may.
+void follow_move(Op& op, const QueueMove& move) {
+    if (op.lease != 0) {
+        op.set = op.lease < move.lease ? move.child : op.set;
+        return;
+    }
+    if (op.call_us > move.return_us) {
+        return;
+    }
+    const bool before = op.outcome != Op::Outcome::kUnknown && op.return_us < move.call_us;
+    if (before || op.kind == Kind::kSend || op.kind == Kind::kDelete) {
+        op.set = move.child;
+        return;
+    }
+    // Nobody knows which of the two parts it has met.
+    op.set = op.n = 0;
+    if (op.done() && op.kind >= Kind::kRedrive && op.kind <= Kind::kPurge) {
+        op.outcome = Op::Outcome::kUnknown;
+    }
+}
+
 }  // namespace
 }  // namespace causeway::sim::ledger
 
 namespace causeway::sim {
+
+void follow_moves(std::vector<QueueOperation>& history, const std::vector<QueueMove>& moves) {
+    for (const QueueMove& move : moves) {
+        for (QueueOperation& op : history) {
+            if (op.set == move.parent && op.queue == move.queue) {
+                ledger::follow_move(op, move);
+            }
+        }
+    }
+}
 
 std::vector<std::string> check_queues(std::vector<QueueOperation> history) {
     using ledger::Kind;

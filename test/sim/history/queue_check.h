@@ -27,6 +27,10 @@
 
 namespace causeway::sim {
 
+// Effect: what was done to a part that has moved names the set where that part is in the end, so
+// that a message has one place. `moves` are in their order.
+void follow_moves(std::vector<QueueOperation>& history, const std::vector<QueueMove>& moves);
+
 // The history must end with empty queues. At most three violations of each rule are told.
 [[nodiscard]] std::vector<std::string> check_queues(std::vector<QueueOperation> history);
 

@@ -38,8 +38,7 @@ std::string json_line(const std::map<std::string, std::string>& fields) {
 }
 
 // Receives count their leases up, and a receipt is that of the last one.
-std::vector<std::string> verdict_on(const std::string& text) {
-    std::string json;
+std::vector<std::string> verdict_on(const std::string& text, std::string json = "") {
     int request = 0;
     int lease = 0;
     std::istringstream lines(text);
@@ -67,7 +66,9 @@ std::vector<std::string> verdict_on(const std::string& text) {
         }
         json += json_line(fields);
     }
-    return check_queues(read_json_lines(json).value().queue_operations);
+    History history = read_json_lines(json).value();
+    follow_moves(history.queue_operations, history.queue_moves);
+    return check_queues(history.queue_operations);
 }
 
 void expect_rule(const std::string& rule, const std::string& text) {
@@ -89,6 +90,16 @@ TEST(QueueHistory, NothingIsLostOrMadeUp) {
     expect_rule("selection", "send tags=a; receive tags={a|b}; ack");
     expect_rule("returned", "send; purge {unknown|done}; receive; ack");
     expect_rule("returned", "send; delete set={2|1}; receive; ack");
+}
+
+TEST(QueueHistory, AMessageMovesWithItsQueue) {
+    const std::string move = R"({"e":"queue_move","queue":"q","parent":1,"child":2,"lease":2})"
+                             "\n";
+    const auto twice = testing::Contains(testing::StartsWith("twice"));
+    EXPECT_THAT(verdict_on("send; receive; receive set=2; ack set=2", move), testing::IsEmpty());
+    EXPECT_THAT(verdict_on("send; receive; receive set=2; ack set=2"), twice);
+    EXPECT_THAT(verdict_on("send; receive; receive; ack", move), twice);
+    EXPECT_FALSE(read_json_lines(R"({"e":"queue_move","queue":"q"})").has_value());
 }
 
 TEST(QueueHistory, ARepeatedSendIsOneMessage) {

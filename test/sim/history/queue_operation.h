@@ -83,6 +83,16 @@ struct QueueOperation {
     }
 };
 
+// A split has taken a queue's name, and with it the parent's part of the queue, to the child.
+struct QueueMove {
+    std::string queue{};
+    std::uint64_t parent = 0;
+    std::uint64_t child = 0;
+    std::uint64_t lease = QueueOperation::kNever;  // the first that the parent gave afterwards
+    std::uint64_t call_us = 0;                     // the split happened between these two
+    std::uint64_t return_us = QueueOperation::kNever;
+};
+
 inline constexpr std::array<std::string_view, 23> kQueueKindNames{
     "send",   "forward",  "publish", "prepare", "commit", "roll_back",    "check_back",  "receive",
     "ack",    "ack_late", "extend",  "release", "retry",  "reject",       "redrive",     "drop",

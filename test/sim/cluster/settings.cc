@@ -1,0 +1,51 @@
+#include "test/sim/cluster/settings.h"
+
+#include "core/state/session.h"
+
+namespace causeway::sim {
+
+NodeSettings draw_settings(Random& random, const RunOptions& options) {
+    const bool light = options.workload == Workload::kLight;
+    NodeSettings settings;
+    settings.founders = random.chance(1, 8) ? 1 : 3;
+    const bool broker = options.workload == Workload::kBroker;
+    settings.sets = static_cast<std::uint32_t>(1 + random.below(light ? 2 : broker ? 4 : 3));
+    const bool streams = options.workload == Workload::kStreams;
+    // The records that have waited for a definition are forwarded as one item.
+    const std::size_t command_bytes = streams ? 32U << 10 : 4096;
+    settings.bounds = draw_bounds(random, light || broker || options.workload == Workload::kQueues,
+                                  broker ? state::kPageBytes + (32U << 10) : command_bytes);
+    settings.sync_max = random.chance(1, 4) ? 30 * kMs : 3 * kMs;
+    settings.apply_max = random.chance(1, 4) ? 20 * kMs : 1 * kMs;
+    settings.apply_turns_per_stall = random.chance(1, 2) ? 100 : 1000;
+    settings.flush_every = random.between(1, 6) * kSecond;
+    // QoS 0 passes what waits for a subscriber's window, so the judged rounds need a wide one.
+    settings.limits.inflight_max =
+        static_cast<std::uint16_t>(random.chance(1, 2) && !broker ? 4 : 1024);
+    // Mostly quicker than in the product, so that whole moves fit between the faults.
+    settings.round_ms = random.chance(1, 4) ? node::ControlOptions{}.round_ms : 150;
+    settings.balance_ms = random.chance(1, 2) ? 0 : 1'000;
+    settings.finish_upgrade_ms = random.chance(1, 2) ? 0 : 1'000;
+    if (options.seed % (options.splits ? 8 : 4) == 0) {
+        settings.first_level = static_cast<std::uint32_t>(random.below(kLevel));
+    }
+    // The rule's queue is often full then, and apply refuses some messages of a run.
+    if (options.seed % 4 == 1 && options.workload == Workload::kFull) {
+        settings.queue_messages_max = random.between(4, 16);
+    }
+    if (streams && random.chance(1, 3)) {
+        settings.streams_bytes_max = random.between(20'000, 80'000) / settings.sets;
+    }
+    if (streams && random.chance(1, 2)) {
+        settings.peer_messages_max = random.between(6, 24);
+    }
+    if (options.splits) {
+        settings.splits = static_cast<std::uint32_t>(random.between(1, light ? 4 : 2));
+        settings.split_patience_ms = random.between(3'000, 12'000);
+        // A split needs all of three nodes, and has faults of its own.
+        settings.fault_pause_max *= random.between(1, 5);
+    }
+    return settings;
+}
+
+}  // namespace causeway::sim

@@ -1,0 +1,40 @@
+// Faults that are aimed at the moments of a split. Leaders and the founder die, sleep, are cut off
+// or run out of space, and the operator cancels. Gateway loops doze and the ways between sets are
+// slow, which goes on after the other faults have ended.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "test/sim/cluster/device.h"
+#include "test/sim/cluster/operator.h"
+
+namespace causeway::sim {
+
+class SplitFaults {
+public:
+    using Devices = std::vector<std::unique_ptr<SimDevice>>;
+    SplitFaults(const Surroundings& around, Faults& faults, Operator& people,
+                const Devices& devices);
+
+    [[nodiscard]] bool is_near_a_moment() const { return world_.now() < near_until_; }
+    // Effect: no more of them begin.
+    void stop() { stopped_ = true; }
+
+private:
+    void on_moment(SplitMoment moment, GroupId parent, GroupId child);
+    void strike(GroupId parent, GroupId child);
+    void doze();
+    void slow_ways(GroupId parent, GroupId child);
+
+    Surroundings around_;
+    World& world_;
+    Faults& faults_;
+    Operator& operator_;
+    const Devices& devices_;
+    SimNode* dozing_ = nullptr;
+    TimeUs near_until_ = 0;
+    bool stopped_ = false;
+};
+
+}  // namespace causeway::sim
