@@ -5,6 +5,7 @@
 
 #include "core/base/seeded_bug.h"
 #include "core/message/records.h"
+#include "core/state/ghost_rows.h"
 #include "core/state/rows.h"
 #include "core/state/tables.h"
 
@@ -66,15 +67,26 @@ void KeyedState::take(std::string_view key, std::string_view observation) {
     if (context_.layout.owns(key)) {
         return take_from_peer(observation, context_.from_event);
     }
+    send(key, observation, context_.from_event);
+}
+
+void KeyedState::send(std::string_view key, std::string_view observation, bool from_event) {
     PeerItem item;
     item.kind = PeerItemKind::kObservation;
     item.body = observation;
-    item.from_event = context_.from_event;
+    item.from_event = from_event;
     peers_.append(context_.layout.owner(key), item);
 }
 
 void KeyedState::take_from_peer(std::string_view observation, bool from_event) {
-    KeptRuleRow* rule = decode(observation, observation_) ? open(observation_.name) : nullptr;
+    const bool sound = decode(observation, observation_);
+    if (sound && context_.has_moved(observation_.key)) {
+        if (!context_.half.for_both) {  // Only a recovery leaves such an item.
+            send(observation_.key, observation, from_event);
+        }
+        return;
+    }
+    KeptRuleRow* rule = sound ? open(observation_.name) : nullptr;
     if (rule == nullptr) {
         ++context_.counters().events_dropped;
         return;
@@ -178,6 +190,9 @@ bool KeyedState::forget_key(KeptRuleRow& rule, std::string_view key) {
 }
 
 ResultCode KeyedState::forget(const Forget& command, std::string& detail) {
+    if (command.key && context_.has_moved(*command.key)) {
+        return ResultCode::kMoved;
+    }
     std::uint64_t keys = 0;
     auto at = storages_.lower_bound({std::string(command.rule), 0});
     while (at != storages_.end() && at->first.rule == command.rule) {
@@ -216,6 +231,10 @@ void KeyedState::fire(const DueRows::Row& timer) {
     }
     KeptRuleRow& kept = rule->second;
     const std::string_view key = in.rest();
+    if (context_.is_ghost(key)) {
+        forget_key(kept, key);
+        return;
+    }
     KeptKeyRow before = find(kept, key);
     before.timer_at = 0;
     keyed::Change change = keyed::advance(before.row, kept.name, key, context_.now(), kept.totals);
@@ -248,6 +267,28 @@ void KeyedState::erase_forgotten() {
         context_.kv.erase(key_of(Table::kForgotten, storage));
         forgotten_.erase(forgotten_.begin());
     }
+}
+
+void KeyedState::divide() {
+    if (!context_.half.child) {
+        return;
+    }
+    for (auto& [storage, rule] : rules_) {
+        rule.totals = {.keys = rule.totals.keys, .bytes = rule.totals.bytes};
+        dirty_.insert(storage);
+    }
+}
+
+// The keys of forgotten rules are left to erase_forgotten().
+bool KeyedState::erase_ghosts(std::string& cursor) {
+    static constexpr std::size_t kKeyAt = 9;  // behind the table and the storage
+    return erase_ghost_rows(
+        context_, Table::kKeptKey, kKeyAt, cursor, [this](std::string_view key) {
+            if (const auto rule = rules_.find(ByteReader(key.substr(1)).key_u64());
+                rule != rules_.end()) {
+                forget_key(rule->second, key.substr(kKeyAt));
+            }
+        });
 }
 
 void KeyedState::end_entry() {
@@ -284,7 +325,8 @@ keyed::View KeyedState::read(const keyed::Query& query) const {
     const auto visit = [&](std::string_view key, std::string_view value) {
         view.more =
             view.keys.size() >= std::min(query.max, kRecordScanMax) || bytes >= kRecordScanBytes;
-        if (KeptKeyRow row; !view.more && decode(value, row)) {
+        if (KeptKeyRow row;
+            !view.more && !context_.is_ghost(key.substr(all.size())) && decode(value, row)) {
             view.keys.push_back({std::string(key.substr(all.size())), std::string(row.row)});
             bytes += key.size() + value.size();
         }

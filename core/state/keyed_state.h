@@ -60,9 +60,15 @@ public:
     [[nodiscard]] SetMs next_timer() const;
     [[nodiscard]] bool has_work() const;
 
+    // Effect: the child of a split leaves to its parent what was counted so far.
+    void divide();
+    // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
+    bool erase_ghosts(std::string& cursor);
+
     [[nodiscard]] keyed::View read(const keyed::Query& query) const;
 
 private:
+    void send(std::string_view key, std::string_view observation, bool from_event);
     KeptRuleRow* open(const keyed::Name& name);
     void drop(const keyed::Name& name);
     // The views live in stored_, until the next call.

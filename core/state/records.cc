@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/state/ghost_rows.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
@@ -53,6 +54,9 @@ ResultCode Records::put(const RecordPut& command, std::string& detail) {
         command.value.size() > value_bytes_max) {
         return ResultCode::kInvalid;
     }
+    if (context_.has_moved(command.key)) {
+        return ResultCode::kMoved;
+    }
     const Held held = find(command.key);
     if (held.revision != 0 && held.value == command.value) {
         ByteWriter(detail).varint(held.revision);
@@ -81,6 +85,9 @@ ResultCode Records::put(const RecordPut& command, std::string& detail) {
 }
 
 ResultCode Records::erase(const RecordDelete& command) {
+    if (context_.has_moved(command.key)) {
+        return ResultCode::kMoved;
+    }
     const Held held = find(command.key);
     if (held.revision == 0) {
         return ResultCode::kNotFound;
@@ -88,11 +95,22 @@ ResultCode Records::erase(const RecordDelete& command) {
     if (command.expected != kAnyRevision && command.expected != held.revision) {
         return ResultCode::kConflict;
     }
-    totals_.bytes -= record_bytes(command.key, held.value);
-    --totals_.count;
-    context_.kv.erase(key_of(Table::kRecord, command.key));
+    remove(command.key, held);
     changed(command.key);
     return ResultCode::kOk;
+}
+
+void Records::remove(std::string_view key, const Held& held) {
+    totals_.bytes -= record_bytes(key, held.value);
+    --totals_.count;
+    dirty_ = true;
+    context_.kv.erase(key_of(Table::kRecord, key));
+}
+
+bool Records::erase_ghosts(std::string& cursor) {
+    return erase_ghost_rows(context_, Table::kRecord, 1, cursor, [this](std::string_view key) {
+        remove(key.substr(1), find(key.substr(1)));
+    });
 }
 
 void Records::skip_revisions(std::uint64_t count) {
@@ -116,7 +134,7 @@ RecordsFound Records::read(const RecordQuery& query) const {
         }
         Record record;
         RecordRow row;
-        if (decode(value, row)) {
+        if (!context_.is_ghost(key.substr(1)) && decode(value, row)) {
             record.key = key.substr(1);
             record.revision = row.revision;
             record.value = row.value;

@@ -26,6 +26,8 @@ public:
     ResultCode erase(const RecordDelete& command);
     // Effect: so many revisions are never given out.
     void skip_revisions(std::uint64_t count);
+    // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
+    bool erase_ghosts(std::string& cursor);
 
     [[nodiscard]] RecordsFound read(const RecordQuery& query) const;
     [[nodiscard]] std::uint64_t count() const { return totals_.count; }
@@ -36,6 +38,7 @@ private:
     using Held = RecordRow;
     // The views live in scratch_, until the next call. revision 0: there is none.
     Held find(std::string_view key);
+    void remove(std::string_view key, const Held& held);
     void changed(std::string_view key);
 
     Context& context_;

@@ -6,6 +6,7 @@
 
 #include "core/message/body.h"
 #include "core/message/topic.h"
+#include "core/state/ghost_rows.h"
 #include "core/state/rows.h"
 #include "core/state/steps.h"
 #include "core/state/tables.h"
@@ -123,6 +124,11 @@ bool Retained::erase(std::string_view topic) {
     return true;
 }
 
+bool Retained::erase_ghosts(std::string& cursor) {
+    return erase_ghost_rows(context_, Table::kRetained, 1, cursor,
+                            [this](std::string_view key) { erase(key.substr(1)); });
+}
+
 void Retained::put(const Outgoing& message) {
     erase(message.topic);                            // [MQTT-3.3.1-5]
     if (parse_body(message.body).payload.empty()) {  // [MQTT-3.3.1-6] [MQTT-3.3.1-7]
@@ -147,8 +153,9 @@ void Retained::put(const Outgoing& message) {
 
 bool Retained::lacks(std::string_view filter) const {
     std::string row;
-    return !has_wildcard(filter) && (context_.meta.retained_messages == 0 ||
-                                     !context_.kv.get(key_of(Table::kRetained, filter), row));
+    return !has_wildcard(filter) &&
+           (context_.meta.retained_messages == 0 || context_.is_ghost(filter) ||
+            !context_.kv.get(key_of(Table::kRetained, filter), row));
 }
 
 void Retained::scan(std::string_view filter, std::string_view after, Kv::Visitor visitor) const {
@@ -176,7 +183,7 @@ std::uint32_t Retained::visit_slice(WorkItem& item, std::uint32_t budget, bool& 
     more = false;
     std::vector<std::pair<std::string, std::string>> found;
     scan(item.text, item.after_text, [&](std::string_view topic, std::string_view value) {
-        if (topic_matches(item.text, topic)) {
+        if (topic_matches(item.text, topic) && !context_.is_ghost(topic)) {
             found.emplace_back(topic, value);
             context_.count_replay(topic.size() + value.size());
         }

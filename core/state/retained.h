@@ -37,6 +37,7 @@ public:
     // True: the filter names one topic, and nothing is kept under it.
     [[nodiscard]] bool lacks(std::string_view filter) const;
     // Visits, in order, the topics behind `after` that may match the filter, with their rows.
+    // Ghosts are among them, so that the visitor can bound what is looked at.
     void scan(std::string_view filter, std::string_view after, Kv::Visitor visitor) const;
     // Effect: the timer is due: forgets up to `budget` messages that are over.
     void expire(std::uint32_t budget);
@@ -44,6 +45,8 @@ public:
     // those that are over. Returns how many were looked at.
     std::uint32_t visit_slice(WorkItem& item, std::uint32_t budget, bool& more,
                               absl::FunctionRef<void(const Outgoing& message)> visit);
+    // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
+    bool erase_ghosts(std::string& cursor);
 
 private:
     // Effect: expire() is due then; 0: not at all.

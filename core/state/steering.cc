@@ -21,6 +21,11 @@ ResultCode Steering::perform(const steer::Command& command, std::string& detail)
     steer::Answer answer;
     ResultCode code = ResultCode::kOk;
     if (command.action == steer::Command::Action::kForgetRetained) {
+        if (std::ranges::any_of(command.names, [this](const std::string& topic) {
+                return context_.has_moved(topic);
+            })) {
+            return ResultCode::kMoved;
+        }
         for (const std::string& topic : command.names) {
             answer.removed += retained_.erase(topic) ? 1 : 0;
         }

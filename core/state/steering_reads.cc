@@ -171,7 +171,7 @@ steer::View Steering::list_sessions(const steer::Query& query) const {
             break;
         }
         budget.look(query.text.size());
-        if (!query.backlog || (*at)->in_backlog) {
+        if ((!query.backlog || (*at)->in_backlog) && !context_.is_ghost((*at)->client_id)) {
             view.sessions.push_back(summary(**at));
             budget.show((*at)->client_id.size());
         }
@@ -183,7 +183,8 @@ steer::View Steering::list_sessions(const steer::Query& query) const {
 steer::View Steering::list_subscribers(const steer::Query& query) const {
     SessionList first;  // one more than a page
     const auto offer = [&](const Session* session) {
-        if (session == nullptr || session->client_id <= query.after) {
+        if (session == nullptr || session->client_id <= query.after ||
+            context_.is_ghost(session->client_id)) {
             return;
         }
         if (first.size() <= query.max) {
@@ -228,8 +229,8 @@ steer::View Steering::list_retained(const steer::Query& query) const {
         last = topic;
         budget.look(topic.size() + record.size());
         RetainedRow row;
-        if ((query.text.empty() || topic_matches(query.text, topic)) && decode(record, row) &&
-            (row.expires_at == 0 || row.expires_at > context_.now())) {
+        if ((query.text.empty() || topic_matches(query.text, topic)) && !context_.is_ghost(topic) &&
+            decode(record, row) && (row.expires_at == 0 || row.expires_at > context_.now())) {
             view.retained.push_back(shown_message({topic, row.client_id, row.body, row.expires_at},
                                                   row.qos, true, payload_max));
             budget.show(topic.size() + row.client_id.size());

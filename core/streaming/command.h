@@ -1,7 +1,8 @@
 // What changes a stream: the command kStreaming with its answer, and what sets tell each other.
 //
 // The result is kOk with an Answer as its detail. It is kInvalid from a set below level 8,
-// whichever program runs it, and kQuotaExceeded on a low disk. Pure; any thread.
+// whichever program runs it, kQuotaExceeded on a low disk, and from level 9 on kMoved if the name
+// or the partition is another set's. Pure; any thread.
 #pragma once
 
 #include <cstdint>

@@ -52,6 +52,7 @@ Totals& Totals::operator+=(const Totals& other) {
     forwarded += other.forwarded;
     waiting += other.waiting;
     dropped += other.dropped;
+    moved += other.moved;
     return *this;
 }
 

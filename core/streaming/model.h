@@ -49,7 +49,7 @@ enum class Fault : std::uint8_t {
     kOutOfSequence,
     kUnknownProducer,
     kOldProducerEpoch,
-    // Only a gateway makes the rest.
+    // Only a gateway makes the rest, but a fetch of another set's partition is kUnavailable too.
     kDiskFull,
     kUpgrading,    // the set is below kLevelOfStreaming
     kUnavailable,  // the set has no leader, and nothing was done
@@ -92,7 +92,7 @@ struct Definition {
     std::vector<Slot> slots;  // one for each partition
 };
 
-// appended = retained + expired + compacted + deleted.
+// appended = retained + expired + compacted + deleted, and in Totals also + moved.
 struct RecordCounts {
     std::uint64_t appended = 0;
     std::uint64_t retained = 0;
@@ -125,6 +125,9 @@ struct Totals {
     std::uint64_t forwarded = 0;  // to other sets
     std::uint64_t waiting = 0;    // for the definition of their stream
     std::uint64_t dropped = 0;    // the stream was deleted, or a will or an event found no room
+    // Of records.appended, those that a split gave to another set, which counts them as appended
+    // too.
+    std::uint64_t moved = 0;
 
     Totals& operator+=(const Totals& other);
 };

@@ -109,6 +109,10 @@ void add_stream_samples(std::vector<Sample>& all) {
         stream_row_sample("unplaced", state::UnplacedRow{"s", {"k", "t", "c", "b", 300}}));
     all.push_back(stream_row_sample(
         "totals", state::StreamTotalsRow{{status.counts, 1, 2, 3, 4, 5, 6}, {300}}));
+    all.push_back(stream_row_sample("partition.moved",
+                                    state::Partition{status, 14, 15, 16, 17, 18, true, true}));
+    all.push_back(stream_row_sample(
+        "totals.moved", state::StreamTotalsRow{{status.counts, 1, 2, 3, 4, 5, 6, 7}, {300}}));
 }
 
 }  // namespace causeway::formats

@@ -139,7 +139,30 @@ bool ConsumerGroups::load() {
             deadlines_.emplace(group.due, group.name);
         }
     }
+    divide();
     return ok;
+}
+
+void ConsumerGroups::divide() {
+    const auto of_ghost = [this](const auto& timer) { return context_.is_ghost(timer.second); };
+    std::erase_if(deadlines_, of_ghost);
+    std::erase_if(reviews_, of_ghost);
+}
+
+bool ConsumerGroups::erase_ghosts(std::string& cursor) {
+    std::size_t rows = 0;
+    for (auto at = groups_.lower_bound(cursor); at != groups_.end(); ++rows) {
+        Group& group = at++->second;
+        cursor = group.name;
+        if (rows >= kGroupStepRows) {
+            return false;
+        }
+        if (context_.is_ghost(group.name)) {
+            rows += group.positions.size() + 2 * group.membership.members.size();
+            erase(group);
+        }
+    }
+    return true;
 }
 
 void ConsumerGroups::read_clock() {
@@ -162,6 +185,9 @@ ResultCode ConsumerGroups::perform(ByteReader& in, std::string& detail) {
     cg::Command command;
     if (!decode(in, command)) {
         return ResultCode::kInvalid;
+    }
+    if (context_.has_moved(command.group)) {
+        return ResultCode::kMoved;
     }
     if (context_.pushed >= kAnsweredBytesMax) {
         return ResultCode::kQuotaExceeded;
@@ -381,6 +407,9 @@ std::optional<std::string> ConsumerGroups::read(std::string_view record_key) con
     const auto end = query->page ? groups_.end() : groups_.upper_bound(query->name);
     for (auto one = groups_.lower_bound(query->name); one != end; ++one) {
         const Group& group = one->second;
+        if (context_.is_ghost(group.name)) {
+            continue;
+        }
         if (bytes >= kGroupPageBytes) {
             page.next = group.name;
             break;

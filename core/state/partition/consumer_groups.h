@@ -47,6 +47,11 @@ public:
     // The encoded page; nothing: the key is no query of groups.
     [[nodiscard]] std::optional<std::string> read(std::string_view record_key) const;
 
+    // Effect: the groups of the other half have no timers.
+    void divide();
+    // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
+    bool erase_ghosts(std::string& cursor);
+
 private:
     struct Group : ConsumerGroupRow {
         std::string name{};

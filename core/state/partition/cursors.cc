@@ -96,6 +96,38 @@ void Cursors::drop(streaming::Id stream) {
     }
 }
 
+void Cursors::divide() {
+    for (Job& job : job_rows<Job>(context_.kv, job_prefix("j", 0))) {
+        if (job.id.kind != cursor::Kind::kBackfill || context_.half.child) {
+            divide(job);
+        }
+    }
+}
+
+void Cursors::divide(Job& job) {
+    const streaming::Definition* stream = definitions_.find(job.id.stream);
+    const auto works_in = [&](GroupId set) {
+        return job.id.kind != cursor::Kind::kBackfill && stream != nullptr &&
+               std::ranges::any_of(stream->slots,
+                                   [&](Slot slot) { return context_.layout.owner(slot) == set; });
+    };
+    const bool stays = works_in(context_.layout.self());
+    for (const auto& one : job_rows<cursor::Cursor>(context_.kv, job_key(job.id, "c"))) {
+        if (!stays || definitions_.elsewhere({job.id.stream, one.partition})) {
+            context_.kv.erase(cursor_key(job.id, one.partition));
+        }
+    }
+    if (!stays) {
+        context_.kv.erase(job_key(job.id));
+        return;
+    }
+    if (context_.half.child && works_in(context_.half.other)) {
+        job.counts = {};  // Readers add those of the parent.
+    }
+    job.waits = false;
+    put_job_row(context_.kv, job_key(job.id), job);
+}
+
 void Cursors::announce(const Job& job) {
     put_job_row(context_.kv, job_key(job.id), job);
     context_.out->changed_records.push_back(std::string(streaming::kStreamChanged) + job.stream);
@@ -123,10 +155,16 @@ ResultCode Cursors::perform(ByteReader& in, Publisher& publisher, std::string& d
     if (const auto* advanced = std::get_if<cursor::Advance>(&command)) {
         answer = advance(*advanced, publisher);
     } else if (auto* started = std::get_if<cursor::Start>(&command)) {
+        if (context_.has_moved(started->job.stream)) {
+            return ResultCode::kMoved;
+        }
         answer = start(std::move(started->job));
     } else if (const auto* steered = std::get_if<cursor::Steer>(&command)) {
         answer = steer(*steered);
     } else if (const auto* marked = std::get_if<cursor::Mark>(&command)) {
+        if (definitions_.elsewhere(marked->partition)) {
+            return ResultCode::kMoved;
+        }
         answer = mark(*marked);
     }
     cursor::encode(answer, detail);

@@ -27,6 +27,8 @@ public:
                 const std::vector<streaming::cursor::Cursor>& ends);
     // Effect: the jobs of a deleted stream end.
     void drop(streaming::Id stream);
+    // Effect: cursors go with their partitions. Backfills stay in the parent, which their ids name.
+    void divide();
 
     // The fields of a kCursor.
     ResultCode perform(ByteReader& in, Publisher& publisher, std::string& detail);
@@ -41,6 +43,7 @@ private:
     // Returns where the cursor comes to stand.
     streaming::Offset take_effects(const streaming::cursor::Advance& command, Publisher& publisher,
                                    streaming::cursor::Counts& counts);
+    void divide(Job& job);
     Answer start(Job job);
     Answer steer(const streaming::cursor::Steer& command);
     Answer mark(const streaming::cursor::Mark& command);

@@ -111,6 +111,7 @@ void StreamDecisions::put(const streaming::Definition& definition) {
         remove(*known);
     }
     definitions_.put(definition);
+    partitions_.give_away(definition.id);
     std::vector<streaming::cursor::Cursor> ends;
     for (std::uint32_t index = 0; index < definition.slots.size(); ++index) {
         if (context_.layout.owner(definition.slots[index]) == context_.layout.self()) {

@@ -27,6 +27,15 @@ bool StreamDefinitions::was_deleted(streaming::Id id) const {
            id / kSlots <= heard(Slot(static_cast<std::uint16_t>(id % kSlots)));
 }
 
+GroupId StreamDefinitions::elsewhere(streaming::PartitionId id) const {
+    const streaming::Definition* stream = find(id.stream);
+    if (!context_.since(kLevelOfSplits) || stream == nullptr || id.index >= stream->slots.size()) {
+        return {};
+    }
+    const GroupId set = context_.layout.owner(stream->slots[id.index]);
+    return set == context_.layout.self() ? GroupId() : set;
+}
+
 std::uint64_t StreamDefinitions::heard(Slot slot) const {
     const auto found = heard_.find(slot.value());
     return found == heard_.end() ? 0 : found->second;

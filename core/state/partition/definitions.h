@@ -29,6 +29,8 @@ public:
     [[nodiscard]] const streaming::Definition* find(streaming::Id id) const;
     [[nodiscard]] const ByName& all() const { return by_name_; }
     [[nodiscard]] bool was_deleted(streaming::Id id) const;
+    // From level 9 on, the other set that has the partition. 0: this one, or it is not known yet.
+    [[nodiscard]] GroupId elsewhere(streaming::PartitionId id) const;
     [[nodiscard]] std::uint64_t heard(Slot slot) const;
     [[nodiscard]] bool has_room(std::size_t streams, std::size_t partitions) const;
     [[nodiscard]] const streaming::Captures& captures() const;

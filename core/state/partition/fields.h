@@ -28,6 +28,8 @@ void fields(auto& a, Row& v) {
     a.varint("its bytes", v.oldest_bytes);
     a.varint("swept at", v.swept_at);
     a.boolean("its stream was deleted", v.doomed);
+    a.trailing("it has moved", v.moved,
+               [&] { a.boolean("a split gave it to another set", v.moved); });
 }
 
 void fields(auto& a, flat::Is<ProducerRow::Batch> auto& v) {
@@ -61,6 +63,7 @@ void fields(auto& a, flat::Is<StreamTotalsRow> auto& v) {
     a.varint("waiting", v.waiting);
     a.varint("dropped", v.dropped);
     a.list("sets that are full", v.full_sets, flat::kAnyCount);
+    a.trailing("some have moved", v.moved != 0, [&] { a.varint("moved", v.moved); });
 }
 
 }  // namespace causeway::state

@@ -132,7 +132,8 @@ void Intake::seal(GroupId set, Gathered& gathered) {
         streaming::Forwarded::Batch batch{id, open.name, bytes.emplace_back(open.batch.finish()),
                                           std::move(open.traced)};
         if (set == context_.layout.self()) {
-            append(batch);
+            (append(batch, *streaming::head_of(batch.bytes)) ? totals_.routed : totals_.dropped) +=
+                count;
             continue;
         }
         for (const streaming::Forwarded::Traced& traced : batch.traced) {
@@ -149,36 +150,90 @@ void Intake::seal(GroupId set, Gathered& gathered) {
     }
 }
 
-std::uint32_t Intake::append(const streaming::Forwarded::Batch& batch) {
-    const auto head = streaming::head_of(batch.bytes);
-    if (!head || head->size != batch.bytes.size()) {
-        return 0;
-    }
+bool Intake::append(const streaming::Forwarded::Batch& batch, const streaming::BatchHead& head) {
     streaming::PartitionId id = batch.partition;
     if (CAUSEWAY_BUG(kRecordIntoNamesake) && definitions_.find(batch.name) != nullptr) {
         id.stream = definitions_.find(batch.name)->id;
     }
     const trace::Copy copy{trace::Branch::kStream, batch.name};
     if (definitions_.was_deleted(id.stream)) {
-        totals_.dropped += head->count;
         for (const streaming::Forwarded::Traced& traced : batch.traced) {
             steps::dropped(context_, traced.mark, copy, "the stream was deleted");
         }
-        return head->count;
+        return false;
     }
     const streaming::Offset base =
-        partitions_.append(partitions_.open(id), *head, batch.bytes, false);
-    totals_.routed += head->count;
+        partitions_.append(partitions_.open(id), head, batch.bytes, false);
     for (const streaming::Forwarded::Traced& traced : batch.traced) {
         steps::note(context_, traced.mark, steps::Kind::kAppended, copy,
                     absl::StrCat("partition ", id.index, ", offset ", base + traced.record));
     }
-    return head->count;
+    return true;
 }
 
 void Intake::take(const streaming::Forwarded& forwarded) {
     for (const streaming::Forwarded::Batch& batch : forwarded.batches) {
-        totals_.arrived += append(batch);
+        if (const auto head = streaming::head_of(batch.bytes);
+            head && head->size == batch.bytes.size()) {
+            take(batch, *head);
+        }
+    }
+}
+
+// The halves may differ in what they know of the stream. So of what goes to both, the parent counts
+// all, as if it had come just before the split.
+void Intake::take(const streaming::Forwarded::Batch& batch, const streaming::BatchHead& head) {
+    const Half& half = context_.half;
+    const std::uint32_t counted = half.for_both && half.child ? 0 : head.count;
+    totals_.arrived += counted;
+    if (const GroupId owner = definitions_.elsewhere(batch.partition); !owner) {
+        (append(batch, head) ? totals_.routed : totals_.dropped) += counted;
+    } else if (half.for_both) {
+        totals_.routed += counted;
+        totals_.records.appended += counted;
+        totals_.moved += counted;
+    } else {  // Only a recovery leaves such an item.
+        totals_.forwarded += counted;
+        tell(owner, streaming::Forwarded{{batch}});
+    }
+}
+
+bool Intake::give_away(std::uint64_t number) {
+    const std::string key = key_of(Table::kUnplaced, number);
+    std::string bytes;
+    UnplacedRow row;
+    CW_CHECK(context_.kv.get(key, bytes) && read_row(bytes, row));
+    const std::string_view topic = row.record.topic;
+    if (context_.half.child ? context_.layout.owns(topic) : !context_.is_ghost(topic)) {
+        return false;
+    }
+    context_.kv.erase(key);
+    unplaced_bytes_ -= unplaced_weight(row.record);
+    return true;
+}
+
+void Intake::divide() {
+    const Half& half = context_.half;
+    std::uint64_t kept = 0;
+    for (auto at = unplaced_.begin(); at != unplaced_.end();) {
+        std::erase_if(at->second, [this](std::uint64_t number) { return give_away(number); });
+        kept += at->second.size();
+        at = at->second.empty() ? unplaced_.erase(at) : std::next(at);
+    }
+    if (half.child) {
+        totals_.arrived = kept;
+    } else {
+        totals_.forwarded += totals_.waiting - kept;
+    }
+    totals_.waiting = kept;
+
+    // A set that was alone has called itself 0.
+    const GroupId self = context_.layout.self();
+    const std::uint32_t parent = (half.child ? half.other : self).value();
+    if (std::erase_if(totals_.full_sets,
+                      [parent](auto set) { return set == parent || set == 0; }) != 0) {
+        set_full(self, is_full(self));
+        tell_others(streaming::Crowded{is_full(self)});
     }
 }
 

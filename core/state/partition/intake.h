@@ -49,6 +49,9 @@ public:
     // From another set. It is never refused.
     void take(const streaming::Forwarded& forwarded);
     void set_full(GroupId set, bool full);
+    // Behind Partitions::divide(). Effect: each half keeps the waiting records of its own topics,
+    // so that the next ones cannot overtake them, and tells the others if it is full.
+    void divide();
 
     void tell(GroupId set, const streaming::Notice& notice);
     void tell_others(const streaming::Notice& notice);
@@ -65,8 +68,11 @@ private:
     };
 
     void seal(GroupId set, Gathered& gathered);
-    // Returns the number of its records.
-    std::uint32_t append(const streaming::Forwarded::Batch& batch);
+    // False: its stream was deleted.
+    bool append(const streaming::Forwarded::Batch& batch, const streaming::BatchHead& head);
+    void take(const streaming::Forwarded::Batch& batch, const streaming::BatchHead& head);
+    // Effect: erases the waiting record if it is the other half's, and then returns true.
+    bool give_away(std::uint64_t number);
 
     Context& context_;
     Peers& peers_;

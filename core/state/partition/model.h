@@ -34,6 +34,7 @@ struct Partition : streaming::PartitionStatus {
     std::uint32_t oldest_bytes = 0;
     SetMs swept_at = 0;   // when retention last found nothing more to erase
     bool doomed = false;  // its stream was deleted, and steps erase its rows
+    bool moved = false;   // it is doomed because another set has it, and is in no totals here
     // In memory only.
     SetMs due = 0;
     bool changed = false;

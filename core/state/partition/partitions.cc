@@ -75,6 +75,45 @@ void Partitions::doom(streaming::Id stream) {
     }
 }
 
+void Partitions::give_away(Partition& partition) {
+    if (std::exchange(partition.moved, true)) {
+        return;
+    }
+    totals_.moved += partition.counts.retained;
+    totals_.records.retained -= partition.counts.retained;
+    totals_.records.bytes -= partition.counts.bytes;
+    partition.doomed = true;
+    truncate(partition, partition.end);
+}
+
+void Partitions::give_away(streaming::Id stream) {
+    for (auto at = all_.lower_bound({stream, 0}); at != all_.end() && at->first.stream == stream;
+         ++at) {
+        if (definitions_.elsewhere(at->first)) {
+            give_away(at->second);
+        }
+    }
+}
+
+// The parent goes on counting the records of deleted streams, and keeps all history.
+void Partitions::divide() {
+    const bool child = context_.half.child;
+    for (auto& [id, partition] : all_) {
+        if (partition.doomed ? child : static_cast<bool>(definitions_.elsewhere(id))) {
+            give_away(partition);
+        }
+    }
+    if (child) {
+        const streaming::RecordCounts held = totals_.records;
+        totals_ = {
+            .records = {.appended = held.retained, .retained = held.retained, .bytes = held.bytes}};
+    }
+}
+
+bool Partitions::has_ghosts() const {
+    return std::ranges::any_of(all_, [](const auto& one) { return one.second.moved; });
+}
+
 streaming::Offset Partitions::append(Partition& partition, const streaming::BatchHead& head,
                                      std::string_view batch, bool produced) {
     if (CAUSEWAY_BUG(kEmptiedBeginsAtZero) && partition.counts.bytes == 0) {
@@ -97,7 +136,7 @@ streaming::Offset Partitions::append(Partition& partition, const streaming::Batc
     const streaming::RecordCounts added{
         .appended = row.count, .retained = row.count, .bytes = row.bytes};
     partition.counts += added;
-    totals_ += added;
+    totals_.records += added;
     partition.end = last + 1;
     partition.newest_at = row.at;
     partition.dirty_bytes += row.bytes;
@@ -164,7 +203,7 @@ streaming::Fault Partitions::swap(Partition& partition, const streaming::Compact
         return Fault::kInvalid;
     }
     partition.counts.bytes += head->size;
-    totals_.bytes += head->size;
+    totals_.records.bytes += head->size;
     count_gone(partition, &streaming::RecordCounts::compacted, row.count - head->count, row.bytes);
     erase_rows(partition, with.last, row.bytes);
     row.count = head->count;
@@ -289,10 +328,14 @@ void Partitions::erase_rows(const Partition& partition, streaming::Offset last,
 
 void Partitions::count_gone(Partition& partition, Fate fate, std::uint32_t records,
                             std::uint32_t bytes) {
-    for (streaming::RecordCounts* counts : {&partition.counts, &totals_}) {
-        counts->*fate += records;
-        counts->retained -= records;
-        counts->bytes -= bytes;
+    const auto count_in = [&](streaming::RecordCounts& counts) {
+        counts.*fate += records;
+        counts.retained -= records;
+        counts.bytes -= bytes;
+    };
+    count_in(partition.counts);
+    if (!partition.moved) {
+        count_in(totals_.records);
     }
 }
 

@@ -3,7 +3,7 @@
 //
 // Invariants:
 // - A partition's batches ascend and do not overlap. Its start and end never fall.
-// - Every record that was appended is retained, expired, compacted or deleted.
+// - Every record that was appended is retained, expired, compacted, deleted or moved.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ namespace causeway::state {
 class Partitions {
 public:
     Partitions(Context& context, const StreamDefinitions& definitions, Producers& producers,
-               streaming::RecordCounts& totals)
+               streaming::Totals& totals)
         : context_(context), definitions_(definitions), producers_(producers), totals_(totals) {}
     // After the definitions.
     bool load();
@@ -36,6 +36,12 @@ public:
     // Effect: it is made if it is new, and its retention follows its definition.
     Partition& open(streaming::PartitionId id);
     void doom(streaming::Id stream);
+    // Effect: the stream's partitions that are another set's count as moved, and steps erase them.
+    void give_away(streaming::Id stream);
+    // The same for all streams. A partition whose definition is still on its way has no known slot,
+    // so both halves keep it until that comes.
+    void divide();
+    [[nodiscard]] bool has_ghosts() const;
 
     // Returns the base offset.
     streaming::Offset append(Partition& partition, const streaming::BatchHead& head,
@@ -58,6 +64,7 @@ private:
 
     // When the oldest batch may go; 0: never, as things are.
     [[nodiscard]] SetMs expiry_of(const Partition& partition) const;
+    void give_away(Partition& partition);
     void schedule(Partition& partition);
     void mark(Partition& partition);
     void sweep(Partition& partition, std::uint32_t& budget);
@@ -68,7 +75,7 @@ private:
     Context& context_;
     const StreamDefinitions& definitions_;
     Producers& producers_;
-    streaming::RecordCounts& totals_;
+    streaming::Totals& totals_;
     std::map<streaming::PartitionId, Partition> all_;
     absl::btree_set<std::pair<SetMs, streaming::PartitionId>> due_;
     std::vector<streaming::PartitionId> changed_;

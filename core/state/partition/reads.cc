@@ -47,7 +47,9 @@ public:
             fetched.next = from.offset;
             const Partition* partition = partitions_.find(from.partition);
             if (partition == nullptr) {
-                fetched.fault = streaming::Fault::kNotFound;
+                fetched.fault = definitions_.elsewhere(from.partition)
+                                    ? streaming::Fault::kUnavailable
+                                    : streaming::Fault::kNotFound;
                 continue;
             }
             fetched.start = partition->start;

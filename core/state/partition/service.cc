@@ -1,5 +1,7 @@
 #include "core/state/partition/service.h"
 
+#include <type_traits>
+
 #include "core/state/partition/consumer_groups.h"
 #include "core/state/partition/decisions.h"
 #include "core/state/partition/reads.h"
@@ -19,12 +21,27 @@ struct StreamService::Parts {
     std::string stored_totals;  // A set that never had streams has no such row.
     StreamDefinitions definitions{context};
     Producers producers{context};
-    Partitions partitions{context, definitions, producers, totals.records};
+    Partitions partitions{context, definitions, producers, totals};
     Intake intake{context, peers, definitions, partitions, totals};
     Cursors cursors{context, peers, definitions};
     StreamDecisions decisions{context, peers, definitions, partitions, intake, cursors};
     ConsumerGroups groups{context,
                           [this](streaming::Id id) { return definitions.find(id) != nullptr; }};
+
+    template <typename Action>
+    [[nodiscard]] bool has_moved(const Action& action) const {
+        if constexpr (requires { action.partition; }) {
+            return static_cast<bool>(definitions.elsewhere(action.partition));
+        } else if constexpr (std::is_same_v<Action, streaming::Define> ||
+                             std::is_same_v<Action, streaming::Delete>) {
+            return context.has_moved(action.name);
+        } else {
+            return false;
+        }
+    }
+    [[nodiscard]] bool is_for_other_half(std::string_view name) const {
+        return context.half.for_both && !context.layout.owns(name);
+    }
 
     Answer perform(const streaming::Define& command) { return decisions.define(command); }
     Answer perform(const streaming::Delete& command) { return decisions.erase(command.name); }
@@ -89,10 +106,14 @@ struct StreamService::Parts {
     }
 
     void take(GroupId /*from*/, const auto& decision) { decisions.follow(decision); }
-    void take(GroupId /*from*/, const streaming::Wanted& wanted) { decisions.want(wanted.name); }
+    void take(GroupId /*from*/, const streaming::Wanted& wanted) {
+        if (!is_for_other_half(wanted.name)) {
+            decisions.want(wanted.name);
+        }
+    }
     // It only makes the stream: the home's own leader may have declared newer settings.
     void take(GroupId /*from*/, const streaming::Declare& declared) {
-        if (definitions.find(declared.name) == nullptr) {
+        if (definitions.find(declared.name) == nullptr && !is_for_other_half(declared.name)) {
             decisions.declare(declared);
         }
     }
@@ -165,6 +186,9 @@ ResultCode StreamService::perform(CommandKind kind, ByteReader& in, Publisher& p
     if (kind != CommandKind::kStreaming || !decode(in, command)) {
         return ResultCode::kInvalid;
     }
+    if (std::visit([&p](const auto& action) { return p.has_moved(action); }, command)) {
+        return ResultCode::kMoved;
+    }
     encode(std::visit([&p](const auto& action) { return p.perform(action); }, command), detail);
     return ResultCode::kOk;
 }
@@ -222,6 +246,23 @@ const streaming::Totals& StreamService::totals() const { return parts_->totals; 
 
 const streaming::Captures& StreamService::captures() const {
     return parts_->definitions.captures();
+}
+
+void StreamService::divide() {
+    Parts& p = *parts_;
+    p.partitions.divide();
+    p.intake.divide();
+    p.cursors.divide();
+    p.groups.divide();
+}
+
+// step() erases the partitions.
+bool StreamService::erase_ghosts(std::string& cursor) {
+    return parts_->groups.erase_ghosts(cursor) && !parts_->partitions.has_ghosts();
+}
+
+void StreamService::witness(GroupId parent, GroupId child) {
+    parts_->intake.set_full(child, parts_->intake.is_full(parent));
 }
 
 void StreamService::skip_numbers(std::uint64_t count) { parts_->partitions.skip_offsets(count); }

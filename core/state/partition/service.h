@@ -48,6 +48,14 @@ public:
     [[nodiscard]] const streaming::Totals& totals() const;
     [[nodiscard]] const streaming::Captures& captures() const;
 
+    // In both halves of a split, with the new layout. Effect: each goes on with what is its own.
+    void divide();
+    // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
+    bool erase_ghosts(std::string& cursor);
+    // In any other set. Effect: the child counts as full while its parent did, until it says
+    // otherwise.
+    void witness(GroupId parent, GroupId child);
+
     void skip_numbers(std::uint64_t count);
     // For reconcile.h: see StreamDecisions.
     void catch_up(const StreamService& other);
