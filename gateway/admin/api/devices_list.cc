@@ -105,6 +105,7 @@ public:
         after_ = std::move(after);
         round_.clear();
         round_end_.clear();
+        sets_ = records_.sets().size();
         read_set(0);
     }
 
@@ -122,6 +123,7 @@ private:
     DeviceFilter filter_;
     io::HttpResponder responder_;
     std::string after_;
+    std::size_t sets_ = 0;  // when the round began
     std::vector<Record> round_;
     std::string round_end_;  // there may be more behind this key; empty: there is nothing
     Json::array_t page_;
@@ -131,6 +133,10 @@ private:
 
 void DeviceListing::read_set(std::size_t index) {
     const std::vector<GroupId>& sets = records_.sets();
+    if (sets.size() != sets_) {
+        begin_round(after_);
+        return;
+    }
     if (index == sets.size()) {
         choose();
         return;

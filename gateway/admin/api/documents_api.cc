@@ -335,7 +335,8 @@ void DocumentsApi::look_for_devices(const std::string& prefix, std::size_t at,
     }
     records_.scan(
         records_.sets()[at], RecordQuery{prefix, true, {}, 1},
-        [this, prefix, at, set = records_.sets()[at], responder = std::move(responder),
+        [this, prefix, at, set = records_.sets()[at], sets = records_.sets().size(),
+         responder = std::move(responder),
          command = std::move(command)](const RecordsFound* found) mutable {
             if (found == nullptr) {
                 responder.respond(error(
@@ -344,7 +345,9 @@ void DocumentsApi::look_for_devices(const std::string& prefix, std::size_t at,
                 responder.respond(error(409, "the product has devices: delete them first, " +
                                                  found->records.front().key + " for one"));
             } else {
-                look_for_devices(prefix, at + 1, std::move(responder), std::move(command));
+                const bool split = sets != records_.sets().size();
+                look_for_devices(prefix, split ? 0 : at + 1, std::move(responder),
+                                 std::move(command));
             }
         });
 }

@@ -20,7 +20,7 @@ public:
     JobRequest(partitions::Client& streams, const router::RulesRouter& router, api::Call& call)
         : streams_(streams), active_(router.active()), call_(std::move(call)) {}
 
-    void list() { read(streams_.calls.sets(), {}, &JobRequest::answer_list); }
+    void list() { read({}, {}, &JobRequest::answer_list); }
     void show() { find(&JobRequest::answer_job); }
     void cancel() { find(&JobRequest::send_cancel); }
     void resume() { find(&JobRequest::send_resume); }
@@ -31,8 +31,8 @@ private:
     using Fault = streaming::Fault;
     using Step = void (JobRequest::*)();
 
-    // Effect: fills `jobs_` and `missing_`.
-    void read(const std::vector<GroupId>& sets, const cursor::Query& query, Step then);
+    // Effect: fills `jobs_` and `missing_` from one set, or with 0 from all.
+    void read(GroupId only, const cursor::Query& query, Step then);
     // Effect: reads the set that the id in the path names.
     void find(Step then);
     // The backfill of `id_` among `jobs_`. Null: the request is answered.
@@ -40,6 +40,8 @@ private:
     void find_stream(const std::string& name, Step then);
     void locate();
     void take_range(std::uint32_t partition, const streaming::Answer& bounds);
+    void send_start();
+    void refuse_second();
     void send_cancel();
     void send_resume();
     void send(const cursor::Command& command);
@@ -63,23 +65,25 @@ private:
     std::map<std::uint32_t, streaming::Offset> ends_;
 };
 
-void JobRequest::read(const std::vector<GroupId>& sets, const cursor::Query& query, Step then) {
+void JobRequest::read(GroupId only, const cursor::Query& query, Step then) {
+    const std::vector<GroupId> sets = only ? std::vector{only} : streams_.calls.sets();
+    const std::size_t known = streams_.calls.sets().size();
     jobs_.clear();
     left_ = sets.size();
     for (const GroupId set : sets) {
-        upkeep::read_jobs(
-            streams_.calls, set, query,
-            [this, self = shared_from_this(), set, then](Fault fault, const auto& jobs) {
-                for (const cursor::Job& job : jobs) {
-                    jobs_.emplace_back(set, job);
-                }
-                if (fault != Fault::kNone) {
-                    missing_.insert(set.value());
-                }
-                if (--left_ == 0) {
-                    (this->*then)();
-                }
-            });
+        upkeep::read_jobs(streams_.calls, set, query,
+                          [=, this, self = shared_from_this()](Fault fault, const auto& jobs) {
+                              for (const cursor::Job& job : jobs) {
+                                  jobs_.emplace_back(set, job);
+                              }
+                              if (fault != Fault::kNone) {
+                                  missing_.insert(set.value());
+                              }
+                              if (--left_ == 0) {
+                                  known == streams_.calls.sets().size() ? (this->*then)()
+                                                                        : read(only, query, then);
+                              }
+                          });
     }
 }
 
@@ -88,7 +92,7 @@ void JobRequest::find(Step then) {
     for (const GroupId set : streams_.calls.sets()) {
         if (id_.starts_with(std::to_string(set.value()) + "-")) {
             set_ = set;
-            return read({set}, {}, then);
+            return read(set, {}, then);
         }
     }
     (this->*then)();
@@ -141,7 +145,7 @@ void JobRequest::locate() {
     }
     left_ = wish_.partition ? 1 : count;
     for (std::uint32_t index = first; index < first + left_; ++index) {
-        streams_.calls.call(streams_.calls.set_of(*stream_, index),
+        streams_.calls.call(stream_->slots[index],
                             streaming::Locate{{stream_->id, index}, wish_.job.backfill.since},
                             [self = shared_from_this(), index](const streaming::Answer& bounds) {
                                 self->take_range(index, bounds);
@@ -160,8 +164,23 @@ void JobRequest::take_range(std::uint32_t partition, const streaming::Answer& bo
         return respond(backfill_refusal(Fault::kUnavailable));
     }
     wish_.job.id.stream = stream_->id;
+    read({}, {stream_->id, false}, &JobRequest::send_start);
+}
+
+// The home refuses a second one too, but a backfill stays behind when a split moves the home.
+void JobRequest::send_start() {
+    for (const auto& [set, job] : jobs_) {
+        if (job.state == cursor::State::kRunning && job.backfill.rule == wish_.job.backfill.rule) {
+            id_ = backfill_id(set, job.id.number);
+            return refuse_second();
+        }
+    }
     set_ = streams_.calls.home(stream_->name);
     send(cursor::Start{wish_.job});
+}
+
+void JobRequest::refuse_second() {
+    respond(api::error(409, "backfill " + id_ + " already runs this rule on this stream"));
 }
 
 void JobRequest::send_cancel() {
@@ -188,13 +207,12 @@ void JobRequest::send(const cursor::Command& command) {
         streams_.calls, set_, command, [this, self = shared_from_this()](cursor::Answer answer) {
             id_ = backfill_id(set_, answer.number);
             if (answer.fault == Fault::kExists) {
-                respond(
-                    api::error(409, "backfill " + id_ + " already runs this rule on this stream"));
+                refuse_second();
             } else if (answer.fault != Fault::kNone) {
                 respond(backfill_refusal(answer.fault));
             } else {
                 fault_ = Fault::kUnknown;  // If the read fails, nobody must be told to try again.
-                read({set_}, {}, &JobRequest::answer_job);
+                read(set_, {}, &JobRequest::answer_job);
             }
         });
 }
@@ -236,7 +254,7 @@ void JobRequest::survey() {
         for (const GroupId set : all.missing) {
             missing_.insert(set.value());
         }
-        read(streams_.calls.sets(), {stream_->id, true}, &JobRequest::answer_publishing);
+        read({}, {stream_->id, true}, &JobRequest::answer_publishing);
     });
 }
 

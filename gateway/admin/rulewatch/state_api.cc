@@ -141,6 +141,24 @@ io::HttpResponse state_response(StateReading& reading) {
     return response;
 }
 
+// It begins anew if a set splits meanwhile.
+void read_state(Submitter& link, const std::shared_ptr<StateReading>& all) {
+    const std::size_t sets = link.sets().size();
+    *all = StateReading{
+        std::move(all->responder), all->set, all->query, all->strings, all->rule, sets};
+    for (const GroupId set : link.sets()) {
+        link.records()->read(set, {keyed::record_key_of(all->query), false, {}, 1},
+                             [&link, all, set, sets](const RecordsFound* found) {
+                                 all->add(set, found);
+                                 if (--all->left == 0 && sets != link.sets().size()) {
+                                     read_state(link, all);
+                                 } else if (all->left == 0) {
+                                     all->responder.respond(state_response(*all));
+                                 }
+                             });
+    }
+}
+
 }  // namespace
 
 struct StateApi::Forgetting {
@@ -149,6 +167,8 @@ struct StateApi::Forgetting {
     std::size_t left = 0;
     std::uint64_t keys = 0;
     std::string missing{};
+    std::string command{};
+    std::optional<std::string> key{};
 };
 
 Submitter& StateApi::link() {
@@ -205,16 +225,7 @@ void StateApi::list(api::Call& call) {
             all->query.max = static_cast<std::uint32_t>(*limit);
         }
     }
-    all->left = link().sets().size();
-    for (const GroupId set : link().sets()) {
-        link().records()->read(set, {keyed::record_key_of(all->query), false, {}, 1},
-                               [all, set](const RecordsFound* found) {
-                                   all->add(set, found);
-                                   if (--all->left == 0) {
-                                       all->responder.respond(state_response(*all));
-                                   }
-                               });
-    }
+    read_state(link(), all);
 }
 
 void StateApi::forget(const std::string& rule, const std::optional<std::string>& key,
@@ -224,15 +235,31 @@ void StateApi::forget(const std::string& rule, const std::optional<std::string>&
         Forgetting{std::move(responder),
                    {{"rule", rule}, {key ? "key" : "all", key.value_or("true")}},
                    sets.size()});
-    std::string command;
-    encode(CommandHeader{}, Forget{rule, key}, command);
+    encode(CommandHeader{}, Forget{rule, key}, all->command);
+    all->key = key;
     for (const GroupId set : sets) {
-        const std::uint64_t token = next_++;
-        waiting_.emplace(token, std::pair(set, all));
-        if (link().available(set) && link().has_room(set)) {
-            link().submit_to(set, command, CommandTag{1, 1, token});
-        } else {
-            forgotten(token, std::nullopt);
+        forget_in(set, all);
+    }
+}
+
+void StateApi::forget_in(GroupId set, const std::shared_ptr<Forgetting>& all) {
+    const CommandTag tag{1, 1, next_++};
+    waiting_.emplace(tag.token, std::pair(set, all));
+    if (!link().available(set) || !link().has_room(set)) {
+        forgotten(tag.token, std::nullopt);
+    } else if (all->key) {
+        link().submit(*all->key, all->command, tag);
+    } else {
+        link().submit_to(set, all->command, tag);
+    }
+}
+
+// What the parent has not answered by now, it performs without the child.
+void StateApi::on_split(GroupId parent, GroupId child) {
+    for (const auto unanswered = waiting_; const auto& [token, asked] : unanswered) {
+        if (asked.first == parent && !asked.second->key) {
+            ++asked.second->left;
+            forget_in(child, asked.second);
         }
     }
 }

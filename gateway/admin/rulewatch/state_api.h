@@ -37,12 +37,14 @@ public:
     void on_outputs(const StreamOutputs&) override {}
     void on_room() override {}
     void on_home_lost(GroupId) override {}
+    void on_split(GroupId parent, GroupId child) override;
 
 private:
     struct Forgetting;
 
     void forget(const std::string& rule, const std::optional<std::string>& key,
                 io::HttpResponder responder);
+    void forget_in(GroupId set, const std::shared_ptr<Forgetting>& all);
     // `keys`: nothing if it is not known whether the set has done it.
     void forgotten(std::uint64_t token, std::optional<std::uint64_t> keys);
     // Made when it is first needed, because it keeps a stream to every set.

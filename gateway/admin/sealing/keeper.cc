@@ -208,7 +208,10 @@ void Keeper::lead(const control::Model& stored, const Reports& nodes) {
 
 // A replica that has moved during the scrub may have got earlier entries from its leader.
 void Keeper::on_swept(const control::Model& stored, const Swept& swept) {
-    if (swept.clean() && !round_.scrub_upto.empty() && round_.groups == stored.groups) {
+    // The child of a split has the highest id. Its log is scrubbed only once a sweep has read it.
+    const bool all =
+        !stored.groups.empty() && stored.groups.rbegin()->first.value() < round_.scrub_upto.size();
+    if (swept.clean() && all && round_.groups == stored.groups) {
         agree(stored, {{round_.agreement.key()}, true});
         return;
     }

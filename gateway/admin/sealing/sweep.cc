@@ -1,5 +1,6 @@
 #include "gateway/admin/sealing/sweep.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "cluster/members/sealed_control.h"
@@ -23,6 +24,7 @@ void Sweep::start(const control::Model& stored, std::function<void(const Swept&)
     done_ = std::move(done);
     key_ = node_.keys().agreement().key();
     swept_ = {0, "", {stored.applied.value()}};
+    sets_ = submitter_->sets();
     set_at_ = 0;
     table_ = Table::kRecords;
     after_.clear();
@@ -41,7 +43,7 @@ void Sweep::go_on() {
     }
     if (!commands_.empty()) {
         propose_some();
-    } else if (set_at_ < submitter_->sets().size()) {
+    } else if (set_at_ < sets_.size()) {
         read_page();
     } else {
         std::exchange(done_, nullptr)(swept_);
@@ -73,12 +75,14 @@ void Sweep::read_page() {
         if (found == nullptr) {
             swept_.fault = "set " + std::to_string(set().value()) +
                            " does not answer: see `causeway cluster status`";
-            set_at_ = submitter_->sets().size();
+            set_at_ = sets_.size();
         } else if (table_ == Table::kRecords) {
             after_ = take_records(*found);
             table_ = after_.empty() ? Table::kQueues : Table::kRecords;
         } else if (after_ = take_queues(*found); after_.empty()) {
-            swept_.indexes.push_back(found->index.value());
+            const std::size_t id = set().value();
+            swept_.indexes.resize(std::max(swept_.indexes.size(), id + 1));
+            swept_.indexes[id] = found->index.value();
             table_ = Table::kRecords;
             ++set_at_;
         }
@@ -92,7 +96,7 @@ std::string Sweep::take_records(const RecordsFound& found) {
         if (seal_anew(keyring::place_of_record(record.key), value)) {
             std::string command;
             encode(CommandHeader{}, RecordPut{record.key, record.revision, value}, command);
-            submit(command);
+            submit(record.key, command);
         }
     }
     return found.more && !found.records.empty() ? found.records.back().key : std::string();
@@ -112,7 +116,7 @@ std::string Sweep::take_queues(const RecordsFound& found) {
             std::string command;
             mq::encode(CommandHeader{},
                        {queue.name, mq::Define{queue.revision.number, queue.settings}}, command);
-            submit(command);
+            submit(queue.name, command);
         }
     }
     return view.more && !view.queues.empty() ? view.queues.back().name : std::string();
@@ -131,9 +135,9 @@ bool Sweep::seal_anew(const std::string& place, std::string& value) {
     return true;
 }
 
-void Sweep::submit(const std::string& command) {
+void Sweep::submit(std::string_view key, const std::string& command) {
     ++unanswered_;
-    submitter_->submit_to(set(), command, CommandTag{1, 1, ++last_token_});
+    submitter_->submit(key, command, CommandTag{1, 1, ++last_token_});
 }
 
 // Whatever was not stored is found again by the next pass.

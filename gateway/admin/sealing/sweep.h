@@ -19,7 +19,7 @@ namespace causeway::sealing {
 struct Swept {
     std::uint64_t stale = 0;  // values that were not sealed with the agreed key
     std::string fault;        // Why some of them may still not be, for a person.
-    // How far each group had applied when it was read, the control group first.
+    // How far each group had applied when it was read, by its id. 0: there is no such set.
     std::vector<std::uint64_t> indexes;
 
     [[nodiscard]] bool clean() const { return stale == 0 && fault.empty(); }
@@ -40,6 +40,7 @@ public:
     void on_outputs(const StreamOutputs&) override {}
     void on_room() override {}
     void on_home_lost(GroupId) override {}
+    void on_split(GroupId /*parent*/, GroupId child) override { sets_.push_back(child); }
 
 private:
     enum class Table : std::uint8_t { kRecords, kQueues };
@@ -53,9 +54,9 @@ private:
     std::string take_queues(const RecordsFound& found);
     // Effect: `value` is sealed with the agreed key. False: it was already, or cannot be opened.
     bool seal_anew(const std::string& place, std::string& value);
-    void submit(const std::string& command);
+    void submit(std::string_view key, const std::string& command);
     void on_answered();
-    [[nodiscard]] GroupId set() const { return submitter_->sets()[set_at_]; }
+    [[nodiscard]] GroupId set() const { return sets_[set_at_]; }
 
     io::Loop& loop_;
     node::Node& node_;
@@ -68,6 +69,7 @@ private:
     Swept swept_;
     std::string key_;
     std::vector<control::Command> commands_;
+    std::vector<GroupId> sets_;  // those of the start, and then the children of splits
     std::size_t set_at_ = 0;
     Table table_ = Table::kRecords;
     std::string after_;

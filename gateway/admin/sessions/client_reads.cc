@@ -63,12 +63,9 @@ void add_sessions(const SharedRequest& request, Json said) {
     if (said.value("more", false) && !connections.empty()) {
         request->set_next(connections.back().value("client_id", ""));
     }
-    std::map<GroupId, steer::Query> queries;
+    steer::Query query{steer::Query::Kind::kNamed};
     for (const Json& connection : connections) {
-        std::string id = connection.value("client_id", "");
-        steer::Query& query = queries[request->desk.sets.home(id)];
-        query.kind = steer::Query::Kind::kNamed;
-        query.names.push_back(std::move(id));
+        query.names.push_back(connection.value("client_id", ""));
     }
     auto finish = [request, all = std::move(connections)](const Reading& reading) mutable {
         std::map<std::string_view, const steer::SessionView*> by_id;
@@ -90,7 +87,7 @@ void add_sessions(const SharedRequest& request, Json said) {
             request->answer();
         }
     };
-    request->desk.sets.read(queries, std::move(finish));
+    request->desk.sets.read(query, std::move(finish));
 }
 
 Presence::Done pass_on_to(const SharedRequest& request) {
@@ -160,7 +157,7 @@ void show_history(const SharedRequest& request) {
 void show_why(const SharedRequest& request) {
     const steer::Query query{.kind = steer::Query::Kind::kNamed, .names = {request->name}};
     SetsLink& sets = request->desk.sets;
-    sets.read({{sets.home(request->name), query}}, [request](const Reading& reading) {
+    sets.read(query, [request](const Reading& reading) {
         SessionFacts facts;
         facts.known = !reading.views.empty();
         facts.exists = facts.known && !reading.views.front().sessions.empty();

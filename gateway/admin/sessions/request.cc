@@ -72,7 +72,7 @@ void find_session(const SharedRequest& request, bool whole,
         whole ? steer::Query{.kind = Kind::kSession, .text = request->name, .max = kInboxShown}
               : steer::Query{.kind = Kind::kNamed, .names = {request->name}};
     SetsLink& sets = request->desk.sets;
-    sets.read({{sets.home(request->name), query}}, [request, take](const Reading& reading) {
+    sets.read(query, [request, take](const Reading& reading) {
         if (!request->take_all(reading)) {
             return;
         }

@@ -10,7 +10,6 @@ namespace causeway::sessions {
 
 struct SetsLink::Paging {
     Page page;
-    std::vector<GroupId> sets;  // that have answered so far
     Read take;
     Reading reading{};
 };
@@ -23,7 +22,22 @@ Submitter& SetsLink::link() {
     return *submitter_;
 }
 
-void SetsLink::read(const std::map<GroupId, steer::Query>& queries, Read take) {
+void SetsLink::read(const steer::Query& query, const Read& take) {
+    std::map<GroupId, steer::Query> queries;
+    if (query.kind != steer::Query::Kind::kNamed) {
+        queries.emplace(home(query.text), query);
+    } else {
+        for (const std::string& name : query.names) {
+            steer::Query& part = queries[home(name)];
+            part.kind = query.kind;
+            part.names.push_back(name);
+        }
+    }
+    ask(queries, take, [this, query, take] { read(query, take); });
+}
+
+void SetsLink::ask(const std::map<GroupId, steer::Query>& queries, Read take,
+                   std::function<void()> again) {
     struct Asking {
         std::size_t left;
         Read take;
@@ -35,7 +49,9 @@ void SetsLink::read(const std::map<GroupId, steer::Query>& queries, Read take) {
             }
         }
     };
-    const auto all = std::make_shared<Asking>(Asking{queries.size() + 1, std::move(take)});
+    Read end = [this, sets = link().sets().size(), tell = std::move(take), anew = std::move(again)](
+                   Reading& reading) { sets == link().sets().size() ? tell(reading) : anew(); };
+    const auto all = std::make_shared<Asking>(Asking{queries.size() + 1, std::move(end)});
     for (const auto& asked : queries) {
         const auto note = [all, set = asked.first](const RecordsFound* found) {
             steer::View view;
@@ -55,32 +71,37 @@ void SetsLink::read(const std::map<GroupId, steer::Query>& queries, Read take) {
 }
 
 void SetsLink::read_page(const steer::Query& query, const Read& take) {
-    go_on(std::make_shared<Paging>(Paging{Page(query), link().sets(), take}));
+    go_on(std::make_shared<Paging>(Paging{Page(query), take}));
 }
 
 void SetsLink::go_on(const std::shared_ptr<Paging>& paging) {
-    const auto query = paging->page.next_round(paging->sets.size());
+    std::vector<GroupId> sets = link().sets();
+    for (const GroupId set : paging->reading.missing) {
+        std::erase(sets, set);
+    }
+    const auto query = paging->page.next_round(sets.size());
     if (!query || paging->reading.below_level) {
         paging->reading.views.push_back(paging->page.take());
         paging->take(paging->reading);
         return;
     }
     std::map<GroupId, steer::Query> queries;
-    for (const GroupId set : paging->sets) {
+    for (const GroupId set : sets) {
         queries.emplace(set, *query);
     }
-    read(queries, [this, paging](Reading& round) {
+    const auto add = [this, paging](Reading& round) {
         for (const GroupId set : round.missing) {
-            std::erase(paging->sets, set);
             paging->reading.missing.push_back(set);
         }
         paging->reading.below_level = round.below_level;
         paging->page.add(std::move(round.views));
         go_on(paging);
-    });
+    };
+    ask(queries, add, [this, paging] { go_on(paging); });
 }
 
-void SetsLink::perform(GroupId set, const steer::Command& command, Done done) {
+void SetsLink::perform(std::string_view key, const steer::Command& command, Done done) {
+    const GroupId set = home(key);
     if (!link().available(set) || !link().has_room(set)) {
         done({std::nullopt, std::nullopt, false});
         return;
@@ -88,7 +109,7 @@ void SetsLink::perform(GroupId set, const steer::Command& command, Done done) {
     std::string bytes;
     encode(CommandHeader{}, command, bytes);
     waiting_.emplace(next_, std::move(done));
-    link().submit_to(set, bytes, CommandTag{1, 1, next_++});
+    link().submit(key, bytes, CommandTag{1, 1, next_++});
 }
 
 void SetsLink::on_result(const CommandTag& tag, ResultCode code, std::string_view detail) {

@@ -42,10 +42,11 @@ public:
 
     [[nodiscard]] GroupId home(std::string_view key) { return link().home(key); }
 
-    void read(const std::map<GroupId, steer::Query>& queries, Read take);
+    // From the home of the query's text, or with kNamed from the homes of its names.
+    void read(const steer::Query& query, const Read& take);
     void read_page(const steer::Query& query, const Read& take);
-    // Precondition: the set has answered a query, so it is at kLevelOfInsight.
-    void perform(GroupId set, const steer::Command& command, Done done);
+    // At the home of `key`. Precondition: that has answered a query, so it is at kLevelOfInsight.
+    void perform(std::string_view key, const steer::Command& command, Done done);
 
     void on_result(const CommandTag& tag, ResultCode code, std::string_view detail) override;
     void on_result_lost(const CommandTag& tag, bool sent) override;
@@ -55,6 +56,9 @@ public:
 
 private:
     struct Paging;
+    // If a set splits meanwhile, `again` is called in the place of `take`.
+    void ask(const std::map<GroupId, steer::Query>& queries, Read take,
+             std::function<void()> again);
     void go_on(const std::shared_ptr<Paging>& paging);
     // Made when it is first needed, because it keeps a stream to every set.
     Submitter& link();

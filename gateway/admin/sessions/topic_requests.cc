@@ -49,7 +49,7 @@ void find_retained(const SharedRequest& request, steer::Query::Kind kind,
     }
     SetsLink& sets = request->desk.sets;
     const steer::Query query{kind, request->name};
-    sets.read({{sets.home(request->name), query}}, [request, take](const Reading& reading) {
+    sets.read(query, [request, take](const Reading& reading) {
         if (!request->take_all(reading)) {
             return;
         }
@@ -61,25 +61,35 @@ void find_retained(const SharedRequest& request, steer::Query::Kind kind,
     });
 }
 
-void forget_retained(const SharedRequest& request, const std::vector<steer::MessageView>& found) {
+// `left` counts the topics of the request that are not forgotten yet.
+void forget_topics(const SharedRequest& request, const std::vector<std::string>& topics,
+                   const std::shared_ptr<std::size_t>& left) {
     std::map<GroupId, steer::Command> commands;
-    for (const steer::MessageView& message : found) {
-        steer::Command& command = commands[request->desk.sets.home(message.topic)];
+    for (const std::string& topic : topics) {
+        steer::Command& command = commands[request->desk.sets.home(topic)];
         command.action = steer::Command::Action::kForgetRetained;
-        command.names.push_back(message.topic);
+        command.names.push_back(topic);
     }
-    request->body["cleared"] = found.size();
-    if (commands.empty()) {
-        return request->answer();
-    }
-    const auto left = std::make_shared<std::size_t>(commands.size());
     for (const auto& [set, command] : commands) {
-        request->desk.sets.perform(set, command, [request, left](const Steered& steered) {
-            if (request->take(steered) && --*left == 0) {
+        const auto done = [request, left, names = command.names](const Steered& steered) {
+            if (steered.code == ResultCode::kMoved) {
+                forget_topics(request, names, left);
+            } else if (request->take(steered) && (*left -= names.size()) == 0) {
                 request->answer();
             }
-        });
+        };
+        request->desk.sets.perform(command.names.front(), command, done);
     }
+}
+
+void forget_retained(const SharedRequest& request, const std::vector<steer::MessageView>& found) {
+    request->body["cleared"] = found.size();
+    if (found.empty()) {
+        return request->answer();
+    }
+    std::vector<std::string> topics(found.size());
+    std::ranges::transform(found, topics.begin(), &steer::MessageView::topic);
+    forget_topics(request, topics, std::make_shared<std::size_t>(found.size()));
 }
 
 }  // namespace

@@ -91,7 +91,7 @@ void append_to_stream(const StreamRequestPtr& request) {
     for (auto& [index, builder] : batches) {
         const std::string batch = builder.finish();
         request->api.appending_bytes += batch.size();
-        calls.call(calls.set_of(stream, index), streaming::Append{{stream.id, index}, batch},
+        calls.call(stream.slots[index], streaming::Append{{stream.id, index}, batch},
                    [appending, partition = index, bytes = batch.size(),
                     count = batches.size()](const streaming::Answer& answer) {
                        appending->request->api.appending_bytes -= bytes;

@@ -205,7 +205,7 @@ void truncate_at(const StreamRequestPtr& request, const std::vector<std::uint32_
     const auto missing = std::make_shared<std::size_t>(indexes.size());
     partitions::Calls& calls = request->client.calls;
     for (std::size_t i = 0; i < indexes.size(); ++i) {
-        calls.call(calls.set_of(*request->stream, indexes[i]),
+        calls.call(request->stream->slots[indexes[i]],
                    streaming::Truncate{{request->stream->id, indexes[i]}, offsets[i]},
                    [request, json, missing, i](const streaming::Answer& done) {
                        (*json)["offsets"][i].update({{"start", done.start}, {"end", done.end}});

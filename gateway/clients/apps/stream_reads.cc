@@ -68,7 +68,7 @@ void Page::fetch() {
     for (std::size_t i = 0; i < cursor_.offsets.size(); ++i) {
         const std::uint32_t index = behind(cursor_.first, i);
         wanted.fetch.partitions.push_back({{cursor_.stream, index}, cursor_.offset(index)});
-        wanted.sets.push_back(client.calls.set_of(*request_->stream, index));
+        wanted.slots.push_back(request_->stream->slots[index]);
     }
     const MonoMs wait_ms = wanted.wait_ms = until_ - std::min(until_, client.calls.now());
     fetch_ = client.fetches.fetch(

@@ -156,8 +156,7 @@ void StreamRequest::seek(const std::vector<std::uint32_t>& indexes, std::uint64_
     const auto search = std::make_shared<Search>(
         Search{std::vector<streaming::Offset>(indexes.size()), indexes.size(), std::move(then)});
     for (std::size_t i = 0; i < indexes.size(); ++i) {
-        client.fetches.seek(client.calls.set_of(*stream, indexes[i]), {stream->id, indexes[i]},
-                            time_ms,
+        client.fetches.seek(stream->slots[indexes[i]], {stream->id, indexes[i]}, time_ms,
                             [self = shared_from_this(), search, i](
                                 streaming::Fault fault, streaming::Offset offset, std::int64_t) {
                                 search->offsets[i] = offset;

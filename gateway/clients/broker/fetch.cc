@@ -17,7 +17,7 @@ struct Delivery {
     struct Place {
         std::size_t topic = 0;
         std::size_t partition = 0;
-        GroupId set{};
+        Slot slot{};
         streaming::Fetch::From from{};
     };
     CallPtr call{};
@@ -52,7 +52,8 @@ void deliver(Delivery delivery, std::vector<streaming::Fetched> fetched) {
             if (fits && !fetched[i].batches.empty()) {
                 partition.records = SharedBytes::take(std::move(fetched[i].batches));
             }
-        } else if (fault != Fault::kUnavailable || !broker.streams.calls.available(place.set)) {
+        } else if (fault != Fault::kUnavailable ||
+                   !broker.streams.calls.available(broker.streams.calls.set_of(place.slot))) {
             // A set that is only late gives no error, at which clients would pause or rebalance.
             partition.error = refusal_of(fault).error;
         }
@@ -85,9 +86,8 @@ Delivery plan_delivery(const CallPtr& call, const kafka::FetchRequest& request,
                 const streaming::Fetch::From from{{found[t].stream->id, index},
                                                   static_cast<streaming::Offset>(wanted.offset),
                                                   fetch_bound(wanted.bytes_max)};
-                delivery.places.push_back({t, topic.partitions.size(),
-                                           call->streams().calls.set_of(*found[t].stream, index),
-                                           from});
+                delivery.places.push_back(
+                    {t, topic.partitions.size(), found[t].stream->slots[index], from});
             }
             topic.partitions.push_back({wanted.index, error});
         }
@@ -122,7 +122,7 @@ void poll_partitions(const CallPtr& call, const kafka::FetchRequest& request,
         request.bytes_min > 0 ? std::clamp(request.wait_ms, 0, kFetchWaitMsMax) : 0);
     for (const Delivery::Place& place : places) {
         poll.fetch.partitions.push_back(place.from);
-        poll.sets.push_back(place.set);
+        poll.slots.push_back(place.slot);
     }
     partitions::Fetches& fetches = broker.streams.fetches;
     const std::uint64_t number = fetches.fetch(

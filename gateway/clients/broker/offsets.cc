@@ -12,7 +12,7 @@ namespace {
 using kafka::Error;
 
 struct Target {
-    GroupId set{};
+    Slot slot{};
     streaming::PartitionId partition{};
 };
 using Ended = absl::AnyInvocable<void(Fault fault)>;
@@ -23,7 +23,7 @@ void ask_partition(const CallPtr& call, const Target& target,
     using Request = kafka::ListOffsetsRequest;
     if (wanted.timestamp >= 0) {
         call->streams().fetches.seek(
-            target.set, target.partition, static_cast<std::uint64_t>(wanted.timestamp),
+            target.slot, target.partition, static_cast<std::uint64_t>(wanted.timestamp),
             [&out, then = std::move(ended)](Fault fault, streaming::Offset offset,
                                             std::int64_t timestamp) mutable {
                 if (fault == Fault::kNone && timestamp >= 0) {
@@ -34,7 +34,7 @@ void ask_partition(const CallPtr& call, const Target& target,
             });
     } else if (wanted.timestamp >= Request::kEarliest) {
         call->streams().calls.call(
-            target.set, streaming::Locate{target.partition},
+            target.slot, streaming::Locate{target.partition},
             [&out, latest = wanted.timestamp == Request::kLatest,
              then = std::move(ended)](const streaming::Answer& answer) mutable {
                 if (answer.fault == Fault::kNone) {
@@ -60,7 +60,7 @@ void ask_partition(const CallPtr& call, const Target& target,
         command.before = static_cast<streaming::Offset>(wanted.before);
     }
     call->streams().calls.call(
-        target.set, command,
+        target.slot, command,
         [call, &out, then = std::move(ended)](const streaming::Answer& answer) mutable {
             if (answer.fault == Fault::kUnknown) {
                 call->abandon();
@@ -93,8 +93,8 @@ void ask_partitions(const CallPtr& call, Request request, const std::vector<Foun
             if (out.error == Error::kNone) {
                 const streaming::PartitionId id{found[t].stream->id,
                                                 static_cast<std::uint32_t>(wanted.index)};
-                const GroupId set = call->streams().calls.set_of(*found[t].stream, id.index);
-                places.push_back({t, topic.partitions.size() - 1, {set, id}});
+                const Slot slot = found[t].stream->slots[id.index];
+                places.push_back({t, topic.partitions.size() - 1, {slot, id}});
                 ++mentions[id];
             }
         }

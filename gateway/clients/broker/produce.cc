@@ -140,7 +140,7 @@ private:
         partitions::Calls& calls = call_->streams().calls;
         ++missing_;
         calls.call(
-            calls.set_of(stream, index),
+            stream.slots[index],
             streaming::Append{
                 {stream.id, index},
                 checked->mended.empty() ? batch.records : std::string_view{checked->mended}},

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <variant>
 
 #include "core/streaming/command.h"
 #include "core/streaming/query.h"
@@ -14,6 +15,10 @@
 namespace causeway::partitions {
 
 using streaming::Fault;
+
+// Where a command or a read goes. One for a slot follows it through splits, and keeps its order.
+// One for a set stays with the parent.
+using Where = std::variant<Slot, GroupId>;
 
 class Calls {
 public:
@@ -30,17 +35,20 @@ public:
     [[nodiscard]] GroupId set_of(const streaming::Definition& stream, std::uint32_t index) const {
         return submitter_.owner(stream.slots[index]);
     }
+    [[nodiscard]] GroupId set_of(Where where) const;
+    // Whoever asks all sets asks again if they have become more when the answers are in.
     [[nodiscard]] const std::vector<GroupId>& sets() const { return submitter_.sets(); }
     [[nodiscard]] bool available(GroupId set) const { return submitter_.available(set); }
+    void watch_splits(Submitter::SplitWatcher split) { submitter_.watch_splits(std::move(split)); }
 
     // Effect: the set performs it. An Append waits here, in order, while the core has no room, so
     // callers must bound the bytes that they have under way.
-    void call(GroupId set, const streaming::Command& command, Done done);
-    void read(GroupId set, const streaming::Query& query, Seen seen);
+    void call(Where where, const streaming::Command& command, Done done);
+    void read(Where where, const streaming::Query& query, Seen seen);
     // The same for other commands and queries of level 8. `done` gets the detail of the result, and
     // `seen` the value of the first record.
-    void call_encoded(GroupId set, std::string command, bool waits_for_room, Bytes done);
-    void read_encoded(GroupId set, std::string record_key, Bytes seen);
+    void call_encoded(Where where, std::string command, bool waits_for_room, Bytes done);
+    void read_encoded(Where where, std::string record_key, Bytes seen);
 
     [[nodiscard]] MonoMs now() const { return calls_.now(); }
     Alarm after(MonoMs delay_ms, absl::AnyInvocable<void()> task) {

@@ -30,10 +30,12 @@ void Catalog::on_changed(GroupId /*set*/, const std::vector<std::string>& keys) 
     }
 }
 
-GroupId Catalog::reachable(GroupId preferred) const {
+Where Catalog::reachable(Where preferred) const {
     const auto other =
         std::ranges::find_if(calls_.sets(), [this](GroupId set) { return calls_.available(set); });
-    return calls_.available(preferred) || other == calls_.sets().end() ? preferred : *other;
+    return calls_.available(calls_.set_of(preferred)) || other == calls_.sets().end()
+               ? preferred
+               : Where(*other);
 }
 
 void Catalog::find(std::string_view name, Known known) {
@@ -46,7 +48,7 @@ void Catalog::find(std::string_view name, Known known) {
 
 void Catalog::find_fresh(std::string_view name, Known known) {
     calls_.read(
-        reachable(calls_.home(name)), streaming::FindStream{std::string(name)},
+        reachable(slot_of(name)), streaming::FindStream{std::string(name)},
         [this, asked = std::string(name), told = std::move(known)](streaming::View view) mutable {
             StreamPtr stream;
             if (!view.definitions.empty()) {
@@ -63,7 +65,7 @@ void Catalog::list(Listed listed) {
     list_from(reachable(calls_.sets().front()), {}, std::move(listed));
 }
 
-void Catalog::list_from(GroupId set, std::vector<StreamPtr> streams, Listed listed) {
+void Catalog::list_from(Where set, std::vector<StreamPtr> streams, Listed listed) {
     const streaming::ListStreams query{streams.empty() ? "" : streams.back()->name};
     calls_.read(set, query,
                 [this, set, all = std::move(streams),
@@ -90,7 +92,8 @@ void Catalog::survey(streaming::Id stream, absl::AnyInvocable<void(const Survey&
     const auto all = std::make_shared<Surveying>(Surveying{calls_.sets().size(), std::move(done)});
     for (const GroupId set : calls_.sets()) {
         calls_.read(
-            set, streaming::ListPartitions{stream}, [all, set](const streaming::View& view) {
+            set, streaming::ListPartitions{stream},
+            [this, all, set, stream, asked = calls_.sets().size()](const streaming::View& view) {
                 Survey& whole = all->whole;
                 whole.now = std::max(whole.now, view.now);
                 whole.partitions.insert(whole.partitions.end(), view.partitions.begin(),
@@ -98,7 +101,9 @@ void Catalog::survey(streaming::Id stream, absl::AnyInvocable<void(const Survey&
                 if (view.fault != Fault::kNone) {
                     whole.missing.push_back(set);
                 }
-                if (--all->left == 0) {
+                if (--all->left == 0 && asked != calls_.sets().size()) {
+                    survey(stream, std::move(all->done));
+                } else if (all->left == 0) {
                     std::ranges::sort(whole.partitions, {}, &streaming::PartitionStatus::id);
                     std::sort(whole.missing.begin(), whole.missing.end());
                     all->done(whole);
@@ -143,14 +148,14 @@ void Catalog::define(const streaming::Define& command, Known done) {
             told(stream ? fault : Fault::kUnknown, stream);
         });
     };
-    calls_.call(calls_.home(command.name), command,
+    calls_.call(slot_of(command.name), command,
                 [this, read_back, name = std::string(command.name),
                  told = std::move(done)](const streaming::Answer& answer) mutable {
                     if (answer.fault != Fault::kNone) {
                         told(answer.fault, nullptr);
                         return;
                     }
-                    await_sets(name, answer.number, false, 0, calls_.now() + kFollowMs,
+                    await_sets(name, answer.number, false, {}, calls_.now() + kFollowMs,
                                [read_back, name, last = std::move(told)]() mutable {
                                    read_back(name, std::move(last));
                                });
@@ -158,7 +163,7 @@ void Catalog::define(const streaming::Define& command, Known done) {
 }
 
 void Catalog::erase(std::string_view name, absl::AnyInvocable<void(Fault)> done) {
-    calls_.call(calls_.home(name), streaming::Delete{name},
+    calls_.call(slot_of(name), streaming::Delete{name},
                 [this, erased = std::string(name),
                  told = std::move(done)](const streaming::Answer& answer) mutable {
                     forget(erased);
@@ -166,26 +171,28 @@ void Catalog::erase(std::string_view name, absl::AnyInvocable<void(Fault)> done)
                         told(answer.fault);
                         return;
                     }
-                    await_sets(erased, answer.number, true, 0, calls_.now() + kFollowMs,
+                    await_sets(erased, answer.number, true, {}, calls_.now() + kFollowMs,
                                [last = std::move(told)]() mutable { last(Fault::kNone); });
                 });
 }
 
 void Catalog::await_sets(const std::string& name, std::uint64_t revision, bool erased,
-                         std::size_t from, MonoMs until, absl::AnyInvocable<void()> done) {
-    if (from == calls_.sets().size() || calls_.now() >= until) {
+                         GroupId after, MonoMs until, absl::AnyInvocable<void()> done) {
+    const auto next = std::upper_bound(calls_.sets().begin(), calls_.sets().end(), after);
+    if (next == calls_.sets().end() || calls_.now() >= until) {
         done();
         return;
     }
-    calls_.read(calls_.sets()[from], streaming::FindStream{name},
+    const GroupId set = *next;
+    calls_.read(set, streaming::FindStream{name},
                 [=, this, told = std::move(done)](const streaming::View& view) mutable {
                     if (view.definitions.empty() ? erased || view.fault != Fault::kNotFound
                                                  : view.definitions[0].revision >= revision) {
-                        await_sets(name, revision, erased, from + 1, until, std::move(told));
+                        await_sets(name, revision, erased, set, until, std::move(told));
                         return;
                     }
                     calls_.after(kAskSetAgainMs, [=, this, last = std::move(told)]() mutable {
-                        await_sets(name, revision, erased, from, until, std::move(last));
+                        await_sets(name, revision, erased, after, until, std::move(last));
                     });
                 });
 }

@@ -55,11 +55,11 @@ public:
     void on_changed(GroupId set, const std::vector<std::string>& keys);
 
 private:
-    [[nodiscard]] GroupId reachable(GroupId preferred) const;
-    void list_from(GroupId set, std::vector<StreamPtr> streams, Listed listed);
+    [[nodiscard]] Where reachable(Where preferred) const;
+    void list_from(Where set, std::vector<StreamPtr> streams, Listed listed);
     void define(const streaming::Define& command, Known done);
-    // Until every set from the place `from` on has followed the home's `revision`.
-    void await_sets(const std::string& name, std::uint64_t revision, bool erased, std::size_t from,
+    // Until every set above `after` has followed the home's `revision`.
+    void await_sets(const std::string& name, std::uint64_t revision, bool erased, GroupId after,
                     MonoMs until, absl::AnyInvocable<void()> done);
 
     Calls& calls_;

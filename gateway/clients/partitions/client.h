@@ -15,6 +15,10 @@ struct Client {
     Client(Submitter& submitter, queues::Calls& underneath) : calls(submitter, underneath) {
         submitter.records()->watch(
             [this](GroupId set, const auto& keys) { catalog.on_changed(set, keys); });
+        submitter.watch_splits([this, &underneath](GroupId parent, GroupId /*child*/) {
+            underneath.follow_slots(parent);
+            news.wake({});
+        });
     }
     Client(const Client&) = delete;
     Client& operator=(const Client&) = delete;

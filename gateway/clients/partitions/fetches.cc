@@ -49,7 +49,7 @@ void Fetches::look(std::uint64_t id) {
     for (std::size_t i = 0; i < whole.partitions.size(); ++i) {
         poll.fetched[i].fault = Fault::kUnavailable;
         poll.fetched[i].next = whole.partitions[i].offset;
-        parts[poll.request.sets[i]].places.push_back(i);
+        parts[calls_.set_of(poll.request.slots[i])].places.push_back(i);
         if (poll.wait == 0) {
             names.push_back(news_of(whole.partitions[i].partition));
         }
@@ -64,6 +64,7 @@ void Fetches::look(std::uint64_t id) {
         });
     }
     poll.missing = parts.size();
+    poll.sets = calls_.sets().size();
     if (parts.empty()) {
         poll.alarm = calls_.after(poll.request.wait_ms, [this, id] { end_round(id); });
     }
@@ -126,21 +127,22 @@ void Fetches::take(const Part& part, streaming::View view) {
 void Fetches::confirm_end(std::uint64_t id, Poll& poll, std::size_t place) {
     poll.fetched[place].fault = Fault::kUnavailable;
     ++poll.missing;
-    calls_.call(
-        poll.request.sets[place], streaming::Locate{poll.request.fetch.partitions[place].partition},
-        [this, id, place, round = poll.round](const streaming::Answer& answer) {
-            Poll* same = current(id, round);
-            if (same == nullptr) {
-                return;
-            }
-            if (answer.fault == Fault::kNone) {
-                streaming::Fetched& fetched = same->fetched[place];
-                fetched.fault = fetched.next > answer.end ? Fault::kOutOfRange : Fault::kNone;
-                fetched.start = answer.start;
-                fetched.end = answer.end;
-            }
-            count_answer(id, *same);
-        });
+    calls_.call(poll.request.slots[place],
+                streaming::Locate{poll.request.fetch.partitions[place].partition},
+                [this, id, place, round = poll.round](const streaming::Answer& answer) {
+                    Poll* same = current(id, round);
+                    if (same == nullptr) {
+                        return;
+                    }
+                    if (answer.fault == Fault::kNone) {
+                        streaming::Fetched& fetched = same->fetched[place];
+                        fetched.fault =
+                            fetched.next > answer.end ? Fault::kOutOfRange : Fault::kNone;
+                        fetched.start = answer.start;
+                        fetched.end = answer.end;
+                    }
+                    count_answer(id, *same);
+                });
 }
 
 void Fetches::count_answer(std::uint64_t id, Poll& poll) {
@@ -155,6 +157,10 @@ void Fetches::end_round(std::uint64_t id) {
     ++poll.round;
     poll.missing = 0;
     calls_.cancel(poll.alarm);
+    if (poll.sets != calls_.sets().size()) {
+        look(id);
+        return;
+    }
     std::size_t bytes = 0;
     bool at_once = calls_.now() >= poll.until;
     bool advanced = false;
@@ -183,26 +189,26 @@ void Fetches::end_round(std::uint64_t id) {
     }
 }
 
-void Fetches::seek(GroupId set, streaming::PartitionId partition, std::uint64_t timestamp,
+void Fetches::seek(Slot slot, streaming::PartitionId partition, std::uint64_t timestamp,
                    Found found) {
-    calls_.call(set, streaming::Locate{partition, timestamp},
-                [this, set, partition, timestamp,
+    calls_.call(slot, streaming::Locate{partition, timestamp},
+                [this, slot, partition, timestamp,
                  told = std::move(found)](const streaming::Answer& answer) mutable {
                     if (answer.fault != Fault::kNone || answer.number >= answer.end) {
                         told(answer.fault == Fault::kUnknown ? Fault::kUnavailable : answer.fault,
                              answer.end, -1);
                     } else {
-                        seek_from(set, {partition, answer.number, 1}, timestamp, std::move(told));
+                        seek_from(slot, {partition, answer.number, 1}, timestamp, std::move(told));
                     }
                 });
 }
 
 // The first batch has the record, unless truncation or compaction has taken it. A batch at a time,
 // because each is inflated on the loop.
-void Fetches::seek_from(GroupId set, streaming::Fetch::From from, std::uint64_t timestamp,
+void Fetches::seek_from(Slot slot, streaming::Fetch::From from, std::uint64_t timestamp,
                         Found found) {
-    fetch({{{from}}, {set}}, [this, set, from, timestamp, told = std::move(found)](
-                                 const std::vector<streaming::Fetched>& all) mutable {
+    fetch({{{from}}, {slot}}, [this, slot, from, timestamp, told = std::move(found)](
+                                  const std::vector<streaming::Fetched>& all) mutable {
         const streaming::Fetched& one = all.front();
         streaming::Offset offset = one.end;
         std::int64_t at = -1;
@@ -217,7 +223,7 @@ void Fetches::seek_from(GroupId set, streaming::Fetch::From from, std::uint64_t 
         from.offset = std::max(one.next, one.start);
         const Fault fault = one.fault == Fault::kOutOfRange ? Fault::kNone : one.fault;
         if (at < 0 && read && fault == Fault::kNone && from.offset < one.end) {
-            seek_from(set, from, timestamp, std::move(told));
+            seek_from(slot, from, timestamp, std::move(told));
         } else {
             told(read ? fault : Fault::kInvalid, offset, at);
         }

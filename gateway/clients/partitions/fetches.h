@@ -12,8 +12,8 @@
 namespace causeway::partitions {
 
 struct FetchRequest {
-    streaming::Fetch fetch;     // more than streaming::kFetchBytesMax is not given
-    std::vector<GroupId> sets;  // of each of its partitions: Calls::set_of()
+    streaming::Fetch fetch;   // more than streaming::kFetchBytesMax is not given
+    std::vector<Slot> slots;  // of each of its partitions
     std::uint32_t bytes_min = 1;
     MonoMs wait_ms = 0;
 };
@@ -35,7 +35,7 @@ public:
     // Effect: `done` is never called.
     void cancel(std::uint64_t fetch);
 
-    void seek(GroupId set, streaming::PartitionId partition, std::uint64_t timestamp, Found found);
+    void seek(Slot slot, streaming::PartitionId partition, std::uint64_t timestamp, Found found);
 
 private:
     struct Poll {
@@ -47,6 +47,7 @@ private:
         std::size_t missing = 0;  // answers of this round
         std::uint64_t wait = 0;   // for news; 0: some has come
         Calls::Alarm alarm{};
+        std::size_t sets = 0;  // that there were when this round began
     };
     // What one round of a poll asks of one set.
     struct Part {
@@ -68,7 +69,7 @@ private:
     void confirm_end(std::uint64_t id, Poll& poll, std::size_t place);
     void count_answer(std::uint64_t id, Poll& poll);
     void end_round(std::uint64_t id);
-    void seek_from(GroupId set, streaming::Fetch::From from, std::uint64_t timestamp, Found found);
+    void seek_from(Slot slot, streaming::Fetch::From from, std::uint64_t timestamp, Found found);
 
     Calls& calls_;
     News& news_;

@@ -31,6 +31,7 @@ bool may_be_pending(const group::Command& command) {
 
 struct Groups::Listing {
     bool with_positions = false;
+    std::size_t sets = 0;
     std::size_t sets_left = 0;
     Listed listed{};
     GroupList list{};
@@ -75,7 +76,7 @@ void Groups::ask(std::uint64_t id) {
     group::encode(CommandHeader{}, request.command, command);
     // It does not wait for room, or busy producers would make members miss their heartbeats.
     calls_.call_encoded(
-        calls_.home(request.command.group), std::move(command), false,
+        slot_of(request.command.group), std::move(command), false,
         [this, id](Fault fault, std::string_view bytes) { take(id, fault, bytes); });
 }
 
@@ -121,8 +122,7 @@ void Groups::finish(std::uint64_t id, Fault fault, const group::Answer& answer) 
 void Groups::describe(std::string_view name, bool with_positions, Described described) {
     // No group has a longer name, and so a query stays small.
     const std::string bounded(name.substr(0, group::kIdBytesMax + 1));
-    calls_.read_encoded(calls_.home(name),
-                        group::record_key_of({bounded, false, true, with_positions}),
+    calls_.read_encoded(slot_of(name), group::record_key_of({bounded, false, true, with_positions}),
                         [told = std::move(described)](Fault fault, std::string_view bytes) mutable {
                             group::Page page;
                             if (fault != Fault::kNone || !group::decode(bytes, page)) {
@@ -136,8 +136,9 @@ void Groups::describe(std::string_view name, bool with_positions, Described desc
 }
 
 void Groups::list(bool with_positions, Listed listed) {
+    const std::size_t sets = calls_.sets().size();
     const auto listing =
-        std::make_shared<Listing>(Listing{with_positions, calls_.sets().size(), std::move(listed)});
+        std::make_shared<Listing>(Listing{with_positions, sets, sets, std::move(listed)});
     for (const GroupId set : calls_.sets()) {
         list_from(set, {}, listing);
     }
@@ -155,7 +156,9 @@ void Groups::list_from(GroupId set, const std::string& name,
         }
         if (!page.next.empty()) {
             list_from(set, page.next, listing);
-        } else if (--listing->sets_left == 0) {
+        } else if (--listing->sets_left == 0 && listing->sets != calls_.sets().size()) {
+            list(listing->with_positions, std::move(listing->listed));
+        } else if (listing->sets_left == 0) {
             std::sort(all.missing.begin(), all.missing.end());
             std::sort(all.groups.begin(), all.groups.end(),
                       [](const auto& a, const auto& b) { return a.name < b.name; });

@@ -55,6 +55,9 @@ void Compaction::choose(SetMs now, const Statuses& partitions,
         less_by(now, std::max(settings.compaction_lag_ms, options().compaction_rest_ms));
     for (std::size_t i = 0; i < partitions.size(); ++i) {
         const streaming::PartitionStatus& status = partitions[first_++ % partitions.size()];
+        if (status.id.index >= stream_->slots.size()) {
+            continue;  // The stream has just grown, and a new task follows.
+        }
         Pass::Plan plan{status, status.end, appended_by, 0, options().keys_max};
         if (const auto* unpublished = cursor_in(jobs, cursor::Kind::kPublishing, status.id.index)) {
             plan.end = std::min(plan.end, unpublished->next);
@@ -87,7 +90,8 @@ void Compaction::go_on() {
         end_pass(std::max(options().compaction_rest_ms, stream_->settings.compaction_lag_ms / 4));
     } else if (pass_->phase() != Pass::Phase::kDone) {
         const streaming::Fetch fetch{{{partition, pass_->next()}}, kPassFetchBytes, false, true};
-        client().fetches.fetch({fetch, {set()}}, [this](const auto& all) { take(all.front()); });
+        client().fetches.fetch({fetch, {stream_->slots[partition.index]}},
+                               [this](const auto& all) { take(all.front()); });
     } else if (marks_) {
         call(calls(), set(), cursor::Mark{partition, pass_->mark()}, [this](cursor::Answer answer) {
             return answer.fault == Fault::kNone ? conclude() : end_pass(kRetryMs);

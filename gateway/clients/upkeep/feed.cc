@@ -38,7 +38,7 @@ void Feed::work(const partitions::StreamPtr& stream) {
             return;
         }
         request.fetch.partitions.push_back({{stream->id, place->at.partition}, place->at.next});
-        request.sets.push_back(calls().set_of(*stream, place->at.partition));
+        request.slots.push_back(stream->slots[place->at.partition]);
     }
     client().fetches.fetch(std::move(request), [this, stream, chosen](const auto& fetched) {
         take(*stream, chosen, fetched);

@@ -14,7 +14,13 @@ Keeper::Keeper(partitions::Client& client, Options options)
     : client_(client),
       options_(std::move(options)),
       feeds_{kFeedsAtOnce},
-      lookout_(client.calls, options_.leads, std::bind_front(&Keeper::take, this)) {}
+      lookout_(client.calls, options_.leads, std::bind_front(&Keeper::take, this)) {
+    // The parent's tasks know cursors that have moved, so they are made anew.
+    client.calls.watch_splits([this](GroupId parent, GroupId /*child*/) {
+        take(parent, {});
+        lookout_.on_changed(parent, {});
+    });
+}
 
 void Keeper::on_rules() {
     for (const auto& [set, tasks] : tasks_) {

@@ -16,24 +16,35 @@ struct ManualSet final : Submitter, Records, Cluster {
     struct Submitted {
         CommandTag tag{};
         std::string bytes{};
+        GroupId set{};
     };
 
     [[nodiscard]] GroupId home(std::string_view) const override { return ids.front(); }
-    bool submit_to(GroupId, std::string_view command, const CommandTag& tag) override {
-        commands.push_back({tag, std::string(command)});
+    bool submit_to(GroupId set, std::string_view command, const CommandTag& tag) override {
+        commands.push_back({tag, std::string(command), set});
         return true;
     }
     bool withdraw(std::string_view, const CommandTag&) override { return false; }
     [[nodiscard]] const std::vector<GroupId>& sets() const override { return ids; }
     void acknowledge(std::string_view, const AckRange&, bool) override {}
     bool submit_unlogged(std::string_view, const Publish&) override { return true; }
-    [[nodiscard]] bool has_room(GroupId) const override { return true; }
+    [[nodiscard]] bool has_room(GroupId set) const override { return set != full; }
+    [[nodiscard]] GroupId owner(Slot slot) const override {
+        return slot.value() < kSlots / 2 ? ids.front() : ids.back();
+    }
+    void watch_splits(SplitWatcher&& watcher) override { on_split = std::move(watcher); }
+    // The child gets partition 1.
+    void split(GroupId child) {
+        ids.push_back(child);
+        on_split(ids.front(), child);
+    }
     [[nodiscard]] bool available(GroupId) const override { return led; }
     [[nodiscard]] bool all_available() const override { return led; }
     Records* records() override { return this; }
     void flush() override {}
     void find(std::string_view, Take) override {}
-    void read(GroupId, const RecordQuery& query, Take take) override {
+    void read(GroupId set, const RecordQuery& query, Take take) override {
+        last_read = set;
         reads.emplace_back(query.key, std::move(take));
     }
     void watch(Changed) override {}
@@ -70,6 +81,9 @@ struct ManualSet final : Submitter, Records, Cluster {
     }
 
     std::vector<GroupId> ids{GroupId(1)};
+    GroupId full;
+    GroupId last_read;
+    SplitWatcher on_split;
     bool led = true;
     bool late = false;
     streaming::Settings settings{.partitions = 2};
