@@ -38,7 +38,7 @@ inline constexpr std::string_view kSinkSource = "sink:";
 // With any of these but kUnknown, nothing was done.
 enum class Fault : std::uint8_t {
     kNone = 0,
-    kInvalid,     // the command contradicts itself, or went to a set that is not the home
+    kInvalid,     // the command contradicts itself; below kLevelOfSplits also for kMoved
     kNotFound,    // no such queue or topic in this set
     kConflict,    // another revision, or another transaction with this id
     kTooMany,     // queues or topics
@@ -52,11 +52,13 @@ enum class Fault : std::uint8_t {
     kBusy,  // a job runs already
     kNoJob,
     kNoRewind,  // the queue keeps nothing that was acknowledged
-    // No command answers the rest. Gateways say them.
+    // No command answers the next four. Gateways say them.
     kDiskFull,
     kUpgrading,    // the set is below level 3, or still moves the queue into blocks
     kUnavailable,  // the set has no leader
     kUnknown,      // it may have been done or not
+    // Sets say this from kLevelOfSplits on.
+    kMoved,  // it is for the home, and this set is not that, or not any more
 };
 
 struct Settings {
@@ -77,6 +79,8 @@ struct Settings {
     // The delay after the first, second, … attempt; the last repeats. None: 1, 2, 4 … 512.
     std::vector<std::uint32_t> retry_s;
     std::string document;  // what only gateways understand, such as owner and rights
+    // From kLevelOfSplits on: any set takes the sends that need neither order nor deduplication.
+    bool spread = false;
 
     friend bool operator==(const Settings&, const Settings&) = default;
 };

@@ -15,6 +15,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/tagged.h"
 #include "core/message/command.h"
 #include "core/message/queue.h"
 
@@ -78,6 +79,7 @@ struct Addressed {
 };
 // Without sends each receipt succeeds or fails alone. With them, all receipts must acknowledge, and
 // all is done or nothing. The answer has an outcome for each receipt, and then for each send.
+// But if a split has moved all of their messages, it has none, and its fault is kMoved.
 struct Settle {
     std::vector<Receipt> receipts;
     std::vector<Addressed> sends;
@@ -151,7 +153,9 @@ struct Answer {
     bool more = false;
     std::uint64_t due_in_ms = 0;  // something may come by itself then; 0: nothing will
     std::vector<Transaction> transactions;
-    std::string_view messages;  // messages_of()
+    // messages_of(). Of a Settle without sends: the Command of its receipts that are kMoved.
+    std::string_view messages;
+    GroupId set{};  // that has answered; the gateway notes it
 };
 
 // Whether a leader with a low disk refuses it.

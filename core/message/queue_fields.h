@@ -34,7 +34,9 @@ void fields(auto& a, flat::Is<Settings> auto& v) {
     a.string("dead letter", v.dead_letter);
     a.list("retry in s", v.retry_s, kRetriesMax);
     short_string(a, "document", v.document, kDocumentBytesMax);
-    spare_bits(a);
+    std::uint8_t spare = 0;
+    a.packed(flat::bits<0x01>("spread, from level 9", v.spread), flat::bits<0xFE>("spare", spare));
+    a.check("spare is 0", spare == 0);
 }
 
 void fields(auto& a, flat::Is<Revision> auto& v) {
@@ -345,6 +347,8 @@ void fields(auto& a, flat::Is<View> auto& v) {
     a.list("topics", v.topics, flat::kAnyCount);
     a.list("transactions", v.transactions, flat::kAnyCount);
     a.string("messages", v.messages);
+    a.trailing("a split has moved the queue, from level 9", v.rank.value() != 0,
+               [&] { a.varint("rank", v.rank); });
 }
 
 }  // namespace causeway::mq

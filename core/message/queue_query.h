@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/tagged.h"
 #include "core/message/queue.h"
 
 namespace causeway::mq {
@@ -68,6 +69,8 @@ struct View {
     std::vector<TopicView> topics;
     std::vector<Transaction> transactions;
     std::string messages;  // messages_of()
+    GroupId rank{};        // browsing orders them as if they were of this set; 0: of their own
+    GroupId set{};         // that has answered; the gateway notes it
 };
 
 // Records::watch() tells of a changed or deleted definition by one of these and its name.

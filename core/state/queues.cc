@@ -408,6 +408,10 @@ ResultCode Queues::outbox_done(const OutboxDone& command) {
         return ResultCode::kNotFound;
     }
     remove(*queue, command.n, item);
+    for (OutboxHeir& heir : queue->heirs) {
+        heir.left -= command.n <= heir.upto ? 1 : 0;
+    }
+    clear_heirs(*queue);
     if (command.delivered) {
         ++queue->acknowledged;
         ++context_.counters().sink_delivered;
@@ -489,6 +493,9 @@ void Queues::scan(Queue& queue, std::uint64_t after, Items::Visitor visitor) con
 
 void Queues::read(Queue& queue, std::uint64_t after, std::uint64_t bytes_max,
                   absl::FunctionRef<void(std::uint64_t n, const Item& item)> visit) const {
+    if (queue.awaits) {
+        return;
+    }
     std::uint64_t bytes = 0;
     scan(queue, after, [&](std::uint64_t n, std::string_view record) {
         Item item;

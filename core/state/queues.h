@@ -7,6 +7,9 @@
 // visible, so memory does not grow with the number of messages. An outbox and the self stream are
 // read in order by the leader and taken out when done.
 //
+// At a split an outbox stays with the parent. The child's is held back until the parent has ended
+// what it had then, so that a sink gets the deliveries of one key in order.
+//
 // Not safe for concurrent use: apply thread only.
 #pragma once
 
@@ -25,6 +28,15 @@
 namespace causeway::state {
 
 enum class QueueKind : char { kOperator = 'q', kOutbox = 'o', kSelf = 's' };
+
+class Peers;
+
+// A child of the set that waits for what an outbox held at their split.
+struct OutboxHeir {
+    GroupId set;
+    std::uint64_t upto = 0;
+    std::uint64_t left = 0;  // items up to that number
+};
 
 // Large because it is a plain record: the one row of a queue, and what memory adds to it.
 struct Queue {
@@ -48,6 +60,8 @@ struct Queue {
     std::uint32_t receive_count_max = 0;
     std::string dead_letter;
     SetMs timer_at = 0;  // of the retention; 0: not armed
+    GroupId awaits{};    // an outbox is not read before this set's kOutboxClear; 0: it is
+    std::vector<OutboxHeir> heirs{};  // at most ten, since each split halves the slots
     bool dirty = false;
     // In memory only; both spare the store what was taken out lately.
     std::uint64_t front = 0;  // no item up to here
@@ -71,12 +85,18 @@ public:
     // `sink`: the one that has given the item up, if any.
     virtual void put(std::string_view name, const Item& item, std::uint32_t delay_s,
                      std::string_view sink) = 0;
+    // Effect: steps erase the items of the queue with this id.
+    virtual void discard(std::uint64_t id) = 0;
 };
 
+// Large because it also performs the operator queues of the levels below 3.
 class Queues {
 public:
     Queues(Context& context, Items& items) : context_(context), items_(items) {}
-    void attach(OperatorQueues& successor) { successor_ = &successor; }
+    void attach(OperatorQueues& successor, Peers& peers) {
+        successor_ = &successor;
+        peers_ = &peers;
+    }
     // Effect: forgets the operator queues. The rows of their items stay.
     std::vector<std::unique_ptr<Queue>> hand_over();
 
@@ -117,7 +137,8 @@ public:
     // Effect: removes up to `budget` items older than the retention; sets the queue's next timer.
     void expire(Queue& queue, std::uint32_t budget);
 
-    // For the leader's dispatchers: items behind `after`, up to `bytes_max` (one at least).
+    // For the leader's dispatchers: items behind `after`, up to `bytes_max` (one at least). None
+    // of an outbox that awaits its parent.
     void read(Queue& queue, std::uint64_t after, std::uint64_t bytes_max,
               absl::FunctionRef<void(std::uint64_t n, const Item& item)> visit) const;
     [[nodiscard]] bool get(const Queue& queue, std::uint64_t n, std::string& record,
@@ -130,7 +151,19 @@ public:
     // Sorted by name.
     [[nodiscard]] std::vector<QueueStatus> status(QueueKind kind) const;
 
+    // At a split, in both halves. Effect: the outboxes stay with the parent, and each item of the
+    // self stream with one half.
+    void divide();
+    // Effect: the sink is called from now on, if it waited for that set.
+    void take_clear(GroupId from, std::string_view sink);
+    // For a recovery, which may have lost a kOutboxClear. Effect: take_clear() of all that `set`,
+    // whose queues are `theirs`, has no longer to tell.
+    void catch_up(GroupId set, Queues& theirs);
+
 private:
+    void divide_self(Queue& self);
+    void leave_to_parent(Queue& outbox);
+    void clear_heirs(Queue& outbox);
     bool lease(Queue& queue, std::uint64_t n, std::uint32_t visibility_s, std::string& answer);
     // True: there may be more that was not looked at.
     bool take_fresh(Queue& queue, std::uint32_t max, std::uint32_t visibility_s,
@@ -146,6 +179,7 @@ private:
     Context& context_;
     Items& items_;
     OperatorQueues* successor_ = nullptr;
+    Peers* peers_ = nullptr;
     // By kind and name, so that status and flush go in an order of content.
     absl::btree_map<std::string, std::unique_ptr<Queue>> by_name_;
     absl::flat_hash_map<std::uint64_t, Queue*> by_id_;

@@ -1,6 +1,7 @@
 #include "core/state/queue/consuming.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <set>
 
@@ -192,7 +193,11 @@ void Consuming::make_dead_letter(const Place& place, std::string_view reason) {
     messages_.end(place, QueueMessages::End::kDeadLetter);
 }
 
-mq::Fault Consuming::check(const std::optional<Place>& place, const mq::Receipt& receipt) const {
+mq::Fault Consuming::check(const Part& part, const std::optional<Place>& place,
+                           const mq::Receipt& receipt) const {
+    if (part.has_moved(receipt)) {
+        return mq::Fault::kMoved;
+    }
     if (!place || !place->mark().live() || receipt.lease == 0) {
         return mq::Fault::kBadReceipt;
     }
@@ -221,7 +226,8 @@ bool Consuming::check_all(Part& part, const mq::Settle& command, mq::Answer& ans
         const bool valid = receipt.action <= mq::Receipt::Action::kAcknowledgeLate &&
                            seen.insert(receipt.n).second;
         if (!CAUSEWAY_BUG(kSendsWithoutReceipt)) {
-            note(valid ? check(blocks_.find(part, receipt.n), receipt) : mq::Fault::kInvalid, {});
+            note(valid ? check(part, blocks_.find(part, receipt.n), receipt) : mq::Fault::kInvalid,
+                 {});
         }
         blocks_.write_if_large();
     }
@@ -236,6 +242,19 @@ bool Consuming::check_all(Part& part, const mq::Settle& command, mq::Answer& ans
 }
 
 void Consuming::settle(Part& part, const mq::Settle& command, mq::Answer& answer) {
+    mq::Settle moved;
+    std::copy_if(command.receipts.begin(), command.receipts.end(),
+                 std::back_inserter(moved.receipts),
+                 [&part](const mq::Receipt& receipt) { return part.has_moved(receipt); });
+    if (!moved.receipts.empty() && command.sends.empty()) {
+        taken_.clear();
+        mq::encode(mq::Command{part.name, moved}, taken_);
+        answer.messages = taken_;
+    }
+    if (!moved.receipts.empty() && moved.receipts.size() == command.receipts.size()) {
+        answer.fault = mq::Fault::kMoved;
+        return;
+    }
     if (!command.sends.empty() && !check_all(part, command, answer)) {
         return;
     }
@@ -243,7 +262,7 @@ void Consuming::settle(Part& part, const mq::Settle& command, mq::Answer& answer
     answer.outcomes.reserve(command.receipts.size() + command.sends.size());
     for (const mq::Receipt& receipt : command.receipts) {
         const std::optional<Place> place = blocks_.find(part, receipt.n);
-        const mq::Fault fault = check(place, receipt);
+        const mq::Fault fault = check(part, place, receipt);
         if (fault == mq::Fault::kNone) {
             perform(*place, receipt);
         }

@@ -22,7 +22,7 @@ public:
           sending_(sending),
           events_(events) {}
 
-    // The messages of the answer are valid until the next call.
+    // The messages of both answers are valid until the next call.
     void receive(Part& part, const mq::Receive& command, mq::Answer& answer);
     void settle(Part& part, const mq::Settle& command, mq::Answer& answer);
     void end_entry() { entry_bytes_ = 0; }
@@ -35,7 +35,8 @@ private:
     void take(const Place& place, Taking& taking);
     void hand_out(const Place& place, Taking& taking);
     void make_dead_letter(const Place& place, std::string_view reason);
-    mq::Fault check(const std::optional<Place>& place, const mq::Receipt& receipt) const;
+    mq::Fault check(const Part& part, const std::optional<Place>& place,
+                    const mq::Receipt& receipt) const;
     bool check_all(Part& part, const mq::Settle& command, mq::Answer& answer);
     void perform(const Place& place, const mq::Receipt& receipt);
     void release(const Place& place, const mq::Receipt& receipt);

@@ -130,4 +130,38 @@ mq::Fault Definitions::erase(std::string_view name) {
     return mq::Fault::kNone;
 }
 
+void Definitions::divide(Part& part) {
+    const bool child = context_.half.child;
+    if (child ? context_.layout.owns(part.name) : !context_.is_ghost(part.name)) {
+        keep_whole(part);
+        return;
+    }
+    context_.counters().queue_moved += part.counts.messages;
+    if (part.counts.messages + part.counts.kept != 0) {
+        trash_.add(part.storage);
+    }
+    if (part.counts.transactions != 0) {
+        trash_.add(part.id);
+    }
+    parts_.renew(part);
+    if (!child) {
+        part.divided = true;
+        part.origin = context_.layout.self();
+        part.rank = context_.half.other;  // its own has gone with the messages
+        part.moved_upto = part.tail;
+    }
+}
+
+// The messages keep their uids and their places in browsing, though the set's id may be new.
+void Definitions::keep_whole(Part& part) {
+    const bool was_alone = context_.layout.others().size() == 1;  // and had no id then
+    if (part.divided || !(was_alone || context_.half.child)) {
+        return;
+    }
+    part.divided = true;
+    part.rank = context_.half.child ? context_.half.other : context_.layout.self();
+    part.origin = was_alone ? GroupId() : part.rank;
+    parts_.mark(part);
+}
+
 }  // namespace causeway::state

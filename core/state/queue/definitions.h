@@ -1,5 +1,5 @@
-// Queues as a whole: how they are defined, purged and deleted. The home decides on a definition,
-// and the streams between sets bring it to the others in its order. Apply thread only.
+// Queues as a whole: how they are defined, purged, deleted and divided. The home decides on a
+// definition, and the streams between sets bring it to the others in its order. Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -28,8 +28,12 @@ public:
     std::uint64_t purge(Part& part);
     mq::Fault erase_everywhere(std::string_view name);
     mq::Fault erase(std::string_view name);
+    // At a split, in both halves. Effect: the part is whole in the child if that is its home, and
+    // else in the parent. The other half keeps the definition.
+    void divide(Part& part);
 
 private:
+    void keep_whole(Part& part);
     void revise(Part& part, mq::Settings settings);
 
     Context& context_;

@@ -16,6 +16,12 @@ void fields(auto& a, flat::Is<PartRow> auto& v) {
     a.varint("adopt upto", v.adopt_upto);
     a.boolean("crowded", v.crowded);
     fields(a, v.counts);
+    a.trailing("it has been through a split, from level 9", v.divided, [&] {
+        a.boolean("divided", v.divided);
+        a.varint("origin", v.origin);
+        a.varint("rank", v.rank);
+        a.varint("moved upto", v.moved_upto);
+    });
 }
 
 void fields(auto& a, flat::Is<JobsRow> auto& v) {

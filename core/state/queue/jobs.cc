@@ -25,6 +25,9 @@ SetMs Jobs::next_due(const Part& part) {
 }
 
 mq::Fault Jobs::start(Part& part, const mq::JobOrder& order) {
+    if (part.has_moved(order.filter.n)) {
+        return mq::Fault::kMoved;
+    }
     JobsRow& work = part.work;
     if (std::any_of(work.jobs.begin(), work.jobs.end(),
                     [&](const mq::Job& job) { return job.order.id == order.id; })) {

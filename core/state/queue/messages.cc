@@ -35,6 +35,11 @@ std::string with_number(std::string key, std::uint64_t n) {
     return key;
 }
 
+std::uint64_t hashed_uid(GroupId set, std::uint64_t id, std::uint64_t n) {
+    const std::array<std::uint64_t, 3> all{set.value(), id, n};
+    return hash64({reinterpret_cast<const char*>(all.data()), sizeof(all)}) | 1;
+}
+
 std::string attempts_key(const Place& place) {
     return key_of(Table::kAttempts, place.part.storage, place.n());
 }
@@ -87,9 +92,12 @@ void QueueMessages::seal_all() {
     blocks_.write();
 }
 
-std::uint64_t QueueMessages::uid_of(std::uint64_t id, std::uint64_t n) const {
-    const std::array<std::uint64_t, 3> all{context_.layout.self().value(), id, n};
-    return hash64({reinterpret_cast<const char*>(all.data()), sizeof(all)}) | 1;
+std::uint64_t QueueMessages::uid_of(const Part& part, std::uint64_t n) const {
+    return hashed_uid(part.divided ? part.origin : context_.layout.self(), part.id, n);
+}
+
+std::uint64_t QueueMessages::draw_uid() {
+    return hashed_uid(context_.layout.self(), 0, context_.meta.next_id++);
 }
 
 mq::Held QueueMessages::read(const Place& place) {
@@ -104,7 +112,7 @@ mq::Held QueueMessages::read(const Place& place) {
                   place.stored().message};
     mq::Message& message = held.message;
     message.delay_s.reset();
-    message.uid = message.uid != 0 ? message.uid : uid_of(place.part.id, held.n);
+    message.uid = message.uid != 0 ? message.uid : uid_of(place.part, held.n);
     message.first_sent_at = earlier(message.first_sent_at, held.sent_at);
     if (const std::uint64_t id = place.stored().body_id) {
         CW_CHECK(context_.kv.get(key_of(Table::kSharedBody, id), body_));

@@ -28,8 +28,10 @@ public:
 
     // The whole message. Its views are valid until the next call, and as long as the Place.
     mq::Held read(const Place& place);
-    // Of a message that was first sent to this queue or topic.
-    [[nodiscard]] std::uint64_t uid_of(std::uint64_t id, std::uint64_t n) const;
+    // Of a message that was first sent to this queue.
+    [[nodiscard]] std::uint64_t uid_of(const Part& part, std::uint64_t n) const;
+    // For one that is in no queue yet.
+    std::uint64_t draw_uid();
 
     // Of one that is ready, or next_of_key().
     void lease(const Place& place, SetMs until, std::string_view consumer);

@@ -26,6 +26,11 @@ struct PartRow {
     std::uint64_t adopt_upto = 0;
     bool crowded = false;  // the home takes nothing more from other sets
     mq::Counts counts;
+    // Of a part that has been through a split.
+    bool divided = false;
+    GroupId origin{};              // the set that its uids are made of
+    GroupId rank{};                // mq::View::rank
+    std::uint64_t moved_upto = 0;  // the messages up to this number went to the home
 };
 
 // Only the last job can be active, and the rest of the row is about it.
@@ -49,6 +54,12 @@ struct Part : PartRow {
 
     [[nodiscard]] const mq::Settings& settings() const { return definition.settings; }
     [[nodiscard]] bool adopting() const { return adopted < adopt_upto; }
+    [[nodiscard]] bool has_moved(std::uint64_t n) const { return n != 0 && n <= moved_upto; }
+    // The part got its id at the split. Since then both halves have given the same leases, so a
+    // later one could fit a message at the home that it was never given for.
+    [[nodiscard]] bool has_moved(const mq::Receipt& receipt) const {
+        return has_moved(receipt.n) && receipt.lease < id;
+    }
 };
 
 // A message as its block has it. It never changes.

@@ -64,6 +64,20 @@ void QueueParts::erase(Part& part) {
     by_name_.erase(by_name_.find(part.name));
 }
 
+void QueueParts::renew(Part& part) {
+    timers_.erase({part.timer_at, part.id});
+    PartRow row;
+    row.id = context_.meta.next_id++;
+    row.storage = context_.meta.next_id++;
+    row.tail = part.tail;
+    row.crowded = part.crowded;
+    static_cast<PartRow&>(part) = row;
+    if (!std::exchange(part.work, {}).jobs.empty()) {
+        context_.kv.erase(key_of(Table::kJobs, part.name));
+    }
+    mark(part);
+}
+
 void QueueParts::mark(Part& part) {
     if (!part.dirty) {
         part.dirty = true;

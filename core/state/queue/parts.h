@@ -31,6 +31,8 @@ public:
     [[nodiscard]] bool has_room() const { return by_name_.size() < mq::kQueuesMax; }
     // Only its own rows; those of its messages are for the Trash.
     void erase(Part& part);
+    // Effect: it has new ids and no counts or jobs. Its definition, tail and `crowded` stay.
+    void renew(Part& part);
     [[nodiscard]] ByName& all() { return by_name_; }
 
     // Effect: its PartRow is written by the next flush().

@@ -58,6 +58,8 @@ mq::View QueueReads::read(const mq::Query& query) {
         transactions_.find(*part, query.after, view);
     } else if (query.kind == QueryKind::kTransactions) {
         transactions_.list(*part, query, view);
+    } else if (part->has_moved(query.filter.n)) {
+        view.fault = mq::Fault::kMoved;
     } else if (part->adopting()) {
         view.fault = mq::Fault::kUpgrading;
     } else {
@@ -120,6 +122,7 @@ bool QueueReads::show(const Place& place, const mq::Query& query, mq::View& view
 
 void QueueReads::browse(Part& part, const mq::Query& query, mq::View& view) {
     view.cursor = query.cursor;
+    view.rank = part.rank;
     if (query.filter.n != 0) {
         if (const std::optional<Place> only = blocks_.find(part, query.filter.n)) {
             show(*only, query, view);

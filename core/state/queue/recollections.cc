@@ -1,6 +1,8 @@
 #include "core/state/queue/recollections.h"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "core/base/seeded_bug.h"
 
@@ -9,6 +11,9 @@ namespace {
 
 // Rows stay a little longer than they count, so that one step erases many.
 constexpr SetMs kForgetLaterMs = 1'000;
+
+// Of a key that Recollections::key() has made.
+std::uint64_t number_in(std::string_view key) { return ByteReader(key.substr(2)).key_u64(); }
 
 }  // namespace
 
@@ -56,7 +61,10 @@ void Recollections::forget(std::uint32_t max) {
     for (; max != 0 && range_.timer_at != 0 && range_.timer_at <= context_.now(); --max) {
         dirty_ = true;
         const std::string by_number = key('n', range_.first);
-        CW_CHECK(context_.kv.get(by_number, row));
+        if (!context_.kv.get(by_number, row)) {
+            pass_gap();
+            continue;
+        }
         ByteReader in(row);
         const SetMs until = in.varint();
         if (until > context_.now()) {
@@ -72,6 +80,40 @@ void Recollections::forget(std::uint32_t max) {
             range_.timer_at = 0;
         }
     }
+}
+
+void Recollections::pass_gap() {
+    const std::uint64_t from = std::exchange(range_.first, range_.end);
+    context_.kv.scan(key('n', from), key('n', range_.end),
+                     [this](std::string_view by_number, std::string_view) {
+                         range_.first = number_in(by_number);
+                         return false;
+                     });
+    if (range_.first == range_.end) {
+        range_.timer_at = 0;
+    }
+}
+
+std::uint64_t Recollections::erase_ghosts(std::uint64_t from, std::uint64_t end,
+                                          absl::FunctionRef<bool(std::uint64_t owner)> is_ghost) {
+    constexpr std::uint64_t kSlice = 1'024;
+    from = std::min(std::max(from, range_.first), end);
+    const std::uint64_t next = std::min(from + kSlice, end);
+    std::vector<std::string> keys;
+    context_.kv.scan(key('n', from), key('n', next),
+                     [&](std::string_view by_number, std::string_view row) {
+                         ByteReader in(row);
+                         in.varint();
+                         if (is_ghost(number_in(in.rest()))) {
+                             keys.emplace_back(by_number);
+                             keys.emplace_back(in.rest());
+                         }
+                         return true;
+                     });
+    for (const std::string& one : keys) {
+        context_.kv.erase(one);
+    }
+    return next;
 }
 
 }  // namespace causeway::state

@@ -28,8 +28,14 @@ public:
     // Effect: erases up to `max` whose time is over.
     void forget(std::uint32_t max);
     [[nodiscard]] SetMs next_timer() const { return range_.timer_at; }
+    // Effect: erases those that `is_ghost` names, of a slice from the number `from` up to `end`.
+    // Returns where the next slice begins.
+    std::uint64_t erase_ghosts(std::uint64_t from, std::uint64_t end,
+                               absl::FunctionRef<bool(std::uint64_t owner)> is_ghost);
+    [[nodiscard]] const RecollectionRange& range() const { return range_; }
 
 private:
+    void pass_gap();
     [[nodiscard]] std::string key(char kind, std::uint64_t number, std::string_view id = {}) const;
 
     Context& context_;

@@ -73,7 +73,7 @@ mq::Fault Sending::check(std::string_view queue, const mq::Message& message, Amo
 mq::Outcome Sending::put(std::string_view queue, Stored stored) {
     mq::Message& message = stored.message;
     if (forwards(queue, message)) {
-        message.uid = message.uid != 0 ? message.uid : messages_.uid_of(0, context_.meta.next_id++);
+        message.uid = message.uid != 0 ? message.uid : messages_.draw_uid();
         tell(context_.layout.owner(queue), {queue, mq::Send{{message}}});
         steps::forwarded(context_, message.body, context_.layout.owner(queue));
         return {{}, false, 0, message.uid};
@@ -87,9 +87,17 @@ mq::Outcome Sending::put(std::string_view queue, Stored stored) {
         return {{}, true, first->n, first->uid};
     }
     const std::uint64_t n = messages_.stage(part, stored);
-    const std::uint64_t uid = message.uid != 0 ? message.uid : messages_.uid_of(part.id, n);
+    const std::uint64_t uid = message.uid != 0 ? message.uid : messages_.uid_of(part, n);
     ids_.add(part.id, id, n, uid);
     return {{}, false, n, uid};
+}
+
+// Were it forwarded, the app's next send could go straight to the home and overtake it.
+bool Sending::needs_home(std::string_view queue, const mq::Send& command) const {
+    const Part* part = parts_.find(queue);
+    return part == nullptr || !part->settings().spread ||
+           std::any_of(command.messages.begin(), command.messages.end(),
+                       [&](const mq::Message& message) { return forwards(queue, message); });
 }
 
 void Sending::send(std::string_view queue, const mq::Send& command, mq::Answer& answer) {
@@ -119,6 +127,9 @@ void Sending::send(std::string_view queue, const mq::Send& command, mq::Answer& 
 }
 
 void Sending::take_forwarded(std::string_view queue, const mq::Send& command) {
+    if (context_.half.for_both && context_.is_ghost(queue)) {
+        return;
+    }
     for (const mq::Message& message : command.messages) {
         steps::note(context_, message.body, steps::Kind::kApplied, {}, "at its queue's home");
         put(queue, Stored{message});

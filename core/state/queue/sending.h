@@ -41,6 +41,8 @@ public:
     // Effect: takes it whether there is room or not. The queue is made if there is none.
     mq::Outcome put(std::string_view queue, Stored stored);
 
+    // Of an app's send to a set that is not the home.
+    [[nodiscard]] bool needs_home(std::string_view queue, const mq::Send& command) const;
     void send(std::string_view queue, const mq::Send& command, mq::Answer& answer);
     void take_forwarded(std::string_view queue, const mq::Send& command);
     void set_crowded(Part& part, bool full);

@@ -4,6 +4,8 @@
 #include <type_traits>
 #include <variant>
 
+#include <absl/container/flat_hash_set.h>
+
 #include "core/message/level.h"
 #include "core/message/queue_name.h"
 #include "core/state/queue/consuming.h"
@@ -28,6 +30,17 @@ bool has_earlier_receipts(const mq::Command& command) {
     return settle != nullptr &&
            std::any_of(settle->receipts.begin(), settle->receipts.end(),
                        [](const mq::Receipt& receipt) { return receipt.may_be_earlier(); });
+}
+
+bool asks_to_spread(const mq::Command& command) {
+    const auto* define = std::get_if<mq::Define>(&command.action);
+    return define != nullptr && define->settings.spread;
+}
+
+bool is_for_home(const mq::Query& query) {
+    using Kind = mq::Query::Kind;
+    return query.kind == Kind::kTransaction || query.kind == Kind::kTransactions ||
+           query.kind == Kind::kTopic;
 }
 
 }  // namespace
@@ -115,6 +128,21 @@ struct QueueService::Wiring {
         return answer;
     }
 
+    [[nodiscard]] bool is_elsewhere(std::string_view name) const {
+        return context.since(kLevelOfSplits) && !context.layout.owns(name);
+    }
+
+    template <typename Action>
+    [[nodiscard]] bool has_missed_home(std::string_view name, const Action& action) const {
+        if constexpr (kIsAnyOf<Action, mq::Send>) {
+            return is_elsewhere(name) && sending.needs_home(name, action);
+        } else {
+            return kIsAnyOf<Action, mq::Define, mq::Delete, mq::Prepare, mq::Decide, mq::TakeChecks,
+                            mq::DefineTopic, mq::DeleteTopic, mq::FanOut> &&
+                   is_elsewhere(name);
+        }
+    }
+
     ResultCode perform(const mq::Command& command, std::string& detail);
     ResultCode perform(const QueueDeclare& command, std::string& detail);
     ResultCode perform(const QueueSend& command, std::string& detail);
@@ -124,16 +152,23 @@ struct QueueService::Wiring {
 };
 
 ResultCode QueueService::Wiring::perform(const mq::Command& command, std::string& detail) {
-    if (!context.since(kLevelOfEarlierReceipts) && has_earlier_receipts(command)) {
+    if ((!context.since(kLevelOfEarlierReceipts) && has_earlier_receipts(command)) ||
+        (!context.since(kLevelOfSplits) && asks_to_spread(command))) {
         return ResultCode::kInvalid;  // as from the programs that cannot decode it
     }
     mq::Answer answer;
-    answer.fault = mq::Fault::kInvalid;
-    if (is_queue_name(command.name)) {
+    if (!is_queue_name(command.name)) {
+        answer.fault = mq::Fault::kInvalid;
+    } else if (std::visit([&](const auto& action) { return has_missed_home(command.name, action); },
+                          command.action)) {
+        answer.fault = mq::Fault::kMoved;
+    } else {
         answer = std::visit([&](const auto& action) { return act(command.name, action); },
                             command.action);
     }
-    steps::sent(context, command, answer);
+    if (answer.fault != mq::Fault::kMoved) {
+        steps::sent(context, command, answer);
+    }
     mq::encode(answer, detail);
     return ResultCode::kOk;
 }
@@ -214,7 +249,7 @@ void QueueService::Wiring::pass_time(Part& part, std::int64_t& budget) {
 
 QueueService::QueueService(Context& context, Items& items, Queues& older, Peers& peers)
     : wiring_(new Wiring{context, items, older, peers}) {
-    older.attach(*this);
+    older.attach(*this, peers);
 }
 
 QueueService::~QueueService() = default;
@@ -251,6 +286,44 @@ void QueueService::skip_numbers(std::uint64_t count) {
         wiring_->parts.mark(part);
     }
 }
+
+void QueueService::divide() {
+    for (auto& [name, part] : wiring_->parts.all()) {
+        wiring_->definitions.divide(part);
+    }
+    wiring_->topics.divide();
+}
+
+// For each kind of recollection, the cursor has the next number and the end at the first call.
+bool QueueService::erase_ghosts(std::string& cursor) {
+    Wiring& w = *wiring_;
+    if (!w.trash.empty()) {
+        w.trash.erase_some(kQueueStepBudget);
+        return false;
+    }
+    absl::flat_hash_set<std::uint64_t> owners;
+    for (const auto& [name, part] : w.parts.all()) {
+        owners.insert(part.id);
+    }
+    for (const auto& [name, topic] : w.topics.all()) {
+        owners.insert(topic.counts.id);
+    }
+    const std::string before = std::exchange(cursor, {});
+    ByteReader in(before);
+    bool done = true;
+    for (Recollections* kind : {&w.ids, &w.decisions}) {
+        const std::uint64_t from = before.empty() ? 0 : in.varint();
+        const std::uint64_t end = before.empty() ? kind->range().end : in.varint();
+        const std::uint64_t next = kind->erase_ghosts(
+            from, end, [&owners](std::uint64_t owner) { return !owners.contains(owner); });
+        ByteWriter(cursor).varint(next);
+        ByteWriter(cursor).varint(end);
+        done = done && next == end;
+    }
+    return done;
+}
+
+void QueueService::discard(std::uint64_t id) { wiring_->trash.add(id); }
 
 ResultCode QueueService::perform(CommandKind kind, ByteReader& in, std::string& detail) {
     const auto as = [&](auto command) {
@@ -334,7 +407,12 @@ std::optional<std::string> QueueService::read(std::string_view record_key) const
     if (!query || !wiring_->context.since(kLevelOfQueues)) {
         return std::nullopt;
     }
-    mq::View view = wiring_->reads.read(*query);
+    mq::View view;
+    if (is_for_home(*query) && wiring_->is_elsewhere(query->name)) {
+        view.fault = mq::Fault::kMoved;
+    } else {
+        view = wiring_->reads.read(*query);
+    }
     view.now = wiring_->context.now();
     std::string bytes;
     mq::encode(view, bytes);

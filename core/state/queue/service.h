@@ -28,6 +28,10 @@ public:
     void rise();
     // See Machine::skip_numbers().
     void skip_numbers(std::uint64_t count);
+    // At a split, in both halves. Effect: each part and each topic stays with one of them.
+    void divide();
+    // Effect: erases a slice of the other half's rows. True: none is left.
+    bool erase_ghosts(std::string& cursor);
 
     // kQueue, or one of the four commands that every level has.
     ResultCode perform(CommandKind kind, ByteReader& in, std::string& detail);
@@ -50,6 +54,7 @@ private:
     [[nodiscard]] bool forwards(std::string_view name) const override;
     void put(std::string_view name, const Item& item, std::uint32_t delay_s,
              std::string_view sink) override;
+    void discard(std::uint64_t id) override;
 
     struct Wiring;
     std::unique_ptr<Wiring> wiring_;

@@ -84,6 +84,17 @@ mq::Fault Topics::erase(std::string_view name) {
     return mq::Fault::kNone;
 }
 
+void Topics::divide() {
+    std::erase_if(topics_, [this](const auto& topic) {
+        const bool ghost = context_.is_ghost(topic.first);
+        if (ghost) {
+            context_.kv.erase(key_of(Table::kTopic, topic.first));
+            context_.kv.erase(key_of(Table::kTopicCounts, topic.first));
+        }
+        return ghost;
+    });
+}
+
 mq::Fault Topics::fan_out(std::string_view name, const mq::FanOut& command, mq::Answer& answer) {
     const auto found = topics_.find(name);
     if (found == topics_.end()) {
@@ -133,7 +144,7 @@ mq::Outcome Topics::fan_out(Topic& topic, mq::Message message, std::string& blam
             return {fault};
         }
     }
-    message.uid = messages_.uid_of(0, context_.meta.next_id++);
+    message.uid = messages_.draw_uid();
     Stored shared{message};
     if (here > 1 && unmarked(message.body).size() >= kSharedBodyBytesMin) {
         shared.body_id = blocks_.share_body(message.body, here);

@@ -27,6 +27,8 @@ public:
     mq::Fault define(std::string_view name, const mq::DefineTopic& command, mq::Answer& answer);
     mq::Fault erase(std::string_view name);
     mq::Fault fan_out(std::string_view name, const mq::FanOut& command, mq::Answer& answer);
+    // Effect: erases those of the other half of a split.
+    void divide();
     [[nodiscard]] const ByName& all() const { return topics_; }
 
 private:

@@ -46,6 +46,13 @@ void Trash::erase_some(std::int64_t budget) {
     }
 }
 
+// What a half erases without a name lives on in the other half.
+void Trash::note_purged(std::string_view queue, std::string_view key, std::string_view row) const {
+    if (!queue.empty() || !context_.half.other) {
+        steps::purged(context_, queue, key, row);
+    }
+}
+
 bool Trash::erase_rows(std::uint64_t owner, std::string& from, std::int64_t& budget) {
     for (const Table table : kOwnedTables) {
         const std::string prefix = key_of(table, owner);
@@ -61,7 +68,7 @@ bool Trash::erase_rows(std::uint64_t owner, std::string& from, std::int64_t& bud
         });
         for (const auto& [key, row] : rows) {
             if (table == Table::kBlock) {
-                steps::purged(context_, names_[owner], key, row);
+                note_purged(names_[owner], key, row);
                 blocks_.erase_row(key, row);
             } else {
                 kv_.erase_large(key, row.size());

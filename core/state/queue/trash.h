@@ -15,12 +15,13 @@ public:
     Trash(Context& context, Blocks& blocks) : context_(context), kv_(context.kv), blocks_(blocks) {}
     void load();
 
-    // `owner` is the storage or the id of a part.
+    // `owner` is the storage or the id of a part, or the id of an outbox.
     void add(std::uint64_t owner, std::string_view queue = {});
     [[nodiscard]] bool empty() const { return owners_.empty(); }
     void erase_some(std::int64_t budget);
 
 private:
+    void note_purged(std::string_view queue, std::string_view key, std::string_view row) const;
     // False: rows are left, from `from` on.
     bool erase_rows(std::uint64_t owner, std::string& from, std::int64_t& budget);
 

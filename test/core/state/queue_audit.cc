@@ -264,17 +264,22 @@ private:
     }
 
     void check_recollections(Table table) {
+        std::string split;
+        const bool has_split = kv_.get(key_of(Table::kSplit), split);
         RecollectionRange range;
         get_row(kv_, key_of(table), range);
         need((range.first == range.end) == (range.timer_at == 0), "the timer of remembered ids");
         std::set<std::string, std::less<>> listed;
         each(key_of(table, "n"), [&](std::string_view key, std::string_view row) {
-            need(number(key.substr(1), 0) == range.first++, "a gap among remembered ids");
+            const std::uint64_t n = number(key.substr(1), 0);
+            need(has_split ? n >= range.first : n == range.first, "a gap among remembered ids");
+            range.first = n + 1;
             ByteReader in(row);
             in.varint();
             listed.emplace(in.rest());
         });
-        need(range.first == range.end, "the number of remembered ids");
+        need(has_split ? range.first <= range.end : range.first == range.end,
+             "the number of remembered ids");
         each(key_of(table, "i"),
              [&](auto key, auto) { need(listed.contains(key), "an id stays for ever"); });
     }
