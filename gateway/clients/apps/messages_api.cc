@@ -96,12 +96,13 @@ void MessagesApi::publish(Call& call) {
     if (mark) {
         traced_.emplace(ask, *mark);
     }
-    const bool first = std::none_of(held_.begin(), held_.end(),
-                                    [set](const Held& held) { return held.set == set; });
+    const bool first = std::none_of(held_.begin(), held_.end(), [&](const Held& held) {
+        return submitter_.home(held.topic) == set;
+    });
     if (first && submitter_.has_room(set)) {
-        submitter_.submit_to(set, bytes, CommandTag{kSlot, 1, ask});
+        submitter_.submit(name, bytes, CommandTag{kSlot, 1, ask});
     } else {
-        held_.push_back(Held{set, std::move(bytes), ask});
+        held_.push_back(Held{std::string(name), std::move(bytes), ask});
         pending_.at(ask).on_gone([this, ask] { give_up(ask); });
     }
 }
@@ -129,10 +130,11 @@ void MessagesApi::give_up(std::uint64_t ask) {
 void MessagesApi::on_room() {
     for (Held& held : std::exchange(held_, {})) {
         const CommandTag tag{kSlot, 1, held.ask};
-        if (!submitter_.available(held.set)) {
+        const GroupId set = submitter_.home(held.topic);
+        if (!submitter_.available(set)) {
             on_result_lost(tag, false);
-        } else if (submitter_.has_room(held.set)) {
-            submitter_.submit_to(held.set, held.command, tag);
+        } else if (submitter_.has_room(set)) {
+            submitter_.submit(held.topic, held.command, tag);
         } else {
             held_.push_back(std::move(held));
         }

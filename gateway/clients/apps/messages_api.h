@@ -33,7 +33,7 @@ public:
 private:
     // A message for which the core has no room yet: who sends it waits, as a client's socket does.
     struct Held {
-        GroupId set;
+        std::string topic;
         std::string command;
         std::uint64_t ask = 0;
     };

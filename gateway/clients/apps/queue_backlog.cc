@@ -20,7 +20,8 @@ namespace {
 constexpr std::size_t kBrowsedBytes = 1U << 20;  // a page ends behind them
 constexpr std::uint32_t kJobRateMax = 1'000'000;
 
-// Time, set and number: the order of browsing, and its cursor.
+// Time, rank and number: the order of browsing, and its cursor. The rank of a part is its set,
+// until a split moves it.
 using BrowsePlace = std::array<std::uint64_t, 3>;
 
 // For what needs every set. The queue is there if any has a part.
@@ -35,24 +36,25 @@ mq::Fault fault_of_all(const std::vector<mq::View>& views) {
     return fault;
 }
 
-mq::Cursor cursor_in(GroupId set, const BrowsePlace& after) {
-    if (set.value() == after[1]) {
+GroupId rank_of(const mq::View& view) { return view.rank ? view.rank : view.set; }
+
+mq::Cursor cursor_in(GroupId rank, const BrowsePlace& after) {
+    if (rank.value() == after[1]) {
         return {after[0], after[2]};
     }
-    return {after[0] + (set.value() < after[1] ? 1 : 0), 0};
+    return {after[0] + (rank.value() < after[1] ? 1 : 0), 0};
 }
 
 // A page goes only as far as every set has looked.
-std::string page_json(const std::vector<GroupId>& sets, const std::vector<mq::View>& views,
-                      std::size_t max) {
+std::string page_json(const std::vector<mq::View>& views, std::size_t max) {
     std::map<BrowsePlace, std::pair<GroupId, mq::Held>> merged;
     std::optional<BrowsePlace> next;
-    for (std::size_t i = 0; i < sets.size(); ++i) {
-        for (const mq::Held& held : mq::messages_of(views[i].messages)) {
-            merged[{held.sent_at, sets[i].value(), held.n}] = {sets[i], held};
+    for (const mq::View& view : views) {
+        for (const mq::Held& held : mq::messages_of(view.messages)) {
+            merged[{held.sent_at, rank_of(view).value(), held.n}] = {view.set, held};
         }
-        const BrowsePlace end{views[i].cursor.at, sets[i].value(), views[i].cursor.n};
-        if (views[i].more && (!next || end < *next)) {
+        const BrowsePlace end{view.cursor.at, rank_of(view).value(), view.cursor.n};
+        if (view.more && (!next || end < *next)) {
             next = end;
         }
     }
@@ -73,6 +75,48 @@ std::string page_json(const std::vector<GroupId>& sets, const std::vector<mq::Vi
     }
     out.push_back('}');
     return out;
+}
+
+struct Browsing {
+    QueueRequestPtr request;
+    mq::Query query;
+    BrowsePlace after{};
+    std::size_t sets = 1;  // that are asked
+    std::vector<mq::View> views{};
+};
+using BrowsingPtr = std::shared_ptr<Browsing>;
+
+void browse_all(const BrowsingPtr& page);
+
+// `rank` is a guess. If it was wrong and that matters, the set is asked again.
+void browse_in(const BrowsingPtr& page, GroupId set, GroupId rank) {
+    const mq::Cursor asked = page->query.cursor = cursor_in(rank, page->after);
+    page->request->client.calls.read(set, page->query, [page, asked](mq::View view) {
+        QueueRequest& request = *page->request;
+        if (const mq::Cursor right = cursor_in(rank_of(view), page->after);
+            view.fault == mq::Fault::kNone && (right.at != asked.at || right.n != asked.n)) {
+            browse_in(page, view.set, rank_of(view));
+            return;
+        }
+        page->views.push_back(std::move(view));
+        if (page->views.size() != page->sets) {
+            return;
+        }
+        if (page->query.filter.n == 0 && page->sets != request.client.calls.sets().size()) {
+            browse_all(page);
+        } else if (!request.refuse_fault(fault_of_all(page->views))) {
+            request.answer(page_json(page->views, page->query.max));
+        }
+    });
+}
+
+void browse_all(const BrowsingPtr& page) {
+    const std::vector<GroupId>& sets = page->request->client.calls.sets();
+    page->views.clear();
+    page->sets = sets.size();
+    for (const GroupId set : sets) {
+        browse_in(page, set, set);
+    }
 }
 
 Json job_json(const mq::Job& job) {
@@ -195,14 +239,7 @@ void browse(const QueueRequestPtr& request) {
                                                                    : mq::Query::Kind::kMessages);
     query.max = fields.number("max", 1, mq::kReceiveMax).value_or(10);
     query.filter = read_filter(fields, io::SystemClock().wall_ms());
-    struct Page {
-        std::vector<GroupId> sets;  // in the order of their answers
-        std::vector<mq::View> views;
-    };
-    std::vector<GroupId> sets = request->client.calls.sets();
-    if (const GroupId only = read_message_id(fields, sets, query.filter); query.filter.n != 0) {
-        sets = {only};
-    }
+    const GroupId only = read_message_id(fields, request->client.calls.sets(), query.filter);
     BrowsePlace after{};
     if (const auto numbers = dotted_numbers(fields.text("after"), after.size()); !numbers.empty()) {
         after = {numbers[0], numbers[1], numbers[2]};
@@ -212,18 +249,11 @@ void browse(const QueueRequestPtr& request) {
     if (request->refuse_problem()) {
         return;
     }
-    const auto page = std::make_shared<Page>();
-    for (const GroupId set : sets) {
-        query.cursor = cursor_in(set, after);
-        request->client.calls.read(
-            set, query, [request, page, set, count = sets.size(), max = query.max](mq::View view) {
-                page->sets.push_back(set);
-                page->views.push_back(std::move(view));
-                if (page->sets.size() == count &&
-                    !request->refuse_fault(fault_of_all(page->views))) {
-                    request->answer(page_json(page->sets, page->views, max));
-                }
-            });
+    const auto page = std::make_shared<Browsing>(Browsing{request, std::move(query), after});
+    if (only) {
+        browse_in(page, only, only);
+    } else {
+        browse_all(page);
     }
 }
 

@@ -53,9 +53,14 @@ QueueError pattern_of(mq::Fault fault) {
             return {507, "disk_full", "quota exceeded: the hub's disk is full; make room there"};
         case F::kUpgrading:
             return {503, "upgrading",
-                    "nothing was done: this needs level 3; try again when the upgrade is finished"};
+                    "nothing was done: this needs level 3, and spread needs level 9; try again "
+                    "when the upgrade is finished"};
         case F::kUnavailable:
             return {503, "unavailable", "nothing was done: the set has no leader; try again"};
+        case F::kMoved:
+            return {409, "moved",
+                    "its message has moved to another set as the hub grew, and those of other "
+                    "receipts have not: with send, acknowledge each receive apart"};
         case F::kNone:
         case F::kUnknown:
             break;

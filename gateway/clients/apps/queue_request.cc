@@ -75,6 +75,19 @@ bool QueueRequest::knows(const std::vector<std::string_view>& names, QueueOperat
     return missing.empty();
 }
 
+bool QueueRequest::knows_all_sets() {
+    if (std::exchange(knows_all_sets_, true)) {
+        return true;
+    }
+    client.calls.learn_sets([self = shared_from_this()](mq::Fault fault) {
+        if (!self->refuse_fault(fault)) {
+            self->problem.clear();
+            self->operation(self);
+        }
+    });
+    return false;
+}
+
 void QueueRequest::look_up(const std::string& name, QueueOperation again, MonoMs until) {
     client.catalog.find(name, [this, self = shared_from_this(), name, again,
                                until](const queues::Definition& found) {

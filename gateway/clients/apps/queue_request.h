@@ -38,6 +38,9 @@ public:
     // True: definition() has these queues. False: they are looked up, and then `again` is called,
     // or the request is answered.
     bool knows(const std::vector<std::string_view>& names, QueueOperation again);
+    // For a set that this loop does not know. True: there is none such. False: the sets are asked,
+    // and then `operation` is called, or the request is answered.
+    bool knows_all_sets();
     // The defaults, if it was not looked up or there is no such queue.
     [[nodiscard]] const queues::Definition& definition(std::string_view name) const;
     [[nodiscard]] bool may(std::string_view name, std::uint8_t right) const;
@@ -83,6 +86,7 @@ private:
     std::forward_list<std::string> query_texts_;
     std::map<std::string, std::shared_ptr<const queues::Definition>, std::less<>> definitions_;
     std::size_t lookups_ = 0;  // that have not succeeded
+    bool knows_all_sets_ = false;
 };
 
 // Each is called for somebody who has the right of its route in queues_api.cc.

@@ -246,6 +246,9 @@ void read_settings(JsonFields& body, const queues::Document& held, queues::Defin
     if (named("ordered")) {
         wanted.settings.ordered = body.flag("ordered");
     }
+    if (named("spread")) {
+        wanted.settings.spread = body.flag("spread");
+    }
     if (named("deduplicate_by_content")) {
         wanted.document.deduplicate_by_content = body.flag("deduplicate_by_content");
     }
@@ -275,6 +278,7 @@ Json settings_json(const queues::Definition& definition) {
     json["dead_letter"] = definition.settings.dead_letter;
     json["retry_s"] = definition.settings.retry_s;
     json["ordered"] = definition.settings.ordered;
+    json["spread"] = definition.settings.spread;
     json["deduplicate_by_content"] = document.deduplicate_by_content;
     json["push"] = document.push ? endpoint_json(*document.push) : Json();
     json["check"] = document.check ? endpoint_json(*document.check) : Json();

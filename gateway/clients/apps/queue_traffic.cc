@@ -41,18 +41,19 @@ struct SpelledReceipt {
 struct ReadReceipts {
     std::vector<SpelledReceipt> all;
     std::vector<queues::SetReceipt> good;
+    bool has_unknown_set = false;
 };
 
 // Each gets the action, seconds and note of `how`.
 ReadReceipts read_receipts(const QueueRequest& request, JsonFields& body, mq::Receipt how) {
-    const std::vector<GroupId>& sets = request.client.calls.sets();
     const auto entries = body.list("receipts", 1, mq::kBatchMax);
     ReadReceipts read;
     read.all.reserve(entries.size());
     read.good.reserve(entries.size());
     for (const JsonView& entry : entries) {
         const auto one = queues::parse_receipt(entry.text);
-        const bool good = one && std::find(sets.begin(), sets.end(), one->set) != sets.end();
+        const bool good = one && request.client.calls.has_set(one->set);
+        read.has_unknown_set = read.has_unknown_set || (one && !good);
         read.all.push_back({std::string(entry.text), good});
         if (good) {
             how.n = one->receipt.n;
@@ -102,7 +103,7 @@ void settle(const QueueRequestPtr& request, JsonFields& body, mq::Receipt::Actio
             std::string_view counted, std::uint32_t seconds = 0) {
     ReadReceipts read = read_receipts(
         *request, body, {0, 0, action, seconds, body.text("note", mq::kNoteBytesMax)});
-    if (request->refuse_problem()) {
+    if ((read.has_unknown_set && !request->knows_all_sets()) || request->refuse_problem()) {
         return;
     }
     request->client.calls.settle(
@@ -114,8 +115,7 @@ void settle(const QueueRequestPtr& request, JsonFields& body, mq::Receipt::Actio
         });
 }
 
-void answer_atomic(QueueRequest& request, GroupId set, std::size_t receipts,
-                   const mq::Answer& answer) {
+void answer_atomic(QueueRequest& request, std::size_t receipts, const mq::Answer& answer) {
     for (std::size_t i = 0; i < answer.outcomes.size(); ++i) {
         if (const mq::Fault fault = answer.outcomes[i].fault; fault != mq::Fault::kNone) {
             QueueError told = QueueError::of(fault, i < receipts ? request.queue : answer.blamed);
@@ -130,7 +130,7 @@ void answer_atomic(QueueRequest& request, GroupId set, std::size_t receipts,
     if (!request.refuse_fault(answer.fault)) {
         std::string out;
         put_number(R"({"acknowledged":)", receipts, out);
-        put_all_sent(set, std::span(answer.outcomes).subspan(receipts),
+        put_all_sent(answer.set, std::span(answer.outcomes).subspan(receipts),
                      out.append(R"(,"failed":[],"results":)"));
         request.answer(std::move(out) + "}");
     }
@@ -139,6 +139,9 @@ void answer_atomic(QueueRequest& request, GroupId set, std::size_t receipts,
 void acknowledge_and_send(const QueueRequestPtr& request, JsonFields& body,
                           std::span<const JsonView> entries) {
     const ReadReceipts read = read_receipts(*request, body, {});
+    if (read.has_unknown_set && !request->knows_all_sets()) {
+        return;
+    }
     mq::Settle command;
     for (std::size_t i = 0; i < read.all.size() && !body.failed(); ++i) {
         if (!read.all[i].good) {
@@ -173,8 +176,8 @@ void acknowledge_and_send(const QueueRequestPtr& request, JsonFields& body,
     }
     const GroupId set = read.good.front().set;
     request->call(set, std::move(command),
-                  [request, set, count = read.good.size()](const mq::Answer& answer) {
-                      answer_atomic(*request, set, count, answer);
+                  [request, count = read.good.size()](const mq::Answer& answer) {
+                      answer_atomic(*request, count, answer);
                   });
 }
 
@@ -202,9 +205,8 @@ void send(const QueueRequestPtr& request) {
     if (request->refuse_problem()) {
         return;
     }
-    const GroupId set = request->client.calls.home(request->queue);
     if (batch.messages.empty()) {
-        request->answer(batch_json(*request, set, batch.problems, {}));
+        request->answer(batch_json(*request, {}, batch.problems, {}));
         return;
     }
     if (request->definition(request->queue).document.deduplicate_by_content) {
@@ -212,20 +214,23 @@ void send(const QueueRequestPtr& request) {
             reader.deduplicate_by_content(message);
         }
     }
-    auto done = [request, set, single = batch.single,
+    auto done = [request, single = batch.single,
                  problems = std::move(batch.problems)](const mq::Answer& answer) {
         if (request->refuse_fault(answer.fault)) {
             return;
         }
         if (!single) {
-            request->answer(batch_json(*request, set, problems, answer.outcomes));
+            request->answer(batch_json(*request, answer.set, problems, answer.outcomes));
         } else if (!request->refuse_fault(answer.outcomes.at(0).fault)) {
             std::string out;
-            put_sent(set, answer.outcomes.front(), out);
+            put_sent(answer.set, answer.outcomes.front(), out);
             request->answer(std::move(out), 201);
         }
     };
-    request->call(set, mq::Send{std::move(batch.messages)}, std::move(done));
+    mq::Send command{std::move(batch.messages)};
+    const GroupId set = request->client.spreader.set_for(
+        request->queue, request->definition(request->queue).settings, command);
+    request->call(set, std::move(command), std::move(done));
 }
 
 void receive(const QueueRequestPtr& request) {
@@ -237,11 +242,13 @@ void receive(const QueueRequestPtr& request) {
     command.consumer = body.text("consumer", mq::kConsumerBytesMax);
     const auto wait_s = body.number("wait_s", 0, kQueueWaitMaxS);
     const std::string& queue = request->queue;
-    if (request->refuse_problem() || (!wait_s && !request->knows({queue}, receive))) {
+    const bool lacks_home = !request->client.calls.available(request->client.calls.home(queue));
+    if (request->refuse_problem() ||
+        ((!wait_s || lacks_home) && !request->knows({queue}, receive))) {
         return;
     }
     // What apps send is at the home. Without it the other sets would call the queue empty.
-    if (!request->api.submitter.available(request->client.calls.home(queue))) {
+    if (lacks_home && !queues::spreads(request->definition(queue).settings)) {
         request->refuse_fault(mq::Fault::kUnavailable);
         return;
     }

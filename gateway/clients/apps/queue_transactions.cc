@@ -31,13 +31,13 @@ void decide(const QueueRequestPtr& request, bool commits) {
     }
     const GroupId set = request->client.calls.home(request->queue);
     request->call(
-        set, mq::Decide{request->id, commits}, [request, set, commits](const mq::Answer& answer) {
+        set, mq::Decide{request->id, commits}, [request, commits](const mq::Answer& answer) {
             if (request->refuse_fault(answer.fault)) {
                 return;
             }
             std::string out = begin_state(*request, commits ? "committed" : "rolled_back");
             if (commits) {
-                put_all_sent(set, answer.outcomes, out.append(R"(,"results":)"));
+                put_all_sent(answer.set, answer.outcomes, out.append(R"(,"results":)"));
             }
             request->answer(out + "}");
         });

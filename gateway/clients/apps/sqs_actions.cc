@@ -28,9 +28,11 @@ void send(const SqsCallPtr& call, const Definition& queue, bool fifo) {
         return;
     }
     queues::Calls& calls = call->api.client.calls;
+    const GroupId set =
+        call->api.client.spreader.set_for(call->request.queue, queue.settings, command);
     const std::uint64_t id = call->api.marking.call(
-        calls, calls.home(call->request.queue), {call->request.queue, std::move(command)},
-        call->context, [call, fifo](const mq::Answer& answer) {
+        calls, set, {call->request.queue, std::move(command)}, call->context,
+        [call, fifo](const mq::Answer& answer) {
             if (!call->failed(answer.fault)) {
                 call->answer(sqs::entries_result(call->request, fifo, answer.outcomes));
             }
@@ -85,8 +87,7 @@ void find_expired(const SqsCallPtr& call, const std::vector<queues::SetReceipt>&
         });
 }
 
-void settle(const SqsCallPtr& call, bool fifo) {
-    const auto receipts = sqs::receipts_of(call->request, fifo);
+void settle(const SqsCallPtr& call, bool fifo, const std::vector<queues::SetReceipt>& receipts) {
     call->api.client.calls.settle(
         call->request.queue, receipts, [call, fifo, receipts](const mq::Answer& answer) {
             if (call->failed(answer.fault)) {
@@ -98,6 +99,21 @@ void settle(const SqsCallPtr& call, bool fifo) {
                 call->answer(sqs::entries_result(call->request, fifo, answer.outcomes));
             }
         });
+}
+
+void settle(const SqsCallPtr& call, bool fifo) {
+    const auto receipts = sqs::receipts_of(call->request, fifo);
+    queues::Calls& calls = call->api.client.calls;
+    if (std::all_of(receipts.begin(), receipts.end(),
+                    [&calls](const queues::SetReceipt& one) { return calls.has_set(one.set); })) {
+        settle(call, fifo, receipts);
+        return;
+    }
+    calls.learn_sets([call, fifo, receipts](mq::Fault fault) {
+        if (!call->failed(fault)) {
+            settle(call, fifo, receipts);
+        }
+    });
 }
 
 void conclude(SqsCall& call, mq::Fault fault) {

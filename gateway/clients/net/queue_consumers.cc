@@ -137,6 +137,9 @@ void QueueConsumers::on_result(std::uint64_t token, ResultCode code, std::string
                                MonoMs now) {
     const auto asked = questions_.extract(token);
     if (!asked) {
+        if (const auto moved = token == 0 ? QueueLeases::moved(detail) : std::nullopt) {
+            host_.ask(host_.home(moved->queue), moved->command, 0);
+        }
         return;
     }
     const std::string& queue = asked.mapped().queue;

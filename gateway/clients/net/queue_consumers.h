@@ -36,6 +36,7 @@ public:
     public:
         virtual ~Host() = default;
         [[nodiscard]] virtual const std::vector<GroupId>& sets() const = 0;
+        [[nodiscard]] virtual GroupId home(std::string_view queue) const = 0;
         // The set can be reached, and takes another command.
         [[nodiscard]] virtual bool may_ask(GroupId set) const = 0;
         // `token` comes back with the result; 0: nobody waits for it.

@@ -26,6 +26,7 @@ public:
     void attach(Submitter& submitter, Connections& connections) {
         submitter_ = &submitter;
         connections_ = &connections;
+        submitter.watch_splits([this](GroupId, GroupId) { consumers_.wake({}, loop_.now_ms()); });
     }
 
     [[nodiscard]] QueueConsumers& consumers() { return consumers_; }
@@ -36,6 +37,9 @@ public:
 
 private:
     [[nodiscard]] const std::vector<GroupId>& sets() const override { return submitter_->sets(); }
+    [[nodiscard]] GroupId home(std::string_view queue) const override {
+        return submitter_->home(queue);
+    }
     [[nodiscard]] bool may_ask(GroupId set) const override;
     void ask(GroupId set, std::string_view command, std::uint64_t token) override;
     [[nodiscard]] std::uint32_t room(std::uint64_t nonce) override;

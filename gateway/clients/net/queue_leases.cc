@@ -123,4 +123,18 @@ std::vector<std::pair<GroupId, std::string>> QueueLeases::take_commands() {
     return commands;
 }
 
+std::optional<QueueLeases::Moved> QueueLeases::moved(std::string_view detail) {
+    mq::Answer answer;
+    mq::Command rest;
+    if (!mq::decode(detail, answer)) {
+        return std::nullopt;
+    }
+    if (ByteReader in(answer.messages); !decode(in, rest)) {
+        return std::nullopt;
+    }
+    Moved left{rest.name, {}};
+    mq::encode(CommandHeader{}, rest, left.command);
+    return left;
+}
+
 }  // namespace causeway::net

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -38,6 +39,13 @@ public:
     // Effect: take_commands() removes the message if it is `done`, and else gives it back.
     void end(session::QueueDelivery delivery, bool done);
     std::vector<std::pair<GroupId, std::string>> take_commands();
+
+    struct Moved {
+        std::string_view queue;  // in the detail
+        std::string command;
+    };
+    // Of the answer to one of those: what a split has left for the queue's home.
+    [[nodiscard]] static std::optional<Moved> moved(std::string_view detail);
 
 private:
     std::set<GroupId> risen_;

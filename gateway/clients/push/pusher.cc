@@ -80,11 +80,26 @@ Pusher::Pusher(io::Loop& loop, queues::Client& client, JsonWriters json, Failure
       log_(std::move(log)),
       recorder_(recorder),
       http_(loop, endpoint_options(), pools_.size() * kPoolRequestsMax) {
-    for (const GroupId set : calls_.sets()) {
-        lookouts_.try_emplace(set, calls_, set,
-                              [this](GroupId in, const mq::QueueView& part) { on_seen(in, part); });
-    }
+    take_new_sets();
     client.catalog.watch([this](const std::vector<std::string>& keys) { on_changed(keys); });
+}
+
+void Pusher::take_new_sets() {
+    if (lookouts_.size() == calls_.sets().size()) {
+        return;
+    }
+    for (const GroupId set : calls_.sets()) {
+        const auto [at, fresh] = lookouts_.try_emplace(
+            set, calls_, set, [this](GroupId in, const mq::QueueView& part) { on_seen(in, part); });
+        for (auto called = revisions_.begin(); fresh && called != revisions_.end(); ++called) {
+            at->second.look_at(called->first);
+        }
+    }
+}
+
+Lookout& Pusher::lookout_of(GroupId set) {
+    take_new_sets();
+    return lookouts_.at(set);
 }
 
 Status Pusher::status() const {
@@ -117,6 +132,7 @@ void Pusher::wake(const std::vector<std::string>& names) {
 }
 
 void Pusher::on_changed(const std::vector<std::string>& keys) {
+    take_new_sets();  // a split is told as a change of all keys
     if (keys.empty()) {
         for (auto& [set, lookout] : lookouts_) {
             lookout.list_soon();
@@ -125,7 +141,7 @@ void Pusher::on_changed(const std::vector<std::string>& keys) {
     for (const std::string& key : keys) {
         if (key.starts_with(mq::kQueueChanged)) {
             const std::string queue = key.substr(mq::kQueueChanged.size());
-            lookouts_.at(calls_.home(queue)).look_at(queue);
+            lookout_of(calls_.home(queue)).look_at(queue);
             wake({queue});
         }
     }
@@ -215,7 +231,7 @@ void Pusher::take(const ErrandPtr& errand, Pool& pool) {
         errand->taking = false;
         pool.requests -= max;
         --pool.takes;
-        on_taken(errand, pool, errand->asked, answer);
+        on_taken(errand, pool, answer.set, answer);
         advance(errand);
     });
 }
@@ -234,7 +250,7 @@ void Pusher::on_taken(const ErrandPtr& errand, Pool& pool, GroupId set, const mq
               check_back(to, transaction));
     }
     if (answer.fault != mq::Fault::kNone) {
-        lookouts_.at(set).list_soon();
+        lookout_of(set).list_soon();
     } else if (answer.more) {
         errand->due.insert(set);
     } else if (errand->checks && answer.due_in_ms != 0) {
@@ -242,9 +258,9 @@ void Pusher::on_taken(const ErrandPtr& errand, Pool& pool, GroupId set, const mq
         // further transactions is passed over, or each would cost a command of every node.
         calls_.cancel(errand->next_check);
         errand->next_check =
-            calls_.after(std::min(answer.due_in_ms, errand->check_after_ms), [this, errand, set] {
+            calls_.after(std::min(answer.due_in_ms, errand->check_after_ms), [this, errand] {
                 errand->next_check = {};
-                lookouts_.at(set).look_at(errand->queue);
+                lookout_of(calls_.home(errand->queue)).look_at(errand->queue);
             });
     }
 }
@@ -335,7 +351,7 @@ void Pusher::record(const FlightPtr& flight, mq::Action outcome) {
                             calls_.now());
             }
             if (errand.ordered && !errand.checks) {
-                errand.due.insert(flight->set);  // the next of its key need not wait for the news
+                errand.due.insert(answer.set);  // the next of its key need not wait for the news
             }
             land(*flight);
         });

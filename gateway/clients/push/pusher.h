@@ -56,6 +56,9 @@ private:
     };
     enum PoolIndex : std::uint8_t { kFirst, kFurther, kFailing, kPools };
 
+    // Effect: every set has a lookout.
+    void take_new_sets();
+    Lookout& lookout_of(GroupId set);
     void on_changed(const std::vector<std::string>& keys);
     void on_seen(GroupId set, const mq::QueueView& part);
     void define(const mq::QueueView& part, bool checks, const std::optional<queues::Endpoint>& to);

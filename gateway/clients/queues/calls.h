@@ -1,14 +1,19 @@
 // Commands and reads of queues that are under way from one loop, and what waits for a time.
 //
+// A command or read that a set answers with kMoved is repeated at the home of its name. The loop
+// knows of a split before any answer from behind it, so the home is then another set.
+//
 // In this whole module, a `done` is called once, unless it was cancelled. It may call into the
 // module again, and its arguments live only during the call. It is not called from inside the
 // function that was given it, unless that says so. Their number is bounded by the callers' own
 // limits. Deterministic; the loop's thread only.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -28,6 +33,7 @@ class Keyring;
 
 namespace causeway::queues {
 
+// Large because commands, reads and alarms share their numbers and their loop.
 class Calls {
 public:
     static constexpr std::uint32_t kSlot = ~1U;  // in the tags of its commands
@@ -45,6 +51,10 @@ public:
 
     [[nodiscard]] GroupId home(std::string_view name) const { return submitter_.home(name); }
     [[nodiscard]] const std::vector<GroupId>& sets() const { return submitter_.sets(); }
+    [[nodiscard]] bool has_set(GroupId set) const {
+        return std::binary_search(sets().begin(), sets().end(), set);
+    }
+    [[nodiscard]] bool available(GroupId set) const { return submitter_.available(set); }
     [[nodiscard]] MonoMs now() const { return now_(); }
 
     // Effect: the set performs it. One with messages waits here while the core has no room. Returns
@@ -56,8 +66,11 @@ public:
     }
     std::uint64_t call_encoded(GroupId set, std::string command, bool waits_for_room, Done done);
     // For a command of a later level that is not about queues. The answer has only a fault, and the
-    // detail of the result as `messages`.
-    void call_foreign(GroupId set, std::string command, bool waits_for_room, Done done);
+    // detail of the result as `messages`. With a `slot` it follows that through splits.
+    void call_foreign(GroupId set, std::string command, bool waits_for_room, Done done,
+                      std::optional<Slot> slot = {});
+    // For Submitter::watch_splits(). Effect: what waits for room follows its slot, in its order.
+    void follow_slots(GroupId parent);
     // Effect: if it still waits for room, it is not performed, and is answered kUnavailable.
     void withdraw(std::uint64_t call);
     // In every set, with the numbers summed. The fault is that of any set, though others may have
@@ -68,9 +81,13 @@ public:
     void settle(std::string_view queue, const std::vector<SetReceipt>& receipts, Done done);
 
     void read(GroupId set, const mq::Query& query, Seen seen);
-    void read_key(GroupId set, std::string record_key, Records::Take take);
+    void read_key(GroupId set, std::string record_key, Records::Take take,
+                  std::optional<Slot> slot = {});
     // The views are in the order of sets().
     void read_all(const mq::Query& query, absl::AnyInvocable<void(std::vector<mq::View>)> seen);
+    // For a receipt of a set that this loop does not know, though another one may. `done` gets
+    // kNone when sets() has all that there were at this call, or else kUnavailable.
+    void learn_sets(absl::AnyInvocable<void(mq::Fault)> done);
 
     Alarm after(MonoMs delay_ms, absl::AnyInvocable<void()> task);
     void cancel(Alarm alarm) { alarms_.erase(alarm); }
@@ -91,10 +108,13 @@ private:
         std::string command;
         Done done;
         bool foreign = false;
+        std::optional<Slot> slot{};
     };
 
+    std::uint64_t begin(Call made, bool waits_for_room);
     void submit(std::uint64_t id);
-    void answer(std::uint64_t id, const mq::Answer& answer);
+    void follow(std::uint64_t id);
+    void answer(std::uint64_t id, mq::Answer answer);
     void refuse(std::uint64_t id, mq::Fault fault);
     void refuse_soon(std::uint64_t id, mq::Fault fault);
     void try_older(std::uint64_t id);
@@ -105,6 +125,7 @@ private:
         GroupId set;
         std::string key;
         Records::Take take;
+        std::optional<Slot> slot{};
     };
 
     Submitter& submitter_;

@@ -4,6 +4,8 @@
 #include <functional>
 #include <map>
 
+#include "gateway/clients/queues/spreader.h"
+
 namespace causeway::queues {
 namespace {
 
@@ -147,6 +149,10 @@ void Catalog::find(std::string_view queue, Known known) {
                         describe(name, std::move(tell));
                         return;
                     }
+                    if (view.fault == mq::Fault::kUnavailable && !calls_.available(view.set)) {
+                        find_spread(name, std::move(tell));
+                        return;
+                    }
                     Description whole;
                     whole.fault = view.fault;
                     for (const mq::QueueView& part : view.queues) {
@@ -156,9 +162,23 @@ void Catalog::find(std::string_view queue, Known known) {
                 });
 }
 
+void Catalog::find_spread(std::string_view queue, Known known) {
+    calls_.read_all(query_for(queue),
+                    [told = std::move(known)](std::vector<mq::View> views) mutable {
+                        const mq::View newest = merged(views, 1);
+                        Description whole;
+                        whole.fault = mq::Fault::kUnavailable;
+                        if (!newest.queues.empty() && spreads(newest.queues.front().settings)) {
+                            add_part(newest.queues.front(), true, whole);
+                        }
+                        told(whole);
+                    });
+}
+
 void Catalog::describe(std::string_view queue, absl::AnyInvocable<void(const Description&)> done) {
-    calls_.read_all(query_for(queue), [this, home = calls_.home(queue), done = std::move(done)](
+    calls_.read_all(query_for(queue), [this, name = std::string(queue), done = std::move(done)](
                                           const std::vector<mq::View>& views) mutable {
+        const GroupId home = calls_.home(name);
         Description whole;
         whole.fault = mq::Fault::kNotFound;
         for (std::size_t i = 0; i < views.size(); ++i) {

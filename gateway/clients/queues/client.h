@@ -7,12 +7,15 @@
 #include "gateway/clients/queues/calls.h"
 #include "gateway/clients/queues/catalog.h"
 #include "gateway/clients/queues/polls.h"
+#include "gateway/clients/queues/spreader.h"
 
 namespace causeway::queues {
 
 struct Client {
-    // It watches the submitter's records, and must live while that has events.
-    Client(Submitter& submitter, Calls::Now now) : calls(submitter, std::move(now)) {
+    // It watches the submitter's records and splits, and must live while that has events.
+    Client(Submitter& submitter, Calls::Now now)
+        : calls(submitter, std::move(now)), spreader(submitter) {
+        submitter.watch_splits([this](GroupId, GroupId) { polls.wake({}); });
         submitter.records()->watch([this](GroupId, const auto& keys) { catalog.on_changed(keys); });
     }
     Client(const Client&) = delete;
@@ -21,6 +24,7 @@ struct Client {
     Calls calls;
     Polls polls{calls};
     Catalog catalog{calls};
+    Spreader spreader;
 };
 
 }  // namespace causeway::queues

@@ -43,7 +43,8 @@ std::uint64_t Polls::take_checks(std::string_view queue, std::uint32_t max, Mono
                 encoded({queue, mq::TakeChecks{max}}),
                 {calls_.home(queue)},
                 calls_.now() + wait_ms,
-                std::move(done)});
+                std::move(done),
+                std::string(queue)});
 }
 
 std::uint64_t Polls::add(Poll poll) {
@@ -54,10 +55,23 @@ std::uint64_t Polls::add(Poll poll) {
     return last_id_;
 }
 
+void Polls::take_new_sets(Poll& poll) {
+    if (!poll.checks_of.empty()) {
+        poll.sets.front() = calls_.home(poll.checks_of);
+    } else if (poll.sets.size() != calls_.sets().size()) {
+        for (const GroupId set : calls_.sets()) {
+            if (std::find(poll.sets.begin(), poll.sets.end(), set) == poll.sets.end()) {
+                poll.sets.push_back(set);
+            }
+        }
+    }
+}
+
 void Polls::begin_round(std::uint64_t id) {
     Poll& poll = polls_.at(id);
     calls_.cancel(poll.end);
     poll.group->second.waiting.erase(id);
+    take_new_sets(poll);
     poll.asked = 0;
     poll.reached = false;
     poll.news = poll.group->second.news;
@@ -74,6 +88,7 @@ void Polls::ask(std::uint64_t id) {
 void Polls::on_answer(std::uint64_t id, GroupId set, const mq::Answer& answer) {
     Poll& poll = polls_.at(id);
     Peers& peers = poll.group->second;
+    take_new_sets(poll);
     // A queue that nobody has sent to is empty: a consumer may be there first.
     const bool reached = answer.fault == mq::Fault::kNone || answer.fault == mq::Fault::kNotFound;
     poll.reached = poll.reached || reached;

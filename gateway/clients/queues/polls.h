@@ -54,6 +54,7 @@ private:
         std::vector<GroupId> sets;
         MonoMs until = 0;
         Done done;
+        std::string checks_of{};  // only the home of this queue is asked; empty: all sets are
         Calls::Alarm end{};
         // Of the round under way.
         std::size_t asked = 0;
@@ -62,6 +63,7 @@ private:
     };
 
     std::uint64_t add(Poll poll);
+    void take_new_sets(Poll& poll);
     void begin_round(std::uint64_t id);
     void ask(std::uint64_t id);
     void on_answer(std::uint64_t id, GroupId set, const mq::Answer& answer);

@@ -102,6 +102,8 @@ void add_queue_settings(const Verb& verb) {
     verb.option("--max-bytes", "max_bytes", kNumber, "In each set; 0: the hub's limit");
     verb.option("--max-message-bytes", "max_message_bytes", kNumber, "The largest payload");
     verb.toggle("--ordered,!--no-ordered", "ordered", "One message of a key at a time");
+    verb.toggle("--spread,!--no-spread", "spread",
+                "Sends without order or deduplication go to any set that has a leader");
     verb.toggle("--deduplicate-by-content,!--no-deduplicate-by-content", "deduplicate_by_content",
                 "Store the same payload once in five minutes");
     verb.option("--check-after", "check_after_s", kDuration,

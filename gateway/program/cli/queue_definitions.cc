@@ -40,12 +40,26 @@ void print_queue(const Json& queue) {
                                           "transactions", "prepared"}));
     print_section("So far", rows_of(counts, {"sent", "duplicates", "acknowledged", "expired",
                                              "dead_lettered", "redriven", "rewound", "purged"}));
-    print_section("Settings",
-                  rows_of(shown, {"visibility_timeout_s", "retention_s", "delay_s", "wait_s",
-                                  "rewind_s", "retry_s", "max_receive_count", "dead_letter",
-                                  "max_messages", "max_bytes", "max_message_bytes", "ordered",
-                                  "deduplicate_by_content", "check_after_s", "max_checks",
-                                  "transaction_timeout_s", "check", "push", "set_by_a_rule_file"}));
+    print_section("Settings", rows_of(shown, {"visibility_timeout_s",
+                                              "retention_s",
+                                              "delay_s",
+                                              "wait_s",
+                                              "rewind_s",
+                                              "retry_s",
+                                              "max_receive_count",
+                                              "dead_letter",
+                                              "max_messages",
+                                              "max_bytes",
+                                              "max_message_bytes",
+                                              "ordered",
+                                              "spread",
+                                              "deduplicate_by_content",
+                                              "check_after_s",
+                                              "max_checks",
+                                              "transaction_timeout_s",
+                                              "check",
+                                              "push",
+                                              "set_by_a_rule_file"}));
 }
 
 void print_topic(const Json& topic) {

@@ -73,6 +73,7 @@ protected:
     }
 
     [[nodiscard]] const std::vector<GroupId>& sets() const override { return sets_; }
+    [[nodiscard]] GroupId home(std::string_view) const override { return sets_.back(); }
     [[nodiscard]] bool may_ask(GroupId set) const override { return set != unreachable_; }
     void ask(GroupId set, std::string_view command, std::uint64_t token) override {
         ByteReader in(command);

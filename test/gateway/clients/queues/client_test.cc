@@ -10,8 +10,9 @@ namespace causeway::queues {
 namespace {
 
 struct TwoSets final : Submitter, Records {
-    [[nodiscard]] GroupId home(std::string_view) const override { return ids.front(); }
-    bool submit_to(GroupId, std::string_view, const CommandTag& tag) override {
+    [[nodiscard]] GroupId home(std::string_view) const override { return home_set; }
+    bool submit_to(GroupId set, std::string_view, const CommandTag& tag) override {
+        asked.push_back(set.value());
         commands.push_back(tag);
         return true;
     }
@@ -27,9 +28,20 @@ struct TwoSets final : Submitter, Records {
     void find(std::string_view, Take) override {}
     void read(GroupId, const RecordQuery&, Take take) override { reads.push_back(std::move(take)); }
     void watch(Changed) override {}
+    void watch_splits(SplitWatcher&& watcher) override { watchers.push_back(std::move(watcher)); }
+    // Effect: set 3 is the home of every name.
+    void split() {
+        home_set = ids.emplace_back(3);
+        for (SplitWatcher& watcher : watchers) {
+            watcher(ids.front(), home_set);
+        }
+    }
 
     std::vector<GroupId> ids{GroupId(1), GroupId(2)};
+    GroupId home_set{1};
     GroupId silent;
+    std::vector<SplitWatcher> watchers;
+    std::vector<std::uint32_t> asked;
     std::deque<CommandTag> commands;
     std::deque<Take> reads;
 };
@@ -54,6 +66,12 @@ protected:
         }
         return commands;
     }
+    void answer(const mq::Answer& said) {
+        std::string bytes;
+        mq::encode(said, bytes);
+        client.calls.on_result(sets.commands.at(0), ResultCode::kOk, bytes);
+        sets.commands.pop_front();
+    }
     void poll(const std::string& queue) {
         client.polls.receive(queue, {}, 30'000, [this](GroupId, const mq::Answer&) { ++ended; });
     }
@@ -73,6 +91,37 @@ TEST_F(QueueClient, NothingIsCreatedOrDeniedWhileASetMayHideTheQueue) {
     client.catalog.erase("q", [&](mq::Fault fault) { faults.push_back(fault); });
     EXPECT_EQ(answer_with_nothing(), 0);
     EXPECT_EQ(faults, std::vector<mq::Fault>(2, mq::Fault::kUnavailable));
+}
+
+TEST_F(QueueClient, WhatHasMovedIsRepeatedAtTheHomeButNotForEver) {
+    mq::Answer moved;
+    moved.fault = mq::Fault::kMoved;
+    mq::Answer told;
+    client.calls.call({"q", mq::Send{}}, [&](const mq::Answer& last) { told = last; });
+    sets.split();
+    answer(moved);
+    answer(moved);
+    EXPECT_EQ(sets.asked, (std::vector<std::uint32_t>{1, 3}));
+    EXPECT_EQ(told.set, GroupId(3));
+    EXPECT_EQ(told.fault, mq::Fault::kUnavailable);
+}
+
+TEST_F(QueueClient, WhoAsksEverySetAsksAChildThatCameMeanwhile) {
+    std::size_t views = 0;
+    client.calls.read_all({}, [&](const std::vector<mq::View>& all) { views = all.size(); });
+    client.calls.call_all({"q", mq::Purge{}}, [this](const mq::Answer&) { ++ended; });
+    sets.split();
+    EXPECT_EQ(answer_with_nothing(), 3);
+    EXPECT_EQ(views, 3U);
+    EXPECT_EQ(ended, 1);
+}
+
+TEST_F(QueueClient, APollThatWaitsLooksIntoANewSetAtOnce) {
+    poll("q");
+    EXPECT_EQ(answer_with_nothing(), 2);
+    sets.split();
+    EXPECT_EQ(answer_with_nothing(), 3);
+    EXPECT_EQ(sets.asked.back(), 3U);
 }
 
 TEST_F(QueueClient, NewsSendsOneOfManyPollsToLook) {
