@@ -6,6 +6,7 @@ devices   the devices and apps whose history is judged
 records   publishes that go into a stream, and their judge
 recovery  what the cluster must have done within 30 s after a fault
 damage    flips bits in the files of a node
+growth    asks for splits, follows them, and judges the loss balance
 faults    the faults, the rolling restart and the upgrade
 run       puts them together and reports
 """

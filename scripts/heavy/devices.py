@@ -29,8 +29,8 @@ def payload_of(number: int) -> bytes:
 
 
 class SizedPublisher(Publisher):
-    def __init__(self, number: int, nodes: Nodes, history: History, qos: int, rate: float) -> None:
-        topics = names_in_each_set(f"sized/{qos}-{{}}/x", nodes.cluster.sets)
+    def __init__(self, number: int, nodes: Nodes, history: History, qos: int, rate: float, sets: int) -> None:
+        topics = names_in_each_set(f"sized/{qos}-{{}}/x", sets)
         super().__init__(f"sized-p{number}", nodes.cluster.addresses(number), history, topics, qos, number, rate,
                          silence_s=SILENCE_S)
         self.properties = lambda number, again: CORRELATION.pack(0x09, 8, number)
@@ -47,10 +47,11 @@ class SizedSubscriber(Subscriber):
 
 
 class Devices:
-    def __init__(self, nodes: Nodes, rate: float, seed: int) -> None:
+    def __init__(self, nodes: Nodes, rate: float, seed: int, sets: int) -> None:
+        """Each publisher gets a topic in each of `sets` even shares of the slots."""
         self.nodes, self.history = nodes, History()
-        addresses, sets = nodes.cluster.addresses, nodes.cluster.sets
-        sized = [SizedPublisher(number, nodes, self.history, qos, rate / 4) for number, qos in enumerate((1, 2), 1)]
+        addresses = nodes.cluster.addresses
+        sized = [SizedPublisher(qos, nodes, self.history, qos, rate / 4, sets) for qos in (1, 2)]
         plain = [Publisher(f"plain-p{qos}", addresses(2 + qos), self.history,
                            names_in_each_set(f"plain/{qos}-{{}}/x", sets), qos, 2 + qos, rate / 4, version=4,
                            silence_s=SILENCE_S) for qos in (1, 2)]

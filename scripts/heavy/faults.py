@@ -8,8 +8,9 @@ from typing import Callable, Iterator
 from heavy import damage
 from heavy.bulk import Bulk
 from heavy.devices import Devices
+from heavy.growth import STAGES, Growth
 from heavy.nodes import Nodes, serves
-from heavy.recovery import LIMIT_S, Recovery, sets_of
+from heavy.recovery import Recovery, sets_of
 from rig.cluster import Node
 from rig.network_namespaces import Network
 from rig.process import require
@@ -19,6 +20,9 @@ DECK = {"short_outage": 4, "long_outage": 2, "outage_beyond_log": 1, "broken_ref
         "kill_all": 1, "full_disk": 2, "flip_last_batch": 2, "flip_log": 1, "flip_table": 1, "missing_volume": 1,
         "missing_majority": 1, "lost_volume": 1}
 BEYOND_LOG_LIMIT_S = 400
+# What strikes a split, and in which stage. The child has no node while the parent prepares.
+AIMS = [*(("parent", stage) for stage in STAGES), *(("child", stage) for stage in STAGES[1:]),
+        *(("cancel", stage) for stage in STAGES[::2])]
 
 
 class Faults:
@@ -28,6 +32,13 @@ class Faults:
         self.random = random.Random(seed)
         self.recovery = Recovery(nodes, devices)
         self.counts: collections.Counter[str] = collections.Counter()
+        self.growth = Growth(nodes, say)
+        self.hits: collections.Counter[str] = collections.Counter()  # of aimed faults, by the stage that they met
+        self._aims: list[tuple[str, str]] = []
+
+    @property
+    def limit_s(self) -> int:
+        return self.recovery.limit_s
 
     def deal(self, kinds: list[str]) -> Iterator[str]:
         deck = [kind for kind in kinds for _ in range(DECK[kind])]
@@ -41,7 +52,40 @@ class Faults:
             self.counts[kind] += 1
         self._recover()
 
+    def play_in_split(self, kind: str) -> None:
+        self.say("a split is asked for")
+        self.growth.ask()
+        self.growth.reach(self.random.choice(STAGES))
+        self.play(kind)
+
+    def aimed_at_split(self) -> bool:
+        """Kills the leader of the parent or of the child, or cancels. A short stage may be over before it is seen."""
+        self._aims = self._aims or self.random.sample(AIMS, len(AIMS))
+        aim, stage = self._aims.pop()
+        self.growth.ask()
+        if not (split := self.growth.reach(stage)):
+            return False
+        self.say(f"  {aim} at {stage}: {split}")
+        if aim == "cancel":
+            self.growth.cancel()
+        elif leader := self.growth.leader_of(split[aim]):
+            with self._away(leader, "kill"):
+                self._pause(0.2, 4)
+        else:
+            return False
+        self.hits[f"{aim} at {split['stage']}"] += 1
+        return True
+
+    def revive(self) -> None:
+        self.bulk.hurried = False
+        self.network.heal()
+        self.nodes.revive()
+        self._recover()
+
     def _recover(self) -> None:
+        if self.growth.asked:
+            self._others_go_on()
+            self.growth.await_end()
         self.say(f"  recovered after {self.recovery.demand():.1f} s")
 
     def _pause(self, least_s: float, most_s: float) -> None:
@@ -61,8 +105,8 @@ class Faults:
 
     def _others_go_on(self) -> None:
         unanswered = self.devices.watch_answers()
-        require(self.nodes.within(LIMIT_S, lambda: not unanswered()),
-                f"a majority is well, but for {LIMIT_S} s nothing was acknowledged on {unanswered()}")
+        require(self.nodes.within(self.limit_s, lambda: not unanswered()),
+                f"a majority is well, but for {self.limit_s} s nothing was acknowledged on {unanswered()}")
 
     @contextlib.contextmanager
     def _away(self, node: Node, how: str | None = None) -> Iterator[None]:
@@ -120,10 +164,10 @@ class Faults:
 
     def _compacted(self) -> dict[int, float]:
         """For each set, the index up to which its leader has dropped the log."""
-        return {number: metrics[f'causeway_core_compacted_index{{set="{number}"}}']
-                for metrics in (node.metrics() for node in self.nodes.well())
-                for number in range(1, self.nodes.cluster.sets + 1)
-                if metrics.get(f'causeway_core_leading{{set="{number}"}}')}
+        return {int(name.split('"')[1]): index
+                for metrics in (node.metrics() for node in self.nodes.well()) for name, index in metrics.items()
+                if name.startswith("causeway_core_compacted_index{")
+                and metrics.get(name.replace("compacted_index", "leading"))}
 
     def outage_beyond_log(self) -> bool:
         return self._outrun(self._victim())
@@ -144,7 +188,7 @@ class Faults:
 
     def rolling_restart(self, away_s: float = 1) -> None:
         for node in self.nodes.all:
-            self.nodes.command(node, "upgrade", "plan", f"n{node.number}", "--api", node.api, "--wait", LIMIT_S)
+            self.nodes.command(node, "upgrade", "plan", f"n{node.number}", "--api", node.api, "--wait", self.limit_s)
             with self._away(node, "stop"):
                 self.nodes.sleep(away_s)
                 self._others_go_on()
@@ -163,7 +207,7 @@ class Faults:
             self.nodes.start(node)
             self._pause(0, 2)
         self._recover()
-        self.nodes.command(first, "upgrade", "finish", "--api", first.api, "--wait", LIMIT_S)
+        self.nodes.command(first, "upgrade", "finish", "--api", first.api, "--wait", self.limit_s)
 
     def kill_all(self) -> None:
         for node in self.nodes.all:
@@ -206,7 +250,7 @@ class Faults:
                 return False
             self.say(f"  a bit is flipped in {place}")
             self.nodes.wait(f"node {node.number} serves or ends",
-                            lambda: node not in self.nodes.processes or serves(node), LIMIT_S)
+                            lambda: node not in self.nodes.processes or serves(node), self.limit_s)
             if ends == "late":
                 self.nodes.within(10, lambda: node not in self.nodes.processes)
             runs = node in self.nodes.processes

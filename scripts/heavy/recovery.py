@@ -20,6 +20,7 @@ def sets_of(node: Node) -> dict[int, Json]:
 class Recovery:
     def __init__(self, nodes: Nodes, devices: Devices) -> None:
         self.nodes, self.devices = nodes, devices
+        self.limit_s = LIMIT_S
         self.snapshots = 0
         self.slowest_s = 0.0
         self._refilled: set[tuple[Node, int]] = set()  # the replicas that get a snapshot after the present fault
@@ -41,11 +42,11 @@ class Recovery:
             lacks += [f"no acknowledgement on {topic}" for topic in unanswered()]
             earlier = view if status == 200 else {}
             return not lacks
-        done = self.nodes.within(LIMIT_S, recovered)
+        done = self.nodes.within(self.limit_s, recovered)
         took = time.monotonic() - began
         self.snapshots += len(self._refilled)
         self._refilled.clear()
-        require(done and took <= LIMIT_S + 1, f"not recovered {took:.0f} s after the fault: {'; '.join(lacks)}")
+        require(done and took <= self.limit_s + 1, f"not recovered {took:.0f} s after the fault: {'; '.join(lacks)}")
         self.slowest_s = max(self.slowest_s, took)
         return took
 

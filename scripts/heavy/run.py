@@ -4,6 +4,7 @@ import subprocess
 import time
 import traceback
 from pathlib import Path
+from typing import Iterator
 
 from heavy.bulk import Bulk
 from heavy.devices import Devices
@@ -16,13 +17,23 @@ from rig.report import Json
 
 FLOORS_FROM_S = 900  # A run of this length must have played every kind of fault.
 WARM_UP_S = 15  # of load before a rolling restart or an upgrade, and after it
+# With splits, one machine runs three replicas of dozens of sets, under a load that was measured with few.
+SPLITS_LOAD = 0.3
+SPLITS_RECOVERY_S = 120
+# By default the sets share a quarter of the small disk for their inboxes, and judged messages would be evicted.
+SPLITS_CONFIG = {"limits": {"all_inboxes_bytes_max": 1 << 40}}
+OVERTIME_S = 900  # for the splits that are missing at the end
+BREACHES_MAX = 5
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     group = parser.add_argument_group("the heavy form")
     group.add_argument("--heavy", action="store_true", help="default limits, much load and long faults")
-    group.add_argument("--load", type=float, default=0.7, metavar="SHARE",
-                       help="the bulk load, as a share of what the cluster took at the start; default: 0.7")
+    group.add_argument("--load", type=float, metavar="SHARE",
+                       help="the bulk load, as a share of what the cluster took at the start; default: 0.7, "
+                       f"or {SPLITS_LOAD} with --splits")
+    group.add_argument("--splits", type=int, default=0, metavar="N",
+                       help="so many splits must complete under the faults, spread over --duration")
     group.add_argument("--records", type=int, default=0, metavar="N",
                        help="so many publishes at QoS 2 go through a rule into a stream, and are judged there")
     instead = group.add_mutually_exclusive_group()
@@ -36,14 +47,16 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 class Run:
     def __init__(self, options: argparse.Namespace, folder: Path, network: Network) -> None:
         self.options, self.folder, self.began = options, folder, time.monotonic()
-        self.nodes = Nodes(folder, network, options.sets, options.upgrade_from or options.program)
+        self.nodes = Nodes(folder, network, options.sets, options.upgrade_from or options.program,
+                           SPLITS_CONFIG if options.splits else {})
         if not options.upgrade_from:
             self.nodes.cluster.mix_lanes()
-        self.devices = Devices(self.nodes, options.rate, options.seed)
+        self.devices = Devices(self.nodes, options.rate, options.seed, options.sets + 2 * options.splits)
         self.bulk = Bulk(self.nodes, options.program, options.seed)
         self.faults = Faults(self.nodes, network, self.devices, self.bulk, options.seed, self.say)
         self.records = Records(self.nodes.all, self.nodes.well, options.records)
-        self.wrong_records: list[str] = []
+        self.breaches: list[str] = []  # that did not end the run
+        self.collected = False
         self.seconds = 0.0
 
     def say(self, text: str) -> None:
@@ -62,7 +75,7 @@ class Run:
         self.bulk.measure()
         self.say("the cluster takes, in messages a second: "
                  + ", ".join(f"{rate:.0f} of {size} bytes" for size, rate in self.bulk.capacity.items()))
-        self.bulk.start(self.options.load)
+        self.bulk.start(self.options.load or (SPLITS_LOAD if self.options.splits else 0.7))
         if self.records.count:
             self.records.start(max(self.options.duration, 1))
         self.began = time.monotonic()
@@ -71,14 +84,20 @@ class Run:
                 self._between_calms("rolling_restart", self.options.rolling)
             elif self.options.upgrade_from:
                 self._between_calms("upgrade", self.options.program)
+            elif self.options.splits:
+                self._torment_with_splits()
             else:
                 self._torment()
         finally:
             self.seconds = time.monotonic() - self.began
         self.bulk.stop()
+        self.say("the faults are over, and subscribers and apps collect")
         self.devices.finish()
+        self.collected = True
         if self.records.count:
-            self.wrong_records = self.records.finish()
+            self.breaches += self.records.finish()
+        if self.options.splits:
+            self.breaches += self.faults.growth.judge_balance()
         for node in self.nodes.all:
             self.nodes.stop(node)
 
@@ -105,9 +124,41 @@ class Run:
             missing = [kind for kind in kinds if not self.faults.counts[kind]]
             require(not missing, f"floor: these faults never struck: {', '.join(missing)}")
 
+    def _torment_with_splits(self) -> None:
+        """A breach fails the run, but ends it only if the cluster does not recover from it."""
+        growth, wanted = self.faults.growth, self.options.splits
+        deck = self.faults.deal(self.options.faults or list(DECK))
+        self.faults.recovery.limit_s = SPLITS_RECOVERY_S
+        until = self.began + self.options.duration
+        while time.monotonic() < until + (OVERTIME_S if growth.completed() < wanted else 0):
+            try:
+                self._play_with_splits(deck)
+            except Exception as problem:
+                self.breaches.append(text_of(problem))
+                self.say(f"FAIL {self.breaches[-1]}")
+                self.faults.revive()
+            problems = self.devices.problem(), self.bulk.problem, self.records.problem()
+            if any(problems) or len(self.breaches) == BREACHES_MAX:
+                break
+        if growth.completed() < wanted:
+            self.breaches.append(f"floor: {growth.completed()} splits are complete, and {wanted} are demanded")
+
+    def _play_with_splits(self, deck: Iterator[str]) -> None:
+        """Every other split gets an aimed fault. Those are short, and so also make up for the time of long ones."""
+        growth = self.faults.growth
+        share = min(1, (time.monotonic() - self.began) / max(self.options.duration, 1))
+        behind = share * self.options.splits - growth.completed()
+        if behind > 0 and (behind > 2 or share == 1 or growth.completed() % 2 == 0):
+            self.faults.play("aimed_at_split")
+        elif (kind := next(deck)) != "rolling_restart" and behind > 0:  # Its plan waits for a cluster at rest.
+            self.faults.play_in_split(kind)
+        else:
+            self.faults.play(kind)
+
     def judge(self, finished: bool) -> tuple[list[str], list[str]]:
         """The checker's verdict and its failure. After a run that broke off, subscribers have not collected."""
         history = self.folder / "history.jsonl"
+        self.faults.growth.moves.write(self.devices.history, self.devices.apps.sightings)
         self.devices.history.save(history)
         if not finished:
             return ["the run broke off, so its history is not judged"], []
@@ -116,6 +167,10 @@ class Run:
         (self.folder / "verdict.txt").write_text(done.stdout)
         failure = f"history_check ended with {done.returncode}: see {self.folder}/verdict.txt"
         return done.stdout.splitlines(), [failure] if done.returncode else []
+
+
+def text_of(problem: Exception) -> str:
+    return str(problem) if isinstance(problem, Failed) else "".join(traceback.format_exception(problem))
 
 
 def run(options: argparse.Namespace, folder: Path, network: Network) -> Json:
@@ -127,7 +182,7 @@ def run(options: argparse.Namespace, folder: Path, network: Network) -> Json:
             raise
         failures.append(traceback.format_exc())
     except Exception as problem:
-        failures.append(str(problem) if isinstance(problem, Failed) else traceback.format_exc())
+        failures.append(text_of(problem))
         for node in one.nodes.all:
             one.say(f"  node {node.number}: {node.health()}")
     finally:
@@ -135,9 +190,9 @@ def run(options: argparse.Namespace, folder: Path, network: Network) -> Json:
         one.records.abandon()
         one.bulk.stop()
         one.nodes.close()
-    verdict, broken = one.judge(finished=not failures)
+    verdict, broken = one.judge(finished=one.collected)
     failures += [problem for problem in (one.devices.problem(), one.bulk.problem, one.records.problem()) if problem]
-    failures += broken + one.wrong_records + one.nodes.findings()[:20]
+    failures += broken + one.breaches + one.nodes.findings()[:20]
     return {"seed": options.seed, "seconds": round(one.seconds), "faults": dict(sorted(one.faults.counts.items())),
             "snapshots": one.faults.recovery.snapshots, "slowest_recovery_s": round(one.faults.recovery.slowest_s, 1),
             "acknowledged": one.devices.acknowledged(), "acknowledged_bytes": one.devices.acknowledged_bytes(),
@@ -145,6 +200,8 @@ def run(options: argparse.Namespace, folder: Path, network: Network) -> Json:
             "capacity": one.bulk.capacity, "resident_bytes_max": one.nodes.resident_bytes_max,
             "records": {"accepted": one.records.accepted(), "read_meanwhile": one.records.follower.count,
                         "stored": one.records.final.count},
+            "splits": {"completed": one.faults.growth.completed(), "given_up": one.faults.growth.given_up,
+                       "hits": dict(sorted(one.faults.hits.items())), "balance": one.faults.growth.balance},
             "failures": failures, "verdict": verdict, "dir": str(folder)}
 
 
@@ -155,6 +212,11 @@ def show(summary: Json) -> None:
           f"{summary['slowest_recovery_s']} s; the largest node had {summary['resident_bytes_max'] >> 20} MiB")
     print(f"acknowledged: {summary['acknowledged']} judged messages with {summary['acknowledged_bytes'] >> 20} MiB, "
           f"and {summary['bulk_acknowledged']} others with {summary['bulk_bytes'] >> 20} MiB")
+    if (splits := summary["splits"])["completed"]:
+        print(f"splits: {splits['completed']} complete, {splits['given_up']} given up; aimed faults: "
+              + ", ".join(f"{hit} {count}" for hit, count in splits["hits"].items()))
+        for kind, account in splits["balance"].items():
+            print(f"balance of {kind}: " + ", ".join(f"{name} {count}" for name, count in account.items()))
     if summary["records"]["accepted"]:
         print("into the stream: {accepted} publishes accepted, {read_meanwhile} records read during the run, "
               "and {stored} at its end".format(**summary["records"]))

@@ -12,6 +12,7 @@ import traceback
 import urllib.error
 import urllib.request
 
+from queue_moves import Sighting
 from rig.direct_http import open_url
 
 RETRIED = {"max_receive_count": 3, "dead_letter": "dead", "max_messages": 50}
@@ -39,6 +40,7 @@ class QueueApps:
         self.threads = [threading.Thread(target=self.run, daemon=True) for _ in range(2)]
         self.old_receipt, self.hub_ms = None, 0
         self.taken, self.seen = set(), set()  # ids for the ordered queue, which may be on their way between sets
+        self.sightings = {queue: [] for queue in QUEUES}
 
     def ask(self, path, body=None, method="POST"):
         """The answer, and what all lines of the request have in common."""
@@ -112,6 +114,8 @@ class QueueApps:
             self.write(op, line, queue=queue, outcome=outcome, id=number, key=message["key"], tags=message["tags"],
                        seconds=message["delay_s"], route=message.get("routing_key", ""),
                        duplicate=result.get("duplicate", False), uid=int(result.get("uid", "0"), 16), **place)
+            if place and queue in QUEUES:
+                self.sightings[queue].append(Sighting(*place.values(), 0, line["return"], op == "send"))
             if outcome == "done" and op != "prepare" and queue in ("ordered", "news"):
                 self.taken.add(number)
 
@@ -154,6 +158,8 @@ class QueueApps:
                        count=one["receive_count"], attempts=len(one.get("attempts", [])), at_ms=at_ms, seconds=seconds,
                        sent_ms=one.get("first_sent_at_ms", one["sent_at_ms"]), source=one.get("source", ""),
                        **place_of(one["receipt"]), **wish)
+            self.sightings[queue].append(Sighting(*place_of(one["receipt"]).values(), line["return"],
+                                                  queue == "ordered", (one["id"], one["uid"], one["sent_at_ms"])))
             if one.get("source", queue) == "ordered":
                 self.seen.add(int(one["payload"]))
         receipts = [one["receipt"] for one in answer.get("messages", []) if not self.one_in(10)]
