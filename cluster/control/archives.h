@@ -17,7 +17,7 @@
 namespace causeway::control {
 
 template <typename T>
-inline constexpr bool kIsNumber = std::is_integral_v<T> || requires {
+inline constexpr bool kIsNumber = std::is_integral_v<T> || std::is_enum_v<T> || requires {
     typename T::rep;
 };
 
@@ -153,6 +153,8 @@ private:
             return field_.flag(value);
         } else if constexpr (std::is_integral_v<T>) {
             return field_.integer(value);
+        } else if constexpr (std::is_enum_v<T>) {
+            return field_.choice(value);
         } else if constexpr (kIsNumber<T>) {
             return field_.id(value);
         } else if constexpr (std::is_same_v<T, std::string>) {

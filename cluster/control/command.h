@@ -23,7 +23,7 @@ struct NewNode {
 };
 
 // The founders get the ids 1, 2, 3 … in this order, which is that of the configuration with which
-// they started group 0. Sets and slots stay as they are created.
+// they started group 0. A cluster that was restored keeps the sets that splits have added.
 struct CreateCluster {
     std::string cluster_id;
     std::uint32_t sets = 1;
@@ -102,9 +102,52 @@ struct ResealRules {
     std::vector<RuleFile> files;
 };
 
+// The commands below are from kLevelOfSplits on.
+
+// Sets split until there are so many. With the number that is wanted already, only the limit
+// changes.
+struct Grow {
+    std::uint32_t sets = 0;
+    std::uint64_t bytes_per_s = 0;  // 0: no limit
+    GroupId hot{};                  // as in Growth; an operator names none
+};
+
+// No more splits begin, and the one under way is given up unless the parent has divided.
+struct CancelGrowth {};
+
+// Every group gets so many voters, as far as there are nodes. The number is odd and never falls.
+struct RaiseVoters {
+    std::uint32_t voters_per_set = 0;
+};
+
+// The control group's leader proposes the rest (cluster/members/split_steward.h).
+struct BeginSplit {
+    GroupId parent{};
+    GroupId child{};
+    NodeId founder{};
+    std::vector<NodeId> voters{};
+};
+
+struct AdvanceSplit {
+    enum class To : std::uint8_t {
+        kGivingUp = 1,
+        kAbandoned,  // Only on the parent's word, as the next.
+        kDivided,
+        kEnded,
+    };
+    GroupId child{};
+    To to{};
+    GiveUp why{};  // of kGivingUp
+};
+
+struct SetWeights {
+    Weights weights{};
+};
+
 using Command =
     std::variant<CreateCluster, AddNode, UpdateNode, DrainNode, RemoveNode, SetMembers, PutRules,
-                 ActivateRules, PutDocument, DeleteDocument, RaiseLevel, ResealRules>;
+                 ActivateRules, PutDocument, DeleteDocument, RaiseLevel, ResealRules, Grow,
+                 CancelGrowth, RaiseVoters, BeginSplit, AdvanceSplit, SetWeights>;
 
 std::string encode(const Command& command);
 

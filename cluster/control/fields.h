@@ -57,6 +57,14 @@ struct Field {
         out = value == 1;
         return sound;
     }
+    // Of an enum of one byte. The value may be one that has no name.
+    template <typename Enum>
+    [[nodiscard]] bool choice(Enum& out) const {
+        std::uint8_t value = 0;
+        const bool sound = integer(value);
+        out = static_cast<Enum>(value);
+        return sound;
+    }
     template <typename Id>
     [[nodiscard]] bool id(Id& out) const {
         typename Id::rep value{};

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "cluster/control/growth.h"
 #include "core/base/check.h"
 #include "core/base/seeded_bug.h"
 #include "core/message/level.h"
@@ -123,6 +124,22 @@ std::string_view text_of(Code code) {
         case Code::kTooManyCoreNodes:
             return "the cluster has 64 nodes with the role core and can have no more; remove one "
                    "first, or give this node only the role gateway";
+        case Code::kUpgrading:
+            return "an upgrade is not finished, and this needs format level 9 or later on all "
+                   "nodes; `causeway cluster status` says what the upgrade waits for";
+        case Code::kGrowing:
+            return "the cluster is growing already; wait for that, or end it with `causeway "
+                   "cluster grow --cancel`";
+        case Code::kFewerSets:
+            return "sets never merge; to shrink the cluster, run `causeway cluster drain` for a "
+                   "node";
+        case Code::kTooManySets:
+            return "a cluster has at most 256 sets; ask for fewer";
+        case Code::kNoSetIds:
+            return "each try of a split uses up one of 4,095 ids, and too few are left; ask for "
+                   "fewer sets";
+        case Code::kBadVoters:
+            return "the number of replicas can only be raised, to 3, 5 or 7";
     }
     return "";
 }
@@ -145,6 +162,12 @@ bool was_always_alone(const Model& model) { return model.next_node == NodeId(2);
 std::string handshake_id(const Model& model, std::string_view name) {
     const std::size_t space = model.cluster_id.rfind(' ');
     return std::string(name) + (space == std::string::npos ? "" : model.cluster_id.substr(space));
+}
+
+template <typename OfGrowth>
+Outcome Machine::on(const OfGrowth& command) {
+    const Code code = model_.level < kLevelOfSplits ? Code::kUpgrading : perform(command, model_);
+    return {.code = code, .node = {}, .version = 0};
 }
 
 Outcome Machine::apply(Index index, std::string_view command) {
@@ -170,6 +193,27 @@ void Machine::forget_cluster() {
     model_.nodes.clear();
     model_.removed.clear();
     model_.groups.clear();
+    model_.growth = {.splits = model_.growth.splits, .last_child = model_.growth.last_child};
+}
+
+void Machine::take_layout(const SlotMap& slots, GroupId last_id) {
+    const std::vector<GroupId> sets = slots.sets();
+    const std::uint32_t founded_with = founding_sets(model_);
+    model_.slots = slots;
+    model_.sets = static_cast<std::uint32_t>(sets.size());
+    model_.growth.splits = model_.sets - founded_with;
+    model_.growth.split = {};
+    if (const GroupId last = std::max(last_id, sets.back()); last.value() > founded_with) {
+        model_.growth.last_child = std::max(model_.growth.last_child, last);
+    }
+    const auto is_gone = [&slots](const auto& one) {
+        return one.first && slots.count(one.first) == 0;
+    };
+    std::erase_if(model_.groups, is_gone);
+    std::erase_if(model_.weights, is_gone);
+    for (const GroupId set : sets) {
+        model_.groups.try_emplace(set);
+    }
 }
 
 void Machine::refound(const Refounding& how) {
@@ -185,6 +229,7 @@ void Machine::refound(const Refounding& how) {
     for (auto& [group, members] : model_.groups) {
         members = {};
     }
+    stop_growth(GiveUp::kRecovered, model_.growth);
     model_.documents_revision += how.skipped_revisions;
     on(RaiseLevel{how.level, true});
 }
@@ -197,7 +242,7 @@ void Machine::note_removed(const Node& node) {
 }
 
 bool Machine::is_created_by(const CreateCluster& command) const {
-    return model_.cluster_id == command.cluster_id && model_.sets == command.sets &&
+    return model_.cluster_id == command.cluster_id && founding_sets(model_) == command.sets &&
            model_.voters_per_set == command.voters_per_set;
 }
 
@@ -222,11 +267,14 @@ Outcome Machine::on(const CreateCluster& command) {
         model_.level = model_.level_required = command.level;
     }
     model_.cluster_id = command.cluster_id;
-    model_.sets = command.sets;
     model_.voters_per_set = command.voters_per_set;
-    model_.slots = SlotMap::even(GroupId(kControlGroup.value() + 1), command.sets);
-    for (std::uint32_t group = 0; group <= command.sets; ++group) {
-        model_.groups[GroupId(group)];
+    if (model_.growth.splits == 0) {
+        model_.sets = command.sets;
+        model_.slots = SlotMap::even(kControlGroup.next(), command.sets);
+    }
+    model_.groups[kControlGroup];
+    for (const GroupId set : model_.slots.sets()) {
+        model_.groups[set];
     }
     for (const NewNode& node : command.founders) {
         model_.nodes.emplace(model_.next_node, make_node(model_.next_node, node));

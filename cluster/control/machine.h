@@ -30,6 +30,12 @@ enum class Code : std::uint8_t {
     kStale,         // Somebody else was faster: read again, decide again.
     kTooManyNodes,  // From kLevelOfManyGateways on, as the next.
     kTooManyCoreNodes,
+    kUpgrading,  // From kLevelOfSplits on, as the rest.
+    kGrowing,    // To another number of sets.
+    kFewerSets,
+    kTooManySets,
+    kNoSetIds,
+    kBadVoters,
 };
 
 // One line for a person.
@@ -71,12 +77,15 @@ public:
     // Effect: replaces the state. False: damaged, or of a format this version does not read;
     // nothing is changed.
     bool restore(std::string_view snapshot);
-    // Effect: the cluster is not created yet, and has no nodes; rules, documents and the
-    // level stay. For a new cluster that begins with the backup of another.
+    // Effect: the cluster is not created yet, and has no nodes; rules, documents, slots and the
+    // level stay, and growth ends. For a new cluster that begins with the backup of another.
     void forget_cluster();
+    // Before that or refound(), where the sets are of another moment. Effect: the model has exactly
+    // the sets of `slots` and no split, and no later child gets an id up to `last_id`.
+    void take_layout(const SlotMap& slots, GroupId last_id);
     // Effect: in the place of the next entry, the cluster gets a new id and the node is its only
     // member. The data directories of all old members count as removed. Sets, rules and documents
-    // stay. Precondition: the cluster is created.
+    // stay, and growth is cancelled. Precondition: the cluster is created.
     void refound(const Refounding& how);
 
 private:
@@ -92,6 +101,9 @@ private:
     Outcome on(const DeleteDocument& command);
     Outcome on(const RaiseLevel& command);
     Outcome on(const ResealRules& command);
+    // Those of growth.h.
+    template <typename OfGrowth>
+    Outcome on(const OfGrowth& command);
     [[nodiscard]] bool is_member(NodeId node) const;
     [[nodiscard]] bool is_created_by(const CreateCluster& command) const;
     void note_removed(const Node& node);

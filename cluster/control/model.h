@@ -18,7 +18,7 @@
 
 namespace causeway::control {
 
-// The control group itself; sets are groups 1 … sets.
+// The control group itself; the founding sets are groups 1, 2, 3 …, and later ids may have gaps.
 inline constexpr GroupId kControlGroup{0};
 
 // From this level on nodes that are only gateways have no links to each other, and there may be
@@ -28,6 +28,10 @@ inline constexpr std::uint32_t kLevelOfManyGateways = 7;
 inline constexpr std::size_t kNodesMax = 512;
 inline constexpr std::size_t kCoreNodesMax = 64;  // Those that may hold replicas.
 inline constexpr std::uint32_t kSetsMax = 256;
+inline constexpr std::uint32_t kSetIdMax = 4'095;  // A producer's id has 12 bits for its set.
+// Each try of a split uses up an id, so growth ends when so many in a row were given up.
+inline constexpr std::uint32_t kFailedTriesMax = 10;
+inline constexpr std::uint32_t kWeightMax = 32;
 inline constexpr std::uint32_t kVotersMax = 7;
 inline constexpr std::size_t kMembersMax = 16;  // Voters and learners of one group.
 inline constexpr std::size_t kNameBytesMax = 64;
@@ -110,12 +114,51 @@ struct RemovedNode {
     bool operator==(const RemovedNode&) const = default;
 };
 
+// Why a try of a split is given up. The numbers are stored.
+enum class GiveUp : std::uint8_t {
+    kNone = 0,
+    kCancelled,
+    kDiskFull,
+    kNodeGone,
+    kNodeDrained,
+    kStalled,  // The child was not made, or does not catch up with its parent.
+    kRecovered,
+};
+
+// The split that is under way (docs/decisions/0051-splits.md).
+struct Splitting {
+    GroupId parent{};
+    GroupId child{};               // 0: there is none. It is in Model::groups from the beginning.
+    NodeId founder{};              // The only node that may found the child.
+    std::vector<NodeId> voters{};  // Those the child gets, ascending; the founder is one.
+    Index begun{};                 // In the control group's log.
+    bool divided = false;          // Model::sets and Model::slots have the child.
+    GiveUp giving_up{};            // The parent is told to abandon it, and may have divided first.
+    bool operator==(const Splitting&) const = default;
+};
+
+// From kLevelOfSplits on.
+struct Growth {
+    std::uint32_t wanted = 0;       // Sets split until there are so many; 0: no more are wanted.
+    std::uint64_t bytes_per_s = 0;  // The limit for each copy to a child; 0: there is none.
+    GroupId hot{};                  // This set splits next, and the hub itself has decided so.
+    std::uint32_t splits = 0;       // That have divided since the founding.
+    GroupId last_child{};           // Of any try.
+    Splitting split{};
+    GiveUp gave_up{};  // The last try, and how many in a row. A division or a request clears both.
+    std::uint32_t failed_tries = 0;
+    bool operator==(const Growth&) const = default;
+};
+
+// What placement counts a set as, by its load and size. A set that is not named weighs 1.
+using Weights = std::map<GroupId, std::uint32_t>;
+
 struct Model {
     Index applied;
     // Empty: not created yet. It is the cluster's name, and after Machine::refound() a space and a
     // random word follow.
     std::string cluster_id;
-    std::uint32_t sets = 0;
+    std::uint32_t sets = 0;  // That own slots now; slots.sets() names them.
     std::uint32_t voters_per_set = 0;
     NodeId next_node{1};
     std::map<NodeId, Node> nodes;
@@ -130,6 +173,8 @@ struct Model {
     // program must know. The second rises first; from then on there is no way back.
     std::uint32_t level = 0;
     std::uint32_t level_required = 0;
+    Growth growth{};
+    Weights weights{};
     std::string extra;
     bool operator==(const Model&) const = default;
 };
@@ -137,6 +182,25 @@ struct Model {
 // nullptr: no such node, no such version.
 const Node* find_node(const Model& model, std::string_view name);
 const RuleVersion* find_rules(const Model& model, std::uint64_t version);
+
+// How many sets the cluster began with, which is what `cluster.sets` says.
+inline std::uint32_t founding_sets(const Model& model) { return model.sets - model.growth.splits; }
+// The group is the child of the split under way, and owns no slots as far as the model knows.
+inline bool is_mirror(const Model& model, GroupId group) {
+    return group && group == model.growth.split.child && !model.growth.split.divided;
+}
+// No set has this id or will ever have it, so a replica of it may be erased. It stays true, and an
+// old model is therefore enough.
+inline bool is_abandoned(const Model& model, GroupId group) {
+    return group && group <= model.growth.last_child && group != model.growth.split.child &&
+           model.slots.count(group) == 0;
+}
+inline bool is_growing(const Model& model) {
+    return model.growth.wanted != 0 || model.growth.split.child;
+}
+// The lowest id that a child may get.
+GroupId next_set(const Model& model);
+std::uint32_t weight_of(const Model& model, GroupId group);
 
 // The cluster was founded by one node, and no other has ever joined it.
 bool was_always_alone(const Model& model);

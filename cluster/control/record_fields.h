@@ -79,6 +79,40 @@ void fields(auto& a, flat::Is<Document> auto& v) {
     a.unknown(v.extra);
 }
 
+// What a Splitting has from its BeginSplit.
+void begin_split_fields(auto& a, auto& v) {
+    a.field(1, "parent", v.parent);
+    a.field(2, "child", v.child);
+    a.field(3, "founder", v.founder);
+    a.repeated(4, "voter of the child (ascending)", v.voters, kVotersMax);
+}
+
+void fields(auto& a, flat::Is<Splitting> auto& v) {
+    begin_split_fields(a, v);
+    a.field(5, "index at which it began", v.begun);
+    a.field(6, "divided", v.divided);
+    a.field(7, "reason for which it is being given up", v.giving_up);
+}
+
+void fields(auto& a, flat::Is<Growth> auto& v) {
+    a.field(1, "sets wanted (0: no more)", v.wanted);
+    a.field(2, "bytes a second (0: no limit)", v.bytes_per_s);
+    a.field(3, "set that splits next (0: any)", v.hot);
+    a.field(4, "splits since the founding", v.splits);
+    a.field(5, "child of the last try", v.last_child);
+    a.field(6, "split (child 0: none)", v.split);
+    a.field(7, "reason for which the last try was given up", v.gave_up);
+    a.field(8, "tries given up in a row", v.failed_tries);
+}
+
+// An entry of Weights.
+template <typename Weight>
+requires flat::Is<typename Weight::second_type, std::uint32_t>
+void fields(auto& a, Weight& v) {
+    a.field(1, "set", v.first);
+    a.field(2, "weight (1 to 32)", v.second);
+}
+
 // --- the snapshot -------------------------------------------------------------------------------
 
 std::string encode_slots(const SlotMap& slots);
@@ -104,6 +138,10 @@ void fields(auto& a, flat::Is<Model> auto& v) {
     a.since(kLevelOfClusterLevels, v.level_required != 0, [&] {
         a.field(15, "level in force", v.level);
         a.field(16, "level required", v.level_required);
+    });
+    a.since(kLevelOfSplits, v.level >= kLevelOfSplits, [&] {
+        a.field(17, "growth", v.growth);
+        a.entries(18, "weight", v.weights, kSetsMax);
     });
     a.unknown(v.extra);
 }
@@ -165,6 +203,28 @@ void fields(auto& a, flat::Is<ResealRules> auto& v) {
     a.repeated(2, "rule file", v.files, kRuleFilesMax);
 }
 
+void fields(auto& a, flat::Is<Grow> auto& v) {
+    a.field(1, "sets", v.sets);
+    a.field(2, "bytes a second (0: no limit)", v.bytes_per_s);
+    a.field(3, "set that splits next (0: any)", v.hot);
+}
+
+void fields(auto&, flat::Is<CancelGrowth> auto&) {}
+
+void fields(auto& a, flat::Is<RaiseVoters> auto& v) {
+    a.field(1, "voters per set", v.voters_per_set);
+}
+
+void fields(auto& a, flat::Is<BeginSplit> auto& v) { begin_split_fields(a, v); }
+
+void fields(auto& a, flat::Is<AdvanceSplit> auto& v) {
+    a.field(1, "child", v.child);
+    a.field(2, "to (1 giving up, 2 abandoned, 3 divided, 4 ended)", v.to);
+    a.field(3, "reason for giving up", v.why);
+}
+
+void fields(auto& a, flat::Is<SetWeights> auto& v) { a.entries(1, "weight", v.weights, kSetsMax); }
+
 inline constexpr flat::Kinds kControlKinds{
     flat::Kind<CreateCluster>(1, "CreateCluster"),
     flat::Kind<AddNode>(2, "AddNode"),
@@ -179,6 +239,12 @@ inline constexpr flat::Kinds kControlKinds{
     flat::Kind<DeleteDocument>(11, "DeleteDocument"),
     flat::Kind<RaiseLevel>(12, "RaiseLevel"),
     flat::Kind<ResealRules>(13, "ResealRules"),
+    flat::Kind<Grow>(14, "Grow"),
+    flat::Kind<CancelGrowth>(15, "CancelGrowth"),
+    flat::Kind<RaiseVoters>(16, "RaiseVoters"),
+    flat::Kind<BeginSplit>(17, "BeginSplit"),
+    flat::Kind<AdvanceSplit>(18, "AdvanceSplit"),
+    flat::Kind<SetWeights>(19, "SetWeights"),
 };
 
 }  // namespace causeway::control

@@ -29,7 +29,7 @@ bool decode_slots(std::string_view bytes, SlotMap& out) {
     ByteReader reader(bytes);
     for (std::uint16_t slot = 0; slot < kSlots; ++slot) {
         const std::uint64_t owner = reader.varint();
-        if (owner > kSetsMax) {
+        if (owner > kSetIdMax) {
             return false;
         }
         out.assign(Slot(slot), GroupId(static_cast<std::uint32_t>(owner)));
@@ -52,6 +52,11 @@ bool Machine::restore(std::string_view snapshot) {
     }
     Model model;
     const bool sound = read_tagged(snapshot.substr(1), model) && !model.nodes.contains(NodeId{});
+    const Splitting& split = model.growth.split;
+    if (split.child &&
+        !(model.groups.contains(split.parent) && model.groups.contains(split.child))) {
+        return false;
+    }
     if (!sound || (model.active_rules != 0 && find_rules(model, model.active_rules) == nullptr)) {
         return false;
     }

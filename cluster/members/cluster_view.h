@@ -21,6 +21,7 @@ struct ClusterView {
     std::string founding;   // Founding::problem()
     // Placement's next steps, with what is in the way left out.
     std::vector<placement::Step> under_way;
+    std::uint32_t hot_load = 0;  // this node's, for advise_growth()
 };
 
 // What another node's program says to a question of ours (Node::ask_nodes).

@@ -14,6 +14,8 @@ constexpr MonoMs kCallMs = 1'000;
 // A node whose last report is older is not counted on.
 constexpr MonoMs kReportMs = 2'000;
 constexpr MonoMs kKeepMs = 5'000;
+// A split has about twenty steps, and each takes a round or two.
+constexpr MonoMs kQuickRoundMs = 50;
 
 // A node can be removed until the record names it, so it gets no vote before that.
 bool waits_for_record(const placement::Step& step, const control::Model& model) {
@@ -101,6 +103,8 @@ void Control::on_tick() {
         recording_.clear();
         ordered_.clear();
         silent_ms_.clear();
+        splits_ =
+            SplitSteward({options_.split_patience_ms, options_.grow_after_ms, options_.hot_load});
         creating_ = false;
     }
     keep_addresses();
@@ -198,7 +202,9 @@ void Control::fetch(NodeId from) {
 }
 
 void Control::on_changed() {
-    core_.tell_lanes([level = model().level](Lane& lane) {
+    tell_of_growth();
+    core_.tell_lanes([level = model().level, rate = model().growth.bytes_per_s](Lane& lane) {
+        lane.view().copy_bytes_per_s = rate;
         lane.view().level = level;
         lane.view().router.keep_to_level(level);
     });
@@ -240,7 +246,7 @@ void Control::settle_elections() {
 
 // After a change of who belongs, an entry behind it shows that the new majority holds all there is.
 void Control::nudge() {
-    if (now() - nudged_at_ < options_.round_ms) {
+    if (now() - nudged_at_ < (model().growth.split.child ? kQuickRoundMs : options_.round_ms)) {
         return;
     }
     nudged_at_ = now();
@@ -302,9 +308,11 @@ void Control::lead() {
         create();
         return;
     }
-    if (reporting_ || now() - asked_at_ < options_.round_ms) {
+    if (reporting_ ||
+        now() - asked_at_ < (splits_.hurries(now()) ? kQuickRoundMs : options_.round_ms)) {
         return;
     }
+    steer_growth();
     asked_at_ = now();
     reporting_ = true;
     own_report([this](NodeReport own) {
@@ -315,19 +323,34 @@ void Control::lead() {
     });
 }
 
-void Control::steer(NodeReport own) {
+Reports Control::recent_reports() const {
     Reports reports;
-    heard_[options_.self] = Heard{std::move(own), now()};
     for (const auto& [id, heard] : heard_) {
         if (now() - heard.at <= kReportMs && model().nodes.contains(id)) {
             reports.emplace(id, heard.report);
         }
     }
-    ask_all();
-    remove_silent_gateways(reports);
+    return reports;
+}
+
+void Control::steer(NodeReport own) {
+    heard_[options_.self] = Heard{std::move(own), now()};
+    const Reports reports = recent_reports();
+    const bool whole_round = asked_at_ - asked_all_at_ >= options_.round_ms;
+    ask_all(whole_round);
+    if (whole_round) {
+        asked_all_at_ = asked_at_;
+        remove_silent_gateways(reports);
+    }
+    // While the cluster grows, a group that has taken one step gets the next without a pause.
+    const auto is_due = [this](Sent& last, Index configuration_at) {
+        const bool next = control::is_growing(model()) && configuration_at > last.configuration_at;
+        const bool due = next || now() - last.at >= 2 * options_.round_ms;
+        last = due ? Sent{configuration_at, now()} : last;
+        return due;
+    };
     for (const control::SetMembers& members : to_record(model(), reports)) {
-        if (now() - recording_[members.group] >= 2 * options_.round_ms) {
-            recording_[members.group] = now();
+        if (is_due(recording_[members.group], members.members.at)) {
             propose(members, [](const Answer&) {});
         }
     }
@@ -337,8 +360,7 @@ void Control::steer(NodeReport own) {
     }
     for (const Order& step : orders) {
         if (!waits_for_record(step.step, model()) &&
-            now() - ordered_[step.step.group] >= 2 * options_.round_ms) {
-            ordered_[step.step.group] = now();
+            is_due(ordered_[step.step.group], step.configuration_at)) {
             order(step);
         }
     }
@@ -370,9 +392,9 @@ void Control::remove_silent_gateways(const Reports& reports) {
     }
 }
 
-void Control::ask_all() {
+void Control::ask_all(bool gateways_too) {
     for (const auto& [id, node] : model().nodes) {
-        if (id == options_.self) {
+        if (id == options_.self || !(gateways_too || node.roles.core)) {
             continue;
         }
         calls_.call(id, "report", "", kCallMs, [this, id = id](bool ok, std::string_view body) {
@@ -442,6 +464,8 @@ void Control::own_report(absl::AnyInvocable<void(NodeReport)> take) {
     report.rules_active = rules_active_;
     report.level = options_.level;
     report.level_marked = level_marked_;
+    report.lanes = static_cast<std::uint32_t>(core_.options().lanes);
+    report.voters_per_set = options_.voters_per_set;
     if (const MonoMs wait_ms = options_.finish_upgrade_ms; wait_ms != 0) {
         report.finish_in_ms = wait_ms - std::min(wait_ms, now() - started_at_);
     }
@@ -456,16 +480,21 @@ void Control::own_report(absl::AnyInvocable<void(NodeReport)> take) {
         for (const auto& [id, held] : lane.sets()) {
             groups.push_back(report_of(id, held->replica(), hears));
             groups.back().level = held->level();
+            groups.back().split = held->split();
+            groups.back().copied_bytes = held->mirror().copied_bytes;
+            groups.back().stranded = held->mirror().stranded;
+            groups.back().lane = static_cast<std::uint32_t>(lane.index());
         }
         return groups;
     };
-    core_.ask_lanes(of_lane, [report = std::move(report),
+    core_.ask_lanes(of_lane, [this, report = std::move(report),
                               take = std::move(take)](const std::vector<Groups>& lanes) mutable {
         for (const Groups& groups : lanes) {
             report.groups.insert(report.groups.end(), groups.begin(), groups.end());
         }
         std::sort(report.groups.begin(), report.groups.end(),
                   [](const GroupReport& a, const GroupReport& b) { return a.group < b.group; });
+        control_.measure(report);
         take(std::move(report));
     });
 }

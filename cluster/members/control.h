@@ -3,7 +3,7 @@
 // the cluster (steward.h).
 //
 // control.cc the turn, the state, the leader's work · control_calls.cc calls and requests ·
-// control_spread.cc a change is known everywhere before it is answered.
+// control_spread.cc a change is known everywhere before it is answered · control_growth.cc splits.
 // Deterministic; core loop only.
 #pragma once
 
@@ -22,6 +22,7 @@
 #include "cluster/members/cluster_view.h"
 #include "cluster/members/control_group.h"
 #include "cluster/members/founding.h"
+#include "cluster/members/split_steward.h"
 #include "cluster/sets/core.h"
 
 namespace causeway::node {
@@ -46,6 +47,10 @@ struct ControlOptions {
     // So often the leader asks for reports and acts on them. An order or a record that had no
     // effect is given again after two rounds.
     MonoMs round_ms = 500;
+    MonoMs grow_after_ms = 0;  // a set that is hot for so long splits by itself; 0: none does
+    std::uint32_t hot_load = kHotLoad;
+    // A split is given up when a node of it is silent, or its child gets no further, for so long.
+    MonoMs split_patience_ms = 30'000;
 };
 
 // The call by which the programs of two nodes speak, beside the control group.
@@ -152,9 +157,14 @@ private:
     [[nodiscard]] std::optional<NodeReport> report_from(NodeId node, std::string_view body) const;
     void look_for_state();
     void lead();
+    [[nodiscard]] Reports recent_reports() const;
     void steer(NodeReport own);
+    void steer_growth();
+    void perform(const SplitOrder& order);
+    void on_split(std::uint64_t connection, const wire::Call& call);
+    void tell_of_growth();
     void create();
-    void ask_all();
+    void ask_all(bool gateways_too);
     void remove_silent_gateways(const Reports& reports);
     void record();
     void order(const Order& order);
@@ -184,7 +194,9 @@ private:
     Calls calls_;
     Founding founding_;
     Balance balance_;
-    LeaderIs led_;  // the control group, as its leader says itself
+    SplitSteward splits_{{options_.split_patience_ms, options_.grow_after_ms, options_.hot_load}};
+    control::Growth noted_;  // as the loops and the program's log know it
+    LeaderIs led_;           // the control group, as its leader says itself
     std::uint64_t rules_active_ = 0;
     Index own_log_end_;  // at the start, if this node is the control group's only voter
     std::uint32_t level_marked_ = 0;
@@ -199,8 +211,13 @@ private:
     };
     std::map<NodeId, Heard> heard_;
     MonoMs asked_at_ = 0;
-    std::map<GroupId, MonoMs> recording_;
-    std::map<GroupId, MonoMs> ordered_;
+    MonoMs asked_all_at_ = 0;  // the quick rounds of a split leave out the gateways
+    struct Sent {
+        Index configuration_at;
+        MonoMs at = 0;
+    };
+    std::map<GroupId, Sent> recording_;
+    std::map<GroupId, Sent> ordered_;
     std::map<NodeId, MonoMs> silent_ms_;  // of members that are only gateways
 
     // While no leader is known: who has pinged since one was asked, and who that was.

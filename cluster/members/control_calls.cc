@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/control/fields.h"
+#include "cluster/control/growth.h"
 #include "cluster/members/admission.h"
 #include "cluster/members/control.h"
 
@@ -54,6 +55,11 @@ Answer answer_of(const control::Outcome& outcome) {
 void Control::propose(const control::Command& command, Answered answered) {
     if (founding_.is_too_late()) {
         answered(refuse(founding_.problem()));
+        return;
+    }
+    if (!model().cluster_id.empty() && model().level_required < kLevelOfSplits &&
+        control::is_of_growth(command)) {  // the leader may be too old to read it
+        answered(answer_of({control::Code::kUpgrading, {}, 0}));
         return;
     }
     if (proposals_.size() >= kForwardedMax) {
@@ -264,6 +270,7 @@ void Control::view(absl::AnyInvocable<void(ClusterView)> take) {
     all->take = std::move(take);
     all->view.self = options_.self;
     all->view.name = options_.cluster;
+    all->view.hot_load = options_.hot_load;
     const auto one_less = [this, all] {
         if (--all->missing != 0) {
             return;
@@ -373,6 +380,8 @@ void Control::on_call(std::uint64_t connection, NodeId from, std::string_view na
             reply(connection, id, answer);
         };
         order ? perform(*order, answered) : answered(refuse("a malformed order"));
+    } else if (call.method == kSplitMethod) {
+        on_split(connection, call);
     } else if (call.method == "propose") {
         auto command = control::decode_command(call.body);
         if (!command || !group_.serving()) {

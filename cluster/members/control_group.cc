@@ -144,6 +144,7 @@ bool ControlGroup::apply_committed() {
     const auto addresses = addresses_in(machine_.model());
     const std::uint64_t rules = machine_.model().active_rules;
     const keyring::Agreement keys = agreement_in(machine_.model());
+    const control::Growth growth = machine_.model().growth;
     for (const raft::Entry& entry : std::exchange(committed_, {})) {
         if (entry.kind == raft::EntryKind::kCommand) {
             answer(entry, machine_.apply(entry.index, entry.payload.view()));
@@ -153,7 +154,7 @@ bool ControlGroup::apply_committed() {
     }
     replica_->on_applied(machine_.model().applied);
     save_at_once_ = save_at_once_ || addresses != addresses_in(machine_.model()) ||
-                    rules != machine_.model().active_rules ||
+                    rules != machine_.model().active_rules || growth != machine_.model().growth ||
                     keys != agreement_in(machine_.model());
     changed_at_ = changed_at_ == 0 ? clock_.mono_ms() : changed_at_;
     publish(machine_);

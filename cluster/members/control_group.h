@@ -19,6 +19,7 @@
 #include "cluster/control/machine.h"
 #include "cluster/members/control_image.h"
 #include "cluster/members/control_snapshots.h"
+#include "cluster/members/report.h"
 #include "cluster/sets/ports.h"
 #include "cluster/sets/recovery.h"
 #include "cluster/sets/snapshot_exchange.h"
@@ -36,6 +37,10 @@ public:
     virtual void control_changed(const std::shared_ptr<const control::Model>& model) = 0;
     // A leader sends entries of a group this node has never held: Control::hold or Core::add_set.
     virtual void open_group(GroupId group) = 0;
+    // Effect: fills in `room_bytes`, and `load` and `bytes` of each set.
+    virtual void measure(NodeReport& /*report*/) {}
+    // Effect: a line for the program's log.
+    virtual void note(const std::string& /*line*/) {}
     // Effect: answers a call of another node.
     virtual void reply(std::uint64_t connection, const wire::Reply& reply) = 0;
 };

@@ -1,10 +1,11 @@
-// A change of documents or rules is answered when the nodes know of it, not when it is committed:
-// the next request of who made it may go to any node, which would else say "there is no such
-// product". The leader asks each node that it hears, and waits for a second at most.
+// A change of documents, rules or sets is answered when the nodes know of it, not when it is
+// committed: the next request of who made it may go to any node, which would else say "there is no
+// such product". The leader asks each node that it hears, and waits for a second at most.
 #include <algorithm>
 #include <utility>
 
 #include "cluster/control/fields.h"
+#include "cluster/control/growth.h"
 #include "cluster/members/control.h"
 
 namespace causeway::node {
@@ -19,7 +20,8 @@ constexpr std::size_t kAwaitedMax = 2'048;
 bool is_awaited_everywhere(const control::Command& command) {
     return std::holds_alternative<control::PutDocument>(command) ||
            std::holds_alternative<control::DeleteDocument>(command) ||
-           std::holds_alternative<control::ActivateRules>(command);
+           std::holds_alternative<control::ActivateRules>(command) ||
+           control::is_of_growth(command);
 }
 
 // The founders hold every group from the start, before that is recorded.
@@ -27,7 +29,8 @@ bool removes_too_early(const control::Command& command, const control::Model& mo
                        const std::vector<GroupId>& sets) {
     const auto unrecorded = [&model](GroupId id) {
         const auto group = model.groups.find(id);
-        return group != model.groups.end() && group->second.voters.empty();
+        return group != model.groups.end() && group->second.voters.empty() &&
+               !control::is_mirror(model, id);
     };
     const auto* remove = std::get_if<control::RemoveNode>(&command);
     return remove != nullptr && model.nodes.contains(remove->node) &&
@@ -40,6 +43,10 @@ bool removes_too_early(const control::Command& command, const control::Model& mo
 void Control::decide(const control::Command& command, ControlGroup::Done done) {
     if (removes_too_early(command, model(), core_.options().sets)) {
         done(control::Outcome{control::Code::kStillMember, {}, 0});
+        return;
+    }
+    if (model().level < kLevelOfSplits && control::is_of_growth(command)) {
+        done(control::Outcome{control::Code::kUpgrading, {}, 0});
         return;
     }
     if (!is_awaited_everywhere(command)) {

@@ -13,14 +13,8 @@ std::string seconds_text(MonoMs ms) { return std::to_string(ms / 1000) + " s"; }
 
 // For how long a node's replica of the group has been stuck, by its own word.
 MonoMs stuck_ms_of(const ClusterView& view, NodeId id, GroupId group) {
-    const auto node = view.reports.find(id);
-    if (node == view.reports.end()) {
-        return 0;
-    }
-    const auto& groups = node->second.groups;
-    const auto own = std::find_if(groups.begin(), groups.end(),
-                                  [group](const GroupReport& one) { return one.group == group; });
-    return own == groups.end() || own->applied >= own->commit ? 0 : own->stuck_ms;
+    const GroupReport* own = replica_of(view.reports, id, group);
+    return own == nullptr || own->applied >= own->commit ? 0 : own->stuck_ms;
 }
 
 void add_group_problems(const ClusterView& view, const GroupReport& leader, Problems& lines) {
@@ -59,11 +53,12 @@ bool lacks_majority(const ClusterView& view, const control::Members& members) {
 
 }  // namespace
 
-std::string name_of(const ClusterView& view, NodeId id) {
-    const auto found = view.model.nodes.find(id);
-    return found == view.model.nodes.end() ? "node " + std::to_string(id.value())
-                                           : found->second.name;
+std::string name_of(const control::Model& model, NodeId id) {
+    const auto found = model.nodes.find(id);
+    return found == model.nodes.end() ? "node " + std::to_string(id.value()) : found->second.name;
 }
+
+std::string name_of(const ClusterView& view, NodeId id) { return name_of(view.model, id); }
 
 std::string group_text(GroupId group) {
     return group == control::kControlGroup ? "the control group"
@@ -87,6 +82,9 @@ std::vector<std::string> problems_of(const ClusterView& view) {
     }
     bool majority_lost = false;
     for (const auto& [group, members] : view.model.groups) {
+        if (control::is_mirror(view.model, group)) {
+            continue;  // No client depends on it, and growth_of() says what it waits for.
+        }
         if (const GroupReport* leader = leading(view.reports, group)) {
             add_group_problems(view, *leader, lines);
             continue;

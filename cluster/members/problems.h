@@ -11,6 +11,7 @@ namespace causeway::node {
 
 // "node 7" for one that the view does not know.
 [[nodiscard]] std::string name_of(const ClusterView& view, NodeId id);
+std::string name_of(const control::Model& model, NodeId id);
 // "set 3", or "the control group".
 [[nodiscard]] std::string group_text(GroupId group);
 

@@ -25,6 +25,9 @@ enum NodeTag : std::uint64_t {
     kProgramLevel = 9,
     kLevelMarked = 10,
     kFinishIn = 11,
+    kLaneCount = 12,
+    kVotersPerSet = 13,
+    kRoomBytes = 14,
 };
 enum GroupTag : std::uint64_t {
     kGroupId = 1,
@@ -41,6 +44,22 @@ enum GroupTag : std::uint64_t {
     kMember = 12,
     kGroupLevel = 13,
     kStuck = 14,
+    kSplitStatus = 15,
+    kSetLoad = 16,
+    kSetBytes = 17,
+    kSetLane = 18,
+    kStranded = 19,
+    kCopiedBytes = 20,
+};
+enum SplitTag : std::uint64_t {
+    kSplitStage = 1,
+    kSplitParent = 2,
+    kSplitChild = 3,
+    kSplitDivided = 4,
+    kSplitSets = 5,
+    kSplitFollowed = 6,
+    kSplitKeptFrom = 7,
+    kSplitBorn = 8,
 };
 enum MemberTag : std::uint64_t {
     kMemberId = 1,
@@ -51,8 +70,8 @@ enum MemberTag : std::uint64_t {
     kBehind = 6,
 };
 
-// Of one node: far more than placement ever makes.
-constexpr std::size_t kGroupsMax = control::kSetsMax + 1;
+// Of one node: abandoned children may not be erased yet.
+constexpr std::size_t kGroupsMax = control::kSetIdMax + 1;
 
 bool take_text(const Field& field, std::string& out) {
     out = field.bytes;
@@ -91,6 +110,44 @@ bool decode(std::string_view bytes, MemberReport& out) {
     });
 }
 
+std::string encode(const SplitStatus& split) {
+    FieldWriter out;
+    out.number(kSplitStage, static_cast<std::uint64_t>(split.stage));
+    out.number(kSplitParent, split.parent.value());
+    out.number(kSplitChild, split.child.value());
+    out.number(kSplitDivided, split.divided);
+    out.number(kSplitSets, split.sets);
+    out.number(kSplitFollowed, split.followed.value());
+    out.number(kSplitKeptFrom, split.kept_from.value());
+    out.number(kSplitBorn, split.born.value());
+    return out.take();
+}
+
+bool decode(std::string_view bytes, SplitStatus& out) {
+    return control::read_fields(bytes, nullptr, [&](const Field& field) {
+        switch (field.tag) {
+            case kSplitStage:
+                return took(field.choice(out.stage));
+            case kSplitParent:
+                return took(field.id(out.parent));
+            case kSplitChild:
+                return took(field.id(out.child));
+            case kSplitDivided:
+                return took(field.flag(out.divided));
+            case kSplitSets:
+                return took(field.integer(out.sets));
+            case kSplitFollowed:
+                return took(field.id(out.followed));
+            case kSplitKeptFrom:
+                return took(field.id(out.kept_from));
+            case kSplitBorn:
+                return took(field.id(out.born));
+            default:
+                return Took::kUnknown;
+        }
+    });
+}
+
 std::string encode(const GroupReport& group) {
     FieldWriter out;
     out.number(kGroupId, group.group.value());
@@ -104,6 +161,12 @@ std::string encode(const GroupReport& group) {
     out.number(kSettled, group.settled);
     out.number(kGroupLevel, group.level);
     out.number(kStuck, group.stuck_ms);
+    out.text(kSplitStatus, encode(group.split));
+    out.number(kSetLoad, group.load);
+    out.number(kSetBytes, group.bytes);
+    out.number(kSetLane, group.lane);
+    out.number(kStranded, group.stranded);
+    out.number(kCopiedBytes, group.copied_bytes);
     for (const NodeId id : group.voters) {
         out.number(kVoter, id.value());
     }
@@ -159,6 +222,18 @@ bool decode(std::string_view bytes, GroupReport& out) {
                 return took(field.integer(out.level));
             case kStuck:
                 return took(field.number(out.stuck_ms));
+            case kSplitStatus:
+                return took(decode(field.bytes, out.split));
+            case kSetLoad:
+                return took(field.integer(out.load));
+            case kSetBytes:
+                return took(field.number(out.bytes));
+            case kStranded:
+                return took(field.flag(out.stranded));
+            case kCopiedBytes:
+                return took(field.number(out.copied_bytes));
+            case kSetLane:
+                return took(field.integer(out.lane));
             default:
                 return take_list(field, out);
         }
@@ -180,6 +255,11 @@ std::string encode(const NodeReport& report) {
     out.number(kLevelMarked, report.level_marked);
     if (report.finish_in_ms) {
         out.number(kFinishIn, *report.finish_in_ms);
+    }
+    out.number(kLaneCount, report.lanes);
+    out.number(kVotersPerSet, report.voters_per_set);
+    if (report.room_bytes) {
+        out.number(kRoomBytes, *report.room_bytes);
     }
     for (const GroupReport& group : report.groups) {
         out.text(kGroup, encode(group));
@@ -216,6 +296,12 @@ std::optional<NodeReport> decode_report(std::string_view bytes) {
                 return took(field.integer(out.level_marked));
             case kFinishIn:
                 return took(field.number(out.finish_in_ms.emplace()));
+            case kLaneCount:
+                return took(field.integer(out.lanes));
+            case kVotersPerSet:
+                return took(field.integer(out.voters_per_set));
+            case kRoomBytes:
+                return took(field.number(out.room_bytes.emplace()));
             case kGroup:
                 return took(out.groups.size() < kGroupsMax &&
                             decode(field.bytes, out.groups.emplace_back()));

@@ -11,6 +11,7 @@
 
 #include "cluster/control/model.h"
 #include "core/base/seeded_bug.h"
+#include "core/message/split.h"
 #include "core/replica/replica.h"
 
 namespace causeway::node {
@@ -41,6 +42,13 @@ struct GroupReport {
     std::vector<MemberReport> members;  // on the leader only
     std::uint32_t level = 0;            // at which this replica performs entries
     MonoMs stuck_ms = 0;                // replica::Replica::stuck_ticks()
+    SplitStatus split{};                // as this replica has applied it
+    // Thousandths of the last seconds that the busier thread of its lane spent on this replica.
+    std::uint32_t load = 0;
+    std::uint64_t bytes = 0;  // of its table, about
+    std::uint32_t lane = 0;
+    std::uint64_t copied_bytes = 0;  // a mirror: by this process, to found it and to other replicas
+    bool stranded = false;  // a mirror: no replica of its parent has the entries that it needs
     bool operator==(const GroupReport&) const = default;
 };
 
@@ -57,6 +65,9 @@ struct NodeReport {
     std::uint32_t level_marked = 0;  // its data directory takes no program below this
     // For so long this node keeps the way back open; nullopt: until an operator says otherwise.
     std::optional<MonoMs> finish_in_ms;
+    std::uint32_t lanes = 1;
+    std::uint32_t voters_per_set = 0;           // in its configuration
+    std::optional<std::uint64_t> room_bytes{};  // free on its disk above the reserve
     bool operator==(const NodeReport&) const = default;
 };
 

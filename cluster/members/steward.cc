@@ -16,9 +16,18 @@ const MemberReport* member(const GroupReport& report, NodeId id) {
     return found == report.members.end() ? nullptr : &*found;
 }
 
-bool is_fit(const GroupReport& report, NodeId id) {
-    const MemberReport* known = member(report, id);
-    return known != nullptr && known->heard && known->caught_up;
+// While the child needs the parent's log, the replicas of both stay where they are. A replica of
+// the parent that came by a snapshot would lack that log. A mirror only gets its voters.
+bool stays_for_split(const control::Model& model, const Reports& reports, GroupId group) {
+    const control::Splitting& split = model.growth.split;
+    if (!split.child || (group != split.parent && group != split.child)) {
+        return false;
+    }
+    if (!split.divided) {
+        return group == split.parent || split.giving_up != control::GiveUp::kNone;
+    }
+    const GroupReport* parent = leading(reports, split.parent);
+    return parent == nullptr || parent->split.child != split.child || parent->split.kept_from;
 }
 
 template <typename Ids>
@@ -88,6 +97,22 @@ const GroupReport* leading(const Reports& reports, GroupId group) {
         }
     }
     return newest;
+}
+
+bool is_fit(const GroupReport& report, NodeId id) {
+    const MemberReport* known = member(report, id);
+    return known != nullptr && known->heard && known->caught_up;
+}
+
+const GroupReport* replica_of(const Reports& reports, NodeId node, GroupId group) {
+    const auto report = reports.find(node);
+    if (report == reports.end()) {
+        return nullptr;
+    }
+    const auto& groups = report->second.groups;
+    const auto found = std::find_if(groups.begin(), groups.end(),
+                                    [group](const GroupReport& one) { return one.group == group; });
+    return found == groups.end() ? nullptr : &*found;
 }
 
 Index applied_by_all(const Reports& reports, GroupId group, const raft::Configuration& members) {
@@ -189,7 +214,9 @@ std::vector<Order> steps(const control::Model& model, const Reports& reports) {
     std::vector<Order> out;
     for (const placement::Step& step : placement::next_step(model, statuses)) {
         const GroupReport* report = leading(reports, step.group);
-        if (step.kind == placement::StepKind::kAddLearner && copies++ >= kCopiesMax) {
+        if (stays_for_split(model, reports, step.group) ||
+            (step.kind == placement::StepKind::kAddLearner && copies++ >= kCopiesMax &&
+             !control::is_mirror(model, step.group))) {
             continue;
         }
         out.push_back(Order{report->leader, report->term, report->configuration_at, step});
@@ -205,7 +232,7 @@ namespace {
 bool is_calm(const control::Model& model, const Reports& reports) {
     const bool all = std::all_of(model.nodes.begin(), model.nodes.end(),
                                  [&](const auto& node) { return reports.contains(node.first); });
-    return all && steps(model, reports).empty() &&
+    return all && !model.growth.split.child && steps(model, reports).empty() &&
            std::all_of(model.groups.begin(), model.groups.end(), [&](const auto& group) {
                const GroupReport* report = leading(reports, group.first);
                return report != nullptr && report->settled && report->learners.empty() &&
@@ -224,6 +251,43 @@ Order transfer_to(NodeId to, const GroupReport& report) {
                  report.term,
                  report.configuration_at,
                  {report.group, placement::StepKind::kTransfer, to}};
+}
+
+// The transfer that evens out best what the nodes lead. A set counts as its load and a tenth of a
+// lane, so that idle sets are spread by their number. Loads waver, so the gain must exceed a
+// quarter of the load that the giver leads. Precondition: every set has a leader.
+std::optional<Order> best_transfer(const control::Model& model, const Reports& reports,
+                                   bool by_load) {
+    constexpr std::uint64_t kIdleSet = 100;
+    const auto load_of = [by_load](const GroupReport& set) { return by_load ? set.load : 0; };
+    std::vector<const GroupReport*> sets;
+    std::map<NodeId, std::uint64_t> led;
+    std::map<NodeId, std::uint64_t> load;
+    for (const auto& [group, members] : model.groups) {
+        if (group != control::kControlGroup) {
+            const GroupReport& set = *sets.emplace_back(leading(reports, group));
+            led[set.leader] += kIdleSet + load_of(set);
+            load[set.leader] += load_of(set);
+        }
+    }
+    std::optional<Order> best;
+    std::uint64_t best_gain = 0;
+    for (const GroupReport* set : sets) {
+        const std::uint64_t moved = kIdleSet + load_of(*set);
+        const std::uint64_t margin = std::max(kIdleSet / 2, load[set->leader] / 4);
+        for (const NodeId to : set->voters) {
+            if (!placement::may_hold(model, to) || !has_room(reports, to) ||
+                led[set->leader] <= led[to] + moved + margin) {
+                continue;
+            }
+            const std::uint64_t gain = moved * (led[set->leader] - led[to] - moved);
+            if (gain > best_gain) {
+                best_gain = gain;
+                best = transfer_to(to, *set);
+            }
+        }
+    }
+    return best;
 }
 
 }  // namespace
@@ -265,19 +329,13 @@ std::vector<Order> off_full_disks(const control::Model& model, const Reports& re
 std::optional<Order> Balance::next(const control::Model& model, const Reports& reports,
                                    MonoMs now) {
     std::map<GroupId, std::pair<NodeId, Term>> leaders;
-    std::map<NodeId, std::size_t> led;
-    for (const auto& [id, node] : model.nodes) {
-        if (node.roles.core && !node.draining) {
-            led[id] = 0;
-        }
-    }
     for (const auto& [group, members] : model.groups) {
         const GroupReport* report = leading(reports, group);
         if (report != nullptr && group != control::kControlGroup) {
             leaders[group] = {report->leader, report->term};
-            ++led[report->leader];
         }
     }
+    grown_ = grown_ || model.growth.split.divided;
     const bool same = leaders == std::exchange(leaders_, leaders);
     if (calm_ms_ == 0 || !same || !is_calm(model, reports)) {
         calm_since_ = 0;
@@ -286,24 +344,12 @@ std::optional<Order> Balance::next(const control::Model& model, const Reports& r
     if (calm_since_ == 0) {
         calm_since_ = now;
     }
-    if (now - calm_since_ < calm_ms_) {
+    constexpr MonoMs kCalmAfterGrowthMs = 500;
+    if (now - calm_since_ < (grown_ ? std::min(calm_ms_, kCalmAfterGrowthMs) : calm_ms_)) {
         return std::nullopt;
     }
-    // From whoever leads most to the voter of one of its sets that leads least.
-    std::optional<Order> best;
-    std::size_t best_difference = 1;
-    for (const auto& [group, leader] : leaders) {
-        const GroupReport* report = leading(reports, group);
-        for (const NodeId to : report->voters) {
-            const auto target = led.find(to);
-            if (target == led.end() || !has_room(reports, to) ||
-                led.at(leader.first) <= target->second + best_difference) {
-                continue;
-            }
-            best_difference = led.at(leader.first) - target->second;
-            best = transfer_to(to, *report);
-        }
-    }
+    const std::optional<Order> best = best_transfer(model, reports, !grown_);
+    grown_ = grown_ && best;
     if (best) {
         calm_since_ = 0;
     }

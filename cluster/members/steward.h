@@ -35,6 +35,12 @@ std::optional<Order> decode_order(std::string_view bytes);
 // What the group's leader reports: of two that say so the one of the later term; null: nobody does.
 const GroupReport* leading(const Reports& reports, GroupId group);
 
+// What a node reports of its replica of the group; null: it is silent, or has none.
+const GroupReport* replica_of(const Reports& reports, NodeId node, GroupId group);
+
+// By the leader's `report`, the member is heard and close to the leader's end.
+bool is_fit(const GroupReport& report, NodeId id);
+
 // How far every one of `members` has applied the group's log: none of them asks for these entries
 // again. 0 while one does not report.
 Index applied_by_all(const Reports& reports, GroupId group, const raft::Configuration& members);
@@ -52,7 +58,8 @@ std::optional<raft::Configuration> configuration_after(const GroupReport& report
 // Configurations that were committed and that the control group has not been told of.
 std::vector<control::SetMembers> to_record(const control::Model& model, const Reports& reports);
 
-// Replicas towards placement. At most two groups take new ones at a time: they cost a copy.
+// Replicas towards placement. At most two groups take new ones at a time: they cost a copy. A
+// mirror does not wait for them.
 std::vector<Order> steps(const control::Model& model, const Reports& reports);
 
 // A leader without room refuses the publishes of all nodes. So each group that has one, and a
@@ -60,7 +67,8 @@ std::vector<Order> steps(const control::Model& model, const Reports& reports);
 std::vector<Order> off_full_disks(const control::Model& model, const Reports& reports);
 
 // How leaderships are spread. A transfer costs its set some tens of milliseconds, so nothing is
-// done for a difference of one, and nothing before all has been calm for a while.
+// done for a small difference in number or load, and nothing before all has been calm for a while.
+// After a split they are spread at once, and by number, since loads take a while to be measured.
 class Balance {
 public:
     // `calm_ms` 0: leaders stay where they are.
@@ -71,6 +79,7 @@ public:
 private:
     MonoMs calm_ms_;
     MonoMs calm_since_ = 0;  // 0: it is not calm
+    bool grown_ = false;     // a set has split, and the leaders have not been even since
     std::map<GroupId, std::pair<NodeId, Term>> leaders_;
 };
 

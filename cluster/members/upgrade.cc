@@ -73,7 +73,8 @@ Upgrade upgrade_of(const control::Model& model, const Reports& reports) {
     const bool sets_follow =
         std::any_of(model.groups.begin(), model.groups.end(), [&](const auto& group) {
             const GroupReport* report = leading(reports, group.first);
-            return report != nullptr && report->level < model.level;
+            return report != nullptr && report->level < model.level &&
+                   !control::is_mirror(model, group.first);
         });
     if (levels.required > model.level || sets_follow) {
         upgrade.stage = UpgradeStage::kFinishing;

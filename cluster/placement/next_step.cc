@@ -107,7 +107,13 @@ private:
 
 std::vector<Step> next_step(const control::Model& model, const std::vector<GroupStatus>& actual) {
     // What the leaders report is newer than what the control group was told.
-    control::Model now = model;
+    // Rules and documents are large, and placement does not look at them.
+    control::Model now;
+    now.voters_per_set = model.voters_per_set;
+    now.nodes = model.nodes;
+    now.groups = model.groups;
+    now.growth = model.growth;
+    now.weights = model.weights;
     for (const GroupStatus& status : actual) {
         const auto group = now.groups.find(status.group);
         if (group != now.groups.end() && status.leader) {

@@ -2,6 +2,7 @@
 #include "cluster/placement/place.h"
 
 #include <algorithm>
+#include <optional>
 #include <tuple>
 #include <utility>
 
@@ -24,12 +25,13 @@ public:
     Placement plan() {
         for (const auto& [group, members] : model_.groups) {
             auto& voters = placement_[group];
-            for (const NodeId id : members.voters) {
+            const bool mirror = control::is_mirror(model_, group);
+            for (const NodeId id : mirror ? model_.growth.split.voters : members.voters) {
                 if (load_.empty()) {
                     voters.push_back(id);
                 } else if (load_.contains(id)) {
                     voters.push_back(id);
-                    ++load_[id];
+                    load_[id] += weight(group);
                 }
             }
         }
@@ -40,6 +42,9 @@ public:
         }
         for (auto& [group, voters] : placement_) {
             std::sort(voters.begin(), voters.end());
+        }
+        if (const auto& split = model_.growth.split; control::is_mirror(model_, split.child)) {
+            placement_[split.child] = split.voters;
         }
         return std::move(placement_);
     }
@@ -52,7 +57,7 @@ private:
                     std::max_element(voters.begin(), voters.end(), [&](NodeId a, NodeId b) {
                         return std::tuple(load_.at(a), a) < std::tuple(load_.at(b), b);
                     });
-                --load_[*most];
+                load_[*most] -= weight(group);
                 voters.erase(most);
             }
         }
@@ -63,7 +68,7 @@ private:
             while (voters.size() < wanted_) {
                 const NodeId id = least_loaded(group, voters);
                 voters.push_back(id);
-                ++load_[id];
+                load_[id] += weight(group);
             }
         }
     }
@@ -86,46 +91,101 @@ private:
 
     // Every move lowers the sum of the squares of the loads, so this ends.
     void balance() {
-        for (;;) {
-            const auto by_load = [](const auto& a, const auto& b) { return a.second < b.second; };
-            const auto least = std::min_element(load_.begin(), load_.end(), by_load);
-            const auto most = std::max_element(load_.begin(), load_.end(), by_load);
-            if (most->second - least->second <= 1) {
-                return;
-            }
-            move_one(most->first, least->first);
+        while (move_any()) {
         }
     }
 
-    // `from` holds two groups more than `to`, so at least one that `to` does not hold.
-    void move_one(NodeId from, NodeId to) {
-        std::vector<NodeId>* chosen = nullptr;
-        for (auto& [group, voters] : placement_) {
-            if (!contains(voters, from) || contains(voters, to)) {
-                continue;
-            }
-            const bool begun = contains(model_.groups.at(group).learners, to);
-            if (chosen == nullptr || begun) {
-                chosen = &voters;
-            }
-            if (begun) {
-                break;
+    // From the fullest node that can give something, to the emptiest that can take it.
+    bool move_any() {
+        std::vector<std::pair<NodeId, std::size_t>> emptiest(load_.begin(), load_.end());
+        auto fullest = emptiest;
+        std::stable_sort(emptiest.begin(), emptiest.end(),
+                         [](const auto& a, const auto& b) { return a.second < b.second; });
+        std::stable_sort(fullest.begin(), fullest.end(),
+                         [](const auto& a, const auto& b) { return a.second > b.second; });
+        for (const auto& [from, more] : fullest) {
+            for (const auto& [to, less] : emptiest) {
+                if (more > less + 1 && move_one(from, to)) {
+                    return true;
+                }
             }
         }
-        CW_CHECK(chosen != nullptr);
-        *std::find(chosen->begin(), chosen->end(), from) = to;
-        --load_[from];
-        ++load_[to];
+        return false;
+    }
+
+    // A move that has begun, or else the one that evens the two out best. A heavy group costs a
+    // long copy, and does not move for a small gain.
+    bool move_one(NodeId from, NodeId to) {
+        const std::size_t difference = load_.at(from) - load_.at(to);
+        std::optional<GroupId> chosen;
+        std::pair<bool, std::size_t> best{false, 0};
+        for (const auto& [group, voters] : placement_) {
+            const std::size_t moved = weight(group);
+            if (!contains(voters, from) || contains(voters, to) ||
+                difference <= moved + moved / 4) {
+                continue;
+            }
+            const std::pair rank(contains(model_.groups.at(group).learners, to),
+                                 moved * (difference - moved));
+            if (rank > best) {
+                best = rank;
+                chosen = group;
+            }
+        }
+        if (chosen) {
+            std::vector<NodeId>& voters = placement_.at(*chosen);
+            std::replace(voters.begin(), voters.end(), from, to);
+            load_[from] -= weight(*chosen);
+            load_[to] += weight(*chosen);
+        }
+        return chosen.has_value();
+    }
+
+    [[nodiscard]] std::size_t weight(GroupId group) const {
+        return control::weight_of(model_, group);
     }
 
     const control::Model& model_;
     std::size_t wanted_ = 0;
-    std::map<NodeId, std::size_t> load_;  // Groups held by each node that may hold any.
+    std::map<NodeId, std::size_t> load_;  // Weights held by each node that may hold any.
     Placement placement_;
 };
 
 }  // namespace
 
 Placement place(const control::Model& model) { return Planner(model).plan(); }
+
+std::vector<NodeId> place_child(const control::Model& model, GroupId parent,
+                                std::vector<NodeId> usable) {
+    std::map<NodeId, std::size_t> load;
+    for (const auto& [group, voters] : place(model)) {
+        for (const NodeId id : voters) {
+            load[id] += control::weight_of(model, group);
+        }
+    }
+    std::stable_sort(usable.begin(), usable.end(),
+                     [&](NodeId a, NodeId b) { return load[a] < load[b]; });
+    const std::vector<NodeId>& holders = model.groups.at(parent).voters;
+    const auto holder =
+        std::find_first_of(usable.begin(), usable.end(), holders.begin(), holders.end());
+    if (holder == usable.end() || usable.size() < voters_wanted(model)) {
+        return {};
+    }
+    std::rotate(usable.begin(), holder, holder + 1);
+    usable.resize(voters_wanted(model));
+    std::sort(usable.begin(), usable.end());
+    return usable;
+}
+
+bool may_hold(const control::Model& model, NodeId id) {
+    const auto node = model.nodes.find(id);
+    return node != model.nodes.end() && node->second.roles.core && !node->second.draining;
+}
+
+std::size_t voters_wanted(const control::Model& model) {
+    const auto nodes = std::count_if(model.nodes.begin(), model.nodes.end(),
+                                     [&](const auto& node) { return may_hold(model, node.first); });
+    return std::min<std::size_t>(model.voters_per_set, static_cast<std::size_t>(nodes));
+}
 
 }  // namespace causeway::placement

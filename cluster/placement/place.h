@@ -19,9 +19,21 @@ using Placement = std::map<GroupId, std::vector<NodeId>>;
 
 // The voters each group of the model should have: voters_per_set of the nodes that have the role
 // core and are not draining (all of them if they are fewer; as they are now if there is none). Two
-// such nodes differ by at most one in the number of groups they hold. Groups stay where they are as
-// far as that allows: a node that joins takes over only its share. Deterministic.
+// such nodes differ by at most one in the number of groups they hold, if all weigh 1. Otherwise
+// the sums of the weights are as even as moves of single groups can make them, less a margin for
+// heavy ones. Groups stay where they are as far as that allows: a node that joins takes over only
+// its share. A mirror gets the voters that its split names. Deterministic.
 Placement place(const control::Model& model);
+
+// The voters for a child of `parent`, ascending: those of `usable` that place() gives least, with
+// at least one voter of the parent. Empty: there are not enough.
+std::vector<NodeId> place_child(const control::Model& model, GroupId parent,
+                                std::vector<NodeId> usable);
+
+// The node is a member with the role core, and is not draining.
+bool may_hold(const control::Model& model, NodeId id);
+// Of each group: voters_per_set, or all nodes that may hold one if they are fewer.
+std::size_t voters_wanted(const control::Model& model);
 
 [[nodiscard]] inline bool contains(const std::vector<NodeId>& ids, NodeId id) {
     return std::find(ids.begin(), ids.end(), id) != ids.end();

@@ -36,6 +36,13 @@ public:
         }
     }
 
+    void weigh() {
+        for (const auto& [group, members] : model_.groups) {
+            model_.weights[group] =
+                static_cast<std::uint32_t>(random_.chance(1, 2) ? 1 : 1 + random_.below(17));
+        }
+    }
+
     void restless(int events) {
         for (int i = 0; i < events && !testing::Test::HasFailure(); ++i) {
             if (random_.chance(1, 12)) {
@@ -272,6 +279,9 @@ TEST(PlacementProperty, ClustersThatLive) {
         SCOPED_TRACE("seed " + std::to_string(seed));
         World world(seed);
         for (int round = 0; round < 2 && !testing::Test::HasFailure(); ++round) {
+            if (seed % 2 == 0) {
+                world.weigh();
+            }
             world.restless(200);
             world.quiet();
         }

@@ -1,0 +1,26 @@
+// What the commands of growth do to the model. Machine calls these, and a node may ask beforehand
+// whether a request would be refused. Pure.
+#pragma once
+
+#include "cluster/control/machine.h"
+
+namespace causeway::control {
+
+// What perform() would answer.
+Code check(const Grow& command, const Model& model);
+
+// Anything but kOk leaves the model as it is. Precondition: it is at kLevelOfSplits or above.
+Code perform(const Grow& command, Model& model);
+Code perform(const CancelGrowth& command, Model& model);
+Code perform(const RaiseVoters& command, Model& model);
+Code perform(const BeginSplit& command, Model& model);
+Code perform(const AdvanceSplit& command, Model& model);
+Code perform(const SetWeights& command, Model& model);
+
+// It is one of those, which a program below kLevelOfSplits cannot read.
+bool is_of_growth(const Command& command);
+
+// Effect: no more splits begin, and the parent of the one under way will be told to abandon it.
+void stop_growth(GiveUp why, Growth& growth);
+
+}  // namespace causeway::control

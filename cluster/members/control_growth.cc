@@ -1,0 +1,71 @@
+// Carries out what SplitSteward decides: on the control group's leader, and on the nodes that get
+// its orders.
+#include <utility>
+
+#include "cluster/members/control.h"
+
+namespace causeway::node {
+
+// Before the round's own questions, so that all reports are of one moment and a mirror's position
+// can be compared with its parent's.
+void Control::steer_growth() {
+    Reports reports = recent_reports();
+    if (reports.empty()) {
+        return;
+    }
+    std::erase_if(reports, [this](const auto& node) { return !core_.hears(node.first); });
+    const SplitSteward::Actions actions = splits_.next(model(), reports, now());
+    for (const control::Command& command : actions.commands) {
+        decide(command, [](const std::optional<control::Outcome>&) {});
+    }
+    if (actions.order && actions.order->node == options_.self) {
+        perform(*actions.order);
+    } else if (actions.order) {
+        constexpr MonoMs kOrderMs = 1'000;
+        calls_.call(actions.order->node, std::string(kSplitMethod), encode(*actions.order),
+                    kOrderMs, [](bool, std::string_view) {});
+    }
+}
+
+void Control::on_split(std::uint64_t connection, const wire::Call& call) {
+    const auto told = decode_split_order(call.body);
+    if (told) {
+        perform(*told);
+    }
+    control_.reply(connection,
+                   wire::Reply{call.id, told.has_value(), told ? "" : "a malformed order"});
+}
+
+void Control::perform(const SplitOrder& order) {
+    if (order.kind == SplitOrder::Kind::kFound) {
+        const control::Splitting& split = model().growth.split;
+        if (control::is_mirror(model(), order.child) && split.founder == options_.self &&
+            split.giving_up == control::GiveUp::kNone &&
+            model().groups.at(order.child).voters.empty()) {
+            control_.open_group(split.child);
+            settle_elections();
+            core_.found_mirror(split.parent, split.child);
+        }
+        return;
+    }
+    const Split split{static_cast<Split::Action>(order.kind), order.parent, order.child};
+    core_.tell_lane(order.parent, [split](Lane& lane) {
+        if (SetReplica* parent = lane.find_set(split.parent)) {
+            parent->order(split);
+        }
+    });
+}
+
+void Control::tell_of_growth() {
+    const control::Growth before = std::exchange(noted_, model().growth);
+    if (before.splits != noted_.splits) {
+        ports_.tell_loops(LayoutIs{std::make_shared<const SlotMap>(model().slots)});
+    }
+    if (group_.serving() && before != noted_) {
+        if (const std::string line = growth_news(before, model()); !line.empty()) {
+            control_.note(line);
+        }
+    }
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,150 @@
+// See growth.h: the plan and the progress. growth_advice.cc has the advice.
+#include "cluster/members/growth.h"
+
+#include <algorithm>
+
+#include <absl/strings/str_cat.h>
+
+#include "cluster/control/growth.h"
+#include "cluster/members/split_step.h"
+#include "cluster/members/upgrade.h"
+
+namespace causeway::node {
+namespace {
+
+// What an estimate assumes: the steps of one split, and a copy that no limit slows.
+constexpr MonoMs kSplitStepsMs = 3'000;
+constexpr std::uint64_t kCopyBytesPerS = 50U << 20;
+
+// The copies are made one after the other.
+MonoMs duration_of(std::size_t splits, std::uint64_t bytes, std::uint64_t bytes_per_s) {
+    const std::uint64_t rate =
+        bytes_per_s == 0 ? kCopyBytesPerS : std::min(bytes_per_s, kCopyBytesPerS);
+    return splits * kSplitStepsMs + bytes * 1'000 / rate;
+}
+
+// It begins with the split under way, unless that has divided or is being given up.
+GrowthPlan splits_up_to(std::uint32_t sets, const control::Model& model, const Reports& reports) {
+    const control::Splitting& split = model.growth.split;
+    const bool begun =
+        control::is_mirror(model, split.child) && split.giving_up == control::GiveUp::kNone;
+    std::vector<SetSize> sizes = sizes_of(model, reports);
+    const std::size_t voters = placement::voters_wanted(model);
+    GroupId first = begun ? split.parent : model.growth.hot;
+    GrowthPlan plan;
+    for (GroupId child = begun ? split.child : control::next_set(model); sizes.size() < sets;
+         child = child.next()) {
+        SetSize& parent = next_parent(sizes, std::exchange(first, {}));
+        const SetSize half{child, parent.slots / 2, parent.load / 2, parent.bytes / 2};
+        plan.splits.push_back({parent.set, child, half.slots, parent.bytes * voters});
+        plan.bytes += plan.splits.back().bytes;
+        parent = {parent.set, parent.slots - half.slots, half.load, half.bytes};
+        sizes.push_back(half);
+    }
+    return plan;
+}
+
+control::Code check_request(const control::Grow& request, const control::Model& model,
+                            const Reports& reports) {
+    if (model.cluster_id.empty()) {
+        return control::Code::kNotCreated;
+    }
+    if (upgrade_of(model, reports).stage == UpgradeStage::kReplacing) {
+        return control::Code::kUpgrading;
+    }
+    return control::check(request, model);
+}
+
+void count_copies(const control::Model& model, const Reports& reports, GrowthProgress& progress) {
+    const control::Splitting& split = model.growth.split;
+    std::vector<SetSize> sizes = sizes_of(model, reports);
+    const std::uint64_t table = next_parent(sizes, split.parent).bytes;
+    std::uint64_t whole = 0;  // copies
+    std::uint64_t sent = 0;
+    for (const NodeId id : split.voters) {
+        const GroupReport* held = replica_of(reports, id, split.child);
+        sent += held == nullptr ? 0 : held->copied_bytes;
+        if (split.divided || (held != nullptr && held->split.child == split.child) ||
+            placement::contains(model.groups.at(split.child).voters, id)) {
+            ++whole;
+        }
+    }
+    // Sizes are estimates, and a node that restarts forgets what it has sent.
+    progress.bytes = table * split.voters.size();
+    progress.copied_bytes =
+        std::min(std::clamp(sent, whole * table, (whole + 1) * table), progress.bytes);
+}
+
+}  // namespace
+
+GrowthPlan plan_growth(const control::Model& model, const Reports& reports, std::uint32_t sets,
+                       std::uint64_t bytes_per_s) {
+    const control::Code code = check_request({sets, bytes_per_s}, model, reports);
+    if (code != control::Code::kOk) {
+        GrowthPlan refused{code};
+        if (code == control::Code::kGrowing) {
+            refused.refusal = absl::StrCat(model.growth.wanted, " sets were asked for: ");
+        } else if (code == control::Code::kFewerSets) {
+            refused.refusal = absl::StrCat("the cluster has ", model.sets,
+                                           model.sets == 1 ? " set: " : " sets: ");
+        }
+        refused.refusal += control::text_of(code);
+        return refused;
+    }
+    GrowthPlan plan = splits_up_to(sets, model, reports);
+    plan.duration_ms = duration_of(plan.splits.size(), plan.bytes, bytes_per_s);
+    if (!plan.splits.empty() && !model.growth.split.child) {
+        control::Model asked = model;
+        asked.growth.wanted = sets;
+        if (SplitStep first = next_split_step(asked, reports); !first.command) {
+            plan.warnings.push_back(std::move(first.waits_for));
+        }
+    }
+    return plan;
+}
+
+GrowthProgress growth_of(const control::Model& model, const Reports& reports) {
+    const control::Growth& growth = model.growth;
+    const control::Splitting& split = growth.split;
+    SplitStep step = next_split_step(model, reports);
+    GrowthProgress progress{step.stage, model.sets, std::max(growth.wanted, model.sets),
+                            split.parent, split.child};
+    progress.waits_for = std::move(step.waits_for);
+    const bool giving_up = split.giving_up != control::GiveUp::kNone;
+    progress.gave_up = text_of(giving_up ? split.giving_up : growth.gave_up);
+    progress.failed = growth.failed_tries >= control::kFailedTriesMax;
+    if (split.child && !giving_up) {
+        count_copies(model, reports, progress);
+    }
+    const GrowthPlan left = splits_up_to(progress.wanted, model, reports);
+    progress.left_bytes =
+        left.bytes - (split.divided ? 0 : std::min(left.bytes, progress.copied_bytes));
+    progress.left_ms = duration_of(left.splits.size(), progress.left_bytes, growth.bytes_per_s);
+    return progress;
+}
+
+std::string_view word_of(GrowthStage stage) {
+    switch (stage) {
+        case GrowthStage::kNone:
+            break;
+        case GrowthStage::kWaiting:
+            return "waiting";
+        case GrowthStage::kPreparing:
+            return "preparing";
+        case GrowthStage::kFounding:
+            return "founding";
+        case GrowthStage::kCopying:
+            return "copying";
+        case GrowthStage::kCatchingUp:
+            return "catching_up";
+        case GrowthStage::kDividing:
+            return "dividing";
+        case GrowthStage::kSettling:
+            return "settling";
+        case GrowthStage::kGivingUp:
+            return "giving_up";
+    }
+    return "none";
+}
+
+}  // namespace causeway::node

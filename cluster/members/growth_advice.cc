@@ -1,0 +1,169 @@
+// See growth.h: which set nears what its lane or its disk can do, and what helps.
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include <absl/strings/str_cat.h>
+
+#include "cluster/members/growth.h"
+#include "cluster/members/problems.h"
+#include "cluster/members/split_step.h"
+
+namespace causeway::node {
+namespace {
+
+// A disk that is too small for less is the business of the alarm about disk space.
+constexpr std::uint64_t kLargeSetBytes = 1U << 30;
+
+class Adviser {
+public:
+    Adviser(const control::Model& model, const Reports& reports, std::uint32_t hot_load)
+        : model_(model), reports_(reports), hot_load_(hot_load) {
+        for (const SetSize& size : sizes_of(model, reports)) {
+            sizes_[size.set] = size;
+            slots_max_ = std::max(slots_max_, size.slots);
+            load_of_all_ += size.load;
+        }
+        for (const auto& [id, node] : reports) {
+            if (placement::may_hold(model, id)) {
+                add_lanes(id, node);
+            }
+        }
+        std::stable_sort(lanes_.begin(), lanes_.end(),
+                         [](const LaneLoad& a, const LaneLoad& b) { return a.load > b.load; });
+    }
+
+    [[nodiscard]] std::vector<GrowthAdvice> advice() const {
+        std::vector<GrowthAdvice> all;
+        std::set<GroupId> named;
+        for (const LaneLoad& lane : lanes_) {
+            if (lane.load >= hot_load_ && named.insert(lane.busiest).second) {
+                all.push_back(of_lane(lane));
+            }
+        }
+        named.clear();
+        for (const auto& [id, node] : reports_) {
+            const auto largest = std::max_element(
+                node.groups.begin(), node.groups.end(),
+                [](const GroupReport& a, const GroupReport& b) { return a.bytes < b.bytes; });
+            // A split needs room for a copy, so the time to say so is while there still is some.
+            if (largest != node.groups.end() && largest->bytes >= kLargeSetBytes &&
+                node.room_bytes && *node.room_bytes < 2 * largest->bytes &&
+                sizes_.contains(largest->group) && named.insert(largest->group).second) {
+                all.push_back(of_disk(id, *largest, *node.room_bytes));
+            }
+        }
+        return all;
+    }
+
+private:
+    struct LaneLoad {
+        NodeId node{};
+        std::uint32_t load = 0;
+        GroupId busiest{};
+        std::uint32_t busiest_load = 0;
+    };
+
+    void add_lanes(NodeId id, const NodeReport& node) {
+        ++nodes_;
+        std::map<std::uint32_t, LaneLoad> used;
+        for (const GroupReport& group : node.groups) {
+            if (!sizes_.contains(group.group)) {
+                continue;
+            }
+            LaneLoad& lane = used[group.lane];
+            lane.load += group.load;
+            if (group.load >= lane.busiest_load) {
+                lane = {id, lane.load, group.group, group.load};
+            }
+        }
+        idle_ = idle_ || used.size() < node.lanes;
+        for (const auto& [index, lane] : used) {
+            idle_ = idle_ || lane.load < hot_load_ / 2;
+            lanes_.push_back(lane);
+        }
+    }
+
+    // Splits have left the load together: the set is far smaller than another and still the
+    // busiest, or it does nearly all the work with an eighth of the slots.
+    [[nodiscard]] bool has_hot_slot(const SetSize& size) const {
+        return size.slots * 4 <= slots_max_ ||
+               (size.slots * 8 <= kSlots && size.load * 10 >= load_of_all_ * 9);
+    }
+
+    // Sets with more slots split first, and those with about as many should stay even with it.
+    [[nodiscard]] std::uint32_t sets_that_split(const SetSize& size) const {
+        std::uint32_t sets = 0;
+        for (const auto& [id, other] : sizes_) {
+            std::uint32_t parts = 1;
+            while (other.slots / parts * 4 > size.slots * 3) {
+                parts *= 2;
+            }
+            sets += parts;
+        }
+        return std::min(sets, control::kSetsMax);
+    }
+
+    // `lacking`: what to do first, or empty.
+    void recommend(GrowthAdvice& advice, const std::string& lacking) const {
+        if (model_.sets >= control::kSetsMax) {
+            advice.remedy = "add core nodes; the cluster has as many sets as it can";
+            return;
+        }
+        const std::uint32_t sets = sets_that_split(sizes_.at(advice.set));
+        advice.sets = lacking.empty() ? sets : 0;
+        advice.remedy = absl::StrCat(lacking, "run `causeway cluster grow --sets ", sets, "`");
+    }
+
+    [[nodiscard]] GrowthAdvice of_lane(const LaneLoad& lane) const {
+        GrowthAdvice advice{lane.busiest, lane.node, GrowthAdvice::Limit::kLane};
+        advice.text = absl::StrCat("the lane of ", group_text(lane.busiest), " on ",
+                                   name_of(model_, lane.node), " is busy ",
+                                   std::min(lane.load / 10, 100U), " % of the time");
+        if (has_hot_slot(sizes_.at(lane.busiest))) {
+            advice.remedy =
+                "splitting does not help, because the load is in very few slots: vary the first "
+                "two levels of the busiest topics, or let the busiest queue spread";
+        } else if (idle_ && lane.busiest_load * 4 < lane.load) {
+            advice.remedy =
+                "the lane has many small sets while another is idle: let the hub spread leaders "
+                "and replicas, or give this node more processors";
+        } else {
+            recommend(advice, idle_ ? "" : "no lane is idle: add core nodes or processors, then ");
+        }
+        return advice;
+    }
+
+    [[nodiscard]] GrowthAdvice of_disk(NodeId id, const GroupReport& set,
+                                       std::uint64_t room) const {
+        GrowthAdvice advice{set.group, id, GrowthAdvice::Limit::kDisk};
+        advice.text = absl::StrCat(group_text(set.group), " holds ", set.bytes >> 20U, " MiB, and ",
+                                   name_of(model_, id), " has room for ", room >> 20U, " MiB more");
+        const bool spare = nodes_ > model_.voters_per_set;
+        recommend(advice, spare ? "" : "enlarge the disk, or add core nodes and ");
+        return advice;
+    }
+
+    const control::Model& model_;
+    const Reports& reports_;
+    std::uint32_t hot_load_;
+    std::map<GroupId, SetSize> sizes_;
+    std::uint32_t slots_max_ = 0;
+    std::uint32_t load_of_all_ = 0;
+    std::uint32_t nodes_ = 0;      // that answer and may hold sets
+    std::vector<LaneLoad> lanes_;  // those with sets, the busiest first
+    bool idle_ = false;            // a lane could take half of a hot one's load
+};
+
+}  // namespace
+
+std::vector<GrowthAdvice> advise_growth(const control::Model& model, const Reports& reports,
+                                        std::uint32_t hot_load) {
+    if (model.cluster_id.empty()) {
+        return {};
+    }
+    return Adviser(model, reports, hot_load).advice();
+}
+
+}  // namespace causeway::node

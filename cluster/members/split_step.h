@@ -1,0 +1,57 @@
+// Where a split stands and what comes next (docs/decisions/0051-splits.md). Nothing is remembered,
+// so any leader of the control group goes on from the same model and reports. Every command and
+// order may be lost, late or repeated. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/members/growth.h"
+
+namespace causeway::node {
+
+inline constexpr std::string_view kSplitMethod = "split";
+
+struct SplitOrder {
+    // The first is for the founder. The others are those of Split::Action, for the parent's leader.
+    enum class Kind : std::uint8_t { kFound, kPrepare, kDivide, kAbandon };
+    NodeId node{};
+    Kind kind{};
+    GroupId parent{};
+    GroupId child{};
+    bool operator==(const SplitOrder&) const = default;
+};
+std::string encode(const SplitOrder& order);
+std::optional<SplitOrder> decode_split_order(std::string_view bytes);
+
+struct SplitStep {
+    GrowthStage stage = GrowthStage::kNone;
+    std::string waits_for{};
+    std::optional<control::Command> command{};
+    std::optional<SplitOrder> order{};
+    // The try is to be given up if this lasts while `distance` does not fall.
+    control::GiveUp trouble{};
+    std::int64_t distance = 0;
+};
+
+SplitStep next_split_step(const control::Model& model, const Reports& reports);
+
+// What decides which set splits next.
+struct SetSize {
+    GroupId set{};
+    std::uint32_t slots = 0;
+    std::uint32_t load = 0;   // on its leader
+    std::uint64_t bytes = 0;  // of its largest replica
+};
+// Of the sets that own slots, ascending.
+std::vector<SetSize> sizes_of(const control::Model& model, const Reports& reports);
+// `hot` if it is among them. Otherwise the one with most slots, so that 8 or 16 sets are even, and
+// of those the busiest and then the largest. Precondition: there is a set.
+SetSize& next_parent(std::vector<SetSize>& sizes, GroupId hot);
+
+std::string_view text_of(control::GiveUp why);
+
+}  // namespace causeway::node
