@@ -112,3 +112,7 @@ foreach(bug produce_answered_early repeat_appended_again batch_behind_refused pr
         record_into_namesake compacts_newest)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --streams --bug ${bug} --seeds 300)
 endforeach()
+foreach(bug ghost_will_fires command_behind_split layout_from_control trim_on_parents_word child_overtakes_mark
+        withdraw_early both_take_shared ghost_fences_nothing abandon_divided_split founder_founds_child)
+  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --splits --full --bug ${bug} --seeds 300)
+endforeach()

@@ -123,7 +123,7 @@ void ControlCheck::erases(NodeId node, GroupId set) {
 }
 
 void ControlCheck::check_voters(GroupId group, const raft::Configuration& members) {
-    if (record_is_ahead(group) || control::is_abandoned(truth(), group)) {
+    if (record_is_ahead(group)) {
         return;
     }
     for (const NodeId id : members.voters) {
@@ -153,6 +153,9 @@ void ControlCheck::check_change(GroupId group, const raft::Configuration& next) 
     const auto& [since, before] = *logs_.configurations(group).rbegin();
     world_.note(absl::StrCat("set ", group.value(), " has voters", ids_text(next.voters),
                              ", learners", ids_text(next.learners)));
+    if (control::is_abandoned(truth(), group)) {
+        return;  // Any node may have erased it.
+    }
     check_voters(group, next);
     if (next.voters.size() < before.voters.size()) {
         ++totals.voters_removed;

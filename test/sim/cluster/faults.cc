@@ -22,7 +22,11 @@ void Faults::add(SimNode& node) {
 
 void Faults::start() {
     // Now and then before the founders have met.
-    world_.after(world_.random.chance(1, 8) ? 600 * kMs : 1 * kSecond, [this] { next(); });
+    start_after(world_.random.chance(1, 8) ? 600 * kMs : 1 * kSecond);
+}
+
+void Faults::start_after(TimeUs delay) {
+    world_.after(delay, [this] { next(); });
 }
 
 SimNode* Faults::leader(GroupId set) const {

@@ -42,6 +42,7 @@ public:
     void add(SimNode& node);
     // Effect: from now on one fault after another.
     void start();
+    void start_after(TimeUs delay);
     // Effect: no more of them; every node runs, every link and disk is well.
     void heal();
     void put_clocks_right();

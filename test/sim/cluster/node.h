@@ -146,8 +146,9 @@ public:
     // SIGSTOP and SIGCONT.
     void freeze();
     void thaw();
-    // Effect: in between, the gateway reads its sockets, but its mail to and from the sets waits.
-    void doze_gateway();
+    // Effect: in between, the gateway reads its sockets, but its mail from the sets waits. If it is
+    // `mute`, so does that to them.
+    void doze_gateway(bool mute);
     void wake_gateway();
     // Precondition: it leads the set. Effect: logs them as delivered, unless it is still busy.
     void end_deliveries(GroupId set, std::string_view sink,
@@ -324,6 +325,7 @@ private:
         std::map<GroupId, Term> served;
         std::unique_ptr<SimGateway> gateway;
         std::optional<std::vector<Action>> dozed;  // its mail, while it dozes
+        bool mute = false;
         std::deque<Append> to_append;
         std::vector<Append> committing;
         std::size_t staged = 0;  // the first so many of them are in the log's hands

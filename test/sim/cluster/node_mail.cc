@@ -72,9 +72,10 @@ void SimNode::send_out(NodeId to, const wire::Frame& frame) {
     network_.send(id_, to, std::move(bytes));
 }
 
-void SimNode::doze_gateway() {
+void SimNode::doze_gateway(bool mute) {
     if (process_ && !process_->dozed) {
         process_->dozed.emplace();
+        process_->mute = mute;
     }
 }
 
@@ -89,7 +90,7 @@ void SimNode::wake_gateway() {
 }
 
 void SimNode::from_loop(node::FromLoop message) {
-    if (process_->dozed) {
+    if (process_->dozed && process_->mute) {
         process_->dozed->emplace_back(
             [this, kept = std::move(message)]() mutable { pass_on(std::move(kept)); });
     } else {

@@ -61,7 +61,7 @@ void Operator::begin_job() {
         const control::Roles roles{true, random.chance(7, 8)};
         applicants_.push_back(&make_node(NodeId{}, absl::StrCat("n", machines_.size() + 1), roles));
     }
-    if (!drain_ && random.chance(1, 8)) {
+    if (!drain_ && random.chance(1, around_.settings.splits == 0 ? 8 : 20)) {
         begin_drain();
     }
     if (random.chance(1, 10)) {
@@ -221,14 +221,16 @@ void Operator::ask_for_sets() {
     }
     // It also asks twice, for too few sets, and during an upgrade.
     const std::uint32_t most = around_.settings.sets + around_.settings.splits;
-    if (!random.chance(1, truth().sets == most || control::is_growing(truth()) ? 15 : 1)) {
+    if (!random.chance(1, truth().sets == most || control::is_growing(truth()) ? 15
+                          : truth().growth.last_child                          ? 1
+                                                                               : 3)) {
         return;
     }
     control::Grow grow;
     const auto more = static_cast<std::uint32_t>(random.between(1, 2));
     grow.sets = random.chance(1, 20) ? 1 : std::min(most, truth().sets + more);
     grow.bytes_per_s = random.chance(1, 4) ? random.between(100'000, 1'000'000) : 0;
-    grow.hot = more == 1 ? world_.any_of(around_.sets()) : GroupId();  // as the hub itself asks
+    grow.hot = random.chance(1, 2) ? around_.sets().back() : GroupId();  // as the hub itself asks
     propose(grow);
 }
 

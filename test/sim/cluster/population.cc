@@ -102,6 +102,9 @@ void vary_for_splits(Random& random, std::vector<DeviceOptions>& devices) {
         device.will_qos = 2;
         if (device.topics.empty()) {
             device.name += "-" + std::to_string(random.below(100));
+        } else {
+            device.topics.push_back(topic(random.between(10, 99), 0));
+            device.topics.push_back(topic(random.between(10, 99), 9));
         }
     }
 }

@@ -20,7 +20,8 @@ inline constexpr std::string_view kQueueFilter = "d/+/t1";
 enum class Workload : std::uint8_t { kFull, kLight, kQueues, kRules, kBroker, kStreams };
 
 std::vector<DeviceOptions> draw_devices(Random& random, Workload workload);
-// Effect: the subscribers get other homes in each run, and a will that comes twice shows.
+// Effect: subscribers and some topics get other slots in each run, and a will that comes twice
+// shows.
 void vary_for_splits(Random& random, std::vector<DeviceOptions>& devices);
 // Effect: adds the members of crew.h.
 void draw_crew(Random& random, std::vector<DeviceOptions>& devices);

@@ -543,7 +543,7 @@ RunResult ClusterRun::run() {
     if (options_.workload == Workload::kBroker) {
         one_broker_.start();
     }
-    faults_.start();
+    options_.splits ? split_faults_.start() : faults_.start();
     const TimeUs until = (light() || options_.splits ? 12 : 16) * kSecond;
     while (world_.failure.empty() && world_.now() < until &&
            (!options_.splits || split_check_.totals.completed < settings_.splits)) {

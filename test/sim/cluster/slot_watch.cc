@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "core/message/body.h"
 #include "core/message/run.h"
+#include "test/sim/cluster/checker.h"
 
 namespace causeway::sim {
 
@@ -20,11 +22,12 @@ std::vector<SlotWatch::Routed> SlotWatch::new_commands(const state::Machine& mac
         if (Open open; header.kind == CommandKind::kOpen && decode(in, open)) {
             all.push_back({header, open.client_id, open.client_id});
         } else if (Publish one; header.kind == CommandKind::kPublish && decode(in, one)) {
-            all.push_back(
-                {header, one.client_id, one.qos == 2 ? one.client_id : one.topic, one.epoch});
+            all.push_back({header, one.client_id, one.qos == 2 ? one.client_id : one.topic,
+                           one.epoch, one.body});
         } else if (PublishRun run; header.kind == CommandKind::kRun && decode(in, run)) {
             for (RunReader reader(header, run); reader.next();) {
-                all.push_back({reader.header(), run.client_id, reader.publish().topic, run.epoch});
+                all.push_back({reader.header(), run.client_id, reader.publish().topic, run.epoch,
+                               reader.publish().body});
             }
         }
     }
@@ -47,6 +50,11 @@ std::string SlotWatch::judge(const Routed& command, state::Outputs& out) {
         clients_[answer.epoch] = client_id;
     } else if (command.epoch != 0 && command.epoch < newest) {
         return "INV-publisher-fence: a former connection of " + client_id + " publishes";
+    }
+    // A device sends a message once on each connection.
+    const std::uint64_t id = command.epoch == 0 ? 0 : id_of(parse_body(command.body).payload);
+    if (id != 0 && !taken_.emplace(command.epoch, id).second) {
+        return "INV-one-set-acts: message " + std::to_string(id) + " is taken again";
     }
     return "";
 }

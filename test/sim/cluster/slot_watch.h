@@ -1,10 +1,12 @@
 // Watches the entries of one set for what belongs to another: no new command names a client or a
-// topic of another set, nothing is delivered to such a client (INV-one-set-acts), and no publish is
-// taken from a connection whose successor was opened here or in an ancestor (INV-publisher-fence).
+// topic of another set, nothing is delivered to such a client, no publish is taken that an ancestor
+// has taken (INV-one-set-acts), and no publish is taken from a connection whose successor was
+// opened here or in an ancestor (INV-publisher-fence).
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,12 +26,14 @@ private:
         std::string_view client_id{};
         std::string_view key{};   // decides its set
         std::uint64_t epoch = 0;  // of a publish
+        std::string_view body{};
     };
     static std::vector<Routed> new_commands(const state::Machine& machine, std::string_view entry);
     std::string judge(const Routed& command, state::Outputs& out);
 
     std::map<std::string, std::uint64_t, std::less<>> newest_epochs_;
-    std::map<std::uint64_t, std::string> clients_;  // by epoch
+    std::set<std::pair<std::uint64_t, std::uint64_t>> taken_;  // epoch and id of the message
+    std::map<std::uint64_t, std::string> clients_;             // by epoch
 };
 
 }  // namespace causeway::sim

@@ -109,6 +109,17 @@ struct SplitCheck::Reference {
         CW_CHECK(machine.load().has_value());
     }
 
+    [[nodiscard]] state::SplitRow row() const {
+        state::SplitRow read;
+        const auto found = kv.rows().find(key_of(state::Table::kSplit));
+        CW_CHECK(found == kv.rows().end() || decode(found->second, read));
+        return read;
+    }
+    [[nodiscard]] state::PeerStatus peer(GroupId set) const {
+        const std::vector<state::PeerStatus> all = machine.peers();
+        const auto found = std::ranges::find(all, set, &state::PeerStatus::set);
+        return found == all.end() ? state::PeerStatus{} : *found;
+    }
     // Only to say what differs.
     [[nodiscard]] MemoryKv::Table table_at(Index index) const {
         Reference again(id, first.rows(), first.applied());
@@ -170,6 +181,7 @@ void SplitCheck::applying(GroupId set, const raft::Entry& entry) {
     own.machine.commit();
     own.hashes.push_back(own.kv.hash());
     compare_with_mirror(own);
+    check_items(own);
     watch_stage(own, before);
     if (entry.kind == raft::EntryKind::kConfiguration) {
         watch_voters(own, raft::decode_configuration(entry.payload.view()).value().voters.size());
@@ -195,6 +207,25 @@ void SplitCheck::compare_with_mirror(Reference& set) {
              absl::StrCat("has at ", index.value(), " of its parent ",
                           first_difference(sets_.at(split.child)->kv.rows(),
                                            parent.table_at(std::min(index, parent.kv.applied())))));
+    }
+}
+
+// Of a set beside the two halves.
+void SplitCheck::check_items(const Reference& set) {
+    const control::Splitting& split = truth_.growth.split;
+    const auto child = sets_.find(split.child);
+    if (child == sets_.end() || set.id == split.parent || set.id == split.child ||
+        control::is_abandoned(truth_, set.id) ||
+        child->second->machine.split().stage == SplitStage::kMirror) {
+        return;
+    }
+    const state::SplitRow row = set.row();
+    if (row.child != split.child && set.peer(split.child).accepted != 0) {
+        fail("INV-items-cross", set.id, "takes items of the child before the parent's mark");
+    }
+    if (std::min(set.peer(split.parent).acked, row.shared_upto) >
+        child->second->peer(set.id).accepted) {
+        fail("INV-items-cross", set.id, "lets go of an item that the child lacks");
     }
 }
 
@@ -232,10 +263,8 @@ void SplitCheck::watch_voters(const Reference& set, std::size_t voters) {
 
 void SplitCheck::watch_stage(Reference& set, const SplitStatus& before) {
     const SplitStage stage = set.machine.split().stage;
-    state::SplitRow row;
-    const bool erases = stage == SplitStage::kHalf &&
-                        decode(set.kv.rows().at(key_of(state::Table::kSplit)), row) &&
-                        row.phase >= state::SplitPhase::kSessions;
+    const bool erases =
+        stage == SplitStage::kHalf && set.row().phase >= state::SplitPhase::kSessions;
     if (!std::exchange(set.erases, erases) && erases) {
         reach(SplitMoment::kErasing, set);
     }

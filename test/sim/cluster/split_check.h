@@ -82,6 +82,7 @@ private:
     void reach(SplitMoment moment, const Reference& set);
     void note_division(Reference& parent);
     void compare_with_mirror(Reference& set);
+    void check_items(const Reference& set);
     void check_rows(Reference& set);
     void fail(const char* invariant, GroupId set, const std::string& what);
 

@@ -15,15 +15,28 @@ SplitFaults::SplitFaults(const Surroundings& around, Faults& faults, Operator& p
     };
 }
 
+void SplitFaults::start() {
+    if (world_.random.chance(1, 6)) {
+        faults_.start();
+    } else {
+        starts_others_ = world_.any_of<SplitMoment>({SplitMoment::kFounded, SplitMoment::kStaffed,
+                                                     SplitMoment::kStaffed, SplitMoment::kDivided});
+    }
+}
+
 void SplitFaults::on_moment(SplitMoment moment, GroupId parent, GroupId child) {
     if (stopped_) {
         return;
     }
     Random& random = world_.random;
+    if (starts_others_ == moment) {
+        starts_others_.reset();
+        faults_.start_after(world_.delay(0, 600 * kMs));
+    }
     const bool staffed = moment == SplitMoment::kStaffed;
     const bool divided = moment == SplitMoment::kDivided;
     near_until_ = std::max(near_until_, world_.now() + (staffed || divided ? 400 : 100) * kMs);
-    if (random.chance(1, divided ? 4 : 12)) {
+    if (random.chance(1, divided ? 4 : moment < SplitMoment::kStaffed ? 16 : 8)) {
         world_.after(random.chance(1, 2) ? 0 : world_.delay(0, 200 * kMs),
                      [this, parent, child] { strike(parent, child); });
     }
@@ -33,7 +46,7 @@ void SplitFaults::on_moment(SplitMoment moment, GroupId parent, GroupId child) {
     if (random.chance(1, staffed || divided ? 2 : 10)) {
         slow_ways(parent, child);
     }
-    if (staffed && random.chance(1, 2)) {
+    if (staffed && random.chance(2, 3)) {
         doze();
     } else if (divided && dozing_ != nullptr && random.chance(1, 2)) {
         dozing_->wake_gateway();
@@ -61,10 +74,10 @@ void SplitFaults::doze() {
     dozing_ = &faults_.any_node();
     ++faults_.totals.dozing_gateways;
     world_.note(absl::StrCat("the gateway of node ", dozing_->id().value(), " dozes"));
-    dozing_->doze_gateway();
+    dozing_->doze_gateway(world_.random.chance(2, 3));
     world_.after(world_.delay(100 * kMs, 2 * kSecond), [node = dozing_] { node->wake_gateway(); });
     for (const auto& device : devices_) {
-        if (world_.random.chance(1, 2)) {
+        if (world_.random.chance(2, 3)) {
             device->flee_from(*dozing_);
         }
     }

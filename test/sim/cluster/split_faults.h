@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "test/sim/cluster/device.h"
@@ -17,6 +18,9 @@ public:
     SplitFaults(const Surroundings& around, Faults& faults, Operator& people,
                 const Devices& devices);
 
+    // Effect: starts the other faults. Mostly they wait for a moment of the first split, since no
+    // split begins while a node of three is away.
+    void start();
     [[nodiscard]] bool is_near_a_moment() const { return world_.now() < near_until_; }
     // Effect: no more of them begin.
     void stop() { stopped_ = true; }
@@ -33,6 +37,7 @@ private:
     Operator& operator_;
     const Devices& devices_;
     SimNode* dozing_ = nullptr;
+    std::optional<SplitMoment> starts_others_;
     TimeUs near_until_ = 0;
     bool stopped_ = false;
 };

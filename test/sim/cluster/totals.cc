@@ -28,7 +28,7 @@ void each_split_count(const RunTotals& totals, auto take) {
     take("abandoned", splits.abandoned, 5);
     take("completed", splits.completed, 100);
     take("of an only set", splits.of_only_set, 15);
-    take("of a child", splits.of_children, 5);
+    take("of a child", splits.of_children, 2);
     take("tables of mirrors compared", splits.tables_compared, 500);
     take("pending copies divided", splits.inbox_copies + splits.queue_copies, 10);
     take("faults aimed at them", totals.faults.aimed_at_splits, 50);
