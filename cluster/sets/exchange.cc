@@ -10,11 +10,13 @@ namespace causeway::node {
 namespace {
 
 constexpr MonoMs kRetryMs = 300;
+// What came too early for the mark of a split is sent again after so long.
+constexpr MonoMs kMarkMs = 30;
 
 }  // namespace
 
 void SetReplica::propose_layout() {
-    if (view_.leaders.size() < 2) {
+    if (view_.slots.sets().size() < 2) {
         return;  // one set owns every topic, which is what a state without a layout does
     }
     std::string command;
@@ -57,10 +59,17 @@ void SetReplica::retry_exchanges(MonoMs now_ms) {
     }
     for (auto& [set, exchange] : exchanges_) {
         if (exchange.sent > exchange.acked && now_ms - exchange.sent_at >= kRetryMs) {
-            exchange.sent = exchange.acked;
-            exchange.more = true;
-            pump(set);
+            retry_exchange(set);
         }
+    }
+}
+
+void SetReplica::retry_exchange(GroupId set) {
+    const auto found = exchanges_.find(set);
+    if (found != exchanges_.end() && found->second.sent > found->second.acked) {
+        found->second.sent = found->second.acked;
+        found->second.more = true;
+        pump(set);
     }
 }
 
@@ -70,6 +79,11 @@ void SetReplica::take(const wire::PeerItemsAck& ack) {
     }
     Exchange& exchange = exchanges_[ack.to];
     if (ack.accepted <= exchange.acked) {
+        if (split().stage == SplitStage::kHalf || split().stage == SplitStage::kWitness) {
+            const MonoMs now_ms = view_.clock.mono_ms();
+            exchange.sent_at =
+                std::min(exchange.sent_at, now_ms - std::min(now_ms, kRetryMs - kMarkMs));
+        }
         return;
     }
     exchange.acked = ack.accepted;

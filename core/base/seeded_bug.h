@@ -91,6 +91,17 @@ enum class SeededBug : std::uint8_t {
     kEmptiedBeginsAtZero,     // core/state: a partition without records begins again at 0.
     kRecordIntoNamesake,      // core/state: a deleted stream's record enters its successor.
     kCompactsNewest,          // Compaction drops the newest record of a key.
+    // In splits, for the same simulation.
+    kGhostWillFires,       // core/state: both halves publish a session's will.
+    kCommandBehindSplit,   // core/state: the parent performs what was routed by the old layout.
+    kLayoutFromControl,    // cluster/streams: a loop divides a stream on the control group's word.
+    kTrimOnParentsWord,    // core/state: an item for both halves is gone when the parent has it.
+    kChildOvertakesMark,   // core/state: the child's items are taken before the parent's mark.
+    kWithdrawEarly,        // core/state: ghosts go before the other half has told its interests.
+    kBothTakeShared,       // core/state: both halves take an item for a shared subscription.
+    kGhostFencesNothing,   // core/state: a connection that lost its session publishes in a half.
+    kAbandonDividedSplit,  // The control group gives up a split without the parent's word.
+    kFounderFoundsChild,   // A founder that restarts founds a child that its log does not know.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)

@@ -112,6 +112,21 @@ void encode(const CommandHeader& header, const NextPage& command, std::string& o
 }
 bool decode(ByteReader& in, NextPage& out) { return read_command(in, out); }
 
+void encode(const CommandHeader& header, const Split& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, Split& out) { return read_command(in, out); }
+
+void encode(const CommandHeader& header, const Follow& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, Follow& out) { return read_command(in, out); }
+
+void encode(const CommandHeader& header, const Crossed& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, Crossed& out) { return read_command(in, out); }
+
 void encode(const CommandHeader& header, const Barrier& command, std::string& out) {
     write_command(header, command, out);
 }

@@ -66,6 +66,10 @@ enum class CommandKind : std::uint8_t {
     kStreaming,      // streams and their partitions
     kConsumerGroup,  // the members and offsets of a consumer group
     kCursor,         // records of a partition go to rules or subscribers, and a cursor moves
+    // From level 9 on (split.h).
+    kSplit,
+    kFollow,
+    kCrossed,
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.
@@ -81,6 +85,7 @@ enum class ResultCode : std::uint8_t {
     kInvalid,        // bytes that are no command (our own fault, or a newer version's)
     kLater,          // other sets must apply something first; StreamOutputs::settled follows
     kConflict,       // a record has another revision, or a session another user: nothing was done
+    kMoved,          // a split has given it to another set: nothing was done
 };
 
 struct CommandHeader {

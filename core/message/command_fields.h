@@ -10,6 +10,7 @@
 #include "core/message/command_parts.h"
 #include "core/message/peer.h"
 #include "core/message/run.h"
+#include "core/message/split.h"
 
 namespace causeway {
 
@@ -367,6 +368,21 @@ void fields(auto& a, flat::Is<Barrier> auto& v) {
     a.list("sets", v.sets, kSlots, [&](auto& set) { set_field(a, "set", set); });
 }
 
+void fields(auto& a, flat::Is<Split> auto& v) {
+    a.fixed("action (1 prepare, 2 divide, 3 abandon)", v.action);
+    a.check("1 to 3", v.action >= Split::Action::kPrepare && v.action <= Split::Action::kAbandon);
+    set_field(a, "parent", v.parent);
+    set_field(a, "child", v.child);
+    a.varint("how far the child has followed (0: not known)", v.followed);
+}
+
+void fields(auto& a, flat::Is<Follow> auto& v) {
+    a.varint("index in the parent's log", v.index);
+    a.string("entry", v.entry);
+}
+
+void fields(auto&, flat::Is<Crossed> auto&) {}
+
 inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<Hello>(CommandKind::kHello, "hello"),
     flat::Kind<GatewayDown>(CommandKind::kGatewayDown, "gateway down"),
@@ -398,6 +414,9 @@ inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<Barrier>(CommandKind::kBarrier, "barrier"),
     flat::Kind<Readable>(CommandKind::kReadable, "readable"),
     flat::Kind<PublishRun>(CommandKind::kRun, "run"),
+    flat::Kind<Split>(CommandKind::kSplit, "split"),
+    flat::Kind<Follow>(CommandKind::kFollow, "follow"),
+    flat::Kind<Crossed>(CommandKind::kCrossed, "crossed"),
 };
 
 }  // namespace causeway

@@ -41,7 +41,9 @@ inline constexpr std::uint32_t kLevelOfStorms = 7;
 // From this level on there are streams of records, and consumer groups.
 inline constexpr std::uint32_t kLevelOfStreaming = 8;
 
+// From this level on sets split, and a queue may spread over them.
+inline constexpr std::uint32_t kLevelOfSplits = 9;
 // The highest level of these sources. They perform every level below it, too.
-inline constexpr std::uint32_t kLevel = 8;
+inline constexpr std::uint32_t kLevel = 9;
 
 }  // namespace causeway

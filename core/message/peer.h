@@ -60,6 +60,11 @@ enum class PeerItemKind : std::uint8_t {
     kPage,        // the answer
     kPresence,    // the members of the shared subscription `filter` in the sending set
     kStreaming,   // from level 8 on: `body` is a Notice of core/streaming/command.h
+    // From level 9 on (split.h).
+    kSplit,        // the sending set has split, and `session` is its child
+    kSplitKnown,   // the last item for both halves: behind it the sender tells them apart
+    kSplitReady,   // the sending half has told all its interests
+    kOutboxClear,  // the parent has ended what it held for the sink `body` when it split
 };
 
 // How many members of a shared subscription one set has.

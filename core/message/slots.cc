@@ -1,5 +1,8 @@
 #include "core/message/slots.h"
 
+#include <algorithm>
+#include <iterator>
+
 #include "core/base/check.h"
 #include "core/base/hash.h"
 #include "core/message/topic.h"
@@ -18,6 +21,28 @@ SlotMap SlotMap::even(GroupId first, std::uint32_t sets) {
         map.assign(Slot(static_cast<std::uint16_t>(slot)), GroupId(first.value() + set));
     }
     return map;
+}
+
+void SlotMap::divide(GroupId parent, GroupId child) {
+    std::uint32_t left = count(parent) / 2;
+    for (auto owner = owners_.rbegin(); left != 0; ++owner) {
+        if (*owner == parent) {
+            *owner = child;
+            --left;
+        }
+    }
+}
+
+std::uint32_t SlotMap::count(GroupId set) const {
+    return static_cast<std::uint32_t>(std::count(owners_.begin(), owners_.end(), set));
+}
+
+std::vector<GroupId> SlotMap::sets() const {
+    std::vector<GroupId> all;
+    std::unique_copy(owners_.begin(), owners_.end(), std::back_inserter(all));
+    std::sort(all.begin(), all.end());
+    all.erase(std::unique(all.begin(), all.end()), all.end());
+    return all;
 }
 
 }  // namespace causeway

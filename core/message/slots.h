@@ -6,6 +6,7 @@
 #include <array>
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 #include "core/base/tagged.h"
 
@@ -33,6 +34,11 @@ public:
     }
     void assign(Slot slot, GroupId group) { owners_[slot.value()] = group; }
 
+    // Effect: the child gets the upper half of the parent's slots, rounded down.
+    void divide(GroupId parent, GroupId child);
+    [[nodiscard]] std::uint32_t count(GroupId set) const;
+    // The owners, ascending.
+    [[nodiscard]] std::vector<GroupId> sets() const;
     friend bool operator==(const SlotMap&, const SlotMap&) = default;
 
 private:

@@ -18,6 +18,7 @@
 #include "core/state/kv.h"
 #include "core/state/layout.h"
 #include "core/state/losses.h"
+#include "core/state/split_row.h"
 
 namespace causeway::state {
 
@@ -56,6 +57,9 @@ struct Counters {
     std::uint64_t fences_evicted = 0;
     std::uint64_t inbox_handed_over = 0;  // to another member of a shared subscription
     std::uint64_t events_dropped = 0;     // too many waited for the rules
+    // Both halves of a split count what was pending as made. Each counts here the other's share.
+    std::uint64_t inbox_moved = 0;
+    std::uint64_t queue_moved = 0;
 
     // Sums up what several sets counted.
     Counters& operator+=(const Counters& other);
@@ -155,6 +159,15 @@ struct Timer {
 inline constexpr std::uint64_t kReplayStepBytes = 4U << 20;
 inline constexpr std::uint64_t kReplayAtOnceBytes = 256U << 10;
 
+// What a half knows of its split, from the end of that entry until its ghosts are erased.
+struct Half {
+    GroupId other;  // 0: the set is no half
+    bool child = false;
+    // The item at hand was sent to both halves, and each performs only its own share.
+    bool for_both = false;
+    std::uint64_t first_epoch = 0;  // that was given after the split
+};
+
 struct Context {
     Kv& kv;
     Meta meta;
@@ -166,6 +179,18 @@ struct Context {
     Layout layout;
     std::uint64_t replay_left = 0;  // bytes; above 0 one message more may be taken, of any size
     std::uint64_t pushed = 0;       // bytes that the entry's deliveries take on a link, about
+    SplitRow split{};
+    Half half{};
+
+    // What is stored for this client, topic or key belongs to the other half. Nothing acts on it.
+    [[nodiscard]] bool is_ghost(std::string_view key) const {
+        return half.other && layout.owner(key) == half.other;
+    }
+
+    // A command for this key is answered kMoved.
+    [[nodiscard]] bool has_moved(std::string_view key) const {
+        return since(kLevelOfSplits) && !layout.owns(key);
+    }
 
     void count_replay(std::uint64_t bytes) { replay_left -= std::min(replay_left, bytes); }
     void begin_entry(const SharedBytes& bytes, Outputs& outputs) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/seeded_bug.h"
 #include "core/state/steps.h"
 
 namespace causeway::state {
@@ -14,7 +15,8 @@ constexpr std::uint32_t kTrimAtOnce = 1024;
 }  // namespace
 
 ResultCode Exchange::set_layout(const SetLayout& command) {
-    if (context_.layout.set(command, context_.kv)) {
+    // Every new leader proposes the layout that the cluster was founded with.
+    if (!context_.split.child && context_.layout.set(command, context_.kv)) {
         fit();
     }
     return ResultCode::kOk;
@@ -34,7 +36,8 @@ ResultCode Exchange::accept(const PeerItems& command, std::string& answer) {
         return ResultCode::kInvalid;
     }
     ResultCode code = ResultCode::kOk;
-    if (command.first > peer->accepted + 1) {
+    if (command.first > peer->accepted + 1 &&
+        !(peer->accepted == 0 && CAUSEWAY_BUG(kChildOvertakesMark))) {
         code = ResultCode::kResync;
     } else {
         ByteReader in(command.items);
@@ -50,7 +53,7 @@ ResultCode Exchange::accept(const PeerItems& command, std::string& answer) {
         code = in.failed() ? ResultCode::kInvalid : code;
         peers_.mark(*peer);
     }
-    ByteWriter(answer).varint(peer->accepted);
+    ByteWriter(answer).varint(splitting_.confirmed(*peer));
     return code;
 }
 
@@ -67,7 +70,25 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
         return;
     }
     ++counters.peer_done;
-    steps::arrived(context_, item.body, from);
+    splitting_.arrives(from, item.kind);
+    if (!is_for_other_half(item)) {
+        steps::arrived(context_, item.body, from);
+        perform(from, item);
+    }
+    context_.half.for_both = false;
+}
+
+bool Exchange::is_for_other_half(const PeerItem& item) const {
+    if (!context_.half.for_both) {
+        return false;
+    }
+    if (item.kind == PeerItemKind::kGroup && !CAUSEWAY_BUG(kBothTakeShared)) {
+        return context_.half.child != (context_.layout.owner(item.topic) == context_.split.child);
+    }
+    return item.kind == PeerItemKind::kPublish && context_.is_ghost(item.topic);
+}
+
+void Exchange::perform(GroupId from, const PeerItem& item) {
     Outgoing message = outgoing_of(item);
     message.will = item.will && context_.since(kLevelOfOneBroker);
     switch (item.kind) {
@@ -116,6 +137,17 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
         case PeerItemKind::kRetained:
             inboxes_.deliver_retained_from_peer(item.session, item.filter, message);
             break;
+        case PeerItemKind::kSplit:
+            witness_.take_mark(from, GroupId(static_cast<std::uint32_t>(item.session)));
+            break;
+        case PeerItemKind::kSplitReady:
+            witness_.take_ready(from);
+            break;
+        case PeerItemKind::kSplitKnown:
+            break;
+        case PeerItemKind::kOutboxClear:
+            outboxes_.take_clear(from, item.body);
+            break;
     }
 }
 
@@ -127,24 +159,34 @@ ResultCode Exchange::acknowledged(const PeerAcked& command, std::string& answer)
     if (command.upto > peer.tail) {
         return ResultCode::kInvalid;
     }
-    if (command.upto > peer.acked) {
-        const bool trimming = peer.trimmed < peer.acked;
-        peers_.acknowledge(peer, command.upto);
-        bool more = trimming;
-        if (!trimming) {
-            peers_.trim(peer, kTrimAtOnce, more);
-        }
-        if (more && !trimming) {
-            WorkItem trim;
-            trim.kind = WorkItem::Kind::kTrim;
-            trim.set = command.set;
-            work_.add(std::move(trim));
-        }
-        late_answers_.peer_applied(command.set, command.upto);
-        wake(command.set);
+    if (witness_.concerns(command.set)) {
+        advance(*peers_.open(context_.split.parent), witness_.acknowledged(command));
+    }
+    if (!context_.split.witnesses(command.set)) {
+        advance(peer, command.upto);
     }
     ByteWriter(answer).varint(peer.acked);
     return ResultCode::kOk;
+}
+
+void Exchange::advance(Peer& peer, std::uint64_t upto) {
+    if (upto <= peer.acked) {
+        return;
+    }
+    const bool trimming = peer.trimmed < peer.acked;
+    peers_.acknowledge(peer, upto);
+    bool more = false;
+    if (!trimming) {
+        peers_.trim(peer, kTrimAtOnce, more);
+    }
+    if (more) {
+        WorkItem trim;
+        trim.kind = WorkItem::Kind::kTrim;
+        trim.set = peer.set;
+        work_.add(std::move(trim));
+    }
+    late_answers_.peer_applied(peer.set, upto);
+    wake(peer.set);
 }
 
 std::uint32_t Exchange::trim_slice(const WorkItem& item, std::uint32_t budget, bool& more) {

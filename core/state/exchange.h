@@ -18,7 +18,9 @@
 #include "core/state/replays.h"
 #include "core/state/session_table.h"
 #include "core/state/share.h"
+#include "core/state/splitting.h"
 #include "core/state/subscription_index.h"
+#include "core/state/witness.h"
 #include "core/state/work.h"
 
 namespace causeway::state {
@@ -40,6 +42,9 @@ public:
         KeyedState& keys;
         Replays& replays;
         StreamService& streams;
+        Queues& outboxes;
+        Splitting& splitting;
+        Witness& witness;
     };
     Exchange(Context& context, const Uses& uses)
         : context_(context),
@@ -55,7 +60,10 @@ public:
           queues_(uses.queues),
           keys_(uses.keys),
           replays_(uses.replays),
-          streams_(uses.streams) {}
+          streams_(uses.streams),
+          outboxes_(uses.outboxes),
+          splitting_(uses.splitting),
+          witness_(uses.witness) {}
 
     ResultCode set_layout(const SetLayout& command);
     // Effect: long work tells the other sets what they lack of this set's subscriptions.
@@ -69,6 +77,10 @@ public:
 
 private:
     void apply(GroupId from, std::string_view bytes);
+    void perform(GroupId from, const PeerItem& item);
+    // The item was sent to both halves of a split, and the other one performs it.
+    [[nodiscard]] bool is_for_other_half(const PeerItem& item) const;
+    void advance(Peer& peer, std::uint64_t upto);
     void wake(GroupId set);
 
     Context& context_;
@@ -85,6 +97,9 @@ private:
     KeyedState& keys_;
     Replays& replays_;
     StreamService& streams_;
+    Queues& outboxes_;
+    Splitting& splitting_;
+    Witness& witness_;
 };
 
 }  // namespace causeway::state

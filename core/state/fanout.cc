@@ -25,6 +25,13 @@ void Fanout::collect(const Outgoing& message, ToGroups to_groups) {
         }
         if (target.session == nullptr) {
             sets_.push_back(GroupId(target.identifier));
+            if (context_.split.witnesses(sets_.back()) && !context_.split.ready) {
+                sets_.push_back(context_.split.child);
+            }
+            return;
+        }
+        if (context_.is_ghost(target.session->client_id)) {
+            sets_.push_back(context_.half.other);
             return;
         }
         // Epochs of another set's clients say nothing here.

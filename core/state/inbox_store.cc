@@ -89,8 +89,11 @@ void InboxStore::provide(Session& session) {
 
 void InboxStore::abandon(Session& session) {
     if (session.inbox && session.inbox->messages != 0) {
-        context_.counters().inbox_session_ended += session.inbox->messages;
+        const bool ghost = context_.is_ghost(session.client_id);
+        Counters& counters = context_.counters();
+        (ghost ? counters.inbox_moved : counters.inbox_session_ended) += session.inbox->messages;
         WorkItem purge;
+        purge.options = ghost ? WorkItem::kDisowned : 0;
         purge.kind = WorkItem::Kind::kPurge;
         purge.id = session.id;
         purge.after = before_first(*session.inbox);
@@ -123,7 +126,7 @@ std::uint32_t InboxStore::purge_slice(WorkItem& item, std::uint32_t budget, bool
     const std::uint64_t pushed = ByteReader(item.text).varint();
     for (const auto& [n, record] : found) {
         Item read;
-        if (decode(record, read)) {
+        if (decode(record, read) && item.options != WorkItem::kDisowned) {
             last_look(read, n <= pushed);
         }
         items_.erase(item.id, n);

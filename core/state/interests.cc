@@ -77,10 +77,10 @@ void Interests::fit(std::string_view filter) {
     const AskedSets old = found == asked_.end() ? AskedSets{} : found->second;
     AskedSets told;
     for (const Asked& one : old) {
-        if (std::binary_search(reached.begin(), reached.end(), one.set)) {
-            told.push_back(one);
-        } else {
+        if (!std::binary_search(reached.begin(), reached.end(), one.set)) {
             tell(one.set, filter, PeerItemKind::kInterestDrop, told);
+        } else if (!context_.half.child || one.n > peers_.inherited(one.set)) {
+            told.push_back(one);
         }
     }
     const bool all_kept = told.size() == old.size() && told.size() == reached.size();
@@ -88,7 +88,7 @@ void Interests::fit(std::string_view filter) {
         return;
     }
     for (const GroupId set : reached) {
-        if (at_set(old, set) == old.end()) {
+        if (at_set(told, set) == told.end()) {
             tell(set, filter, PeerItemKind::kInterestAdd, told);
         }
     }
@@ -104,8 +104,50 @@ void Interests::drop(std::string_view filter) {
     AskedSets none;
     for (const Asked& one : old) {
         tell(one.set, filter, PeerItemKind::kInterestDrop, none);
+        // The child has a copy of what its parent was told.
+        if (const GroupId child = context_.split.child;
+            context_.split.is_for_both(one.set, one.n) && at_set(old, child) == old.end()) {
+            tell(child, filter, PeerItemKind::kInterestDrop, none);
+        }
     }
     keep(filter, std::move(none));
+}
+
+bool Interests::fit_slice(std::string& after) {
+    constexpr int kFilters = 1'024;
+    for (int i = 0; i < kFilters; ++i) {
+        const auto next = asked_.upper_bound(after);
+        if (next == asked_.end()) {
+            return true;
+        }
+        after = next->first;
+        const std::uint64_t made = context_.counters().peer_made;
+        fit(after);
+        if (made != context_.counters().peer_made && !peers_.take_interests()) {
+            break;
+        }
+    }
+    return false;
+}
+
+void Interests::repeat_marks(GroupId parent, GroupId child) {
+    std::vector<WaitingSubscribe> changed;
+    for (const auto& [id, waiting] : waiting_) {
+        if (waiting_on_.contains(std::tuple(parent, kUntilPassed, id))) {
+            changed.emplace_back(waiting.subscribe)
+                .filters.front()
+                .on.push_back({child, kUntilPassed});
+        } else if (waiting.subscribe.epoch == 0 && waiting.subscribe.nonce == parent.value()) {
+            changed.emplace_back(waiting.subscribe).nonce = child.value();
+            changed.back().id = next_id();
+        }
+    }
+    for (WaitingSubscribe& waiting : changed) {
+        if (waiting_.contains(waiting.id)) {
+            take(waiting.id);
+        }
+        wait(std::move(waiting));
+    }
 }
 
 AskedSets Interests::outstanding(std::string_view filter) const {

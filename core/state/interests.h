@@ -58,6 +58,11 @@ public:
     void fit(std::string_view filter);
     // Effect: tells every set that was told that it is over.
     void drop(std::string_view filter);
+    // Effect: fit() for some of the filters behind `after`, which moves on. True: it was the rest.
+    bool fit_slice(std::string& after);
+    // Effect: who waits for the parent to answer a mark waits for the child too, and an answer that
+    // is owed to the parent goes to both.
+    void repeat_marks(GroupId parent, GroupId child);
     // Those that have not applied it yet.
     [[nodiscard]] AskedSets outstanding(std::string_view filter) const;
 

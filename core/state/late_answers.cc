@@ -11,6 +11,21 @@ namespace {
 
 constexpr char kUnspecifiedError = '\x80';
 
+// During a split, the gateway may know of the child before this set does, or after it.
+std::vector<GroupId> sets_of(const Barrier& command, const Context& context) {
+    const std::vector<GroupId>& others = context.layout.others();
+    std::vector<GroupId> sets(command.sets.begin(), command.sets.end());
+    for (const GroupId set : command.sets) {
+        if (context.split.witnesses(set)) {
+            sets.push_back(context.split.child);
+        } else if (context.since(kLevelOfSplits) && set != context.layout.self() &&
+                   !std::ranges::binary_search(others, set)) {
+            return others;
+        }
+    }
+    return sets;
+}
+
 }  // namespace
 
 ResultCode LateAnswers::await_wills(const Open& command, const CommandHeader& header,
@@ -28,6 +43,13 @@ ResultCode LateAnswers::await_wills(const Open& command, const CommandHeader& he
     waiting.seq = header.seq;
     waiting.detail = answer;
     if (context_.since(kLevelOfOneBroker) && !CAUSEWAY_BUG(kWillOnlyToItsSet)) {
+        // A will for both halves of a split. The child has the highest number of all sets.
+        if (const SplitRow& split = context_.split;
+            on.back().set != split.child && std::ranges::any_of(on, [&](const Asked& will) {
+                return split.is_for_both(will.set, will.n);
+            })) {
+            on.push_back({split.child, split.shared_upto + 1});
+        }
         const auto same_set = [](const Asked& a, const Asked& b) { return a.set == b.set; };
         std::reverse(on.begin(), on.end());  // the last will to each set stays
         on.erase(std::unique(on.begin(), on.end(), same_set), on.end());
@@ -44,7 +66,7 @@ ResultCode LateAnswers::barrier(const Barrier& command, const CommandHeader& hea
         return ResultCode::kInvalid;
     }
     AskedSets on;
-    for (const GroupId set : command.sets) {
+    for (const GroupId set : sets_of(command, context_)) {
         if (interests_.may_wait(false) &&
             std::ranges::binary_search(context_.layout.others(), set)) {
             if (const std::uint64_t n = mark(set, command.client_id, 0); n != 0) {
@@ -86,9 +108,11 @@ void LateAnswers::take_mark(GroupId from, const PeerItem& mark) {
     }
     // What is in the stream back to that set comes before the answer in any case.
     AskedSets on = peers_.wills_of(mark.client_id);
-    on.erase(
-        std::remove_if(on.begin(), on.end(), [&](const Asked& one) { return one.set == from; }),
-        on.end());
+    on.erase(std::remove_if(on.begin(), on.end(),
+                            [&](const Asked& one) {
+                                return one.set == from && !context_.split.is_for_both(from, one.n);
+                            }),
+             on.end());
     if (on.empty() || !interests_.may_wait(false)) {
         tell_passed(from, mark.session);
         return;

@@ -22,6 +22,8 @@ public:
     // There are other sets.
     [[nodiscard]] bool shared() const { return !others_.empty(); }
     [[nodiscard]] const std::vector<GroupId>& others() const { return others_; }
+    // Null before the first layout.
+    [[nodiscard]] const SetLayout* held() const { return layout_ ? &*layout_ : nullptr; }
     // 0 before the first layout.
     [[nodiscard]] GroupId self() const { return layout_ ? layout_->self : GroupId(); }
     // Whether a topic, or a client's session, belongs here.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/seeded_bug.h"
 #include "core/message/command_parts.h"
 #include "core/state/item.h"
 #include "core/state/machine_parts.h"
@@ -29,11 +30,12 @@ Result<> Machine::load() {
         return fail(
             "the state's first record is damaged: refill this node from its peers or a backup");
     }
+    const bool placed = p.context.layout.load(p.context.kv) && p.splitting.load();
     p.retained.load();
-    const bool ok = p.context.layout.load(p.context.kv) && p.streams.load() && p.queues.load() &&
-                    p.work.load() && p.peers.load() && p.interests.load() && p.fences.load() &&
-                    p.sessions.load() && p.records.load() && p.refusals.load() &&
-                    p.queue_service.load() && p.keys.load() && p.stream_service.load();
+    const bool ok = placed && p.streams.load() && p.queues.load() && p.work.load() &&
+                    p.peers.load() && p.interests.load() && p.fences.load() && p.sessions.load() &&
+                    p.records.load() && p.refusals.load() && p.queue_service.load() &&
+                    p.keys.load() && p.stream_service.load();
     if (!ok) {
         return fail(
             "a record of the state is damaged: refill this node from its peers or a backup");
@@ -42,32 +44,59 @@ Result<> Machine::load() {
 }
 
 void Machine::apply(Index index, const SharedBytes& entry, Outputs& out) {
-    Parts& p = *parts_;
-    p.applied = index;
+    parts_->applied = index;
+    if (parts_->splitting.mirrors()) {
+        parts_->follow(entry, out);
+    } else {
+        parts_->apply(entry, out);
+    }
+}
+
+void Machine::Parts::follow(const SharedBytes& entry, Outputs& out) {
+    ByteReader frames(entry.view());
+    EntryHead head;
+    const bool sound = decode(frames, head);
+    for (std::string_view command; sound && next_frame(frames, command);) {
+        ByteReader in(command);
+        CommandHeader header;
+        if (Follow next; decode_header(in, header) && header.kind == CommandKind::kFollow &&
+                         decode(in, next) && splitting.follow(next.index)) {
+            Outputs of_parent;
+            apply(next.entry.empty() ? SharedBytes{} : entry.slice_of(next.entry), of_parent);
+        }
+        if (header.stream == 0 && header.seq != 0) {
+            out.leader.push_back({header.seq, ResultCode::kOk, {}});
+        }
+    }
+}
+
+void Machine::Parts::apply(const SharedBytes& entry, Outputs& out) {
     ByteReader in(entry.view());
     if (in.at_end()) {
-        p.fences.new_leader();  // or a change of the configuration, which does no harm
+        fences.new_leader();  // or a change of the configuration, which does no harm
         return;
     }
-    p.context.begin_entry(entry, out);
+    context.begin_entry(entry, out);
     if (EntryHead head; decode(in, head)) {
-        p.context.meta.time = std::max(p.context.meta.time, head.time);
+        context.meta.time = std::max(context.meta.time, head.time);
         std::string_view command;
         while (next_frame(in, command)) {
-            p.apply_command(command);
+            apply_command(command);
         }
-        p.queue_service.end_entry();
-        p.keys.end_entry();
-        p.stream_service.end_entry();
-        p.sessions.sharing.end_entry();
+        do {
+            queue_service.end_entry();
+            keys.end_entry();
+            stream_service.end_entry();
+            sessions.sharing.end_entry();
+        } while (splitting.end_entry(applied));
     }
     for (StreamOutputs& stream : out.streams) {
-        stream.time = p.context.now();
-        stream.level = p.context.since(kLevelOfRuns) ? p.context.meta.limits.level : 0;
+        stream.time = context.now();
+        stream.level = context.since(kLevelOfRuns) ? context.meta.limits.level : 0;
     }
-    p.context.out = nullptr;
-    p.context.entry = nullptr;
-    p.context.logged = false;
+    context.out = nullptr;
+    context.entry = nullptr;
+    context.logged = false;
 }
 
 void Machine::Parts::apply_command(std::string_view command) {
@@ -101,6 +130,9 @@ void Machine::Parts::apply_command(std::string_view command) {
         }
     } else if (admitted == ResultCode::kDuplicate) {
         result.code = Streams::earlier_result(*stream, header.seq);
+        if (CAUSEWAY_BUG(kCommandBehindSplit) && header.seq + kSplitLeap / 2 < stream->applied) {
+            perform(header, in);
+        }
     } else {
         result.code = admitted;
     }
@@ -125,7 +157,10 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
         case CommandKind::kPublish:
             result.code = with<Publish>(in, [&](const Publish& command) {
                 Publisher::Known known;
-                return publisher.publish(command, header.stream, known);
+                // QoS 0 that was routed before a split. Later ones may have reached the other half.
+                const bool late = command.outputs_only && context.is_ghost(command.topic);
+                context.counters().publishes_refused += late ? 1 : 0;
+                return late ? ResultCode::kMoved : publisher.publish(command, header.stream, known);
             });
             break;
         case CommandKind::kSelfPublish:
@@ -171,6 +206,8 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
         case CommandKind::kSetLayout:
         case CommandKind::kPeerItems:
         case CommandKind::kPeerAcked:
+        case CommandKind::kSplit:
+        case CommandKind::kCrossed:
             result.code = perform_peer(header, in, result.detail);
             break;
         default:
@@ -334,6 +371,10 @@ ResultCode Machine::Parts::perform_by_key(const CommandHeader& header, ByteReade
 ResultCode Machine::Parts::perform_peer(const CommandHeader& header, ByteReader& in,
                                         std::string& detail) {
     switch (header.kind) {
+        case CommandKind::kSplit:
+            return with<Split>(in, [&](const Split& c) { return splitting.perform(c, applied); });
+        case CommandKind::kCrossed:
+            return splitting.crossed(header.stream);
         case CommandKind::kSetLayout:
             return with<SetLayout>(in, [&](const SetLayout& c) { return exchange.set_layout(c); });
         case CommandKind::kPeerItems:
@@ -457,6 +498,8 @@ void Machine::Parts::step(bool quiet) {
     queue_service.step();
     keys.step();
     stream_service.step();
+    splitting.step();
+    witness.step();
 }
 
 void Machine::Parts::publish_unlogged(const Publish& publish, const SharedBytes& owner,
@@ -493,6 +536,7 @@ void Machine::commit() {
     if (p.applied <= p.context.kv.applied()) {
         return;
     }
+    p.splitting.flush();
     p.sessions.flush();
     p.queues.flush();
     p.queue_service.flush();
@@ -510,19 +554,5 @@ void Machine::commit() {
 Index Machine::applied() const { return parts_->applied; }
 SetMs Machine::time() const { return parts_->context.now(); }
 const StateLimits& Machine::limits() const { return parts_->context.meta.limits; }
-
-SetMs Machine::next_timer() const {
-    const auto& timers = parts_->context.timers;
-    const SetMs first = timers.empty() ? 0 : timers.begin()->at;
-    return earlier(earlier(first, parts_->stream_service.next_timer()),
-                   earlier(parts_->queue_service.next_timer(), parts_->keys.next_timer()));
-}
-
-bool Machine::has_work() const { return !parts_->work.empty() || has_quiet_work(); }
-bool Machine::has_quiet_work() const {
-    const SetMs of_streams = parts_->stream_service.next_timer();
-    return parts_->work.has_quiet() || parts_->queue_service.has_work() ||
-           parts_->keys.has_work() || (of_streams != 0 && of_streams <= time());
-}
 
 }  // namespace causeway::state

@@ -18,6 +18,7 @@
 #include "core/message/command.h"
 #include "core/message/output.h"
 #include "core/message/records.h"
+#include "core/message/split.h"
 #include "core/state/context.h"
 #include "core/state/peers.h"
 #include "core/state/queues.h"
@@ -75,6 +76,10 @@ struct Statistics {
     streaming::Totals streams;
 };
 
+// Added as chunk `number` behind those of its parent's table at `followed`, this makes the table of
+// a mirror. Precondition: the parent was prepared for the child by then.
+[[nodiscard]] std::string mirror_chunk(std::uint64_t number, GroupId child, Index followed);
+
 class Machine {
 public:
     explicit Machine(Kv& kv);
@@ -107,6 +112,9 @@ public:
     [[nodiscard]] Index applied() const;
     [[nodiscard]] SetMs time() const;
     [[nodiscard]] const StateLimits& limits() const;
+    [[nodiscard]] SplitStatus split() const;
+    // Null: it is the only set, and has never split. A mirror has its parent's.
+    [[nodiscard]] const SetLayout* layout() const;
     // When the next timer is due (0: none): propose kStep then.
     [[nodiscard]] SetMs next_timer() const;
     // Long work is waiting: propose kStep now.
@@ -142,6 +150,7 @@ public:
 
 private:
     friend class Reconciler;  // reconcile.cc
+    friend class BrokenSplit;
     struct Parts;
     std::unique_ptr<Parts> parts_;
 };

@@ -44,10 +44,10 @@ struct Machine::Parts {
           keys(context, queues, peers),
           publisher(context, {queues, peers, fences, retained, sessions.table, sessions.incoming,
                               sessions.sharing, sessions.fanout, keys, stream_service}),
-          exchange(context, {peers, work, publisher, sessions.table, sessions.index,
-                             sessions.inboxes, sessions.sharing, sessions.fanout,
-                             sessions.late_answers, queue_service, keys, replays, stream_service}) {
-    }
+          exchange(context,
+                   {peers, work, publisher, sessions.table, sessions.index, sessions.inboxes,
+                    sessions.sharing, sessions.fanout, sessions.late_answers, queue_service, keys,
+                    replays, stream_service, queues, splitting, witness}) {}
 
     Context context;
     Items items;
@@ -66,10 +66,17 @@ struct Machine::Parts {
     KeyedState keys;
     StreamService stream_service{context, peers};
     Publisher publisher;
+    Splitting splitting{context,
+                        {streams, work, peers, interests, sessions, queues, queue_service, keys,
+                         stream_service, retained, records}};
+    Witness witness{context, {work, peers, interests, sessions, stream_service}};
     Exchange exchange;
     Steering steering{context, items, streams, sessions, retained};
     Index applied;
 
+    void apply(const SharedBytes& entry, Outputs& out);
+    // An entry of a mirror's own log.
+    void follow(const SharedBytes& entry, Outputs& out);
     void apply_command(std::string_view command);
     // False: the bytes are no run, and nothing was done.
     bool apply_run(const CommandHeader& header, ByteReader in);

@@ -4,6 +4,33 @@
 
 namespace causeway::state {
 
+SplitStatus Machine::split() const { return parts_->splitting.status(); }
+const SetLayout* Machine::layout() const { return parts_->context.layout.held(); }
+
+// A mirror leaves timers and work to its parent's leader.
+SetMs Machine::next_timer() const {
+    const Parts& p = *parts_;
+    SetMs first = p.context.timers.empty() ? 0 : p.context.timers.begin()->at;
+    for (const SetMs at : {p.stream_service.next_timer(), p.queue_service.next_timer(),
+                           p.keys.next_timer(), p.splitting.next_timer()}) {
+        first = earlier(first, at);
+    }
+    return p.splitting.mirrors() ? 0 : first;
+}
+
+bool Machine::has_work() const {
+    return (!parts_->work.empty() && !parts_->splitting.mirrors()) || has_quiet_work();
+}
+
+bool Machine::has_quiet_work() const {
+    const Parts& p = *parts_;
+    const SetMs of_streams = p.stream_service.next_timer();
+    return !p.splitting.mirrors() &&
+           (p.work.has_quiet() || p.queue_service.has_work() || p.keys.has_work() ||
+            (of_streams != 0 && of_streams <= time()) || p.splitting.has_work() ||
+            p.witness.has_work());
+}
+
 std::optional<std::uint64_t> Machine::stream_position(StreamId id) const {
     const Stream* stream = parts_->streams.find(id);
     return stream == nullptr || stream->died_at != 0 ? std::nullopt

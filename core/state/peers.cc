@@ -213,6 +213,39 @@ std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
     return n;
 }
 
+std::uint64_t Peers::signal(GroupId set, PeerItemKind kind, std::uint64_t number) {
+    PeerItem item;
+    item.kind = kind;
+    item.session = number;
+    return append(set, item);
+}
+
+bool Peers::take_interests() const {
+    const std::uint64_t waiting_max =
+        std::min(context_.meta.limits.peer_messages_max / 8, 4 * kBatchItemsMax);
+    return std::ranges::all_of(peers_, [waiting_max](const auto& one) {
+        return one.second.messages - one.second.evictable <= waiting_max;
+    });
+}
+
+// The first empty item is sent alone until the other set has the parent's mark and takes it. QoS 0
+// comes behind the second, so it cannot overtake the parent either.
+void Peers::inherit(GroupId set) {
+    Peer& peer = *open(set);
+    peer.passed = peer.tail;
+    signal(set, PeerItemKind::kMark);
+    peer.loaded = signal(set, PeerItemKind::kMark);
+}
+
+std::uint64_t Peers::fork(GroupId parent, GroupId child) {
+    const std::uint64_t last = signal(parent, PeerItemKind::kSplitKnown);
+    Peer& peer = *open(child);
+    peer.accepted = std::max(peer.accepted, find(parent)->accepted);
+    peer.tail = peer.acked = peer.passed = peer.trimmed = last;
+    peer.loaded = signal(child, PeerItemKind::kMark);
+    return last;
+}
+
 bool Peers::make_room(Peer& peer, std::uint64_t bytes) {
     const StateLimits& limits = context_.meta.limits;
     while (peer.messages + 1 > limits.peer_messages_max ||
@@ -276,8 +309,18 @@ std::uint32_t Peers::trim(Peer& peer, std::uint32_t budget, bool& more) {
 PeerBatch Peers::read(const Peer& peer, std::uint64_t after, std::uint64_t bytes_max) const {
     PeerBatch batch;
     batch.first = std::max(after, peer.acked) + 1;
+    std::uint64_t queue = peer.queue;
+    std::uint64_t last = peer.tail;
+    if (const SplitRow& split = context_.split;
+        peer.set == split.child && std::max(after, split.child_acked) < split.shared_upto) {
+        queue = find(split.parent)->queue;
+        batch.first = std::max(after, split.child_acked) + 1;
+        last = split.shared_upto;
+    } else if (const std::uint64_t mark = inherited(peer.set); batch.first <= mark) {
+        batch.first = last = mark + 1;
+    }
     std::uint64_t items = 0;
-    items_.scan(peer.queue, batch.first, peer.tail, [&](std::uint64_t n, std::string_view record) {
+    items_.scan(queue, batch.first, last, [&](std::uint64_t n, std::string_view record) {
         Item item;
         if (!decode(record, item)) {
             return true;

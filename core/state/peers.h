@@ -77,6 +77,21 @@ public:
     // counted as evicted if nothing makes way. Returns its number.
     std::uint64_t append(GroupId set, const PeerItem& item);
 
+    // The same for an item that has at most a number. A kMark without one says nothing.
+    std::uint64_t signal(GroupId set, PeerItemKind kind, std::uint64_t number = 0);
+    // The long work of a split may append more interests: no stream has many such items waiting.
+    [[nodiscard]] bool take_interests() const;
+    // In a child. Effect: the items so far are left to the parent to send. They stay, since an
+    // answer may wait for them, until one that is behind them is acknowledged.
+    void inherit(GroupId set);
+    // In a witness. Effect: both streams with the child go on from where those with the parent are.
+    // Returns the last item that is for both.
+    std::uint64_t fork(GroupId parent, GroupId child);
+    // In a child, the last item for that set that is the parent's; else 0.
+    [[nodiscard]] std::uint64_t inherited(GroupId set) const {
+        const SplitWay* way = context_.half.child ? context_.split.way_to(set) : nullptr;
+        return way == nullptr ? 0 : way->mark;
+    }
     // Effect: the other set has applied items up to `upto`; trim() removes them.
     void acknowledge(Peer& peer, std::uint64_t upto);
     // Effect: items that were acknowledged are removed, up to `budget` of them; `more`: not all.

@@ -272,12 +272,21 @@ ResultCode Publisher::publish(const Publish& command, StreamId stream, Known& kn
     return code;
 }
 
+// A connection that lost its session before a split has met no fence, since it was at home here.
+bool Publisher::admits_foreign(const Publish& command) {
+    const bool lost = command.epoch < context_.half.first_epoch &&
+                      context_.split.phase < SplitPhase::kSessions &&
+                      context_.is_ghost(command.client_id) && !table_.has_epoch(command.epoch);
+    return (!lost || CAUSEWAY_BUG(kGhostFencesNothing)) &&
+           fences_.admit(command.client_id, command.epoch);
+}
+
 ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Known& known) {
     Session* session = nullptr;
     if (command.epoch != 0 && !known.admitted) {
         const bool at_home = context_.layout.owns(command.client_id);
         session = at_home ? table_.owner(command.epoch, stream) : nullptr;
-        if (at_home ? session == nullptr : !fences_.admit(command.client_id, command.epoch)) {
+        if (at_home ? session == nullptr : !admits_foreign(command)) {
             steps::refused(context_, command.body, "its connection has lost the session");
             return ResultCode::kStale;
         }
@@ -360,6 +369,10 @@ void Publisher::publish_unlogged(const Publish& command, bool from_peer) {
         } else {
             share_unlogged(command, message);
         }
+        return;
+    }
+    if (context_.is_ghost(command.topic)) {  // later ones may have reached the other half already
+        ++context_.out->unlogged_dropped;
         return;
     }
     const Fanout::Elsewhere elsewhere = fanout_.deliver_unlogged(message);

@@ -73,6 +73,8 @@ public:
     void publish_unlogged(const Publish& command, bool from_peer);
 
 private:
+    // The client is at home in another set.
+    bool admits_foreign(const Publish& command);
     struct Origin {
         std::string_view topic;
         std::string_view client_id;

@@ -77,6 +77,10 @@ void fields(auto& a, flat::Is<Meta> auto& v) {
     for (const CounterField& counter : kCounterFields) {
         a.appended([&] { a.varint(counter.name, v.counters.*counter.member); });
     }
+    a.since(kLevelOfSplits, [&] {
+        a.varint("inbox moved", v.counters.inbox_moved);
+        a.varint("queue moved", v.counters.queue_moved);
+    });
 }
 
 void fields(auto& a, flat::Is<Stream::NotOk> auto& v) {
@@ -272,6 +276,14 @@ void fields(auto& a, flat::Is<Queue> auto& v) {
     a.varint("receive count max", v.receive_count_max);
     a.string("dead letter queue", v.dead_letter);
     a.varint("timer at (of the retention)", v.timer_at);
+    a.trailing("an outbox waits or is waited for, from level 9", v.awaits || !v.heirs.empty(), [&] {
+        a.varint("the parent that it awaits (0: none)", v.awaits);
+        a.list("children that await it", v.heirs, kSlots, [&](auto& heir) {
+            a.varint("set", heir.set);
+            a.varint("tail at the split", heir.upto);
+            a.varint("items left up to there", heir.left);
+        });
+    });
 }
 
 // --- other sets ---------------------------------------------------------------------------------
@@ -352,6 +364,40 @@ void fields(auto& a, flat::Is<KeptKeyRow> auto& v) {
     a.varint("timer at", v.timer_at);
     a.varint("number of the timer", v.timer);
     a.rest("row", v.row);
+}
+
+// --- splits -------------------------------------------------------------------------------------
+
+void fields(auto& a, flat::Is<SplitWay> auto& v) {
+    a.varint("set", v.set);
+    a.varint("n of the mark for it", v.mark);
+    a.varint("its last item before the split", v.accepted);
+    a.varint("n that it must have before ghosts go", v.ready);
+    a.boolean("it tells the halves apart", v.known);
+}
+
+void fields(auto& a, flat::Is<SplitRow> auto& v) {
+    a.fixed("stage (0 settled, 1 prepared, 3 half, 4 witness)", v.stage);
+    a.varint("parent", v.parent);
+    a.varint("child", v.child);
+    a.boolean("divided", v.divided);
+    a.varint("the log is kept from (0: it is not)", v.kept_from);
+    a.varint("the entry at which this set ceased to mirror", v.born);
+    a.fixed("phase", v.phase);
+    a.string("cursor of the phase", v.cursor);
+    a.boolean("the interests of the child, or of the other half, have come", v.ready);
+    a.varint("first epoch behind the split", v.first_epoch);
+    a.varint("until when streams may cross", v.loops_until);
+    a.list("streams that have not crossed", v.uncrossed, flat::kAnyCount);
+    a.list("witnesses", v.ways, kSlots);
+    a.varint("last item for both halves", v.shared_upto);
+    a.varint("acknowledged by the parent", v.parent_acked);
+    a.varint("acknowledged by the child", v.child_acked);
+}
+
+void fields(auto& a, flat::Is<MirrorRow> auto& v) {
+    a.varint("child", v.child);
+    a.varint("last entry of the parent that was performed", v.followed);
 }
 
 }  // namespace causeway::state

@@ -17,6 +17,8 @@ Counters& Counters::operator+=(const Counters& other) {
     for (const CounterField& counter : kCounterFields) {
         this->*counter.member += other.*counter.member;
     }
+    inbox_moved += other.inbox_moved;
+    queue_moved += other.queue_moved;
     return *this;
 }
 
@@ -31,7 +33,7 @@ bool decode_limits(std::string_view in, StateLimits& out) {
     return decode_header(reader, header) && causeway::decode(reader, out);
 }
 
-void encode(const Meta& meta, std::string& out) { flat::write(meta, out); }
+void encode(const Meta& meta, std::string& out) { flat::write(meta, out, meta.limits.level); }
 bool decode(std::string_view in, Meta& out) { return flat::read<kRowsRefuse>(in, out); }
 
 void encode(const KeptRuleRow& row, std::string& out) { flat::write(row, out); }
@@ -39,6 +41,12 @@ bool decode(std::string_view in, KeptRuleRow& out) { return flat::read<kRowsRefu
 
 void encode(const KeptKeyRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, KeptKeyRow& out) { return flat::read<kRowsRefuse>(in, out); }
+
+void encode(const SplitRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, SplitRow& out) { return flat::read<kRowsRefuse>(in, out); }
+
+void encode(const MirrorRow& row, std::string& out) { flat::write(row, out); }
+bool decode(std::string_view in, MirrorRow& out) { return flat::read<kRowsRefuse>(in, out); }
 
 void encode(const UserRow& row, std::string& out) { flat::write(row, out); }
 bool decode(std::string_view in, UserRow& out) { return flat::read<kRowsRefuse>(in, out); }

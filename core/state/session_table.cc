@@ -42,7 +42,7 @@ void SessionTable::loaded(Session& session) {
 void SessionTable::flush() {
     std::string value;
     for (const std::uint64_t id : dirty_) {
-        Session* session = find(id);
+        Session* session = stored(id);
         if (session == nullptr || !session->dirty) {
             continue;
         }
@@ -100,19 +100,20 @@ void SessionTable::erase(Session& session) {
     by_id_.erase(session.id);
 }
 
-Session* SessionTable::find(std::uint64_t id) {
+Session* SessionTable::stored(std::uint64_t id) {
     const auto found = by_id_.find(id);
     return found == by_id_.end() ? nullptr : found->second.get();
 }
 
 Session* SessionTable::of_client(std::string_view client_id) {
     const auto found = by_client_.find(client_id);
-    return found == by_client_.end() ? nullptr : found->second;
+    return found == by_client_.end() ? nullptr : unless_ghost(found->second);
 }
 
 Session* SessionTable::owner(std::uint64_t epoch, StreamId stream) {
     const auto found = by_epoch_.find(epoch);
-    return found != by_epoch_.end() && found->second->stream == stream ? found->second : nullptr;
+    return found != by_epoch_.end() && found->second->stream == stream ? unless_ghost(found->second)
+                                                                       : nullptr;
 }
 
 std::size_t SessionTable::sessions_bytes() const {

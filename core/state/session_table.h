@@ -40,7 +40,11 @@ public:
     // Effect: the session and its row are gone. Precondition: no other part points to it.
     void erase(Session& session);
 
-    [[nodiscard]] Session* find(std::uint64_t id);
+    // Only this one, all() and lists() show the ghosts of a split too.
+    [[nodiscard]] Session* stored(std::uint64_t id);
+    // The connection was the owner of a session when that became a ghost, or still is.
+    [[nodiscard]] bool has_epoch(std::uint64_t epoch) const { return by_epoch_.contains(epoch); }
+    [[nodiscard]] Session* find(std::uint64_t id) { return unless_ghost(stored(id)); }
     [[nodiscard]] Session* of_client(std::string_view client_id);
     // The session that owns `epoch` on this stream, or null: the command is stale.
     [[nodiscard]] Session* owner(std::uint64_t epoch, StreamId stream);
@@ -57,6 +61,10 @@ public:
     [[nodiscard]] std::size_t indexes_bytes() const;
 
 private:
+    [[nodiscard]] Session* unless_ghost(Session* session) const {
+        return session != nullptr && context_.is_ghost(session->client_id) ? nullptr : session;
+    }
+
     Context& context_;
     ById by_id_;
     SessionLists lists_;

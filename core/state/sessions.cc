@@ -1,5 +1,7 @@
 #include "core/state/sessions.h"
 
+#include "core/base/seeded_bug.h"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -63,6 +65,9 @@ ResultCode Sessions::claim(const Open& command, std::string& answer) {
 
 // INV-one-owner.
 ResultCode Sessions::open(const Open& command, StreamId stream, std::string& answer) {
+    if (context_.split.child && !context_.layout.owns(command.client_id)) {
+        return ResultCode::kMoved;
+    }
     Session* session = table_.of_client(command.client_id);
     const bool again = session != nullptr && session->attached && session->stream == stream &&
                        session->nonce == command.nonce;
@@ -139,8 +144,13 @@ void Sessions::disarm(Session& session) {
 }
 
 void Sessions::on_timer(std::uint64_t session_id) {
-    Session* session = table_.find(session_id);
+    Session* session = table_.stored(session_id);
     if (session == nullptr) {
+        return;
+    }
+    if (context_.is_ghost(session->client_id)) {  // else a restart would set its timers again
+        disarm(*session);
+        wills_.cancel(*session);
         return;
     }
     if (session->expires_at != 0 && session->expires_at <= context_.now()) {  // [MQTT-4.1.0-2]
@@ -159,6 +169,13 @@ void Sessions::end(Session& session) {
     events_.forget_login(session);
     users_.forget(session);
     table_.erase(session);
+}
+
+void Sessions::erase_ghost(Session& session) {
+    if (!CAUSEWAY_BUG(kGhostWillFires)) {
+        wills_.cancel(session);
+    }
+    end(session);
 }
 
 void Sessions::end_now(Session& session) {
@@ -229,7 +246,7 @@ std::uint32_t Sessions::detach_slice(WorkItem& item, std::uint32_t budget, bool&
         ++looked_at;
         item.after = next->first;
         Session& session = *next->second;
-        if (session.attached &&
+        if (session.attached && !context_.is_ghost(session.client_id) &&
             (for_all ? !streams_.alive(session.stream) : session.stream == item.id)) {
             detach(session, CloseReason::kLost, streams_.died_at(session.stream), "gateway_lost");
         }

@@ -72,6 +72,8 @@ public:
     ResultCode close(const Close& command, StreamId stream);
     // Effect: the session ends, and its will fires. A connection is told that it has lost it.
     void end_now(Session& session);
+    // Effect: the ghost of a split is gone, without a will or an event.
+    void erase_ghost(Session& session);
 
     // A slice of detaching the sessions of dead streams; returns the units done and sets `more`.
     std::uint32_t detach_slice(WorkItem& item, std::uint32_t budget, bool& more);

@@ -102,6 +102,21 @@ std::vector<LiveStream> Streams::live() const {
     return live;
 }
 
+std::vector<StreamId> Streams::leap() {
+    std::vector<StreamId> living;
+    for (auto& [id, stream] : by_id_) {
+        if (stream.died_at == 0) {
+            stream.applied += kSplitLeap;
+            for (Stream::NotOk& result : stream.not_ok) {
+                result.seq += kSplitLeap;
+            }
+            mark(stream);
+            living.push_back(id);
+        }
+    }
+    return living;
+}
+
 std::vector<StreamId> Streams::dead() const {
     std::vector<StreamId> dead;
     for (const auto& [id, stream] : by_id_) {

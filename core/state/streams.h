@@ -61,6 +61,8 @@ public:
     // command `header` to the stream.
     [[nodiscard]] static bool follows_refusal(const Stream& stream, const CommandHeader& header,
                                               std::uint64_t publisher);
+    // Effect: the numbers of every living stream go on kSplitLeap further. Returns those streams.
+    std::vector<StreamId> leap();
     [[nodiscard]] std::vector<LiveStream> live() const;
     // Those that are not forgotten yet, ascending.
     [[nodiscard]] std::vector<StreamId> dead() const;

@@ -53,7 +53,7 @@ bool Subscriptions::load() {
     const std::string prefix = key_of(Table::kSubscription);
     context_.kv.scan(prefix, after_prefix(prefix),
                      [&](std::string_view key, std::string_view value) {
-                         Session* session = table_.find(ByteReader(key.substr(1)).key_u64());
+                         Session* session = table_.stored(ByteReader(key.substr(1)).key_u64());
                          Subscription subscription;
                          subscription.filter = std::string(key.substr(9));
                          ok = session != nullptr && decode(value, subscription);
@@ -194,7 +194,7 @@ void Subscriptions::unsubscribe_one(Session& session, SubscriptionSet::iterator 
     session.subscriptions.erase(at);  // the inbox is left alone [MQTT-3.10.4-3]
     context_.kv.erase(key_of(Table::kSubscription, session.id, filter));
     work_.forget_replay(session.id, filter);
-    if (is_shared_filter(filter)) {
+    if (is_shared_filter(filter) && !context_.is_ghost(session.client_id)) {
         sharing_.left(session, filter);
     }
     if (interests_.asked() != 0 && !index_.has_own_subscription(filter)) {
@@ -245,20 +245,25 @@ void Subscriptions::take_back(Session& session, std::string_view filter, std::ui
     }
 }
 
+void Subscriptions::fit(const Session& session) {
+    for (const Subscription& held : session.subscriptions) {
+        if (!names_queue(held.filter)) {
+            interests_.fit(held.filter);
+        }
+        if (is_shared_filter(held.filter)) {
+            sharing_.fit(held.filter);
+        }
+    }
+}
+
 std::uint32_t Subscriptions::fit_slice(WorkItem& item, std::uint32_t budget, bool& more) {
     std::uint32_t looked_at = 0;
     auto next = table_.all().upper_bound(item.after);
     for (; next != table_.all().end() && looked_at < budget; ++next) {
         item.after = next->first;
-        ++looked_at;
-        for (const Subscription& held : next->second->subscriptions) {
-            if (!names_queue(held.filter)) {
-                interests_.fit(held.filter);
-            }
-            if (is_shared_filter(held.filter)) {
-                sharing_.fit(held.filter);
-            }
-            ++looked_at;
+        looked_at += 1 + static_cast<std::uint32_t>(next->second->subscriptions.size());
+        if (!context_.is_ghost(next->second->client_id)) {
+            fit(*next->second);
         }
     }
     more = next != table_.all().end();

@@ -80,7 +80,9 @@ public:
     void confirm(Session& session, std::string_view filter, std::uint64_t waiting);
     void take_back(Session& session, std::string_view filter, std::uint64_t waiting);
 
-    // A slice of fitting the interests to another layout; returns the units done and sets `more`.
+    // Effect: fits the interests for its subscriptions to the layout.
+    void fit(const Session& session);
+    // A slice of doing so for all sessions; returns the units done and sets `more`.
     std::uint32_t fit_slice(WorkItem& item, std::uint32_t budget, bool& more);
 
 private:

@@ -46,7 +46,9 @@ void SubscriptionIndex::link(Session& session, Subscription& subscription) {
     ++subscription_count_;
     filter_bytes_ += heap_bytes(subscription.filter);
     if (parse_shared_filter(subscription.filter)) {
-        join(subscription.filter, member_of(session, subscription));
+        if (!context_.is_ghost(session.client_id)) {
+            join(subscription.filter, member_of(session, subscription));
+        }
         return;
     }
     subscription.place =
@@ -155,6 +157,49 @@ void SubscriptionIndex::drop_interest(GroupId set, std::string_view filter) {
         });
     }
     context_.kv.erase(key_of(Table::kInterest, set.value(), filter));
+}
+
+void SubscriptionIndex::replace_ghosts(Group& group) {
+    const auto is_ghost = [this](const Member& member) {
+        return member.session != nullptr && context_.is_ghost(member.session->client_id);
+    };
+    if (std::erase_if(group.members, is_ghost) != 0) {
+        add_interest(context_.half.other, group.filter);
+    }
+}
+
+bool SubscriptionIndex::erase_ghosts(std::string& cursor, std::size_t count) {
+    const std::string prefix = key_of(Table::kInterest);
+    std::vector<std::string> keys;
+    context_.kv.scan(std::max(prefix, cursor), after_prefix(prefix),
+                     [&](std::string_view key, std::string_view) {
+                         keys.emplace_back(key);
+                         return keys.size() < count;
+                     });
+    for (const std::string_view key : keys) {
+        const std::string_view filter = key.substr(9);
+        if (!is_shared_filter(filter) && !has_wildcard(device_key(filter)) &&
+            context_.is_ghost(filter)) {
+            const auto set = static_cast<std::uint32_t>(ByteReader(key.substr(1)).key_u64());
+            drop_interest(GroupId(set), filter);
+        }
+        cursor = key;
+    }
+    return keys.size() < count;
+}
+
+void SubscriptionIndex::repeat_memberships(GroupId parent, GroupId child) {
+    for (const Group* group = groups_.after({}); group != nullptr;
+         group = groups_.after(group->filter)) {
+        if (const Member* member =
+                groups_.find_member(group->filter, Member{nullptr, parent}.order())) {
+            const std::optional<Presence> presence = member->presence;
+            add_interest(child, group->filter);
+            if (presence) {
+                set_presence(child, group->filter, *presence);
+            }
+        }
+    }
 }
 
 }  // namespace causeway::state

@@ -48,6 +48,14 @@ public:
     // not known to have any.
     bool set_presence(GroupId set, std::string_view filter, const Presence& presence);
 
+    // In a half of a split. Effect: the other half is a member in the place of its sessions.
+    void replace_ghosts(Group& group);
+    // Effect: of the next `count` interests from `cursor` on, those in the other half's topics go.
+    // True: they were the last.
+    bool erase_ghosts(std::string& cursor, std::size_t count);
+    // In a witness. Effect: the child is a member of every group that the parent is in.
+    void repeat_memberships(GroupId parent, GroupId child);
+
     // Calls `visit` with each Target whose filter matches. It must neither change the index nor
     // match. The same topic again is not looked up again.
     template <typename Visit>

@@ -73,6 +73,9 @@ enum class Table : char {
     kGroupOffset = '9',       // group, stream id, partition
     kBatchIndex = 'J',        // storage, last offset
     kBatch = 'K',             // storage, last offset: the bytes of a record batch
+    // From level 9 on.
+    kSplit = 'Z',   // the last split that the set knows of (splitting.h)
+    kMirror = '~',  // how far it follows its parent; no key is behind it
 };
 
 inline std::string key_of(Table table) { return {static_cast<char>(table)}; }

@@ -11,7 +11,7 @@ bool Users::load() {
     const std::string prefix = key_of(Table::kUser);
     context_.kv.scan(prefix, after_prefix(prefix),
                      [&](std::string_view key, std::string_view value) {
-                         Session* session = table_.find(ByteReader(key.substr(1)).key_u64());
+                         Session* session = table_.stored(ByteReader(key.substr(1)).key_u64());
                          UserRow row;
                          ok = session != nullptr && decode(value, row);
                          if (ok) {

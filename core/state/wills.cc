@@ -80,6 +80,10 @@ void Wills::fire(Session& session) {
                                                     {},
                                                     context_.now()});
     }
+    cancel(session);
+}
+
+void Wills::cancel(Session& session) {
     session.will.reset();
     disarm(session);
     table_.mark(session);

@@ -35,6 +35,8 @@ public:
     void fire(Session& session);
     // The same, if it waits and its delay is over.
     void fire_if_due(Session& session);
+    // Effect: it has no will any more.
+    void cancel(Session& session);
     // The wills that fired since the last call, each as an encoded Item.
     // There are none at level 0, where a will is published after the rules have seen it.
     [[nodiscard]] std::vector<std::string> take_fired() { return std::exchange(fired_, {}); }

@@ -1,6 +1,7 @@
 #include "core/state/work.h"
 
 #include <algorithm>
+#include <iterator>
 #include <tuple>
 #include <utility>
 
@@ -138,6 +139,35 @@ void WorkList::forget_replay(std::uint64_t session, std::string_view filter) {
         context_.kv.erase(key_of(Table::kWork, at->seq));
         at = parked_.erase(at);
     }
+}
+
+void WorkList::repeat_replays(GroupId set, GroupId again) {
+    const auto is_meant = [set](const WorkItem& item) {
+        return item.set == set &&
+               (item.kind == WorkItem::Kind::kReplay || item.kind == WorkItem::Kind::kPeerReplay);
+    };
+    std::vector<WorkItem> replays;
+    std::copy_if(sending_.begin(), sending_.end(), std::back_inserter(replays), is_meant);
+    std::copy_if(parked_.begin(), parked_.end(), std::back_inserter(replays), is_meant);
+    for (WorkItem& replay : replays) {
+        replay.set = again;
+        add(std::move(replay));
+    }
+}
+
+void WorkList::disown_purges() {
+    for (WorkItem& item : sending_) {
+        if (item.kind == WorkItem::Kind::kPurge) {
+            item.options = WorkItem::kDisowned;
+            write(item, false);
+        }
+    }
+}
+
+bool WorkList::has_disowned_purge() const {
+    return std::ranges::any_of(sending_, [](const WorkItem& item) {
+        return item.kind == WorkItem::Kind::kPurge && item.options == WorkItem::kDisowned;
+    });
 }
 
 void WorkList::pop(const WorkItem& item) {

@@ -33,6 +33,8 @@ struct WorkItem {
         kRetell,   // set: it missed who is present in groups; after_text: the last group told
     };
     enum PeerReplay : std::uint8_t { kAll, kPage, kResumedPage };
+    // The options of a purge that only erases, since the rows are the other half's.
+    static constexpr std::uint8_t kDisowned = 1;
     std::uint64_t seq = 0;
     Kind kind{};
     std::uint64_t id = 0;
@@ -72,6 +74,12 @@ public:
     void wake_next_replay(std::uint64_t session);
     // Effect: what waits to replay the filter to the session is gone.
     void forget_replay(std::uint64_t session, std::string_view filter);
+
+    // Effect: each replay from or for `set` is also done with `again`. Set 0 is this one.
+    void repeat_replays(GroupId set, GroupId again);
+    // Effect: the other half of a split hands over what the purges so far find.
+    void disown_purges();
+    [[nodiscard]] bool has_disowned_purge() const;
 
     // Side by side are those that wait for the same; replays to a session by filter.
     struct ByOwner {

@@ -133,12 +133,12 @@ std::string audit(Kv& kv, const Machine& machine) {
     }
     report.equal("inbox copies made",
                  c.inbox_acknowledged + c.inbox_expired + c.inbox_evicted + c.inbox_session_ended +
-                     c.inbox_handed_over + all.inbox_messages,
+                     c.inbox_handed_over + c.inbox_moved + all.inbox_messages,
                  c.inbox_made);
-    report.equal(
-        "queue copies made",
-        c.queue_acknowledged + c.queue_expired + c.queue_dead_lettered + c.queue_evicted + queued,
-        c.queue_made);
+    report.equal("queue copies made",
+                 c.queue_acknowledged + c.queue_expired + c.queue_dead_lettered + c.queue_evicted +
+                     c.queue_moved + queued,
+                 c.queue_made);
     report.equal("sink copies made",
                  c.sink_delivered + c.sink_dead_lettered + c.sink_evicted + owed, c.sink_made);
     std::uint64_t items = 0;

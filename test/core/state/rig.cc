@@ -1,5 +1,7 @@
 #include "test/core/state/rig.h"
 
+#include "core/state/snapshot.h"
+
 #include <utility>
 
 #include "test/core/state/audit.h"
@@ -144,6 +146,10 @@ void Rig::apply(const SharedBytes& entry) {
     out_.clear();
     machine_->apply(index_, entry, out_);
     machine_->commit();
+    last_entry_ = entry;
+    for (const StreamOutputs& stream : out_.streams) {
+        seqs_[stream.stream] += stream.child ? kSplitLeap : 0;
+    }
     EXPECT_EQ(audit(kv_, *machine_), "");
     if (mode_ == Mode::kRestarting) {
         restart();
@@ -163,6 +169,20 @@ void Rig::restart() {
     EXPECT_EQ(machine_->has_quiet_work(), quiet_work);
     EXPECT_EQ(machine_->applied(), index_);
     EXPECT_EQ(audit(kv_, *machine_), "");
+}
+
+void Rig::mirror(const Rig& parent, GroupId child) {
+    sim::MemoryKv::Table table = parent.kv_.committed();
+    const auto add = [&](std::string_view key, std::string_view row) { table.emplace(key, row); };
+    ASSERT_TRUE(ChunkSequence().take(mirror_chunk(0, child, parent.index_), add).has_value());
+    kv_.replace(std::move(table), Index(1), {});
+    crash();
+}
+
+void Rig::follow(const Rig& parent) {
+    now_ = parent.now_;
+    seqs_ = parent.seqs_;
+    run(0, Follow{parent.index_, parent.last_entry_.view()});
 }
 
 void Rig::crash() {

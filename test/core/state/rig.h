@@ -101,6 +101,10 @@ public:
     std::uint64_t read_bytes() { return counted_.take_read_bytes(); }
     void apply(const SharedBytes& entry);
     void restart();
+    // Effect: this rig is the mirror of that one, which must be prepared for the child.
+    void mirror(const Rig& parent, GroupId child);
+    // Effect: performs the parent's last entry, and takes its time and the numbers of its streams.
+    void follow(const Rig& parent);
     // Effect: the machine is loaded from what was last flushed of kv().
     void crash();
 
@@ -112,6 +116,7 @@ private:
     Index index_;
     SetMs now_ = 1'000'000;
     Outputs out_;
+    SharedBytes last_entry_;
     std::map<StreamId, std::uint64_t> seqs_;
 };
 

@@ -8,7 +8,8 @@
 
 namespace causeway::state {
 
-Sets::Sets(std::uint32_t count, Rig::Mode mode) : slots_(SlotMap::even(GroupId(1), count)) {
+Sets::Sets(std::uint32_t count, Rig::Mode mode)
+    : slots_(SlotMap::even(GroupId(1), count)), mode_(mode) {
     for (std::uint32_t id = 1; id <= count; ++id) {
         auto set = std::make_unique<Set>();
         set->rig = std::make_unique<Rig>(mode);
@@ -41,7 +42,7 @@ void Sets::applied(std::uint32_t set) {
     for (const PeerStatus& peer : rig(set).machine().peers()) {
         // Whoever has something new is named.
         const std::uint64_t before = made_[peer.set.value()];
-        if (rig(set).machine().read_peer(peer.set, before, 1).last != 0) {
+        if (peer.made > before && rig(set).machine().read_peer(peer.set, before, 1).last != 0) {
             EXPECT_EQ(std::count(out.ready_peers.begin(), out.ready_peers.end(), peer.set), 1)
                 << set << " to " << peer.set.value();
         }
@@ -123,6 +124,28 @@ void Sets::step(std::uint32_t set) {
     applied(set);
 }
 
+std::uint32_t Sets::split(std::uint32_t parent) {
+    const GroupId child(count() + 1);
+    auto set = std::make_unique<Set>();
+    set->rig = std::make_unique<Rig>(mode_);
+    set->stream = stream(parent);
+    EXPECT_EQ(lead(parent, Split{Split::Action::kPrepare, GroupId(parent), child}).code,
+              ResultCode::kOk);
+    set->rig->mirror(rig(parent), child);
+    lead(parent, Split{Split::Action::kDivide, GroupId(parent), child});
+    set->rig->follow(rig(parent));
+    EXPECT_EQ(set->rig->machine().split().stage, SplitStage::kHalf);
+    sets_.emplace(child.value(), std::move(set));
+    slots_.divide(GroupId(parent), child);
+    return child.value();
+}
+
+void Sets::cross() {
+    for (auto& [id, set] : sets_) {
+        run(id, Crossed{});
+    }
+}
+
 void Sets::pass_ms(SetMs ms) {
     for (auto& [id, set] : sets_) {
         set->rig->pass_ms(ms);
@@ -161,7 +184,7 @@ void Sets::take(const Packet& packet) {
             return !other.is_ack && other.from == packet.to && other.to == packet.from;
         });
         std::uint64_t& sent = set.sent[packet.from];
-        sent = more ? sent : ByteReader(result.detail).varint();
+        sent = more ? sent : std::min(packet.accepted, ByteReader(result.detail).varint());
         return;
     }
     const CommandResult result =
@@ -244,8 +267,9 @@ std::string Sets::interests_differ() {
             if (key[0] == static_cast<char>(Table::kSubscription)) {
                 const std::string filter = key.substr(9);
                 for (const auto& [other, unused] : sets_) {
-                    const bool reaches =
-                        has_wildcard(device_key(filter)) || home(device_key(filter)) == other;
+                    const bool reaches = is_shared_filter(filter) ||
+                                         has_wildcard(device_key(filter)) ||
+                                         home(device_key(filter)) == other;
                     if (other != id && reaches) {
                         wanted[other].emplace(id, filter);
                     }

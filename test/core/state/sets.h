@@ -60,6 +60,11 @@ public:
                           std::string_view payload, std::uint8_t qos = 1, bool retain = false);
     void limits(const StateLimits& limits);
     void step(std::uint32_t set);
+    // Effect: the set divides, and home() knows at once. Returns the child. Nothing has passed
+    // between the sets yet, and ghosts stay until cross() and pump(). Precondition: level 9.
+    std::uint32_t split(std::uint32_t parent);
+    // The gateway says to all sets that it has crossed.
+    void cross();
     void pass_ms(SetMs ms);
     // Time passes and every leader lets it.
     void pass_s(SetMs s);
@@ -105,6 +110,7 @@ private:
     void take(const Packet& packet);
 
     SlotMap slots_;
+    Rig::Mode mode_;
     std::map<std::uint32_t, std::unique_ptr<Set>> sets_;
     std::vector<Packet> network_;
     std::map<std::uint32_t, std::uint64_t> made_;  // before the entry, by the other set

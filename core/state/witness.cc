@@ -1,0 +1,57 @@
+#include "core/state/witness.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/seeded_bug.h"
+
+namespace causeway::state {
+
+void Witness::take_mark(GroupId parent, GroupId child) {
+    const SetLayout* before = context_.layout.held();
+    if (before == nullptr || !child || before->slots.count(child) != 0) {
+        return;
+    }
+    SetLayout layout = *before;
+    layout.slots.divide(parent, child);
+    context_.layout.set(layout, context_.kv);
+    row_.begin(SplitStage::kWitness, parent, child, true);
+    row_.shared_upto = uses_.peers.fork(parent, child);
+    row_.parent_acked = row_.child_acked = uses_.peers.find(parent)->acked;
+    uses_.sessions.index.repeat_memberships(parent, child);
+    uses_.work.repeat_replays(parent, child);
+    uses_.interests.repeat_marks(parent, child);
+    uses_.stream_service.witness(parent, child);
+}
+
+void Witness::take_ready(GroupId from) { row_.ready = row_.ready || concerns(from); }
+
+std::uint64_t Witness::acknowledged(const PeerAcked& command) {
+    std::uint64_t& acked = command.set == row_.parent ? row_.parent_acked : row_.child_acked;
+    acked = std::max(acked, command.upto);
+    return row_.child_acked >= row_.shared_upto || CAUSEWAY_BUG(kTrimOnParentsWord)
+               ? row_.parent_acked
+               : std::min(row_.parent_acked, row_.child_acked);
+}
+
+bool Witness::has_work() const {
+    if (row_.stage != SplitStage::kWitness) {
+        return false;
+    }
+    return row_.phase == SplitPhase::kTell
+               ? uses_.peers.take_interests()
+               : row_.ready && std::min(row_.parent_acked, row_.child_acked) >= row_.shared_upto;
+}
+
+void Witness::step() {
+    if (!has_work()) {
+        return;
+    }
+    if (row_.phase != SplitPhase::kTell) {
+        row_.begin(SplitStage::kSettled, row_.parent, row_.child, true);
+    } else if (uses_.interests.fit_slice(row_.cursor)) {
+        row_.phase = SplitPhase::kAwaitLoops;
+    }
+}
+
+}  // namespace causeway::state
