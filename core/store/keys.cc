@@ -10,6 +10,13 @@ namespace {
 
 constexpr std::size_t kGroupBytes = 4;
 
+bool holds_any(rocksdb::Iterator& it, const std::string& from, const std::string& to) {
+    it.Seek(from);
+    return it.Valid() && it.key().compare(to) < 0;
+}
+
+}  // namespace
+
 GroupId group_of(std::string_view key) {
     std::uint32_t group = 0;
     for (const char byte : key.substr(0, kGroupBytes)) {
@@ -25,13 +32,6 @@ rocksdb::Status read_number(rocksdb::DB& db, const rocksdb::ReadOptions& how,
     value = status.ok() ? ByteReader(bytes).u64() : 0;
     return status.IsNotFound() ? rocksdb::Status() : status;
 }
-
-bool holds_any(rocksdb::Iterator& it, const std::string& from, const std::string& to) {
-    it.Seek(from);
-    return it.Valid() && it.key().compare(to) < 0;
-}
-
-}  // namespace
 
 std::string group_prefix(GroupId group, Part part) {
     std::string prefix;
@@ -115,6 +115,20 @@ rocksdb::Status Store::Impl::remove_remains() {
         (void)write(batch);
     }
     return it->status();
+}
+
+std::vector<GroupId> Store::groups() const {
+    std::vector<GroupId> all;
+    const std::unique_ptr<rocksdb::Iterator> it(impl_->db->NewIterator({}));
+    for (it->SeekToFirst(); it->Valid();) {
+        const GroupId group = group_of(it->key().ToStringView());
+        if (impl_->number({}, applied_key(group)) != 0) {
+            all.push_back(group);
+        }
+        it->Seek(group_prefix(group, Part::kEnd));
+    }
+    impl_->require(it->status(), "a scan");
+    return all;
 }
 
 std::uint64_t Store::Impl::next_generation(GroupId group) {

@@ -60,7 +60,7 @@ public:
         stored->Seek(first);
         auto change = pending_.lower_bound(from);
         while (true) {
-            impl_.require(stored->status(), "a scan");
+            require(stored->status(), "a scan");
             impl_.beats.fetch_add(1, std::memory_order_relaxed);
             const std::string_view key =
                 stored->Valid() ? stored->key().ToStringView().substr(prefix_.size()) : to;
@@ -121,12 +121,18 @@ private:
     using Value = std::optional<std::string_view>;  // nothing: erased
     static constexpr std::size_t kFirstArenaBytes = 16U << 10;
 
+    void require(const rocksdb::Status& status, std::string_view operation) {
+        if (!status.ok()) {
+            impl_.die(std::string{operation} + " of set " + std::to_string(group_.value()), status);
+        }
+    }
+
     bool get_stored(std::string_view key, std::string& row) {
         const auto status = impl_.db->Get({}, full(key), &row);
         if (status.IsNotFound()) {
             return false;
         }
-        impl_.require(status, "a read");
+        require(status, "a read");
         return true;
     }
 

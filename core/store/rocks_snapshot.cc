@@ -97,6 +97,7 @@ public:
     ~RocksSnapshotInstaller() override { remove(); }
 
     Result<> add(std::string_view chunk) override {
+        impl_.yield_to_commits();
         RowWriter rows(impl_);
         const auto taken = sequence_.take(chunk, [&](std::string_view key, std::string_view value) {
             key_.assign(prefix_).append(key);
@@ -150,6 +151,7 @@ private:
             rocksdb::WriteBatch batch;
             impl_.erase_range(batch, prefix_, end_of(prefix_));
             (void)impl_.write(batch);  // What is left when leaving is removed at the next start.
+            impl_.reclaimer->note_erased();
         }
         sequence_ = {};
     }

@@ -34,6 +34,11 @@ rocksdb::Status write_gathered(rocksdb::FSWritableFile& file,
     return status;
 }
 
+rocksdb::Status damage_in(const std::string& path, const Extent& extent) {
+    return rocksdb::Status::Corruption("the segment " + path + " is damaged at byte " +
+                                       std::to_string(extent.offset));
+}
+
 // Takes the leading extents that lie one behind the other.
 std::span<const Extent> take_adjacent(std::span<const Extent>& extents) {
     std::size_t count = 1;
@@ -210,12 +215,21 @@ void SegmentFiles::read(std::span<const Extent> extents, std::string& out) {
                       "a read");
         for (const Extent& extent : run) {
             if (hash64({into + (extent.offset - first.offset), extent.size}) != extent.checksum) {
-                impl_.die("a read", rocksdb::Status::Corruption(
-                                        "the segment " + path_of(extent.segment) +
-                                        " is damaged at byte " + std::to_string(extent.offset)));
+                impl_.die("a read", damage_in(path_of(extent.segment), extent));
             }
         }
     }
+}
+
+rocksdb::Status SegmentFiles::try_read(const Extent& extent, std::string& out) const {
+    const std::string path = path_of(extent.segment);
+    std::unique_ptr<rocksdb::FSRandomAccessFile> file;
+    rocksdb::Status status = disk().NewRandomAccessFile(path, {}, &file, nullptr);
+    out.assign(extent.size, '\0');
+    if (rocksdb::Slice got; status.ok()) {
+        status = file->Read(extent.offset, extent.size, {}, &got, out.data(), nullptr);
+    }
+    return status.ok() && hash64(out) != extent.checksum ? damage_in(path, extent) : status;
 }
 
 // --- space -------------------------------------------------------------------------------------

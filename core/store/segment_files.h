@@ -65,6 +65,9 @@ public:
     // Effect: appends their bytes to `out`. A wrong checksum ends the process.
     void read(std::span<const Extent> extents, std::string& out);
 
+    // For a store that may be damaged. Effect: `out` is the bytes, unless that is an error.
+    rocksdb::Status try_read(const Extent& extent, std::string& out) const;
+
     // Those that are not retired.
     [[nodiscard]] Sizes sizes() const;
     [[nodiscard]] std::uint64_t total_bytes() const;

@@ -123,6 +123,28 @@ bool may_move(Store::Impl& impl, std::uint64_t bytes) {
 
 }  // namespace
 
+std::map<GroupId, std::uint64_t> sample_live_bytes(Store::Impl& impl) {
+    constexpr std::uint64_t kSamples = 512;
+    const SegmentFiles::Sizes sizes = impl.segments.sizes();
+    const std::uint64_t step =
+        std::max<std::uint64_t>(impl.segments.total_bytes() / kSamples, 4096);
+    const auto place_of = [step](std::uint64_t i) { return i * step + hash64("sample", i) % step; };
+    std::map<GroupId, std::uint64_t> live;
+    std::uint64_t sample = 0;
+    std::uint64_t before = 0;
+    for (const auto& [segment, bytes] : sizes) {
+        for (; place_of(sample) < before + bytes; ++sample) {
+            OwnerRows owners(impl, segment);
+            if (owners.seek(place_of(sample) - before) &&
+                live_extent(impl, owners.owner(), segment, owners.end(), false)) {
+                live[group_of(owners.owner())] += step;
+            }
+        }
+        before += bytes;
+    }
+    return live;
+}
+
 std::vector<WastedSegment> find_wasted_segments(Store::Impl& impl, Sweep sweep) {
     const bool thrifty = sweep == Sweep::kThrifty;
     std::vector<WastedSegment> wasted;

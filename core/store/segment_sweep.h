@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "core/store/store.h"
@@ -20,6 +21,9 @@ struct WastedSegment {
     std::uint64_t live_bytes = 0;  // both are estimates
     std::uint64_t dead_bytes = 0;
 };
+
+// About how many bytes each set has in all segments. The cost does not grow with their size.
+[[nodiscard]] std::map<GroupId, std::uint64_t> sample_live_bytes(Store::Impl& impl);
 
 // The segments that are worth emptying, the cheapest first. Precondition, also of
 // empty_segments(): the caller holds Store::Impl::sweep_mutex.

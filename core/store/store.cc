@@ -94,46 +94,6 @@ int shard_bits(const StoreOptions& options) {
     return std::min(static_cast<int>(std::bit_width(shards)) - 1, 6);
 }
 
-rocksdb::Options rocks_options(Store::Impl& impl) {
-    rocksdb::Options options;
-    options.create_if_missing = true;
-    // One column family is flushed in the order of its writes without atomic_flush. With that
-    // option, RocksDB before 8.7 never recovers from a flush that failed (its pull request 11872).
-    options.write_buffer_size = impl.options.write_buffer_bytes;
-    options.max_write_buffer_number = 3;
-    options.max_open_files = impl.options.open_files_max - SegmentFiles::readers_max(impl.options);
-    options.max_background_jobs = 2;  // One flush at a time, and one compaction.
-    options.target_file_size_base = impl.options.file_bytes;
-    options.max_bytes_for_level_base = 4 * impl.options.file_bytes;
-    arrange_queue_files(options);
-    options.avoid_flush_during_shutdown = !impl.options.flush_on_close;
-    options.info_log = std::make_shared<NoInfoLog>();
-    options.stats_dump_period_sec = 0;
-    options.listeners.push_back(std::make_shared<Listener>(impl));
-    const auto supported = rocksdb::GetSupportedCompressions();
-    const bool lz4 =
-        std::find(supported.begin(), supported.end(), rocksdb::kLZ4Compression) != supported.end();
-    options.compression = lz4 ? rocksdb::kLZ4Compression : rocksdb::kNoCompression;
-    rocksdb::BlockBasedTableOptions table;
-    table.block_cache =
-        rocksdb::NewLRUCache(impl.options.block_cache_bytes, shard_bits(impl.options));
-    table.cache_index_and_filter_blocks = true;  // Else they grow outside the bound.
-    // In parts of some KiB: as a whole they are some MiB in a file of messages that compress well.
-    table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
-    table.partition_filters = true;
-    table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
-    options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
-    auto files = make_private_file_system(rocksdb::FileSystem::Default());
-    if (impl.options.layer) {
-        files = impl.options.layer(std::move(files));
-    }
-    impl.files.wait_for_descriptor = std::bind_front(&Store::Impl::wait_for_descriptor, &impl);
-    impl.files.before_table_file = [&impl] { impl.segments.sync(); };
-    impl.env = rocksdb::NewCompositeEnv(make_patient_file_system(files, impl.files));
-    options.env = impl.env.get();
-    return options;
-}
-
 // When a table file cannot be opened, RocksDB may name only the manifest that lists it. Returns a
 // remark on the first such file, or nothing.
 std::string unreadable_table(const std::string& directory) {
@@ -165,6 +125,14 @@ Result<> compact_range(Store::Impl& impl, const rocksdb::Slice* from, const rock
     return {};
 }
 
+Result<> compact_group(Store::Impl& impl, GroupId group) {
+    const std::string first = group_prefix(group, Part::kMeta);
+    const std::string end = group_prefix(group, Part::kEnd);
+    const rocksdb::Slice from(first);
+    const rocksdb::Slice to(end);
+    return compact_range(impl, &from, &to);
+}
+
 std::set<std::string> live_table_files(rocksdb::DB& db) {
     std::vector<rocksdb::LiveFileMetaData> files;
     db.GetLiveFilesMetaData(&files);
@@ -176,6 +144,47 @@ std::set<std::string> live_table_files(rocksdb::DB& db) {
 }
 
 }  // namespace
+
+rocksdb::Options rocks_options(Store::Impl& impl) {
+    rocksdb::Options options;
+    options.create_if_missing = true;
+    // One column family is flushed in the order of its writes without atomic_flush. With that
+    // option, RocksDB before 8.7 never recovers from a flush that failed (its pull request 11872).
+    options.write_buffer_size = impl.options.write_buffer_bytes;
+    options.max_write_buffer_number = 3;
+    options.max_open_files = impl.options.open_files_max - SegmentFiles::readers_max(impl.options);
+    options.max_background_jobs = 2;  // One flush at a time, and one compaction.
+    options.target_file_size_base = impl.options.file_bytes;
+    options.max_bytes_for_level_base = 4 * impl.options.file_bytes;
+    options.bytes_per_sync = 1U << 20;  // A whole file at once would hold up the syncs of the log.
+    arrange_queue_files(options);
+    options.avoid_flush_during_shutdown = !impl.options.flush_on_close;
+    options.info_log = std::make_shared<NoInfoLog>();
+    options.stats_dump_period_sec = 0;
+    options.listeners.push_back(std::make_shared<Listener>(impl));
+    const auto supported = rocksdb::GetSupportedCompressions();
+    const bool lz4 =
+        std::find(supported.begin(), supported.end(), rocksdb::kLZ4Compression) != supported.end();
+    options.compression = lz4 ? rocksdb::kLZ4Compression : rocksdb::kNoCompression;
+    rocksdb::BlockBasedTableOptions table;
+    table.block_cache =
+        rocksdb::NewLRUCache(impl.options.block_cache_bytes, shard_bits(impl.options));
+    table.cache_index_and_filter_blocks = true;  // Else they grow outside the bound.
+    // In parts of some KiB: as a whole they are some MiB in a file of messages that compress well.
+    table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+    table.partition_filters = true;
+    table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
+    options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+    auto files = make_private_file_system(rocksdb::FileSystem::Default());
+    if (impl.options.layer) {
+        files = impl.options.layer(std::move(files));
+    }
+    impl.files.wait_for_descriptor = std::bind_front(&Store::Impl::wait_for_descriptor, &impl);
+    impl.files.before_table_file = [&impl] { impl.segments.sync(); };
+    impl.env = rocksdb::NewCompositeEnv(make_patient_file_system(files, impl.files));
+    options.env = impl.env.get();
+    return options;
+}
 
 void Store::Impl::require(const rocksdb::Status& status, std::string_view operation) {
     if (!status.ok()) {
@@ -231,6 +240,21 @@ bool Store::Impl::write(rocksdb::WriteBatch& batch) {
         }
         std::this_thread::sleep_for(kSpaceRetry);
         resume();
+    }
+}
+
+// RocksDB stops all writers at three full buffers, and slows them at 20 files in level 0.
+void Store::Impl::yield_to_commits() {
+    constexpr int kLooksMax = 200;
+    constexpr int kFirstLevelFilesMax = 10;
+    const auto is_behind = [this] {
+        std::string count;
+        return property(*db, rocksdb::DB::Properties::kNumImmutableMemTable) != 0 ||
+               (db->GetProperty(rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &count) &&
+                std::stoi(count) >= kFirstLevelFilesMax);
+    };
+    for (int looks = 0; looks < kLooksMax && !stopping && !out_of_space && is_behind(); ++looks) {
+        std::this_thread::sleep_for(kFlushRetry);
     }
 }
 
@@ -320,11 +344,53 @@ Result<> Store::free_group(GroupId group) {
         const std::lock_guard lock(impl_->sweep_mutex);
         empty_segments(*impl_, find_wasted_segments(*impl_, Sweep::kThorough));
     }
-    const std::string first = group_prefix(group, Part::kMeta);
-    const std::string end = group_prefix(group, Part::kEnd);
-    const rocksdb::Slice from(first);
-    const rocksdb::Slice to(end);
-    return compact_range(*impl_, &from, &to);
+    return compact_group(*impl_, group);
+}
+
+Result<> Store::shrink_group(GroupId group, std::uint32_t slots) {
+    using Properties = rocksdb::DB::Properties;
+    const std::string key = group_prefix(group, Part::kMeta) + "shrunk";
+    if (impl_->number({}, key) == slots) {
+        return {};
+    }
+    rocksdb::DB& db = *impl_->db;
+    std::unique_lock guarded(impl_->mutex);
+    const std::uint64_t asked_at =
+        impl_->shrink_asked_at.try_emplace({group, slots}, db.GetLatestSequenceNumber())
+            .first->second;
+    guarded.unlock();
+    if (impl_->stopping || (property(db, Properties::kNumSnapshots) != 0 &&
+                            property(db, Properties::kOldestSnapshotSequence) < asked_at)) {
+        return fail("a snapshot or a backup still reads the rows");
+    }
+    if (const std::lock_guard lock(impl_->sweep_mutex);
+        !empty_segments(*impl_, find_wasted_segments(*impl_, Sweep::kThorough))) {
+        return fail("a segment waits for space or for a reader");
+    }
+    return flush().and_then([&] { return compact_group(*impl_, group); }).map([&] {
+        std::string value;
+        ByteWriter(value).u64(slots);
+        rocksdb::WriteBatch batch;
+        impl_->require(batch.Put(key, value), "a put");
+        (void)impl_->write(batch);  // If it is lost, the next start shrinks the set again.
+    });
+}
+
+std::map<GroupId, std::uint64_t> Store::group_bytes() const {
+    std::map<GroupId, std::uint64_t> in_segments = sample_live_bytes(*impl_);
+    std::map<GroupId, std::uint64_t> all;
+    rocksdb::SizeApproximationOptions how;
+    how.include_memtables = true;
+    for (const GroupId group : groups()) {
+        const std::string first = table_prefix(group, impl_->number({}, generation_key(group)));
+        const std::string end = end_of(first);
+        const rocksdb::Range range(first, end);
+        std::uint64_t bytes = 0;
+        (void)impl_->db->GetApproximateSizes(how, impl_->db->DefaultColumnFamily(), &range, 1,
+                                             &bytes);
+        all[group] = bytes + in_segments[group];
+    }
+    return all;
 }
 
 Result<> Store::rewrite_files() {

@@ -21,10 +21,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/result.h"
 #include "core/base/tagged.h"
@@ -72,11 +74,23 @@ struct StoreError : Error {
     bool damaged = false;  // what is there cannot be trusted
 };
 
+struct StoreDamage {
+    std::map<GroupId, std::string> sets;  // that cannot be read to their end, and why
+    bool found = false;                   // also if it lies in what no set needs
+};
+
 class Store {
 public:
     // Effect: opens or creates the database. Error: a line that says which directory and why.
     static tl::expected<std::unique_ptr<Store>, StoreError> open(const std::string& directory,
                                                                  const StoreOptions& options);
+    // Both read a store that is not open, change nothing in it, and survive its damage. Error: not
+    // even the list of its files can be read.
+    static Result<StoreDamage> find_damage(const std::string& directory,
+                                           std::span<const GroupId> sets);
+    // Effect: a new store in `to` has these sets, durably. Also an error: damage, or no space.
+    static Result<> salvage(const std::string& directory, std::span<const GroupId> sets,
+                            const std::string& to, const StoreOptions& options);
     // Every Kv, reader and installer of it must be gone.
     ~Store();
     Store(const Store&) = delete;
@@ -96,6 +110,14 @@ public:
     // A segment of which it had less than an eighth stays.
     // Error: no space, or stop_waiting(); try again.
     Result<> free_group(GroupId group);
+    // Effect: the same for the rows that the set has erased, now that a split has left it so many
+    // slots. The store remembers the number, and does nothing if it is the same. Errors: as above,
+    // or a reader still sees those rows; try again.
+    Result<> shrink_group(GroupId group, std::uint32_t slots);
+    // The sets whose tables hold an entry, ascending.
+    [[nodiscard]] std::vector<GroupId> groups() const;
+    // About how many bytes each set takes, in files, segments and memory. It may read the disk.
+    [[nodiscard]] std::map<GroupId, std::uint64_t> group_bytes() const;
     // Effect: what was committed before the call is durable, and no file holds a value that had
     // been overwritten or erased by then. Every file is written anew, which may take long. Errors:
     // no space, stop_waiting(), or a reader keeps old values; try again. Segments stay as they
@@ -105,7 +127,8 @@ public:
     // The table of a set as it is now, at one commit. It keeps what is overwritten since from being
     // freed: do not hold it longer than a transfer takes.
     std::unique_ptr<state::SnapshotReader> snapshot_reader(GroupId group);
-    // Takes a snapshot for a set. At most one at a time per group.
+    // Takes a snapshot for a set. At most one at a time per group. It slows down while flushes or
+    // compactions are behind, so that RocksDB does not stall the commits of other sets.
     std::unique_ptr<state::SnapshotInstaller> snapshot_installer(GroupId group);
     // The `meta` of the last snapshot installed for the set, durable with its table; empty: none.
     // A node that starts compares it with its log, which may not have been told of it.

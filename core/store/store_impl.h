@@ -22,13 +22,14 @@
 namespace causeway::store {
 
 // Key of a set's table: group (4 bytes, big-endian), a part, then
-//   kMeta: "applied", "generation" or "snapshot";
+//   kMeta: "applied", "generation", "shrunk" or "snapshot";
 //   kFirst: the caller's key, in generation 0;
 //   kLater: generation (8 bytes, big-endian), then the caller's key.
 // kEnd is never written: it bounds the parts.
 enum class Part : char { kMeta = 0, kFirst = 1, kLater = 2, kEnd = 3 };
 
 std::string group_prefix(GroupId group, Part part);
+GroupId group_of(std::string_view key);
 std::string table_prefix(GroupId group, std::uint64_t generation);
 // The caller's key in a key of the store. Empty for the store's own keys.
 std::string_view row_key_of(std::string_view key);
@@ -38,6 +39,7 @@ std::string applied_key(GroupId group);
 std::string generation_key(GroupId group);
 std::string snapshot_key(GroupId group);
 
+// Large because it holds the flags that RocksDB's threads share with every user of the store.
 struct Store::Impl {
     Impl(StoreOptions given, const std::string& directory)
         : options(std::move(given)), segments(*this, directory) {}
@@ -58,6 +60,8 @@ struct Store::Impl {
     bool resume();
     // As FileActivity::wait_for_descriptor.
     bool wait_for_descriptor(const std::string& error);
+    // Effect: waits, for a second at most, while more writes would bring RocksDB near a stall.
+    void yield_to_commits();
     // As Store::flush().
     Result<> flush();
     // The value of a u64 of the store's own; 0 if it is absent.
@@ -78,7 +82,9 @@ struct Store::Impl {
     std::atomic<std::uint64_t> flushes = 0;
     std::atomic<std::uint64_t> flushed_seq = 0;  // RocksDB's number of the last write in a file.
     std::atomic<std::uint64_t> beats = 0;        // What pulse() counts beside operations on files.
-    std::mutex mutex;                            // Guards the next two.
+    std::mutex mutex;                            // Guards the next three.
+    // RocksDB's number of the last write when shrink_group() was first asked, by its arguments.
+    std::map<std::pair<GroupId, std::uint32_t>, std::uint64_t> shrink_asked_at;
     std::map<GroupId, std::uint64_t> last_generation;
     std::optional<FileActivity::Clock::time_point> noted_at;
     std::shared_mutex write_mutex;  // Writes share it. Moving a batch excludes them.
@@ -90,6 +96,11 @@ struct Store::Impl {
     std::unique_ptr<Reclaimer> reclaimer;  // Ends before db.
 };
 
+// In store.cc. Effect: `impl` has its Env.
+rocksdb::Options rocks_options(Store::Impl& impl);
+// In keys.cc. As Store::Impl::number(), but it returns an error.
+rocksdb::Status read_number(rocksdb::DB& db, const rocksdb::ReadOptions& how,
+                            const std::string& key, std::uint64_t& value);
 // In rocks_kv.cc.
 std::unique_ptr<state::Kv> make_kv(Store::Impl& impl, GroupId group);
 // In rocks_snapshot.cc.
