@@ -140,27 +140,8 @@ void BackupSource::hold(Share& share, CutAnswered answered) {
 
 // Only the lane gives its apply thread entries, so none comes between the first set and the gate.
 void BackupSource::hold_lane(Lane& lane, const std::shared_ptr<Holding>& holding) {
-    replica::ApplyThread& apply = node_.apply_of(lane.own_sets().front());
     auto sets = std::make_shared<std::vector<CutSet>>();
-    for (const auto& [id, held] : lane.sets()) {
-        if (!held->serving()) {
-            continue;
-        }
-        CutSet set = led_set(held->replica());
-        set.since = holding->incremental ? marked(*held) : 0;
-        apply.ask(id, [this, id = id, sets, set,
-                       parts = holding->parts](replica::SetState& state) mutable {
-            state.finish();
-            state.store();
-            set.index = state.machine().applied().value();
-            set.content = content_of(state.machine());
-            add_part(std::move(parts), part_of(set),
-                     set.since == 0 ? state_part(node_.store.snapshot_reader(id))
-                                    : log_part(node_.log, set));
-            sets->push_back(std::move(set));
-        });
-    }
-    apply.run_there([this, holding, sets] {
+    const auto tell = [this, holding, sets] {
         node_.loop.post([holding, sets] {
             std::vector<CutSet>& all = holding->own.sets;
             all.insert(all.end(), sets->begin(), sets->end());
@@ -170,6 +151,37 @@ void BackupSource::hold_lane(Lane& lane, const std::shared_ptr<Holding>& holding
                 std::exchange(holding->answered, nullptr)(encode(holding->own));
             }
         });
+    };
+    if (lane.sets().empty()) {
+        tell();
+        return;
+    }
+    replica::ApplyThread& apply = node_.apply_of(lane.sets().begin()->first);
+    for (const auto& [id, held] : lane.sets()) {
+        if (!held->serving()) {
+            continue;
+        }
+        CutSet set = led_set(held->replica());
+        set.since = holding->incremental ? marked(*held) : 0;
+        apply.ask(id, [this, id = id, sets, set,
+                       parts = holding->parts](replica::SetState& state) mutable {
+            state.finish();
+            const SplitStatus split = state.machine().split();
+            if (split.stage == SplitStage::kMirror) {
+                return;
+            }
+            state.store();
+            set.index = state.machine().applied().value();
+            set.content = content_of(state.machine());
+            set.layout = set.content.level < kLevelOfSplits ? 0 : split.sets;
+            add_part(std::move(parts), part_of(set),
+                     set.since == 0 ? state_part(node_.store.snapshot_reader(id))
+                                    : log_part(node_.log, set));
+            sets->push_back(std::move(set));
+        });
+    }
+    apply.run_there([holding, tell] {
+        tell();
         holding->gate->wait();
     });
 }

@@ -1,5 +1,6 @@
 #include "cluster/node/control_host.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "cluster/members/address.h"
@@ -28,6 +29,8 @@ ControlOptions control_options_of(const DataDirectory& data) {
     options.cluster = node.cluster;
     options.sets = node.sets;
     options.voters_per_set = node.voters_per_set;
+    options.grow_after_ms = node.grow_after_ms;
+    options.hot_load = node.hot_load;
     options.balance_ms = node.balance_ms;
     options.gateways_leave_ms = node.gateways_leave_ms;
     for (const Member& member : node.members) {
@@ -112,6 +115,7 @@ void ControlHost::control_changed(const SharedModel& model) {
         data_.end_unfit("the cluster " + followed.error().message);
     }
     model_ = model;
+    lanes_.follow(model);
     control_.on_changed();
     keep_level_mark();
     for (auto& watcher : watchers_) {
@@ -132,15 +136,25 @@ void ControlHost::open_group(GroupId group) {
     }
 }
 
+void ControlHost::measure(NodeReport& report) {
+    if (const auto free_bytes = data_.log_disk().free_bytes()) {
+        report.room_bytes = *free_bytes - std::min(*free_bytes, data_.options().disk_reserve_bytes);
+    }
+    for (GroupReport& group : report.groups) {
+        const SetGauge gauge = lanes_.gauges().of(group.group);
+        group.bytes = gauge.bytes;
+        group.load = std::max(gauge.lane_permille, gauge.apply_permille);
+        if (gauge.copy_lacks_room && control::is_mirror(*model_, group.group)) {
+            report.room_bytes = 0;
+        }
+    }
+}
+
 void ControlHost::reply(std::uint64_t connection, const wire::Reply& reply) {
     peers_.reply(connection, reply);
 }
 
 // --- the small files ---------------------------------------------------------------------------
-
-replica::ApplyThread& ControlHost::file_writer() const {
-    return lanes_.hosts().front()->apply_thread();
-}
 
 void ControlHost::save_control(ControlImage image) {
     write_image(encode(image), image.applied, image.replica);
@@ -149,7 +163,7 @@ void ControlHost::save_control(ControlImage image) {
 // No space, or worse: the state is in the log as well, so trying again is all there is to do.
 void ControlHost::write_image(const std::string& bytes, Index applied, bool replica) {
     static constexpr std::uint64_t kSaveAgainMs = 1'000;
-    file_writer().run_apart([this, bytes, applied, replica] {
+    data_.run_on_file_writer([this, bytes, applied, replica] {
         loop_.post([this, stored = store_control(data_.files(), bytes), bytes, applied, replica] {
             if (stored) {
                 control_.on_saved(applied, replica);
@@ -168,7 +182,7 @@ void ControlHost::keep_level_mark() {
     if (level <= mark_.level || std::exchange(mark_.writing, true)) {
         return;
     }
-    file_writer().run_apart([this, level] {
+    data_.run_on_file_writer([this, level] {
         const Result<> written = write_whole(data_.files(), kLevelMarkFile,
                                              encode_level_mark(level, data_.options().version));
         loop_.post([this, level, written] { on_marked(level, written); });

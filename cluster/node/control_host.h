@@ -44,13 +44,13 @@ public:
     void save_control(ControlImage image) override;
     void control_changed(const SharedModel& model) override;
     void open_group(GroupId group) override;
+    void measure(NodeReport& report) override;
+    void note(const std::string& line) override { data_.note(line); }
     void reply(std::uint64_t connection, const wire::Reply& reply) override;
 
 private:
     void write_image(const std::string& bytes, Index applied, bool replica);
     void on_marked(std::uint32_t level, const Result<>& written);
-    // It waits for the disk, so that the core loop need not.
-    [[nodiscard]] replica::ApplyThread& file_writer() const;
 
     DataDirectory& data_;
     io::Loop& loop_;

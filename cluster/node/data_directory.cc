@@ -102,7 +102,7 @@ Opened DataDirectory::open_membership() {
             options_.data_dir + ": what this node learned when it joined is gone: " +
                 (image ? "join again with an empty data directory" : image.error().message));
     }
-    options_.sets = machine.model().sets;
+    options_.sets = control::founding_sets(machine.model());
     return {};
 }
 
@@ -110,8 +110,9 @@ Opened DataDirectory::open_membership() {
 // configured sets has been written with that number, whatever the cluster began with.
 Opened DataDirectory::count_sets() {
     const auto machine = stored_control(*files_);
-    const std::uint32_t stored = machine ? machine->model().sets : 0;
-    const std::uint32_t logged = sets_in(writer_->log());
+    const std::uint32_t stored = machine ? control::founding_sets(machine->model()) : 0;
+    const bool split = machine && machine->model().growth.last_child;
+    const std::uint32_t logged = split ? stored : sets_in(writer_->log());
     if (stored != 0 && options_.sets != stored && options_.sets != logged) {
         return refuse_start(
             OpenFault::kConfiguration,
@@ -120,12 +121,11 @@ Opened DataDirectory::count_sets() {
                 std::to_string(stored) +
                 (logged > stored ? " (or to " + std::to_string(logged) + ", if it last ran so)"
                                  : "") +
-                ", or begin with an empty data directory");
+                ", or begin with an empty data directory" + std::string{kSetsAreTheFirst});
     }
     // A node without replicas has one lane, but the processors of as many as it was allowed.
     constexpr std::uint32_t kLinkLoopsMax = 4;
-    const std::uint32_t width =
-        options_.core ? std::clamp(options_.lanes, 1U, options_.sets) : options_.lanes;
+    const std::uint32_t width = std::max(options_.lanes, 1U);
     options_.lanes = options_.core ? width : 1;
     options_.link_loops = width > 1 ? std::min(width, kLinkLoopsMax) : 0;
     return {};
@@ -196,13 +196,14 @@ void DataDirectory::stop_writing() {
 }
 
 void DataDirectory::close() {
+    file_writer_.stop();
     eraser_.stop();
     (void)store_->flush();  // only saves replaying the log at the next start
 }
 
-void DataDirectory::run_on_eraser(io::Task task) {
-    std::call_once(eraser_started_, [this] { eraser_.start("eraser"); });
-    eraser_.run_there(std::move(task));
+bool DataDirectory::has_room_for(std::uint64_t bytes) const {
+    return log_disk_->free_bytes().value_or(UINT64_MAX) >
+           options_.disk_reserve_bytes + store_->status().unflushed_bytes + bytes;
 }
 
 Recovery DataDirectory::recovery() {
@@ -224,7 +225,7 @@ Recovery DataDirectory::recovery() {
         }
         return {};
     };
-    return {writer_->log(), std::move(founders), append_and_wait};
+    return {writer_->log(), std::move(founders), options_.sets, append_and_wait};
 }
 
 tl::unexpected<OpenError> DataDirectory::refusal_of(const RecoveryError& error) const {

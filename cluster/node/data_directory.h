@@ -5,14 +5,13 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "cluster/members/control_image.h"
 #include "cluster/members/identity.h"
 #include "cluster/node/node.h"
+#include "cluster/node/worker.h"
 #include "cluster/sets/recovery.h"
-#include "core/replica/apply_thread.h"
 
 namespace causeway::node {
 
@@ -28,7 +27,7 @@ public:
     Opened open();
     // Effect: the log takes no more appends, and nothing waits for space any more.
     void stop_writing();
-    // Effect: waits for the eraser, and flushes the store. After the apply threads have ended.
+    // Effect: waits for its workers, and flushes the store. After the apply threads have ended.
     void close();
 
     // With what the directory knows better: the node's id, and the numbers of sets and loops.
@@ -55,7 +54,11 @@ public:
     [[nodiscard]] std::uint64_t logged_bytes() const { return logged_bytes_; }
 
     // Effect: runs long work on the store on a thread of its own, which is made when first needed.
-    void run_on_eraser(io::Task task);
+    void run_on_eraser(io::Task task) { eraser_.run(std::move(task)); }
+    // The same for writing a small file, which must not wait for that.
+    void run_on_file_writer(io::Task task) { file_writer_.run(std::move(task)); }
+    // Writing so much more would leave the reserve untouched. It may wait for the store.
+    [[nodiscard]] bool has_room_for(std::uint64_t bytes) const;
 
     // Effect: a line for the operator.
     void note(const std::string& line) const;
@@ -82,8 +85,8 @@ private:
     std::unique_ptr<wal::Writer> writer_;
     std::unique_ptr<store::Store> store_;
     std::atomic<std::uint64_t> logged_bytes_{0};
-    std::once_flag eraser_started_;
-    replica::ApplyThread eraser_;  // without sets: it only runs tasks
+    Worker eraser_{"eraser"};
+    Worker file_writer_{"small-files"};
 };
 
 }  // namespace causeway::node

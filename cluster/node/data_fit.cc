@@ -68,7 +68,7 @@ Result<> check_data(const NodeOptions& options, bool has_links, wal::Disk& files
         return fits;
     }
     const auto machine = stored_control(files);
-    const std::uint32_t sets = machine ? machine->model().sets : 0;
+    const std::uint32_t sets = machine ? control::founding_sets(machine->model()) : 0;
     const bool joined = known->value_or(Membership{}).joined;  // then the cluster says how many
     if (joined && sets == 0) {
         return fail(options.data_dir +
@@ -78,7 +78,8 @@ Result<> check_data(const NodeOptions& options, bool has_links, wal::Disk& files
     if (!joined && sets != 0 && sets != options.sets) {
         return fail("cluster.sets is " + std::to_string(options.sets) + ", but the data in " +
                     options.data_dir + " began with another number: set cluster.sets to " +
-                    std::to_string(sets) + ", unless it last ran with this one");
+                    std::to_string(sets) + ", unless it last ran with this one" +
+                    std::string{kSetsAreTheFirst});
     }
     return {};
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 
 #include "cluster/members/control_image.h"
 #include "cluster/node/node.h"
@@ -10,6 +11,10 @@
 #include "core/wal/disk.h"
 
 namespace causeway::node {
+
+// Ends the line that refuses another cluster.sets.
+inline constexpr std::string_view kSetsAreTheFirst =
+    "; that key stays the number of the first day, and `causeway cluster grow --sets N` adds sets";
 
 // `known`: as load_membership() gave it. `has_links`: the node has a certificate for other nodes.
 // Errors, with the remedy: the data is another node's, or has run alone while the configuration

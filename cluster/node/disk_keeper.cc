@@ -1,6 +1,7 @@
 #include "cluster/node/disk_keeper.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace causeway::node {
 namespace {
@@ -38,6 +39,27 @@ void DiskKeeper::on_tick() {
     watch_departures();
     release_kept_logs(now);
     flush(now);
+    measure_sets(now);
+}
+
+void DiskKeeper::measure_sets(MonoMs now) {
+    constexpr MonoMs kMeasureMs = 2'000;
+    constexpr MonoMs kIdleMs = 30'000;
+    const std::uint64_t work = data_.logged_bytes() + data_.store().pulse();
+    if (!data_.options().core || !measuring_.expired() ||
+        now - measured_at_ < (work == measured_work_ ? kIdleMs : kMeasureMs)) {
+        return;
+    }
+    measured_at_ = now;
+    measured_work_ = work;
+    const std::shared_ptr<void> token = std::make_shared<char>();
+    measuring_ = token;
+    lanes_.hosts().front()->tables().loader().run([this, token] {
+        for (const auto& set : data_.store().group_bytes()) {
+            lanes_.gauges().change(set.first,
+                                   [&set](SetGauge& gauge) { gauge.bytes = set.second; });
+        }
+    });
 }
 
 void DiskKeeper::watch_space(MonoMs now) {
@@ -51,7 +73,7 @@ void DiskKeeper::watch_space(MonoMs now) {
 }
 
 void DiskKeeper::watch_departures() {
-    if (backups_.busy() || !data_.has_links()) {
+    if (backups_.busy() || (!data_.has_links() && !host_.model()->growth.last_child)) {
         return;  // A backup may still read a set that this node led when it began.
     }
     host_.core().tell_lanes([this, model = host_.model()](Lane& lane) {
@@ -79,7 +101,10 @@ void DiskKeeper::flush(MonoMs now) {
     }
     const NodeOptions& options = data_.options();
     const std::uint64_t logged = data_.logged_bytes() - flushed_bytes_;
-    const bool due = logged >= options.flush_bytes ||
+    // Parents have kept their logs, and their mirrors have logged the same again.
+    const bool growing = control::is_growing(*host_.model());
+    const bool has_grown = std::exchange(growing_, growing) && !growing;
+    const bool due = has_grown || logged >= options.flush_bytes ||
                      now - flushed_at_ >= options.flush_interval_s * 1000ULL ||
                      data_.writer().status().log.over_limit;
     if (!due || logged == 0) {

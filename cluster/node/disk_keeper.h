@@ -28,6 +28,7 @@ private:
 
     void watch_space(MonoMs now);
     void watch_departures();
+    void measure_sets(MonoMs now);
     void flush(MonoMs now);
     void release_kept_logs(MonoMs now);
     [[nodiscard]] KeptLogs kept_control_log() const;
@@ -44,6 +45,10 @@ private:
     MonoMs flushed_at_;
     std::uint64_t flushed_bytes_ = 0;  // what had been logged then
     MonoMs released_at_ = 0;
+    std::weak_ptr<void> measuring_;
+    MonoMs measured_at_ = 0;
+    std::uint64_t measured_work_ = 0;  // what the log and the store had done by then
+    bool growing_ = false;
 };
 
 }  // namespace causeway::node

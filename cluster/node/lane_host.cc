@@ -27,7 +27,8 @@ LaneHost::LaneHost(const LaneShare& share, const CoreOptions& options, std::size
       applied_(loop_, [this](std::vector<replica::Applied>& all) { on_applied(all); }),
       batches_(batch_calls(), std::chrono::milliseconds(RecordReads::kWaitMs)),
       outputs_(options.self, share.loops, share.outgoing, applied_, batches_),
-      tables_(share.data, [this](LaneMail::LaneTask task) { post(std::move(task)); }),
+      tables_(share.data, share.sets, share.gauges,
+              [this](LaneMail::LaneTask task) { post(std::move(task)); }),
       lane_(options, index, NodeView{.clock = share.clock, .router = router, .ports = *this},
             share.mail),
       departures_(lane_, *this),
@@ -62,8 +63,8 @@ Opened LaneHost::open() {
     if (auto recovered = departures_.recover(data.writer().log().groups()); !recovered) {
         return refuse_start(OpenFault::kDamage, recovered.error().message);
     }
-    for (const GroupId set : lane_.own_sets()) {
-        if (departures_.is_away(set) || !data.recovery().holds(set)) {
+    for (const GroupId set : data.recovery().sets(data.store().groups())) {
+        if (!lane_.owns(set) || departures_.is_away(set)) {
             continue;
         }
         auto machine = tables_.load(set);
@@ -127,6 +128,10 @@ void LaneHost::add_set(GroupId set, const raft::Start& start,
 }
 
 void LaneHost::start() {
+    if (lane_.index() != 0 && std::as_const(lane_).sets().empty()) {
+        return;
+    }
+    has_threads_ = true;
     hook_ = loop_.at_turn_end([this] { lane_.end_turn(); });
     apply_.start("apply" + suffix_);
     if (own_loop_) {
@@ -146,6 +151,7 @@ void LaneHost::stop_loop() {
 
 void LaneHost::stop_apply() {
     apply_.stop();
+    tables_.loader().stop();
     batches_.stop();
 }
 
@@ -163,7 +169,23 @@ void LaneHost::post(NodeId from, wire::Frame frame) {
         }
         unlogged_bytes_ += unlogged->size();
     }
-    inbox_.push(Arrived{from, std::move(frame)});
+    mail(Arrived{from, std::move(frame)});
+}
+
+void LaneHost::mail(Letter letter) {
+    if (has_threads_) {
+        inbox_.push(std::move(letter));
+        return;
+    }
+    inbox_.push_quietly(std::move(letter));
+    share_.core_loop.post([this] {
+        if (has_threads_) {
+            loop_.post([this] { inbox_.drain(); });
+        } else {
+            inbox_.drain();
+            start();
+        }
+    });
 }
 
 // A loop may ask for something because it was told what was applied. So that comes first.
@@ -184,7 +206,7 @@ void LaneHost::receive(std::vector<Letter>& letters) {
             if (const std::string* unlogged = unlogged_in(arrived->frame)) {
                 unlogged_bytes_ -= unlogged->size();
             }
-            lane_.on_frame(arrived->from, arrived->frame);
+            on_frame(arrived->from, arrived->frame);
         } else {
             std::get<LaneMail::LaneTask>(letter)(lane_);
         }
@@ -206,6 +228,9 @@ void LaneHost::on_applied(std::vector<replica::Applied>& all) {
 void LaneHost::on_tick() {
     applied_.drain();
     lane_.on_tick();
+    if (meter_.on_tick()) {
+        tables_.shrink(lane_);
+    }
     const SetCounters counters = lane_.counters();
     taken_.store(counters.commands + counters.unlogged, std::memory_order_relaxed);
     if (const auto line = loss_log_.line(share_.clock.mono_ms())) {
@@ -281,17 +306,20 @@ void LaneHost::record(wal::Batch batch, std::function<void()> done) {
                        [this, done = std::move(done)] { post([done](Lane&) { done(); }); });
 }
 
-// By way of the apply thread, which has then let go of the table. What that had to tell of the old
-// replica is taken before the answer, and so reaches none that comes back.
+// What the apply thread had to tell of the old replica is taken before the answer, and so reaches
+// none that comes back.
 void LaneHost::erase_state(GroupId set, std::function<void(bool)> done) {
-    const auto erase = [this, set, done = std::move(done)] {
+    const char* why = share_.sets.slots()->count(set) == 0
+                          ? " was made for a split that was given up: "
+                          : " was moved away from this node: ";
+    const auto erase = [this, set, why, done = std::move(done)] {
         const Result<> freed = share_.data.store().free_group(set);
-        share_.data.note("set " + std::to_string(set.value()) + " was moved away from this node: " +
+        share_.data.note("set " + std::to_string(set.value()) + why +
                          (freed ? "its log and state are erased"
                                 : "erasing it will be tried again: " + freed.error().message));
         post([done, erased = freed.has_value()](Lane&) { done(erased); });
     };
-    apply_.run_there([this, erase] { share_.data.run_on_eraser(erase); });
+    tables_.when_closed(set, [this, erase] { share_.data.run_on_eraser(erase); });
 }
 
 }  // namespace causeway::node

@@ -1,6 +1,7 @@
 // The threads of one lane: its loop, on which the Lane runs, and its apply thread. It implements
 // what the lane asks of the outside. A node's only lane has no loop of its own and runs on the core
-// loop, which saves each frame of a link the way between two threads.
+// loop, which saves each frame of a link the way between two threads. Any lane but the first
+// gets its threads with its first replica, and until then the core loop reads its mail.
 //
 // The lane's loop, unless a function says otherwise.
 #pragma once
@@ -16,6 +17,7 @@
 #include <vector>
 
 #include "cluster/members/departures.h"
+#include "cluster/node/lane_meter.h"
 #include "cluster/node/set_outputs.h"
 #include "cluster/node/set_tables.h"
 #include "cluster/sets/loss_log.h"
@@ -31,6 +33,8 @@ struct LaneShare {
     GatewayLoops& loops;
     OutgoingFrames& outgoing;
     LaneMail& mail;
+    const CurrentSets& sets;
+    SetGauges& gauges;
     std::function<void(wire::Frame)> to_own_set;  // from this node; any thread
 };
 
@@ -49,15 +53,18 @@ public:
     // Effect: recovers the sets that the node holds.
     Opened open();
     void start();
+    // After the core loop has ended.
     void stop_loop();
-    // Effect: the apply thread finishes its work and ends, and so does the batch reader.
+    // Effect: the apply thread finishes its work and ends, and so do the loader and the batch
+    // reader.
     void stop_apply();
 
     // --- any thread ----------------------------------------------------------------------------
-    void post(LaneMail::LaneTask task) { inbox_.push(std::move(task)); }
+    void post(LaneMail::LaneTask task) { mail(std::move(task)); }
     // QoS 0 of another set is dropped while much of it waits here: nothing holds its sender back.
     void post(NodeId from, wire::Frame frame);
     [[nodiscard]] replica::ApplyThread& apply_thread() { return apply_; }
+    [[nodiscard]] bool has_threads() const { return has_threads_; }
     // Commands and QoS 0 publishes that it had taken at its last tick.
     [[nodiscard]] std::uint64_t taken() const { return taken_; }
     [[nodiscard]] std::uint64_t unlogged_dropped() const { return unlogged_dropped_; }
@@ -66,6 +73,7 @@ public:
     [[nodiscard]] Lane* on_core_loop();
     // Every 10 ms. A lane with a loop of its own calls it by itself.
     void on_tick();
+    void on_frame(NodeId from, wire::Frame& frame) { meter_.on_frame(from, frame); }
     [[nodiscard]] SetTables& tables() { return tables_; }
     [[nodiscard]] Departures& departures() { return departures_; }
     [[nodiscard]] SinkWatcher& sink_watcher(GroupId set) { return sink_watchers_[set]; }
@@ -83,6 +91,9 @@ public:
     void apply(GroupId group, replica::Work work) override { apply_.push(group, std::move(work)); }
     void list_streams(GroupId group) override;
     void install_snapshot(GroupId group, const raft::SnapshotMeta& meta) override;
+    void open_parent_snapshot(GroupId child, GroupId parent) override {
+        tables_.open_parent_snapshot(child, parent);
+    }
     [[nodiscard]] bool links_crowded() const override { return share_.outgoing.crowded(); }
     [[nodiscard]] std::size_t loops_backlog(GroupId set) const override;
     void sinks_ready(GroupId set, std::vector<std::string> sinks) override;
@@ -105,6 +116,7 @@ private:
     using Letter = std::variant<Appended, Arrived, LaneMail::LaneTask>;
 
     [[nodiscard]] BatchReader::Calls batch_calls();
+    void mail(Letter letter);
     void receive(std::vector<Letter>& letters);
     void on_applied(std::vector<replica::Applied>& all);
     [[nodiscard]] replica::ReplicaOptions replica_options(GroupId set) const;
@@ -122,6 +134,7 @@ private:
     SetTables tables_;
     replica::ApplyThread& apply_ = tables_.apply_thread();
     Lane lane_;
+    LaneMeter meter_{lane_, apply_, share_.gauges};
     Departures departures_;
     std::map<GroupId, SinkWatcher> sink_watchers_;
     LossLog loss_log_;
@@ -130,6 +143,7 @@ private:
     std::atomic<std::uint64_t> taken_{0};
     std::atomic<std::size_t> unlogged_bytes_{0};  // of other sets, in the inbox
     std::atomic<std::uint64_t> unlogged_dropped_{0};
+    std::atomic<bool> has_threads_{false};
     std::thread thread_;
 };
 

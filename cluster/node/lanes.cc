@@ -4,11 +4,16 @@
 #include <atomic>
 #include <utility>
 
+#include "cluster/members/admission.h"
+
 namespace causeway::node {
 
 Lanes::Lanes(DataDirectory& data, Clock& clock, io::Loop& core_loop, GatewayLoops& loops,
              OutgoingFrames& outgoing, const Node::Routers& routers)
-    : core_loop_(core_loop), outgoing_(outgoing) {
+    : node_(data.options()),
+      sets_(node_.sets, node_.lanes),
+      core_loop_(core_loop),
+      outgoing_(outgoing) {
     const NodeOptions& node = data.options();
     options_.self = node.self;
     options_.uuid = data.identity().id;
@@ -16,15 +21,38 @@ Lanes::Lanes(DataDirectory& data, Clock& clock, io::Loop& core_loop, GatewayLoop
     for (std::uint32_t set = 1; set <= node.sets; ++set) {
         options_.sets.emplace_back(set);
     }
-    options_.slots = SlotMap::even(options_.sets.front(), node.sets);
+    options_.slots = sets_.founding_slots();
+    if (const auto saved = stored_control(data.files())) {
+        sets_.follow(std::make_shared<const control::Model>(saved->model()));
+    }
+    options_.pick_lane = [this](GroupId set) { return sets_.lane_of(set); };
     options_.nodes = std::max<std::size_t>(1, node.members.size());
     options_.lanes = node.lanes;
     const auto to_own_set = [this](wire::Frame frame) {
         from_loop({options_.self, std::move(frame)});
     };
-    const LaneShare share{data, clock, core_loop, loops, outgoing, *this, to_own_set};
+    const LaneShare share{data,  clock, core_loop, loops,     outgoing,
+                          *this, sets_, gauges_,   to_own_set};
     for (std::size_t lane = 0; lane < options_.lanes; ++lane) {
         hosts_.push_back(std::make_unique<LaneHost>(share, options_, lane, routers()));
+    }
+}
+
+void Lanes::follow(const std::shared_ptr<const control::Model>& model) {
+    sets_.follow(model);
+    // Until a split has ended, its halves still count each other's messages.
+    if (!node_.inboxes_share_disk || model->growth.splits == 0 || model->growth.split.divided) {
+        return;
+    }
+    std::uint32_t most_slots = 0;
+    for (const GroupId set : model->slots.sets()) {
+        most_slots = std::max(most_slots, model->slots.count(set));
+    }
+    const std::uint64_t bytes =
+        node_.limits.all_inboxes_bytes_max * node_.sets * most_slots / kSlots;
+    if (std::exchange(inboxes_bytes_max_, bytes) != bytes) {
+        core_->tell_lanes(
+            [bytes](Lane& lane) { lane.view().limits.all_inboxes_bytes_max = bytes; });
     }
 }
 
@@ -56,7 +84,8 @@ void Lanes::after_stored(bool apart, io::Task task) {
         }
     };
     for (const auto& host : hosts_) {
-        host->post([&apply = host->apply_thread(), apart, one_less](Lane&) {
+        host->post([&own = *host, &first = *hosts_.front(), apart, one_less](Lane&) {
+            replica::ApplyThread& apply = (own.has_threads() ? own : first).apply_thread();
             apart ? apply.run_apart(one_less) : apply.run_there(one_less);
         });
     }
@@ -71,8 +100,8 @@ void Lanes::to_lane(std::size_t lane, LaneTask task) {
 }
 
 void Lanes::frame_to_lane(std::size_t lane, NodeId from, wire::Frame& frame) {
-    if (Lane* here = hosts_[lane]->on_core_loop()) {
-        here->on_frame(from, frame);
+    if (hosts_[lane]->on_core_loop() != nullptr) {
+        hosts_[lane]->on_frame(from, frame);
     } else {
         hosts_[lane]->post(from, std::move(frame));
     }

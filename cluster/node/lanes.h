@@ -17,15 +17,17 @@ public:
           OutgoingFrames& outgoing, const Node::Routers& routers);
     // Effect: to_core() reaches it. Before the core loop runs.
     void attach(Core& core) { core_ = &core; }
+    // The control state has changed. Core loop.
+    void follow(const std::shared_ptr<const control::Model>& model);
 
     // --- any thread ----------------------------------------------------------------------------
     // As they are at the start.
     [[nodiscard]] const CoreOptions& options() const { return options_; }
     [[nodiscard]] const std::vector<std::unique_ptr<LaneHost>>& hosts() const { return hosts_; }
     [[nodiscard]] LaneHost& host_of(GroupId set) const { return *hosts_[options_.lane_of(set)]; }
-    [[nodiscard]] LaneHost& host_of(const Lane& lane) const {
-        return host_of(lane.own_sets().front());
-    }
+    [[nodiscard]] LaneHost& host_of(const Lane& lane) const { return *hosts_[lane.index()]; }
+    [[nodiscard]] const CurrentSets& sets() const { return sets_; }
+    [[nodiscard]] SetGauges& gauges() { return gauges_; }
     // Effect: the frame goes to its set's lane, or to the link of another node.
     void from_loop(FromLoop message);
     // Effect: every apply thread looks whether its sets have something to do.
@@ -40,6 +42,10 @@ public:
     void to_core(CoreTask task) override;
 
 private:
+    const NodeOptions& node_;
+    CurrentSets sets_;
+    SetGauges gauges_;
+    std::uint64_t inboxes_bytes_max_ = node_.limits.all_inboxes_bytes_max;  // as the lanes have it
     CoreOptions options_;
     io::Loop& core_loop_;
     OutgoingFrames& outgoing_;

@@ -39,7 +39,8 @@ Clock& Node::clock() const { return runtime_->host.core().clock(); }
 std::uint64_t Node::id() const { return runtime_->data.identity().id; }
 NodeId Node::self() const { return runtime_->data.options().self; }
 const keyring::Keyring& Node::keys() const { return *runtime_->data.options().keys; }
-const std::vector<GroupId>& Node::sets() const { return runtime_->lanes.options().sets; }
+std::vector<GroupId> Node::sets() const { return runtime_->lanes.sets().slots()->sets(); }
+SlotMap Node::slots() const { return *runtime_->lanes.sets().slots(); }
 std::size_t Node::lanes() const { return runtime_->lanes.options().lanes; }
 std::size_t Node::lane_of(GroupId set) const { return runtime_->lanes.options().lane_of(set); }
 
@@ -49,8 +50,8 @@ std::unique_ptr<Submitter> Node::link(io::Loop& loop, SubmitterEvents& events) {
     Runtime& parts = *runtime_;
     StreamsOptions options;
     options.boot = parts.data.identity().boot;
-    options.sets = sets();
-    options.slots = parts.lanes.options().slots;
+    options.slots = slots();
+    options.sets = options.slots.sets();
     auto link = parts.loops.add([&](wire::LoopId id) {
         options.loop = id;
         return std::make_unique<GatewayLink>(
@@ -87,9 +88,12 @@ void Node::declare_queues(const std::vector<QueueDeclaration>& queues) {
 
 void Node::announce(const std::shared_ptr<const std::vector<Announcement>>& all) {
     for (const auto& host : runtime_->lanes.hosts()) {
-        host->post([all](Lane& lane) {
+        host->post([all, owners = runtime_->lanes.sets().slots()](Lane& lane) {
             for (const Announcement& one : *all) {
-                if (SetReplica* set = lane.find_set(lane.view().slots.set_of(one.topic))) {
+                // A half may have lost the topic. It is announced again when the slots are known.
+                SetReplica* set = lane.find_set(owners->set_of(one.topic));
+                if (set != nullptr &&
+                    (!set->split().divided || owners->count(set->split().child) != 0)) {
                     set->announce({one.number, one.cleared, one.topic, one.body});
                 }
             }
@@ -124,7 +128,9 @@ void Node::ping(io::Task done) {
 }
 
 std::uint64_t Node::apply_pulse(std::size_t lane) {
-    return runtime_->lanes.hosts()[lane]->apply_thread().pulse() + runtime_->data.store().pulse();
+    const auto& hosts = runtime_->lanes.hosts();
+    return hosts[hosts[lane]->has_threads() ? lane : 0]->apply_thread().pulse() +
+           runtime_->data.store().pulse();
 }
 
 void Node::status(io::Loop& loop, absl::AnyInvocable<void(NodeStatus)> take) {
@@ -207,6 +213,15 @@ void Node::watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocumen
                      told = std::optional<std::uint64_t>()](const SharedModel& model) mutable {
         if (std::exchange(told, model->documents_revision) != model->documents_revision) {
             tell(SharedDocuments(model, &model->documents));
+        }
+    });
+}
+
+void Node::watch_sets(io::Loop& loop, absl::AnyInvocable<void(const std::vector<GroupId>&)> take) {
+    runtime_->watch([&current = runtime_->lanes.sets(), tell = watch_on_loop(loop, std::move(take)),
+                     told = std::shared_ptr<const SlotMap>()](const SharedModel&) mutable {
+        if (const auto now = current.slots(); std::exchange(told, now) != now) {
+            tell(now->sets());
         }
     });
 }

@@ -76,6 +76,8 @@ struct NodeOptions {
     std::string version;                      // of the program
     std::uint32_t voters_per_set = 3;         // odd
     MonoMs balance_ms = 30'000;               // calm before a leadership moves; 0: they stay
+    MonoMs grow_after_ms = 0;                 // a set that is busy for so long splits; 0: none does
+    std::uint32_t hot_load = 700;  // thousandths of a lane from which it is busy
     std::shared_ptr<ssl_ctx_st> link_server;  // certs::make_peer_contexts(); empty: no other nodes
     std::shared_ptr<ssl_ctx_st> link_client;
     // A line that the operator should see: a node refused, no room on the disk. Any thread; must
@@ -88,13 +90,15 @@ struct NodeOptions {
     // the node's Fatal does.
     std::function<void(const std::string& line)> too_old;
     std::shared_ptr<keyring::Keyring> keys;  // null: the node has no sealing key
-    std::uint32_t sets = 1;                  // fixed for the life of the cluster
-    std::uint32_t lanes = 1;                 // the node takes no more than it has sets
+    std::uint32_t sets = 1;                  // that the cluster began with
+    std::uint32_t lanes = 1;                 // each gets its threads with its first set
     std::uint32_t link_loops = 0;            // DataDirectory derives it from the lanes
     std::uint64_t random = 1;                // for a new node's identity and the election timeouts
     wal::LogOptions log;
     wal::WriterOptions writer;
     StateLimits limits;
+    // `limits.all_inboxes_bytes_max` is a founding set's share of the disk, and falls with splits.
+    bool inboxes_share_disk = false;
     std::uint64_t store_cache_bytes = 32U << 20;
     std::uint64_t store_write_buffer_bytes = 32U << 20;
     int store_files_max = 256;  // that are open at once
@@ -124,9 +128,12 @@ struct SetStatus {
     std::uint64_t applied_index = 0;
     std::uint64_t compacted_index = 0;
     std::uint64_t last_index = 0;
-    bool lacks_time = false;         // leads, and waits until a majority of clocks agrees
-    bool receives_snapshot = false;  // it is so far behind that the whole state comes over
-    bool stuck = false;              // entries have waited for kTroubleMs, and none was applied
+    bool lacks_time = false;          // leads, and waits until a majority of clocks agrees
+    bool receives_snapshot = false;   // it is so far behind that the whole state comes over
+    bool stuck = false;               // entries have waited for kTroubleMs, and none was applied
+    std::uint64_t bytes = 0;          // of its replica in this node's store, about
+    std::uint32_t lane_permille = 0;  // of one thread, lately
+    std::uint32_t apply_permille = 0;
 };
 
 // The queues of a set as the replica here has them: as they are if it leads, else a little behind.
@@ -198,8 +205,13 @@ public:
 
     // The sink loop's way in; same rules.
     std::unique_ptr<Outbox> outbox(io::Loop& loop, GroupId set);
-    [[nodiscard]] const std::vector<GroupId>& sets() const;
-    // How many lanes the sets are spread over, and which of them, from 0, has this set.
+    // The sets, ascending and without mirrors, and their slots, as the control state has them. That
+    // hears of a split a moment after the halves. Any thread.
+    [[nodiscard]] std::vector<GroupId> sets() const;
+    [[nodiscard]] SlotMap slots() const;
+    // Effect: `take` is called on `loop` with sets(), now and whenever there are more.
+    void watch_sets(io::Loop& loop, absl::AnyInvocable<void(const std::vector<GroupId>&)> take);
+    // How many lanes the sets may be spread over, and which of them, from 0, has this set.
     [[nodiscard]] std::size_t lanes() const;
     [[nodiscard]] std::size_t lane_of(GroupId set) const;
 

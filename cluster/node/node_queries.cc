@@ -123,7 +123,7 @@ NodeStatus NodeQueries::status_of(const std::vector<LaneStatus>& lanes) const {
         const link::AcceptedStatus accepted = links->status().accepted;
         status.links_refused = accepted.certificates_refused + accepted.handshakes_refused;
     }
-    for (const GroupId set : core.options().sets) {
+    for (const GroupId set : lanes_.sets().slots()->sets()) {
         SetStatus& elsewhere = status.sets.emplace_back();
         elsewhere.set = set;
         elsewhere.term = core.leader_of(set).term.value();
@@ -132,11 +132,21 @@ NodeStatus NodeQueries::status_of(const std::vector<LaneStatus>& lanes) const {
     for (const LaneStatus& lane : lanes) {
         add_counters(counters, lane.counters);
         for (const SetStatus& set : lane.sets) {
-            status.sets[set.set.value() - 1] = set;
+            // A child may serve before the control state has it.
+            const auto at = std::ranges::lower_bound(status.sets, set.set, {}, &SetStatus::set);
+            if (at != status.sets.end() && at->set == set.set) {
+                *at = set;
+            } else if (set.serving) {
+                status.sets.insert(at, set);
+            }
         }
     }
     status.serving = true;
     for (SetStatus& set : status.sets) {
+        const SetGauge gauge = lanes_.gauges().of(set.set);
+        set.bytes = gauge.bytes;
+        set.lane_permille = gauge.lane_permille;
+        set.apply_permille = gauge.apply_permille;
         set.leader = core.leader_of(set.set).node;
         status.serving = status.serving && set.leader.value() != 0;
     }
@@ -196,6 +206,9 @@ void NodeQueries::queues(absl::AnyInvocable<void(std::vector<SetQueues>)> take) 
     const auto of_lane = [](Lane& lane) {
         Sets sets;
         for (const auto& [id, held] : lane.sets()) {
+            if (held->is_mirror() || held->replica().installing()) {
+                continue;
+            }
             const raft::Status raft = held->replica().status();
             sets.push_back({id, held->serving(), raft.term.value(), raft.applied.value(), {}});
         }
@@ -242,13 +255,18 @@ void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
         vitals.voters_wanted = std::min(model.voters_per_set, cores);
         const auto if_heard = [&core](NodeId id) { return core.hears(id) ? id : NodeId{}; };
         vitals.groups[control::kControlGroup].leader = if_heard(host_.control().leader());
-        for (const GroupId set : core.options().sets) {
+        for (const GroupId set : lanes_.sets().slots()->sets()) {
             vitals.groups[set].leader = if_heard(core.leader_of(set).node);
         }
         for (const auto& [id, members] : model.groups) {
-            vitals.groups[id].voters = members.voters;
+            if (!control::is_mirror(model, id)) {
+                vitals.groups[id].voters = members.voters;
+            }
         }
         vitals.replicas = std::move(own.groups);
+        std::erase_if(vitals.replicas, [&vitals](const GroupReport& one) {
+            return !vitals.groups.contains(one.group);
+        });
         vitals.disk_low = disk_.low();
         vitals.disk_free_bytes = disk_.free_bytes();
         vitals.disk_reserve_bytes = data_.options().disk_reserve_bytes;
@@ -261,6 +279,7 @@ void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
 struct NodeQueries::Surveying {
     state::QueueSurvey survey;
     absl::AnyInvocable<void(state::QueueSurvey, std::vector<GroupId>)> take;
+    std::vector<GroupId> sets{};
     std::vector<GroupId> done{};
     std::size_t at = 0;  // in the list of sets
 };
@@ -268,12 +287,13 @@ struct NodeQueries::Surveying {
 void NodeQueries::survey_queues(
     const state::QueueSurvey& survey,
     absl::AnyInvocable<void(state::QueueSurvey, std::vector<GroupId>)> take) {
-    survey_on(std::make_shared<Surveying>(Surveying{survey, std::move(take)}));
+    survey_on(std::make_shared<Surveying>(
+        Surveying{survey, std::move(take), lanes_.sets().slots()->sets()}));
 }
 
 // Any thread. Each slice comes by the lane, which knows whether the replica is still there.
 void NodeQueries::survey_on(const std::shared_ptr<Surveying>& all) {
-    const std::vector<GroupId>& sets = lanes_.options().sets;
+    const std::vector<GroupId>& sets = all->sets;
     if (all->at == sets.size()) {
         all->take(std::move(all->survey), std::move(all->done));
         return;

@@ -14,13 +14,12 @@ Node::Runtime::Runtime(std::unique_ptr<DataDirectory> opened, Clock& clock, cons
     : data_(std::move(opened)),
       lanes(data, clock, loop, loops, outgoing, routers),
       host(data, clock, loop, loops, outgoing, lanes),
-      backup_source(
-          {host.core(), host.control(), loop,
-           [this](GroupId set) -> auto& { return lanes.host_of(set).apply_thread();
-}
-, data.store(), data.writer().log(), data.files(), data.options().name,
-    data.options().log.bytes_max / 2
-}),
+      backup_source({host.core(), host.control(), loop,
+                     [this](GroupId set) -> replica::ApplyThread& {
+                         return lanes.host_of(set).apply_thread();
+                     },
+                     data.store(), data.writer().log(), data.files(), data.options().name,
+                     data.options().log.bytes_max / 2}),
       scrub({host.core(), host.control(), host, data.writer(), backup_source,
              std::bind_front(&Runtime::rewrite_store, this)}) {}
 
@@ -146,7 +145,7 @@ void Node::Runtime::stop() {
     }
     if (thread_.joinable()) {
         // Each replica is asked once. Its entry is touched only by the thread that has it.
-        std::vector<std::optional<bool>> asked(lanes.options().sets.size() + 1);
+        std::vector<std::optional<bool>> asked(control::kSetIdMax + 1);
         const auto hand_over = [&asked](replica::Replica& replica) {
             std::optional<bool>& sent = asked[replica.group().value()];
             sent = sent ? *sent : replica.hand_over();
@@ -162,11 +161,11 @@ void Node::Runtime::stop() {
         wait_until(
             std::chrono::seconds(3), [&] { return !control.saving(); },
             [](const SetReplica& set) { return set.idle(); });
+        loop.stop();
+        thread_.join();
         for (const auto& lane : lanes.hosts()) {
             lane->stop_loop();
         }
-        loop.stop();
-        thread_.join();
     }
     data.stop_writing();
     for (const auto& lane : lanes.hosts()) {

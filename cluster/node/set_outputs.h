@@ -19,7 +19,8 @@ public:
         : self_(self), loops_(loops), outgoing_(outgoing), applied_(applied), batches_(batches) {}
 
     void on_applied(replica::Applied& applied) override;
-    void on_opened(GroupId group, const replica::Route& to, StreamId stream, Index index) override;
+    void on_opened(GroupId group, const replica::Route& to,
+                   const replica::OpenedStream& opened) override;
     void on_welcome(GroupId group, const replica::Route& to, std::uint64_t applied_seq) override;
     void on_refused(GroupId group, const replica::Route& to, replica::AttachRefusal why) override;
     void on_news(GroupId group, const replica::Route& to, Index upto,

@@ -1,6 +1,7 @@
 // The tables of one lane's sets with the apply thread that works on them, the snapshots that are
-// read from them and put in their place, and how far they are flushed. The lane's loop, which has
-// the apply thread do whatever may wait for the store.
+// read from them and put in their place, and how far they are flushed. The lane's loop, which never
+// waits for the store. What takes longer the larger a set is runs on the lane's loader: reading,
+// taking and installing snapshots, and destroying a state. The other sets are applied meanwhile.
 #pragma once
 
 #include <atomic>
@@ -8,7 +9,9 @@
 #include <memory>
 #include <vector>
 
+#include "cluster/node/current_sets.h"
 #include "cluster/node/data_directory.h"
+#include "cluster/node/set_gauges.h"
 #include "cluster/sets/lane.h"
 #include "core/replica/apply_thread.h"
 
@@ -18,10 +21,12 @@ class SetTables final : public SnapshotStore {
 public:
     // `to_lane`: runs a task on the lane's loop; any thread.
     using ToLane = std::function<void(LaneMail::LaneTask)>;
-    SetTables(DataDirectory& data, ToLane to_lane) : data_(data), to_lane_(std::move(to_lane)) {}
+    SetTables(DataDirectory& data, const CurrentSets& sets, SetGauges& gauges, ToLane to_lane)
+        : data_(data), sets_(sets), gauges_(gauges), to_lane_(std::move(to_lane)) {}
 
     // The states on it use the tables, so it ends before them.
     [[nodiscard]] replica::ApplyThread& apply_thread() { return apply_; }
+    [[nodiscard]] Worker& loader() { return loader_; }
     // Effect: opens the set's table, and returns its state. Error: damage.
     Result<std::unique_ptr<state::Machine>> load(GroupId set);
     // What a table that was just loaded holds.
@@ -30,11 +35,16 @@ public:
     const replica::WalReader& keep(GroupId set, std::unique_ptr<replica::WalReader> reader);
     // Effect: the set's state and table end, behind the work that they were given.
     void close(GroupId set);
+    // Effect: `then` runs here when that has happened, or at once if the set was not open.
+    void when_closed(GroupId set, io::Task then);
+    // Effect: the rows that halves of splits have erased leave the disk. Call it now and then.
+    void shrink(const Lane& lane);
     // Effect: an installation that waits for space gives up. Any thread.
     void stop_waiting() { stopping_ = true; }
 
-    // SnapshotStore, and Ports::install_snapshot().
+    // SnapshotStore, and the snapshots of Ports.
     void open_snapshot(GroupId group) override;
+    void open_parent_snapshot(GroupId child, GroupId parent);
     void close_snapshot(GroupId group) override;
     void read_snapshot(GroupId group, NodeId to, replica::TransferId transfer,
                        const replica::SnapshotRead& read) override;
@@ -55,7 +65,8 @@ private:
         std::unique_ptr<state::Kv> kv;
         std::unique_ptr<replica::WalReader> reader;
         Index flushed;
-        // Apply thread only.
+        std::uint32_t shrunk_in = 1;  // the layout, by its number of sets; also while it is tried
+        // Loader only.
         std::unique_ptr<state::SnapshotReader> snapshot;
         std::unique_ptr<state::SnapshotInstaller> installer;
     };
@@ -65,17 +76,28 @@ private:
     };
 
     Result<std::unique_ptr<state::Machine>> load(GroupId set, Held& held);
-    void install(Held& held, replica::SetState& state, GroupId set, const raft::SnapshotMeta& meta);
-    // Apply thread. Effect: `tell` gets the set's SnapshotExchange, if it is still held.
+    void shrink(GroupId set, replica::SetState& state);
+    // Effect: `task` runs on the loader with the set's Held, in order with the set's work.
+    template <typename Task>
+    void on_loader(GroupId set, Task task);
+    // Both run on the loader.
+    bool add(GroupId set, Held& held, std::string_view chunk);
+    void install(Held& held, std::unique_ptr<replica::SetState> state, GroupId set,
+                 const raft::SnapshotMeta& meta);
+    // Any thread. Effect: `tell` gets the set's SnapshotExchange, if it is still held.
     template <typename Tell>
     void tell_exchange(GroupId set, Tell tell);
 
     DataDirectory& data_;
+    const CurrentSets& sets_;
+    SetGauges& gauges_;
     ToLane to_lane_;
     std::map<GroupId, Held> held_;
     std::map<GroupId, Awaited> awaited_;
+    std::map<GroupId, io::Task> closing_;  // with what waits for that
     std::atomic<bool> stopping_{false};
     replica::ApplyThread apply_;
+    Worker loader_{"loader"};
 };
 
 }  // namespace causeway::node

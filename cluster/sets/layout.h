@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <type_traits>
 #include <variant>
 #include <vector>
@@ -27,8 +28,13 @@ struct CoreOptions {
     MonoMs gateway_silence_ms = 8'000;  // then it is declared dead (INV-dead-gateway)
     MonoMs gateway_gone_ms = 2'000;     // ... after its connection was closed
 
+    // Gives a set the same lane as long as the process lives; any thread. Empty: by turns.
+    std::function<std::size_t(GroupId)> pick_lane{};
+
     // Nothing stored or sent depends on it, so the number of lanes may differ at every start.
-    [[nodiscard]] std::size_t lane_of(GroupId set) const { return (set.value() - 1) % lanes; }
+    [[nodiscard]] std::size_t lane_of(GroupId set) const {
+        return pick_lane ? pick_lane(set) : (set.value() - 1) % lanes;
+    }
 };
 
 template <typename Frame, typename... Kinds>

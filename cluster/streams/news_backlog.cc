@@ -1,13 +1,35 @@
 #include "cluster/streams/news_backlog.h"
 
 #include <algorithm>
+#include <span>
 
 namespace causeway::node {
 
-NewsBacklog::NewsBacklog(const std::vector<GroupId>& sets) {
-    for (const GroupId set : sets) {
-        streams_.try_emplace(set);
+std::size_t NewsBacklog::place_of(GroupId set) const {
+    std::size_t place = set.value() % kSlots;
+    for (std::size_t tried = 0; tried < kSlots; ++tried, place = (place + 1) % kSlots) {
+        if (const std::uint32_t there = streams_[place].set; there == set.value() || there == 0) {
+            break;
+        }
     }
+    return place;
+}
+
+NewsBacklog::Stream* NewsBacklog::find_or_add(GroupId set) {
+    std::size_t place = set.value() % kSlots;
+    for (std::size_t tried = 0; set && tried < kSlots; ++tried, place = (place + 1) % kSlots) {
+        Stream& stream = streams_[place];
+        if (std::uint32_t there = stream.set;
+            there == 0 && stream.set.compare_exchange_strong(there, set.value())) {
+            std::size_t used = used_;
+            while (used <= place && !used_.compare_exchange_weak(used, place + 1)) {
+            }
+        }
+        if (stream.set == set.value()) {
+            return &stream;
+        }
+    }
+    return nullptr;
 }
 
 std::size_t NewsBacklog::bytes_of(const StreamOutputs* outputs) {
@@ -24,11 +46,11 @@ std::size_t NewsBacklog::bytes_of(const StreamOutputs* outputs) {
 }
 
 NewsBacklog::Verdict NewsBacklog::admit(const Weight& news, wire::Attachment attachment) {
-    const auto found = streams_.find(news.set);
-    if (found == streams_.end()) {
+    Stream* found = find_or_add(news.set);
+    if (found == nullptr) {
         return Verdict::kDrop;
     }
-    Stream& stream = found->second;
+    Stream& stream = *found;
     wire::Attachment cut = stream.cut;
     if (attachment <= cut) {
         return Verdict::kDrop;
@@ -48,7 +70,7 @@ NewsBacklog::Verdict NewsBacklog::admit(const Weight& news, wire::Attachment att
 }
 
 bool NewsBacklog::taken(const Weight& news) {
-    Stream& stream = streams_.at(news.set);
+    Stream& stream = streams_[place_of(news.set)];
     const auto falls_to = [&news](std::atomic<std::size_t>& bytes, std::size_t mark) {
         const std::size_t before = bytes.fetch_sub(news.bytes);
         return before > mark && before - news.bytes <= mark;
@@ -59,22 +81,22 @@ bool NewsBacklog::taken(const Weight& news) {
 }
 
 bool NewsBacklog::look() {
-    const bool waits = std::any_of(streams_.begin(), streams_.end(),
-                                   [](const auto& item) { return item.second.bytes != 0; });
+    const bool waits = std::ranges::any_of(std::span(streams_).first(used_),
+                                           [](const Stream& one) { return one.bytes != 0; });
     return waits && ++idle_looks_ == kStillLooks;
 }
 
 bool NewsBacklog::is_behind() const {
-    return std::any_of(streams_.begin(), streams_.end(),
-                       [](const auto& item) { return item.second.bytes > kTurnBytes; });
+    return std::ranges::any_of(std::span(streams_).first(used_),
+                               [](const Stream& one) { return one.bytes > kTurnBytes; });
 }
 
 std::size_t NewsBacklog::bytes(GroupId set) const {
-    return stands_still() ? 0 : streams_.at(set).bytes.load();
+    return stands_still() ? 0 : streams_[place_of(set)].bytes.load();
 }
 
 bool NewsBacklog::unlogged_waits(GroupId set) const {
-    return !stands_still() && streams_.at(set).unlogged_bytes > kTurnBytes;
+    return !stands_still() && streams_[place_of(set)].unlogged_bytes > kTurnBytes;
 }
 
 }  // namespace causeway::node

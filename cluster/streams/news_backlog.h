@@ -6,14 +6,14 @@
 // No clock and no lock; any thread.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <map>
-#include <vector>
 
 #include "cluster/wire/frames.h"
 #include "core/message/output.h"
+#include "core/message/slots.h"
 
 namespace causeway::node {
 
@@ -43,8 +43,6 @@ public:
         kDrop,  // it is dropped: its attachment has been cut
     };
 
-    explicit NewsBacklog(const std::vector<GroupId>& sets);
-
     // `outputs` may be null.
     [[nodiscard]] static std::size_t bytes_of(const StreamOutputs* outputs);
     Verdict admit(const Weight& news, wire::Attachment attachment);
@@ -61,13 +59,20 @@ public:
 
 private:
     struct Stream {
+        std::atomic<std::uint32_t> set{0};  // 0: the place is free; it is taken once
         std::atomic<std::size_t> bytes{0};
         // Counted apart as well, so that logged messages cannot keep QoS 0 waiting for ever.
         std::atomic<std::size_t> unlogged_bytes{0};
         std::atomic<wire::Attachment> cut{0};  // and every attachment before it
     };
 
-    std::map<GroupId, Stream> streams_;  // the keys never change
+    // Where the set has its stream, or would get it.
+    [[nodiscard]] std::size_t place_of(GroupId set) const;
+    // Null: there is no place left.
+    Stream* find_or_add(GroupId set);
+
+    std::array<Stream, kSlots> streams_{};  // An open hash table. A set with news has a slot.
+    std::atomic<std::size_t> used_{0};      // No place from here on is taken.
     std::atomic<std::uint32_t> idle_looks_{0};
 };
 

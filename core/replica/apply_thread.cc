@@ -9,6 +9,7 @@ namespace causeway::replica {
 namespace {
 
 constexpr auto kFinishAfter = std::chrono::milliseconds(20);
+constexpr auto kFollowAtOnce = std::chrono::milliseconds(20);
 
 }  // namespace
 
@@ -55,6 +56,10 @@ void ApplyThread::run_apart(Task task) { push(Item{GroupId{}, std::move(task), t
 void ApplyThread::adopt(GroupId group, std::unique_ptr<SetState> state) {
     push(Item{group, std::move(state)});
 }
+
+void ApplyThread::lend(GroupId group, Borrow borrow) { push(Item{group, std::move(borrow)}); }
+
+ApplyThread::Spent ApplyThread::take_spent() { return std::exchange(spent_, {}); }
 
 void ApplyThread::wake() {
     {
@@ -105,13 +110,14 @@ void ApplyThread::run() {
                 latency.add(
                     static_cast<std::uint64_t>((now - began) / std::chrono::microseconds(1)));
             }
+            spent_[item.group] += now - began;
             began = now;
             // A replay, or a long backlog, does not keep what it has done to itself.
             if (now - finished >= kFinishAfter) {
                 finished = now;
                 take_beats();
                 resume_parked();
-                finish();
+                yielded_ = finish();
                 began = std::chrono::steady_clock::now();
             }
         }
@@ -123,9 +129,13 @@ void ApplyThread::run() {
 
 bool ApplyThread::finish() {
     steps_.fetch_add(1, std::memory_order_relaxed);
-    bool more = false;
+    followed_.clear();
+    bool more = std::exchange(yielded_, false);
+    auto began = std::chrono::steady_clock::now();
     for (auto& [group, state] : states_) {
         more |= state->finish();
+        const auto now = std::chrono::steady_clock::now();
+        spent_[group] += now - std::exchange(began, now);
     }
     return more;
 }
@@ -147,8 +157,17 @@ void ApplyThread::take(Item& item) {
     }
     if (auto* state = std::get_if<std::unique_ptr<SetState>>(&item.what)) {
         states_[item.group] = std::move(*state);
+        if (auto waited = lent_.extract(item.group)) {
+            for (Item& next : waited.mapped()) {
+                take_for_set(next);
+            }
+        }
         return;
     }
+    take_for_set(item);
+}
+
+void ApplyThread::take_for_set(Item& item) {
     if ((parked_.contains(item.group) && !item.is_beat()) || !perform(item)) {
         parked_[item.group].push_back(std::move(item));
     }
@@ -175,31 +194,63 @@ void ApplyThread::take_beats() {
 
 bool ApplyThread::perform(Item& item) {
     steps_.fetch_add(1, std::memory_order_relaxed);
-    SetState& state = *states_.at(item.group);
+    const auto found = states_.find(item.group);
+    if (found == states_.end()) {
+        std::vector<Item>& waiting = lent_[item.group];
+        waiting.push_back(std::move(item));
+        return true;
+    }
+    SetState& state = *found->second;
     auto* work = std::get_if<Work>(&item.what);
-    if (work == nullptr) {
+    if (auto* borrow = std::get_if<Borrow>(&item.what)) {
+        state.finish();
+        state.store();
+        (*borrow)(std::move(states_.extract(found).mapped()));
+    } else if (work == nullptr) {
         std::get<Query>(item.what)(state);
     } else if (ending_) {
         state.take(*work);
+    } else if (auto* entries = std::get_if<ApplyEntries>(work);
+               entries != nullptr && !state.serving() && states_.size() > 1) {
+        return follow(item.group, state, *entries);
     } else {
         return state.try_take(*work);
     }
     return true;
 }
 
+bool ApplyThread::follow(GroupId group, SetState& state, ApplyEntries& work) {
+    std::chrono::nanoseconds& used = followed_[group];
+    Work one = ApplyEntries{std::vector<raft::Entry>(1)};
+    auto next = work.entries.begin();
+    for (; next != work.entries.end() && used < kFollowAtOnce; ++next) {
+        const auto began = std::chrono::steady_clock::now();
+        std::get<ApplyEntries>(one).entries.front() = std::move(*next);
+        state.take(one);
+        used += std::chrono::steady_clock::now() - began;
+    }
+    work.entries.erase(work.entries.begin(), next);
+    yielded_ = yielded_ || !work.entries.empty();
+    return work.entries.empty();
+}
+
 void ApplyThread::resume_parked() {
     for (auto at = parked_.begin(); at != parked_.end();) {
         std::deque<Item>& items = at->second;
+        const auto began = std::chrono::steady_clock::now();
         while (!items.empty() && perform(items.front())) {
             items.pop_front();
         }
+        spent_[at->first] += std::chrono::steady_clock::now() - began;
         at = items.empty() ? parked_.erase(at) : std::next(at);
     }
 }
 
 void ApplyThread::wait_for_parked() {
     for (resume_parked(); !parked_.empty(); resume_parked()) {
-        finish();
+        if (finish()) {
+            continue;
+        }
         std::unique_lock lock(mutex_);
         wake_.wait(lock, [this] { return stopping_ || woken_; });
         woken_ = false;

@@ -1,13 +1,15 @@
 // An apply thread: owns the applied side of a lane's sets. Only such threads may wait for
 // RocksDB. Work and questions come in one queue and are taken in order; after each batch the state
 // machines report. A set whose entries have to wait for a gateway loop is parked, with
-// all that follows for it, and the other sets go on. Only run_there() waits for every set.
+// all that follows for it, and the other sets go on. Only run_there() waits for those sets.
+// A replica that does not lead is also parked for a moment when it has much to catch up with.
 //
 // Bounded by what feeds it: committed entries by the raft machine's unapplied_bytes_max, QoS 0
 // publishes by the window of each gateway stream.
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
@@ -49,10 +51,11 @@ public:
     // Effect: the set is one of this thread's, behind what was queued before and before what is
     // queued after. Thread-safe.
     void adopt(GroupId group, std::unique_ptr<SetState> state);
-    // Effect: the set ends, behind what was queued before; nothing may be queued for it after.
-    void release(GroupId group) {
-        run_there([this, group] { states_.erase(group); });
-    }
+    // Effect: behind what was queued for the set before, it reports and stores, and `borrow` gets
+    // it. What follows for the set waits until adopt() brings it back, and nothing else waits for
+    // that. Thread-safe.
+    using Borrow = absl::AnyInvocable<void(std::unique_ptr<SetState> state)>;
+    void lend(GroupId group, Borrow borrow);
     // Effect: every set looks whether it has something to do. Thread-safe.
     void wake();
     // Runs something that waits and concerns no set. The store then has all that was applied.
@@ -66,11 +69,14 @@ public:
     std::uint64_t pulse();
     // How long a set took for the entries that it was given at once. Thread-safe.
     [[nodiscard]] LatencyCounts latency();
+    // How long each set has had the thread since the call before. On the thread.
+    using Spent = absl::flat_hash_map<GroupId, std::chrono::nanoseconds>;
+    [[nodiscard]] Spent take_spent();
 
 private:
     struct Item {
         GroupId group;
-        std::variant<Work, Query, Task, std::unique_ptr<SetState>> what;
+        std::variant<Work, Query, Task, Borrow, std::unique_ptr<SetState>> what;
         bool apart = false;
 
         // A beat says how far a set has come, which is true at any time. Gateways give the set up
@@ -83,9 +89,11 @@ private:
     void push(Item item);
     void run();
     void take(Item& item);
+    void take_for_set(Item& item);
     void take_beats();
     // False: the set has to wait, and `item` holds the rest.
     bool perform(Item& item);
+    bool follow(GroupId group, SetState& state, ApplyEntries& work);
     void resume_parked();
     void wait_for_parked();
     // True: some set has more to do at once.
@@ -94,8 +102,12 @@ private:
 
     absl::flat_hash_map<GroupId, std::unique_ptr<SetState>> states_;
     std::map<GroupId, std::deque<Item>> parked_;
-    bool ending_ = false;  // The thread has seen stopping_: no set waits any more.
-    std::mutex mutex_;     // Guards queue_, woken_, stopping_ and latency_.
+    std::map<GroupId, std::vector<Item>> lent_;  // what has come for sets that are not here
+    Spent spent_;
+    Spent followed_;        // since the last finish()
+    bool yielded_ = false;  // A set was parked since then only to let the others go on.
+    bool ending_ = false;   // The thread has seen stopping_: no set waits any more.
+    std::mutex mutex_;      // Guards queue_, woken_, stopping_ and latency_.
     std::condition_variable wake_;
     std::vector<Item> queue_;
     bool woken_ = false;

@@ -27,22 +27,38 @@ Sinks::Sinks(io::Loop& admin)
     : admin_(admin), log_(admin, [](std::string_view line) { spdlog::warn("{}", line); }) {}
 
 void Sinks::attach(node::Node& node, std::uint64_t seed, trace::Recorder* recorder) {
-    while (lanes_.size() < node.lanes()) {
-        lanes_.push_back(std::make_unique<Lane>());
-    }
-    for (const GroupId set : node.sets()) {
-        Lane& lane = *lanes_.at(node.lane_of(set));
-        rules::RunnerOptions options;
-        options.set = set;
-        options.seed = seed;
-        options.log = &log_;
-        options.recorder = recorder;
-        lane.outboxes.push_back(node.outbox(lane.loop, set));
-        lane.runners.push_back(
-            std::make_unique<rules::Runner>(lane.loop, *lane.outboxes.back(),
-                                            rules::all_sinks(lane.loop, {}, print_line), options));
-    }
+    node_ = &node;
+    options_.seed = seed;
+    options_.log = &log_;
+    options_.recorder = recorder;
+    add_sets(node.sets());
+    node.watch_sets(admin_, [this](const std::vector<GroupId>& sets) { add_sets(sets); });
     refresh(true);  // the rules may have come first
+}
+
+// What a set has owed before it had a runner is told by its outbox.
+void Sinks::add_sets(const std::vector<GroupId>& sets) {
+    for (const GroupId set : sets) {
+        if (node_ == nullptr || !sets_.insert(set).second) {
+            continue;
+        }
+        Lane& lane = lanes_[node_->lane_of(set)];
+        options_.set = set;
+        lane.loop.post([&lane, outbox = node_->outbox(lane.loop, set), options = options_,
+                        configs = configs_, reach = reach_]() mutable {
+            lane.outboxes.push_back(std::move(outbox));
+            lane.runners.push_back(std::make_unique<rules::Runner>(
+                lane.loop, *lane.outboxes.back(), rules::all_sinks(lane.loop, {}, print_line),
+                options));
+            if (configs) {
+                lane.runners.back()->apply(*configs,
+                                           reach);  // The other sets have told the problems.
+            }
+        });
+    }
+    if (started_) {
+        start();
+    }
 }
 
 template <typename T, typename Ask>
@@ -65,8 +81,8 @@ void Sinks::gather(const Ask& ask, Take<T> take) {
             }
         });
     };
-    for (const auto& lane : lanes_) {
-        lane->loop.post([ask, answer, on = lane.get()] { ask(*on, answer); });
+    for (auto& [index, lane] : lanes_) {
+        lane.loop.post([ask, answer, on = &lane] { ask(*on, answer); });
     }
 }
 
@@ -139,8 +155,8 @@ void Sinks::health(rules::TakeHealth take) {
 }
 
 void Sinks::retry_now(const std::string& sink) {
-    for (const auto& lane : lanes_) {
-        lane->loop.post([on = lane.get(), sink] {
+    for (auto& [index, lane] : lanes_) {
+        lane.loop.post([on = &lane, sink] {
             for (const auto& runner : on->runners) {
                 runner->retry_now(sink);
             }
@@ -149,31 +165,36 @@ void Sinks::retry_now(const std::string& sink) {
 }
 
 void Sinks::start() {
-    for (std::size_t i = 0; i < lanes_.size(); ++i) {
-        lanes_[i]->thread =
-            std::thread([on = lanes_[i].get(),
-                         name = lanes_.size() == 1 ? "sinks" : "sinks-" + std::to_string(i)] {
+    started_ = true;
+    for (auto& [index, lane] : lanes_) {
+        if (!lane.thread.joinable()) {
+            const std::string name =
+                node_->lanes() == 1 ? "sinks" : "sinks-" + std::to_string(index);
+            lane.thread = std::thread([on = &lane, name] {
                 io::name_thread(name);
                 on->loop.run();
             });
+        }
     }
 }
 
 void Sinks::stop() {
-    for (const auto& lane : lanes_) {
-        lane->loop.post([on = lane.get()] { on->runners.clear(); });
-        lane->loop.stop();
+    started_ = false;
+    node_ = nullptr;
+    for (auto& [index, lane] : lanes_) {
+        lane.loop.post([on = &lane] { on->runners.clear(); });
+        lane.loop.stop();
     }
-    for (const auto& lane : lanes_) {
-        lane->thread.join();
+    for (auto& [index, lane] : lanes_) {
+        lane.thread.join();
     }
 }
 
 // The loops stay: the node may still post to them.
 void Sinks::close() {
-    for (const auto& lane : lanes_) {
-        lane->runners.clear();
-        lane->outboxes.clear();
+    for (auto& [index, lane] : lanes_) {
+        lane.runners.clear();
+        lane.outboxes.clear();
     }
 }
 

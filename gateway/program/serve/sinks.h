@@ -1,11 +1,13 @@
-// The sinks of this node. Each lane has a sink loop with a thread of its own, which delivers what
-// the sets of that lane owe. Sinks are made when rules become active, and again when a file that
-// they read changes: a renewed secret counts without a restart. Admin loop's thread.
+// The sinks of this node. Each lane with a set has a sink loop with a thread of its own, which
+// delivers what the sets of that lane owe. Sinks are made when rules become active, and again when
+// a file that they read changes: a renewed secret counts without a restart. Admin loop's thread.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -65,12 +67,17 @@ private:
     // `take` gets all answers, on the admin loop.
     template <typename T, typename Ask>
     void gather(const Ask& ask, Take<T> take);
+    void add_sets(const std::vector<GroupId>& sets);
     void make();
     void note(std::vector<rules::SinkProblem> problems);
 
     io::Loop& admin_;
     rules::SinkLog log_;
-    std::vector<std::unique_ptr<Lane>> lanes_;
+    node::Node* node_ = nullptr;  // from attach() to stop()
+    rules::RunnerOptions options_;
+    std::set<GroupId> sets_;  // that have a runner
+    bool started_ = false;
+    std::map<std::size_t, Lane> lanes_;
     std::vector<rules::SinkProblem> problems_;
     std::optional<std::vector<rules::SinkConfig>> configs_;  // nothing: there are no rules yet
     rules::SinkReach reach_;

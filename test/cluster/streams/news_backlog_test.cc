@@ -18,7 +18,7 @@ protected:
     }
     GroupId one{1};
     GroupId two{2};
-    NewsBacklog backlog{{one, two}};
+    NewsBacklog backlog;
 };
 
 TEST_F(Backlog, QoS0WaitsOnlyForQoS0OfItsSetAndOnlyWhileTheLoopMoves) {

@@ -54,7 +54,7 @@ protected:
         return set == kSlow && slow->applied().value() >= allowed;
     }
     void on_applied(Applied&) override {}
-    void on_opened(GroupId, const Route&, StreamId, Index) override {}
+    void on_opened(GroupId, const Route&, const OpenedStream&) override {}
     void on_welcome(GroupId, const Route&, std::uint64_t) override {}
     void on_refused(GroupId, const Route&, AttachRefusal) override {}
     void on_news(GroupId, const Route&, Index, std::shared_ptr<const StreamOutputs>) override {
@@ -94,6 +94,21 @@ TEST_F(ParkedSet, HoldsUpNoTaskThatRunsApart) {
     thread.run_apart([&ran] { ran = true; });
     EXPECT_EQ(ask(kOther).get(), Index(2));
     EXPECT_TRUE(ran);
+}
+
+TEST_F(ParkedSet, IsLentBehindItsEntriesAndThenHoldsUpOnlyItsOwnWork) {
+    std::promise<std::unique_ptr<SetState>> lent;
+    thread.lend(kSlow,
+                [&lent](std::unique_ptr<SetState> state) { lent.set_value(std::move(state)); });
+    auto behind = ask(kSlow);
+    allow(5);
+    auto state = lent.get_future().get();
+    EXPECT_EQ(slow_kv.applied(), Index(5));
+    thread.run_there([] {});
+    EXPECT_EQ(ask(kOther).get(), Index(5));
+    EXPECT_EQ(behind.wait_for(std::chrono::seconds(0)), std::future_status::timeout);
+    thread.adopt(kSlow, std::move(state));
+    EXPECT_EQ(behind.get(), Index(5));
 }
 
 TEST_F(ParkedSet, IsFinishedAtTheEnd) {

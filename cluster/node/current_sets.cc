@@ -1,0 +1,59 @@
+#include "cluster/node/current_sets.h"
+
+#include <algorithm>
+#include <vector>
+
+namespace causeway::node {
+
+CurrentSets::CurrentSets(std::uint32_t founding_sets, std::size_t lanes)
+    : founding_(std::make_shared<const SlotMap>(SlotMap::even(GroupId(1), founding_sets))),
+      lanes_(lanes) {
+    for (std::uint32_t set = 1; set <= founding_sets; ++set) {
+        (void)lane_of(GroupId(set));
+    }
+}
+
+void CurrentSets::follow(const std::shared_ptr<const control::Model>& model) {
+    if (const std::lock_guard lock(mutex_); model->growth.splits >= model_->growth.splits) {
+        if (model->growth.splits > model_->growth.splits) {
+            slots_ = std::make_shared<const SlotMap>(model->slots);
+        }
+        model_ = model;
+    }
+    for (const GroupId set : slots()->sets()) {
+        (void)lane_of(set);
+    }
+}
+
+std::shared_ptr<const SlotMap> CurrentSets::slots() const {
+    const std::lock_guard lock(mutex_);
+    return slots_;
+}
+
+bool CurrentSets::is_mirror(GroupId set) const {
+    const std::lock_guard lock(mutex_);
+    return control::is_mirror(*model_, set);
+}
+
+std::size_t CurrentSets::lane_of(GroupId set) const {
+    if (!set || set.value() >= picked_.size()) {
+        return 0;
+    }
+    std::atomic<std::uint16_t>& picked = picked_[set.value()];
+    if (picked != 0) {
+        return picked - 1U;
+    }
+    const std::lock_guard lock(mutex_);
+    if (picked == 0) {
+        std::vector<std::size_t> counts(lanes_);
+        for (std::uint32_t id = 1; id < picked_.size(); ++id) {
+            if (picked_[id] != 0 && !control::is_abandoned(*model_, GroupId(id))) {
+                ++counts[picked_[id] - 1U];
+            }
+        }
+        picked = static_cast<std::uint16_t>(std::ranges::min_element(counts) - counts.begin() + 1);
+    }
+    return picked - 1U;
+}
+
+}  // namespace causeway::node

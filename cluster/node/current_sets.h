@@ -1,0 +1,39 @@
+// The sets as this node's control state has them, and the lane of each. Any thread.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+
+#include "cluster/control/model.h"
+
+namespace causeway::node {
+
+class CurrentSets {
+public:
+    CurrentSets(std::uint32_t founding_sets, std::size_t lanes);
+
+    // One caller at a time. A model with fewer splits than an earlier one is ignored.
+    void follow(const std::shared_ptr<const control::Model>& model);
+
+    [[nodiscard]] std::shared_ptr<const SlotMap> slots() const;
+    [[nodiscard]] const SlotMap& founding_slots() const { return *founding_; }
+    [[nodiscard]] bool is_mirror(GroupId set) const;
+    // A set that is asked for the first time gets the lane with the fewest, and keeps it. The
+    // children of abandoned splits do not count.
+    [[nodiscard]] std::size_t lane_of(GroupId set) const;
+
+private:
+    const std::shared_ptr<const SlotMap> founding_;
+    const std::size_t lanes_;
+    // By id, the lane plus one; 0: none yet. It is written under the lock.
+    mutable std::array<std::atomic<std::uint16_t>, control::kSetIdMax + 1> picked_{};
+    mutable std::mutex mutex_;  // Guards the rest.
+    std::shared_ptr<const control::Model> model_ = std::make_shared<const control::Model>();
+    std::shared_ptr<const SlotMap> slots_ = founding_;
+};
+
+}  // namespace causeway::node

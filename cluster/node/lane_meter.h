@@ -1,0 +1,37 @@
+// Measures the share that each set has of its lane's two threads. The apply thread times its sets
+// itself, with their waits for the store. The processor time of the lane's loop is divided as the
+// time was that the sets took for their frames, in which rules run. The lane's loop.
+#pragma once
+
+#include <chrono>
+
+#include "cluster/node/set_gauges.h"
+#include "cluster/sets/lane.h"
+#include "core/replica/apply_thread.h"
+
+namespace causeway::node {
+
+class LaneMeter {
+public:
+    // All must outlive it, and it must outlive the run of `apply`.
+    LaneMeter(Lane& lane, replica::ApplyThread& apply, SetGauges& gauges)
+        : lane_(lane), apply_(apply), gauges_(gauges) {}
+
+    // Effect: Lane::on_frame().
+    void on_frame(NodeId from, wire::Frame& frame);
+    // Effect: once a second, brings the gauges up to date. True: it has.
+    bool on_tick();
+
+private:
+    using Steady = std::chrono::steady_clock;
+
+    Lane& lane_;
+    replica::ApplyThread& apply_;
+    SetGauges& gauges_;
+    replica::ApplyThread::Spent in_frames_;
+    std::chrono::nanoseconds processor_time_{0};
+    Steady::time_point measured_at_ = Steady::now();
+    Steady::time_point apply_measured_at_ = measured_at_;  // apply thread
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,33 @@
+// A thread for work that waits for the disk. It begins with its first task. Any thread.
+#pragma once
+
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include "core/replica/apply_thread.h"
+
+namespace causeway::node {
+
+class Worker {
+public:
+    explicit Worker(std::string name) : name_(std::move(name)) {}
+
+    // The tasks of one caller stay in order.
+    void run(replica::ApplyThread::Task task) {
+        std::call_once(started_, [this] { thread_.start(name_); });
+        thread_.run_there(std::move(task));
+    }
+    // Effect: what it was given is done. Later tasks never run.
+    void stop() {
+        std::call_once(started_, [] {});
+        thread_.stop();
+    }
+
+private:
+    std::string name_;
+    std::once_flag started_;
+    replica::ApplyThread thread_;  // without sets
+};
+
+}  // namespace causeway::node
