@@ -145,9 +145,6 @@ struct Effects {
             return set ? core.submit_to(set, command, tag)
                        : core.submit_at(slot_of(topic.empty() ? client_id : topic), command, tag);
         }
-        [[nodiscard]] GroupId set_of(std::string_view client_id, const Submitter& core) const {
-            return set.value() != 0 ? set : core.home(topic.empty() ? client_id : topic);
-        }
     };
     std::string commands;
     std::vector<Submission> submissions;
