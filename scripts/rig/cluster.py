@@ -210,13 +210,16 @@ class Cluster:
         return self.nodes[number - 1]
 
     def add_gateway(self) -> Node:
-        """A node that is only a gateway joins and serves. Another process does not learn of it."""
+        return self.add_node(["gateway"])
+
+    def add_node(self, roles: Sequence[str] = ("gateway", "core"), limit_s: float = START_LIMIT_S) -> Node:
+        """A node joins and serves. Another process does not learn of it."""
         hosts = json.loads((self.folder / "cluster.json").read_text())["hosts"]
         node, certs = Node(self.folder, len(self.nodes) + 1, hosts), self.folder / "certs"
         name = node.folder.name
         output_of(self.program, "cert", "issue-node", "--name", name, "--dir", certs)
         config = json.loads((self.nodes[0].folder / "config.json").read_text())
-        config["node"].update(id=name, data_dir=str(node.folder / "data"), roles=["gateway"])
+        config["node"].update(id=name, data_dir=str(node.folder / "data"), roles=list(roles))
         config["listeners"][0]["bind"] = f"{node.host}:1883"
         config["api"]["bind"] = f"{node.host}:8080"
         config["cluster"].update(seeds=[one["address"] for one in config["cluster"].pop("nodes")],
@@ -226,7 +229,7 @@ class Cluster:
         (node.folder / "config.json").write_text(json.dumps(config, indent=2) + "\n")
         self.nodes.append(node)
         node.start(self.program)
-        self.wait_serving([node.number])
+        self.wait_serving([node.number], limit_s)
         return node
 
     def wait_serving(self, numbers: Sequence[int] | None = None, limit_s: float = START_LIMIT_S) -> None:

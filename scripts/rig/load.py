@@ -71,6 +71,11 @@ class Load:
         require(text and (code == 0 or (code == 1 and may_lose)), f"the generator ended with {code}: {self._said()}")
         return dict(json.loads(text))
 
+    def finish(self) -> Json:
+        """Ends the measurement now and waits for what is under way. The caller judges the report."""
+        self._process.send_signal(signal.SIGUSR1)
+        return self.report(may_lose=True)
+
     def be_nicer(self, by: int) -> None:
         os.setpriority(os.PRIO_PGRP, self._process.pid, os.nice(0) + by)
 

@@ -27,6 +27,9 @@ causeway_e2e(transports quick 45 2 THREADS)
 causeway_e2e(order quick 10 3)
 causeway_e2e(kafka_listener quick 25 2 THREADS)
 causeway_e2e(lanes quick 10 2)
+causeway_e2e(splits_first quick 8 2 THREADS SCRIPT splits test_a_hub_alone_gets_lanes_as_it_splits)
+causeway_e2e(splits growth 90 4 THREADS)
+causeway_e2e(grow_commands_first quick 12 2 THREADS SCRIPT grow_commands test_a_hub_alone_grows_and_keeps_its_balance)
 causeway_e2e(storm quick 5 3)
 causeway_e2e(bursts quick 15 3)
 causeway_e2e(kafka_bad_input quick 15 3)
@@ -50,6 +53,7 @@ causeway_e2e(queue_api_first quick 10 3 SCRIPT queue_api test_messages_come_back
 causeway_e2e(stream_api_first quick 10 3 SCRIPT stream_api test_records_come_back_as_they_were_written
              test_a_reader_begins_anywhere_and_misses_nothing test_settings test_a_token_gains_nothing_by_a_stream)
 causeway_e2e(topics_first quick 10 3 SCRIPT topics test_copies_go_by_filters_to_all_or_none test_http_subscriptions)
+causeway_e2e(queue_growth_first quick 10 2 THREADS SCRIPT queue_growth test_what_apps_hold_outlasts_two_moves)
 causeway_e2e(sqs quick 20 3 ${downloads}/sqs hub)
 causeway_e2e(cluster_first quick 20 3 SCRIPT cluster test_publish_anywhere_subscribe_anywhere
              test_session_resumes_on_another_node test_leader_killed)
@@ -149,6 +153,14 @@ causeway_e2e(tutorial moving 30 3)
 causeway_e2e(migrate moving 240 4)
 causeway_e2e(sealing moving 120 3)
 
+causeway_e2e(grow_bench growth 150 8)
+causeway_e2e(grow_commands growth 180 4)
+causeway_e2e(queue_growth growth 50 4)
+causeway_e2e(split_backups growth 120 4 SCRIPT split_users test_backups_before_during_and_after_splits)
+causeway_e2e(split_recover growth 45 3 SCRIPT split_users test_the_last_node_recovers_during_a_split)
+causeway_e2e(split_kafka growth 60 4 SCRIPT split_users test_kafkas_clients_devices_and_lists_go_on)
+causeway_e2e(growing_page growth 20 2 SCRIPT tutorial growing.md)
+
 causeway_e2e(bench_script tools 60 6)
 
 causeway_e2e(chart containers 180 4)
@@ -162,5 +174,8 @@ causeway_add_test(heavy_one_set LONG heavy SECONDS 310 QUARTERS 8
                   COMMAND ${nemesis} --heavy --nodes 3 --sets 1 --duration 180 --records 100000)
 causeway_add_test(heavy_four_sets LONG heavy SECONDS 310 QUARTERS 8
                   COMMAND ${nemesis} --heavy --nodes 5 --sets 4 --duration 180 --records 100000)
+causeway_add_test(heavy_splits LONG heavy SECONDS 200 QUARTERS 8
+                  COMMAND ${nemesis} --heavy --nodes 3 --sets 1 --duration 90 --splits 6 --records 20000
+                          --faults short_outage kill_all full_disk)
 # They first measure what the machine takes.
-set_tests_properties(heavy_one_set heavy_four_sets PROPERTIES RUN_SERIAL ON)
+set_tests_properties(heavy_one_set heavy_four_sets heavy_splits PROPERTIES RUN_SERIAL ON)

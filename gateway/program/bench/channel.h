@@ -18,6 +18,7 @@ enum class FrameKind : std::uint8_t {
     kResult,    // Worker: its Outcome; the last frame.
     kConnect,   // Coordinator: u64, how many clients of all may connect by now.
     kGo,        // Coordinator: u64 CLOCK_MONOTONIC at which the warm-up begins.
+    kEnd,       // Coordinator: u64 CLOCK_MONOTONIC at which the measurement ends early.
     kStop,      // Coordinator: disconnect, report, end.
 };
 

@@ -30,8 +30,9 @@ constexpr std::uint64_t kGoAheadNs = 50'000'000;
 constexpr std::uint64_t kOwnFiles = 64;
 
 volatile sig_atomic_t interrupted = 0;
+volatile sig_atomic_t asked_to_end = 0;
 
-// Counts SIGINT and SIGTERM as an interruption while it lives.
+// While it lives, SIGINT and SIGTERM count as an interruption, and SIGUSR1 ends the measurement.
 class InterruptGuard {
 public:
     InterruptGuard() {
@@ -40,10 +41,14 @@ public:
         action.sa_handler = [](int) { interrupted = 1; };
         sigaction(SIGINT, &action, &old_int_);
         sigaction(SIGTERM, &action, &old_term_);
+        asked_to_end = 0;
+        action.sa_handler = [](int) { asked_to_end = 1; };
+        sigaction(SIGUSR1, &action, &old_usr1_);
     }
     ~InterruptGuard() {
         sigaction(SIGINT, &old_int_, nullptr);
         sigaction(SIGTERM, &old_term_, nullptr);
+        sigaction(SIGUSR1, &old_usr1_, nullptr);
     }
     InterruptGuard(const InterruptGuard&) = delete;
     InterruptGuard& operator=(const InterruptGuard&) = delete;
@@ -51,6 +56,7 @@ public:
 private:
     struct sigaction old_int_ {};
     struct sigaction old_term_ {};
+    struct sigaction old_usr1_ {};
 };
 
 Result<> raise_file_limit(const Plan& plan) {
@@ -233,6 +239,10 @@ void Coordinator::advance(std::uint64_t now_ns) {
                 stop(now_ns);
             } else if (now_ns >= window_end_ns_) {
                 phase_ = Phase::kDraining;
+            } else if (asked_to_end != 0 && now_ns > window_begin_ns_) {
+                window_end_ns_ = std::min(window_end_ns_, now_ns + kGoAheadNs);
+                send_all(FrameKind::kEnd, window_end_ns_);
+                asked_to_end = 0;
             }
             break;
         case Phase::kDraining:

@@ -33,7 +33,18 @@ void Reasons::add(std::string_view reason, std::uint64_t count) {
     found->second += count;
 }
 
+void Slowest::add(Ack ack) {
+    Ack& worst = by_second_[ack.at_ns / 1'000'000'000];
+    worst = ack.took_ns >= worst.took_ns ? ack : worst;
+    if (by_second_.size() > kSecondsMax) {
+        by_second_.erase(by_second_.begin());
+    }
+}
+
 void Outcome::merge(const Outcome& other) {
+    for (const auto& [second, ack] : other.slowest.by_second()) {
+        slowest.add(ack);
+    }
     counters += other.counters;
     connect_ns.merge(other.connect_ns);
     ack_ns.merge(other.ack_ns);
@@ -57,6 +68,11 @@ void Outcome::encode(std::string& out) const {
         writer.string(reason);
         writer.varint(count);
     }
+    writer.varint(slowest.by_second().size());
+    for (const auto& [second, ack] : slowest.by_second()) {
+        writer.varint(ack.at_ns);
+        writer.varint(ack.took_ns);
+    }
     writer.u64(first_connect_ns);
     writer.u64(last_connack_ns);
     writer.u64(cpu_ns);
@@ -73,6 +89,9 @@ bool Outcome::merge_encoded(std::string_view bytes) {
     for (std::uint64_t left = reader.varint(); left > 0 && !reader.failed(); --left) {
         const std::string_view reason = reader.string();
         read.reasons.add(reason, reader.varint());
+    }
+    for (std::uint64_t left = reader.varint(); left > 0 && !reader.failed(); --left) {
+        read.slowest.add({reader.varint(), reader.varint()});
     }
     read.first_connect_ns = reader.u64();
     read.last_connack_ns = reader.u64();

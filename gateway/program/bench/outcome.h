@@ -52,12 +52,29 @@ private:
     std::map<std::string, std::uint64_t, std::less<>> counts_;
 };
 
+// The slowest acknowledgement of each second, so that a wait can be matched with what the broker
+// did then. Only the last kSecondsMax are kept.
+class Slowest {
+public:
+    static constexpr std::size_t kSecondsMax = 3'600;
+    struct Ack {
+        std::uint64_t at_ns = 0;  // CLOCK_MONOTONIC
+        std::uint64_t took_ns = 0;
+    };
+    void add(Ack ack);
+    [[nodiscard]] const std::map<std::uint64_t, Ack>& by_second() const { return by_second_; }
+
+private:
+    std::map<std::uint64_t, Ack> by_second_;
+};
+
 struct Outcome {
     Counters counters;
     Histogram connect_ns;  // From the SYN to the CONNACK.
     Histogram ack_ns;      // From the send, or in open loop the planned time, to PUBACK or PUBCOMP.
     Histogram deliver_ns;  // From the same to the subscriber.
     Reasons reasons;
+    Slowest slowest;
     std::uint64_t first_connect_ns = ~std::uint64_t{0};  // CLOCK_MONOTONIC
     std::uint64_t last_connack_ns = 0;
     std::uint64_t cpu_ns = 0;  // Of the processes.

@@ -185,6 +185,9 @@ void Publisher::finish(std::uint16_t packet_id, Slot& slot, mqtt::ReasonCode cod
     counters.expected += deliveries_;
     if (window.has(slot.due_ns)) {
         outcome_.ack_ns.record(now_ns - slot.due_ns);
+        if (plan_.publish.rate > 0) {
+            outcome_.slowest.add({now_ns, now_ns - slot.due_ns});
+        }
     }
 }
 

@@ -27,6 +27,7 @@ public:
 
     // Effect: sets the window, and publishes from `start_ns` on.
     void begin(std::uint64_t start_ns);
+    void end_at(std::uint64_t end_ns) { window_.end_ns = end_ns; }
     // Effect: that publisher sends what it may now.
     void pump(std::uint32_t publisher, std::uint64_t now_ns);
     // Effect: stops, once the window is over and all that was due in it is sent.

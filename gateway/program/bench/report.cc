@@ -104,6 +104,14 @@ nlohmann::json latency_json(const Histogram& histogram) {
             {"max", us(histogram.max())},          {"mean", histogram.mean() / 1000}};
 }
 
+nlohmann::json slowest_json(const Slowest& slowest) {
+    nlohmann::json all = nlohmann::json::array();
+    for (const auto& [second, ack] : slowest.by_second()) {
+        all.push_back({{"at_us", ack.at_ns / 1000}, {"took_us", ack.took_ns / 1000}});
+    }
+    return all;
+}
+
 bool duplicates_allowed(const Plan& plan) {
     // Delivery has the lower QoS of the two; others may publish at any.
     const bool published_at_one = plan.publishers == 0 || plan.publish.qos >= 1;
@@ -198,6 +206,7 @@ std::string json_report(const Plan& plan, const Measured& measured) {
                            {"refused", counters.ack_errors},
                            {"unanswered", counters.unanswered},
                            {"unsent", counters.unsent},
+                           {"slowest", slowest_json(outcome.slowest)},
                            {"ack_us", latency_json(outcome.ack_ns)}};
     }
     if (plan.subscribers > 0) {

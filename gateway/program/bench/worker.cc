@@ -270,6 +270,8 @@ void Worker::take_commands() {
             std::memcpy(&of_all, frame->bytes.data(), sizeof(of_all));
             const std::uint64_t processes = plan_.run.processes;
             connect_limit_ = (of_all + processes - 1 - process_) / processes;
+        } else if (frame->kind == FrameKind::kEnd) {
+            publishing_.end_at(ByteReader(frame->bytes).u64());
         } else if (frame->kind == FrameKind::kStop) {
             stopped_ = true;
         }
