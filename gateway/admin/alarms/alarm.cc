@@ -75,6 +75,19 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "A full set refuses producers, and the publishes that rules and captures store in it.",
      "Shorten the retention of streams or truncate them, or raise limits.streams_bytes_max. "
      "`causeway stream list` shows their sizes."},
+    {"needs_sets",
+     "At the limit of its lane a set answers slowly, and at that of its disk it refuses publishes.",
+     "Run `causeway cluster grow --sets NAME`. Clients stay connected, and with --plan it only "
+     "says what it would copy."},
+    {"set_limit",
+     "At the limit of its lane a set answers slowly, and at that of its disk it refuses publishes.",
+     "Splitting alone does not help. `causeway cluster grow --status` says what does, such as more "
+     "nodes, cores or disk space."},
+    {"growth_stuck",
+     "The hub serves with the sets that it has. A split under way holds disk space, and may hold "
+     "up backups.",
+     "Mend what `causeway cluster grow --status` names, and ask again if the hub has given up. "
+     "`causeway cluster grow --cancel` ends it."},
 }};
 
 const Meaning& meaning_of(Kind kind) { return kMeanings.at(static_cast<std::size_t>(kind)); }

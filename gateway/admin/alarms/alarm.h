@@ -32,8 +32,11 @@ enum class Kind : std::uint8_t {
     kSinkFailing,
     kGroupLag,
     kStreamsFull,
+    kNeedsSets,
+    kSetLimit,
+    kGrowthStuck,
 };
-inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kStreamsFull) + 1;
+inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kGrowthStuck) + 1;
 
 enum class Severity : std::uint8_t { kNone, kWarning, kCritical };
 

@@ -31,6 +31,10 @@ class Alarms::Keeper {
 public:
     Keeper(const Parts& parts, const Options& options, Sources sources, Log log);
 
+    [[nodiscard]] std::string metrics() const {
+        return metrics_of(shown, note.empty()) + lookout_.growth().metrics();
+    }
+
     Book shown;
     std::string note;  // why `shown` is not the replicated book; empty: it is
 
@@ -222,6 +226,6 @@ Alarms::Alarms(const Parts& parts, const Options& options, Sources sources, Log 
 
 Alarms::~Alarms() = default;
 
-std::string Alarms::metrics() const { return metrics_of(keeper_->shown, keeper_->note.empty()); }
+std::string Alarms::metrics() const { return keeper_->metrics(); }
 
 }  // namespace causeway::alarms

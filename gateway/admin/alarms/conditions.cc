@@ -19,6 +19,7 @@ using Grade = std::optional<Severity>;  // nullopt: all is well
 constexpr std::int64_t kDayS = 86'400;
 constexpr std::uint64_t kAsGoodAsFullPercent = 98;
 constexpr std::uint64_t kStalledTimes = 20;  // of Options::fsync_ms
+constexpr std::uint32_t kStuckTries = 3;
 
 // A figure must fall below three quarters of its threshold to be well again.
 Grade grade(std::uint64_t figure, std::uint64_t threshold, bool critical = false) {
@@ -165,6 +166,34 @@ struct Examination {
         }
     }
 
+    // One finding for all sets, with a number of sets that is enough for each.
+    void limits() {
+        const std::vector<node::GrowthAdvice>& advice = facts.growth.advice;
+        if (advice.empty() || facts.growth.progress.stage != node::GrowthStage::kNone) {
+            return;
+        }
+        const auto& most =
+            *std::max_element(advice.begin(), advice.end(),
+                              [](const auto& a, const auto& b) { return a.sets < b.sets; });
+        add(Severity::kWarning, most.sets == 0 ? Kind::kSetLimit : Kind::kNeedsSets, {},
+            most.sets == 0 ? "" : StrCat(most.sets),
+            StrCat("A set is near its limit: ", most.text, "."));
+    }
+
+    void growth() {
+        const GrowthFacts& state = facts.growth;
+        const bool growing = state.progress.stage != node::GrowthStage::kNone;
+        if (state.progress.failed || (growing && state.failed_tries >= kStuckTries)) {
+            add(Severity::kWarning, Kind::kGrowthStuck, {}, {},
+                StrCat("The hub has given up ", state.failed_tries,
+                       " splits in a row: ", state.progress.gave_up, "."));
+        } else {
+            add(grade(state.still_ms, options.growth_stuck_ms), Kind::kGrowthStuck, {}, {},
+                StrCat("Growth has stood still for ", span_text(state.still_ms), ": ",
+                       state.progress.waits_for, "."));
+        }
+    }
+
     void members() {
         std::pair<std::int64_t, std::string> earliest(0, facts.node);
         std::pair<std::int64_t, std::string> latest = earliest;
@@ -273,6 +302,8 @@ std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
         examine.queue(name, figures);
     }
     examine.streams();
+    examine.limits();
+    examine.growth();
     examine.members();
     examine.groups();
     examine.stuck();

@@ -9,6 +9,7 @@
 #include "cluster/members/vitals.h"
 #include "core/state/queue_survey.h"
 #include "gateway/admin/alarms/alarm.h"
+#include "gateway/admin/alarms/growth_facts.h"
 #include "gateway/admin/alarms/options.h"
 #include "gateway/admin/alarms/sources.h"
 
@@ -26,6 +27,7 @@ struct Facts {
     std::vector<SinkState> sinks;
     std::map<std::string, state::QueueFigures> queues;
     StreamsState streams;
+    GrowthFacts growth;
 };
 
 [[nodiscard]] std::vector<Finding> findings_of(const Facts& facts, const Options& options);

@@ -10,7 +10,8 @@ bool is_out_of_sight(const Finding& alarm, const Round& round) {
     const bool of_leaders = alarm.kind == Kind::kLag || alarm.kind == Kind::kQueueOld ||
                             alarm.kind == Kind::kQueueFull || alarm.kind == Kind::kDeadLetters ||
                             alarm.kind == Kind::kSinkFailing || alarm.kind == Kind::kGroupLag ||
-                            alarm.kind == Kind::kStreamsFull;
+                            alarm.kind == Kind::kStreamsFull || alarm.kind == Kind::kNeedsSets ||
+                            alarm.kind == Kind::kSetLimit;
     return round.silent.contains(alarm.node) || (of_leaders && !round.all_sets);
 }
 

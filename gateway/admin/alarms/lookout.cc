@@ -76,6 +76,16 @@ void Lookout::ask_queues(const std::vector<std::string>& watched) {
         });
 }
 
+void Lookout::ask_growth() {
+    parts_.node.stored_view(parts_.loop, [this](const node::ClusterView& view) {
+        asked_.growth = false;
+        GrowthFacts& known = facts_.growth;
+        known.advance(node::growth_of(view.model, view.reports), parts_.loop.now_ms());
+        known.failed_tries = view.model.growth.failed_tries;
+        known.advice = node::advise_growth(view.model, view.reports, view.hot_load);
+    });
+}
+
 void Lookout::take(const node::Vitals& vitals) {
     asked_.core = false;
     const wal::WriterStatus& before = facts_.vitals.log;
@@ -88,6 +98,12 @@ void Lookout::take(const node::Vitals& vitals) {
     if (sources_.streams && vitals.level >= kLevelOfStreaming) {
         facts_.streams =
             sources_.streams(vitals.groups.at(control::kControlGroup).leader == vitals.self);
+    }
+    if (vitals.level < kLevelOfSplits ||
+        vitals.groups.at(control::kControlGroup).leader != vitals.self) {
+        facts_.growth = {};
+    } else if (!std::exchange(asked_.growth, true)) {
+        ask_growth();
     }
     seen_(vitals, Sight{findings_of(facts_, options_), surveyed_});
 }

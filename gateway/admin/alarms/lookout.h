@@ -21,8 +21,10 @@ public:
     // Effect: `seen` is called when the core loop has answered, with the newest of all else.
     // `watched` are the queues that have alarms.
     void look(const std::vector<std::string>& watched);
+    [[nodiscard]] const GrowthFacts& growth() const { return facts_.growth; }
 
 private:
+    void ask_growth();
     void ask_gateway();
     void ask_queues(const std::vector<std::string>& watched);
     void take(const node::Vitals& vitals);
@@ -41,6 +43,7 @@ private:
         bool gateway = false;
         bool sinks = false;
         bool queues = false;
+        bool growth = false;
     } asked_;
 };
 

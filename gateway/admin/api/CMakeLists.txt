@@ -1,6 +1,6 @@
 causeway_library(gateway_api COLD
   SOURCES api.cc audit_api.cc audit_search.cc backup_api.cc canary.cc changes.cc cluster_api.cc device_passwords.cc
-          devices_api.cc devices_import.cc devices_list.cc devices_replace.cc documents_api.cc guard.cc memory.cc
+          devices_api.cc devices_import.cc devices_list.cc devices_replace.cc documents_api.cc growth_api.cc guard.cc memory.cc
           metrics.cc node_part.cc questions.cc record_client.cc refusals.cc register_api.cc rule_notes.cc rules_api.cc
           rules_trial.cc secrets.cc time_text.cc whole_lists.cc
   HEADERS api.h guard.h memory.h metrics.h node_part.h questions.h record_client.h refusals.h register_api.h secrets.h

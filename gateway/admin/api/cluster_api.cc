@@ -9,6 +9,7 @@
 #include "cluster/members/address.h"
 #include "cluster/members/problems.h"
 #include "cluster/members/upgrade.h"
+#include "gateway/admin/api/growth_api.h"
 #include "gateway/clients/http/json_body.h"
 
 namespace causeway::api {
@@ -68,10 +69,30 @@ Json node_json(const node::ClusterView& view, const control::Node& node) {
     return json;
 }
 
+// Effect: `json` says what part of the data and of the work the set has.
+void add_share(const node::ClusterView& view, GroupId set, const node::GroupReport* leading,
+               Json& json) {
+    json["slots"] = view.model.slots.count(set);
+    if (control::is_mirror(view.model, set)) {
+        json["mirror_of"] = view.model.growth.split.parent.value();
+    }
+    if (leading == nullptr) {
+        return;
+    }
+    const auto leader = view.reports.find(leading->leader);
+    if (leader != view.reports.end() && leader->second.level >= kLevelOfSplits) {
+        json["load"] = leading->load / 1000.0;
+        json["bytes"] = leading->bytes;
+    }
+}
+
 // A set as its leader reports it; without one as the control group knows it.
 Json set_json(const node::ClusterView& view, GroupId group, const control::Members& known) {
     const node::GroupReport* leading = node::leading(view.reports, group);
     Json json{{"set", group.value()}, {"leader", leading == nullptr ? 0 : leading->leader.value()}};
+    if (group != control::kControlGroup) {
+        add_share(view, group, leading, json);
+    }
     Json replicas = Json::array();
     if (leading == nullptr) {
         for (const NodeId id : known.voters) {
@@ -121,6 +142,9 @@ std::string step_text(const node::ClusterView& view, const placement::Step& step
 
 Json under_way(const node::ClusterView& view) {
     Json lines = Json::array();
+    if (control::is_growing(view.model)) {
+        lines.push_back(growth_line(node::growth_of(view.model, view.reports)));
+    }
     for (const placement::Step& step : view.under_way) {
         lines.push_back(step_text(view, step));
     }
@@ -201,6 +225,7 @@ ClusterApi::ClusterApi(io::Loop& loop, node::Node& node, Routes& routes)
          "Finish an upgrade", "{done!}", "{}"},
     });
     // clang-format on
+    add_growth_routes(routes, node);
 }
 
 void ClusterApi::show(io::HttpResponder responder) {
@@ -222,6 +247,7 @@ void ClusterApi::show(io::HttpResponder responder) {
                                   {"rules", view.model.active_rules},
                                   {"level", upgrade.level},
                                   {"upgrade", upgrade_json(upgrade)},
+                                  {"replicas", view.model.voters_per_set},
                                   {"nodes", nodes},
                                   {"sets", sets},
                                   {"under_way", under_way(view)},
@@ -235,9 +261,9 @@ void ClusterApi::transfer(Call& call) {
         call.responder.respond(body.error());
         return;
     }
-    const auto set = number(*body, "set", 0, control::kSetsMax, control::kSetsMax + 1);
+    const auto set = number(*body, "set", 0, control::kSetIdMax, control::kSetIdMax + 1);
     const std::string name = text_of(*body, "node");
-    if (!set || *set > control::kSetsMax || name.empty()) {
+    if (!set || *set > control::kSetIdMax || name.empty()) {
         call.responder.respond(error(400, "set is a number, node a name or a number"));
         return;
     }

@@ -77,6 +77,9 @@ public:
         (type == MetricType::Counter ? metric.counter.value : metric.gauge.value) = value;
         families_.push_back({name, help, type, {std::move(metric)}});
     }
+    void gauges(const char* name, const char* help, std::vector<ClientMetric> series) {
+        families_.push_back({name, help, MetricType::Gauge, std::move(series)});
+    }
     void histogram(const char* name, const char* help, std::vector<ClientMetric> series) {
         families_.push_back({name, help, MetricType::Histogram, std::move(series)});
     }
@@ -94,7 +97,8 @@ void add_streams(const streaming::Totals& t, Families& out) {
             {{"appended", t.records.appended},
              {"expired", t.records.expired},
              {"compacted", t.records.compacted},
-             {"deleted", t.records.deleted}});
+             {"deleted", t.records.deleted},
+             {"moved", t.moved}});
     out.add(MetricType::Counter, "causeway_streams_routed_total",
             "Records of rules and captures on their way into streams", "outcome",
             {{"made", t.made},
@@ -321,7 +325,8 @@ void add_core(const node::NodeStatus& node, Families& out) {
              {"expired", c.inbox_expired},
              {"evicted", c.inbox_evicted},
              {"session_ended", c.inbox_session_ended},
-             {"handed_over", c.inbox_handed_over}});
+             {"handed_over", c.inbox_handed_over},
+             {"moved", c.inbox_moved}});
     out.counter("causeway_retained_evicted_total",
                 "Retained messages of rules and wills for which there was no room",
                 c.retained_evicted);
@@ -331,7 +336,8 @@ void add_core(const node::NodeStatus& node, Families& out) {
              {"acknowledged", c.queue_acknowledged},
              {"expired", c.queue_expired},
              {"dead_lettered", c.queue_dead_lettered},
-             {"evicted", c.queue_evicted}});
+             {"evicted", c.queue_evicted},
+             {"moved", c.queue_moved}});
     out.add(MetricType::Counter, "causeway_sink_deliveries_total",
             "Sink deliveries owed by what became of them", "outcome",
             {{"made", c.sink_made},
@@ -355,6 +361,24 @@ void add_core(const node::NodeStatus& node, Families& out) {
     }
     out.add(MetricType::Gauge, "causeway_outbox_messages", "Deliveries owed to a sink", "sink",
             outboxes);
+}
+
+void add_loads(const node::NodeStatus& node, Families& out) {
+    std::vector<ClientMetric> sizes;
+    std::vector<ClientMetric> loads;
+    for (const node::SetStatus& set : node.sets) {
+        const ClientMetric::Label label{"set", std::to_string(set.set.value())};
+        sizes.emplace_back().label = {label};
+        sizes.back().gauge.value = static_cast<double>(set.bytes);
+        for (const auto& [thread, permille] :
+             {std::pair("lane", set.lane_permille), std::pair("apply", set.apply_permille)}) {
+            loads.emplace_back().label = {label, {"thread", thread}};
+            loads.back().gauge.value = permille / 1000.0;
+        }
+    }
+    out.gauges("causeway_set_bytes", "Size of this node's replica of the set", std::move(sizes));
+    out.gauges("causeway_set_load_ratio",
+               "Share of a thread's time that the replica has lately taken", std::move(loads));
 }
 
 void add_latencies(const node::NodeStatus& node, const net::ShardStatus& gateway, Families& out) {
@@ -470,6 +494,7 @@ std::string render_metrics(const node::NodeStatus& node, const net::ShardStatus&
     add_gateway(gateway, families);
     add_auth(gateway, families);
     add_core(node, families);
+    add_loads(node, families);
     add_streams(node.state.streams, families);
     add_latencies(node, gateway, families);
     return families.text();

@@ -41,6 +41,7 @@ Json records_of(const streaming::Totals& t) {
                     {"expired", t.records.expired},
                     {"compacted", t.records.compacted},
                     {"deleted", t.records.deleted},
+                    {"moved", t.moved},
                     {"dropped", t.dropped}});
 }
 
@@ -53,12 +54,14 @@ Json copies_of(const state::Statistics& state) {
                               {"expired", c.inbox_expired},
                               {"evicted", c.inbox_evicted},
                               {"handed_over", c.inbox_handed_over},
+                              {"moved", c.inbox_moved},
                               {"session_ended", c.inbox_session_ended}});
     all["queues"] = account("made", c.queue_made, "unaccounted",
                             {{"acknowledged", c.queue_acknowledged},
                              {"pending", messages_in(state.queues)},
                              {"expired", c.queue_expired},
                              {"evicted", c.queue_evicted},
+                             {"moved", c.queue_moved},
                              {"dead_lettered", c.queue_dead_lettered}});
     all["sinks"] = account("made", c.sink_made, "unaccounted",
                            {{"delivered", c.sink_delivered},
@@ -102,7 +105,8 @@ Json health_of(const Json& cluster, const Json& alarms, const Answers& figures) 
     }
     const Json& sets = member(cluster, "sets");
     const bool down = std::none_of(sets.begin(), sets.end(), [](const Json& set) {
-        return count_in(set, "set") != 0 && count_in(set, "leader") != 0;
+        return count_in(set, "set") != 0 && count_in(set, "leader") != 0 &&
+               count_in(set, "mirror_of") == 0;
     });
     const char* status = reasons.empty() ? "ok" : "degraded";
     return {{"status", down ? "down" : status}, {"reasons", reasons}};

@@ -1,6 +1,7 @@
 // `causeway cluster`: what a cluster does and what an operator asks of it, by the HTTP API of any
 // of its nodes (docs/cluster.md). Only `join` speaks to the nodes themselves.
 #include <chrono>
+#include <cmath>
 #include <cstdio>
 #include <functional>
 #include <iostream>
@@ -12,6 +13,7 @@
 
 #include "gateway/program/cli/api_url.h"
 #include "gateway/program/cli/commands.h"
+#include "gateway/program/cli/display.h"
 #include "gateway/program/cli/http_client.h"
 #include "gateway/program/cli/table.h"
 #include "gateway/program/cli/upgrade_plan.h"
@@ -113,6 +115,27 @@ void print_sets(const Json& view) {
     print_list(rows, {"%-8 %-16 %8 %12  %"});
 }
 
+// A table of its own, because scripts may count on the columns of the one above.
+void print_shares(const Json& view) {
+    std::vector<TableRow> rows{{"DATA", "SLOTS", "LOAD", "SIZE"}};
+    for (const Json& set : view["sets"]) {
+        if (!set.contains("slots")) {
+            continue;
+        }
+        const bool measured = set.contains("load");
+        rows.push_back(
+            {"set " + set["set"].dump(),
+             set.contains("mirror_of") ? "mirror of set " + set["mirror_of"].dump()
+                                       : set["slots"].dump(),
+             measured ? std::to_string(std::lround(100 * set["load"].get<double>())) + " %" : "-",
+             measured ? display::size_text(set["bytes"]) : "-"});
+    }
+    if (rows.size() > 1) {
+        std::cout << "\n";
+        print_list(rows, {"%-8 %-16 %8 %12"});
+    }
+}
+
 int status(const ClusterArguments& arguments) {
     const Json view = view_of(arguments);
     if (view.is_null()) {
@@ -125,6 +148,7 @@ int status(const ClusterArguments& arguments) {
     }
     print_nodes(view);
     print_sets(view);
+    print_shares(view);
     if (const std::string level = level_text(view); !level.empty()) {
         std::cout << "\n" << level;
     }
@@ -330,6 +354,7 @@ void add_cluster_commands(CLI::App& app, int& exit_code) {
     cluster->footer(
         "Examples:\n"
         "  causeway cluster status --api http://10.0.0.1:8080\n"
+        "  causeway cluster grow --sets 8 --plan\n"
         "  causeway cluster transfer 2 n3\n"
         "  causeway cluster join --config /etc/causeway.json\n"
         "  causeway cluster drain n1 && causeway cluster remove n1\n"
@@ -365,7 +390,9 @@ void add_cluster_commands(CLI::App& app, int& exit_code) {
                      "Drain a node and take it out of the cluster", remove);
     add_node_command(cluster, arguments, exit_code, "repair",
                      "Give up a dead node's replicas, so that it can join again, empty", repair);
+    add_growth_commands(*cluster, exit_code);
     add_recover_commands(*cluster, exit_code);
+    add_refill_command(*cluster, exit_code);
     add_upgrade_commands(*cluster, exit_code);
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 namespace CLI {
 class App;
@@ -46,7 +47,11 @@ void add_client_commands(CLI::App& app, int& exit_code);
 void add_trace_commands(CLI::App& app, int& exit_code);
 void add_cluster_commands(CLI::App& app, int& exit_code);
 // Under `causeway cluster`.
+void add_growth_commands(CLI::App& cluster, int& exit_code);
+// Runs `causeway cluster grow --config`, and returns the exit code.
+int grow_into_cluster(const std::string& config);
 void add_recover_commands(CLI::App& cluster, int& exit_code);
+void add_refill_command(CLI::App& cluster, int& exit_code);
 void add_upgrade_commands(CLI::App& cluster, int& exit_code);
 // Last: it knows what was added before it is asked, but `app` must outlive it.
 void add_completion_command(CLI::App& app, int& exit_code);

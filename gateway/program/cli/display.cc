@@ -106,6 +106,16 @@ std::string duration_text(std::uint64_t seconds) {
     return text.empty() ? "0s" : text;
 }
 
+std::string size_text(std::uint64_t bytes) {
+    for (const auto& [shift, unit] :
+         {std::pair(30U, " GiB"), std::pair(20U, " MiB"), std::pair(10U, " KiB")}) {
+        if (const std::uint64_t tenths = (bytes * 10) >> shift; tenths >= 10) {
+            return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + unit;
+        }
+    }
+    return std::to_string(bytes) + " B";
+}
+
 std::string counted(std::uint64_t count, const std::string& noun) {
     return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
 }

@@ -21,6 +21,8 @@ using Rows = std::vector<std::vector<std::string>>;
 // 1970. Returns what is wrong; empty: nothing.
 std::string to_past_ms(std::string& text);
 [[nodiscard]] std::string duration_text(std::uint64_t seconds);
+// "512 B", "1.5 GiB".
+[[nodiscard]] std::string size_text(std::uint64_t bytes);
 // "1 message", "2 messages".
 [[nodiscard]] std::string counted(std::uint64_t count, const std::string& noun);
 

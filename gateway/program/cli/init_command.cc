@@ -56,7 +56,7 @@ void add_init_command(CLI::App& app, int& exit_code) {
                                   "Make a cluster: HOST or HOST:PORT of 3 to 7 nodes, with commas");
     command
         ->add_option("--sets", options.sets,
-                     "The hub's sets, which cannot change later [as many as fit this machine]")
+                     "The sets that the hub begins with [as many as fit this machine]")
         ->check(CLI::Range(1, 64));
     options.processors = io::usable_processors();
     command->add_option("--product", options.product,

@@ -1,5 +1,5 @@
-// `causeway cluster recover` and `causeway cluster grow`: both make a cluster of one out of the
-// data directory of a node that does not run (docs/cluster.md).
+// `causeway cluster recover` and `causeway cluster grow --config`: both make a cluster of one out
+// of the data directory of a node that does not run (docs/cluster.md).
 #include <unistd.h>
 
 #include <cstdlib>
@@ -139,19 +139,15 @@ int refound(const RecoverArguments& arguments, bool grow) {
 
 }  // namespace
 
+int grow_into_cluster(const std::string& config) { return refound({config}, true); }
+
 void add_recover_commands(CLI::App& cluster, int& exit_code) {
     auto arguments = std::make_shared<RecoverArguments>();
-    const auto add = [&](const char* name, const char* help, bool grow) {
-        CLI::App* command = cluster.add_subcommand(name, help);
-        command->add_option("--config", arguments->config, "The configuration it will serve with")
-            ->required(!has_config_variables());
-        command->callback([arguments, &exit_code, grow] { exit_code = refound(*arguments, grow); });
-        return command;
-    };
-    add("grow", "Make a stopped hub that has run alone the first node of a cluster", true)
-        ->footer("It keeps all data. The other nodes then come by `causeway cluster join`.");
-    CLI::App* recovering =
-        add("recover", "Make a new cluster of the only node that is left; may lose data", false);
+    CLI::App* recovering = cluster.add_subcommand(
+        "recover", "Make a new cluster of the only node that is left; may lose data");
+    recovering->add_option("--config", arguments->config, "The configuration it will serve with")
+        ->required(!has_config_variables());
+    recovering->callback([arguments, &exit_code] { exit_code = refound(*arguments, false); });
     recovering->add_flag("-y,--yes", arguments->yes, "Do not ask");
     recovering->add_flag("--empty-missing-sets", arguments->empty_missing_sets,
                          "Let sets that this node has no replica of begin empty");

@@ -46,7 +46,7 @@ public:
         std::vector<std::string> parts;
         for (std::size_t i = 0; i < names.size(); ++i) {
             std::string part = figure(values, "/" + names[i]);
-            if (i < always || part != "0") {
+            if (i < always || (part != "0" && part != "-")) {
                 std::replace(names[i].begin(), names[i].end(), '_', ' ');
                 parts.push_back(part.append(" ").append(names[i]).append(","));
             }
@@ -83,7 +83,8 @@ public:
                 alive += replica.value("alive", false) ? 1 : 0;
             }
             const bool led = set.at("leader") != 0;
-            rows.push_back({set.at("set") == 0 ? "control" : figure(set, "/set"),
+            const char* note = set.contains("mirror_of") ? " (mirror)" : "";
+            rows.push_back({set.at("set") == 0 ? "control" : figure(set, "/set") + note,
                             led ? names_[set.at("leader")] : "none",
                             (led ? std::to_string(alive) : "?")
                                 .append(" of ")
@@ -162,17 +163,17 @@ std::vector<std::string> top_lines(const nlohmann::json& overview, std::size_t c
                   "unanswered_at_close"});
     page.figures("Inboxes", balance.at("inboxes"), 3,
                  {"made", "acknowledged", "pending", "expired", "evicted", "handed_over",
-                  "session_ended", "unaccounted"});
-    page.figures(
-        "Queues", balance.at("queues"), 3,
-        {"made", "acknowledged", "pending", "expired", "evicted", "dead_lettered", "unaccounted"});
+                  "session_ended", "moved", "unaccounted"});
+    page.figures("Queues", balance.at("queues"), 3,
+                 {"made", "acknowledged", "pending", "expired", "evicted", "dead_lettered", "moved",
+                  "unaccounted"});
     page.figures("Sinks", balance.at("sinks"), 3,
                  {"made", "delivered", "pending", "evicted", "dead_lettered", "unaccounted"});
     // A hub of an older version has no such part.
     if (balance.contains("streams") && balance.at("streams").at("made") != 0) {
         page.figures("Streams", balance.at("streams"), 2,
                      {"made", "retained", "pending", "expired", "compacted", "deleted", "dropped",
-                      "unaccounted"});
+                      "moved", "unaccounted"});
     }
     page.nodes(overview);
     page.sets(overview);

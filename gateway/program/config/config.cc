@@ -245,6 +245,14 @@ std::string read_cluster(const Json& json, node::NodeOptions& out, certs::PeerTl
     section.number("sets", out.sets, 0, kSetsMax);
     section.number("lanes", out.lanes, 0, kSetsMax);
     section.number("replicas", out.voters_per_set, 1, kReplicasMax);
+    std::size_t automatic = 0;
+    MonoMs grow_after_ms = 60'000;
+    section.word("grow", automatic, {"manual", "auto"});
+    section.seconds("grow_after_s", grow_after_ms, 1, 86'400);
+    out.grow_after_ms = automatic == 0 ? 0 : grow_after_ms;
+    std::uint32_t busy_percent = out.hot_load / 10;
+    section.number("busy_percent", busy_percent, 1, 100);
+    out.hot_load = busy_percent * 10;
     section.seconds("balance_leaders_after_s", out.balance_ms, 0, 86'400);
     section.number("kept_entries", out.kept_entries, 0, 100'000'000);
     Endpoint address;
@@ -367,6 +375,7 @@ std::string read_alarms(const Json& json, alarms::Options& out) {
     section.number("dead_letters", out.dead_letters, 0, 1'000'000'000);
     section.number("group_lag_records", out.group_lag_records, 0, 1'000'000'000'000);
     section.number("streams_full_percent", out.streams_full_percent, 0, 100);
+    section.seconds("growth_stuck_s", out.growth_stuck_ms, 0, 86'400);
     return section.done();
 }
 

@@ -114,6 +114,9 @@ std::vector<std::string> arrears_of(const node::ClusterView& view,
                                     const std::vector<node::PeerLink>& links) {
     std::vector<std::string> lines;
     for (const auto& [group, members] : view.model.groups) {
+        if (control::is_mirror(view.model, group)) {
+            continue;
+        }
         const node::GroupReport* leader = node::leading(view.reports, group);
         if (leader == nullptr) {
             lines.push_back(node::group_text(group) + " has no leader that answers");

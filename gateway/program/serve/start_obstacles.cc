@@ -236,7 +236,7 @@ std::uint32_t sets_to_open(const node::NodeOptions& options) {
     }
     UnlockedFiles files(options.data_dir);
     const auto stored = node::stored_control(files);
-    return stored && stored->model().sets != 0 ? stored->model().sets
+    return stored && stored->model().sets != 0 ? control::founding_sets(stored->model())
                                                : lanes_for(io::usable_processors());
 }
 

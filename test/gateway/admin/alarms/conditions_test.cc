@@ -56,6 +56,39 @@ TEST_F(Conditions, Disk) {
     EXPECT_EQ(found(), "disk/n1!");
 }
 
+TEST_F(Conditions, SetsNearTheirLimits) {
+    facts.growth.advice = {{.text = "large"}};
+    EXPECT_EQ(found(), "set_limit");
+    facts.growth.advice.push_back({.sets = 4, .text = "busy"});
+    EXPECT_EQ(found(), "needs_sets/4");
+    EXPECT_EQ(cause(), "A set is near its limit: busy.");
+    EXPECT_TRUE(remedy_of(findings_of(facts, options).at(0))
+                    .starts_with("Run `causeway cluster grow --sets 4`"));
+    facts.growth.progress.stage = node::GrowthStage::kWaiting;
+    EXPECT_EQ(found(), "");
+}
+
+TEST_F(Conditions, GrowthThatGetsNoFurther) {
+    MonoMs now = 0;
+    const auto later = [&](node::GrowthStage stage, std::uint64_t copied_bytes) {
+        now += options.growth_stuck_ms;
+        facts.growth.advance({.stage = stage, .sets = 2, .copied_bytes = copied_bytes}, now);
+        return found();
+    };
+    EXPECT_EQ(later(node::GrowthStage::kNone, 0), "");
+    EXPECT_EQ(later(node::GrowthStage::kNone, 0), "");
+    EXPECT_EQ(later(node::GrowthStage::kCopying, 1), "");
+    EXPECT_EQ(later(node::GrowthStage::kCopying, 2), "");
+    EXPECT_EQ(later(node::GrowthStage::kCopying, 2), "growth_stuck");
+    EXPECT_EQ(later(node::GrowthStage::kSettling, 2), "");
+    EXPECT_EQ(later(node::GrowthStage::kSettling, 3), "growth_stuck");
+    facts.growth.failed_tries = 3;
+    EXPECT_EQ(later(node::GrowthStage::kWaiting, 0), "growth_stuck");
+    EXPECT_EQ(later(node::GrowthStage::kNone, 0), "");
+    facts.growth.progress.failed = true;
+    EXPECT_EQ(found(), "growth_stuck");
+}
+
 TEST_F(Conditions, StreamsAndTheirGroups) {
     std::uint64_t& lag = facts.streams.lag_of_groups.emplace_back("a/#", 0).second;
     EXPECT_EQ(with(lag, 100'000), "group_lag/a%2F%23");

@@ -1,0 +1,18 @@
+// More sets and more replicas by HTTP (docs/api.md, "Growth"). Part of the API's loop; inside this
+// module.
+#pragma once
+
+#include <string>
+
+#include "cluster/members/growth.h"
+#include "cluster/node/node.h"
+#include "gateway/clients/http/routes.h"
+
+namespace causeway::api {
+
+void add_growth_routes(Routes& routes, node::Node& node);
+
+// Where growth stands, as one line for people.
+[[nodiscard]] std::string growth_line(const node::GrowthProgress& progress);
+
+}  // namespace causeway::api
