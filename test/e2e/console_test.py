@@ -527,6 +527,20 @@ def test_the_ten_questions_of_the_manual(walk, page):
         walk.until(f"/#/{view} answers: {question}", lambda: answered(page.texts("main")[0]))
 
 
+def test_the_cluster_grows(walk, page):
+    walk.open("overview", "admin")
+    page.ask("Grow")
+    page.submit("Plan", {"Sets in all": "1"})
+    page.see("merge")
+    page.submit("Plan", {"Sets in all": "64"})
+    page.inspect("growth-plan", "62 splits will copy")
+    page.answer("Grow")
+    page.inspect("growth", "of 64 sets")
+    page.act("Stop growing")
+    page.miss("of 64 sets")
+    assert walk.api("GET", "/v1/cluster/grow")["target"] < 64
+
+
 def test_it_goes_on_at_another_node(walk, page):
     walk.role = None
     walk.open("queues/mail-failed")
@@ -585,8 +599,9 @@ def main():
     parser.add_argument("--limit", type=int, default=120, metavar="SECONDS", help="how long a step may take")
     options = parser.parse_args()
     folder = node_clients.install_or_skip(options.folder, chromium.install, "the browser")
-    *first, fatal = [test for name, test in globals().items() if name.startswith("test_")]  # the last kills a node
-    walks = (*first, *console_stream_walks.TESTS, *console_rule_walks.TESTS, *console_form_walks.TESTS, fatal)
+    # The last two change the sets and kill a node.
+    *first, grows, fatal = [test for name, test in globals().items() if name.startswith("test_")]
+    walks = (*first, *console_stream_walks.TESTS, *console_rule_walks.TESTS, *console_form_walks.TESTS, grows, fatal)
     tests = [test for test in walks if any(part in test.__name__ for part in options.tests or [""])]
     assert tests, "no test has such a name"
     for may_repeat in True, True, False:

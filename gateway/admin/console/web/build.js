@@ -29,7 +29,7 @@ const { metafile } = await build({
   bundle: true,
   minify: true,
   legalComments: "none",
-  lineLimit: 400,
+  lineLimit: 2000, // Each line break costs about two bytes with gzip.
   metafile: true,
   outdir,
 });

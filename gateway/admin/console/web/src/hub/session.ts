@@ -8,6 +8,7 @@ export type Right =
   | "products"
   | "devices"
   | "bans"
+  | "cluster"
   | "queues"
   | "streams"
   | "publish"

@@ -1,7 +1,9 @@
 import { useWatch } from "../../hub/hooks";
+import { may } from "../../hub/session";
 import { withQuery } from "../../route";
 import { bytes, count, duration, number } from "../../text/format";
 import { type Column, Badge, Card, Name, Table, Text } from "../../ui";
+import { type Growth, GROWTH, GrowthButton, Progress } from "./growth";
 
 export interface Fsync {
   mean_ms: number | null;
@@ -33,7 +35,17 @@ interface Replica {
 
 export interface Cluster {
   nodes: Node[];
-  sets: { set: number; leader: number; term: number; commit_index: number; replicas: Replica[] }[];
+  sets: {
+    set: number;
+    leader: number;
+    term: number;
+    commit_index: number;
+    replicas: Replica[];
+    slots?: number;
+    mirror_of?: number;
+    load?: number;
+    bytes?: number;
+  }[];
 }
 
 /** A disk that hangs completes no fsync, and must not look idle. */
@@ -117,6 +129,7 @@ export function Nodes({ nodes }: Cluster) {
 }
 
 export function Sets({ nodes, sets }: Cluster) {
+  const growth = useWatch<Growth>(GROWTH).data;
   const nameOf = (id: number) => nodes.find((node) => node.id === id)?.name ?? String(id);
   const replica = ({ node, role, lag, alive }: Replica) => (
     <Badge tone={alive ? "plain" : "bad"}>
@@ -126,14 +139,18 @@ export function Sets({ nodes, sets }: Cluster) {
     </Badge>
   );
   return (
-    <Card title="Sets">
+    <Card title="Sets" actions={growth && may("cluster") && <GrowthButton {...growth} />}>
+      {growth && <Progress {...growth} />}
       <Table
         rows={sets}
         empty="No set is known yet."
         columns={[
           ["Set", (set) => (set.set ? `Set ${set.set}` : "Control group"), "wide"],
-          ["Leader", (set) => (set.leader ? nameOf(set.leader) : <Badge tone="bad">none</Badge>)],
+          ["Leader", (set) => (set.leader ? nameOf(set.leader) : !set.mirror_of && <Badge tone="bad">none</Badge>)],
           ["Replicas", (set) => <div class="actions">{set.replicas.map(replica)}</div>, "wide"],
+          ["Slots", (set) => (set.mirror_of ? `mirror of set ${set.mirror_of}` : set.slots), "number"],
+          ["Load", (set) => set.load !== undefined && `${Math.round(100 * set.load)} %`, "number"],
+          ["Size", (set) => set.bytes && bytes(set.bytes), "number"],
           ["Term", (set) => set.term, "number"],
           ["Committed", (set) => set.commit_index, "number"],
         ]}

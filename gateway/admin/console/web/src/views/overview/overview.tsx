@@ -97,6 +97,7 @@ function Balance({ balance, nodes }: Summary) {
                 look="sums"
                 of={{
                   ...Object.fromEntries(keys.map((key) => [label(key), balance[part]?.[key]])),
+                  "Moved by splits": balance[part]?.moved || null,
                   Unaccounted: balance[part]?.unaccounted || null,
                 }}
               />

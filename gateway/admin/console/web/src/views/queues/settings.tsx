@@ -14,6 +14,7 @@ const DELIVERY: Setting[] = [
   ["wait_s", "Long poll", "seconds", "none"],
   ["ordered", "In order by key", "flag", "no"],
   ["deduplicate_by_content", "Deduplicate by content", "flag", "no"],
+  ["spread", "Spread over the sets", "flag", "no"],
 ];
 
 const RETRIES: Setting[] = [
