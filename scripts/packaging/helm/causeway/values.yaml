@@ -17,7 +17,7 @@ core:
   replicas: 3
   # So many of them create the cluster, and the others join it. Never change it after the installation.
   founders: 3
-  # How many sets share the data. Never change it after the installation.
+  # How many sets it begins with. Leave it as it is afterwards: `causeway cluster grow --sets N` makes more.
   sets: 3
   storage:
     size: 20Gi
