@@ -24,6 +24,7 @@
 
 namespace causeway::state {
 
+// Large because it is the one place where all parts of the state are wired together.
 struct Machine::Parts {
     explicit Parts(Kv& kv)
         : context{kv, {}, nullptr, nullptr, false, false, {}, {}},

@@ -88,6 +88,8 @@ std::string state_rows() {
         row<state::RecordRow>("record"),
         row<state::RecordTotalsRow>("record totals"),
         row<state::AnnouncedRow>("announced"),
+        row<state::SplitRow>("split"),
+        row<state::MirrorRow>("mirror"),
     });
 }
 
@@ -101,6 +103,9 @@ std::string control_records() {
         tagged<control::RuleVersion>("rule version"),
         tagged<control::RuleFile>("rule file"),
         tagged<control::Document>("document"),
+        tagged<control::Growth>("growth"),
+        tagged<control::Splitting>("split"),
+        tagged<std::pair<GroupId, std::uint32_t>>("weight"),
     });
 }
 

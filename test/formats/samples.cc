@@ -266,8 +266,13 @@ void add_rows(Samples& all) {
     plain(all, "row/meta", state::Meta{kTime, 2, 3, 4, 5, 6, 7, 8, {}, counters});
     plain(all, "row/stream",
           state::Stream{0, 1, 2, 3, 4, 70'000, kTime, {{300, ResultCode::kStale, kNonce}}});
-    plain(all, "row/queue", state::Queue{1,  {}, "", 70'000, 3,  4,  5,      6,     7,     8, 9,
-                                         10, 11, 12, 13,     14, 15, "dead", kTime, false, 0, {}});
+    plain(all, "row/queue",
+          state::Queue{1,  {}, "", 70'000, 3,  4,      5,     6,  7,  8,     9, 10,
+                       11, 12, 13, 14,     15, "dead", kTime, {}, {}, false, 0, {}});
+    state::Queue outbox;
+    outbox.awaits = GroupId(2);
+    outbox.heirs = {{GroupId(300), 70'000, 5}};
+    plain(all, "row/queue_of_a_half", outbox);
     plain(all, "row/peer", state::Peer{{}, 1, 70'000, 3, 4, 5, 6, 7, 8, 9});
     const state::AskedSets asked{{GroupId(2), 300}, {GroupId(3), 4}};
     plain(all, "row/asked", asked);
@@ -283,6 +288,16 @@ void add_rows(Samples& all) {
     plain(all, "row/retained", state::RetainedRow{kBody, "c", kTime, 1});
     plain(all, "row/retained_timer", state::RetainedTimerRow{kTime});
     plain(all, "row/announced", state::AnnouncedRow{kTime});
+    state::SplitRow split;
+    split.begin(SplitStage::kHalf, GroupId(2), GroupId(300), true);
+    split.cursor = "c";
+    split.uncrossed = {1, 300};
+    split.ways = {{GroupId(1), 2, 3, 300, true}};
+    plain(all, "row/split", split);
+    plain(all, "row/mirror", state::MirrorRow{GroupId(2), Index(300)});
+    all.push_back(command_sample(
+        "split/divide", Split{Split::Action::kDivide, GroupId(1), GroupId(2), Index(300)}));
+    all.push_back(command_sample("split/follow", Follow{Index(300), "entry"}));
     for (const bool parked : {false, true}) {
         const state::WorkItem work{0,
                                    state::WorkItem::Kind::kPeerReplay,
@@ -420,6 +435,12 @@ void add_frames(Samples& all) {
     frame(all, "frame/records_read",
           wire::RecordsRead{set, 2, 3, 4, {Index(300), true, {{"key", 5, "value"}}}});
     frame(all, "frame/records_changed", wire::RecordsChanged{set, Index(300), {"a", "b", "c"}});
+    told.level = 9;
+    told.child = GroupId(5);
+    frame(all, "frame/stream_news_child", wire::StreamNews{set, 2, 3, Index(300), told, 0});
+    frame(all, "frame/stream_opened_layout", wire::StreamOpened{set, 2, 3, 4, Index(300), 6, "l"});
+    frame(all, "frame/fetch_entries", wire::FetchEntries{set, told.child, Index(300), Index(7)});
+    frame(all, "frame/parent_entries", wire::ParentEntries{set, Index(300), {}, {body, {}}});
 }
 
 void add_control(Samples& all) {
@@ -459,6 +480,17 @@ void add_control(Samples& all) {
     apply("control/raise_level", control::RaiseLevel{2, false});
     snapshot("control/snapshot_level_2");
     apply("control/reseal_rules", control::ResealRules{1, {{"a.sql", "sealed"}}});
+    using To = control::AdvanceSplit::To;
+    apply("control/raise_level_9", control::RaiseLevel{9, true});
+    apply("control/grow", control::Grow{6, 1'000'000, GroupId(2)});
+    apply("control/raise_voters", control::RaiseVoters{5});
+    apply("control/set_weights", control::SetWeights{{{GroupId(2), 7}}});
+    apply("control/begin_split",
+          control::BeginSplit{GroupId(2), GroupId(300), NodeId(1), {NodeId(1)}});
+    apply("control/advance_split",
+          control::AdvanceSplit{GroupId(300), To::kGivingUp, control::GiveUp::kDiskFull});
+    snapshot("control/snapshot_level_9");
+    apply("control/cancel_growth", control::CancelGrowth{});
 }
 
 template <typename Row>
@@ -522,6 +554,13 @@ void add_queues(Samples& all) {
                    "held"});
     plain(all, "queue/of_session", SessionQueues{{{"q", 300, 1}}, 2, 70'000});
     queue_row(all, "queue/row_part", state::PartRow{1, 2, 3, kTime, 5, 6, true, counts});
+    queue_row(
+        all, "queue/row_part_divided",
+        state::PartRow{1, 2, 3, kTime, 5, 6, true, counts, true, GroupId(7), GroupId(300), 9});
+    mq::View divided;
+    divided.queues.emplace_back().settings.spread = true;
+    divided.rank = GroupId(300);
+    plain(all, "queue/view_divided", divided);
     queue_row(all, "queue/row_jobs", state::JobsRow{{job}, {1, 2}, 3, 4});
     queue_row(all, "queue/row_stored", state::Stored{message, 1, 300});
     queue_row(all, "queue/row_marks",
