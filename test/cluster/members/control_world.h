@@ -151,6 +151,7 @@ public:
     void apply(GroupId, replica::Work) override {}
     void list_streams(GroupId) override {}
     void open_snapshot(GroupId) override {}
+    void open_parent_snapshot(GroupId, GroupId) override {}
     void close_snapshot(GroupId) override {}
     void read_snapshot(GroupId, NodeId, replica::TransferId,
                        const replica::SnapshotRead&) override {}
