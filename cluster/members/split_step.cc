@@ -285,8 +285,10 @@ private:
         if (!raft::is_majority(close, split_.voters.size())) {
             return {GrowthStage::kCatchingUp, "most voters of " + set + " do not answer"};
         }
-        return tell_parent(GrowthStage::kDividing, SplitOrder::Kind::kDivide,
-                           " divides as soon as its copy is close behind");
+        return tell_parent(
+            GrowthStage::kDividing, SplitOrder::Kind::kDivide,
+            " divides once its copy is close behind, unless many wills and events wait for the "
+            "rules, its way to another set is half full, or it has over 16,384 shared filters");
     }
 
     [[nodiscard]] bool is_prepared(const GroupReport* held) const {
