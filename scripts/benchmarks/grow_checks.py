@@ -30,7 +30,7 @@ class Fleet:
     @staticmethod
     def _clients(batch: range) -> Json:
         return {"first": batch.start, "client_id": "fleet/%i", "persistent": True, "keep_alive": 600,
-                "source_address": MANY_SOURCES, "connect_timeout": PATIENCE_S}
+                "source_address": MANY_SOURCES, "connect_timeout": PATIENCE_S, "retries": 10}
 
     def make(self, node: Node) -> None:
         for batch in self.batches:
