@@ -85,6 +85,11 @@ std::string encode(const CutRequest& request) { return cut_bytes(request); }
 bool decode(std::string_view bytes, Cut& out) { return read_cut_bytes(bytes, out); }
 bool decode(std::string_view bytes, CutRequest& out) { return read_cut_bytes(bytes, out); }
 
+const CutSet* find_set(const Cut& cut, std::uint64_t set) {
+    const auto found = std::ranges::find(cut.sets, set, &CutSet::set);
+    return found == cut.sets.end() ? nullptr : &*found;
+}
+
 std::string part_of(const CutSet& set) {
     return set.set == 0 ? "control"
                         : "sets/" + std::to_string(set.set) + (set.since == 0 ? "/state" : "/log");
@@ -108,8 +113,15 @@ Result<> check_sets(const std::vector<CutSet>& sets) {
     }
     for (std::size_t number = 0; number < sets.size(); ++number) {
         const CutSet& from = sets[number];
-        if (from.set != number || from.since > from.index) {
+        // Only splits leave gaps.
+        const bool in_place = number == 0 || from.layout == 0 ? from.set == number
+                                                              : from.set > sets[number - 1].set &&
+                                                                    from.set <= control::kSetIdMax;
+        if (!in_place || from.since > from.index) {
             return fail("set " + std::to_string(number) + " is not there exactly once");
+        }
+        if (from.layout != 0 && from.layout != sets.size() - 1) {
+            return fail("a set is splitting at this moment");
         }
         for (const CutSet& to : sets) {
             const CutStream sent = stream_with(from, to);

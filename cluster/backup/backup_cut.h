@@ -67,6 +67,7 @@ struct CutSet {
     std::uint64_t index = 0;  // the last entry that is in the cut
     std::uint64_t since = 0;  // the entries behind this one are copied; 0: the whole state is
     CutContent content;
+    std::uint64_t layout = 0;  // how many sets there are by its own word; 0: it is below level 9
 
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
@@ -77,6 +78,7 @@ struct CutSet {
         visit(5, "index", self.index);
         visit(6, "since", self.since);
         visit(7, "content", self.content);
+        visit(8, "layout", self.layout);
     }
 };
 
@@ -98,7 +100,7 @@ struct Cut {
     std::string cluster;
     std::uint64_t at_ms = 0;    // wall clock
     std::uint64_t held_ms = 0;  // so long at most did sets stand still for it
-    std::vector<CutSet> sets;   // of the whole: 0, 1, 2 …
+    std::vector<CutSet> sets;   // of the whole: ascending from 0
     std::vector<CutFile> files;
     std::vector<std::string> missing_nodes;  // whose files are not in it
 
@@ -124,7 +126,7 @@ struct CutRequest {
     std::string base;  // kOpen: the backup to go on from; empty: none
     std::string part;  // kRead: which, and where the piece before said to go on
     std::uint64_t at = 0;
-    std::vector<std::uint64_t> indexes;  // kEnd: of the cut, by set
+    std::vector<std::uint64_t> indexes;  // kEnd: of the cut, by the set's id; 0: there is none
 
     template <typename Self, typename Visit>
     static void each(Self& self, Visit visit) {
@@ -154,13 +156,15 @@ std::string encode(const CutRequest& request);
 bool decode(std::string_view bytes, Cut& out);
 bool decode(std::string_view bytes, CutRequest& out);
 
+// Null: the cut has no such set.
+const CutSet* find_set(const Cut& cut, std::uint64_t set);
 // "control", "sets/3/state" or "sets/3/log".
 std::string part_of(const CutSet& set);
 // "nodes/n1": always two levels of a path, whatever the name is.
 std::string folder_of_node(std::string_view name);
 
-// Whether `sets` are the control group and sets 1, 2 …, and every stream between two of them goes
-// on without a gap and without a number that is given twice.
+// Whether `sets` are the control group and all sets of one layout, and every stream between two of
+// them goes on without a gap and without a number that is given twice.
 Result<> check_sets(const std::vector<CutSet>& sets);
 
 }  // namespace causeway::node

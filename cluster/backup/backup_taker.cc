@@ -66,6 +66,7 @@ void BackupTaker::take(CutRequest request, CutAnswered answered) {
     }
     taken_.erase(found);
     for (const CutSet& set : taking->cut.sets) {
+        request.indexes.resize(set.set);
         request.indexes.push_back(set.index);
     }
     // Who does not hear of it gives the cut up as idle, and has no log for the next increment.
@@ -74,8 +75,12 @@ void BackupTaker::take(CutRequest request, CutAnswered answered) {
 }
 
 void BackupTaker::open(const CutRequest& request, CutAnswered answered) {
+    if (control_.model().cluster_id.empty()) {
+        answered(fail("the control group has no leader"));
+        return;
+    }
     std::set<NodeId> leaders;
-    for (const GroupId set : core_.options().sets) {
+    for (const GroupId set : control_.model().slots.sets()) {
         const LeaderIs leader = core_.leader_of(set);
         if (!leader.node || !core_.hears(leader.node)) {
             answered(fail("set " + std::to_string(set.value()) + " has no leader"));
@@ -135,9 +140,17 @@ void BackupTaker::confirm(const Shared& taking, const ClusterView& view) {
               [](const CutSet& a, const CutSet& b) { return a.set < b.set; });
     std::sort(cut.files.begin(), cut.files.end(),
               [](const CutFile& a, const CutFile& b) { return a.name < b.name; });
-    for (std::size_t set = 0; set <= view.model.sets && taking->fault.empty(); ++set) {
-        if (set >= cut.sets.size() || cut.sets[set].set != set ||
-            !led_throughout(cut.sets[set], view.reports)) {
+    // A child may be in the cut before the control group has heard that it has its slots.
+    std::set<std::uint64_t> wanted{control::kControlGroup.value()};
+    for (const GroupId set : view.model.slots.sets()) {
+        wanted.insert(set.value());
+    }
+    for (const CutSet& set : cut.sets) {
+        wanted.insert(set.set);
+    }
+    for (const std::uint64_t set : wanted) {
+        const CutSet* taken = find_set(cut, set);
+        if (taking->fault.empty() && (taken == nullptr || !led_throughout(*taken, view.reports))) {
             taking->fault = "set " + std::to_string(set) + " has no leader that a majority follows";
         }
     }

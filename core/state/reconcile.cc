@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "core/state/broken_split.h"
 #include "core/state/machine_parts.h"
 #include "core/state/queue/parts.h"
 #include "core/state/tables.h"
@@ -15,10 +16,23 @@ namespace causeway::state {
 
 class Reconciler {
 public:
-    explicit Reconciler(const std::vector<Machine*>& machines)
-        : slots_(SlotMap::even(GroupId(1), static_cast<std::uint32_t>(machines.size()))) {
+    Reconciler(const std::vector<Machine*>& machines, const SlotMap* grown)
+        : slots_(grown != nullptr
+                     ? *grown
+                     : SlotMap::even(GroupId(1), static_cast<std::uint32_t>(machines.size()))),
+          grown_(grown != nullptr) {
+        const std::vector<GroupId> ids = slots_.sets();
+        std::map<GroupId, Machine*> held;
+        for (std::size_t i = 0; grown_ && i < ids.size(); ++i) {
+            if (machines[i]->applied()) {
+                held.emplace(ids[i], machines[i]);
+            }
+        }
+        for (const auto& [way, count] : end_broken_split(held, slots_)) {
+            missed_.push_back({way.first, way.second, count});
+        }
         for (Machine* machine : machines) {
-            sets_.emplace_back(GroupId(static_cast<std::uint32_t>(sets_.size() + 1)), *machine);
+            sets_.emplace_back(ids[sets_.size()], *machine);
         }
     }
 
@@ -36,6 +50,7 @@ public:
             copy_interests(from);
         }
         agree_on_queues();
+        agree_on_outboxes();
         agree_on_streams();
         for (Set& set : sets_) {
             end(set);
@@ -67,6 +82,10 @@ private:
         set.parts.context.begin_entry(no_entry_, set.outputs);
         if (sets_.size() > 1) {
             set.parts.exchange.set_layout(SetLayout{set.id, slots_});
+        }
+        // A set that knows of no split would take the founding layout from its next leader.
+        if (SplitRow& split = set.parts.context.split; grown_ && !split.child) {
+            split.begin(SplitStage::kSettled, sets_.front().id, sets_.back().id, true);
         }
     }
 
@@ -174,6 +193,14 @@ private:
         }
     }
 
+    void agree_on_outboxes() {
+        for (Set& parent : sets_) {
+            for (Set& child : sets_) {
+                child.parts.queues.catch_up(parent.id, parent.parts.queues);
+            }
+        }
+    }
+
     static std::uint64_t revision_of(const Part* part) {
         return part == nullptr ? 0 : part->definition.revision.number;
     }
@@ -195,7 +222,7 @@ private:
     // and one that it has passed and does not hold was replaced or deleted there.
     void agree_on_queue(const Part& newest) {
         const std::string& name = newest.name;
-        Set& home = sets_[slots_.set_of(name).value() - 1];
+        Set& home = *std::ranges::find(sets_, slots_.set_of(name), &Set::id);
         const Part* decided = home.found_queues.find(name);
         const bool crowded = decided != nullptr && decided->crowded;
         if (revision_of(&newest) >= home.found_meta.next_id) {
@@ -244,13 +271,15 @@ private:
     }
 
     SlotMap slots_;
+    bool grown_;
     SharedBytes no_entry_;
     std::deque<Set> sets_;
     std::vector<MissedItems> missed_;
 };
 
-std::vector<MissedItems> reconcile(const std::vector<Machine*>& sets, std::uint64_t skipped) {
-    return Reconciler(sets).run(skipped);
+std::vector<MissedItems> reconcile(const std::vector<Machine*>& sets, std::uint64_t skipped,
+                                   const SlotMap* grown) {
+    return Reconciler(sets, grown).run(skipped);
 }
 
 }  // namespace causeway::state

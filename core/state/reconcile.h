@@ -19,7 +19,8 @@ struct MissedItems {
     friend bool operator==(const MissedItems&, const MissedItems&) = default;
 };
 
-// `sets` are the sets 1, 2, 3 … of a cluster, loaded and committed. One that is lost is empty.
+// `sets` are those of a cluster, ascending, loaded and committed. One that is lost is empty.
+// `grown` is their newest layout if any has ever split; end_broken_split() then comes first.
 //
 // Effect: each takes one step in the place of its next entry, and is committed. Afterwards
 // - every stream goes on with a number that its receiver expects, and has the items that it had;
@@ -29,7 +30,8 @@ struct MissedItems {
 // - every set has the newest decisions on streams of records that any of them has heard;
 // - epochs, ids, revisions and the numbers in queues and outboxes are `skipped` higher at least;
 // - no packet id of a client's QoS 2 publish is held, since its PUBREL may have been lost.
-// Returns the items that no set has any more, ordered by sender.
-std::vector<MissedItems> reconcile(const std::vector<Machine*>& sets, std::uint64_t skipped);
+// Returns the items that no set has any more.
+std::vector<MissedItems> reconcile(const std::vector<Machine*>& sets, std::uint64_t skipped,
+                                   const SlotMap* grown = nullptr);
 
 }  // namespace causeway::state

@@ -288,7 +288,7 @@ def test_a_hub_that_ran_alone_grows_into_a_cluster():
         offline("grow", hub, code=2, says="cluster.certificate")
         with configuration(hub) as config:
             config["cluster"], config["node"]["id"] = section | {"sets": 3}, name
-        offline("grow", hub, code=1, says="the number of sets cannot change: set it to 1")
+        offline("grow", hub, code=1, says="it must stay what the hub began with: set it to 1")
         with configuration(hub) as config:
             config["cluster"]["sets"] = 1
         does_not_start(hub, "run `causeway cluster grow --config FILE`")

@@ -104,7 +104,7 @@ Result<> settle_head(const CreateOptions& options, const Head& base, Head& head)
     for (const node::CutSet& set : head.cut.sets) {
         if (set.since != 0) {
             head.base = base.cut.id;
-        } else if (set.set != 0) {
+        } else if (set.set != 0 && node::find_set(base.cut, set.set) != nullptr) {
             whole.append(whole.empty() ? "" : ", ").append(std::to_string(set.set));
         }
     }

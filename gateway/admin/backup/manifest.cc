@@ -130,10 +130,10 @@ Result<> check_level(const Head& head, std::uint32_t known) {
 }
 
 bool follows(const Head& head, const Head& base) {
-    return std::equal(head.cut.sets.begin(), head.cut.sets.end(), base.cut.sets.begin(),
-                      base.cut.sets.end(), [](const node::CutSet& set, const node::CutSet& before) {
-                          return set.since == 0 || set.since == before.index;
-                      });
+    return std::ranges::all_of(head.cut.sets, [&base](const node::CutSet& set) {
+        const node::CutSet* before = node::find_set(base.cut, set.set);
+        return set.since == 0 || (before != nullptr && set.since == before->index);
+    });
 }
 
 bool is_plain_path(std::string_view path) {

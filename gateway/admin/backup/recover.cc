@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "cluster/members/level_mark.h"
 #include "cluster/node/disk_layers.h"
 #include "core/replica/snapshot_install.h"
+#include "core/state/broken_split.h"
 #include "gateway/admin/backup/files.h"
 #include "gateway/admin/backup/replacement.h"
 #include "gateway/admin/backup/survivor.h"
@@ -21,6 +23,10 @@ namespace {
 
 // More nodes than can have joined the old cluster without this one hearing of it.
 constexpr std::uint64_t kSkippedNodes = 100;
+constexpr std::string_view kWithoutSets =
+    ": take a node that has every set, or restore a backup; with "
+    "--empty-missing-sets the cluster goes on without the sessions, messages and "
+    "devices that were there";
 
 std::string names_of(const std::vector<NodeId>& ids, const control::Model& model) {
     std::string names;
@@ -38,10 +44,10 @@ Result<> check_alone(const control::Model& model, const node::NodeOptions& node)
                     " has been in a cluster with other nodes, which grows by `causeway cluster "
                     "join`; if they are lost for good, see `causeway cluster recover --help`");
     }
-    if (node.sets != model.sets) {
+    if (node.sets != control::founding_sets(model)) {
         return fail("cluster.sets is " + std::to_string(node.sets) +
-                    ", but the number of sets cannot change: set it to " +
-                    std::to_string(model.sets));
+                    ", but it must stay what the hub began with: set it to " +
+                    std::to_string(control::founding_sets(model)));
     }
     return {};
 }
@@ -51,7 +57,7 @@ Result<> check_sets(const Survivor& survivor, const RecoverOptions& options) {
     std::string missing;
     std::uint32_t held = 0;
     for (const auto& [set, members] : model.groups) {
-        if (set == control::kControlGroup) {
+        if (set == control::kControlGroup || control::is_mirror(model, set)) {
             continue;
         }
         if (survivor.holds(set)) {
@@ -68,9 +74,7 @@ Result<> check_sets(const Survivor& survivor, const RecoverOptions& options) {
     }
     if (!missing.empty() && !options.empty_missing_sets) {
         return fail(options.node.name + " has no replica of " + missing +
-                    ": take a node that has every set, or restore a backup; with "
-                    "--empty-missing-sets the cluster goes on without the sessions, messages and "
-                    "devices that were there");
+                    std::string(kWithoutSets));
     }
     return {};
 }
@@ -94,11 +98,10 @@ public:
         findings_.control_last = old.applied;
         findings_.active_rules = old.active_rules;
         findings_.control_may_have_left = old.nodes.size() > old.voters_per_set;
-        auto done = store_.open(options_.fatal);
-        for (std::uint32_t set = 1; done && set <= old.sets; ++set) {
-            done = take_set(GroupId(set)).map(power_may_fail);
-        }
-        return done.and_then([this] { return finish_sets(); })
+        return store_.open(options_.fatal)
+            .and_then([this] { return take_sets(); })
+            .and_then([this] { return judge_sets(); })
+            .and_then([this] { return finish_sets(); })
             .and_then([this] { return open_folder(folder_); })
             .and_then([this](const auto& files) { return write_node(*files); })
             .map(power_may_fail)
@@ -111,22 +114,85 @@ private:
         std::unique_ptr<state::Machine> machine;
     };
 
+    // The newest layout that the control state or any set has is the one that holds.
+    Result<> take_sets() {
+        std::vector<GroupId> ids = slots_.sets();
+        for (std::size_t i = 0; i < ids.size(); ++i) {
+            if (auto taken = take_set(ids[i]).map(power_may_fail); !taken) {
+                return taken;
+            }
+            const state::Machine& machine = *sets_.at(ids[i]).machine;
+            if (machine.split().sets > slots_.sets().size()) {
+                slots_ = machine.layout()->slots;
+            }
+            std::vector<GroupId> named = slots_.sets();
+            named.push_back(machine.split().child);
+            named.push_back(survivor_.control().model().growth.split.child);
+            for (const GroupId id : named) {
+                if (id && std::ranges::count(ids, id) == 0) {
+                    ids.push_back(id);
+                }
+            }
+        }
+        last_id_ = std::ranges::max(ids);
+        for (const GroupId id : ids) {
+            if (slots_.count(id) == 0) {
+                drop_set(id);  // a child that never got its slots
+            }
+        }
+        return {};
+    }
+
+    void drop_set(GroupId id) {
+        sets_.erase(id);
+        store_->erase_group(id);
+    }
+
+    Result<> load_set(GroupId id) {
+        Set& set = sets_[id];
+        set.kv = store_->kv(id);
+        set.machine = std::make_unique<state::Machine>(*set.kv);
+        return set.machine->load();
+    }
+
+    [[nodiscard]] bool has_grown() const {
+        return slots_.sets().size() > control::founding_sets(survivor_.control().model());
+    }
+
+    Result<> judge_sets() {
+        const auto& groups = survivor_.control().model().groups;
+        for (const GroupId id : slots_.sets()) {
+            if (has_grown() && !state::can_reach(*sets_.at(id).machine, slots_)) {
+                if (!options_.empty_missing_sets) {
+                    return fail(options_.node.name + " has no replica of set " +
+                                std::to_string(id.value()) + " that has followed the last splits" +
+                                std::string(kWithoutSets));
+                }
+                drop_set(id);
+                CW_CHECK(load_set(id).has_value(), "an empty table cannot be damaged");
+            }
+            const std::vector<NodeId> voters =
+                groups.contains(id) ? groups.at(id).voters : std::vector<NodeId>();
+            const bool left_out =
+                !voters.empty() && std::ranges::count(voters, survivor_.id()) == 0;
+            const state::Machine& machine = *sets_.at(id).machine;
+            findings_.sets.push_back({id, machine.applied(), machine.time(), left_out});
+        }
+        return {};
+    }
+
     Result<> take_set(GroupId id) {
         const bool held = survivor_.holds(id);
         if (auto copied = held ? survivor_.copy_table(id, store_) : Result<>(); !copied) {
             return copied;
         }
-        Set& set = sets_.emplace_back();
-        set.kv = store_->kv(id);
-        set.machine = std::make_unique<state::Machine>(*set.kv);
-        auto done = set.machine->load();
+        auto done = load_set(id);
+        const Set& set = sets_.at(id);
         if (done && held) {
-            done = survivor_.perform_log(id, *set.machine, *set.kv, store_);
+            done = survivor_.perform_log(id, *set.machine, *set.kv, store_).and_then([&] {
+                return survivor_.follow_parent(*set.machine, *set.kv, store_);
+            });
         }
-        const std::vector<NodeId>& voters = survivor_.control().model().groups.at(id).voters;
-        const bool left_out =
-            !voters.empty() && std::count(voters.begin(), voters.end(), survivor_.id()) == 0;
-        findings_.sets.push_back({id, set.machine->applied(), set.machine->time(), left_out});
         level_ = std::max(level_, set.machine->limits().level);
         if (done && level_ > options_.node.level) {
             return fail(node::too_old_for("the data in " + options_.node.data_dir, level_,
@@ -140,12 +206,13 @@ private:
         if (!options_.grow) {
             std::vector<state::Machine*> machines;
             machines.reserve(sets_.size());
-            for (const Set& set : sets_) {
+            for (const auto& [id, set] : sets_) {
                 machines.push_back(set.machine.get());
             }
-            findings_.missed = state::reconcile(machines, kSkippedNumbers);
+            findings_.missed =
+                state::reconcile(machines, kSkippedNumbers, has_grown() ? &slots_ : nullptr);
         }
-        for (const Set& set : sets_) {
+        for (const auto& [id, set] : sets_) {
             if (auto committed = store_.commit(*set.machine, *set.kv); !committed) {
                 return committed;
             }
@@ -165,6 +232,7 @@ private:
         how.level = level_ < kLevelOfClusterLevels ? 0 : level_;
         how.skipped_nodes = options_.grow ? 0 : kSkippedNodes;
         how.skipped_revisions = options_.grow ? 0 : kSkippedNumbers;
+        machine.take_layout(slots_, last_id_);
         machine.refound(how);
         return machine;
     }
@@ -191,12 +259,14 @@ private:
         options.log_id = identity.id;
         const auto log = wal::Log::open(disk, options);
         auto done = log.map([](const auto&) {});
-        for (std::uint32_t group = 0; done && group <= sets_.size(); ++group) {
+        std::vector<GroupId> groups = slots_.sets();
+        groups.insert(groups.begin(), control::kControlGroup);
+        for (auto group = groups.begin(); done && group != groups.end(); ++group) {
             raft::SnapshotMeta meta{
-                group == 0 ? control_at : sets_[group - 1].machine->applied(), Term(1), {}};
+                *group ? sets_.at(*group).machine->applied() : control_at, Term(1), {}};
             meta.configuration.voters.push_back(survivor_.id());
             const auto batch =
-                replica::unrecorded_snapshot(GroupId(group), std::nullopt, replica::encode(meta));
+                replica::unrecorded_snapshot(*group, std::nullopt, replica::encode(meta));
             done = (*log)->stage(**batch).map([](wal::Epoch) {});
         }
         return done.and_then([&log] { return (*log)->commit(); })
@@ -211,7 +281,9 @@ private:
     const RecoverOptions& options_;
     std::string folder_;
     NewStore store_;
-    std::vector<Set> sets_;
+    std::map<GroupId, Set> sets_;
+    SlotMap slots_ = survivor_.control().model().slots;
+    GroupId last_id_;          // that any split has used
     std::uint32_t level_ = 0;  // The highest of the sets: the control state may be behind them.
     Findings findings_;
 };
@@ -230,7 +302,9 @@ Result<Findings> build(wal::Disk& files, const RecoverOptions& options, const st
         .and_then([&] { return Refounder(**survivor, options, folder).run(); });
 }
 
-Result<std::shared_ptr<wal::Disk>> lock(const std::string& data_dir) {
+}  // namespace
+
+Result<std::shared_ptr<wal::Disk>> lock_data(const std::string& data_dir) {
     const std::filesystem::path data(data_dir);
     if (std::error_code unknown;
         !exists(data / "wal", unknown) && !unknown && !exists(data / kPreviousFolder, unknown)) {
@@ -246,10 +320,8 @@ Result<std::shared_ptr<wal::Disk>> lock(const std::string& data_dir) {
     });
 }
 
-}  // namespace
-
 Result<Recovered> recover(const RecoverOptions& options) {
-    const auto files = lock(options.node.data_dir);
+    const auto files = lock_data(options.node.data_dir);
     if (!files) {
         return tl::unexpected(files.error());
     }

@@ -53,4 +53,8 @@ enum class Recovered : std::uint8_t {
 // again. The old data ends up in its folder kPreviousFolder.
 Result<Recovered> recover(const RecoverOptions& options);
 
+// The data directory of a node that does not run, locked while the result lives. Errors: it holds
+// no data, is in use, or is another user's.
+Result<std::shared_ptr<wal::Disk>> lock_data(const std::string& data_dir);
+
 }  // namespace causeway::backup

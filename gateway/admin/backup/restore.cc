@@ -91,7 +91,8 @@ public:
         keys_.give(options.keys);
     }
 
-    Result<> run() {
+    // Returns how many sets the cluster was founded with.
+    Result<std::uint32_t> run() {
         auto done = sets_.open(options_.fatal);
         for (auto backup = chain_.begin(); done && backup != chain_.end(); ++backup) {
             done =
@@ -100,9 +101,10 @@ public:
                     return take(backup, part, piece, last);
                 }).map([](const Manifest&) {});
         }
-        return done.and_then([this] { return sets_.finish(); }).and_then([this] {
-            return hand_over_rules();
-        });
+        return done.and_then([this] { return sets_.finish(); })
+            .and_then([this] { return write_control(); })
+            .and_then([this] { return hand_over_rules(); })
+            .map([this] { return control::founding_sets(control_.model()); });
     }
 
 private:
@@ -112,7 +114,8 @@ private:
         for (const node::CutSet& set : backup->head.cut.sets) {
             if (set.set != 0 && node::part_of(set) == part) {
                 const bool replaced = std::any_of(backup + 1, chain_.end(), [&](const Stored& one) {
-                    return one.head.cut.sets[set.set].since == 0;
+                    const node::CutSet* later = node::find_set(one.head.cut, set.set);
+                    return later == nullptr || later->since == 0;
                 });
                 return replaced ? Result<>() : sets_.add(set, piece, last);
             }
@@ -163,20 +166,30 @@ private:
     }
 
     Result<> take_control(std::string_view snapshot) {
-        control::Machine machine;
-        if (!machine.restore(snapshot) ||
-            machine.model().sets + 1 != chain_.back().head.cut.sets.size()) {
+        if (!control_.restore(snapshot) || control::founding_sets(control_.model()) == 0) {
             return fail("this program cannot read the control group in the backup");
         }
-        if (const auto opens = keys_.follow(node::agreement_in(machine.model())); !opens) {
+        if (const auto opens = keys_.follow(node::agreement_in(control_.model())); !opens) {
             return fail("the backup " + opens.error().message + "; then restore it again");
         }
-        machine.forget_cluster();
-        const Index applied = machine.model().applied;
+        return {};
+    }
+
+    // The control group hears of a split later than the sets, and is not of their very instant.
+    Result<> write_control() {
+        control_.take_layout(sets_.slots().value_or(SlotMap::even(
+                                 GroupId(1), control::founding_sets(control_.model()))),
+                             {});
+        if (control_.model().sets + 1 != chain_.back().head.cut.sets.size()) {
+            return fail(
+                "the control group in the backup does not fit its sets: take an earlier backup");
+        }
+        control_.forget_cluster();
+        const Index applied = control_.model().applied;
         const node::ControlImage image{true, applied, origin_at(applied.value(), options_.nodes),
-                                       machine.snapshot()};
+                                       control_.snapshot()};
         auto done = node::store_control(data_, node::encode(image)).map(power_may_fail);
-        if (const std::uint32_t level = machine.model().level_required; done && level != 0) {
+        if (const std::uint32_t level = control_.model().level_required; done && level != 0) {
             done = node::write_whole(data_, node::kLevelMarkFile,
                                      node::encode_level_mark(level, options_.program));
         }
@@ -212,6 +225,7 @@ private:
     const RestoreOptions& options_;
     wal::Disk& data_;
     SetsRestorer sets_;
+    control::Machine control_;
     keyring::Keyring keys_;
     std::optional<NewFile> file_;
     std::string gathered_;
@@ -231,17 +245,18 @@ Result<> restore(const std::vector<Stored>& chain, const RestoreOptions& options
     if (!data) {
         return tl::unexpected(data.error());
     }
-    const node::BackupOrigin origin{head.cut.id,
-                                    static_cast<std::uint32_t>(head.cut.sets.size() - 1)};
-    NewFile marker(*data, std::string(node::kRestoringFile));
-    auto done = check_unused(options.data_dir)
-                    .and_then([&] { return marker.append(node::encode(origin)); })
-                    .and_then([&] { return marker.finish(); })
-                    .and_then([&] { return remove_made(options.data_dir); });
+    const auto mark = [&](std::uint32_t founded_with) {
+        NewFile marker(*data, std::string(node::kRestoringFile));
+        return marker.append(node::encode(node::BackupOrigin{head.cut.id, founded_with}))
+            .and_then([&marker] { return marker.finish(); });
+    };
+    auto done = check_unused(options.data_dir).and_then([&] { return mark(0); }).and_then([&] {
+        return remove_made(options.data_dir);
+    });
     if (!done) {
         return done;
     }
-    done = Restorer(chain, options, **data).run();
+    done = Restorer(chain, options, **data).run().and_then(mark);
     if (!done) {
         (void)remove_made(options.data_dir);  // the marker stays: no hub starts without its data
         return done;

@@ -50,8 +50,8 @@ Result<> SetsRestorer::add_state(const node::CutSet& set, std::string_view piece
     }
     if (last) {
         // It need not be durable yet, and finish() finds out whether it is in place.
-        (void)installer_->finish(Index(set.index),
-                                 origin_at(restored_index(last_.sets[set.set]), nodes_));
+        (void)installer_->finish(
+            Index(set.index), origin_at(restored_index(*node::find_set(last_, set.set)), nodes_));
     }
     return store_->status().out_of_space ? store_.full() : Result<>();
 }
@@ -86,6 +86,9 @@ Result<> SetsRestorer::finish() {
             node::content_of(*machine_) != set->content) {
             return fail("set " + std::to_string(set->set) + " does not hold what backup " +
                         last_.id + " says of it: take an earlier backup");
+        }
+        if (const SetLayout* layout = machine_->layout()) {
+            slots_ = layout->slots;
         }
         machine_->skip_numbers(Index(restored_index(*set)), kSkippedNumbers);
         if (auto committed = store_.commit(*machine_, *kv_); !committed) {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -27,6 +28,8 @@ public:
     // Effect: the sets are ready for a new cluster, and durable. Error: one does not hold what the
     // backup says.
     Result<> finish();
+    // After finish(). Nothing: there is one set, and it has never split.
+    [[nodiscard]] const std::optional<SlotMap>& slots() const { return slots_; }
 
 private:
     Result<> add_state(const node::CutSet& set, std::string_view piece, bool last);
@@ -36,6 +39,7 @@ private:
     NewStore store_;
     const node::Cut& last_;
     std::size_t nodes_;
+    std::optional<SlotMap> slots_;
     // Of the set whose turn it is.
     std::unique_ptr<state::SnapshotInstaller> installer_;
     std::unique_ptr<state::Kv> kv_;

@@ -173,4 +173,28 @@ Result<> Survivor::perform_log(GroupId set, state::Machine& machine, const state
     return read_log(set, machine.applied(), store_->snapshot_meta(set), perform);
 }
 
+Result<> Survivor::follow_parent(state::Machine& mirror, const state::Kv& kv,
+                                 const NewStore& in) const {
+    for (SplitStatus at = mirror.split(); at.stage == SplitStage::kMirror; at = mirror.split()) {
+        const auto entries = log_->read(at.parent, at.followed.next(), kCopiedBytes);
+        if (!entries || entries->empty()) {
+            break;
+        }
+        std::string own;
+        begin_entry(mirror.time(), own);
+        for (const wal::Entry& entry : *entries) {
+            std::string command;
+            encode(CommandHeader{},
+                   Follow{entry.index, is_command(entry) ? entry.payload.view() : ""}, command);
+            append_frame(command, own);
+        }
+        state::Outputs outputs;
+        mirror.apply(mirror.applied().next(), SharedBytes::copy(own), outputs);
+        if (auto done = in.check_space().and_then([&] { return in.commit(mirror, kv); }); !done) {
+            return done;
+        }
+    }
+    return {};
+}
+
 }  // namespace causeway::backup

@@ -35,6 +35,8 @@ public:
     // the set's log. `kv` is its table.
     Result<> perform_log(GroupId set, state::Machine& machine, const state::Kv& kv,
                          const NewStore& in) const;
+    // Effect: a mirror performs what the node has of its parent's log, up to the split at most.
+    Result<> follow_parent(state::Machine& mirror, const state::Kv& kv, const NewStore& in) const;
 
 private:
     using TakeEntries = std::function<Result<>(const std::vector<wal::Entry>&)>;

@@ -122,6 +122,22 @@ TEST(Cut, StreamsHaveNeitherAGapNorNumbersOfTheFuture) {
     EXPECT_FALSE(node::check_sets(sets));
 }
 
+TEST(Cut, HasAllSetsOfOneLayoutWhoseIdsMayHaveGaps) {
+    Head grown = two_sets();
+    auto& sets = grown.cut.sets;
+    sets[1].layout = 3;
+    sets[2].layout = 2;
+    EXPECT_FALSE(node::check_sets(sets));  // The parent has divided, and its child is missing.
+    sets.push_back({7, 1, 5, {1}, 10, 0, {}, 3});
+    EXPECT_FALSE(node::check_sets(sets));  // The other set has not heard of it.
+    sets[2].layout = 3;
+    EXPECT_TRUE(node::check_sets(sets));
+    sets[1].since = 10;
+    EXPECT_TRUE(follows(grown, two_sets()));
+    sets[3].since = 10;
+    EXPECT_FALSE(follows(grown, two_sets()));
+}
+
 TEST(Cut, ALeaderCountsWhileAMajorityKnowsNoLaterTerm) {
     const auto counts = [](const std::map<std::uint64_t, std::uint64_t>& terms) {
         node::Reports reports;
