@@ -85,7 +85,7 @@ def manager_of(hub):
 
 
 def test_no_loop_hangs_unnoticed():
-    hub = Hub(PROGRAM, config={"limits": {"loops": 2}})
+    hub = Hub(PROGRAM, config={"limits": {"loops": 2}, "cluster": {"lanes": 1}})
     with manager_of(hub) as manager:
         with hub:
             loops, named = set(), set()
@@ -151,7 +151,7 @@ def test_a_link_loop_that_hangs_is_noticed():
 
 
 def test_a_stuck_apply_thread_is_noticed():
-    hub = Hub(PROGRAM)
+    hub = Hub(PROGRAM, config={"cluster": {"lanes": 1}})
     with manager_of(hub) as manager, hub:
         # Nothing tells the apply thread from the others that are no loops, so all of them are halted.
         threads = [int(thread) for thread in os.listdir(f"/proc/{hub.pid}/task")]

@@ -22,7 +22,10 @@ std::string remedy_for_shortage(std::string_view line) {
 }
 
 std::string remedy_for_damage(const std::string& data_dir, bool in_cluster) {
-    return "check the disk; if the fault stays, move " + data_dir + " away, keep it, and " +
+    const std::string first =
+        in_cluster ? "refill only the damaged sets: causeway cluster refill --help; or " : "";
+    return "check the disk; if the fault stays, " + first + "move " + data_dir +
+           " away, keep it, and " +
            (in_cluster ? "refill this node from the others: causeway cluster repair --help"
                        : "restore a backup: causeway backup restore --help");
 }
