@@ -10,10 +10,7 @@ namespace causeway::node {
 
 Lanes::Lanes(DataDirectory& data, Clock& clock, io::Loop& core_loop, GatewayLoops& loops,
              OutgoingFrames& outgoing, const Node::Routers& routers)
-    : node_(data.options()),
-      sets_(node_.sets, node_.lanes),
-      core_loop_(core_loop),
-      outgoing_(outgoing) {
+    : sets_(data.options().sets, data.options().lanes), core_loop_(core_loop), outgoing_(outgoing) {
     const NodeOptions& node = data.options();
     options_.self = node.self;
     options_.uuid = data.identity().id;
@@ -38,23 +35,7 @@ Lanes::Lanes(DataDirectory& data, Clock& clock, io::Loop& core_loop, GatewayLoop
     }
 }
 
-void Lanes::follow(const std::shared_ptr<const control::Model>& model) {
-    sets_.follow(model);
-    // Until a split has ended, its halves still count each other's messages.
-    if (!node_.inboxes_share_disk || model->growth.splits == 0 || model->growth.split.divided) {
-        return;
-    }
-    std::uint32_t most_slots = 0;
-    for (const GroupId set : model->slots.sets()) {
-        most_slots = std::max(most_slots, model->slots.count(set));
-    }
-    const std::uint64_t bytes =
-        node_.limits.all_inboxes_bytes_max * node_.sets * most_slots / kSlots;
-    if (std::exchange(inboxes_bytes_max_, bytes) != bytes) {
-        core_->tell_lanes(
-            [bytes](Lane& lane) { lane.view().limits.all_inboxes_bytes_max = bytes; });
-    }
-}
+void Lanes::follow(const std::shared_ptr<const control::Model>& model) { sets_.follow(model); }
 
 void Lanes::from_loop(FromLoop message) {
     if (message.to != options_.self) {

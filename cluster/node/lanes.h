@@ -42,10 +42,8 @@ public:
     void to_core(CoreTask task) override;
 
 private:
-    const NodeOptions& node_;
     CurrentSets sets_;
     SetGauges gauges_;
-    std::uint64_t inboxes_bytes_max_ = node_.limits.all_inboxes_bytes_max;  // as the lanes have it
     CoreOptions options_;
     io::Loop& core_loop_;
     OutgoingFrames& outgoing_;

@@ -97,8 +97,6 @@ struct NodeOptions {
     wal::LogOptions log;
     wal::WriterOptions writer;
     StateLimits limits;
-    // `limits.all_inboxes_bytes_max` is a founding set's share of the disk, and falls with splits.
-    bool inboxes_share_disk = false;
     std::uint64_t store_cache_bytes = 32U << 20;
     std::uint64_t store_write_buffer_bytes = 32U << 20;
     int store_files_max = 256;  // that are open at once

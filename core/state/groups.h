@@ -74,6 +74,7 @@ public:
     [[nodiscard]] std::uint32_t slot_of(std::string_view filter) const;
     [[nodiscard]] Group& at(std::uint32_t slot) { return *slots_[slot]; }
     [[nodiscard]] Group* find(std::string_view filter);
+    [[nodiscard]] std::size_t size() const { return by_filter_.size(); }
     // The first group behind this filter; null: there is none.
     [[nodiscard]] Group* after(std::string_view filter);
     // Null: it is no member.

@@ -115,18 +115,16 @@ void Interests::drop(std::string_view filter) {
 
 bool Interests::fit_slice(std::string& after) {
     constexpr int kFilters = 1'024;
-    for (int i = 0; i < kFilters; ++i) {
+    const std::uint64_t made = context_.counters().peer_made;
+    for (int i = 0; i < kFilters && !peers_.slice_is_full(made); ++i) {
         const auto next = asked_.upper_bound(after);
         if (next == asked_.end()) {
             return true;
         }
         after = next->first;
-        const std::uint64_t made = context_.counters().peer_made;
         fit(after);
-        if (made != context_.counters().peer_made && !peers_.take_interests()) {
-            break;
-        }
     }
+    peers_.end_slice(made);
     return false;
 }
 

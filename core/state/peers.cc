@@ -220,12 +220,40 @@ std::uint64_t Peers::signal(GroupId set, PeerItemKind kind, std::uint64_t number
     return append(set, item);
 }
 
-bool Peers::take_interests() const {
-    const std::uint64_t waiting_max =
-        std::min(context_.meta.limits.peer_messages_max / 8, 4 * kBatchItemsMax);
-    return std::ranges::all_of(peers_, [waiting_max](const auto& one) {
-        return one.second.messages - one.second.evictable <= waiting_max;
+bool Peers::slice_is_full(std::uint64_t made) const {
+    return context_.counters().peer_made - made >
+           std::min(context_.meta.limits.peer_messages_max / 8, 4 * kBatchItemsMax);
+}
+
+void Peers::end_slice(std::uint64_t made) {
+    context_.split.awaited.clear();
+    for (const auto& [set, peer] : peers_) {
+        // The last item may be evicted, and would then never be acknowledged. A mark is not.
+        if (context_.counters().peer_made != made && peer.acked != peer.tail) {
+            context_.split.awaited.emplace_back(set, signal(set, PeerItemKind::kMark));
+        }
+    }
+}
+
+bool Peers::slice_has_arrived() const {
+    return std::ranges::all_of(context_.split.awaited, [this](const auto& item) {
+        return acknowledged(item.first, item.second);
     });
+}
+
+void Peers::release(Peer& peer, std::uint64_t first, std::uint64_t last) {
+    std::vector<std::pair<std::uint64_t, std::string>> done;
+    items_.scan(peer.queue, first, last, [&](std::uint64_t n, std::string_view record) {
+        done.emplace_back(n, record);
+        return done.size() < kBatchItemsMax;  // trim() finds the rest
+    });
+    for (const auto& [n, record] : done) {
+        if (Item item; decode(record, item)) {
+            remove(peer, n, item);
+            forget_wills(peer.set, n, n);
+            ++context_.counters().peer_acknowledged;
+        }
+    }
 }
 
 // The first empty item is sent alone until the other set has the parent's mark and takes it. QoS 0

@@ -79,8 +79,14 @@ public:
 
     // The same for an item that has at most a number. A kMark without one says nothing.
     std::uint64_t signal(GroupId set, PeerItemKind kind, std::uint64_t number = 0);
-    // The long work of a split may append more interests: no stream has many such items waiting.
-    [[nodiscard]] bool take_interests() const;
+    // The interests that a split tells must not push out messages. So a slice ends once it has
+    // appended its share since Counters::peer_made was `made`, and the next waits until they
+    // arrived.
+    [[nodiscard]] bool slice_is_full(std::uint64_t made) const;
+    void end_slice(std::uint64_t made);
+    [[nodiscard]] bool slice_has_arrived() const;
+    // Effect: these items are removed as applied, though earlier ones are not acknowledged.
+    void release(Peer& peer, std::uint64_t first, std::uint64_t last);
     // In a child. Effect: the items so far are left to the parent to send. They stay, since an
     // answer may wait for them, until one that is behind them is acknowledged.
     void inherit(GroupId set);

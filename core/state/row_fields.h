@@ -386,6 +386,10 @@ void fields(auto& a, flat::Is<SplitRow> auto& v) {
     a.fixed("phase", v.phase);
     a.string("cursor of the phase", v.cursor);
     a.boolean("the interests of the child, or of the other half, have come", v.ready);
+    a.list("items that the next slice waits for", v.awaited, kSlots, [&](auto& item) {
+        a.varint("set", item.first);
+        a.varint("n", item.second);
+    });
     a.varint("first epoch behind the split", v.first_epoch);
     a.varint("until when streams may cross", v.loops_until);
     a.list("streams that have not crossed", v.uncrossed, flat::kAnyCount);

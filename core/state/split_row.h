@@ -52,6 +52,9 @@ struct SplitRow {
     std::string cursor;  // of that phase
     bool ready = false;  // kSplitReady has come
 
+    // The last item for each set when the last slice ended. The next one waits for them.
+    std::vector<std::pair<GroupId, std::uint64_t>> awaited;
+
     // Of a half.
     std::uint64_t first_epoch = 0;
     SetMs loops_until = 0;

@@ -14,6 +14,7 @@ namespace {
 
 // They are divided one by one, so a set that has more declines to divide.
 constexpr std::uint64_t kDividedSelfItemsMax = 1'024;
+constexpr std::size_t kDividedGroupsMax = 16'384;
 // A loop that has not crossed by then has given its stream up. Fences are kept as long.
 constexpr SetMs kCrossingMs = 40'000;
 // Sessions and subscriptions, or interests, in one step.
@@ -112,7 +113,11 @@ bool Splitting::end_entry(Index index) {
         return false;
     }
     const Queue* self = uses_.queues.find(QueueKind::kSelf, "self");
-    if (self != nullptr && self->messages > kDividedSelfItemsMax) {
+    // The child's copies of what waits for other sets take up its own room for them.
+    const auto crowded = [this](GroupId set) { return uses_.peers.crowded(set); };
+    if ((self != nullptr && self->messages > kDividedSelfItemsMax) ||
+        uses_.sessions.groups.size() > kDividedGroupsMax ||
+        std::ranges::any_of(context_.layout.others(), crowded)) {
         return false;
     }
     divide(index);
@@ -232,10 +237,8 @@ bool Splitting::has_work() const {
             });
         case SplitPhase::kAwaitHalf:
             return row_.ready || CAUSEWAY_BUG(kWithdrawEarly);
-        case SplitPhase::kTell:
-            return uses_.peers.take_interests();
         default:
-            return uses_.peers.take_interests() && !uses_.work.has_disowned_purge();
+            return uses_.peers.slice_has_arrived() && !uses_.work.has_disowned_purge();
     }
 }
 
@@ -276,7 +279,8 @@ bool Splitting::do_slice() {
 bool Splitting::walk_sessions(bool ghosts) {
     SessionParts& sessions = uses_.sessions;
     std::uint64_t after = ByteReader(row_.cursor).varint();
-    for (std::size_t done = 0; done < kSplitSlice;) {
+    const std::uint64_t made = context_.counters().peer_made;
+    for (std::size_t done = 0; done < kSplitSlice && !uses_.peers.slice_is_full(made);) {
         const auto next = sessions.table.all().upper_bound(after);
         if (next == sessions.table.all().end()) {
             return true;
@@ -284,16 +288,13 @@ bool Splitting::walk_sessions(bool ghosts) {
         after = next->first;
         Session& session = *next->second;
         done += 1 + session.subscriptions.size();
-        const std::uint64_t made = context_.counters().peer_made;
         if (const bool ghost = context_.is_ghost(session.client_id); ghost && ghosts) {
             sessions.life.erase_ghost(session);
         } else if (!ghost && !ghosts) {
             sessions.subscriptions.fit(session);
         }
-        if (made != context_.counters().peer_made && !uses_.peers.take_interests()) {
-            break;
-        }
     }
+    uses_.peers.end_slice(made);
     row_.cursor.clear();
     ByteWriter(row_.cursor).varint(after);
     return false;

@@ -28,6 +28,11 @@ void Witness::take_ready(GroupId from) { row_.ready = row_.ready || concerns(fro
 
 std::uint64_t Witness::acknowledged(const PeerAcked& command) {
     std::uint64_t& acked = command.set == row_.parent ? row_.parent_acked : row_.child_acked;
+    // A child without a leader must not fill the stream with what only the parent needed.
+    if (const std::uint64_t after = std::max(acked, row_.shared_upto);
+        command.set == row_.parent && row_.child_acked < row_.shared_upto && after < command.upto) {
+        uses_.peers.release(*uses_.peers.open(row_.parent), after + 1, command.upto);
+    }
     acked = std::max(acked, command.upto);
     return row_.child_acked >= row_.shared_upto || CAUSEWAY_BUG(kTrimOnParentsWord)
                ? row_.parent_acked
@@ -39,7 +44,7 @@ bool Witness::has_work() const {
         return false;
     }
     return row_.phase == SplitPhase::kTell
-               ? uses_.peers.take_interests()
+               ? uses_.peers.slice_has_arrived()
                : row_.ready && std::min(row_.parent_acked, row_.child_acked) >= row_.shared_upto;
 }
 

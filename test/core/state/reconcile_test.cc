@@ -236,7 +236,7 @@ TEST_F(Reconcile, TheNewestDefinitionOfAQueueReachesEverySet) {
 
 TEST_F(Reconcile, AQueueThatItsHomeNeverHeardOfKeepsItsMessages) {
     freeze(1);
-    queue_in(1).define({.rewind_s = 2});
+    queue_in(1).define({.rewind_s = 2, .spread = true});
     sets.pump();
     queue_in(2).send("kept");
     recover();

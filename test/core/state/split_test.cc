@@ -82,6 +82,13 @@ protected:
         }
         EXPECT_EQ(sets.interests_differ(), "");
     }
+    // Only this one stream moves.
+    void pass(std::uint32_t from, std::uint32_t to) {
+        const PeerBatch batch = sets.rig(from).machine().read_peer(GroupId(to), 0, 1U << 20);
+        const CommandResult result =
+            sets.lead(to, PeerItems{GroupId(from), batch.first, batch.items});
+        sets.lead(from, PeerAcked{GroupId(to), ByteReader(result.detail).varint()});
+    }
     SplitStatus status(std::uint32_t set) { return sets.rig(set).machine().split(); }
     void order(Action action) { sets.lead(1, Split{action, GroupId(1), GroupId(3)}); }
     // Sessions of set 1, with a will each. Returns their epochs.
@@ -195,6 +202,38 @@ TEST_P(SplitTest, TheFirstOfDividingAndAbandoningWins) {
     EXPECT_EQ(status(2).sets, 3U);
 }
 
+TEST_P(SplitTest, AChildWithoutALeaderDoesNotFillTheWayToItsParent) {
+    limits.peer_messages_max = 20;
+    sets.limits(limits);
+    sets.subscribe(key_in(3), sets.open(key_in(3), 3), key_in(2));
+    sets.pump();
+    sets.publish("", 0, key_in(2), "owed");
+    sets.split(1);
+    pass(1, 2);
+    const std::uint64_t epoch = sets.open(key_in(2), 2);
+    for (int i = 0; i < 30; ++i) {
+        EXPECT_EQ(sets.publish(key_in(2), epoch, key_in(1), "x", 2).code, ResultCode::kOk);
+        pass(2, 1);
+    }
+    finish();
+    EXPECT_THAT(got[3], ElementsAre("owed"));
+}
+
+TEST_P(SplitTest, ASetDoesNotDivideWhileAWayIsCrowded) {
+    limits.peer_messages_max = 20;
+    sets.limits(limits);
+    const std::uint64_t epoch = sets.open(key_in(1), 1);
+    for (int i = 0; i < 11; ++i) {
+        sets.publish(key_in(1), epoch, key_in(2), "x", 2);
+    }
+    order(Action::kPrepare);
+    order(Action::kDivide);
+    EXPECT_FALSE(status(1).divided);
+    pass(1, 2);
+    order(Action::kDivide);
+    EXPECT_TRUE(status(1).divided);
+}
+
 class LargeSplitTest : public Splits {};
 INSTANTIATE_TEST_SUITE_P(Modes, LargeSplitTest, ::testing::Values(Rig::Mode::kLive), mode_name);
 
@@ -220,6 +259,25 @@ TEST_P(LargeSplitTest, ManySlicesOfInterestsCrowdNoStream) {
     sets.split(2);
     finish();
     EXPECT_EQ(sets.rig(1).statistics().sessions + sets.rig(3).statistics().sessions, 2'500U);
+}
+
+TEST_P(LargeSplitTest, ASetDoesNotDivideWithTooManySharedSubscriptions) {
+    limits.subscriptions_per_session_max = 20'000;
+    sets.limits(limits);
+    std::vector<std::string> filters(16'385);
+    std::vector<SubscriptionRequest> requests;
+    for (std::string& filter : filters) {
+        filter = "$share/g/" + std::to_string(requests.size());
+        requests.push_back({filter});
+    }
+    const std::uint64_t epoch = sets.open(key_in(1), 1);
+    sets.subscribe(key_in(1), epoch, requests);
+    order(Action::kPrepare);
+    order(Action::kDivide);
+    EXPECT_FALSE(status(1).divided);
+    sets.unsubscribe(key_in(1), epoch, filters.front());
+    order(Action::kDivide);
+    EXPECT_TRUE(status(1).divided);
 }
 
 TEST_P(LargeSplitTest, ASetDoesNotDivideWhileManyWillsWaitForTheRules) {
