@@ -26,7 +26,7 @@ bool QueueFeed::may_ask(GroupId set) const {
 }
 
 void QueueFeed::ask(GroupId set, std::string_view command, std::uint64_t token) {
-    submitter_->submit_to(set, command, CommandTag{kSlot, token == 0 ? 0U : 1U, token});
+    submitter_->submit_to(set, command, CommandTag{kSlot, 1, token});
 }
 
 std::uint32_t QueueFeed::room(std::uint64_t nonce) {
