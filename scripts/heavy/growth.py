@@ -70,11 +70,12 @@ class Growth:
         return None
 
     def leader_of(self, number: int) -> Node | None:
-        """While the set has no leader, it is the node of its first replica, which founds a child."""
+        """While the set has no leader, it is the node of its first replica, or else the one that founds it."""
+        awaited = " ".join(self._answer(PATH)["waits_for"]).split()
         view = self._answer("/v1/cluster")
         ids = [one["leader"] or one["replicas"][0]["node"] for one in view["sets"]
                if one["set"] == number and one["replicas"]]
-        names = {one["name"] for one in view["nodes"] if one["id"] in ids}
+        names = {one["name"] for one in view["nodes"] if one["id"] in ids} or set(awaited)
         return next((node for node in self.nodes.all if f"n{node.number}" in names), None)
 
     def await_end(self) -> None:

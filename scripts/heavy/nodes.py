@@ -9,7 +9,6 @@ from typing import Any, Callable, Iterator
 from rig.cluster import Cluster, Node
 from rig.network_namespaces import Network
 from rig.process import Failed, require, resident_bytes
-from rig.report import Json
 from rig.small_disk import SmallDisk
 
 # This holds the log of 1 GiB, a full inbox, a snapshot beside it, and twice the store's reserve.
@@ -21,9 +20,9 @@ DAMAGED = 3  # the exit status
 class Nodes:
     """Every wait goes through `check`, so a process that ends unasked fails the run at once."""
 
-    def __init__(self, folder: Path, network: Network, sets: int, program: str, overrides: Json) -> None:
-        self.cluster = Cluster.make(folder / "c", len(network.nodes), sets, program, overrides=overrides,
-                                    hosts=network.hosts, prefix=network.prefix)
+    def __init__(self, folder: Path, network: Network, sets: int, program: str) -> None:
+        self.cluster = Cluster.make(folder / "c", len(network.nodes), sets, program, hosts=network.hosts,
+                                    prefix=network.prefix)
         self.all, self.program = self.cluster.nodes, program
         self.disks: dict[Node, SmallDisk] = {}
         self.processes: dict[Node, subprocess.Popen[bytes]] = {}

@@ -20,8 +20,6 @@ WARM_UP_S = 15  # of load before a rolling restart or an upgrade, and after it
 # With splits, one machine runs three replicas of dozens of sets, under a load that was measured with few.
 SPLITS_LOAD = 0.3
 SPLITS_RECOVERY_S = 120
-# By default the sets share a quarter of the small disk for their inboxes, and judged messages would be evicted.
-SPLITS_CONFIG = {"limits": {"all_inboxes_bytes_max": 1 << 40}}
 OVERTIME_S = 900  # for the splits that are missing at the end
 BREACHES_MAX = 5
 
@@ -47,8 +45,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 class Run:
     def __init__(self, options: argparse.Namespace, folder: Path, network: Network) -> None:
         self.options, self.folder, self.began = options, folder, time.monotonic()
-        self.nodes = Nodes(folder, network, options.sets, options.upgrade_from or options.program,
-                           SPLITS_CONFIG if options.splits else {})
+        self.nodes = Nodes(folder, network, options.sets, options.upgrade_from or options.program)
         if not options.upgrade_from:
             self.nodes.cluster.mix_lanes()
         self.devices = Devices(self.nodes, options.rate, options.seed, options.sets + 2 * options.splits)
