@@ -246,7 +246,9 @@ private:
     [[nodiscard]] SplitStep follow(const GroupReport& parent, const GroupReport& child) const {
         SplitStep next = gather(parent, child);
         const Index followed = child.split.followed;
-        if (next.trouble == GiveUp::kNone && !is_close(&child, parent)) {
+        if (next.stage == GrowthStage::kDividing) {
+            next.trouble = GiveUp::kStalled;  // A parent may decline for good.
+        } else if (next.trouble == GiveUp::kNone && !is_close(&child, parent)) {
             next.trouble = GiveUp::kStalled;
             next.distance = static_cast<std::int64_t>(parent.commit.value() - followed.value());
         }

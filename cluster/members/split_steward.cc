@@ -63,7 +63,9 @@ SplitSteward::Actions SplitSteward::next(const control::Model& model, const Repo
         }
     }
     const std::uint32_t voters = configured_voters(model, reports);
-    if (voters > model.voters_per_set && voters % 2 == 1 && voters <= control::kVotersMax) {
+    constexpr std::uint32_t kDefaultVoters = 3;  // Nobody need have asked for so many.
+    if (voters > std::max(model.voters_per_set, kDefaultVoters) && voters % 2 == 1 &&
+        voters <= control::kVotersMax) {
         out.commands.emplace_back(control::RaiseVoters{voters});
     }
     grow_if_hot(model, reports, now, out);

@@ -113,20 +113,20 @@ private:
         return false;
     }
 
-    // A move that has begun, or else the one that evens the two out best. A heavy group costs a
-    // long copy, and does not move for a small gain.
+    // The move that evens the two out best. A heavy group costs a long copy, and does not move for
+    // a small gain. One that has begun wins only among equals, or beginning would change the plan.
     bool move_one(NodeId from, NodeId to) {
         const std::size_t difference = load_.at(from) - load_.at(to);
         std::optional<GroupId> chosen;
-        std::pair<bool, std::size_t> best{false, 0};
+        std::tuple<std::size_t, std::size_t, bool> best{};
         for (const auto& [group, voters] : placement_) {
             const std::size_t moved = weight(group);
             if (!contains(voters, from) || contains(voters, to) ||
                 difference <= moved + moved / 4) {
                 continue;
             }
-            const std::pair rank(contains(model_.groups.at(group).learners, to),
-                                 moved * (difference - moved));
+            const std::tuple rank(moved * (difference - moved), moved,
+                                  contains(model_.groups.at(group).learners, to));
             if (rank > best) {
                 best = rank;
                 chosen = group;

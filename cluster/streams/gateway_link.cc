@@ -8,7 +8,6 @@ GatewayLink::GatewayLink(io::Loop& loop, const StreamsOptions& options, Submitte
                          Send send, io::Task caught_up)
     : Streams(options, events, std::move(send), loop.now_ms()),
       loop_(loop),
-      backlog_(options.sets),
       caught_up_(std::move(caught_up)),
       mailbox_(loop, [this](std::vector<Letter>& letters) { receive(letters); }),
       timer_(loop, [this] { timer_.start(on_tick(loop_.now_ms())); }) {

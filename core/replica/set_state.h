@@ -233,6 +233,7 @@ public:
     void drop() { machine_.reset(); }
 
     [[nodiscard]] state::Machine& machine() { return *machine_; }
+    [[nodiscard]] bool serving() const { return serving_; }
     [[nodiscard]] std::size_t ring_bytes() const { return ring_bytes_; }
 
 private:

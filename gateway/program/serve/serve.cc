@@ -331,7 +331,6 @@ Result<> Hub::open_node(const std::string& restored_from) {
     std::error_code unknown;
     const std::filesystem::space_info space = std::filesystem::space(options.data_dir, unknown);
     options.limits = state_limits_on(unknown ? 0 : space.capacity, config_);
-    options.inboxes_share_disk = config_.node.limits.all_inboxes_bytes_max == 0;
     options.note = [](const std::string& line) { spdlog::warn("{}", line); };
     options.cut_off = end_cut_off_gateway;
     options.too_old = [](const std::string& line) {

@@ -87,6 +87,24 @@ void add_learner(GroupReport& report, std::uint64_t id, bool caught_up) {
     report.members.push_back(MemberReport{NodeId(id), Index(1), caught_up, false, true});
 }
 
+// Otherwise the learner is removed again, and that brings the first plan back.
+TEST(Steward, BeginningAWeightedMoveDoesNotUndoItsPlan) {
+    Cluster cluster(7, 8);
+    std::uint32_t group = 0;
+    for (const std::uint32_t weight : {1, 1, 4, 5, 8, 1, 5, 1, 5}) {
+        cluster.model.weights[GroupId(group++)] = weight;
+    }
+    const std::vector<Order> begun = steps(cluster.model, cluster.reports);
+    ASSERT_THAT(begun, SizeIs(2));
+    for (const Order& order : begun) {
+        cluster.model.groups.at(order.step.group).learners.push_back(order.step.node);
+    }
+    const placement::Placement plan = placement::place(cluster.model);
+    for (const Order& order : begun) {
+        EXPECT_THAT(plan.at(order.step.group), testing::Contains(order.step.node));
+    }
+}
+
 TEST(Steward, NothingIsDoneWhereAllIsWell) {
     Cluster cluster(3, 4);
     EXPECT_THAT(steps(cluster.model, cluster.reports), IsEmpty());
