@@ -23,6 +23,10 @@ def _audit(hub: Deployment, node: Node) -> list[Json]:
     return list(hub.ask("GET", "audit?from=1&max=1000", node=node)["records"])
 
 
+def sets_of(cluster: Json) -> list[Json]:
+    return [{key: one[key] for key in ("set", "slots") if key in one} for one in cluster["sets"]]
+
+
 def fill(hub: Deployment) -> Json:
     # Made at each node in turn, so that each has records in its audit log.
     bearers = [[hub.ask("POST", "tokens", body, hub.next_node())["token"], status] for body, status in TOKENS]
@@ -32,7 +36,7 @@ def fill(hub: Deployment) -> Json:
     return {"bearers": [*bearers, [revoked["token"], 401]], "tokens": hub.ask("GET", "tokens")["tokens"],
             "audit": [_audit(hub, node) for node in hub.nodes],
             "cluster": {"nodes": [{key: node[key] for key in ("id", "name", "address")} for node in cluster["nodes"]],
-                        "sets": [{"set": one["set"]} for one in cluster["sets"]]}}
+                        "sets": sets_of(cluster)}}
 
 
 def check(hub: Deployment, expected: Json, report: Report) -> None:

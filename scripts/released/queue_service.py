@@ -2,7 +2,7 @@
 from released.deployment import Deployment
 from released.mqtt import DAY_S
 from released.queues import lease
-from released.report import Json, Report
+from released.report import Json, Report, covers
 
 SETTINGS = {"ordered": True, "rewind_s": 30 * DAY_S, "retry_s": [1, 60], "dead_letter": "refused", "check_after_s": 5,
             "max_receive_count": 9, "labels": {"team": "café"}, "rights": {"token:0a1b2c3d4e5f": ["receive"]}}
@@ -46,17 +46,17 @@ def fill(hub: Deployment) -> Json:
         **{queue: [{"payload": SHARED, "topic": "eu.before"}, {"topic": "eu.after"}] for queue in COPIES}}}
 
 
-def _drain(hub: Deployment, queue: str, wanted: list[Json], report: Report) -> None:
+def _drain(hub: Deployment, queue: str, count: int, report: Report) -> list[Json]:
     got: list[Json] = []
 
     def complete() -> bool:
         for message in hub.ask("POST", f"queues/{queue}/receive", {"visibility_timeout_s": 600})["messages"]:
             got.append(message)
             hub.ask("POST", f"queues/{queue}/ack", {"receipts": [message["receipt"]]})
-        return len(got) >= len(wanted)
+        return len(got) >= count
 
     report.wait(complete)
-    report.expect_each(f"queue {queue}", got, wanted)
+    return got
 
 
 def check(hub: Deployment, expected: Json, report: Report) -> None:
@@ -67,4 +67,8 @@ def check(hub: Deployment, expected: Json, report: Report) -> None:
     _start_job(hub, "ledger/rewind", {"to": "20d"})
     hub.ask("POST", "topics/news/messages", {"payload": "new", "routing_key": "eu.after"})
     for queue, wanted in expected["queues"].items():
-        _drain(hub, queue, wanted, report)
+        got = _drain(hub, queue, len(wanted), report)
+        # After a split, what is new may lie in another set, and only the ledger has an order between its parts.
+        if queue != "ledger" and len({one["set"] for one in got}) > 1:
+            got.sort(key=lambda one: not covers(one, wanted[0]))
+        report.expect_each(f"queue {queue}", got, wanted)

@@ -45,7 +45,7 @@ def fill(hub: Deployment) -> Json:
         send(hub, "leased", b"leased %d" % number)
     done, held, *leased = lease(hub, "leased")
     hub.ask("POST", "queues/leased/ack", {"receipts": [done["receipt"]]})
-    lasting = ("id", "set", "payload", "key", "sent_at_ms", "first_received_at_ms")
+    lasting = ("id", "payload", "key", "sent_at_ms", "first_received_at_ms")
     leased = [{"receive_count": 2, **{key: item[key] for key in lasting}} for item in leased]
     dead = [send(hub, "failing", b"hopeless %d" % number) for number in range(3)]
     wait_until("dead letters", lambda: not lease(hub, "failing", 1) and _length(hub, "dead") == len(dead))

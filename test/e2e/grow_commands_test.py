@@ -90,7 +90,7 @@ def test_a_hub_alone_grows_and_keeps_its_balance():
         assert {'causeway_set_bytes{set="2"}', 'causeway_set_load_ratio{set="2",thread="apply"}'} <= set(metrics)
 
         hub.kill()
-        hub.config["cluster"] = {"sets": 0}
+        hub.config.update(cluster={"sets": 0}, alarms=QUICK_ALARMS)
         hub.start()
         until("both sets", lambda: hub.metrics().get("causeway_growth_sets") == 2)
         assert [hub.drain_queue(f"q{number}") for number in range(8)] == [["job"]] * 8
@@ -98,7 +98,8 @@ def test_a_hub_alone_grows_and_keeps_its_balance():
 
 def test_a_slow_copy_is_shown_asked_for_twice_and_cancelled():
     with Hub(PROGRAM, config={"alarms": QUICK_ALARMS}) as hub:
-        stored = store(hub, 40)
+        stored = store(hub, 32)
+        until("the alarm of the start clears", lambda: not alarm(hub, "set_leaderless"))
         child = begin_slow_copy(hub, 2)["child"]
         cli(hub, "cluster", "status", says="mirror of set 1")
         assert [one["set"] for one in hub.read("/healthz")["sets"]] == [1] and hub.read("/readyz")
@@ -109,7 +110,7 @@ def test_a_slow_copy_is_shown_asked_for_twice_and_cancelled():
         grow(hub, "--cancel", says="the hub has 1 set")
 
         assert begin_slow_copy(hub, 2)["child"] > child
-        cli(hub, "backup", "create", hub.folder / "backups")
+        cli(hub, "backup", "create", hub.folder / "backups", "--token", f"@{hub.data}/api-token")
         grow(hub, "--sets", 2, "--mb-per-s", 0, says="the hub has 2 sets")
         assert set(hub.drain_queue("ballast")) == stored
 

@@ -1,8 +1,8 @@
 # Data that released programs have stored (README.md): one test for each archive.
 function(causeway_released name script)
-  set(cost SECONDS 30 QUARTERS 3)
+  set(cost SECONDS 45 QUARTERS 3)
   if(name MATCHES three_nodes)
-    set(cost SECONDS 65 QUARTERS 6)
+    set(cost SECONDS 100 QUARTERS 6)
   endif()
   causeway_add_test(released_${name} LONG released ${cost} LABELS e2e
                     COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})

@@ -1,4 +1,4 @@
-"""archive_test.py PROGRAM ARCHIVE: the program finds all that the archive holds, at each step of an upgrade."""
+"""archive_test.py PROGRAM ARCHIVE [TEST...]: the program finds all that the archive holds, throughout an upgrade."""
 import concurrent.futures
 import json
 import subprocess
@@ -9,7 +9,7 @@ from pathlib import Path
 from folders_test import current_level
 from auth_clients import connect_code
 from hub import run_tests, wait_until
-from released import contents, runs
+from released import access, contents, runs, splits
 from released.archive import BACKUP, copy_of, read_manifest
 from released.registry import PASSWORD, password_hash
 from released.report import Report
@@ -202,6 +202,23 @@ def test_after_the_upgrade():
         find_everything(hub, expected)
 
 
+def test_after_splits():
+    with copy_of(ARCHIVE, PROGRAM) as (hub, expected):
+        hub.start()
+        sets = max(3, 2 * hub.ask("GET", "cluster/grow")["sets"])
+        if (STORED_LEVEL or 0) < splits.FIRST_LEVEL:
+            for path, body in (("grow", {"sets": sets}), ("replicas", {"replicas": 5})):
+                status, answer = hub.nodes[0].post(f"/v1/cluster/{path}", body)
+                assert status == 409 and "upgrade" in answer["error"], answer
+        finish(hub)
+        splits.grow(hub, sets)
+        expected["access"]["cluster"]["sets"] = access.sets_of(hub.ask("GET", "cluster"))
+        assert len(expected["access"]["cluster"]["sets"]) == 1 + sets
+        for message in expected["queues"]["later"]["leased"]:
+            message.pop("set", None)  # a queue moves with its name
+        find_everything(hub, expected)
+
+
 def test_power_cuts_early_in_the_start_and_the_upgrade():
     upgrade_with_power_cuts("identity", "wal/*.log")
 
@@ -231,4 +248,5 @@ if __name__ == "__main__":
         if ARCHIVE.name not in ("one-node.tar.xz", BACKUP):  # the other two cover a node alone and a flushed store
             tests += [test_power_cuts_early_in_the_start_and_the_upgrade, test_power_cuts_midway,
                       test_power_cuts_at_the_end]
-    sys.exit(run_tests(tests))
+    tests.append(test_after_splits)
+    sys.exit(run_tests([globals()[name] for name in sys.argv[3:]] or tests))
