@@ -135,8 +135,7 @@ class Run:
                 self.say(f"FAIL {self.breaches[-1]}")
                 self.faults.revive()
             problems = self.devices.problem(), self.bulk.problem, self.records.problem()
-            if any(problems) or len(self.breaches) == BREACHES_MAX:
-                break
+            require(not any(problems) and len(self.breaches) < BREACHES_MAX, "the run cannot go on")
         if growth.completed() < wanted:
             self.breaches.append(f"floor: {growth.completed()} splits are complete, and {wanted} are demanded")
 

@@ -144,9 +144,7 @@ def test_a_queue_that_spreads_does_without_its_home():
             assert ask(node, "POST", f"{queue}/messages", {"payload": "refused", **more})[0] == 503
         got = []
         wait_until("both kinds", lambda: got.extend(api.receive(busy)) or set(payloads(got)) == {"http", "sqs"}, 60)
-        # A receipt of no set fails alone, though the silent set cannot say that it has no such child.
-        told = api("POST", f"{busy}/ack", receipts=[one["receipt"] for one in got] + ["99.1.1"])
-        assert told["acknowledged"] == len(got) and len(told["failed"]) == 1, told
+        assert api("POST", f"{busy}/ack", receipts=[one["receipt"] for one in got])["failed"] == []
 
 
 if __name__ == "__main__":

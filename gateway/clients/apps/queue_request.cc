@@ -79,10 +79,11 @@ bool QueueRequest::knows_all_sets() {
     if (std::exchange(knows_all_sets_, true)) {
         return true;
     }
-    // A set that is silent must not fail the good receipts beside an unknown one.
-    client.calls.learn_sets([self = shared_from_this()](mq::Fault) {
-        self->problem.clear();
-        self->operation(self);
+    client.calls.learn_sets([self = shared_from_this()](mq::Fault fault) {
+        if (!self->refuse_fault(fault)) {
+            self->problem.clear();
+            self->operation(self);
+        }
     });
     return false;
 }

@@ -109,7 +109,11 @@ void settle(const SqsCallPtr& call, bool fifo) {
         settle(call, fifo, receipts);
         return;
     }
-    calls.learn_sets([call, fifo, receipts](mq::Fault) { settle(call, fifo, receipts); });
+    calls.learn_sets([call, fifo, receipts](mq::Fault fault) {
+        if (!call->failed(fault)) {
+            settle(call, fifo, receipts);
+        }
+    });
 }
 
 void conclude(SqsCall& call, mq::Fault fault) {
