@@ -28,6 +28,7 @@ template <typename T, typename Archive = Describer>
 Archive described(auto... more) {
     T record{};
     Archive archive;
+    using control::fields;  // A weight is a pair of types from other namespaces.
     fields(archive, record, more...);
     return archive;
 }

@@ -62,7 +62,7 @@ TEST_F(BatchReads, AChangedRecordDoesNotOutdateTheAnswer) {
     RecordReads reads;
     bool answered = false;
     const auto question = reads.add(
-        kSet, {}, [&](const RecordsFound*) { answered = true; }, 0);
+        kSet, Slot(), {}, [&](const RecordsFound*) { answered = true; }, 0);
     reads.take(wire::RecordsChanged{kSet, Index(6), {}});
     EXPECT_FALSE(reads.take(wire::RecordsRead{kSet, 0, 1, question, found_}));
     EXPECT_TRUE(answered);
