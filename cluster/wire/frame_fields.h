@@ -201,6 +201,7 @@ void fields(auto& a, flat::Is<StreamOpened> auto& v) {
     a.trailing("the set knows of a split, from level 9", !v.layout.empty(), [&] {
         a.varint("applied", v.applied);
         a.string("layout command", v.layout);
+        a.check("not empty", !v.layout.empty());
     });
 }
 
