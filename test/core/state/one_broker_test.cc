@@ -281,7 +281,11 @@ TEST_P(InTurn, ABarrierIsSettledWhenTheOtherSetHasAllBeforeIt) {
     sets.pump();
     EXPECT_EQ(settled, 1U);
     EXPECT_EQ(sets.rig(2).statistics().retained_messages, 1U);
-    EXPECT_EQ(sets.run(1, Barrier{client.id, {GroupId(1), GroupId(9)}}).code, ResultCode::kOk);
+    EXPECT_EQ(sets.run(1, Barrier{client.id, {GroupId(1)}}).code, ResultCode::kOk);
+    // A set that is not known here may be the child of any other.
+    EXPECT_EQ(sets.run(1, Barrier{client.id, {GroupId(9)}}).code, ResultCode::kLater);
+    sets.pump();
+    EXPECT_EQ(settled, 2U);
 }
 
 TEST_P(InTurn, BarriersTakeNoRoomFromSubscribesAndGiveUp) {

@@ -32,7 +32,8 @@ TEST_F(QueueBlocks, SixtyMessagesOfAnEntryTakeAsManyWritesAsOne) {
 }
 
 TEST_F(QueueBlocks, ABacklogLargerThanTheCacheIsReadFromTheTable) {
-    rig.run(0, SetLayout{GroupId(1), SlotMap::even(GroupId(1), 16)});  // each has 2 MiB then
+    const SlotMap slots = SlotMap::even(GroupId(1), 16);  // each has 2 MiB then
+    rig.run(0, SetLayout{slots.set_of("q"), slots});
     const std::string body(100'000, 'x');
     q.send({.body = body}, 60);
     rig.read_bytes();

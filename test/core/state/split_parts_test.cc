@@ -255,6 +255,7 @@ TEST_P(SplitParts, CursorsGoWithTheirPartitionsAndBackfillsStay) {
     define({.publish_topic = "down"});
     cursor::Job backfill;
     backfill.id.stream = id;
+    backfill.id.kind = cursor::Kind::kBackfill;
     backfill.stream = name;
     backfill.backfill.rule = "r";
     backfill.cursors = {{1, 0, 0, 5}};
@@ -411,6 +412,7 @@ void recover_from(const std::array<int, 3>& moments) {
         EXPECT_EQ(sets.rig(set).statistics().sessions, 1) << set;
     }
     sets.split(kChild);
+    sets.pass_s(40);  // The streams from before the recovery never cross.
     hub.settle();
 }
 

@@ -190,6 +190,7 @@ TEST_P(MessagesTest, WhoWaitsHearsThatTheLeaderIsGone) {
     on_room();
     EXPECT_THAT(answers, ElementsAre(503));
     send();
+    client.calls.on_timer();  // The other sets are asked whether the queue spreads.
     EXPECT_THAT(answers, ElementsAre(503, 503));
     EXPECT_THAT(set.taken, IsEmpty());
 }
