@@ -12,6 +12,8 @@ void Witness::take_mark(GroupId parent, GroupId child) {
     if (before == nullptr || !child || before->slots.count(child) != 0) {
         return;
     }
+    // Records that this entry has gathered for the parent are for both halves.
+    uses_.stream_service.end_entry();
     SetLayout layout = *before;
     layout.slots.divide(parent, child);
     context_.layout.set(layout, context_.kv);
