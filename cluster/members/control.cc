@@ -128,13 +128,15 @@ void Control::step(GroupId group, raft::Message message) {
         }
         return;
     }
-    // Only a leader calls a replica to life: it knows who belongs to the group.
+    // Only a leader calls a new replica to life: it knows who belongs to the group.
     const bool leads = std::holds_alternative<raft::AppendRequest>(message.body) ||
                        std::holds_alternative<raft::Heartbeat>(message.body);
+    const bool to_vote =
+        group != control::kControlGroup && std::holds_alternative<raft::VoteRequest>(message.body);
     const bool known = group == control::kControlGroup || model().groups.contains(group);
-    if (leads && known && options_.roles.core &&
+    if ((leads || to_vote) && known && options_.roles.core &&
         belongs(message.from, core_.uuid_of(message.from))) {
-        control_.open_group(group);
+        control_.open_group(group, to_vote);
         settle_elections();
     }
 }

@@ -35,8 +35,9 @@ public:
     virtual void save_control(ControlImage image) = 0;
     // The cluster looks like this from now on.
     virtual void control_changed(const std::shared_ptr<const control::Model>& model) = 0;
-    // A leader sends entries of a group this node has never held: Control::hold or Core::add_set.
-    virtual void open_group(GroupId group) = 0;
+    // A leader sends entries of a group that this node does not hold: Control::hold or
+    // Core::add_set. `to_vote`: a candidate asks instead, as for Departures::welcome().
+    virtual void open_group(GroupId group, bool to_vote) = 0;
     // Effect: fills in `room_bytes`, and `load` and `bytes` of each set.
     virtual void measure(NodeReport& /*report*/) {}
     // Effect: a line for the program's log.

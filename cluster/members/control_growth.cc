@@ -42,7 +42,7 @@ void Control::perform(const SplitOrder& order) {
         if (control::is_mirror(model(), order.child) && split.founder == options_.self &&
             split.giving_up == control::GiveUp::kNone &&
             model().groups.at(order.child).voters.empty()) {
-            control_.open_group(split.child);
+            control_.open_group(split.child, false);
             settle_elections();
             core_.found_mirror(split.parent, split.child);
         }

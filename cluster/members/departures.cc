@@ -110,10 +110,10 @@ replica::LogEnd Departures::erased_end(GroupId set) const {
 }
 
 // The log must know the set again before the store can get anything of it.
-std::optional<raft::Start> Departures::welcome(GroupId set) {
+std::optional<raft::Start> Departures::welcome(GroupId set, bool to_vote) {
     const auto found = departures_.find(set);
     if (found == departures_.end()) {
-        return raft::Start{};
+        return to_vote ? std::nullopt : std::optional(raft::Start{});
     }
     Departure& departure = found->second;
     if (departure.stage == Stage::kBack) {

@@ -46,8 +46,9 @@ public:
     // For ReplicaOptions::erased.
     [[nodiscard]] replica::LogEnd erased_end(GroupId set) const;
     // A leader calls for a set that is not held. Returns what its empty replica starts with, or
-    // nullopt while that is being prepared: the leader calls again.
-    std::optional<raft::Start> welcome(GroupId set);
+    // nullopt while that is being prepared: the leader calls again. `to_vote`: a candidate calls,
+    // which may not know that this voter has left. It gets only a replica that was erased here.
+    std::optional<raft::Start> welcome(GroupId set, bool to_vote = false);
 
     // Call a few times a second. Effect: goes on with erasures that were interrupted. True: ask all
     // nodes for their reports now, and give those that come to on_reports().

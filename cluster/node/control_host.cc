@@ -124,11 +124,11 @@ void ControlHost::control_changed(const SharedModel& model) {
     peers_.on_changed();
 }
 
-// A leader has made this node a learner of a group it does not hold.
-void ControlHost::open_group(GroupId group) {
+void ControlHost::open_group(GroupId group, bool to_vote) {
     if (group != control::kControlGroup) {
-        core_.tell_lane(group,
-                        [&host = lanes_.host_of(group), group](Lane&) { host.welcome(group); });
+        core_.tell_lane(group, [&host = lanes_.host_of(group), group, to_vote](Lane&) {
+            host.welcome(group, to_vote);
+        });
     } else if (control_.group().replica() == nullptr) {
         reader_ = std::make_unique<replica::WalReader>(data_.writer().log(), group,
                                                        replica::WalReader::New{});

@@ -43,7 +43,7 @@ public:
     // ControlPorts.
     void save_control(ControlImage image) override;
     void control_changed(const SharedModel& model) override;
-    void open_group(GroupId group) override;
+    void open_group(GroupId group, bool to_vote) override;
     void measure(NodeReport& report) override;
     void note(const std::string& line) override { data_.note(line); }
     void reply(std::uint64_t connection, const wire::Reply& reply) override;

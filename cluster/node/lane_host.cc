@@ -87,8 +87,9 @@ Opened LaneHost::open() {
     return {};
 }
 
-void LaneHost::welcome(GroupId set) {
-    const auto start = lane_.find_set(set) == nullptr ? departures_.welcome(set) : std::nullopt;
+void LaneHost::welcome(GroupId set, bool to_vote) {
+    const bool held = lane_.find_set(set) != nullptr;
+    const auto start = held ? std::nullopt : departures_.welcome(set, to_vote);
     if (!start) {
         return;
     }

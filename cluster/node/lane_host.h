@@ -77,8 +77,8 @@ public:
     [[nodiscard]] SetTables& tables() { return tables_; }
     [[nodiscard]] Departures& departures() { return departures_; }
     [[nodiscard]] SinkWatcher& sink_watcher(GroupId set) { return sink_watchers_[set]; }
-    // A leader has made this node a learner of a set that it does not hold.
-    void welcome(GroupId set);
+    // Effect: opens the empty replica, if Departures::welcome() gives one.
+    void welcome(GroupId set, bool to_vote);
 
     // Ports.
     void append(GroupId group, std::uint64_t seq, wal::Batch batch) override;

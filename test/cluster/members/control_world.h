@@ -211,7 +211,7 @@ public:
             control->on_changed();
         }
     }
-    void open_group(GroupId group) override;
+    void open_group(GroupId group, bool to_vote) override;
     void reply(std::uint64_t connection, const wire::Reply& reply) override;
 
 private:
@@ -449,7 +449,7 @@ inline void TestNode::save_control(ControlImage saved) {
     });
 }
 
-inline void TestNode::open_group(GroupId group) {
+inline void TestNode::open_group(GroupId group, bool) {
     if (group == control::kControlGroup && control->group().replica() == nullptr) {
         control->group().hold(options(), raft::Start{}, *log, control::Machine());
     }

@@ -169,6 +169,23 @@ TEST(Departures, AVoterThatIsGivenUpComesBackEmptyWithItsVoteAndItsMembers) {
     EXPECT_TRUE(node.votes_for(40));
 }
 
+// The best log may lack the word that this voter's removal is committed, and then needs its vote.
+TEST(Departures, ACandidateCallsBackOnlyAReplicaThatWasErasedHere) {
+    LeftNode node;
+    node.look();
+    node.finish();
+    EXPECT_FALSE(node.departures->welcome(GroupId(2), true));
+    EXPECT_FALSE(node.departures->welcome(kMoved, true));
+    node.finish();
+    node.open(node.departures->welcome(kMoved, true).value());
+    EXPECT_FALSE(node.votes_for(39));
+    EXPECT_TRUE(node.votes_for(40));
+    node.leader.term = Term(6);
+    node.look();
+    node.finish();
+    EXPECT_FALSE(node.holds() || node.log.contains(kMoved));
+}
+
 TEST(Departures, AnAbandonedChildIsErasedWithoutItsLeadersWord) {
     LeftNode node;
     node.leader.leads = false;

@@ -232,7 +232,7 @@ public:
     // ControlPorts.
     void save_control(node::ControlImage image) override;
     void control_changed(const node::SharedModel& model) override;
-    void open_group(GroupId group) override;
+    void open_group(GroupId group, bool to_vote) override;
     void note(const std::string& line) override;
     void reply(std::uint64_t connection, const wire::Reply& reply) override;
 

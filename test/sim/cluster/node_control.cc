@@ -61,7 +61,7 @@ void SimNode::note(const std::string& line) {
     world_.note(absl::StrCat("node ", id_.value(), " says: ", line));
 }
 
-void SimNode::open_group(GroupId group) {
+void SimNode::open_group(GroupId group, bool to_vote) {
     const auto open_reader = [ this, group ]() -> auto& {
         return *(process_->readers[group] = std::make_unique<replica::WalReader>(
                      *process_->log, group, replica::WalReader::New{}));
@@ -71,9 +71,11 @@ void SimNode::open_group(GroupId group) {
                                         control::Machine());
         return;
     }
-    process_->core->tell_lane(group, [this, group, open_reader](node::Lane& lane) {
-        const bool held = lane.find_set(group) != nullptr;
-        if (const auto start = held ? std::nullopt : lane_of(group).departures->welcome(group)) {
+    process_->core->tell_lane(group, [this, group, to_vote, open_reader](node::Lane& lane) {
+        if (lane.find_set(group) != nullptr) {
+            return;
+        }
+        if (const auto start = lane_of(group).departures->welcome(group, to_vote)) {
             open_reader();
             add_set(group, *start);
         }
