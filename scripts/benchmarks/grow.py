@@ -36,6 +36,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--connected", type=arguments.count, default=18_000, help="of those, at each node at most")
     parser.add_argument("--queued", type=arguments.count, default=1_000_000, help="messages that wait in a queue")
     parser.add_argument("--rate", type=arguments.count, default=5000, help="cluster: messages a second")
+    parser.add_argument("--stream-all", action="store_true", help="cluster: the stream takes QoS 1 too, not only QoS 2")
     parser.add_argument("--sets", type=arguments.count, default=16, help="cluster: at the end")
     parser.add_argument("--shape-sets", type=arguments.count, default=8, help="shape: also its loops and lanes")
     parser.add_argument("--duration", type=float, default=8, help="seconds of each steady load")
@@ -75,7 +76,8 @@ def filled_node(options: argparse.Namespace, folder: Path, sets: int,
     """A cluster of one node, its sessions, and the number of messages in its queue."""
     folder.mkdir()
     rules = threads.write_rules(folder / "rules", None)
-    (rules / "grow.json").write_text(json.dumps(grow_checks.RULES))
+    stream = {"stream": "live", "partitions": 16, "captures": ["live/#" if options.stream_all else "live/+/kept"]}
+    (rules / "grow.json").write_text(json.dumps([*grow_checks.RULES, stream]))
     with Cluster.make(folder, 1, sets, options.program, rules, keys, own_hosts()) as cluster:
         start(cluster)
         fleet = Fleet(options.program, options.sessions, options.connected)
@@ -177,10 +179,10 @@ def measure_cluster(options: argparse.Namespace, folder: Path) -> Json:
         failed = sum(one[key] for one in (once, exact) for key in ("refused", "unanswered", "unsent"))
         print("PUBACK: median {p50:.0f} ms, 99th percentile {p99:.0f} ms, slowest {max:.0f} ms".format(**puback_ms))
         print(f"{closed} clients were closed, and {failed} publishes failed\n", flush=True)
+        streamed = exact["acknowledged"] + (once["acknowledged"] if options.stream_all else 0)
         found = {"QoS 1": reports[0]["receive"], "QoS 2": reports[1]["receive"], "sessions": fleet.collect(first),
                  "queue": grow_checks.judge(grow_checks.queued(first), queued + exact["acknowledged"], ordered=False),
-                 "stream": grow_checks.judge(grow_checks.records(first), once["acknowledged"] + exact["acknowledged"],
-                                             ordered=True)}
+                 "stream": grow_checks.judge(grow_checks.records(first), streamed, ordered=True)}
     print(table(["messages of", "expected", "lost", "doubled", "out of order"],
                 [(name, *(cell(one[key]) for key in ("expected", *FAULTS))) for name, one in found.items()]))
     return {"phases": rows, "puback_ms": puback_ms, "closed": closed, "failed": failed, "found": found,

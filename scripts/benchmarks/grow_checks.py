@@ -15,8 +15,7 @@ FILL_PER_S = 50_000
 RULES: list[Json] = [
     {"queue": "backlog", "max_messages": 10**9, "max_bytes": 1 << 40},
     {"id": "backlog", "sql": "SELECT base64_encode(payload) AS stamp FROM '+/+/kept'",
-     "actions": [{"queue": {"name": "backlog"}}]},
-    {"stream": "live", "partitions": 16, "captures": ["live/#"]}]
+     "actions": [{"queue": {"name": "backlog"}}]}]
 
 
 class Fleet:

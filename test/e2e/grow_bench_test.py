@@ -22,7 +22,7 @@ def test_a_wait_counts_for_the_phases_that_it_overlaps():
 
 
 def test_one_node_becomes_five_and_then_three():
-    said, figures = measured("grow", "--parts=cluster", "--sets=4", "--rate=25", *SMALL)
+    said, figures = measured("grow", "--parts=cluster", "--sets=4", "--rate=25", "--stream-all", *SMALL)
     found = figures["cluster"]["found"]
     assert found["sessions"]["expected"] == 140 and found["queue"]["expected"] > 1000, said
     assert found["stream"]["expected"] == found["QoS 1"]["received"] + found["QoS 2"]["received"] > 0, said
