@@ -35,6 +35,11 @@ bool CurrentSets::is_mirror(GroupId set) const {
     return control::is_mirror(*model_, set);
 }
 
+bool CurrentSets::is_growing() const {
+    const std::lock_guard lock(mutex_);
+    return control::is_growing(*model_);
+}
+
 std::size_t CurrentSets::lane_of(GroupId set) const {
     if (!set || set.value() >= picked_.size()) {
         return 0;

@@ -22,6 +22,7 @@ public:
     [[nodiscard]] std::shared_ptr<const SlotMap> slots() const;
     [[nodiscard]] const SlotMap& founding_slots() const { return *founding_; }
     [[nodiscard]] bool is_mirror(GroupId set) const;
+    [[nodiscard]] bool is_growing() const;
     // A set that is asked for the first time gets the lane with the fewest, and keeps it. The
     // children of abandoned splits do not count.
     [[nodiscard]] std::size_t lane_of(GroupId set) const;

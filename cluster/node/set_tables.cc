@@ -76,10 +76,13 @@ void SetTables::shrink(GroupId set, replica::SetState& state) {
     }
     state.store();
     data_.run_on_eraser([this, set, again, slots = layout->slots.count(set)] {
+        const std::uint64_t bytes = gauges_.of(set).bytes;
         // The half that stays is written anew before the old files go.
-        const bool fits =
-            data_.log_disk().free_bytes().value_or(UINT64_MAX) > gauges_.of(set).bytes / 2;
-        if (!fits || !data_.store().shrink_group(set, slots)) {
+        const bool fits = data_.log_disk().free_bytes().value_or(UINT64_MAX) > bytes / 2;
+        // The set may split again, and the copies need the processor and the disk.
+        constexpr std::uint64_t kAmpleCopies = 16;
+        const bool can_wait = sets_.is_growing() && data_.has_room_for(kAmpleCopies * bytes);
+        if (!fits || can_wait || !data_.store().shrink_group(set, slots)) {
             to_lane_(again);
         }
     });

@@ -424,7 +424,9 @@ bool SetState::finish() {
 }
 
 bool SetState::store_is_due() const {
-    return machine_ != nullptr && machine_->time() >= stored_at_ + kStoreEveryMs;
+    return machine_ != nullptr &&
+           machine_->time() >=
+               stored_at_ + (machine_->has_small_batch() ? kStoreSmallEveryMs : kStoreEveryMs);
 }
 
 void SetState::store() {

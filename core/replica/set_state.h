@@ -198,6 +198,9 @@ inline constexpr std::size_t kUnloggedSliceBytes = 4U << 20;
 // A write to the store costs more than applying a small batch, so the batches of this much set time
 // share one. It is no deadline: the last changes of a set that falls idle wait for store().
 inline constexpr SetMs kStoreEveryMs = 10;
+// The same while the table's batch is small. Most messages are acknowledged sooner, and so never
+// reach the store.
+inline constexpr SetMs kStoreSmallEveryMs = 250;
 
 // Large because the machine, the ring and the attached streams must stand at the same index.
 // Applying, attaching and installing a snapshot each move all three.

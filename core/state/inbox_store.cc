@@ -156,7 +156,7 @@ void InboxStore::add_item(Inbox& inbox, std::uint64_t bytes) {
 std::uint64_t InboxStore::append(Session& session, std::string_view record, std::uint64_t bytes) {
     Inbox& inbox = *session.inbox;
     const std::uint64_t n = ++inbox.tail;  // [MQTT-4.6.0-5] [MQTT-4.6.0-6]
-    context_.kv.put(key_of(Table::kItem, session.id, n), record);
+    context_.kv.append(key_of(Table::kItem, session.id, n), record);
     add_item(inbox, bytes);
     table_.mark(session);
     return n;

@@ -12,6 +12,12 @@ void Items::put(std::uint64_t queue, std::uint64_t n, const Item& item) {
     context_.kv.put(key_of(Table::kItem, queue, n), scratch_);
 }
 
+void Items::append(std::uint64_t queue, std::uint64_t n, const Item& item) {
+    scratch_.clear();
+    encode(item, scratch_);
+    context_.kv.append(key_of(Table::kItem, queue, n), scratch_);
+}
+
 bool Items::get(std::uint64_t queue, std::uint64_t n, std::string& record, Item& item) const {
     return context_.kv.get(key_of(Table::kItem, queue, n), record) && decode(record, item);
 }

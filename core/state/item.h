@@ -79,6 +79,8 @@ public:
         : context_(context), bodies_max_(bodies_max) {}
 
     void put(std::uint64_t queue, std::uint64_t n, const Item& item);
+    // The same for a number above all that the queue has had.
+    void append(std::uint64_t queue, std::uint64_t n, const Item& item);
     // The views of `item` point into `record`.
     bool get(std::uint64_t queue, std::uint64_t n, std::string& record, Item& item) const;
     void erase(std::uint64_t queue, std::uint64_t n);

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <absl/functional/function_ref.h>
 
@@ -33,12 +34,31 @@ public:
     virtual void scan(std::string_view from, std::string_view to, Visitor visitor) = 0;
 
     virtual void put(std::string_view key, std::string_view value) = 0;
+    // The same for the next row of a line: the key ends in a key_u64, and no row that begins alike
+    // has that number or a higher one. Until the next commit, a scan from this row along its line
+    // reads no disk, and erasing it leaves nothing to write.
+    virtual void append(std::string_view key, std::string_view value) { put(key, value); }
     virtual void erase(std::string_view key) = 0;
     // The same for a value of about `bytes` bytes whose space should come back soon.
     virtual void erase_large(std::string_view key, std::size_t /*bytes*/) { erase(key); }
+    // Effect: erases the rows in [from, to). The store does so without looking at them, and only at
+    // the commit, so nobody may read or write there again.
+    virtual void drop(std::string_view from, std::string_view to) {
+        std::vector<std::string> keys;
+        scan(from, to, [&keys](std::string_view key, std::string_view) {
+            keys.emplace_back(key);
+            return true;
+        });
+        for (const std::string& key : keys) {
+            erase(key);
+        }
+    }
 
     // Effect: the writes since the last commit become one atomic step that also records `applied`.
     virtual void commit(Index applied) = 0;
+
+    // True: the batch is so small that it pays to wait for more before a commit.
+    [[nodiscard]] virtual bool has_small_batch() const { return false; }
 
     // The index given to the last commit that is part of this table (0: none).
     [[nodiscard]] virtual Index applied() const = 0;

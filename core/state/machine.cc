@@ -551,6 +551,7 @@ void Machine::commit() {
     p.context.kv.commit(p.applied);
 }
 
+bool Machine::has_small_batch() const { return parts_->context.kv.has_small_batch(); }
 Index Machine::applied() const { return parts_->applied; }
 SetMs Machine::time() const { return parts_->context.now(); }
 const StateLimits& Machine::limits() const { return parts_->context.meta.limits; }

@@ -194,7 +194,7 @@ std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
         steps::evicted_on_the_way(context_, scratch_, set);
         return n;
     }
-    items_.put(peer->queue, n, stored);
+    items_.append(peer->queue, n, stored);
     steps::forwarded(context_, item.body, set);
     ++peer->messages;
     peer->bytes += stored.bytes();

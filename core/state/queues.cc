@@ -178,7 +178,7 @@ std::uint64_t Queues::send(Queue& queue, Item item, std::uint32_t delay_s) {
         queue.due.put(context_.kv, due_key(queue), item.visible_at, n);
         ++queue.leased;
     }
-    items_.put(queue.id, n, item);
+    items_.append(queue.id, n, item);
     ++queue.messages;
     ++queue.sent;
     queue.bytes += item.bytes();

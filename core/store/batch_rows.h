@@ -67,6 +67,9 @@ public:
     // The keys are whole keys of the store. `value` must live until write().
     void put(std::string_view key, std::string_view value);
     void erase(std::string_view key) { impl_.require(rows_.Delete(key), "a change"); }
+    void erase_range(const std::string& from, const std::string& to) {
+        impl_.erase_range(rows_, from, to);
+    }
     // As Store::Impl::write(). The writer is empty afterwards.
     [[nodiscard]] bool write();
 

@@ -1,9 +1,11 @@
 // The table of one set: reads see the pending changes, and commit writes them with the applied
-// index. RocksDB gets only the last change of each row, in the order of the keys.
+// index. RocksDB gets only the last change of each row, in the order of the keys, and nothing of a
+// row that was appended and erased in one batch.
 #include <algorithm>
 #include <map>
 #include <memory_resource>
 #include <optional>
+#include <vector>
 
 #include "core/base/encoding.h"
 #include "core/store/batch_rows.h"
@@ -27,8 +29,8 @@ public:
 
     bool get(std::string_view key, std::string& value) override {
         if (const auto change = pending_.find(key); change != pending_.end()) {
-            value = change->second.value_or(std::string_view());
-            return change->second.has_value();
+            value = change->second.value.value_or(std::string_view());
+            return change->second.value.has_value();
         }
         if (!is_batch_key(key)) {
             return get_stored(key, value);
@@ -46,6 +48,20 @@ public:
         if (from >= to) {
             return;
         }
+        auto change = pending_.lower_bound(from);
+        const auto visit_pending = [&](std::string_view before) {
+            for (; change != pending_.end() && change->first < before; ++change) {
+                if (change->second.value && !visitor(change->first, *change->second.value)) {
+                    return false;
+                }
+            }
+            return true;
+        };
+        if (change != pending_.end() && change->second.appended && change->first == from &&
+            to.starts_with(from.substr(0, from.size() - sizeof(std::uint64_t)))) {
+            visit_pending(to);
+            return;
+        }
         std::optional<SegmentFiles::Pin> pin;
         if (holds_batches(from, to)) {
             pin.emplace(impl_.segments);
@@ -58,23 +74,17 @@ public:
         options.iterate_upper_bound = &upper;
         const std::unique_ptr<rocksdb::Iterator> stored(impl_.db->NewIterator(options));
         stored->Seek(first);
-        auto change = pending_.lower_bound(from);
         while (true) {
             require(stored->status(), "a scan");
             impl_.beats.fetch_add(1, std::memory_order_relaxed);
             const std::string_view key =
                 stored->Valid() ? stored->key().ToStringView().substr(prefix_.size()) : to;
-            for (; change != pending_.end() && change->first < key; ++change) {
-                if (change->second && !visitor(change->first, *change->second)) {
-                    return;
-                }
-            }
-            if (!stored->Valid()) {
+            if (!visit_pending(key) || !stored->Valid()) {
                 return;
             }
             const bool changed = change != pending_.end() && change->first == key;
             const Value value = changed
-                                    ? change++->second
+                                    ? change++->second.value
                                     : value_in(impl_, key, stored->value().ToStringView(), scratch);
             if (value && !visitor(key, *value)) {
                 return;
@@ -85,6 +95,10 @@ public:
 
     void put(std::string_view key, std::string_view value) override { note(key, keep(value)); }
 
+    void append(std::string_view key, std::string_view value) override {
+        note(key, keep(value), true);
+    }
+
     void erase(std::string_view key) override { note(key, std::nullopt); }
 
     void erase_large(std::string_view key, std::size_t /*bytes*/) override {
@@ -92,10 +106,19 @@ public:
         erased_large_ = true;
     }
 
+    void drop(std::string_view from, std::string_view to) override {
+        pending_.erase(pending_.lower_bound(from), pending_.lower_bound(to));
+        dropped_.emplace_back(prefix_ + std::string(from), prefix_ + std::string(to));
+        erased_large_ = true;
+    }
+
     void commit(Index applied) override {
-        for (const auto& [key, row] : pending_) {
-            if (row) {
-                writer_.put(full(key), *row);
+        for (const auto& [from, to] : dropped_) {
+            writer_.erase_range(from, to);
+        }
+        for (const auto& [key, change] : pending_) {
+            if (change.value) {
+                writer_.put(full(key), *change.value);
             } else {
                 writer_.erase(full(key));
             }
@@ -107,7 +130,9 @@ public:
             return;
         }
         pending_.clear();
+        dropped_.clear();
         arena_.release();
+        kept_bytes_ = 0;
         applied_ = applied;
         if (erased_large_) {
             erased_large_ = false;
@@ -115,11 +140,22 @@ public:
         }
     }
 
+    [[nodiscard]] bool has_small_batch() const override {
+        return pending_.size() < kSmallRows && kept_bytes_ < kSmallBytes;
+    }
+
     [[nodiscard]] Index applied() const override { return applied_; }
 
 private:
     using Value = std::optional<std::string_view>;  // nothing: erased
+    struct Change {
+        Value value;
+        bool appended = false;  // RocksDB has neither this row nor a later one of its line
+    };
     static constexpr std::size_t kFirstArenaBytes = 16U << 10;
+    // Writing so much takes a few milliseconds, during which the lane's other sets wait.
+    static constexpr std::size_t kSmallRows = 2'048;
+    static constexpr std::size_t kSmallBytes = 512U << 10;
 
     void require(const rocksdb::Status& status, std::string_view operation) {
         if (!status.ok()) {
@@ -139,15 +175,18 @@ private:
     std::string_view keep(std::string_view bytes) {
         auto* copy = static_cast<char*>(arena_.allocate(bytes.size(), 1));
         std::copy(bytes.begin(), bytes.end(), copy);
+        kept_bytes_ += bytes.size();
         return {copy, bytes.size()};
     }
 
-    void note(std::string_view key, Value value) {
+    void note(std::string_view key, Value value, bool appended = false) {
         const auto at = pending_.lower_bound(key);
-        if (at != pending_.end() && at->first == key) {
-            at->second = value;
+        if (at == pending_.end() || at->first != key) {
+            pending_.emplace_hint(at, keep(key), Change{value, appended});
+        } else if (!value && at->second.appended) {
+            pending_.erase(at);
         } else {
-            pending_.emplace_hint(at, keep(key), value);
+            at->second.value = value;
         }
     }
 
@@ -163,7 +202,9 @@ private:
     const std::string prefix_;
     std::string key_;
     std::pmr::monotonic_buffer_resource arena_{kFirstArenaBytes};  // pending_, with its bytes
-    std::pmr::map<std::string_view, Value> pending_{&arena_};
+    std::pmr::map<std::string_view, Change> pending_{&arena_};
+    std::size_t kept_bytes_ = 0;  // of keys and values in the arena
+    std::vector<std::pair<std::string, std::string>> dropped_;
     RowWriter writer_{impl_};
     Index applied_;
     bool erased_large_ = false;  // in pending_

@@ -9,6 +9,8 @@ namespace {
 
 constexpr std::uint32_t kSweptInStep = 1'024;  // batches
 constexpr std::uint32_t kSweepCost = 8;        // looking at a partition counts for so many
+// Each dropped range slows the store's reads for a while, so fewer are erased one by one.
+constexpr std::uint64_t kDroppedRecordsMin = 32;
 constexpr SetMs kSweepEveryMs = 1'000;
 constexpr SetMs kDueNow = 1;
 // Kafka's clients say "for ever" with the largest number, which no timer could hold.
@@ -283,6 +285,9 @@ void Partitions::step() {
     while (budget != 0 && !due_.empty() && due_.begin()->first <= context_.now()) {
         const streaming::PartitionId id = due_.begin()->second;
         Partition& partition = all_.at(id);
+        if (partition.moved && partition.counts.retained >= kDroppedRecordsMin) {
+            drop_rows(partition);
+        }
         sweep(partition, budget);
         if (partition.doomed) {
             producers_.forget(partition, budget);
@@ -326,8 +331,18 @@ void Partitions::erase_rows(const Partition& partition, streaming::Offset last,
     context_.kv.erase_large(key_of(Table::kBatch, partition.storage, last), bytes);
 }
 
-void Partitions::count_gone(Partition& partition, Fate fate, std::uint32_t records,
-                            std::uint32_t bytes) {
+// Its records were counted as moved, so no batch needs to be looked at.
+void Partitions::drop_rows(Partition& partition) {
+    for (const Table table : {Table::kBatchIndex, Table::kBatch}) {
+        const std::string rows = key_of(table, partition.storage);
+        context_.kv.drop(rows, after_prefix(rows));
+    }
+    count_gone(partition, &streaming::RecordCounts::deleted, partition.counts.retained,
+               partition.counts.bytes);
+}
+
+void Partitions::count_gone(Partition& partition, Fate fate, std::uint64_t records,
+                            std::uint64_t bytes) {
     const auto count_in = [&](streaming::RecordCounts& counts) {
         counts.*fate += records;
         counts.retained -= records;

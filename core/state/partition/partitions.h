@@ -70,7 +70,8 @@ private:
     void sweep(Partition& partition, std::uint32_t& budget);
     streaming::Fault swap(Partition& partition, const streaming::Compact::Swap& with);
     void erase_rows(const Partition& partition, streaming::Offset last, std::uint32_t bytes);
-    void count_gone(Partition& partition, Fate fate, std::uint32_t records, std::uint32_t bytes);
+    void drop_rows(Partition& partition);
+    void count_gone(Partition& partition, Fate fate, std::uint64_t records, std::uint64_t bytes);
 
     Context& context_;
     const StreamDefinitions& definitions_;

@@ -335,6 +335,10 @@ TEST_F(SlicesTest, TheBatchesOfAFewMillisecondsShareOneWriteToTheStore) {
     EXPECT_EQ(stored_after(began + kStoreEveryMs - 1), 1U);
     EXPECT_EQ(stored_after(began + kStoreEveryMs), 4U);
     EXPECT_EQ(stored_after(began + kStoreEveryMs), 4U);
+    rig_.kv().small_rows = 100;
+    EXPECT_EQ(stored_after(began + kStoreEveryMs + kStoreSmallEveryMs - 1), 4U);
+    EXPECT_EQ(stored_after(began + kStoreEveryMs + kStoreSmallEveryMs), 7U);
+    EXPECT_EQ(stored_after(began + kStoreEveryMs + kStoreSmallEveryMs), 7U);
     state_->store();
     EXPECT_EQ(rig_.kv().applied(), state_->machine().applied());
 }

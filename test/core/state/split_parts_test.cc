@@ -117,11 +117,15 @@ struct Halving {
         publish.outputs = outputs;
         return sets.publish("c", 0, publish, "payload").code;
     }
-    ResultCode route(std::uint32_t from, std::uint32_t partition, const std::string& value) {
+    static std::string key_in(std::uint32_t partition) {
         std::string key = "k";
         while (streaming::partition_of_key(key, 4) != partition) {
             key += "k";
         }
+        return key;
+    }
+    ResultCode route(std::uint32_t from, std::uint32_t partition, const std::string& value) {
+        const std::string key = key_in(partition);
         return route(from, {RouteKind::kStream, name, key, make_body({}, value), 0, 0, false, {}});
     }
     // Its timer fires after 2 s.
@@ -190,6 +194,23 @@ TEST_P(SplitParts, APartitionGoesOnWithItsOffsetsAndProducers) {
     expect_balance(3);
 }
 
+TEST_P(SplitParts, OneStepErasesAMovedPartitionOfAnySize) {
+    constexpr std::int32_t kBatches = 1'100;
+    define();
+    sets.pump();
+    append(kParent, 0, 0);
+    for (std::int32_t sequence = 0; sequence < kBatches; ++sequence) {
+        append(kParent, 1, sequence);
+    }
+    sets.split(kParent);
+    sets.step(kParent);
+    EXPECT_EQ(rows(kParent, Table::kBatch), 1);
+    EXPECT_EQ(rows(kParent, Table::kBatchIndex), 1);
+    settle();
+    EXPECT_EQ(rows(kChild, Table::kBatch), kBatches);
+    expect_balance(kBatches + 1);
+}
+
 TEST_P(SplitParts, RecordsForBothHalvesAreAppendedOnce) {
     define();
     route(kOther, 0, "a");
@@ -201,6 +222,29 @@ TEST_P(SplitParts, RecordsForBothHalvesAreAppendedOnce) {
     EXPECT_THAT(records(kParent, 0), ElementsAre("0:a"));
     EXPECT_THAT(records(kChild, 1), ElementsAre("0:b", "1:c"));
     expect_balance(3);
+}
+
+TEST_P(SplitParts, ARecordInTheEntryWithTheMarkIsNotOvertaken) {
+    define();
+    sets.pump();
+    sets.split(kParent);
+    const std::string topic = key_for(kOther);
+    const std::string body = make_body({}, "first");
+    std::string outputs;
+    append_route_output({RouteKind::kStream, name, key_in(1), body, 0, 0, false, {}}, outputs);
+    Publish publish;
+    publish.topic = topic;
+    publish.qos = 1;
+    publish.body = body;
+    publish.outputs = outputs;
+    const PeerBatch mark = sets.rig(kParent).machine().read_peer(GroupId(kOther), 0, 1U << 20);
+    Rig& witness = sets.rig(kOther);
+    witness.entry({witness.numbered(sets.stream(kOther), publish),
+                   witness.numbered(0, PeerItems{GroupId(kParent), mark.first, mark.items})});
+    route(kOther, 1, "second");
+    settle();
+    EXPECT_THAT(records(kChild, 1), ElementsAre("0:first", "1:second"));
+    expect_balance(2);
 }
 
 TEST_P(SplitParts, WaitingRecordsStayInFrontOfTheirTopic) {

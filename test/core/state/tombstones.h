@@ -46,12 +46,17 @@ public:
         ++written_;
         kv_.put(key, value);
     }
+    void append(std::string_view key, std::string_view value) override {
+        kv_.append(key, value);
+        put(key, value);
+    }
     void erase(std::string_view key) override {
         erased_.emplace(key);
         ++written_;
         kv_.erase(key);
     }
     void commit(Index applied) override { kv_.commit(applied); }
+    [[nodiscard]] bool has_small_batch() const override { return kv_.has_small_batch(); }
     [[nodiscard]] Index applied() const override { return kv_.applied(); }
 
     std::uint64_t take_passed() { return std::exchange(passed_, 0); }

@@ -1,8 +1,11 @@
 // One contract, two implementations: what a Kv promises is asked of RocksDB and of the simulated
 // table, and random operations must look the same on both.
+#include <array>
+
 #include <gtest/gtest.h>
 
 #include "core/base/random.h"
+#include "core/state/tables.h"
 #include "core/store/store.h"
 #include "test/core/store/temp_dir.h"
 #include "test/sim/kv/memory_kv.h"
@@ -52,6 +55,10 @@ void expect_contract(state::Kv& kv) {
     EXPECT_FALSE(kv.get("a", value));
     kv.put(std::string("\0\xff", 2), std::string("\0", 1));  // Keys and values are bytes.
     EXPECT_EQ(scan(kv, std::string("\0", 1), "a").size(), 1U);
+    kv.put("bb", "not yet committed");
+    kv.drop("b", "c");
+    kv.commit(Index(10));
+    EXPECT_EQ(scan(kv, "a", "z"), (Pairs{{"c", ""}}));
 }
 
 TEST(Kv, RocksKeepsTheContract) {
@@ -138,6 +145,65 @@ TEST(Kv, RandomOperationsLookTheSameOnBoth) {
         }
     }
     EXPECT_EQ((*store)->flushed_applied(GroupId(1)), model.flushed_applied());
+}
+
+std::string row_of(std::uint64_t line, std::uint64_t n) {
+    return state::key_of(state::Table::kItem, line, n);
+}
+
+TEST(Kv, AppendedRowsLookTheSameOnBoth) {
+    const TempDir dir;
+    Random random(12);
+    auto store = Store::open(dir.path(), small_options());
+    ASSERT_TRUE(store.has_value());
+    auto real = (*store)->kv(GroupId(1));
+    sim::MemoryKv model;
+    std::array<std::uint64_t, 3> tails{};
+    for (std::uint64_t step = 1; step < 6000; ++step) {
+        const std::uint64_t line = random.below(tails.size());
+        std::uint64_t& tail = tails.at(line);
+        const std::string recent = row_of(line, tail - random.below(std::min(tail, 8UL) + 1));
+        const std::string next = row_of(line, tail + 1);
+        const std::uint64_t what = random.below(20);
+        tail += what < 8 ? 1 : 0;
+        for (state::Kv* kv : std::array<state::Kv*, 2>{real.get(), &model}) {
+            if (what < 8) {
+                kv->append(next, std::to_string(step));
+            } else if (what < 16) {
+                kv->erase(recent);
+            } else if (what < 19) {
+                kv->put(recent, "changed");
+            } else {
+                kv->commit(Index(step));
+            }
+        }
+        for (const std::string& to : {row_of(line, tail), row_of(line + 2, 0)}) {
+            ASSERT_EQ(scan(*real, recent, to, 12), scan(model, recent, to, 12)) << step;
+        }
+    }
+    EXPECT_EQ(scan(*real, row_of(0, 0), row_of(3, 0), 6000),
+              scan(model, row_of(0, 0), row_of(3, 0), 6000));
+}
+
+TEST(Kv, OnlyRowsThatStayMakeABatchLarge) {
+    const TempDir dir;
+    auto store = Store::open(dir.path(), small_options());
+    ASSERT_TRUE(store.has_value());
+    const auto kv = (*store)->kv(GroupId(1));
+    for (std::uint64_t n = 1; n <= 3000; ++n) {
+        kv->append(row_of(1, n), "comes and goes");
+        kv->erase(row_of(1, n));
+    }
+    EXPECT_TRUE(kv->has_small_batch());
+    for (std::uint64_t n = 1; n <= 3000; ++n) {
+        kv->append(row_of(2, n), "stays");
+    }
+    EXPECT_FALSE(kv->has_small_batch());
+    kv->commit(Index(1));
+    EXPECT_TRUE(kv->has_small_batch());
+    kv->append(row_of(3, 1), std::string(1U << 20, 'x'));
+    kv->erase(row_of(3, 1));
+    EXPECT_FALSE(kv->has_small_batch()) << "its memory is held until the commit";
 }
 
 }  // namespace

@@ -55,7 +55,8 @@ Result<> SimNode::append_at_start(const wal::Batch& batch) {
 }
 
 bool SimNode::open_set(GroupId set, node::Recovery& recovery) {
-    const MemoryKv& kv = kvs_[set];
+    MemoryKv& kv = kvs_[set];
+    kv.small_rows = id_.value() % 2 == 0 ? 64 : 0;  // Replicas store at different entries.
     note_table(set);
     auto recovered = recovery.open_replica(replica_options(set), kv.applied(), kv.snapshot_meta());
     if (!recovered) {

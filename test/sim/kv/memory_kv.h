@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/seeded_bug.h"
 #include "core/state/kv.h"
 
@@ -63,6 +64,12 @@ public:
     void put(std::string_view key, std::string_view value) override {
         batch_.insert_or_assign(std::string(key), std::string(value));
     }
+    void append(std::string_view key, std::string_view value) override {
+        const std::string_view line = key.substr(0, key.size() - sizeof(std::uint64_t));
+        const auto later = committed_.lower_bound(key);
+        CW_CHECK(later == committed_.end() || !later->first.starts_with(line), "Kv::append");
+        put(key, value);
+    }
     void erase(std::string_view key) override {
         batch_.insert_or_assign(std::string(key), std::nullopt);
     }
@@ -79,6 +86,7 @@ public:
         applied_ = applied;
     }
 
+    [[nodiscard]] bool has_small_batch() const override { return batch_.size() < small_rows; }
     [[nodiscard]] Index applied() const override { return applied_; }
 
     // Effect: what is committed now survives a crash.
@@ -117,6 +125,8 @@ public:
     // As Store::snapshot_meta().
     [[nodiscard]] const std::string& snapshot_meta() const { return snapshot_meta_; }
     [[nodiscard]] const Table& committed() const { return committed_; }
+
+    std::size_t small_rows = 0;  // a batch with fewer is small
 
 private:
     std::map<std::string, std::optional<std::string>, std::less<>> batch_;  // nullopt: erased.
