@@ -270,6 +270,9 @@ void follow_move(Op& op, const QueueMove& move) {
 namespace causeway::sim {
 
 void follow_moves(std::vector<QueueOperation>& history, const std::vector<QueueMove>& moves) {
+    for (QueueOperation& op : history) {
+        op.leased_by = op.set;
+    }
     for (const QueueMove& move : moves) {
         for (QueueOperation& op : history) {
             if (op.set == move.parent && op.queue == move.queue) {

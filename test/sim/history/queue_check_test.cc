@@ -99,6 +99,11 @@ TEST(QueueHistory, AMessageMovesWithItsQueue) {
     EXPECT_THAT(verdict_on("send; receive; receive set=2; ack set=2", move), testing::IsEmpty());
     EXPECT_THAT(verdict_on("send; receive; receive set=2; ack set=2"), twice);
     EXPECT_THAT(verdict_on("send; receive; receive; ack", move), twice);
+    const std::string polled =
+        "define count=1 target=d; send; receive; reject;"
+        "receive queue=d source=q count=1 attempts=1 call=2";
+    EXPECT_THAT(verdict_on(polled + "; ack queue=d", move), testing::IsEmpty());
+    EXPECT_THAT(verdict_on(polled, move), testing::Contains(testing::StartsWith("lost")));
     EXPECT_FALSE(read_json_lines(R"({"e":"queue_move","queue":"q"})").has_value());
 }
 
