@@ -71,6 +71,8 @@ def test_a_hub_alone_grows_and_keeps_its_balance():
         grow(hub, says="the hub has 1 set\n")
         grow(hub, "--sets", 2, says="the hub has 2 sets")
         grow(hub, "--sets", 2, says="already has 2 sets")
+        grow(hub, "--sets", 2, "--plan", says="no set needs to split")
+        grow(hub, "--sets", "010", code=2, says="without a leading 0")
         grow(hub, "--sets", 1, code=1, says="merge")
         grow(hub, "--cancel", says="is not growing")
         for body in ({}, {"sets": "3"}, {"sets": 257}, {"sets": 3, "bytes_per_s": 50}, {"sets": 3, "plan": True}):

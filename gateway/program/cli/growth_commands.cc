@@ -57,7 +57,7 @@ tl::expected<Json, int> growth_answer(const HttpAnswer& answer) {
 
 std::string growth_plan_text(const Json& plan) {
     if (plan.at("splits").empty()) {
-        return "";
+        return "no set needs to split\n";
     }
     std::string text;
     for (const Json& split : plan.at("splits")) {
@@ -195,6 +195,10 @@ void add_grow_options(CLI::App& command, GrowthArguments& arguments) {
     add_api(&command, arguments.api, arguments.json);
     CLI::Option* sets =
         command.add_option("--sets", arguments.sets, "Split sets until there are so many in all")
+            ->check([](const std::string& given) -> std::string {
+                // CLI11 reads 010 as 8, and sets never merge.
+                return given.starts_with('0') ? "write a number from 1 without a leading 0" : "";
+            })
             ->check(CLI::Range(1U, control::kSetsMax));
     command
         .add_flag("--plan", arguments.plan,
