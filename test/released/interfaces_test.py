@@ -10,7 +10,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from hub import Hub, run_tests
+from hub import Hub, run_tests, wait_until
 from released import interface
 
 PROGRAM = sys.argv[1]
@@ -70,6 +70,11 @@ def test_routes_and_metrics():
     with Hub(PROGRAM, RULES, {"registration": {"bind": "127.0.0.1:0"}}).with_tls() as hub:
         token = (hub.data / "api-token").read_text().strip()
         hold("route", has_route, "GET /v1/never", "DELETE /v1/publish", "POST /v1/queues/{queue}/never")
+        # The metrics of streams come with the first stream and its first group.
+        hub.send("PUT", "/v1/streams/s", {"partitions": 1})
+        hub.post("/v1/streams/s/records", {"records": [{"value": "v"}]})
+        hub.post("/v1/consumer-groups/g/reset", {"stream": "s", "to": "start", "confirm": True})
+        wait_until("the group is counted", lambda: "causeway_consumer_group_lag" in hub.read("/metrics"), 60)
         names = re.findall(r"^# TYPE (\w+)", hub.read("/metrics"), re.MULTILINE)
         hold("metric", lambda name: name in names, "causeway_never")
 
