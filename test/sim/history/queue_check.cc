@@ -271,7 +271,7 @@ namespace causeway::sim {
 
 void follow_moves(std::vector<QueueOperation>& history, const std::vector<QueueMove>& moves) {
     for (QueueOperation& op : history) {
-        op.leased_by = op.set;
+        op.first_set = op.first_set != 0 ? op.first_set : op.set;
     }
     for (const QueueMove& move : moves) {
         for (QueueOperation& op : history) {

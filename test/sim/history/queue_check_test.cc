@@ -104,6 +104,9 @@ TEST(QueueHistory, AMessageMovesWithItsQueue) {
         "receive queue=d source=q count=1 attempts=1 call=2";
     EXPECT_THAT(verdict_on(polled + "; ack queue=d", move), testing::IsEmpty());
     EXPECT_THAT(verdict_on(polled, move), testing::Contains(testing::StartsWith("lost")));
+    const std::string dropped = "define count=1 target=d; send; receive; drop queue=d set=";
+    EXPECT_THAT(verdict_on(dropped + "1", move), testing::IsEmpty());
+    EXPECT_THAT(verdict_on(dropped + "3", move), testing::Contains(testing::StartsWith("lost")));
     EXPECT_FALSE(read_json_lines(R"({"e":"queue_move","queue":"q"})").has_value());
 }
 

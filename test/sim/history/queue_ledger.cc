@@ -201,14 +201,15 @@ std::uint64_t Ledger::latest_ms(const Op& op) const {
 
 // A delete reaches the sets beside the home at any later time, and a drop takes its time.
 bool Ledger::may_be_removed(std::string_view queue, const Op& offer, const Op& seen) const {
+    const auto meets = [&](const Op& op) { return reaches(op, seen) || met_in_one_set(op, seen); };
     const auto in = [&](std::string_view name) {
         return definition(name).seconds != 0 ||
                any(all(Kind::kPurge, name),
-                   [&](const Op& op) { return reaches(op, seen) && !op.before(seen); }) ||
+                   [&](const Op& op) { return meets(op) && !op.before(seen); }) ||
                any(all(Kind::kDelete, name),
                    [&](const Op& op) { return op.set != seen.set || !op.before(seen); }) ||
                any(all(Kind::kDrop, name), [&](const Op& op) {
-                   return reaches(op, seen) && selects(op, offer) && !op.before(offer);
+                   return meets(op) && selects(op, offer) && !op.before(offer);
                });
     };
     return in(queue) || in(definition(queue).target);
