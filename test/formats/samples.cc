@@ -498,6 +498,16 @@ void queue_row(Samples& all, const char* name, Row row) {
     add(all, name, std::move(row), state::RowCodec<Row>::write, state::read_row<Row>);
 }
 
+void add_divided_queue(Samples& all, const mq::Counts& counts) {
+    queue_row(
+        all, "queue/row_part_divided",
+        state::PartRow{1, 2, 3, kTime, 5, 6, true, counts, true, GroupId(7), GroupId(300), 9});
+    mq::View divided;
+    divided.queues.emplace_back().settings.spread = true;
+    divided.rank = GroupId(300);
+    plain(all, "queue/view_divided", divided);
+}
+
 void add_queues(Samples& all) {
     const mq::Message message{"body", "key",  "tags", "attributes", "id",     "t",        "c",
                               300,    kNonce, kTime,  "why",        "source", "attempts", true};
@@ -554,13 +564,7 @@ void add_queues(Samples& all) {
                    "held"});
     plain(all, "queue/of_session", SessionQueues{{{"q", 300, 1}}, 2, 70'000});
     queue_row(all, "queue/row_part", state::PartRow{1, 2, 3, kTime, 5, 6, true, counts});
-    queue_row(
-        all, "queue/row_part_divided",
-        state::PartRow{1, 2, 3, kTime, 5, 6, true, counts, true, GroupId(7), GroupId(300), 9});
-    mq::View divided;
-    divided.queues.emplace_back().settings.spread = true;
-    divided.rank = GroupId(300);
-    plain(all, "queue/view_divided", divided);
+    add_divided_queue(all, counts);
     queue_row(all, "queue/row_jobs", state::JobsRow{{job}, {1, 2}, 3, 4});
     queue_row(all, "queue/row_stored", state::Stored{message, 1, 300});
     queue_row(all, "queue/row_marks",

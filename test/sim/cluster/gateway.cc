@@ -235,6 +235,10 @@ void SimGateway::take_packets(Connection& connection) {
             return;
         }
         const auto& decoded = std::get<mqtt::Decoded>(result);
+        if (effects_.run.waits && effects_.commands.size() + decoded.consumed > run_bytes_max) {
+            perform(connection);  // as if the read had ended here
+            continue;
+        }
         if (streams_.sets().size() > 1 &&
             !connection.session.has_its_turn(decoded.packet, streams_, effects_)) {
             perform(connection);

@@ -61,6 +61,9 @@ public:
                const session::Limits& limits, std::uint64_t random);
     ~SimGateway() override;
 
+    // The product's segments have room for any run and its copies, and the drawn ones do not.
+    std::size_t run_bytes_max = SIZE_MAX;
+
     // --- from the node -------------------------------------------------------------------------
     void take(std::vector<node::ToLoop>& messages);
     void queues_ready(std::vector<std::string> queues);

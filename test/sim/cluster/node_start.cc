@@ -192,6 +192,8 @@ void SimNode::begin_process() {
     streams.sets = streams.slots.sets();
     process_->gateway = std::make_unique<SimGateway>(world_, *this, streams, settings_.limits,
                                                      world_.random.next());
+    process_->gateway->run_bytes_max =
+        (process_->log->batch_bytes_max() - settings_.bounds.replica.entry_bytes_max - 512) / 2;
     if (settings_.stream_rules) {
         process_->gateway->serve_streams();
     }

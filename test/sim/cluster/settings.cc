@@ -3,6 +3,16 @@
 #include "core/state/session.h"
 
 namespace causeway::sim {
+namespace {
+
+void draw_splits(Random& random, bool light, NodeSettings& settings) {
+    settings.splits = static_cast<std::uint32_t>(random.between(1, light ? 4 : 2));
+    settings.split_patience_ms = random.between(3'000, 12'000);
+    // A split needs all of three nodes, and has faults of its own.
+    settings.fault_pause_max *= random.between(1, 5);
+}
+
+}  // namespace
 
 NodeSettings draw_settings(Random& random, const RunOptions& options) {
     const bool light = options.workload == Workload::kLight;
@@ -40,10 +50,7 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
         settings.peer_messages_max = random.between(6, 24);
     }
     if (options.splits) {
-        settings.splits = static_cast<std::uint32_t>(random.between(1, light ? 4 : 2));
-        settings.split_patience_ms = random.between(3'000, 12'000);
-        // A split needs all of three nodes, and has faults of its own.
-        settings.fault_pause_max *= random.between(1, 5);
+        draw_splits(random, light, settings);
     }
     return settings;
 }
