@@ -280,6 +280,14 @@ void follow_moves(std::vector<QueueOperation>& history, const std::vector<QueueM
             }
         }
     }
+    for (auto move = moves.rbegin(); move != moves.rend(); ++move) {
+        for (QueueOperation& op : history) {
+            if (op.queue == move->queue &&
+                move->child == (op.earlier_sets.empty() ? op.set : op.earlier_sets.back())) {
+                op.earlier_sets.push_back(move->parent);
+            }
+        }
+    }
 }
 
 std::vector<std::string> check_queues(std::vector<QueueOperation> history) {

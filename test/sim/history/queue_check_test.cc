@@ -107,6 +107,9 @@ TEST(QueueHistory, AMessageMovesWithItsQueue) {
     const std::string dropped = "define count=1 target=d; send; receive; drop queue=d set=";
     EXPECT_THAT(verdict_on(dropped + "1", move), testing::IsEmpty());
     EXPECT_THAT(verdict_on(dropped + "3", move), testing::Contains(testing::StartsWith("lost")));
+    const std::string dead_move = R"({"e":"queue_move","queue":"d","parent":1,"child":3})"
+                                  "\n";
+    EXPECT_THAT(verdict_on(dropped + "3", dead_move), testing::IsEmpty());
     EXPECT_FALSE(read_json_lines(R"({"e":"queue_move","queue":"q"})").has_value());
 }
 

@@ -1,5 +1,6 @@
 #include "test/sim/history/queue_ledger.h"
 
+#include <algorithm>
 #include <iterator>
 #include <set>
 
@@ -201,7 +202,15 @@ std::uint64_t Ledger::latest_ms(const Op& op) const {
 
 // A delete reaches the sets beside the home at any later time, and a drop takes its time.
 bool Ledger::may_be_removed(std::string_view queue, const Op& offer, const Op& seen) const {
-    const auto meets = [&](const Op& op) { return reaches(op, seen) || met_in_one_set(op, seen); };
+    // It became a dead letter in some set that has held both parts.
+    const auto held_it = [&](std::uint64_t set) {
+        return set == seen.set || std::ranges::count(seen.earlier_sets, set) != 0;
+    };
+    const auto meets = [&](const Op& op) {
+        return reaches(op, seen) ||
+               (op.queue != seen.queue &&
+                (held_it(op.set) || std::ranges::any_of(op.earlier_sets, held_it)));
+    };
     const auto in = [&](std::string_view name) {
         return definition(name).seconds != 0 ||
                any(all(Kind::kPurge, name),

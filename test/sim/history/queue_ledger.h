@@ -28,13 +28,10 @@ inline bool acknowledges(const Op& op) {
     return op.kind == Kind::kAcknowledge || op.kind == Kind::kAcknowledgeLate;
 }
 inline auto place_of(const Op& op) { return std::tie(op.queue, op.set, op.n); }
-// A queue and that of its dead letters may have left one set for two others.
-inline bool met_in_one_set(const Op& a, const Op& b) {
-    return a.queue != b.queue && a.first_set != 0 && a.first_set == b.first_set;
-}
-// Of two receives.
+// Of two receives. A queue and that of its dead letters may have left one set for two others.
 inline bool precedes(const Op& a, const Op& b) {
-    return a.set == b.set || met_in_one_set(a, b) ? a.lease < b.lease : a.before(b);
+    const bool parted = a.queue != b.queue && a.first_set != 0 && a.first_set == b.first_set;
+    return a.set == b.set || parted ? a.lease < b.lease : a.before(b);
 }
 inline bool reaches(const Op& order, const Op& message) {
     return order.set == 0 || message.set == 0 || order.set == message.set;

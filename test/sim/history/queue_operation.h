@@ -56,7 +56,8 @@ struct QueueOperation {
     std::uint64_t set = 0;  // 0: all, or not told
     std::uint64_t n = 0;
     std::uint64_t lease = 0;
-    std::uint64_t first_set = 0;  // `set` as it was before follow_moves(), or 0
+    std::uint64_t first_set = 0;                // `set` as it was before follow_moves(), or 0
+    std::vector<std::uint64_t> earlier_sets{};  // from which its part has moved to `set`
     std::uint64_t uid = 0;
     std::uint64_t count = 0;     // of receives; in a definition their most
     std::uint64_t attempts = 0;  // that the message has on record
