@@ -352,6 +352,9 @@ void ClusterRun::expect_quiet() {
 bool ClusterRun::converged() {
     for (const GroupId set : around_.groups()) {
         const Faults::Nodes holders = voters(set);
+        if (holders.empty()) {
+            return false;  // a child that is not founded yet
+        }
         const raft::Status first = holders.front()->replica_of(set)->status();
         for (SimNode* node : holders) {
             const raft::Status status = node->replica_of(set)->status();
