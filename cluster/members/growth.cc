@@ -83,7 +83,8 @@ GrowthPlan plan_growth(const control::Model& model, const Reports& reports, std:
     if (code != control::Code::kOk) {
         GrowthPlan refused{code};
         if (code == control::Code::kGrowing) {
-            refused.refusal = absl::StrCat(model.growth.wanted, " sets were asked for: ");
+            refused.refusal =
+                absl::StrCat("an earlier request wants ", model.growth.wanted, " sets: ");
         } else if (code == control::Code::kFewerSets) {
             refused.refusal = absl::StrCat("the cluster has ", model.sets,
                                            model.sets == 1 ? " set: " : " sets: ");
