@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(causeway VERSION 1.8.0 LANGUAGES CXX)
+project(causeway VERSION 1.9.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -69,7 +69,7 @@ foreach(module
     core/base core/message core/keyed core/streaming core/kafka core/raft core/state core/tlsrecord core/keyring
     core/io core/curl core/wal core/store core/replica
     cluster/wire cluster/control cluster/placement cluster/link
-    cluster/streams cluster/sets cluster/members cluster/backup cluster/node
+    cluster/streams cluster/sets cluster/members cluster/backup cluster/campus cluster/node
     certs
     rules/sql rules/zones rules/engine rules/convert rules/sink rules/runner
     gateway/clients/mqtt gateway/clients/history gateway/clients/session gateway/clients/auth
@@ -77,7 +77,8 @@ foreach(module
     gateway/clients/identity gateway/clients/transport gateway/clients/queues gateway/clients/push gateway/clients/sqs
     gateway/clients/partitions gateway/clients/broker gateway/clients/upkeep
     gateway/clients/net gateway/clients/kafka gateway/clients/callout gateway/clients/router gateway/clients/http gateway/clients/apps
-    gateway/admin/backup gateway/admin/api gateway/admin/rulewatch gateway/admin/sealing gateway/admin/streamwatch
+    gateway/admin/backup gateway/admin/api gateway/admin/rulewatch gateway/admin/sealing gateway/admin/campus
+    gateway/admin/streamwatch
     gateway/admin/sessions gateway/admin/tracing gateway/admin/alarms gateway/admin/live gateway/admin/console
     gateway/program/bench gateway/program/migrate gateway/program)
   if(EXISTS ${PROJECT_SOURCE_DIR}/${module}/CMakeLists.txt)

@@ -291,8 +291,8 @@ Index BackupSource::compaction_limit(const SetReplica& held, bool disk_low) cons
     if (const std::lock_guard lock(mutex_); mark_comes_) {
         return Index{};
     }
-    const std::uint64_t index = marked(held);
-    return index == 0 ? all : Index(index);
+    const auto or_all = [all](Index index) { return index ? index : all; };
+    return std::min(or_all(Index(marked(held))), or_all(held.kept_for_campus()));
 }
 
 }  // namespace causeway::node

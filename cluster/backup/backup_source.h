@@ -1,6 +1,7 @@
 // One node's share in backups. At the word of the node that takes a cut (backup_taker.h) it lets
 // the sets it leads stand still for a moment, keeps their state of that moment, and hands it out
-// piece by piece. Between incremental backups it keeps the log from being compacted.
+// piece by piece. Between incremental backups, and for a second campus, it keeps the log from
+// being compacted.
 //
 // Core loop. Pieces are read on a thread of its own, so that apply does not wait for them.
 #pragma once

@@ -79,6 +79,10 @@ void BackupTaker::open(const CutRequest& request, CutAnswered answered) {
         answered(fail("the control group has no leader"));
         return;
     }
+    if (!control::serves(control_.model().campus)) {
+        answered(fail(std::string(control::text_of(control::Code::kStandby))));
+        return;
+    }
     std::set<NodeId> leaders;
     for (const GroupId set : control_.model().slots.sets()) {
         const LeaderIs leader = core_.leader_of(set);

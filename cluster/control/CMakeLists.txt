@@ -1,4 +1,4 @@
 causeway_library(cluster_control
-  SOURCES archives.h command.cc fields.h growth.cc machine.cc record_fields.h snapshot.cc
-  HEADERS command.h growth.h machine.h model.h
+  SOURCES campus.cc command.cc growth.cc machine.cc snapshot.cc
+  HEADERS archives.h campus.h command.h fields.h growth.h machine.h model.h record_fields.h
   DEPS core_base core_message)

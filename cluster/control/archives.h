@@ -1,6 +1,6 @@
 // The archives for records of tagged fields (fields.h). As in core/base/flat.h, a record has one
 // description; here each field has a tag, and its form follows from its type: a number, a flag,
-// text or another record. Names are for docs/formats only. Private to cluster/control.
+// text or another record. Names are for docs/formats only. For cluster/control and cluster/campus.
 #pragma once
 
 #include <cstddef>

@@ -144,10 +144,23 @@ struct SetWeights {
     Weights weights{};
 };
 
+// The next two are from kLevelOfCampuses on, and only the steward proposes them (cluster/campus).
+
+// Replaces Model::campus if that has the same revision. A second campus takes the sets of the cut.
+struct SetCampus {
+    Campus campus{};
+};
+
+// A second campus performs an encoded PutRules, ActivateRules, PutDocument or DeleteDocument of the
+// first. A version of rules takes the place of its own and of the later ones that are not active.
+struct Adopt {
+    std::string command{};
+};
+
 using Command =
     std::variant<CreateCluster, AddNode, UpdateNode, DrainNode, RemoveNode, SetMembers, PutRules,
                  ActivateRules, PutDocument, DeleteDocument, RaiseLevel, ResealRules, Grow,
-                 CancelGrowth, RaiseVoters, BeginSplit, AdvanceSplit, SetWeights>;
+                 CancelGrowth, RaiseVoters, BeginSplit, AdvanceSplit, SetWeights, SetCampus, Adopt>;
 
 std::string encode(const Command& command);
 

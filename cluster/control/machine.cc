@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "cluster/control/campus.h"
 #include "cluster/control/growth.h"
 #include "core/base/check.h"
 #include "core/base/seeded_bug.h"
@@ -89,6 +90,11 @@ Code room_for(const NewNode& wanted, const Model& model) {
     return wanted.roles.core && cores >= kCoreNodesMax ? Code::kTooManyCoreNodes : Code::kOk;
 }
 
+// The logs go on otherwise than the other campus has them. The sets still know their stewards.
+void forget_other_campus(Campus& campus) {
+    campus = {.revision = campus.revision, .steward = campus.steward};
+}
+
 }  // namespace
 
 std::string_view text_of(Code code) {
@@ -131,7 +137,7 @@ std::string_view text_of(Code code) {
             return "the cluster is growing already; wait for that, or end it with `causeway "
                    "cluster grow --cancel`";
         case Code::kFewerSets:
-            return "sets never merge; to shrink the cluster, run `causeway cluster drain` for a "
+            return "sets never merge; to shrink the cluster, run `causeway cluster remove` for a "
                    "node";
         case Code::kTooManySets:
             return "a cluster has at most 256 sets; ask for fewer";
@@ -140,6 +146,9 @@ std::string_view text_of(Code code) {
                    "fewer sets";
         case Code::kBadVoters:
             return "the number of replicas can only be raised, to 3, 5 or 7";
+        case Code::kStandby:
+            return "this campus does not serve, so ask the other one; `causeway campus status` "
+                   "shows both";
     }
     return "";
 }
@@ -179,6 +188,9 @@ Outcome Machine::apply(Index index, std::string_view command) {
     if (model_.cluster_id.empty() && !std::holds_alternative<CreateCluster>(*decoded)) {
         return refuse(Code::kNotCreated);
     }
+    if (!serves(model_.campus) && changes_what_is_copied(*decoded)) {
+        return refuse(Code::kStandby);
+    }
     return std::visit([&](const auto& known) { return on(known); }, *decoded);
 }
 
@@ -194,6 +206,7 @@ void Machine::forget_cluster() {
     model_.removed.clear();
     model_.groups.clear();
     model_.growth = {.splits = model_.growth.splits, .last_child = model_.growth.last_child};
+    forget_other_campus(model_.campus);
 }
 
 void Machine::take_layout(const SlotMap& slots, GroupId last_id) {
@@ -230,6 +243,7 @@ void Machine::refound(const Refounding& how) {
         members = {};
     }
     stop_growth(GiveUp::kRecovered, model_.growth);
+    forget_other_campus(model_.campus);
     model_.documents_revision += how.skipped_revisions;
     on(RaiseLevel{how.level, true});
 }
@@ -497,6 +511,40 @@ Outcome Machine::on(const DeleteDocument& command) {
     model_.documents.erase(found);
     ++model_.documents_revision;
     return {};
+}
+
+Outcome Machine::on(const SetCampus& command) {
+    return refuse(model_.level < kLevelOfCampuses ? Code::kInvalid
+                                                  : set_campus(command.campus, model_));
+}
+
+Outcome Machine::on(const Adopt& command) {
+    const auto inner = decode_command(command.command);
+    if (model_.campus.role != CampusRole::kSecond || !inner) {
+        return refuse(Code::kInvalid);
+    }
+    if (const auto* put = std::get_if<PutRules>(&*inner); put != nullptr && sound(put->rules)) {
+        adopt(put->rules);
+        return {};
+    }
+    if (const auto* activate = std::get_if<ActivateRules>(&*inner)) {
+        return on(*activate);
+    }
+    if (const auto* erased = std::get_if<DeleteDocument>(&*inner)) {
+        return on(*erased);
+    }
+    const auto* put = std::get_if<PutDocument>(&*inner);
+    return put != nullptr ? on(*put) : refuse(Code::kInvalid);
+}
+
+void Machine::adopt(const RuleVersion& rules) {
+    std::erase_if(model_.rules, [&](const RuleVersion& held) {
+        return held.version == rules.version ||
+               (held.version > rules.version && held.version != model_.active_rules);
+    });
+    model_.rules.insert(
+        std::ranges::upper_bound(model_.rules, rules.version, {}, &RuleVersion::version), rules);
+    trim_rules();
 }
 
 Outcome Machine::on(const RaiseLevel& command) {

@@ -36,6 +36,7 @@ enum class Code : std::uint8_t {
     kTooManySets,
     kNoSetIds,
     kBadVoters,
+    kStandby,  // From kLevelOfCampuses on: the other campus serves.
 };
 
 // One line for a person.
@@ -78,14 +79,16 @@ public:
     // nothing is changed.
     bool restore(std::string_view snapshot);
     // Effect: the cluster is not created yet, and has no nodes; rules, documents, slots and the
-    // level stay, and growth ends. For a new cluster that begins with the backup of another.
+    // level stay, and growth and the ties to another campus end.
+    // For a new cluster that begins with the backup of another.
     void forget_cluster();
     // Before that or refound(), where the sets are of another moment. Effect: the model has exactly
     // the sets of `slots` and no split, and no later child gets an id up to `last_id`.
     void take_layout(const SlotMap& slots, GroupId last_id);
     // Effect: in the place of the next entry, the cluster gets a new id and the node is its only
     // member. The data directories of all old members count as removed. Sets, rules and documents
-    // stay, and growth is cancelled. Precondition: the cluster is created.
+    // stay, growth is cancelled, and no campus follows it any more. Precondition: the cluster is
+    // created.
     void refound(const Refounding& how);
 
 private:
@@ -101,6 +104,8 @@ private:
     Outcome on(const DeleteDocument& command);
     Outcome on(const RaiseLevel& command);
     Outcome on(const ResealRules& command);
+    Outcome on(const SetCampus& command);
+    Outcome on(const Adopt& command);
     // Those of growth.h.
     template <typename OfGrowth>
     Outcome on(const OfGrowth& command);
@@ -108,6 +113,7 @@ private:
     [[nodiscard]] bool is_created_by(const CreateCluster& command) const;
     void note_removed(const Node& node);
     void trim_rules();
+    void adopt(const RuleVersion& rules);
 
     Model model_;
 };

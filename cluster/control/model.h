@@ -153,6 +153,74 @@ struct Growth {
 // What placement counts a set as, by its load and size. A set that is not named weighs 1.
 using Weights = std::map<GroupId, std::uint32_t>;
 
+// The numbers of both are stored.
+enum class CampusRole : std::uint8_t {
+    kAlone = 0,  // It serves, and no other campus follows it.
+    kFirst,      // It serves.
+    kSealed,     // It has ceased to, and does not follow.
+    kSecond,     // It follows the other campus.
+    kPromoting,  // Its sets are about to serve.
+};
+enum class SealCause : std::uint8_t {
+    kSwitch = 0,
+    kSuperseded,  // The other campus serves in a later generation.
+    kFollow,      // An operator has told it to follow.
+};
+
+struct SetInCut {
+    GroupId set{};
+    Index index{};  // The last entry that is in the cut.
+    Slot first_slot{};
+    Index base{};                   // As in CampusStatus.
+    NodeId node{};                  // It has the entries.
+    std::uint64_t entry_bytes = 0;  // The mean of the latest ones.
+    bool operator==(const SetInCut&) const = default;
+};
+
+// All sets of a campus at one instant.
+struct CampusCut {
+    std::string campus{};  // Whose logs the indexes are of.
+    std::uint64_t era = 0;
+    std::uint64_t generation = 0;
+    std::uint64_t at_ms = 0;       // By the wall clock there.
+    std::uint64_t seen_ms = 0;     // The same instant, or an earlier one, by the wall clock here.
+    std::vector<SetInCut> sets{};  // Ascending. None: there is no cut.
+    GroupId last_child{};          // As in Growth.
+    bool operator==(const CampusCut&) const = default;
+};
+
+// A set that a split has added to the other campus, and that is in no recorded cut yet.
+struct Newcomer {
+    GroupId set{};
+    NodeId founder{};  // The only node that may found it.
+    bool operator==(const Newcomer&) const = default;
+};
+
+// From kLevelOfCampuses on (docs/decisions/0052-second-campus.md).
+struct Campus {
+    std::uint64_t revision = 0;
+    std::uint64_t steward = 0;  // OrderNumber::steward
+    CampusRole role = CampusRole::kAlone;
+    SealCause cause = SealCause::kSwitch;
+    // Of the era in which it serves, or has served last, or that it follows. Of two campuses that
+    // serve, the one for which these three are less seals itself.
+    std::uint64_t generation = 0;
+    bool forced = false;
+    std::uint64_t era = 0;
+    std::string other{};        // The name of the other campus.
+    std::string reference{};    // Where its devices connect.
+    std::uint64_t follows = 0;  // The other's era.
+    std::uint64_t refused = 0;  // A switch at the end of this era is never taken up.
+    std::uint64_t grace_ms = 0;
+    // What it would be promoted to: the last cut that all its sets hold, or where they are sealed.
+    CampusCut cut{};
+    // What it was last promoted to. Once it is superseded, what the other campus was promoted to.
+    CampusCut origin{};
+    std::vector<Newcomer> newcomers{};
+    bool operator==(const Campus&) const = default;
+};
+inline bool serves(const Campus& campus) { return campus.role <= CampusRole::kFirst; }
+
 struct Model {
     Index applied;
     // Empty: not created yet. It is the cluster's name, and after Machine::refound() a space and a
@@ -175,6 +243,7 @@ struct Model {
     std::uint32_t level_required = 0;
     Growth growth{};
     Weights weights{};
+    Campus campus{};
     std::string extra;
     bool operator==(const Model&) const = default;
 };

@@ -1,6 +1,6 @@
 // The descriptions (archives.h) of the control group's commands and snapshot:
 // docs/formats/control.md. Tags are for ever: a field that goes out of use leaves its number
-// behind. For cluster/control and test/formats only.
+// behind. For cluster/control, cluster/campus and test/formats only.
 #pragma once
 
 #include <string>
@@ -113,6 +113,48 @@ void fields(auto& a, Weight& v) {
     a.field(2, "weight (1 to 32)", v.second);
 }
 
+void fields(auto& a, flat::Is<SetInCut> auto& v) {
+    a.field(1, "set", v.set);
+    a.field(2, "last entry in the cut", v.index);
+    a.field(3, "its first slot", v.first_slot);
+    a.field(4, "entry that promoted it (0: none)", v.base);
+    a.field(5, "node that has the entries", v.node);
+    a.field(6, "mean bytes of an entry", v.entry_bytes);
+}
+
+void fields(auto& a, flat::Is<CampusCut> auto& v) {
+    a.field(1, "campus of the logs", v.campus);
+    a.field(2, "era", v.era);
+    a.field(3, "generation", v.generation);
+    a.field(4, "wall clock there, in ms", v.at_ms);
+    a.field(5, "wall clock here, in ms", v.seen_ms);
+    a.repeated(6, "set in a cut (ascending)", v.sets, kSetsMax);
+    a.field(7, "child of the last try of a split", v.last_child);
+}
+
+void fields(auto& a, flat::Is<Newcomer> auto& v) {
+    a.field(1, "set", v.set);
+    a.field(2, "founder", v.founder);
+}
+
+void fields(auto& a, flat::Is<Campus> auto& v) {
+    a.field(1, "revision", v.revision);
+    a.field(2, "steward", v.steward);
+    a.field(3, "role (0 alone, 1 first, 2 sealed, 3 second, 4 promoting)", v.role);
+    a.field(4, "cause of the seal (0 switch, 1 superseded, 2 follow)", v.cause);
+    a.field(5, "generation", v.generation);
+    a.field(6, "forced", v.forced);
+    a.field(7, "era", v.era);
+    a.field(8, "other campus", v.other);
+    a.field(9, "its server reference", v.reference);
+    a.field(10, "era that is followed", v.follows);
+    a.field(11, "era whose switch is refused", v.refused);
+    a.field(12, "grace in ms", v.grace_ms);
+    a.field(13, "cut", v.cut);
+    a.field(14, "cut of the origin", v.origin);
+    a.repeated(15, "newcomer", v.newcomers, kSetsMax);
+}
+
 // --- the snapshot -------------------------------------------------------------------------------
 
 std::string encode_slots(const SlotMap& slots);
@@ -143,6 +185,7 @@ void fields(auto& a, flat::Is<Model> auto& v) {
         a.field(17, "growth", v.growth);
         a.entries(18, "weight", v.weights, kSetsMax);
     });
+    a.since(kLevelOfCampuses, v.campus.revision != 0, [&] { a.field(19, "campus", v.campus); });
     a.unknown(v.extra);
 }
 
@@ -225,6 +268,10 @@ void fields(auto& a, flat::Is<AdvanceSplit> auto& v) {
 
 void fields(auto& a, flat::Is<SetWeights> auto& v) { a.entries(1, "weight", v.weights, kSetsMax); }
 
+void fields(auto& a, flat::Is<SetCampus> auto& v) { a.field(1, "campus", v.campus); }
+
+void fields(auto& a, flat::Is<Adopt> auto& v) { a.field(1, "command", v.command); }
+
 inline constexpr flat::Kinds kControlKinds{
     flat::Kind<CreateCluster>(1, "CreateCluster"),
     flat::Kind<AddNode>(2, "AddNode"),
@@ -245,6 +292,8 @@ inline constexpr flat::Kinds kControlKinds{
     flat::Kind<BeginSplit>(17, "BeginSplit"),
     flat::Kind<AdvanceSplit>(18, "AdvanceSplit"),
     flat::Kind<SetWeights>(19, "SetWeights"),
+    flat::Kind<SetCampus>(20, "SetCampus"),
+    flat::Kind<Adopt>(21, "Adopt"),
 };
 
 }  // namespace causeway::control

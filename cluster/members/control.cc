@@ -205,7 +205,10 @@ void Control::fetch(NodeId from) {
 
 void Control::on_changed() {
     tell_of_growth();
-    core_.tell_lanes([level = model().level, rate = model().growth.bytes_per_s](Lane& lane) {
+    const control::CampusRole role = model().campus.role;
+    const bool keeps = role != control::CampusRole::kAlone && role != control::CampusRole::kSecond;
+    core_.tell_lanes([level = model().level, rate = model().growth.bytes_per_s, keeps](Lane& lane) {
+        lane.view().keeps_for_campus = keeps;
         lane.view().copy_bytes_per_s = rate;
         lane.view().level = level;
         lane.view().router.keep_to_level(level);

@@ -89,6 +89,8 @@ public:
     }
     // Effect: `take` gets what this node says of itself, once its lanes have answered.
     void own_report(absl::AnyInvocable<void(NodeReport)> take);
+    // Effect: this node founds the set, if it is the founder of such a newcomer.
+    void found_newcomer(GroupId set);
     // Effect: asks that node for the control state, and takes it if it is newer.
     void fetch(NodeId from);
 

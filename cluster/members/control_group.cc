@@ -145,6 +145,7 @@ bool ControlGroup::apply_committed() {
     const std::uint64_t rules = machine_.model().active_rules;
     const keyring::Agreement keys = agreement_in(machine_.model());
     const control::Growth growth = machine_.model().growth;
+    const control::CampusRole role = machine_.model().campus.role;
     for (const raft::Entry& entry : std::exchange(committed_, {})) {
         if (entry.kind == raft::EntryKind::kCommand) {
             answer(entry, machine_.apply(entry.index, entry.payload.view()));
@@ -155,7 +156,7 @@ bool ControlGroup::apply_committed() {
     replica_->on_applied(machine_.model().applied);
     save_at_once_ = save_at_once_ || addresses != addresses_in(machine_.model()) ||
                     rules != machine_.model().active_rules || growth != machine_.model().growth ||
-                    keys != agreement_in(machine_.model());
+                    keys != agreement_in(machine_.model()) || role != machine_.model().campus.role;
     changed_at_ = changed_at_ == 0 ? clock_.mono_ms() : changed_at_;
     publish(machine_);
     return true;

@@ -1,5 +1,6 @@
 // Carries out what SplitSteward decides: on the control group's leader, and on the nodes that get
 // its orders.
+#include <algorithm>
 #include <utility>
 
 #include "cluster/members/control.h"
@@ -52,6 +53,20 @@ void Control::perform(const SplitOrder& order) {
     core_.tell_lane(order.parent, [split](Lane& lane) {
         if (SetReplica* parent = lane.find_set(split.parent)) {
             parent->order(split);
+        }
+    });
+}
+
+void Control::found_newcomer(GroupId set) {
+    if (std::ranges::count(model().campus.newcomers, control::Newcomer{set, options_.self}) == 0 ||
+        !model().groups.at(set).voters.empty()) {
+        return;
+    }
+    control_.open_group(set, false);
+    settle_elections();
+    core_.tell_lane(set, [set](Lane& lane) {
+        if (SetReplica* empty = lane.find_set(set)) {
+            empty->found_standby();
         }
     });
 }

@@ -71,6 +71,7 @@ Upgrade upgrade_of(const control::Model& model, const Reports& reports) {
     Upgrade upgrade;
     upgrade.level = upgrade.target = levels.in_force;
     const bool sets_follow =
+        control::serves(model.campus) &&
         std::any_of(model.groups.begin(), model.groups.end(), [&](const auto& group) {
             const GroupReport* report = leading(reports, group.first);
             return report != nullptr && report->level < model.level &&

@@ -60,6 +60,12 @@ std::unique_ptr<Submitter> Node::link(io::Loop& loop, SubmitterEvents& events) {
             [&parts] { parts.lanes.wake_apply(); });
     });
     parts.lanes.to_core([id = options.loop](Core& core) { core.on_new_loop(id); });
+    parts.watch([&parts, id = options.loop, told = Elsewhere{}](const SharedModel& model) mutable {
+        if (Elsewhere now = campus::elsewhere_of(model->campus); now.reference != told.reference) {
+            told = now;
+            parts.loops.tell(id, std::move(now));
+        }
+    });
     parts.watch(
         [&parts, id = options.loop, told = std::size_t{0}](const SharedModel& model) mutable {
             const auto gateways = static_cast<std::size_t>(std::ranges::count_if(
@@ -113,6 +119,13 @@ void Node::set_link_contexts(std::shared_ptr<ssl_ctx_st> server, std::shared_ptr
             links->set_contexts(server, client, again);
         }
     });
+}
+
+void Node::set_campus_contexts(std::shared_ptr<ssl_ctx_st> server,
+                               std::shared_ptr<ssl_ctx_st> client, bool again) {
+    if (CampusLink* link = runtime_->campus.link()) {
+        link->set_contexts(std::move(server), std::move(client), again);
+    }
 }
 
 // --- how it is ---------------------------------------------------------------------------------
@@ -195,13 +208,16 @@ void Node::watch_rules(io::Loop& loop, absl::AnyInvocable<void(control::RuleVers
         open_secrets(*ring, rules);
         take(std::move(rules));
     };
-    runtime_->watch([tell = watch_on_loop(loop, std::move(opened)),
-                     told = std::uint64_t{0}](const SharedModel& model) mutable {
-        const control::RuleVersion* rules = control::find_rules(*model, model->active_rules);
-        if (rules != nullptr && std::exchange(told, rules->version) != rules->version) {
-            tell(*rules);
-        }
-    });
+    runtime_->watch(
+        [tell = watch_on_loop(loop, std::move(opened)),
+         told = std::pair<std::uint64_t, std::uint64_t>()](const SharedModel& model) mutable {
+            const control::RuleVersion* rules = control::find_rules(*model, model->active_rules);
+            // A second campus may get another version under the same number.
+            if (rules != nullptr && told != std::pair(rules->version, rules->at_ms)) {
+                told = {rules->version, rules->at_ms};
+                tell(*rules);
+            }
+        });
 }
 
 void Node::watch_documents(io::Loop& loop, absl::AnyInvocable<void(SharedDocuments)> take) {
@@ -278,6 +294,24 @@ void Node::backup(io::Loop& loop, const CutRequest& request, CutAnswered take) {
 
 void Node::set_backup_files(const BackupFiles& files) {
     runtime_->loop.post([this, files] { runtime_->backup_source.set_files(files); });
+}
+
+// --- a second campus ---------------------------------------------------------------------------
+
+void Node::campus(io::Loop& loop, const campus::Request& request, campus::Answered take) {
+    runtime_->loop.post([this, request, answer = on_loop(loop, std::move(take))]() mutable {
+        runtime_->campus.campus().take(request, std::move(answer));
+    });
+}
+
+void Node::watch_campus(io::Loop& loop, absl::AnyInvocable<void(control::CampusRole)> take) {
+    runtime_->watch(
+        [tell = watch_on_loop(loop, std::move(take)),
+         told = std::optional<control::CampusRole>()](const SharedModel& model) mutable {
+            if (std::exchange(told, model->campus.role) != model->campus.role) {
+                tell(model->campus.role);
+            }
+        });
 }
 
 }  // namespace causeway::node

@@ -36,6 +36,10 @@
 
 struct ssl_ctx_st;
 
+namespace causeway::campus {
+struct Request;
+}
+
 namespace causeway::node {
 
 struct Announcement;
@@ -49,6 +53,19 @@ struct Member {
     std::string name;
     std::string host;
     std::uint16_t port = 0;
+};
+
+// The section `campus` of the configuration.
+struct CampusOptions {
+    std::string name;       // empty: there is no such section
+    std::string reference;  // where devices connect to this campus
+    std::string host;       // where this node listens for the other campus
+    std::uint16_t port = 0;
+    std::vector<std::pair<std::string, std::uint16_t>> peers;
+    std::uint64_t bytes_per_s = 0;  // that it fetches; 0: no limit
+    MonoMs grace_ms = 120'000;      // for devices to come over, before their wills fire
+    std::shared_ptr<ssl_ctx_st> server;
+    std::shared_ptr<ssl_ctx_st> client;
 };
 
 // Large because it is the node's part of the configuration, with a member for each key.
@@ -77,9 +94,10 @@ struct NodeOptions {
     std::uint32_t voters_per_set = 3;         // odd
     MonoMs balance_ms = 30'000;               // calm before a leadership moves; 0: they stay
     MonoMs grow_after_ms = 0;                 // a set that is busy for so long splits; 0: none does
-    std::uint32_t hot_load = 700;  // thousandths of a lane from which it is busy
+    std::uint32_t hot_load = 700;             // thousandths of a lane from which it is busy
     std::shared_ptr<ssl_ctx_st> link_server;  // certs::make_peer_contexts(); empty: no other nodes
     std::shared_ptr<ssl_ctx_st> link_client;
+    CampusOptions campus;
     // A line that the operator should see: a node refused, no room on the disk. Any thread; must
     // not block.
     std::function<void(const std::string& line)> note;
@@ -154,7 +172,8 @@ struct PeerLink {
 struct NodeStatus {
     bool serving = false;  // every set has a leader
     bool disk_low = false;
-    std::string founding;  // Founding::problem()
+    std::string founding;    // Founding::problem()
+    bool stands_by = false;  // the other campus serves
     std::vector<SetStatus> sets;
     std::vector<PeerLink> peers;
     std::uint64_t links_refused = 0;  // wrong, expired or unknown certificates, other clusters
@@ -222,6 +241,9 @@ public:
     // thread.
     void set_link_contexts(std::shared_ptr<ssl_ctx_st> server, std::shared_ptr<ssl_ctx_st> client,
                            bool again);
+    // The same for the link to the other campus.
+    void set_campus_contexts(std::shared_ptr<ssl_ctx_st> server, std::shared_ptr<ssl_ctx_st> client,
+                             bool again);
 
     // Effect: `ready` is called on `loop` with the sorted names of queues that got something to
     // receive, in any set; none: any queue may have. A hint: it may be lost with a connection
@@ -301,6 +323,12 @@ public:
     void backup(io::Loop& loop, const CutRequest& request,
                 absl::AnyInvocable<void(Result<std::string>)> take);
     void set_backup_files(const BackupFiles& files);
+
+    // --- a second campus (cluster/campus/words.h), any thread; answers on `loop` ---------------
+    void campus(io::Loop& loop, const campus::Request& request,
+                absl::AnyInvocable<void(Result<std::string>)> take);
+    // Effect: `take` is called with this campus's role, now and whenever it is another.
+    void watch_campus(io::Loop& loop, absl::AnyInvocable<void(control::CampusRole)> take);
 
     // The boot clock and the wall clock the node runs on.
     [[nodiscard]] Clock& clock() const;

@@ -142,6 +142,7 @@ NodeStatus NodeQueries::status_of(const std::vector<LaneStatus>& lanes) const {
         }
     }
     status.serving = true;
+    status.stands_by = !control::serves(host_.model()->campus);
     for (SetStatus& set : status.sets) {
         const SetGauge gauge = lanes_.gauges().of(set.set);
         set.bytes = gauge.bytes;
@@ -238,6 +239,22 @@ void NodeQueries::queues(absl::AnyInvocable<void(std::vector<SetQueues>)> take) 
 
 // --- alarms ------------------------------------------------------------------------------------
 
+namespace {
+
+// Nobody announces who leads a set that stands by. Only its replicas know, so other nodes report no
+// fault.
+void take_standby_leaders(const Core& core, Vitals& vitals) {
+    for (auto& [id, group] : vitals.groups) {
+        const auto held = std::ranges::find(vitals.replicas, id, &GroupReport::group);
+        const NodeId leader = held == vitals.replicas.end() ? vitals.self : held->leader;
+        if (id) {
+            group.leader = core.hears(leader) ? leader : NodeId{};
+        }
+    }
+}
+
+}  // namespace
+
 void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
     host_.control().own_report([this, take = std::move(take)](NodeReport own) mutable {
         const Core& core = host_.core();
@@ -267,6 +284,9 @@ void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
         std::erase_if(vitals.replicas, [&vitals](const GroupReport& one) {
             return !vitals.groups.contains(one.group);
         });
+        if (!control::serves(model.campus)) {
+            take_standby_leaders(core, vitals);
+        }
         vitals.disk_low = disk_.low();
         vitals.disk_free_bytes = disk_.free_bytes();
         vitals.disk_reserve_bytes = data_.options().disk_reserve_bytes;

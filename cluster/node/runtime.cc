@@ -37,6 +37,9 @@ Opened Node::Runtime::start() {
         decode(body, request) ? backup_source.take(request, std::move(reply))
                               : reply(fail("a malformed request"));
     });
+    if (auto opened = campus.open(); !opened) {
+        return opened;
+    }
     tick_.start(0, kTickMs);
     // Behind the links' hook and before that of a lane, which may be given work by both.
     hook_ = loop.at_turn_end([this] {
@@ -72,6 +75,7 @@ void Node::Runtime::on_tick() {
         first.on_tick();
     }
     host.core().on_tick();
+    campus.campus().on_tick();
     std::uint64_t taken = 0;
     for (const auto& lane : lanes.hosts()) {
         taken += lane->taken();
@@ -171,6 +175,7 @@ void Node::Runtime::stop() {
     for (const auto& lane : lanes.hosts()) {
         lane->stop_apply();
     }
+    campus.stop();
     data.close();
 }
 

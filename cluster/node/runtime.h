@@ -8,12 +8,14 @@
 
 #include "cluster/backup/backup_taker.h"
 #include "cluster/backup/scrub.h"
+#include "cluster/node/campus_host.h"
 #include "cluster/node/node_queries.h"
 #include "core/io/scheduling.h"
 
 namespace causeway::node {
 
 // Each part may use those above it.
+// Large because it holds all parts of a node.
 class Node::Runtime {
     std::unique_ptr<DataDirectory> data_;
 
@@ -41,6 +43,7 @@ public:
     BackupSource backup_source;
     BackupTaker backup_taker{host.core(), host.control(), backup_source};
     Scrub scrub;
+    CampusHost campus{data, loop, host, lanes};
     DiskKeeper disk_keeper{data, host, lanes, backup_source};
     NodeQueries queries{data, host, lanes, loops, disk_keeper.watch()};
 
@@ -55,13 +58,13 @@ private:
                     const std::function<bool(SetReplica&)>& of_set);
 
     io::Timer tick_{loop, [this] { on_tick(); }};
-    bool resting_ = false;  // It ticks only with its pings.
     MonoMs maintained_at_ = 0;
     io::TurnHook hook_;
     io::LoadGauge load_;
     io::Scheduling scheduling_;
-    std::thread thread_;
+    bool resting_ = false;  // It ticks only with its pings.
     bool stopped_ = false;
+    std::thread thread_;
 };
 
 }  // namespace causeway::node

@@ -47,6 +47,7 @@ void Lane::share_windows() {
 }
 
 void Lane::remove_set(GroupId id) {
+    sets_.at(id)->campus().end();
     add_counters(of_removed_, sets_.at(id)->counters());
     sets_.erase(id);
     with_work_.erase(id);

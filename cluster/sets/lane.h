@@ -41,6 +41,7 @@ public:
     // Of all replicas, including those that were removed.
     [[nodiscard]] SetCounters counters() const;
     [[nodiscard]] NodeView& view() { return view_; }
+    void to_core(LaneMail::CoreTask task) { mail_.to_core(std::move(task)); }
     // A replica of the peer stands still, since its program is too old: see performs_alike().
     [[nodiscard]] bool leaves_behind(NodeId peer) const;
 

@@ -15,6 +15,14 @@ bool MirrorFounding::begin(Index prepared) {
     return true;
 }
 
+void MirrorFounding::begin_with(std::string chunk) {
+    if (begin(Index(1))) {
+        stage_ = Stage::kAllRead;
+        store_.take_snapshot(child_.group(), true);
+        add(0, SharedBytes::take(std::move(chunk)));
+    }
+}
+
 void MirrorFounding::on_opened(Index applied) {
     if (applied < index_) {
         give_up();  // the parent was moved away meanwhile

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "cluster/sets/copy_pace.h"
 #include "cluster/sets/ports.h"
@@ -26,6 +27,8 @@ public:
     // True: it has begun, and the caller opens the parent's table. `prepared`: a table that has not
     // applied this entry is of no use.
     [[nodiscard]] bool begin(Index prepared);
+    // The same, but the table is this one chunk. So begins a set that a second campus lacks.
+    void begin_with(std::string chunk);
     // Meanwhile the answers of the store belong here, and the replica must hear no other node.
     [[nodiscard]] bool under_way() const { return stage_ != Stage::kIdle; }
     void tick() { read_next(); }

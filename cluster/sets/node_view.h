@@ -56,6 +56,7 @@ struct NodeView {
     ExchangeLimits exchange{};
     FollowLimits follow{};
     std::uint64_t copy_bytes_per_s = 0;  // of a mirror's table; 0: no limit
+    bool keeps_for_campus = false;       // another campus follows this one, or has until lately
 
     [[nodiscard]] LeaderIs leader_of(GroupId set) const {
         const auto found = leaders.find(set);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/streams/news_backlog.h"
+#include "core/base/seeded_bug.h"
 
 namespace causeway::node {
 namespace {
@@ -28,6 +29,7 @@ SetReplica::SetReplica(const replica::ReplicaOptions& options, const raft::Start
       snapshots_(replica_, view.ports.snapshots(), view.ports,
                  [this](NodeId node) { return performs_alike(node); }),
       split_(machine.split()),
+      campus_(replica_, order_, machine.campus()),
       applied_limits_(machine.limits()) {
     replica_.observe_time(machine.time(), view_.clock.mono_ms());
     had_time_at_ = started_at_ = view_.clock.mono_ms();
@@ -52,6 +54,7 @@ SetMs SetReplica::now() {
 
 void SetReplica::tick(MonoMs now_ms) {
     replica_.tick();
+    campus_.tick(now_ms);
     const bool stalls = replica_.log_stalls() && replica_.raft().leads();
     if (!replica_.lacks_time()) {
         had_time_at_ = now_ms;
@@ -94,7 +97,7 @@ void SetReplica::drain() {
 }
 
 void SetReplica::nudge() {
-    if (follower_) {
+    if (follower_ || (campus_.status().standby && replica_.serving())) {
         (void)replica_.propose(SharedBytes{});
     }
     propose_step();
@@ -102,7 +105,8 @@ void SetReplica::nudge() {
 
 Index SetReplica::compaction_limit() const {
     const Index limit = snapshots_.compaction_limit();
-    return split_.kept_from && !is_mirror() ? std::min(limit, split_.kept_from) : limit;
+    const bool feeds = split_.kept_from && !is_mirror() && !campus_.status().standby;
+    return feeds ? std::min(limit, split_.kept_from) : limit;
 }
 
 // --- splits ------------------------------------------------------------------------------------
@@ -164,7 +168,7 @@ void SetReplica::append(GroupId group, std::uint64_t seq, wal::Batch batch) {
 }
 
 void SetReplica::apply(GroupId, std::vector<raft::Entry> entries) {
-    order_.committed(std::move(entries));
+    campus_.committed(std::move(entries));
 }
 
 void SetReplica::give_to_apply(replica::Work work) {
@@ -185,15 +189,18 @@ void SetReplica::send_snapshot(GroupId, raft::Message message) {
 }
 
 void SetReplica::install(GroupId group, const raft::SnapshotMeta& meta) {
+    campus_.release();
     view_.ports.install_snapshot(group, meta);
 }
 
-void SetReplica::on_role(GroupId group, bool serving) {
+void SetReplica::on_role(GroupId group, bool leads) {
     follower_.reset();
     feed_.forget_division();
-    if (serving) {
+    campus_.release();
+    if (leads) {
         snapshots_.abandon();  // of a leader before
     }
+    const bool serving = leads && (!campus_.status().standby || CAUSEWAY_BUG(kStandbyServes));
     if (split_.stage == SplitStage::kMirror) {
         if (serving) {
             follower_.emplace(replica_, split_, view_);
@@ -239,8 +246,11 @@ void SetReplica::on_applied(replica::Applied& applied) {
     replica_.observe_time(applied.time, view_.clock.mono_ms());
     replica_.on_applied(applied.index);
     split_ = applied.split;
-    if (follower_ && split_.stage != SplitStage::kMirror) {
-        on_role(id(), true);  // the child is born
+    const bool stood_by = campus_.status().standby;
+    campus_.on_applied(applied.campus);
+    const bool born = follower_ && split_.stage != SplitStage::kMirror;
+    if (born || (stood_by != applied.campus.standby && replica_.serving())) {
+        on_role(id(), true);
     }
     counters_.unlogged_dropped += applied.unlogged_dropped;
     from_peers_bytes_ -= std::min(from_peers_bytes_, applied.from_peers_done);

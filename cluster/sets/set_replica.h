@@ -20,6 +20,7 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/functional/any_invocable.h>
 
+#include "cluster/sets/campus_side.h"
 #include "cluster/sets/capturing_router.h"
 #include "cluster/sets/mirror_feed.h"
 #include "cluster/sets/mirror_follower.h"
@@ -67,7 +68,7 @@ public:
     [[nodiscard]] GroupId id() const { return options_.group; }
     replica::Replica& replica() { return replica_; }
     [[nodiscard]] const replica::Replica& replica() const { return replica_; }
-    // It leads and takes commands, which the leader of a mirror does not.
+    // It leads and takes commands, which a mirror and a set that stands by do not.
     [[nodiscard]] bool serving() const { return serving_; }
     [[nodiscard]] const SetCounters& counters() const { return counters_; }
     // Who leads as far as the replica knows: 0 nobody.
@@ -117,6 +118,17 @@ public:
     void take(NodeId from, const wire::FetchEntries& fetch);
     void take(NodeId from, const wire::ParentEntries& given);
 
+    // A second campus (docs/decisions/0052-second-campus.md).
+    CampusSide& campus() { return campus_; }
+    [[nodiscard]] const CampusSide& campus() const { return campus_; }
+    // Effect: the empty replica becomes the only voter of a set that stands by. Only one node may
+    // ever be told so for a set.
+    void found_standby() { snapshots_.found_empty(state::standby_chunk()); }
+    // Its log is kept behind this entry for the other campus, while there is room; 0: it is not.
+    [[nodiscard]] Index kept_for_campus() const {
+        return view_.keeps_for_campus ? campus_.status().kept : Index{};
+    }
+
     // Effect: proposes a command of the node's own; dropped when this node does not lead.
     void propose(std::string_view command);
     void propose_queues();
@@ -144,7 +156,7 @@ public:
     void send(GroupId group, const raft::Message& message) override;
     void send_snapshot(GroupId group, raft::Message message) override;
     void install(GroupId group, const raft::SnapshotMeta& meta) override;
-    void on_role(GroupId group, bool serving) override;
+    void on_role(GroupId group, bool leads) override;
 
 private:
     using Done = absl::AnyInvocable<void(const CommandResult&)>;
@@ -217,6 +229,7 @@ private:
     UnloggedOrder order_{replica_, [this](replica::Work work) { give_to_apply(std::move(work)); }};
     PeerArrivals arrivals_{replica_, order_};
     SplitStatus split_;
+    CampusSide campus_;
     MirrorFeed feed_{replica_, split_, view_};
     std::optional<MirrorFollower> follower_;  // while it leads a mirror
     CapturingRouter capturing_{view_.router};

@@ -9,6 +9,8 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <string>
+#include <utility>
 
 #include "cluster/sets/catch_ups.h"
 #include "cluster/sets/mirror_founding.h"
@@ -32,6 +34,12 @@ public:
     // See MirrorFounding::begin(): the snapshot comes from this node's table of another set.
     [[nodiscard]] bool begin_founding(Index prepared) {
         return !receives() && founding_.begin(prepared);
+    }
+    // See MirrorFounding::begin_with().
+    void found_empty(std::string chunk) {
+        if (!receives()) {
+            founding_.begin_with(std::move(chunk));
+        }
     }
     [[nodiscard]] bool founds() const { return founding_.under_way(); }
     [[nodiscard]] std::uint64_t copied_bytes() const { return pace_.spent(); }

@@ -289,7 +289,7 @@ void Streams::take(std::vector<ToLoop>& messages, MonoMs now) {
 void Streams::reach(Stream& stream) {
     detach(stream);
     stream.tried_at = now_;
-    if (!stream.leader) {
+    if (!stream.leader || elsewhere_) {
         return;
     }
     if (stream.id == 0) {
@@ -345,6 +345,19 @@ void Streams::take(const PeerReset& reset) {
 void Streams::take(const GatewayCount& count) {
     for (auto& [set, stream] : streams_) {
         stream.pacer.share_among(count.nodes);
+    }
+}
+
+// The sets hear nothing of it, so the sessions are still attached when the other campus gets them,
+// and no will fires.
+void Streams::take(const Elsewhere& told) {
+    const bool served = !std::exchange(elsewhere_, told.reference);
+    for (auto& [set, stream] : streams_) {
+        if (served && elsewhere_) {
+            lose(stream);
+        } else if (!served && !elsewhere_) {
+            reach(stream);
+        }
     }
 }
 

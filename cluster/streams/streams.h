@@ -18,6 +18,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -54,6 +55,11 @@ struct GatewayCount {
 struct LayoutIs {
     std::shared_ptr<const SlotMap> slots;
 };
+// This campus does not serve, and clients are sent to `reference`, which may be empty. Nothing: it
+// serves again.
+struct Elsewhere {
+    std::optional<std::string> reference;
+};
 // Outputs of a set this node leads itself, shared with the ring of its replica.
 struct LocalNews {
     GroupId set;
@@ -61,7 +67,7 @@ struct LocalNews {
     Index upto;
     std::shared_ptr<const StreamOutputs> outputs;  // null: none
 };
-using ToLoop = std::variant<LeaderIs, PeerReset, GatewayCount, LayoutIs, LocalNews,
+using ToLoop = std::variant<LeaderIs, PeerReset, GatewayCount, LayoutIs, Elsewhere, LocalNews,
                             wire::StreamOpened, wire::Welcome, wire::StreamRefused,
                             wire::StreamNews, wire::RecordsRead, wire::RecordsChanged>;
 
@@ -116,6 +122,9 @@ public:
     [[nodiscard]] std::size_t run_messages_max(GroupId set) const override;
     [[nodiscard]] bool available(GroupId set) const override;
     [[nodiscard]] bool all_available() const override;
+    [[nodiscard]] const std::string* elsewhere() const override {
+        return elsewhere_ ? &*elsewhere_ : nullptr;
+    }
     [[nodiscard]] Pacing pacing() const override;
     void end_pacing() override;
     void flush() override;
@@ -194,6 +203,7 @@ private:
     void take(const PeerReset& reset);
     void take(const GatewayCount& count);
     void take(const LayoutIs& layout);
+    void take(const Elsewhere& told);
     void take(const LocalNews& news);
     void take(const wire::StreamOpened& opened);
     void take(const wire::Welcome& welcome);
@@ -263,6 +273,7 @@ private:
     bool crosses_ = false;                       // go_on_crossing() has more to do
     std::map<GroupId, LeaderIs> early_leaders_;  // of sets that are not known here yet
     std::shared_ptr<const SlotMap> told_layout_;
+    std::optional<std::string> elsewhere_;
     std::deque<SplitWatcher> split_watchers_;
     std::string packet_ids_;  // of the range that is being answered
     wire::Attachment last_attachment_;

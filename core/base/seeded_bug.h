@@ -102,6 +102,13 @@ enum class SeededBug : std::uint8_t {
     kGhostFencesNothing,   // core/state: a connection that lost its session publishes in a half.
     kAbandonDividedSplit,  // The control group gives up a split without the parent's word.
     kFounderFoundsChild,   // A founder that restarts founds a child that its log does not know.
+    // With a second campus, for its simulation.
+    kPerformPastCut,        // core/state: a set that stands by performs all that is staged.
+    kSendsWhileHeld,        // cluster/sets: a leader applies entries while a cut is taken.
+    kDeposedLeaderInCut,    // A cut is taken without asking who else leads.
+    kStandbyServes,         // cluster/sets: the leader of a set that stands by calls its sinks.
+    kPromoteSkipsNoEpochs,  // core/state: a forced promotion gives epochs again.
+    kSealedSetPerforms,     // core/state: a sealed set acknowledges what was under way.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)

@@ -122,6 +122,31 @@ void encode(const CommandHeader& header, const Follow& command, std::string& out
 }
 bool decode(ByteReader& in, Follow& out) { return read_command(in, out); }
 
+void encode(const CommandHeader& header, const CampusOrder& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, CampusOrder& out) { return read_command(in, out); }
+
+std::optional<CommandKind> first_command(std::string_view entry, ByteReader& fields) {
+    ByteReader frames(entry);
+    frames.raw(kEntryHeaderBytes);
+    std::string_view command;
+    if (!next_frame(frames, command)) {
+        return std::nullopt;
+    }
+    fields = ByteReader(command);
+    CommandHeader header;
+    return decode_header(fields, header) ? std::optional(header.kind) : std::nullopt;
+}
+
+std::optional<CampusOrder> order_in(std::string_view entry) {
+    ByteReader fields(std::string_view{});
+    CampusOrder order;
+    return first_command(entry, fields) == CommandKind::kCampus && decode(fields, order)
+               ? std::optional(order)
+               : std::nullopt;
+}
+
 void encode(const CommandHeader& header, const Crossed& command, std::string& out) {
     write_command(header, command, out);
 }

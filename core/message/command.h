@@ -70,6 +70,7 @@ enum class CommandKind : std::uint8_t {
     kSplit,
     kFollow,
     kCrossed,
+    kCampus,  // an order about a second campus (campus.h); from level 10 on
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/flat.h"
+#include "core/message/campus.h"
 #include "core/message/command.h"
 #include "core/message/command_parts.h"
 #include "core/message/peer.h"
@@ -383,6 +384,20 @@ void fields(auto& a, flat::Is<Follow> auto& v) {
 
 void fields(auto&, flat::Is<Crossed> auto&) {}
 
+void fields(auto& a, flat::Is<CampusOrder> auto& v) {
+    using Action = CampusOrder::Action;
+    a.fixed("action (see campus.md)", v.action);
+    a.check("1 to 10", v.action >= Action::kLook && v.action <= Action::kForce);
+    a.varint("steward", v.number.steward);
+    a.varint("its count", v.number.count);
+    a.varint("era", v.at.era);
+    a.varint("index", v.at.index);
+    a.varint("value", v.value);
+    a.varint("era of the cut", v.cut.era);
+    a.varint("index of the cut", v.cut.index);
+    a.string("bytes", v.bytes);
+}
+
 inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<Hello>(CommandKind::kHello, "hello"),
     flat::Kind<GatewayDown>(CommandKind::kGatewayDown, "gateway down"),
@@ -417,6 +432,7 @@ inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<Split>(CommandKind::kSplit, "split"),
     flat::Kind<Follow>(CommandKind::kFollow, "follow"),
     flat::Kind<Crossed>(CommandKind::kCrossed, "crossed"),
+    flat::Kind<CampusOrder>(CommandKind::kCampus, "campus"),
 };
 
 }  // namespace causeway

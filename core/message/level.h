@@ -43,7 +43,9 @@ inline constexpr std::uint32_t kLevelOfStreaming = 8;
 
 // From this level on sets split, and a queue may spread over them.
 inline constexpr std::uint32_t kLevelOfSplits = 9;
+// From this level on a second campus may follow a cluster, and take its place.
+inline constexpr std::uint32_t kLevelOfCampuses = 10;
 // The highest level of these sources. They perform every level below it, too.
-inline constexpr std::uint32_t kLevel = 9;
+inline constexpr std::uint32_t kLevel = 10;
 
 }  // namespace causeway

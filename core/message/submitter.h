@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -126,6 +127,10 @@ public:
 
     // available() of every set.
     [[nodiscard]] virtual bool all_available() const = 0;
+
+    // Null: this campus serves. Else it does not, and this is the Server Reference of the one that
+    // does, which may be empty.
+    [[nodiscard]] virtual const std::string* elsewhere() const { return nullptr; }
 
     // The records of the same sets, for the same loop; null: this core keeps none.
     [[nodiscard]] virtual Records* records() { return nullptr; }

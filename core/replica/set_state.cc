@@ -460,6 +460,9 @@ void SetState::report() {
         store();  // who is told of a prepare may copy the table
     }
     news_.urgent = std::exchange(reported_split_, news_.split) != news_.split || news_.urgent;
+    news_.campus = machine_->campus();
+    news_.urgent =
+        std::exchange(reported_order_, news_.campus.last) != news_.campus.last || news_.urgent;
     sink_.on_applied(news_);
     news_ = Applied{};
 }

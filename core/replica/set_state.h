@@ -65,6 +65,7 @@ struct Applied {
     bool has_quiet_work = false;  // Machine::has_quiet_work()
     StateLimits limits;
     SplitStatus split;
+    CampusStatus campus;
     streaming::Captures captures;
     std::vector<CommandResult> leader;  // results of the leader's own commands
     std::vector<state::SelfItem> self_items;
@@ -295,6 +296,7 @@ private:
     Applied news_;
     streaming::Captures reported_captures_;
     SplitStatus reported_split_ = machine_->split();
+    OrderNumber reported_order_;
     std::deque<Unlogged> unlogged_;
     std::size_t unlogged_slice_;
     bool touched_ = false;  // since the last report

@@ -3,7 +3,7 @@ causeway_library(core_state
           inbox_store.cc incoming.cc interests.cc item.cc late_answers.cc layout.cc losses.cc machine.cc
           machine_parts.h machine_reads.cc peers.cc presences.cc publish.cc queues.cc queues_split.cc records.cc replays.cc retained.cc rows.cc
           session_table.cc sessions.cc share.cc snapshot.cc streams.cc subscribe.cc subscription_index.cc wills.cc
-          splitting.cc witness.cc work.cc refused_publishes.cc reconcile.cc broken_split.cc
+          splitting.cc standby.cc machine_campus.cc witness.cc work.cc refused_publishes.cc reconcile.cc broken_split.cc
           keyed_state.cc machine_publishes.cc steering.cc steering_reads.cc users.cc
           queue/blocks.cc queue/consuming.cc queue/definitions.cc queue/jobs.cc queue/lanes.cc
           queue/messages.cc queue/model.cc queue/parts.cc queue/reads.cc queue/recollections.cc queue/survey.cc
@@ -17,7 +17,7 @@ causeway_library(core_state
           machine.h outgoing.h peers.h presences.h publish.h queues.h recipient.h records.h replays.h retained.h row_fields.h rows.h
           session.h session_parts.h session_table.h sessions.h share.h snapshot.h streams.h subscribe.h
           subscription_index.h tables.h wills.h work.h refused_publishes.h reconcile.h broken_split.h
-          split_row.h splitting.h witness.h ghost_rows.h keyed_state.h session_lists.h steering.h users.h
+          campus_rows.h split_row.h splitting.h standby.h witness.h ghost_rows.h keyed_state.h session_lists.h steering.h users.h
           queue/blocks.h queue/consuming.h queue/definitions.h queue/jobs.h queue/lanes.h
           queue/messages.h queue/model.h queue/parts.h queue/reads.h queue/recollections.h queue/survey.h queue_survey.h
           queue/sending.h queue/service.h queue/topics.h queue/transactions.h queue/trash.h queue/fields.h

@@ -15,6 +15,7 @@
 #include "core/message/output.h"
 #include "core/message/topic.h"
 #include "core/message/trace_notes.h"
+#include "core/state/campus_rows.h"
 #include "core/state/kv.h"
 #include "core/state/layout.h"
 #include "core/state/losses.h"
@@ -181,6 +182,11 @@ struct Context {
     std::uint64_t pushed = 0;       // bytes that the entry's deliveries take on a link, about
     SplitRow split{};
     Half half{};
+    GraceRow grace{};
+    bool repeated = false;  // the publish at hand was accepted before
+
+    // The stream was one of the other campus, whose clients still have time to come over.
+    [[nodiscard]] bool is_in_grace(StreamId stream) const { return stream < grace.streams_end; }
 
     // What is stored for this client, topic or key belongs to the other half. Nothing acts on it.
     [[nodiscard]] bool is_ghost(std::string_view key) const {

@@ -22,7 +22,7 @@ public:
     void note(Session& session, std::uint16_t packet_id);
     // PUBREL. kStale: it is not from the owner. kNotFound: the session does not hold the id.
     ResultCode release(const Release& command, StreamId stream);
-    // Effect: the session holds no id, as if each had been released. Only reconcile() does this.
+    // Effect: the session holds no id, as if each had been released.
     void release_all(Session& session);
 
 private:

@@ -7,6 +7,7 @@
 #include "core/message/command_parts.h"
 #include "core/state/item.h"
 #include "core/state/machine_parts.h"
+#include "core/state/standby.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
@@ -19,37 +20,38 @@ constexpr std::uint32_t kExpireBudget = 64;
 
 }  // namespace
 
-Machine::Machine(Kv& kv) : parts_(std::make_unique<Parts>(kv)) {}
+Machine::Machine(Kv& kv)
+    : parts_(std::make_unique<Parts>(kv)), standby_(std::make_unique<Standby>(kv, parts_)) {}
 Machine::~Machine() = default;
 
 Result<> Machine::load() {
-    Parts& p = *parts_;
-    p.applied = p.context.kv.applied();
-    std::string record;
-    if (p.context.kv.get(key_of(Table::kMeta), record) && !decode(record, p.context.meta)) {
-        return fail(
-            "the state's first record is damaged: refill this node from its peers or a backup");
-    }
-    const bool placed = p.context.layout.load(p.context.kv) && p.splitting.load();
-    p.retained.load();
-    const bool ok = placed && p.streams.load() && p.queues.load() && p.work.load() &&
-                    p.peers.load() && p.interests.load() && p.fences.load() && p.sessions.load() &&
-                    p.records.load() && p.refusals.load() && p.queue_service.load() &&
-                    p.keys.load() && p.stream_service.load();
-    if (!ok) {
+    parts_->applied = parts_->context.kv.applied();
+    if (!standby_->load() || !(standby_->replaces_table() || parts_->load())) {
         return fail(
             "a record of the state is damaged: refill this node from its peers or a backup");
     }
     return {};
 }
 
-void Machine::apply(Index index, const SharedBytes& entry, Outputs& out) {
-    parts_->applied = index;
-    if (parts_->splitting.mirrors()) {
-        parts_->follow(entry, out);
-    } else {
-        parts_->apply(entry, out);
+bool Machine::Parts::load() {
+    std::string record;
+    if (context.kv.get(key_of(Table::kMeta), record) && !decode(record, context.meta)) {
+        return false;
     }
+    const bool placed = context.layout.load(context.kv) && splitting.load() && load_grace();
+    retained.load();
+    return placed && streams.load() && queues.load() && work.load() && peers.load() &&
+           interests.load() && fences.load() && sessions.load() && records.load() &&
+           refusals.load() && queue_service.load() && keys.load() && stream_service.load();
+}
+
+// A table that is replaced has rows where earlier ones were dropped, and appends where they were
+// erased. The Kv allows both only behind a commit.
+void Machine::apply(Index index, const SharedBytes& entry, Outputs& out) {
+    if (standby_->status().standby) {
+        commit();
+    }
+    standby_->apply(index, entry, out);
 }
 
 void Machine::Parts::follow(const SharedBytes& entry, Outputs& out) {
@@ -77,6 +79,7 @@ void Machine::Parts::apply(const SharedBytes& entry, Outputs& out) {
         return;
     }
     context.begin_entry(entry, out);
+    context.repeated = false;
     if (EntryHead head; decode(in, head)) {
         context.meta.time = std::max(context.meta.time, head.time);
         std::string_view command;
@@ -135,6 +138,9 @@ void Machine::Parts::apply_command(std::string_view command) {
         }
     } else {
         result.code = admitted;
+    }
+    if (notes_undone) {
+        note_outcome(header, admitted == ResultCode::kOk, result.code, result.detail);
     }
     result.seq = header.seq;
     context.out->stream(header.stream).results.push_back(std::move(result));
@@ -467,6 +473,7 @@ void Machine::Parts::step(bool quiet) {
     std::uint32_t kept = 0;
     std::vector<Timer> expiring;  // a million may expire together: other timers and work go first
     context.replay_left = kReplayStepBytes;
+    end_grace();
     while (left != 0 && !context.timers.empty() && context.timers.begin()->at <= context.now()) {
         const Timer timer = *context.timers.begin();
         context.timers.erase(context.timers.begin());
@@ -525,30 +532,41 @@ void Machine::publish_unlogged_from_peer(const Publish& publish, const SharedByt
 
 void Machine::skip_numbers(Index index, std::uint64_t count) {
     parts_->applied = index;
-    parts_->context.meta.next_id += count;
-    parts_->queues.skip_numbers(count);
-    parts_->queue_service.skip_numbers(count);
-    parts_->stream_service.skip_numbers(count);
+    parts_->skip_numbers(count);
+}
+
+void Machine::Parts::skip_numbers(std::uint64_t count) {
+    context.meta.next_id += count;
+    queues.skip_numbers(count);
+    queue_service.skip_numbers(count);
+    stream_service.skip_numbers(count);
+}
+
+void Machine::Parts::flush() {
+    splitting.flush();
+    sessions.flush();
+    queues.flush();
+    queue_service.flush();
+    streams.flush();
+    peers.flush();
+    records.flush();
+    keys.flush();
+    stream_service.flush();
+    std::string record;
+    encode(context.meta, record);
+    context.kv.put(key_of(Table::kMeta), record);
 }
 
 void Machine::commit() {
-    Parts& p = *parts_;
-    if (p.applied <= p.context.kv.applied()) {
+    Kv& kv = parts_->context.kv;
+    if (parts_->applied <= kv.applied()) {
         return;
     }
-    p.splitting.flush();
-    p.sessions.flush();
-    p.queues.flush();
-    p.queue_service.flush();
-    p.streams.flush();
-    p.peers.flush();
-    p.records.flush();
-    p.keys.flush();
-    p.stream_service.flush();
-    std::string record;
-    encode(p.context.meta, record);
-    p.context.kv.put(key_of(Table::kMeta), record);
-    p.context.kv.commit(p.applied);
+    standby_->flush();
+    if (!standby_->replaces_table()) {
+        parts_->flush();
+    }
+    kv.commit(parts_->applied);
 }
 
 bool Machine::has_small_batch() const { return parts_->context.kv.has_small_batch(); }

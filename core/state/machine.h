@@ -28,6 +28,7 @@
 
 namespace causeway::state {
 
+class Standby;
 struct QueueSurvey;
 
 // The streams between this set and another one. made = acknowledged + pending + evicted.
@@ -80,6 +81,13 @@ struct Statistics {
 // a mirror. Precondition: the parent was prepared for the child by then.
 [[nodiscard]] std::string mirror_chunk(std::uint64_t number, GroupId child, Index followed);
 
+// The only chunk of the table with which a set begins that a second campus does not have yet.
+[[nodiscard]] std::string standby_chunk();
+
+// More numbers than a cluster can have given out in one queue after its data was copied.
+inline constexpr std::uint64_t kSkippedNumbers = 1'000'000'000'000;
+
+// Large because it is the one door to a set's state. It only passes calls on.
 class Machine {
 public:
     explicit Machine(Kv& kv);
@@ -150,11 +158,21 @@ public:
     // Effect: takes the survey one slice further.
     void survey_queues(QueueSurvey& survey) const;
 
+    [[nodiscard]] const CampusStatus& campus() const;
+    // Of an entry behind CampusStatus::kept.
+    [[nodiscard]] std::vector<Undone> undone_in(Index index) const;
+    // Empty: there is no such stream any more.
+    [[nodiscard]] std::string stream_name(streaming::Id id) const;
+    // A client or an operator has put something into it.
+    [[nodiscard]] bool holds_data() const;
+
 private:
     friend class Reconciler;  // reconcile.cc
     friend class BrokenSplit;
+    friend class Standby;
     struct Parts;
     std::unique_ptr<Parts> parts_;
+    std::unique_ptr<Standby> standby_;
 };
 
 }  // namespace causeway::state

@@ -74,7 +74,13 @@ struct Machine::Parts {
     Exchange exchange;
     Steering steering{context, items, streams, sessions, retained};
     Index applied;
+    bool notes_undone = false;
+    std::string undone;  // { Undone }, of the entry at hand
 
+    // False: a row is damaged.
+    bool load();
+    void flush();
+    void skip_numbers(std::uint64_t count);
     void apply(const SharedBytes& entry, Outputs& out);
     // An entry of a mirror's own log.
     void follow(const SharedBytes& entry, Outputs& out);
@@ -105,6 +111,12 @@ struct Machine::Parts {
     std::uint32_t work_slice(WorkItem item, std::uint32_t budget);
     void expire(const Timer& timer, std::uint32_t budget);
     void step(bool quiet);
+    // machine_campus.cc
+    void take_over(const CampusOrder& promotion);
+    bool load_grace();
+    void end_grace();
+    void note_outcome(const CommandHeader& header, bool performed, ResultCode code,
+                      std::string_view detail);
 
     template <typename Command, typename Perform>
     static ResultCode with(ByteReader& in, Perform perform) {

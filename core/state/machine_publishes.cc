@@ -38,6 +38,9 @@ bool Machine::Parts::apply_run(const CommandHeader& header, ByteReader in) {
         } else if (code == ResultCode::kDuplicate) {
             code = Streams::earlier_result(*stream, seq);
         }
+        if (notes_undone) {
+            note_outcome(reader.header(), is_new, code, {});
+        }
         const bool alike = code == range.code || CAUSEWAY_BUG(kRunAnsweredAsItsFirst);
         if (count != 0 && !(alike && is_new == range_is_new)) {
             end_range();
@@ -101,6 +104,7 @@ ResultCode Machine::Parts::publish_in_order(const CommandHeader& header, const P
         publish_wills();
     } else if (code == ResultCode::kOk) {
         steps::repeated(context, publish.body);
+        context.repeated = true;
     } else {
         steps::refused(context, publish.body, "it would be out of order with a refused publish");
     }

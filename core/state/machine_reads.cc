@@ -12,7 +12,7 @@ SetMs Machine::next_timer() const {
     const Parts& p = *parts_;
     SetMs first = p.context.timers.empty() ? 0 : p.context.timers.begin()->at;
     for (const SetMs at : {p.stream_service.next_timer(), p.queue_service.next_timer(),
-                           p.keys.next_timer(), p.splitting.next_timer()}) {
+                           p.keys.next_timer(), p.splitting.next_timer(), p.context.grace.until}) {
         first = earlier(first, at);
     }
     return p.splitting.mirrors() ? 0 : first;

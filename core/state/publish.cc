@@ -294,6 +294,7 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     }
     if (command.qos == 2 && session != nullptr && Incoming::holds(*session, command.packet_id)) {
         steps::repeated(context_, command.body);
+        context_.repeated = true;
         ByteReader in(CAUSEWAY_BUG(kObserveWhatIsRepeated) ? command.outputs : "");
         for (RouteOutput output; next_route_output(in, output);) {
             if (output.kind == RouteKind::kObservation) {

@@ -1,6 +1,8 @@
 #include "core/state/sessions.h"
 
 #include "core/base/seeded_bug.h"
+#include "core/state/incoming.h"
+#include "core/state/machine.h"
 
 #include <algorithm>
 #include <array>
@@ -24,7 +26,9 @@ Session* Sessions::resumable(Session& session, const Open& command) {
         }
         const SetMs at = alive ? context_.now() : streams_.died_at(session.stream);
         const std::uint64_t id = session.id;
-        if (command.clean_start) {
+        if (context_.is_in_grace(session.stream)) {
+            wills_.cancel(session);
+        } else if (command.clean_start) {
             wills_.fire(session);
         }
         detach(session, CloseReason::kLost, at, alive ? "taken_over" : "gateway_lost");
@@ -83,6 +87,12 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
         const bool present = session != nullptr;  // [MQTT-3.1.2-5]
         if (!present) {
             session = &table_.create(command.client_id);  // [MQTT-3.1.2-6]
+        }
+        // Behind the cut of a forced promotion, the client may have finished those handshakes, and
+        // would now lose a new message with the same packet id.
+        if (context_.since(kLevelOfCampuses) &&
+            session->epoch / kSkippedNumbers < context_.meta.next_epoch / kSkippedNumbers) {
+            Incoming(table_).release_all(*session);
         }
         session->present = present;
         attach(*session, command, stream);
@@ -247,6 +257,7 @@ std::uint32_t Sessions::detach_slice(WorkItem& item, std::uint32_t budget, bool&
         item.after = next->first;
         Session& session = *next->second;
         if (session.attached && !context_.is_ghost(session.client_id) &&
+            !context_.is_in_grace(session.stream) &&
             (for_all ? !streams_.alive(session.stream) : session.stream == item.id)) {
             detach(session, CloseReason::kLost, streams_.died_at(session.stream), "gateway_lost");
         }

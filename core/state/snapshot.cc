@@ -16,7 +16,6 @@ constexpr std::size_t kChecksumBytes = 8;
 // Behind the checksum and the number; checksum, version, records and their order are checked.
 struct Opened {
     std::uint64_t number = 0;
-    std::string_view records;
     std::optional<std::string_view> first;
     std::string_view last;
 };
@@ -33,7 +32,6 @@ Result<Opened> open_chunk(std::string_view chunk) {
     }
     Opened opened;
     opened.number = head.number;
-    opened.records = in.rest();
     while (!in.at_end()) {
         ChunkRecord record;
         if (!flat::read<flat::Refuse::kOutOfRange>(in, record) ||
@@ -74,6 +72,15 @@ Result<std::uint64_t> check_chunk(std::string_view chunk) {
     return open_chunk(chunk).map([](const Opened& opened) { return opened.number; });
 }
 
+void visit_chunk(std::string_view chunk, ChunkSequence::Visitor visitor) {
+    ByteReader in(chunk);
+    ChunkHead head;
+    flat::read<flat::Refuse::kOutOfRange>(in, head);
+    for (ChunkRecord record; !in.at_end() && flat::read<flat::Refuse::kOutOfRange>(in, record);) {
+        visitor(record.key, record.value);
+    }
+}
+
 Result<> ChunkSequence::take(std::string_view chunk, Visitor visitor) {
     const auto opened = open_chunk(chunk);
     if (!opened) {
@@ -83,12 +90,7 @@ Result<> ChunkSequence::take(std::string_view chunk, Visitor visitor) {
         (opened->first && has_records_ && *opened->first <= last_key_)) {
         return fail("a chunk that does not follow the one before");
     }
-    ByteReader in(opened->records);
-    while (!in.at_end()) {
-        ChunkRecord record;
-        flat::read<flat::Refuse::kOutOfRange>(in, record);
-        visitor(record.key, record.value);
-    }
+    visit_chunk(chunk, visitor);
     if (opened->first) {
         has_records_ = true;
         last_key_ = opened->last;

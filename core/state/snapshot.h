@@ -95,6 +95,10 @@ private:
 // The number of a chunk whose checksum holds and whose records are whole and in order.
 Result<std::uint64_t> check_chunk(std::string_view chunk);
 
+// Effect: visits the records of a chunk. Precondition: it has passed check_chunk().
+void visit_chunk(std::string_view chunk,
+                 absl::FunctionRef<void(std::string_view key, std::string_view value)> visitor);
+
 // Checks that chunks are whole and follow each other: numbers 0, 1, 2, … and keys that ascend.
 class ChunkSequence {
 public:

@@ -76,6 +76,9 @@ enum class Table : char {
     // From level 9 on.
     kSplit = 'Z',   // the last split that the set knows of (splitting.h)
     kMirror = '~',  // how far it follows its parent; no key is behind it
+    // From level 10 on (standby.h).
+    kGrace = 'G',
+    kCampus = 'H',  // alone: its part in a second campus; 's', number: staged; 'u', index: undone
 };
 
 inline std::string key_of(Table table) { return {static_cast<char>(table)}; }

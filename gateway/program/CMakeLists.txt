@@ -5,6 +5,7 @@ add_library(gateway_program STATIC
   serve/resources.cc serve/start_obstacles.cc
   cli/device_table.cc
   cli/harmless_output.cc
+  cli/campus_commands.cc config/config_campus.cc
   config/config_sealing.cc serve/key_source.cc serve/sealing_keys.cc cli/sealing_commands.cc
   serve/upkeep.cc cli/rules_backfill_commands.cc
   serve/declared_queues.cc
@@ -33,7 +34,7 @@ target_link_libraries(gateway_program PUBLIC
   certs cluster_node gateway_access gateway_api gateway_audit gateway_auth gateway_backup gateway_bench gateway_callout gateway_net gateway_registry gateway_router gateway_tracing rules_engine rules_runner
   gateway_alarms gateway_streamwatch gateway_console gateway_kafka gateway_live gateway_sessions
   core_curl PkgConfig::json spdlog::spdlog)
-target_link_libraries(gateway_program PUBLIC gateway_upkeep gateway_rulewatch gateway_migrate rules_convert gateway_sealing absl::strings)
+target_link_libraries(gateway_program PUBLIC gateway_upkeep gateway_rulewatch gateway_migrate rules_convert gateway_sealing gateway_campus absl::strings)
 # CLI11 takes longer to compile than any of these files, so those that use it are compiled together.
 get_target_property(sources gateway_program SOURCES)
 foreach(source ${sources})

@@ -19,7 +19,7 @@ endfunction()
 causeway_unit(unit_core hot core_base core_message core_keyed core_wal)
 causeway_unit(unit_io hot core_tlsrecord core_io core_curl)
 causeway_unit(unit_cluster hot core_store core_replica cluster_wire cluster_control cluster_placement cluster_link
-              cluster_streams cluster_sets cluster_members cluster_backup cluster_node)
+              cluster_streams cluster_sets cluster_members cluster_backup cluster_campus cluster_node)
 # GCC inlines less in a large unit, and the codec and the session then take up to a sixth more instructions.
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   set(protocol gateway_mqtt gateway_session)
@@ -30,4 +30,4 @@ causeway_unit(unit_apps warm gateway_queues gateway_push gateway_sqs gateway_cal
 causeway_unit(unit_http warm gateway_access gateway_http gateway_apps)
 causeway_unit(unit_admin cold gateway_audit gateway_registry gateway_backup gateway_api
               gateway_rulewatch gateway_sessions gateway_tracing gateway_alarms gateway_live gateway_console
-              gateway_sealing)
+              gateway_sealing gateway_campus)

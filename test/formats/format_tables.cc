@@ -4,12 +4,14 @@
 #include <iostream>
 #include <sstream>
 
+#include "cluster/campus/word_fields.h"
 #include "cluster/control/record_fields.h"
 #include "cluster/wire/frame_fields.h"
 #include "core/message/command_fields.h"
 #include "core/message/content_fields.h"
 #include "core/message/steer_fields.h"
 #include "core/raft/stored_fields.h"
+#include "core/state/campus_rows.h"
 #include "core/state/chunk_fields.h"
 #include "core/state/partition/fields.h"
 #include "core/state/partition/group_fields.h"
@@ -107,6 +109,24 @@ std::string control_records() {
         tagged<control::Growth>("growth"),
         tagged<control::Splitting>("split"),
         tagged<std::pair<GroupId, std::uint32_t>>("weight"),
+        tagged<control::Campus>("campus"),
+        tagged<control::CampusCut>("cut"),
+        tagged<control::SetInCut>("set in a cut"),
+        tagged<control::Newcomer>("newcomer"),
+    });
+}
+
+std::string campus_words() {
+    return records({
+        tagged<campus::Request>("request"),
+        tagged<campus::Word>("word"),
+        tagged<campus::Status>("status"),
+        tagged<campus::Piece>("piece"),
+        tagged<campus::Replicas>("replicas"),
+        tagged<campus::ReplicaWord>("replica"),
+        tagged<campus::Tail>("tail"),
+        tagged<campus::Tail::Entry>("entry of a tail"),
+        tagged<campus::Tail::Stream>("stream of a tail"),
     });
 }
 
@@ -200,6 +220,10 @@ std::vector<Table> tables() {
         {"control.md", "commands", kinds<TaggedDescriber>("kind", control::kControlKinds)},
         {"control.md", "records", control_records()},
         {"control.md", "snapshot", records({tagged<control::Model>("snapshot")})},
+        {"campus.md", "rows",
+         records({row<state::CampusRow>("campus"), row<state::GraceRow>("grace"),
+                  row<state::Undone>("undone")})},
+        {"campus.md", "words", campus_words()},
     };
 }
 

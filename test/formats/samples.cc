@@ -491,6 +491,13 @@ void add_control(Samples& all) {
           control::AdvanceSplit{GroupId(300), To::kGivingUp, control::GiveUp::kDiskFull});
     snapshot("control/snapshot_level_9");
     apply("control/cancel_growth", control::CancelGrowth{});
+    control::Campus campus{0, 2, control::CampusRole::kFirst, {}, 3, true, kNonce, "west", "w:1"};
+    campus.cut = {"east", 4, 5, kTime, 6, {{GroupId(1), Index(300), Slot(7)}}, GroupId(8)};
+    campus.newcomers = {{GroupId(301), NodeId(1)}};
+    apply("control/raise_level_10", control::RaiseLevel{10, true});
+    apply("control/set_campus", control::SetCampus{campus});
+    apply("control/adopt", control::Adopt{"command"});
+    snapshot("control/snapshot_level_10");
 }
 
 template <typename Row>
@@ -617,6 +624,7 @@ std::vector<Sample> samples() {
     add_stream_samples(all);
     add_cursor_samples(all);
     add_user_samples(all);
+    add_campus_samples(all);
     return all;
 }
 

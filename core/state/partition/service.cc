@@ -265,6 +265,11 @@ void StreamService::witness(GroupId parent, GroupId child) {
     parts_->intake.set_full(child, parts_->intake.is_full(parent));
 }
 
+std::string StreamService::name_of(streaming::Id id) const {
+    const streaming::Definition* definition = parts_->definitions.find(id);
+    return definition == nullptr ? "" : definition->name;
+}
+
 void StreamService::skip_numbers(std::uint64_t count) { parts_->partitions.skip_offsets(count); }
 
 void StreamService::catch_up(const StreamService& other) {

@@ -47,6 +47,8 @@ public:
     [[nodiscard]] std::optional<ReadPlan> read(std::string_view record_key) const;
     [[nodiscard]] const streaming::Totals& totals() const;
     [[nodiscard]] const streaming::Captures& captures() const;
+    // Empty: there is no such stream.
+    [[nodiscard]] std::string name_of(streaming::Id id) const;
 
     // In both halves of a split, with the new layout. Effect: each goes on with what is its own.
     void divide();

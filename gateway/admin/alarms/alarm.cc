@@ -88,6 +88,11 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "up backups.",
      "Mend what `causeway cluster grow --status` names, and ask again if the hub has given up. "
      "`causeway cluster grow --cancel` ends it."},
+    {"campus_lag", "A promotion of the second campus would lack all that is younger than the lag.",
+     "Mend what `causeway campus status` names. If the second campus is gone for good, run "
+     "`causeway campus leave`."},
+    {"campus_sealed", "This campus serves nobody, and is no copy of the other one.",
+     "`causeway campus status` says why it is sealed, and what to run."},
 }};
 
 const Meaning& meaning_of(Kind kind) { return kMeanings.at(static_cast<std::size_t>(kind)); }

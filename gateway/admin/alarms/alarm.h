@@ -35,8 +35,10 @@ enum class Kind : std::uint8_t {
     kNeedsSets,
     kSetLimit,
     kGrowthStuck,
+    kCampusLag,
+    kCampusSealed,
 };
-inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kGrowthStuck) + 1;
+inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kCampusSealed) + 1;
 
 enum class Severity : std::uint8_t { kNone, kWarning, kCritical };
 

@@ -194,6 +194,17 @@ struct Examination {
         }
     }
 
+    void campus() {
+        const CampusState& state = facts.campus;
+        add(grade(state.lag_ms, options.campus_lag_ms), Kind::kCampusLag, {}, {},
+            StrCat("The second campus lags by ", span_text(state.lag_ms),
+                   state.trouble.empty() ? "" : ": ", state.trouble, "."));
+        if (state.sealed) {
+            add(Severity::kCritical, Kind::kCampusSealed, {}, {},
+                StrCat("This campus is sealed in favour of ", state.other, "."));
+        }
+    }
+
     void members() {
         std::pair<std::int64_t, std::string> earliest(0, facts.node);
         std::pair<std::int64_t, std::string> latest = earliest;
@@ -304,6 +315,7 @@ std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
     examine.streams();
     examine.limits();
     examine.growth();
+    examine.campus();
     examine.members();
     examine.groups();
     examine.stuck();

@@ -28,6 +28,7 @@ struct Facts {
     std::map<std::string, state::QueueFigures> queues;
     StreamsState streams;
     GrowthFacts growth;
+    CampusState campus;
 };
 
 [[nodiscard]] std::vector<Finding> findings_of(const Facts& facts, const Options& options);

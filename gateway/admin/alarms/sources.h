@@ -31,6 +31,13 @@ struct StreamsState {
     std::uint64_t set_bytes_max = 0;
 };
 
+struct CampusState {
+    std::string other{};
+    std::uint64_t lag_ms = 0;
+    std::string trouble{};  // empty: none
+    bool sealed = false;
+};
+
 struct Sources {
     using TakeSinks = std::function<void(std::vector<SinkState>)>;
 
@@ -39,6 +46,7 @@ struct Sources {
     std::function<std::vector<std::string>()> sink_dead_letters;  // names of queues
     std::function<void(TakeSinks)> sinks;                         // answers later
     std::function<StreamsState(bool in_charge)> streams;          // one node is
+    std::function<CampusState()> campus;
 };
 
 }  // namespace causeway::alarms

@@ -30,6 +30,9 @@ std::vector<std::string> problems_of(const node::NodeStatus& status) {
     if (!status.founding.empty()) {
         lines.push_back("cluster: " + status.founding);
     }
+    if (status.stands_by) {
+        lines.emplace_back("campus: the other one serves; see causeway campus status");
+    }
     for (const node::SetStatus& set : status.sets) {
         if (set.stuck) {
             lines.push_back("set " + std::to_string(set.set.value()) +

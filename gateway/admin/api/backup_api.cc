@@ -39,7 +39,9 @@ tl::expected<node::CutRequest, io::HttpResponse> cut_request_of(const Call& call
 
 io::HttpResponse cut_response(node::CutStep step, Result<std::string> answer) {
     if (!answer) {
-        return error(step == node::CutStep::kEnd ? 404 : 503, answer.error().message);
+        const std::string& why = answer.error().message;
+        const int status = why == control::text_of(control::Code::kStandby) ? 409 : 503;
+        return error(step == node::CutStep::kEnd ? 404 : status, why);
     }
     io::HttpResponse response = ok(Json::object());
     if (step == node::CutStep::kRead) {

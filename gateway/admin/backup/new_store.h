@@ -13,9 +13,6 @@
 
 namespace causeway::backup {
 
-// More numbers than an old cluster can have given out in one queue after its data was copied.
-inline constexpr std::uint64_t kSkippedNumbers = 1'000'000'000'000;
-
 // The disk has failed. It is called on any thread, and must end the process.
 using Fatal = std::function<void(const std::string& line)>;
 

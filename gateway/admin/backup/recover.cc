@@ -210,7 +210,7 @@ private:
                 machines.push_back(set.machine.get());
             }
             findings_.missed =
-                state::reconcile(machines, kSkippedNumbers, has_grown() ? &slots_ : nullptr);
+                state::reconcile(machines, state::kSkippedNumbers, has_grown() ? &slots_ : nullptr);
         }
         for (const auto& [id, set] : sets_) {
             if (auto committed = store_.commit(*set.machine, *set.kv); !committed) {
@@ -231,7 +231,7 @@ private:
         how.voters_per_set = options_.grow ? own.voters_per_set : machine.model().voters_per_set;
         how.level = level_ < kLevelOfClusterLevels ? 0 : level_;
         how.skipped_nodes = options_.grow ? 0 : kSkippedNodes;
-        how.skipped_revisions = options_.grow ? 0 : kSkippedNumbers;
+        how.skipped_revisions = options_.grow ? 0 : state::kSkippedNumbers;
         machine.take_layout(slots_, last_id_);
         machine.refound(how);
         return machine;

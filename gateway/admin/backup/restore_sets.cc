@@ -90,7 +90,7 @@ Result<> SetsRestorer::finish() {
         if (const SetLayout* layout = machine_->layout()) {
             slots_ = layout->slots;
         }
-        machine_->skip_numbers(Index(restored_index(*set)), kSkippedNumbers);
+        machine_->skip_numbers(Index(restored_index(*set)), state::kSkippedNumbers);
         if (auto committed = store_.commit(*machine_, *kv_); !committed) {
             return committed;
         }

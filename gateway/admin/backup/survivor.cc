@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/control/campus.h"
 #include "cluster/members/control_image.h"
 #include "cluster/members/identity.h"
 #include "cluster/members/level_mark.h"
@@ -50,6 +51,11 @@ Result<std::unique_ptr<Survivor>> Survivor::open(wal::Disk& files, const node::N
     if (model.level_required > node.level) {
         return fail(
             node::too_old_for("the data in " + node.data_dir, model.level_required, node.level));
+    }
+    if (!control::serves(model.campus)) {
+        return fail(node.data_dir +
+                    " belongs to a campus that does not serve; found that campus "
+                    "anew in empty directories, and let it follow the other");
     }
     auto store = open_store(node.data_dir + "/store", fatal);
     if (!store) {

@@ -96,7 +96,7 @@ Json health_of(const Json& cluster, const Json& alarms, const Answers& figures) 
     for (const auto& [node, part] : figures.by_node.items()) {
         if (member(part, "stalled") == true) {
             reasons.push_back(node + " is too busy to count its figures, or waits for its disk");
-        } else if (member(part, "serving") == false) {
+        } else if (member(part, "serving") == false && member(part, "stands_by") != true) {
             reasons.push_back(node + " does not reach a leader of every set");
         }
     }
@@ -123,6 +123,7 @@ Json reading_of(const node::NodeStatus& node, const net::ShardStatus& gateway,
         s.publishes_received[0] + s.publishes_received[1] + s.publishes_received[2];
     Json reading{{"uptime_ms", uptime_ms},
                  {"serving", node.serving && gateway.unavailable == 0},
+                 {"stands_by", node.stands_by},
                  {"sync_us", node.log.sync_us},
                  {"balance", copies_of(node.state)}};
     reading["fsync"] = {{"mean_ms", nullptr}, {"waiting_ms", node.log.oldest_pending_ms}};

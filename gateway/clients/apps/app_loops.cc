@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "gateway/clients/http/json_body.h"
 #include "gateway/clients/net/gateway.h"
 
 namespace causeway::api {
@@ -12,7 +13,9 @@ static_assert(net::Guest::has(queues::Calls::kSlot) && net::Guest::has(MessagesA
 
 struct AppLoops::OnLoop {
     OnLoop(net::Shard& shard, const AppParts& parts)
-        : loop(shard.loop()), apps(loop, *shard.guest().submitter, parts, routes) {
+        : loop(shard.loop()),
+          submitter(*shard.guest().submitter),
+          apps(loop, submitter, parts, routes) {
         shard.guest().events = &apps;
         shard.guest().streams = &apps.streams();
     }
@@ -23,7 +26,21 @@ struct AppLoops::OnLoop {
                (request.header("Authorization") || !request.header("Cookie"));
     }
 
+    void serve(Door& door, Call call) {
+        if (submitter.elsewhere() == nullptr) {
+            routes.serve(door, std::move(call));
+            return;
+        }
+        io::HttpResponse away =
+            ok({{"code", "unavailable"},
+                {"error", "nothing was done: this campus stands by, so ask the other one"}},
+               503);
+        away.headers.emplace_back("Retry-After", "1");
+        call.responder.respond(std::move(away));
+    }
+
     io::Loop& loop;
+    Submitter& submitter;
     Routes routes;
     Apps apps;
     std::unique_ptr<io::HttpServer> server;
@@ -35,8 +52,8 @@ AppLoops::AppLoops(io::HttpServer& server, net::Gateway& gateway, const AppParts
         one.server = server.beside(one.loop, [&one, &door = parts.door](io::HttpRequest request,
                                                                         io::HttpResponder responder,
                                                                         std::string_view peer) {
-            one.routes.serve(
-                door, {one.loop, std::move(request), std::move(responder), std::string(peer)});
+            one.serve(door,
+                      {one.loop, std::move(request), std::move(responder), std::string(peer)});
         });
         one.server->pass_on([&one, &server](const io::HttpRequest& request) {
             return one.answers(request) ? nullptr : &server;

@@ -97,6 +97,8 @@ constexpr Words kWords[] = {
      "product"},
     {Cause::kNoLeader, "no_leader", "the node got no answer from the leader of a set",
      "let it try again, and check `causeway cluster status`"},
+    {Cause::kOtherCampus, "other_campus", "this campus does not serve",
+     "let it connect to the other one, which `causeway campus status` names"},
     {Cause::kDisconnect, "disconnect", "it said goodbye with DISCONNECT",
      "start it again if it should be connected"},
     {Cause::kClosed, "closed", "it closed the connection without DISCONNECT",

@@ -58,6 +58,7 @@ enum class Cause : std::uint8_t {
     kUserFull,
     // Mostly of a client that was connected.
     kNoLeader,
+    kOtherCampus,
     kDisconnect,
     kClosed,
     kBroken,

@@ -331,6 +331,12 @@ transport::Decision::Kind Connection::admit_connect(const mqtt::Connect& connect
         channel_.step(transport::event::Over{});
         return transport::Decision::Kind::kBusy;
     }
+    // Before the login, which may need a record of the sets.
+    if (const std::string* reference = shared_.host.elsewhere()) {
+        session_.on_elsewhere(connect, *reference, shared_.effects);
+        shared_.host.perform(*this);
+        return transport::Decision::Kind::kBusy;
+    }
     auth::Presented presented;
     presented.client_id = connect.client_id;
     presented.user_name = connect.user_name;

@@ -33,6 +33,8 @@ public:
         virtual void pause(Connection& connection) = 0;
         // The set in which this client is at home can be reached.
         [[nodiscard]] virtual bool available(std::string_view client_id) const = 0;
+        // As Submitter::elsewhere().
+        [[nodiscard]] virtual const std::string* elsewhere() const = 0;
     };
     // The same for all connections of a loop.
     struct Shared {

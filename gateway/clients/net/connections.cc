@@ -235,7 +235,8 @@ void Connections::on_home_lost(GroupId home) {
     for (std::size_t slot = 0; slot < slots_.slot_count(); ++slot) {
         Connection* connection = slots_.at(slot);
         if (connection != nullptr && submitter_->home(connection->session().client_id()) == home) {
-            step(*connection, [](auto& session, auto& out) { session.on_stream_lost(out); });
+            step(*connection,
+                 [this](auto& session, auto& out) { session.on_stream_lost(out, elsewhere()); });
         }
     }
 }

@@ -74,6 +74,7 @@ private:
     [[nodiscard]] bool may_read(Connection& connection) const override;
     void pause(Connection& connection) override;
     [[nodiscard]] bool available(std::string_view client_id) const override;
+    [[nodiscard]] const std::string* elsewhere() const override { return submitter_->elsewhere(); }
 
     // Gives the core what the effects have for it. False: some set that it went to is full.
     bool submit(Connection& connection);

@@ -259,6 +259,17 @@ void Session::on_refused(const mqtt::Connect& packet, mqtt::ReasonCode code,
     refuse_connect(code, out, cause_of_refusal(code), properties);
 }
 
+void Session::on_elsewhere(const mqtt::Connect& packet, std::string_view reference, Effects& out) {
+    version_ = packet.version;
+    client_packet_bytes_max_ = packet.properties.maximum_packet_size.value_or(0);
+    client_id_ = std::string(client_id_for(packet.client_id));
+    mqtt::ConnackProperties properties;
+    if (!reference.empty()) {
+        properties.server_reference = reference;
+    }
+    refuse_connect(ReasonCode::kUseAnotherServer, out, Cause::kOtherCampus, properties);
+}
+
 void Session::refuse_connect(mqtt::ReasonCode code, Effects& out, Cause cause,
                              const mqtt::ConnackProperties& properties) {
     ++counters_->connects_refused;

@@ -372,13 +372,14 @@ void Session::on_takeover(std::uint64_t epoch, Effects& out) {
          Cause::kTakenOver);  // [MQTT-3.1.4-3]
 }
 
-void Session::on_stream_lost(Effects& out) {
+void Session::on_stream_lost(Effects& out, const std::string* elsewhere) {
     // What became of an OPEN is told by on_result_lost(), which follows.
     results_due_ = phase_ == Phase::kOpening ? 1 : 0;
     if (phase_ == Phase::kOnline) {
         stale_ = true;  // the core has detached the session already
         fail(ReasonCode::kUseAnotherServer, "this gateway lost its stream to the core", out,
-             Cause::kNoLeader);
+             elsewhere != nullptr ? Cause::kOtherCampus : Cause::kNoLeader,
+             elsewhere != nullptr ? std::string_view(*elsewhere) : std::string_view());
     }
 }
 
@@ -427,7 +428,8 @@ void Session::on_shutdown(mqtt::ReasonCode code, Effects& out, Cause cause) {
     }
 }
 
-void Session::fail(mqtt::ReasonCode code, std::string_view why, Effects& out, Cause cause) {
+void Session::fail(mqtt::ReasonCode code, std::string_view why, Effects& out, Cause cause,
+                   std::string_view reference) {
     if (phase_ == Phase::kEnded) {
         return;
     }
@@ -440,7 +442,13 @@ void Session::fail(mqtt::ReasonCode code, std::string_view why, Effects& out, Ca
             mqtt::may_carry(mqtt::PacketType::kDisconnect, code, mqtt::Sender::kServer)
                 ? code
                 : ReasonCode::kUnspecifiedError;
-        send(packet, out);
+        if (!reference.empty()) {
+            packet.properties.server_reference = reference;
+        }
+        if (!send(packet, out)) {
+            packet.properties = {};
+            send(packet, out);
+        }
     }
     if (phase_ == Phase::kOnline) {
         submit_close(CloseReason::kLost, std::nullopt, out);

@@ -144,7 +144,10 @@ public:
     // (byte_window.h), unless the client has named a Receive Maximum. Once it is online.
     void limit_inflight(std::uint32_t bytes_max);
     // The core lost this loop's stream: what was submitted has no result.
-    void on_stream_lost(Effects& out);
+    // `elsewhere`: as Submitter::elsewhere().
+    void on_stream_lost(Effects& out, const std::string* elsewhere = nullptr);
+    // Effect: refuses the CONNECT, because the other campus serves.
+    void on_elsewhere(const mqtt::Connect& packet, std::string_view reference, Effects& out);
     // As SubmitterEvents has it. What is under way may now be so between other sets.
     void on_split(GroupId parent, GroupId child, const Submitter& core);
     // The result of one submission will never be known: nothing of it may be answered, so the
@@ -313,7 +316,7 @@ private:
     void submit_close(CloseReason reason, std::optional<std::uint32_t> expiry, Effects& out);
     // Ends with DISCONNECT (5.0) and the reason; the will is published.
     void fail(mqtt::ReasonCode code, std::string_view why, Effects& out,
-              Cause cause = Cause::kProtocolError);
+              Cause cause = Cause::kProtocolError, std::string_view reference = {});
     void finish(End end, std::string_view why, Effects& out, Cause cause);
 
     // authenticate.cc

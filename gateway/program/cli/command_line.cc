@@ -56,6 +56,7 @@ int run_command_line(int argc, char** argv) {
     add_alarm_commands(app, exit_code);
     add_backup_commands(app, exit_code);
     add_migrate_commands(app, exit_code);
+    add_campus_commands(app, exit_code);
     add_sealing_commands(app, exit_code);
     bench::add_bench_commands(app, exit_code, fetch);
     add_completion_command(app, exit_code);

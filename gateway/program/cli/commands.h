@@ -38,6 +38,7 @@ void add_alarm_commands(CLI::App& app, int& exit_code);
 void add_backup_commands(CLI::App& app, int& exit_code);
 void add_migrate_commands(CLI::App& app, int& exit_code);
 void add_sealing_commands(CLI::App& app, int& exit_code);
+void add_campus_commands(CLI::App& app, int& exit_code);
 // Queues and their topics.
 void add_queue_commands(CLI::App& app, int& exit_code);
 // Streams and their consumer groups.

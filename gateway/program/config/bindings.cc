@@ -26,6 +26,10 @@ std::vector<Binding> bindings_of(const Config& config) {
                 : "cluster.nodes[" + std::to_string(config.node.self.value() - 1) + "].address";
         all.push_back({key, {config.node.host, config.node.port}, true});
     }
+    if (const node::CampusOptions& campus = config.node.campus;
+        campus.port != 0 && config.node.core) {
+        all.push_back({"campus.bind", {campus.host, campus.port}, true});
+    }
     if (config.api_enabled) {
         all.push_back({"api.bind", config.api});
     }

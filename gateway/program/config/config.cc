@@ -376,6 +376,7 @@ std::string read_alarms(const Json& json, alarms::Options& out) {
     section.number("group_lag_records", out.group_lag_records, 0, 1'000'000'000'000);
     section.number("streams_full_percent", out.streams_full_percent, 0, 100);
     section.seconds("growth_stuck_s", out.growth_stuck_ms, 0, 86'400);
+    section.seconds("campus_lag_s", out.campus_lag_ms, 0, 86'400);
     return section.done();
 }
 
@@ -405,6 +406,8 @@ std::string read_config(const Json& json, Config& out) {
     inner("cluster",
           [&](const Json& value) { return read_cluster(value, out.node, out.link_tls); });
     section.adopt(find_self(out.node));
+    inner("campus",
+          [&](const Json& value) { return read_campus(value, out.node.campus, out.campus_tls); });
     inner("trace", [&](const Json& value) { return read_trace(value, out.trace); });
     inner("wal", [&](const Json& value) { return read_wal(value, out.node.log, out.node.writer); });
     inner("store", [&](const Json& value) { return read_store(value, out.node); });

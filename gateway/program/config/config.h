@@ -114,6 +114,7 @@ struct Config {
     net::GatewayOptions gateway;  // without listeners; 0 loops: io::usable_processors()
     audit::LogOptions audit;
     certs::PeerTlsConfig link_tls;
+    certs::PeerTlsConfig campus_tls;
     bool keep_last_good = true;  // copies of the files it runs with, for a start with broken ones
     std::uint32_t listen_backlog = 4096;
     std::vector<ListenerConfig> listeners;

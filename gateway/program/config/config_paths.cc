@@ -156,6 +156,10 @@ std::vector<ConfigPath> paths_of(Config& config) {
         {"cluster.private_key", PathKind::kFile, &config.link_tls.private_key},
         {"cluster.ca", PathKind::kFile, &config.link_tls.ca},
         {"cluster.crl", PathKind::kFile, &config.link_tls.crl},
+        {"campus.certificate", PathKind::kFile, &config.campus_tls.certificate},
+        {"campus.private_key", PathKind::kFile, &config.campus_tls.private_key},
+        {"campus.ca", PathKind::kFile, &config.campus_tls.ca},
+        {"campus.crl", PathKind::kFile, &config.campus_tls.crl},
     };
     for (std::size_t i = 0; i < config.listeners.size(); ++i) {
         add_listener(config.listeners[i], "listeners[" + std::to_string(i) + "].", all);

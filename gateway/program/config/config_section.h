@@ -167,5 +167,7 @@ std::string fault_of_config(const Config& config);
 std::string read_listeners(const Json& json, std::vector<ListenerConfig>& out);
 // The same for the section "sealing".
 std::string read_sealing(const Json& json, SealingConfig& out);
+// And for "campus".
+std::string read_campus(const Json& json, node::CampusOptions& out, certs::PeerTlsConfig& tls);
 
 }  // namespace causeway::root

@@ -28,12 +28,10 @@ std::vector<alarms::SinkState> sink_states(const std::vector<rules::SinkHealth>&
 }  // namespace
 
 std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,
-                                            const alarms::Options& options,
-                                            const router::RulesRouter& router, Sinks& sinks,
-                                            std::function<std::vector<Standing>()> standings,
-                                            const std::unique_ptr<ApiServer>& server) {
+                                            const alarms::Options& options, AlarmSources of) {
+    const router::RulesRouter& router = of.router;
     alarms::Sources sources;
-    sources.files = [standings = std::move(standings)] {
+    sources.files = [standings = std::move(of.standings)] {
         std::vector<alarms::FilesState> states;
         for (const Standing& one : standings()) {
             // The fault has paths, which are not for everybody who may see alarms.
@@ -51,13 +49,20 @@ std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,
         }
         return queues;
     };
-    sources.sinks = [&sinks](alarms::Sources::TakeSinks take) {
+    sources.sinks = [&sinks = of.sinks](alarms::Sources::TakeSinks take) {
         sinks.health([take = std::move(take)](const std::vector<rules::SinkHealth>& health) {
             take(sink_states(health));
         });
     };
-    sources.streams = [&server](bool in_charge) {
+    sources.streams = [&server = of.server](bool in_charge) {
         return server ? server->stream_watch().look(in_charge) : alarms::StreamsState{};
+    };
+    sources.campus = [&status = of.campus.status()] {
+        const campus::Word& own = status.own;
+        const bool paired = own.role == campus::Role::kFirst || own.role == campus::Role::kSecond;
+        return alarms::CampusState{status.other_name, paired ? own.lag_ms : 0,
+                                   own.trouble.empty() ? status.other.trouble : own.trouble,
+                                   own.role == campus::Role::kSealed};
     };
     return std::make_unique<alarms::Alarms>(
         parts, options, std::move(sources), [](bool raised, const std::string& line) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "gateway/admin/alarms/alarms.h"
+#include "gateway/admin/campus/campus_api.h"
 #include "gateway/clients/router/rules_router.h"
 #include "gateway/program/serve/api_server.h"
 #include "gateway/program/serve/sinks.h"
@@ -13,11 +14,15 @@
 
 namespace causeway::root {
 
-// `server` is opened later, if the node has an API.
+struct AlarmSources {
+    const router::RulesRouter& router;
+    Sinks& sinks;
+    std::function<std::vector<Standing>()> standings;
+    const std::unique_ptr<ApiServer>& server;  // Opened later, if the node has an API.
+    const campus::CampusApi& campus;
+};
+
 std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,
-                                            const alarms::Options& options,
-                                            const router::RulesRouter& router, Sinks& sinks,
-                                            std::function<std::vector<Standing>()> standings,
-                                            const std::unique_ptr<ApiServer>& server);
+                                            const alarms::Options& options, AlarmSources of);
 
 }  // namespace causeway::root

@@ -25,7 +25,7 @@ Result<> LinkTls::open(const certs::PeerTlsConfig& config, node::NodeOptions& op
         return {};
     }
     config_ = config;
-    name_ = options.name;
+    name_ = to_ == To::kNodes ? options.name : options.campus.name;
     kept_ = &kept;
     auto opened = certs::PeerTls::open(config_);
     if (opened) {
@@ -47,8 +47,8 @@ Result<> LinkTls::open(const certs::PeerTlsConfig& config, node::NodeOptions& op
         static_cast<void>(tls_->refresh(false));
         tell(opened.error().message);
     }
-    options.link_server = tls_->contexts().server;
-    options.link_client = tls_->contexts().client;
+    (to_ == To::kNodes ? options.link_server : options.campus.server) = tls_->contexts().server;
+    (to_ == To::kNodes ? options.link_client : options.campus.client) = tls_->contexts().client;
     return {};
 }
 
@@ -62,13 +62,13 @@ void LinkTls::keep() {
 // No reason not to start: a node without others serves all the same.
 void LinkTls::tell_misfit() const {
     if (const auto fits = tls_ ? tls_->check_fit(name_) : Result<>(); !fits) {
-        spdlog::error("links between nodes: {}", fits.error().message);
+        spdlog::error("{}: {}", links_, fits.error().message);
     }
 }
 
 void LinkTls::tell(std::string fault) {
     if (fault != fault_ && !fault.empty()) {
-        spdlog::error("links between nodes: {}; they go on with what they have", fault);
+        spdlog::error("{}: {}; they go on with what they have", links_, fault);
     }
     fault_ = std::move(fault);
 }
@@ -88,11 +88,12 @@ void LinkTls::refresh(node::Node& node, std::int64_t now_s, bool always) {
             keep();
             tell_misfit();
         }
-        node.set_link_contexts(tls_->contexts().server, tls_->contexts().client,
-                               *change == Change::kTrust);
-        spdlog::info("links between nodes: {} read again", *change == Change::kTrust
-                                                               ? "the CA and revocation list were"
-                                                               : "this node's certificate was");
+        const auto set =
+            to_ == To::kNodes ? &node::Node::set_link_contexts : &node::Node::set_campus_contexts;
+        (node.*set)(tls_->contexts().server, tls_->contexts().client, *change == Change::kTrust);
+        spdlog::info("{}: {} read again", links_,
+                     *change == Change::kTrust ? "the CA and revocation list were"
+                                               : "this node's certificate was");
     }
     tell(tls_->fault().empty() && now_s >= ends_s_
              ? "certificate " + config_.certificate + " has expired"
@@ -103,7 +104,7 @@ std::vector<Standing> LinkTls::standings() const {
     if (!tls_) {
         return {};
     }
-    Standing one{"links", fault_};
+    Standing one{to_ == To::kNodes ? "links" : "campus", fault_};
     one.ends_s = ends_s_;
     return {std::move(one)};
 }
@@ -111,7 +112,7 @@ std::vector<Standing> LinkTls::standings() const {
 void LinkTls::warn(std::int64_t now_s) const {
     for (const std::string& line :
          tls_ ? tls_->warnings(now_s, kWarnDays) : std::vector<std::string>{}) {
-        spdlog::warn("links between nodes: {}", line);
+        spdlog::warn("{}: {}", links_, line);
     }
 }
 

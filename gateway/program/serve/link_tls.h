@@ -1,7 +1,7 @@
-// The TLS of the links to other nodes: read at the start, and again when its files change, on
-// SIGHUP or when asked. Links that are open go on, unless it is the CA or the revocation list that
-// changed: then all are made anew, within a tenth of a second. A start with files that are not good
-// takes copies of those before, if there are any. Main thread.
+// The TLS of the links to other nodes, or to the other campus: read at the start, and again when
+// its files change, on SIGHUP or when asked. Links that are open go on, unless it is the CA or the
+// revocation list that changed: then all are made anew, within a tenth of a second. A start with
+// files that are not good takes copies of those before, if there are any. Main thread.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +20,9 @@ namespace causeway::root {
 
 class LinkTls {
 public:
+    enum class To : std::uint8_t { kNodes, kCampus };
+    explicit LinkTls(To to = To::kNodes) : to_(to) {}
+
     // Effect: reads the files, if any are configured, into the options of the node. `kept` outlives
     // this.
     Result<> open(const certs::PeerTlsConfig& config, node::NodeOptions& options, KeptFiles& kept);
@@ -39,8 +42,10 @@ private:
     void tell(std::string fault);
     void tell_misfit() const;
 
+    To to_;
+    const char* links_ = to_ == To::kNodes ? "links between nodes" : "link to the other campus";
     certs::PeerTlsConfig config_;
-    std::string name_;  // of this node
+    std::string name_;  // of this node, or of its campus
     KeptFiles* kept_ = nullptr;
     std::optional<certs::PeerTls> tls_;                               // none: a node alone
     std::int64_t ends_s_ = std::numeric_limits<std::int64_t>::max();  // its certificate

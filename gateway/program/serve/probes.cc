@@ -23,6 +23,9 @@ std::vector<std::string> hindrances_of(const node::NodeStatus& status, bool atta
     if (!status.founding.empty()) {
         return {status.founding};
     }
+    if (status.stands_by) {
+        return {"this campus stands by, and the other one serves"};
+    }
     std::vector<std::string> lines;
     for (const node::SetStatus& set : status.sets) {
         if (!set.leader) {

@@ -83,7 +83,8 @@ void Readiness::look() {
             spdlog::info("ready");
         } else if (!told_) {
             timer_.start(kLookLateMs, kLookLateMs);
-            spdlog::warn("not every set has a leader: clients whose set has none are refused");
+            spdlog::warn("not every set has a leader{}: clients whose set has none are refused",
+                         config_.node.campus.name.empty() ? "" : ", or this campus stands by");
         }
         if (!told_) {
             tell_ports();

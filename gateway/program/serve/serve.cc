@@ -20,6 +20,7 @@
 #include "gateway/admin/api/audit_search.h"
 #include "gateway/admin/api/node_part.h"
 #include "gateway/admin/api/questions.h"
+#include "gateway/admin/campus/campus_api.h"
 #include "gateway/admin/console/console.h"
 #include "gateway/admin/live/live.h"
 #include "gateway/admin/registry/directory.h"
@@ -121,6 +122,7 @@ private:
     // Effect: reads certificates, keys, CAs, revocation lists and the secrets of sinks again.
     void refresh_files(bool always) {
         link_tls_.refresh(*node_, now_s(), always);
+        campus_tls_.refresh(*node_, now_s(), always);
         tls_.refresh(*gateway_, now_s(), always);
         sinks_.refresh(always);
         keys_.refresh(always);
@@ -136,6 +138,7 @@ private:
         unnamed_lists_ = stamps_of_unnamed_lists(config_);
         tls_.warn(now_s());
         link_tls_.warn(now_s());
+        campus_tls_.warn(now_s());
         for (const std::string& line : api_tls_.warnings(now_s())) {
             spdlog::warn("the API's certificates: {}", line);
         }
@@ -165,6 +168,7 @@ private:
     std::unique_ptr<node::Node> node_;
     ListenersTls tls_;
     LinkTls link_tls_;
+    LinkTls campus_tls_{LinkTls::To::kCampus};
     std::unique_ptr<net::Gateway> gateway_;
     registry::Directory directory_{*keys_.ring()};
     AuthSetup auth_;
@@ -176,6 +180,7 @@ private:
     std::optional<sessions::ClientsApi> clients_;
     std::unique_ptr<live::Live> live_;
     std::optional<tracing::Tracing> tracing_;
+    std::optional<campus::CampusApi> campus_;
     std::unique_ptr<alarms::Alarms> alarms_;
     std::optional<sealing::Keeper> sealing_;
     Upkeep upkeep_{config_, router_};
@@ -261,8 +266,10 @@ Result<> Hub::open() {
     tracing_.emplace(config_.trace,
                      tracing::Parts{admin_, *node_, ring_, routes_, *questions_,
                                     [](const std::string& line) { spdlog::warn("{}", line); }});
-    alarms_ = open_alarms({admin_, *node_, *gateway_, routes_, *questions_}, config_.alarms,
-                          router_, sinks_, std::bind_front(&Hub::standings, this), api_);
+    campus_.emplace(admin_, *node_, routes_, config_.node.core);
+    alarms_ =
+        open_alarms({admin_, *node_, *gateway_, routes_, *questions_}, config_.alarms,
+                    {router_, sinks_, std::bind_front(&Hub::standings, this), api_, *campus_});
     open_sealing();
     if (config_.api_enabled) {
         if (auto opened = open_api(); !opened) {
@@ -338,7 +345,10 @@ Result<> Hub::open_node(const std::string& restored_from) {
         end_log();
         std::_Exit(kExitConfiguration);
     };
-    if (auto opened = link_tls_.open(config_.link_tls, options, kept_); !opened) {
+    if (auto opened = link_tls_.open(config_.link_tls, options, kept_).and_then([&] {
+            return campus_tls_.open(config_.campus_tls, options, kept_);
+        });
+        !opened) {
         return opened;
     }
     const std::string remedy = remedy_for_damage(options.data_dir, options.link_server != nullptr);
@@ -476,7 +486,7 @@ std::string Hub::more_metrics() {
            router::untaken_metric(router_.untaken_recalls()) + standing_metrics(standings()) +
            tracing_->metrics() + alarms_->metrics() + process_metrics(config_.node.data_dir) +
            (sealing_ ? sealing_->metrics() : "") + (kafka_ ? kafka_->metrics() : "") +
-           api_->stream_watch().metrics();
+           api_->stream_watch().metrics() + campus_->metrics();
 }
 
 std::vector<Standing> Hub::standings() const {
@@ -489,7 +499,8 @@ std::vector<Standing> Hub::standings() const {
         all.push_back(own_rules_.standing());
     }
     for (const std::vector<Standing>& some :
-         {tls_.standings(), auth_.standings(), link_tls_.standings(), api_tls_.standings()}) {
+         {tls_.standings(), auth_.standings(), link_tls_.standings(), campus_tls_.standings(),
+          api_tls_.standings()}) {
         all.insert(all.end(), some.begin(), some.end());
     }
     return all;

@@ -97,13 +97,17 @@ private:
         }
     }
     void check_links() {
-        if (config_.link_tls.certificate.empty()) {
+        check_link("cluster", config_.link_tls, config_.node.name);
+        check_link("campus", config_.campus_tls, config_.node.campus.name);
+    }
+    void check_link(const char* part, const certs::PeerTlsConfig& files, const std::string& name) {
+        if (files.certificate.empty()) {
             return;
         }
-        const auto links = certs::PeerTls::open(config_.link_tls);
-        if (take(links ? Result<>() : tl::unexpected(links.error()), "cluster")) {
-            warn("cluster", links->warnings(now_s_, kWarnDays));
-            take(links->check_fit(config_.node.name), "cluster");
+        const auto links = certs::PeerTls::open(files);
+        if (take(links ? Result<>() : tl::unexpected(links.error()), part)) {
+            warn(part, links->warnings(now_s_, kWarnDays));
+            take(links->check_fit(name), part);
         }
     }
     void check_collector() const {

@@ -53,6 +53,7 @@ std::string stamps_of_unnamed_lists(const Config& config) {
     }
     add(config.api_access.client_ca, config.api_access.crl);
     add(config.link_tls.ca, config.link_tls.crl);
+    add(config.campus_tls.ca, config.campus_tls.crl);
     return certs::stamps_of(lists);
 }
 

@@ -2,6 +2,7 @@ import { useWatch } from "../../hub/hooks";
 import { words } from "../../text/format";
 import { Badge, Card, Facts, Loaded, Notice, Text, View } from "../../ui";
 import { Chart } from "../../ui/chart";
+import { Campuses } from "./campus";
 import { type Cluster, type Fsync, Nodes, Sets, latencyOf } from "./cluster";
 
 interface Summary extends Cluster {
@@ -117,6 +118,7 @@ export function Overview() {
         {(all) => (
           <>
             <Health {...all} />
+            <Campuses />
             <Facts
               look="tiles"
               of={{

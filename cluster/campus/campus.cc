@@ -1,0 +1,97 @@
+#include "cluster/campus/campus.h"
+
+#include <utility>
+
+#include "cluster/campus/roles.h"
+#include "cluster/members/problems.h"
+
+namespace causeway::campus {
+
+Campus::Campus(Options options, node::Core& core, node::Control& control, Ports& ports)
+    : options_(std::move(options)),
+      random_(options_.seed),
+      site_{options_, core, control, ports, random_, std::bind_front(&Campus::ask, this)} {}
+
+void Campus::take(Request request, Answered answered) {
+    constexpr MonoMs kForwardedMs = 8'000;
+    const control::Model& model = site_.model();
+    if (request.forwarded) {
+        request.node = site_.core.options().self;
+    } else if (request.is_for_steward()) {
+        request.node = site_.control.leader();
+    }
+    if (request.is_for_steward() && !request.node) {
+        answered(fail("the control group has no leader: see `causeway cluster status`"));
+    } else if (request.step == Step::kChunk &&
+               !(model.nodes.contains(request.node) && site_.core.hears(request.node))) {
+        answered(encode(Piece{.gone = true}));  // Another node will have to begin the copy anew.
+    } else {
+        ask(std::move(request), kForwardedMs, std::move(answered));
+    }
+}
+
+void Campus::ask(Request request, MonoMs limit_ms, Answered answered) {
+    const NodeId to = request.node;
+    if (to == site_.core.options().self && !request.is_for_steward()) {
+        return source_.take(request, std::move(answered));
+    }
+    if (to == site_.core.options().self) {
+        fit_steward();
+        return steward_ ? steward_->take(request, std::move(answered))
+                        : answered(fail("the control group is changing its leader: try again"));
+    }
+    if (!site_.model().nodes.contains(to) || !site_.core.hears(to)) {
+        return answered(fail(node::group_text(request.set) + " has no leader that answers"));
+    }
+    request.forwarded = true;
+    site_.control.calls().call(
+        to, std::string(kMethod), encode(request), limit_ms,
+        [name = node::name_of(site_.model(), to), answered = std::move(answered)](
+            bool ok, std::string_view body) mutable {
+            if (ok) {
+                answered(std::string(body));
+            } else if (body.starts_with("no such method")) {
+                answered(fail(name + " runs a program that knows no campuses: upgrade it"));
+            } else {
+                answered(fail(body.empty() ? name + " does not answer" : std::string(body)));
+            }
+        });
+}
+
+void Campus::fit_steward() {
+    const node::ControlGroup& group = site_.control.group();
+    const Term term = group.serving() ? group.replica()->term() : Term{};
+    if (std::exchange(term_, term) != term) {
+        steward_.reset();
+    }
+    if (term && !steward_) {
+        steward_.emplace(site_);
+        noted_ = site_.campus();
+    }
+}
+
+void Campus::on_tick() {
+    source_.tick();
+    fit_steward();
+    if (!steward_) {
+        return;
+    }
+    steward_->tick();
+    if (noted_.revision != site_.campus().revision) {
+        const std::string line = news_of(noted_, site_.campus());
+        noted_ = site_.campus();
+        if (!line.empty()) {
+            site_.ports.note(line);
+        }
+    }
+}
+
+// A campus that is about to serve sends nobody back.
+node::Elsewhere elsewhere_of(const control::Campus& campus) {
+    if (control::serves(campus)) {
+        return {};
+    }
+    return {campus.role == Role::kPromoting ? "" : campus.reference};
+}
+
+}  // namespace causeway::campus

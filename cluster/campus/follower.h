@@ -1,0 +1,60 @@
+// The rounds of a second campus. In each, all sets stage the entries up to a cut, the control group
+// takes the rules and documents, and then it records the cut. Only then do the sets perform it.
+// Core loop of the control group's leader; it lives for as long as the campus follows.
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <string>
+
+#include "cluster/campus/copier.h"
+#include "cluster/campus/state_changes.h"
+
+namespace causeway::campus {
+
+class Follower {
+public:
+    Follower(const Site& site, Orders& orders, StateChanges& changes)
+        : site_(site), changes_(changes), copier_(site, orders) {}
+
+    [[nodiscard]] bool wants_cut() const { return !round_; }
+    // `asked_ms`: the wall clock here when the question left.
+    void on_answer(const Word& first, std::uint64_t asked_ms);
+    void tick();
+
+    // The recorded cut, with the last time at which the first campus was known to be there.
+    [[nodiscard]] Cut cut() const;
+    // Effect: fills in what a second campus says of itself.
+    void describe(Word& own) const;
+
+private:
+    struct Round {
+        Cut cut{};
+        Cut origin{};
+        bool era_is_over = false;  // It only leads to the origin of the next one.
+        bool is_last = false;      // The first campus is sealed behind it.
+        std::uint64_t digest = 0;
+        std::deque<control::Adopt> adoptions{};
+        enum class Stage : std::uint8_t { kStaging, kAdopting, kWaiting } stage = Stage::kStaging;
+    };
+    [[nodiscard]] Result<Round> round_of(const Word& first, std::uint64_t asked_ms) const;
+    // False: some set has no replica here yet.
+    bool found_newcomers();
+    [[nodiscard]] std::vector<control::Newcomer> newcomers() const;
+    void adopt_next();
+    void record();
+    void end_round(const std::string& trouble);
+
+    const Site& site_;
+    StateChanges& changes_;
+    Copier copier_;
+    std::optional<Round> round_;
+    std::uint64_t digest_ = 0;        // of what was adopted
+    std::uint64_t given_up_era_ = 0;  // its end cannot be reached by entries
+    Cut confirmed_;                   // the newest with the same entries as the recorded one
+    MonoMs founded_at_ = 0;
+    std::string trouble_;
+    Guard guard_;
+};
+
+}  // namespace causeway::campus

@@ -1,0 +1,73 @@
+// What the leader of the control group does about the other campus: it exchanges words with it,
+// changes the role when they call for that, and has the sets do what the role asks of them
+// (docs/decisions/0052-second-campus.md). It keeps nothing that another leader would miss.
+//
+// Deterministic; core loop. It lives for as long as this node leads.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "cluster/campus/cut_taker.h"
+#include "cluster/campus/follower.h"
+#include "cluster/campus/wishes.h"
+
+namespace causeway::campus {
+
+class Steward {
+public:
+    explicit Steward(const Site& site);
+
+    // For a step of which Request::is_for_steward() holds.
+    void take(const Request& request, Answered answered);
+    void tick();
+
+private:
+    void answer(const Word& other, Answered answered);
+    void pair_with(const Word& second, Answered answered);
+    [[nodiscard]] Word reply_to(const Word& other, const Cut& cut) const;
+    void call();
+    void hear(const Word& other);
+    void note_cut(const Result<Cut>& cut);
+
+    void claim();
+    void keep_logs();
+    void seal_sets();
+    void perform_cut();
+    void promote_sets();
+
+    [[nodiscard]] Word own_word() const;
+    [[nodiscard]] Status describe() const;
+    [[nodiscard]] std::uint64_t lag_bytes() const;
+
+    // What is known of the other campus.
+    struct Other {
+        Word word{};
+        MonoMs heard_at = 0;
+        bool calling = false;
+        MonoMs call_at = 0;
+        std::string fault{};  // of the last call
+    };
+    // The last try at a cut of this campus.
+    struct Latest {
+        Cut cut{};
+        MonoMs tried_at = 0;
+        MonoMs taken_at = 0;
+        std::string fault{};
+    };
+
+    const Site& site_;
+    StateChanges changes_{site_};
+    Orders orders_{site_};
+    CutTaker cuts_{site_};
+    Wishes wishes_;
+    std::optional<Follower> follower_;
+    Other other_;
+    Latest latest_;
+    Role role_ = Role::kAlone;
+    MonoMs role_since_ = 0;
+    MonoMs kept_at_ = 0;
+    Guard guard_;
+};
+
+}  // namespace causeway::campus

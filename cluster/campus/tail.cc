@@ -1,0 +1,121 @@
+#include "cluster/campus/tail.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+#include <variant>
+
+#include <absl/strings/str_cat.h>
+
+#include "cluster/members/problems.h"
+#include "core/base/flat_reader.h"
+#include "core/base/flat_writer.h"
+#include "core/message/command_parts.h"
+#include "core/message/run.h"
+#include "core/streaming/command.h"
+
+namespace causeway::campus {
+namespace {
+
+// Effect: calls `visit(header, command)` for each command of a gateway, and each message of a run.
+void for_each_command(const Tail::Entry& entry, auto visit) {
+    ByteReader frames(entry.bytes);
+    EntryHead head;
+    const bool sound = decode(frames, head);
+    for (std::string_view command; sound && next_frame(frames, command);) {
+        ByteReader in(command);
+        CommandHeader header;
+        if (!decode_header(in, header) || header.stream == 0) {
+            continue;
+        }
+        Performed one{head.time, header.kind, in.rest()};
+        if (PublishRun run; header.kind == CommandKind::kRun && decode(in, run)) {
+            one.kind = CommandKind::kPublish;
+            for (RunReader reader(header, run); reader.next();) {
+                one.publish = reader.publish();
+                visit(reader.header(), one);
+            }
+        } else if (header.kind != CommandKind::kPublish || decode(in, one.publish)) {
+            visit(header, one);
+        }
+    }
+}
+
+}  // namespace
+
+Tail begin_tail(const node::SetReplica& held, bool first, Index& after) {
+    Tail page;
+    page.set = held.id();
+    const std::string set = node::group_text(held.id());
+    after = after ? after : held.split().born;
+    if (const Index compacted = held.replica().raft().log().compacted(); compacted > after) {
+        page.gaps.push_back(absl::StrCat("the log of ", set, " no longer has the entries ",
+                                         after.value() + 1, " to ", compacted.value()));
+        after = compacted;
+    }
+    if (first && held.campus().status().unnoted > after) {
+        page.gaps.push_back(set +
+                            " has refused too much to note it all, so some of its messages "
+                            "in the export may have been refused");
+    }
+    return page;
+}
+
+// Between a seal and the promotion that has lifted it, nothing was performed.
+void fill_tail(const CampusStatus& status, const std::vector<raft::Entry>& entries, Index end,
+               Tail& page) {
+    for (const raft::Entry& entry : entries) {
+        const bool sealed =
+            status.sealed_last && entry.index > status.sealed_last && entry.index < status.base;
+        if (!sealed && !entry.payload.empty()) {
+            page.entries.push_back({entry.index, std::string(entry.payload.view())});
+        }
+        page.next = entry.index < end ? entry.index : Index{};
+    }
+}
+
+void annotate_tail(const state::Machine& machine, Tail& page) {
+    std::map<streaming::Id, std::string> streams;
+    for (Tail::Entry& entry : page.entries) {
+        for (const state::Undone& one : machine.undone_in(entry.index)) {
+            flat::write(one, entry.undone);
+        }
+        for_each_command(entry, [&](const CommandHeader&, const Performed& one) {
+            ByteReader in(one.fields);
+            streaming::Command command;
+            if (one.kind == CommandKind::kStreaming && decode(in, command)) {
+                if (const auto* append = std::get_if<streaming::Append>(&command)) {
+                    streams[append->partition.stream] =
+                        machine.stream_name(append->partition.stream);
+                }
+            }
+        });
+    }
+    for (auto& [id, name] : streams) {
+        page.streams.push_back({id, std::move(name)});
+    }
+}
+
+// Where a command stands twice in an entry, the note is of the repeat. Leaving out the first
+// instead comes to the same.
+void for_each_performed(const Tail& page, absl::FunctionRef<void(const Performed&)> visit) {
+    for (const Tail::Entry& entry : page.entries) {
+        std::multimap<std::pair<StreamId, std::uint64_t>, state::Undone> undone;
+        for (ByteReader in(entry.undone); !in.at_end() && !in.failed();) {
+            state::Undone one;
+            flat::read<flat::Refuse::kOverflow>(in, one);
+            undone.emplace(std::pair(one.stream, one.seq), std::move(one));
+        }
+        for_each_command(entry, [&](const CommandHeader& header, Performed one) {
+            const auto note = undone.extract({header.stream, header.seq});
+            if (note) {
+                one.failed = note.mapped().places;
+            }
+            if (!note || !one.failed.empty()) {
+                visit(one);
+            }
+        });
+    }
+}
+
+}  // namespace causeway::campus

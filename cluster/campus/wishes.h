@@ -1,0 +1,43 @@
+// What an operator may ask of a campus, and what speaks against it. Core loop of the control
+// group's leader.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "cluster/campus/orders.h"
+#include "cluster/campus/state_changes.h"
+
+namespace causeway::campus {
+
+class Wishes {
+public:
+    // `describe` gives both campuses as they are known now, without the reasons against anything.
+    Wishes(const Site& site, const Orders& orders, StateChanges& changes,
+           std::function<Status()> describe)
+        : site_(site), orders_(orders), changes_(changes), describe_(std::move(describe)) {}
+
+    // For any step of an operator. `answered` is called even if this object has gone meanwhile.
+    void take(const Request& request, Answered answered);
+    // The first campus has given a cut, or has failed to.
+    void note_cut(bool given) { cut_at_ = given ? site_.now() : 0; }
+
+private:
+    [[nodiscard]] Status status() const;
+    [[nodiscard]] std::vector<std::string> against_promote(const Status& status) const;
+    [[nodiscard]] std::vector<std::string> against_switch(const Status& status) const;
+    void follow(bool sure, Answered answered);
+    void switch_over(const Request& request, Answered answered);
+    void promote_by_force(Answered answered);
+    void leave(Answered answered);
+    void export_page(const Request& request, Answered answered);
+
+    const Site& site_;
+    const Orders& orders_;
+    StateChanges& changes_;
+    std::function<Status()> describe_;
+    MonoMs cut_at_ = site_.now();  // A new leader takes the first campus for alive until it knows.
+    Guard guard_;
+};
+
+}  // namespace causeway::campus

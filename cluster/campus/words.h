@@ -1,0 +1,178 @@
+// What two campuses say to each other, and the nodes of one among themselves, as values and as
+// bytes (docs/formats/campus.md). Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <absl/functional/any_invocable.h>
+
+#include "cluster/control/model.h"
+#include "core/base/result.h"
+#include "core/message/campus.h"
+#include "core/state/campus_rows.h"
+
+namespace causeway::campus {
+
+using Role = control::CampusRole;
+using Cut = control::CampusCut;
+using Answered = absl::AnyInvocable<void(Result<std::string>)>;
+
+// The call between the nodes of a campus, and between campuses. Its body is a Request.
+inline constexpr std::string_view kMethod = "campus";
+
+// The numbers are sent. Behind each is what it is answered with.
+enum class Step : std::uint8_t {
+    // The other campus may ask these of the node that a request names.
+    kEntries = 1,  // Piece: those of `set` behind `after`, up to `upto`
+    kOpenCopy,     // Piece: only the index of the table that is read from now on
+    kChunk,        // Piece: chunk `number` of the table at `after`
+    // And these of the leader of the control group.
+    kWord,    // Word: `bytes` is its own
+    kSwitch,  // nothing; an operator may ask it too
+    // An operator asks these of that leader.
+    kStatus,   // Status
+    kFollow,   // nothing; `sure`: its data may be discarded
+    kPromote,  // nothing
+    kLeave,    // nothing
+    kExport,   // Tail: of the first set from `set` on, behind `after`
+    // That leader asks these of a node.
+    kHold,       // Replicas: those that are held for the cut `number`
+    kRelease,    // Replicas: all
+    kOrder,      // Replicas: that of `set`; `bytes` is the command
+    kFound,      // nothing
+    kHoldsData,  // a text that is empty if `set` holds none
+    kTail,       // Tail
+};
+
+struct Request {
+    Step step{};
+    NodeId node{};
+    GroupId set{};
+    std::uint64_t era = 0;
+    Index after{};
+    Index upto{};
+    std::uint64_t number = 0;
+    bool sure = false;
+    bool forwarded = false;
+    std::string bytes{};
+
+    [[nodiscard]] bool may_come_from_other() const { return step <= Step::kSwitch; }
+    [[nodiscard]] bool is_for_steward() const {
+        return step >= Step::kWord && step <= Step::kExport;
+    }
+    // It counts against the limit of bandwidth.
+    [[nodiscard]] bool is_bulk() const { return step == Step::kEntries || step == Step::kChunk; }
+};
+
+// What a campus says of itself, in a question and in the answer.
+// Large because it is a plain record of all that either side decides by.
+struct Word {
+    enum class Wish : std::uint8_t {
+        kNone = 0,
+        kCut,   // a second campus wants the next one
+        kPair,  // it wants to follow from now on
+        kBack,  // a sealed one wants to serve again
+    };
+    std::string name{};
+    std::string reference{};
+    Role role = Role::kAlone;
+    control::SealCause cause{};
+    std::uint64_t generation = 0;  // These, the cuts too, are as in control::Campus.
+    bool forced = false;
+    std::uint64_t era = 0;
+    std::uint64_t follows = 0;
+    std::uint64_t refused = 0;
+    Cut cut{};  // Of a campus that is followed: only if one was wanted.
+    Cut origin{};
+    Wish wish = Wish::kNone;
+    std::uint32_t level = 0;
+    std::uint32_t founding_sets = 0;
+    bool has_own_rules = false;  // Its nodes read their folders.
+    std::uint64_t wall_ms = 0;
+    std::uint64_t digest = 0;  // Of rules and documents (content.h).
+    std::string content{};     // With a cut, if the digests differ: the control group's snapshot.
+    std::uint64_t lag_ms = 0;
+    std::uint64_t lag_bytes = 0;
+    std::string doing{};    // What takes long at the moment.
+    std::string trouble{};  // What keeps it from that, and the remedy.
+};
+
+struct Status {
+    Word own{};
+    Word other{};  // The last that was heard; it has no name if there was none.
+    std::string other_name{};
+    std::uint64_t silent_ms = 0;  // Since then, or since this node leads.
+    std::vector<std::string> against_promote{};
+    std::vector<std::string> against_switch{};
+    std::vector<std::string> remarks{};
+};
+
+struct Piece {
+    bool gone = false;  // The entries are compacted, or the copy was given up.
+    bool last = false;
+    std::uint64_t number = 0;  // How many entries there are, or the index of the table.
+    std::string bytes{};
+};
+
+struct ReplicaWord {
+    GroupId set{};
+    NodeId leader{};
+    Term term{};
+    std::vector<NodeId> voters{};
+    bool done = false;  // It is held, was held until now, or has applied the order's entry.
+    Index index{};
+    std::uint32_t layout = 0;  // SplitStatus::sets
+    std::uint32_t level = 0;
+    std::uint64_t entry_bytes = 0;
+    CampusStatus status{};
+};
+struct Replicas {
+    std::vector<ReplicaWord> all{};
+};
+
+// A page of the log of a sealed set.
+struct Tail {
+    struct Entry {
+        Index index{};
+        std::string bytes{};
+        std::string undone{};  // { state::Undone }
+    };
+    struct Stream {
+        std::uint64_t id = 0;
+        std::string name{};
+    };
+    GroupId set{};  // 0: there is no further set
+    Index next{};   // The next page begins behind this entry; 0: the set has none.
+    std::vector<Entry> entries{};
+    std::vector<Stream> streams{};  // that the entries append to
+    std::vector<std::string> gaps{};
+};
+
+std::string encode(const Request& request);
+std::string encode(const Word& word);
+std::string encode(const Status& status);
+std::string encode(const Piece& piece);
+std::string encode(const Replicas& replicas);
+std::string encode(const Tail& tail);
+// False: damaged. Fields that are not known are skipped.
+bool decode(std::string_view bytes, Request& out);
+bool decode(std::string_view bytes, Word& out);
+bool decode(std::string_view bytes, Status& out);
+bool decode(std::string_view bytes, Piece& out);
+bool decode(std::string_view bytes, Replicas& out);
+bool decode(std::string_view bytes, Tail& out);
+
+template <typename Record>
+[[nodiscard]] Result<Record> decoded(const Result<std::string>& answer) {
+    Record record;
+    if (!answer) {
+        return tl::unexpected(answer.error());
+    }
+    return decode(*answer, record) ? Result<Record>(std::move(record))
+                                   : fail("an answer is malformed");
+}
+
+}  // namespace causeway::campus

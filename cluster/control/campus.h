@@ -1,0 +1,25 @@
+// What the commands about a second campus do to the model. Pure.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "cluster/control/machine.h"
+
+namespace causeway::control {
+
+// The slots of the sets of `cut`. Nothing: no splits lead there from the model's sets.
+[[nodiscard]] std::optional<SlotMap> slots_of(const CampusCut& cut, const Model& model);
+[[nodiscard]] Slot first_slot_of(const SlotMap& slots, GroupId set);
+// Null: the cut has no such set.
+[[nodiscard]] const SetInCut* find_set(const CampusCut& cut, GroupId set);
+
+// Each campus has its own documents of this kind. All others are copied.
+[[nodiscard]] bool stays_in_campus(std::string_view kind);
+// Only the campus that serves takes it.
+[[nodiscard]] bool changes_what_is_copied(const Command& command);
+
+// Anything but kOk leaves the model as it is.
+Code set_campus(const Campus& wanted, Model& model);
+
+}  // namespace causeway::control

@@ -1,0 +1,88 @@
+#include "cluster/node/campus_host.h"
+
+#include <utility>
+
+#include "cluster/members/problems.h"
+#include "cluster/members/sealed_control.h"
+#include "cluster/node/on_loop.h"
+
+namespace causeway::node {
+namespace {
+
+campus::Options campus_options_of(const NodeOptions& node) {
+    constexpr std::size_t kEntryOverheadBytes = 4'096;
+    return {.name = node.campus.name,
+            .reference = node.campus.reference,
+            .grace_ms = node.campus.grace_ms,
+            .order_bytes_max = node.log.segment_bytes / 2 - kEntryOverheadBytes,
+            .seed = node.random};
+}
+
+}  // namespace
+
+CampusHost::CampusHost(DataDirectory& data, io::Loop& loop, ControlHost& host, Lanes& lanes)
+    : data_(data),
+      loop_(loop),
+      host_(host),
+      lanes_(lanes),
+      campus_(campus_options_of(data.options()), host.core(), host.control(), *this) {}
+
+Opened CampusHost::open() {
+    host_.peers().serve(campus::kMethod, [this](const std::string& body, PeerLinks::Reply reply) {
+        if (campus::Request request; decode(body, request)) {
+            campus_.take(std::move(request), guard_(std::move(reply)));
+        } else {
+            reply(fail("a malformed request"));
+        }
+    });
+    if (!data_.options().campus.server || !data_.options().core) {
+        return {};
+    }
+    link_ = std::make_unique<CampusLink>(
+        data_, [this](campus::Request request, campus::Answered answered) {
+            loop_.post([this, asked = std::move(request), then = std::move(answered)]() mutable {
+                campus_.take(std::move(asked), guard_(std::move(then)));
+            });
+        });
+    const Result<> opened = link_->open();
+    return opened ? Opened() : refuse_start(OpenFault::kNotNow, opened.error().message);
+}
+
+void CampusHost::call_other(const campus::Request& request, campus::Answered answered) {
+    auto then = on_loop(loop_, std::move(answered));
+    if (link_) {
+        link_->call(request, std::move(then));
+    } else {
+        then(Result<std::string>(
+            fail(data_.options().name + " has no section campus in its configuration")));
+    }
+}
+
+void CampusHost::with_state(GroupId set, Reading reading, campus::Answered answered) {
+    host_.core().tell_lane(set, [this, set, read = std::move(reading),
+                                 then = on_loop(loop_, std::move(answered))](Lane& lane) mutable {
+        if (lane.find_set(set) == nullptr) {
+            then(Result<std::string>(fail(group_text(set) + " has moved to another node")));
+            return;
+        }
+        lanes_.host_of(set).apply_thread().ask(
+            set, [read = std::move(read),
+                  then = std::move(then)](replica::SetState& state) mutable { then(read(state)); });
+    });
+}
+
+void CampusHost::on_reader(Work work, campus::Answered answered) {
+    reader_.run([work = std::move(work), then = on_loop(loop_, std::move(answered))]() mutable {
+        then(work());
+    });
+}
+
+std::unique_ptr<state::SnapshotReader> CampusHost::open_table(GroupId set) {
+    return data_.store().snapshot_reader(set);
+}
+
+std::string CampusHost::lacks_keys(const control::Model& other) const {
+    return keyring::lack_of_keys(agreement_in(other), data_.options().keys->given());
+}
+
+}  // namespace causeway::node

@@ -1,0 +1,45 @@
+// cluster/campus on the core loop, with what it asks of the outside.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "cluster/campus/campus.h"
+#include "cluster/node/campus_link.h"
+#include "cluster/node/control_host.h"
+
+namespace causeway::node {
+
+class CampusHost final : public campus::Ports {
+public:
+    // All must outlive it.
+    CampusHost(DataDirectory& data, io::Loop& loop, ControlHost& host, Lanes& lanes);
+
+    // Effect: answers the other nodes, and opens the link if one is configured.
+    Opened open();
+    // After the core loop has ended, and before the store is closed.
+    void stop() { reader_.stop(); }
+    [[nodiscard]] campus::Campus& campus() { return campus_; }
+    // Null: there is none.
+    [[nodiscard]] CampusLink* link() { return link_.get(); }
+
+    // campus::Ports.
+    void call_other(const campus::Request& request, campus::Answered answered) override;
+    void with_state(GroupId set, Reading reading, campus::Answered answered) override;
+    void on_reader(Work work, campus::Answered answered) override;
+    std::unique_ptr<state::SnapshotReader> open_table(GroupId set) override;
+    [[nodiscard]] std::string lacks_keys(const control::Model& other) const override;
+    void note(const std::string& line) override { data_.note("campus: " + line); }
+
+private:
+    DataDirectory& data_;
+    io::Loop& loop_;
+    ControlHost& host_;
+    Lanes& lanes_;
+    std::unique_ptr<CampusLink> link_;
+    Worker reader_{"campus-reader"};
+    campus::Campus campus_;
+    campus::Guard guard_;  // A request may be answered while the node is taken apart.
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,175 @@
+#include "cluster/node/campus_link.h"
+
+#include <utility>
+#include <vector>
+
+#include "cluster/node/on_loop.h"
+#include "cluster/wire/codec.h"
+#include "core/io/thread_name.h"
+#include "core/streaming/compression.h"
+
+namespace causeway::node {
+namespace {
+
+// Without any answer for so long, the node there counts as stuck or cut off.
+constexpr MonoMs kCampusSilenceMs = 10'000;
+
+std::string squeezed(std::string_view bytes) {
+    std::string body;
+    ByteWriter(body).varint(bytes.size());
+    return body.append(streaming::compressed(streaming::Compression::kZstd, bytes));
+}
+
+Result<std::string> unsqueezed(std::string_view body) {
+    ByteReader in(body);
+    const std::size_t size = std::min<std::uint64_t>(in.varint(), wire::kFrameBytesMax);
+    auto bytes = streaming::inflated(streaming::Compression::kZstd, in.rest(), size);
+    return bytes ? Result<std::string>(std::move(*bytes)) : fail("a message is damaged");
+}
+
+}  // namespace
+
+CampusLink::~CampusLink() {
+    if (thread_.joinable()) {
+        loop_.stop();
+        thread_.join();
+    }
+}
+
+// Each side is to the other what a node that joins is to a cluster: it may call, and nothing else.
+Result<> CampusLink::open() {
+    constexpr MonoMs kIdleMs = 600'000;
+    link::LinkOptions options;
+    options.name = options_.name;
+    options.node_uuid = data_.identity().id;
+    options.boot = data_.identity().boot;
+    options.host = options_.host;
+    options.port = options_.port;
+    options.server = options_.server;
+    options.client = options_.client;
+    options.seed = data_.options().random;
+    options.accepted_max = 2 * control::kCoreNodesMax;
+    options.handshake_ms = options.silence_ms = kCampusSilenceMs;
+    options.caller_silence_ms = kIdleMs;
+    auto links = link::Links::open(loop_, options, *this);
+    if (!links) {
+        return fail("campus.bind: " + links.error().message);
+    }
+    links_ = std::move(*links);
+    std::vector<link::PeerAddress> peers;
+    for (const auto& [host, port] : options_.peers) {
+        peers.push_back({NodeId(peers.size() + 1), "", host, port});
+    }
+    links_->set_peers(std::move(peers));
+    thread_ = std::thread([this] {
+        io::name_thread("campus");
+        loop_.run();
+        links_.reset();
+    });
+    return {};
+}
+
+void CampusLink::set_contexts(std::shared_ptr<ssl_ctx_st> server,
+                              std::shared_ptr<ssl_ctx_st> client, bool again) {
+    loop_.post([this, server = std::move(server), client = std::move(client), again] {
+        links_->set_contexts(server, client, again);
+    });
+}
+
+void CampusLink::call(const campus::Request& request, campus::Answered answered) {
+    loop_.post(
+        [this, call = Call{encode(request), request.is_bulk(), std::move(answered)}]() mutable {
+            if (call.bulk) {
+                paced_.push_back(std::move(call));
+            } else {
+                send(std::move(call));
+            }
+            timer_.start(0, kTickMs);
+        });
+}
+
+void CampusLink::send(Call call) {
+    const std::size_t peers = options_.peers.size();
+    for (std::size_t tries = 0; tries < peers && !links_->is_open(NodeId(peer_ + 1)); ++tries) {
+        peer_ = (peer_ + 1) % peers;
+    }
+    call.to = NodeId(peer_ + 1);
+    std::string frame;
+    append(wire::Call{next_id_, std::string(campus::kMethod), squeezed(call.body)}, frame);
+    if (!links_->send(call.to, frame)) {
+        const link::Status status = links_->status();
+        const std::string why = status.peers.empty() ? "" : status.peers[peer_].last_error;
+        call.answered(fail("no address of campus.peers can be reached" +
+                           (why.empty() ? "" : " (" + why + ")")));
+        return;
+    }
+    waiting_since_ = sent_.empty() ? loop_.now_ms() : waiting_since_;
+    sent_.emplace(next_id_++, std::move(call));
+}
+
+void CampusLink::on_tick() {
+    const MonoMs now = loop_.now_ms();
+    pace_.refill(now, options_.bytes_per_s);
+    for (; !paced_.empty() && pace_.allowed() != 0; paced_.pop_front()) {
+        send(std::move(paced_.front()));
+    }
+    if (!sent_.empty() && now >= waiting_since_ + kCampusSilenceMs) {
+        give_up(sent_.begin()->second.to, "nothing has come over the link for 10 s");
+        peer_ = (peer_ + 1) % options_.peers.size();
+    }
+    if (sent_.empty() && paced_.empty()) {
+        timer_.stop();
+    }
+}
+
+void CampusLink::give_up(NodeId peer, const std::string& why) {
+    for (auto at = sent_.begin(); at != sent_.end();) {
+        if (at->second.to == peer) {
+            at->second.answered(fail(why));
+            at = sent_.erase(at);
+        } else {
+            ++at;
+        }
+    }
+}
+
+void CampusLink::on_disconnected(NodeId peer) { give_up(peer, "the link was reset"); }
+
+void CampusLink::on_reply(NodeId /*from*/, wire::Reply reply) {
+    waiting_since_ = loop_.now_ms();
+    pace_.spend(reply.body.size());
+    auto call = sent_.extract(reply.id);
+    if (!call) {
+        return;
+    }
+    // That node may be cut off from its own campus, and the next one not.
+    if (!reply.ok && call.mapped().to == NodeId(peer_ + 1)) {
+        peer_ = (peer_ + 1) % options_.peers.size();
+    }
+    call.mapped().answered(reply.ok ? unsqueezed(reply.body) : fail(std::move(reply.body)));
+}
+
+void CampusLink::on_call(link::ConnectionId connection, const link::Remote& /*from*/,
+                         wire::Call call) {
+    auto request = campus::decoded<campus::Request>(unsqueezed(call.body));
+    if (call.method != campus::kMethod || !request || !request->may_come_from_other()) {
+        links_->reply(connection, {call.id, false, "this is the port for another campus"});
+        return;
+    }
+    request->forwarded = false;
+    serve_(std::move(*request),
+           on_loop(loop_, [this, connection, id = call.id](const Result<std::string>& answer) {
+               links_->reply(connection, {id, answer.has_value(),
+                                          answer ? squeezed(*answer) : answer.error().message});
+           }));
+}
+
+void CampusLink::on_refused(std::string_view line) {
+    constexpr MonoMs kTellMs = 60'000;
+    if (loop_.now_ms() >= tell_at_) {
+        tell_at_ = loop_.now_ms() + kTellMs;
+        data_.note("link to the other campus: " + std::string(line));
+    }
+}
+
+}  // namespace causeway::node

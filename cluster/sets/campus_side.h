@@ -1,0 +1,70 @@
+// What a replica does for a second campus beside its state: it proposes the steward's orders, and
+// holds committed entries back from apply while a cut is taken. Since only apply has outputs, a
+// set that is held has no effect outside.
+//
+// Deterministic; its lane's loop only.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include <absl/functional/any_invocable.h>
+
+#include "cluster/sets/unlogged_order.h"
+#include "core/message/campus.h"
+#include "core/replica/replica.h"
+
+namespace causeway::node {
+
+class CampusSide {
+public:
+    CampusSide(replica::Replica& replica, UnloggedOrder& order, const CampusStatus& status)
+        : replica_(replica), order_(order), status_(status) {}
+
+    // As it was applied here.
+    [[nodiscard]] const CampusStatus& status() const { return status_; }
+    // Of the entries that were committed lately.
+    [[nodiscard]] std::uint64_t mean_entry_bytes() const { return weighted_bytes_ / kWeight; }
+
+    void committed(std::vector<raft::Entry> entries);
+    void on_applied(const CampusStatus& status);
+    void tick(MonoMs now);
+    // The replica leaves the node.
+    void end();
+
+    // Effect: nothing more is applied until release(), or `until`. Returns the last entry that is.
+    // Nothing: an entry is on its way to apply that may divide or seal the set.
+    [[nodiscard]] std::optional<Index> hold(std::uint64_t cut, MonoMs until);
+    // True: it was held for this cut all the time.
+    bool release(std::uint64_t cut);
+    void release();
+
+    // Effect: proposes the encoded order in an entry of its own. `applied` gets the status once an
+    // entry at that index is applied, which may be another leader's, or null if the replica ends
+    // first. False, and `applied` is still the caller's: it does not lead, or has no room.
+    using Applied = absl::AnyInvocable<void(const CampusStatus*)>;
+    bool propose(std::string_view order, SetMs time, Applied& applied);
+
+private:
+    static constexpr std::uint64_t kWeight = 256;
+    struct Proposed {
+        Index index;
+        Applied applied;
+    };
+
+    replica::Replica& replica_;
+    UnloggedOrder& order_;
+    CampusStatus status_;
+    Index given_;      // to apply
+    Index unsettled_;  // the last of those that is an order or a split's command
+    std::uint64_t weighted_bytes_ = 0;
+    std::uint64_t cut_ = 0;  // 0: it is not held
+    MonoMs held_until_ = 0;
+    std::vector<raft::Entry> held_;  // as many as Raft lets be unapplied
+    std::deque<Proposed> proposed_;
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,96 @@
+// What the parts of a set do for a second campus: they take over from the other one, and note what
+// an export must leave out.
+#include "core/base/flat_reader.h"
+#include "core/base/flat_writer.h"
+#include "core/base/seeded_bug.h"
+#include "core/message/queue_command.h"
+#include "core/state/machine_parts.h"
+#include "core/state/standby.h"
+#include "core/state/tables.h"
+#include "core/streaming/command.h"
+
+namespace causeway::state {
+
+// The streams end now, and their sessions only when the grace is over.
+void Machine::Parts::take_over(const CampusOrder& promotion) {
+    for (const LiveStream& stream : streams.live()) {
+        streams.declare_dead(stream.stream);
+    }
+    context.grace = {context.meta.next_stream, context.now() + promotion.value + 1};
+    std::string row;
+    flat::write(context.grace, row);
+    context.kv.put(key_of(Table::kGrace), row);
+    context.kv.erase(key_of(Table::kAnnounced));  // Each campus numbers its own alarms.
+    if (promotion.action == CampusOrder::Action::kForce) {
+        skip_numbers(kSkippedNumbers);
+        context.meta.next_epoch += CAUSEWAY_BUG(kPromoteSkipsNoEpochs) ? 0 : kSkippedNumbers;
+    }
+}
+
+bool Machine::Parts::load_grace() {
+    std::string row;
+    return !context.kv.get(key_of(Table::kGrace), row) || flat::read_exactly(row, context.grace);
+}
+
+void Machine::Parts::end_grace() {
+    if (context.grace.until == 0 || context.grace.until > context.now()) {
+        return;
+    }
+    context.grace = {};
+    context.kv.erase(key_of(Table::kGrace));
+    WorkItem detach;
+    detach.kind = WorkItem::Kind::kDetach;
+    work.add(std::move(detach));
+}
+
+void Machine::Parts::note_outcome(const CommandHeader& header, bool performed, ResultCode code,
+                                  std::string_view detail) {
+    Undone one{header.stream, header.seq};
+    const bool repeated = std::exchange(context.repeated, false);
+    bool failed =
+        !performed || repeated || (code != ResultCode::kOk && code != ResultCode::kNoSubscribers);
+    switch (header.kind) {
+        case CommandKind::kQueue:
+            if (mq::Answer answer; !failed && mq::decode(detail, answer)) {
+                failed = answer.fault != mq::Fault::kNone;
+                for (std::size_t i = 0; !failed && i < answer.outcomes.size(); ++i) {
+                    const mq::Outcome& outcome = answer.outcomes[i];
+                    if (outcome.fault != mq::Fault::kNone || outcome.duplicate) {
+                        one.places.push_back(i);
+                    }
+                }
+            }
+            break;
+        case CommandKind::kStreaming:
+            if (streaming::Answer answer; !failed && streaming::decode(detail, answer)) {
+                failed = answer.fault != streaming::Fault::kNone;
+            }
+            break;
+        case CommandKind::kPublish:
+        case CommandKind::kRun:
+        case CommandKind::kRecordPut:
+        case CommandKind::kRecordDelete:
+            break;
+        default:
+            return;
+    }
+    if (failed || !one.places.empty()) {
+        flat::write(one, undone);
+    }
+}
+
+const CampusStatus& Machine::campus() const { return standby_->status(); }
+std::vector<Undone> Machine::undone_in(Index index) const { return standby_->undone_in(index); }
+
+std::string Machine::stream_name(streaming::Id id) const {
+    return parts_->stream_service.name_of(id);
+}
+
+bool Machine::holds_data() const {
+    const Parts& p = *parts_;
+    const Counters& counters = p.context.meta.counters;
+    return p.sessions.table.size() != 0 || p.records.count() != 0 || counters.publishes != 0 ||
+           counters.queue_made != 0 || p.stream_service.totals().records.appended != 0;
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,58 @@
+// A set's part in a second campus (docs/decisions/0052-second-campus.md). It sees every entry
+// before the other parts. A set that serves performs its entries, and notes what it has refused. A
+// set that stands by performs only orders: it stages the other campus's table and entries as rows,
+// and performs them up to a cut. Apply thread only.
+//
+// Invariants (INV-one-cut):
+// - A set that stands by has no outputs.
+// - But for its rows in Table::kCampus, its table is that of the other campus at `performed`.
+// - The table changes only on the way to a cut that the control group has recorded.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/state/campus_rows.h"
+#include "core/state/machine.h"
+
+namespace causeway::state {
+
+class Standby {
+public:
+    // It puts other parts into `parts` when it replaces the table.
+    Standby(Kv& kv, std::unique_ptr<Machine::Parts>& parts) : kv_(kv), parts_(parts) {}
+
+    // False: the row is damaged.
+    bool load();
+    void flush();
+    [[nodiscard]] const CampusStatus& status() const { return row_.status; }
+    // The table is half of one state and half of another, so the other parts are empty.
+    [[nodiscard]] bool replaces_table() const { return row_.swap != CampusRow::Swap::kNotBegun; }
+
+    void apply(Index index, const SharedBytes& entry, Outputs& out);
+    [[nodiscard]] std::vector<Undone> undone_in(Index index) const;
+
+private:
+    void perform(Index index, const SharedBytes& entry, Outputs& out);
+    void obey_while_serving(const CampusOrder& order, Index index);
+    void obey_while_standing_by(const CampusOrder& order);
+    void promote(const CampusOrder& order, Index index, const SharedBytes& entry);
+    void begin_staging(const CampusOrder& order);
+    void discard_staged();
+    void forget_notes(Index upto);
+
+    // Effect: a bounded slice of the way to the cut.
+    void advance(Position cut);
+    void erase_slice();
+    void unpack_slice();
+    void perform_bundles(Index upto);
+    [[nodiscard]] SharedBytes first_staged() const;
+
+    Kv& kv_;
+    std::unique_ptr<Machine::Parts>& parts_;
+    CampusRow row_;
+    CampusRow stored_;
+};
+
+}  // namespace causeway::state

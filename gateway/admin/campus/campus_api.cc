@@ -1,0 +1,219 @@
+#include "gateway/admin/campus/campus_api.h"
+
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_split.h>
+
+#include "cluster/campus/roles.h"
+#include "gateway/admin/api/time_text.h"
+#include "gateway/admin/campus/exported.h"
+#include "gateway/clients/http/json_body.h"
+
+namespace causeway::campus {
+namespace {
+
+using api::Json;
+
+constexpr MonoMs kCampusLookMs = 1'000;
+
+Json side_json(const Word& word) {
+    return {{"name", word.name},
+            {"role", name_of(word.role)},
+            {"generation", word.generation},
+            {"level", word.level},
+            {"server_reference", word.reference},
+            {"doing", word.doing},
+            {"trouble", word.trouble}};
+}
+
+std::string summary_of(const Status& status) {
+    const Word& own = status.own;
+    switch (own.role) {
+        case Role::kFirst:
+            return absl::StrCat(own.name, " serves, and ", status.other_name,
+                                status.other.role == Role::kSecond ? " follows" : " is to follow");
+        case Role::kSecond:
+            return absl::StrCat(own.name, " follows ", status.other_name);
+        case Role::kPromoting:
+            return own.name + " is about to serve";
+        case Role::kSealed:
+            return is_superseded(own.role, own.cause)
+                       ? absl::StrCat(own.name, " is sealed, because ", status.other_name,
+                                      " was promoted: run `causeway campus export`, and then "
+                                      "`causeway campus follow --discard`")
+                       : absl::StrCat(own.name, " is sealed, and waits for ", status.other_name);
+        default:
+            return "no other campus follows this one";
+    }
+}
+
+Json campus_json(const Status& status) {
+    const Word& own = status.own;
+    const bool paired = own.role == Role::kFirst || own.role == Role::kSecond;
+    const Cut& cut = own.role == Role::kFirst ? status.other.cut : own.cut;
+    Json json{{"summary", summary_of(status)},
+              {"own", side_json(own)},
+              {"other", nullptr},
+              {"caught_up", is_caught_up(own, status.other) || is_caught_up(status.other, own)},
+              {"lag_ms", paired ? Json(own.lag_ms) : Json()},
+              {"lag_bytes", paired ? Json(own.lag_bytes) : Json()},
+              {"cut", cut.generation == 0 ? Json() : Json(api::time_text(cut.at_ms))},
+              {"promoted_to", nullptr},
+              {"against_promote", status.against_promote},
+              {"against_switch", status.against_switch},
+              {"remarks", status.remarks}};
+    if (own.role != Role::kAlone) {
+        json["other"] =
+            status.other.name.empty() ? Json{{"name", status.other_name}} : side_json(status.other);
+        json["other"]["silent_ms"] = status.silent_ms;
+    }
+    if (own.origin.generation != 0 && own.role != Role::kSecond) {
+        json["promoted_to"] = api::time_text(own.origin.at_ms);
+    }
+    return json;
+}
+
+// What the leader refuses is a conflict. The rest says that nobody could decide.
+io::HttpResponse campus_refusal(const Error& error) {
+    const std::string& why = error.message;
+    const bool undecided = why.starts_with("the control group") ||
+                           why.ends_with("does not answer") || why.ends_with("that answers") ||
+                           why.ends_with("try again");
+    return api::error(undecided ? 503 : 409, why);
+}
+
+}  // namespace
+
+CampusApi::CampusApi(io::Loop& loop, node::Node& node, api::Routes& routes, bool holds_sets)
+    : loop_(loop), node_(node), timer_(loop, [this] { look(); }) {
+    constexpr api::Right kSteer = api::changes(api::Area::kCluster);
+    const auto does = [this](Step step) { return std::bind_front(&CampusApi::change, this, step); };
+    // clang-format off
+    routes.add("campus.md", {
+        {"GET /v1/campus", api::kReader, api::by(this, &CampusApi::show), "Show both campuses",
+         "{summary! own!:{name! role! generation!:int ...} other!:any caught_up!:bool "
+         "lag_ms!:any lag_bytes!:any cut!:any promoted_to!:any against_promote!:[text] "
+         "against_switch!:[text] remarks!:[text]}"},
+        {"POST /v1/campus/follow", kSteer, does(Step::kFollow), "Follow the other campus",
+         "{done!}", "{discard:bool}"},
+        {"POST /v1/campus/switch", kSteer, does(Step::kSwitch), "Switch campuses", "{done!}", "{}"},
+        {"POST /v1/campus/promote", kSteer, does(Step::kPromote), "Promote this campus by force",
+         "{done!}", "{other_is_down!:bool}"},
+        {"POST /v1/campus/leave", kSteer, does(Step::kLeave), "Let the second campus go",
+         "{done!}", "{}"},
+        {"POST /v1/campus/export", kSteer, api::by(this, &CampusApi::export_page),
+         "Export what the other campus lacks", "{lines!:[{...}] gaps!:[text] next!:any}", "{after}"},
+    });
+    // clang-format on
+    node_.watch_campus(loop, [this, holds_sets](Role role) {
+        status_ = {};
+        status_.own.role = role;
+        heard_at_ = loop_.now_ms();
+        if (role != Role::kAlone && holds_sets) {
+            timer_.start(0, kCampusLookMs);
+        } else {
+            timer_.stop();
+        }
+    });
+}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it misses the end of the list of rows
+
+// Without a leader nothing is copied, so the lag goes on growing.
+void CampusApi::look() {
+    if (std::exchange(asking_, true)) {
+        return;
+    }
+    node_.campus(loop_, {.step = Step::kStatus}, [this](const Result<std::string>& answer) {
+        asking_ = false;
+        const MonoMs passed_ms = loop_.now_ms() - std::exchange(heard_at_, loop_.now_ms());
+        if (Result<Status> status = decoded<Status>(answer); status && timer_.active()) {
+            status_ = std::move(*status);
+        } else {
+            status_.own.lag_ms += passed_ms;
+        }
+    });
+}
+
+std::string CampusApi::metrics() const {
+    const Word& own = status_.own;
+    std::string text =
+        "# HELP causeway_campus_role What this campus is to the other one\n"
+        "# TYPE causeway_campus_role gauge\n";
+    for (const Role role :
+         {Role::kAlone, Role::kFirst, Role::kSealed, Role::kSecond, Role::kPromoting}) {
+        absl::StrAppend(&text, "causeway_campus_role{role=\"", std::string(name_of(role)), "\"} ",
+                        role == own.role ? 1 : 0, "\n");
+    }
+    const bool lags = timer_.active() && (own.role == Role::kFirst || own.role == Role::kSecond);
+    return absl::StrCat(
+        text,
+        "# HELP causeway_campus_lag_seconds Age of the last cut that the second campus holds\n"
+        "# TYPE causeway_campus_lag_seconds gauge\ncauseway_campus_lag_seconds ",
+        lags ? static_cast<double>(own.lag_ms) / 1000 : 0,
+        "\n# HELP causeway_campus_lag_bytes Bytes of log behind that cut, about\n"
+        "# TYPE causeway_campus_lag_bytes gauge\ncauseway_campus_lag_bytes ",
+        lags ? own.lag_bytes : 0, "\n");
+}
+
+void CampusApi::show(api::Call& call) {
+    node_.campus(call.loop, {.step = Step::kStatus},
+                 [to = std::move(call.responder)](const Result<std::string>& answer) mutable {
+                     const Result<Status> status = decoded<Status>(answer);
+                     to.respond(status ? api::ok(campus_json(*status))
+                                       : api::error(503, status.error().message));
+                 });
+}
+
+void CampusApi::change(Step step, api::Call& call) {
+    const auto body = api::parse_body(call);
+    if (!body) {
+        call.responder.respond(body.error());
+        return;
+    }
+    const Json sure =
+        body->value(step == Step::kPromote ? "other_is_down" : "discard", Json(false));
+    if (!sure.is_boolean() || (step == Step::kPromote && sure == false)) {
+        call.responder.respond(api::error(
+            400, step == Step::kPromote
+                     ? "other_is_down must be true: if both campuses serve, one loses what it takes"
+                     : "discard must be true or false"));
+        return;
+    }
+    const char* done = step == Step::kFollow    ? "this campus begins to follow"
+                       : step == Step::kSwitch  ? "the switch has begun"
+                       : step == Step::kPromote ? "this campus is being promoted"
+                                                : "no other campus follows this one";
+    node_.campus(
+        call.loop, {.step = step, .sure = sure == true},
+        [done, to = std::move(call.responder)](const Result<std::string>& answer) mutable {
+            to.respond(answer ? api::ok({{"done", done}}) : campus_refusal(answer.error()));
+        });
+}
+
+void CampusApi::export_page(api::Call& call) {
+    const auto body = api::parse_body(call);
+    if (!body) {
+        call.responder.respond(body.error());
+        return;
+    }
+    const Json after = body->value("after", Json("0:0"));
+    const std::vector<std::string> parts =
+        absl::StrSplit(after.is_string() ? after.get<std::string>() : "", ':');
+    std::uint32_t set = 0;
+    std::uint64_t index = 0;
+    if (parts.size() != 2 || !absl::SimpleAtoi(parts[0], &set) ||
+        !absl::SimpleAtoi(parts[1], &index)) {
+        call.responder.respond(api::error(400, "after must be the next of the page before"));
+        return;
+    }
+    node_.campus(call.loop, {.step = Step::kExport, .set = GroupId(set), .after = Index(index)},
+                 [to = std::move(call.responder)](const Result<std::string>& answer) mutable {
+                     const Result<Tail> page = decoded<Tail>(answer);
+                     to.respond(page ? api::ok(exported(*page)) : campus_refusal(page.error()));
+                 });
+}
+
+}  // namespace causeway::campus

@@ -1,0 +1,39 @@
+// A second campus in the HTTP API (docs/campus.md), and how it is for metrics and alarms.
+//
+// Admin loop. It must be destroyed after the node has stopped.
+#pragma once
+
+#include <string>
+
+#include "cluster/campus/words.h"
+#include "cluster/node/node.h"
+#include "core/io/timer.h"
+#include "gateway/clients/http/routes.h"
+
+namespace causeway::campus {
+
+class CampusApi {
+public:
+    // All must outlive it. `holds_sets`: the node has the role core, and so watches the lag.
+    CampusApi(io::Loop& loop, node::Node& node, api::Routes& routes, bool holds_sets);
+
+    // What the leader of the control group said about a second ago.
+    [[nodiscard]] const Status& status() const { return status_; }
+    // In the Prometheus text format.
+    [[nodiscard]] std::string metrics() const;
+
+private:
+    void look();
+    void show(api::Call& call);
+    void change(Step step, api::Call& call);
+    void export_page(api::Call& call);
+
+    io::Loop& loop_;
+    node::Node& node_;
+    io::Timer timer_;  // It rests while the campus is alone.
+    bool asking_ = false;
+    Status status_;
+    MonoMs heard_at_ = 0;
+};
+
+}  // namespace causeway::campus

@@ -1,0 +1,12 @@
+// A page of a campus's tail as requests of the HTTP API that would do the same again
+// (docs/campus.md, "The export"). Pure.
+#pragma once
+
+#include "cluster/campus/words.h"
+#include "gateway/clients/http/json_body.h"
+
+namespace causeway::campus {
+
+[[nodiscard]] api::Json exported(const Tail& page);
+
+}  // namespace causeway::campus
