@@ -3,6 +3,7 @@ set(simulator app.cc checker.cc device.cc device_packets.cc faults.cc gateway.cc
     node_applied.cc population.cc rule_state.cc run.cc totals.cc upgrade.cc ../disk/sim_disk.cc
     control_check.cc node_control.cc node_start.cc operator.cc settled.cc world.cc
     node_mail.cc outboxes.cc settings.cc slot_watch.cc split_check.cc split_faults.cc
+    campus_check.cc campus_link.cc campuses.cc node_campus.cc
     bounds.cc node_volume.cc slow_ways.cc ../history/delivery_check.cc ../history/register_check.cc)
 # One compilation: most of its time goes into headers.
 set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
@@ -36,7 +37,7 @@ simulate(core core_base core_message core_keyed core_wal core_raft)
 simulate(state core_state)
 simulate(keyring core_keyring)
 simulate(cluster core_replica cluster_wire cluster_control cluster_placement cluster_streams cluster_sets
-         cluster_members)
+         cluster_members cluster_campus)
 simulate(clients gateway_mqtt gateway_auth gateway_queues gateway_session)
 simulate(streams core_streaming gateway_partitions gateway_upkeep)
 add_library(sim_fast STATIC EXCLUDE_FROM_ALL ${product} ${simulator} ${apps} ${judge})
@@ -62,6 +63,7 @@ causeway_add_test(cluster_sim_rules LONG simulation SECONDS 50 COMMAND cluster_s
 causeway_add_test(cluster_sim_broker LONG simulation SECONDS 40 COMMAND cluster_sim --broker --seeds 100)
 causeway_add_test(cluster_sim_streams LONG simulation SECONDS 60 COMMAND cluster_sim --streams --seeds 200)
 causeway_add_test(cluster_sim_splits LONG simulation SECONDS 80 COMMAND cluster_sim --splits --seeds 300)
+causeway_add_test(cluster_sim_campus LONG simulation SECONDS 80 COMMAND cluster_sim --campus --seeds 200)
 
 # A seed is the whole run: its trace is the same each time.
 causeway_add_test(cluster_sim_replays LONG simulation
@@ -72,7 +74,7 @@ add_executable(cluster_sim_sanitized cluster_sim.cc ${simulator} ${apps} ${judge
 set_target_properties(cluster_sim_sanitized PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 causeway_compile_as(cluster_sim_sanitized hot)
 target_include_directories(cluster_sim_sanitized PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(cluster_sim_sanitized PRIVATE cluster_members gateway_session gateway_mqtt gateway_queues
+target_link_libraries(cluster_sim_sanitized PRIVATE cluster_campus gateway_session gateway_mqtt gateway_queues
   gateway_upkeep absl::strings)
 causeway_add_test(cluster_sim_sanitized_first SECONDS 15 COMMAND cluster_sim_sanitized --seeds 9)
 causeway_add_test(cluster_sim_sanitized LONG simulation SECONDS 70 COMMAND cluster_sim_sanitized --first 10 --seeds 50)
@@ -81,6 +83,7 @@ causeway_add_test(cluster_sim_sanitized_queues COMMAND cluster_sim_sanitized --q
 causeway_add_test(cluster_sim_sanitized_broker COMMAND cluster_sim_sanitized --broker --seeds 1)
 causeway_add_test(cluster_sim_sanitized_streams SECONDS 8 COMMAND cluster_sim_sanitized --streams --seeds 3)
 causeway_add_test(cluster_sim_sanitized_splits SECONDS 8 COMMAND cluster_sim_sanitized --splits --seeds 3)
+causeway_add_test(cluster_sim_sanitized_campus SECONDS 8 COMMAND cluster_sim_sanitized --campus --seeds 3)
 
 # The test of the tests: each bug of core/base/seeded_bug.h that is planted for it must be found, and by
 # the check that is there for it.
@@ -115,4 +118,8 @@ endforeach()
 foreach(bug ghost_will_fires command_behind_split layout_from_control trim_on_parents_word child_overtakes_mark
         withdraw_early both_take_shared ghost_fences_nothing abandon_divided_split founder_founds_child)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --splits --full --bug ${bug} --seeds 300)
+endforeach()
+foreach(bug perform_past_cut sends_while_held deposed_leader_in_cut standby_serves promote_skips_no_epochs
+        sealed_set_performs)
+  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --campus --full --bug ${bug} --seeds 300)
 endforeach()

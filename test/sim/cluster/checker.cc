@@ -514,10 +514,13 @@ bool ClusterChecker::on_majority(const Place& place) {
 
 void ClusterChecker::acknowledged(std::uint64_t id) {
     ++totals.acknowledged;
-    for (const Place& place : places_[id]) {
-        if (on_majority(place)) {
-            return;
-        }
+    const auto has = [id](ClusterChecker* logs) {
+        return logs != nullptr &&
+               std::ranges::any_of(logs->places_[id],
+                                   [logs](const Place& place) { return logs->on_majority(place); });
+    };
+    if (has(this) || has(other_campus)) {
+        return;
     }
     world_.fail("INV-durable-ack: message " + std::to_string(id) +
                 " was acknowledged and is not on a majority of disks");

@@ -89,6 +89,7 @@ public:
     absl::AnyInvocable<void(GroupId, const raft::Configuration&)> on_configuration;
 
     CheckTotals totals;
+    ClusterChecker* other_campus = nullptr;  // whose disks may have what was acknowledged
 
 private:
     struct Fact {

@@ -1,8 +1,8 @@
 // cluster_sim --seeds N [--first S]: N runs; cluster_sim --seed S [--trace]: one, told line by
 // line. --light, --queues, --rules, --broker and --streams choose other workloads than --full. With
-// --splits the sets split, and the seed chooses the workload unless one is named. Every failing
-// seed is listed, also one that ends its process; the first is run again, and the last lines of its
-// trace are printed.
+// --splits the sets split, and with --campus a second campus follows and takes over; the seed then
+// chooses the workload unless one is named. Every failing seed is listed, also one that ends its
+// process; the first is run again, and the last lines of its trace are printed.
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -39,6 +39,9 @@ constexpr std::array kSplitWorkloads{
     Workload::kLight,   Workload::kFull, Workload::kQueues, Workload::kStreams, Workload::kLight,
     Workload::kRules,   Workload::kFull, Workload::kQueues, Workload::kLight,   Workload::kBroker,
     Workload::kStreams, Workload::kFull, Workload::kQueues};
+constexpr std::array kCampusWorkloads{Workload::kFull, Workload::kLight,   Workload::kQueues,
+                                      Workload::kFull, Workload::kStreams, Workload::kRules,
+                                      Workload::kFull};
 
 bool hunting = false;  // a planted bug: it must be found
 
@@ -142,6 +145,12 @@ constexpr struct {
     {"ghost_fences_nothing", SeededBug::kGhostFencesNothing, {"INV-publisher-fence"}},
     {"abandon_divided_split", SeededBug::kAbandonDividedSplit, {"INV-parent-decides"}},
     {"founder_founds_child", SeededBug::kFounderFoundsChild, {"INV-true-members", "INV-one-child"}},
+    {"perform_past_cut", SeededBug::kPerformPastCut, {"INV-one-cut"}},
+    {"sends_while_held", SeededBug::kSendsWhileHeld, {"INV-one-instant"}},
+    {"deposed_leader_in_cut", SeededBug::kDeposedLeaderInCut, {"INV-one-instant"}},
+    {"standby_serves", SeededBug::kStandbyServes, {"INV-standby-silent"}},
+    {"promote_skips_no_epochs", SeededBug::kPromoteSkipsNoEpochs, {"INV-numbers-skipped"}},
+    {"sealed_set_performs", SeededBug::kSealedSetPerforms, {"INV-standby-silent", "INV-one-cut"}},
 };
 
 bool plant(const std::string& name) {
@@ -177,6 +186,7 @@ struct Arguments {
     std::uint64_t seeds = 10;
     bool trace = false;
     bool splits = false;
+    bool campus = false;
     std::optional<Workload> workload;
     std::uint64_t seconds_max = 0;  // of this machine's time; 0: no limit
     std::size_t lines = kTraceLines;
@@ -190,8 +200,9 @@ bool parse(int argc, char** argv, Arguments& out) {
             out.lines = 10'000'000;
             continue;
         }
-        if (name == "--splits") {
-            out.splits = true;
+        if (name == "--splits" || name == "--campus") {
+            out.splits = name == "--splits";
+            out.campus = !out.splits;
             continue;
         }
         if (const auto* found = std::find(kSwitches.begin(), kSwitches.end(), " " + name);
@@ -249,12 +260,15 @@ struct Progress {
 // Returns what failed, or nothing.
 std::string run_seed(const Arguments& arguments, Progress& progress) {
     const Workload workload = arguments.workload.value_or(
-        arguments.splits ? kSplitWorkloads.at(progress.seed % kSplitWorkloads.size())
-                         : Workload::kFull);
-    const std::string switches = std::string(arguments.splits ? " --splits" : "") +
+        arguments.splits   ? kSplitWorkloads.at(progress.seed % kSplitWorkloads.size())
+        : arguments.campus ? kCampusWorkloads.at(progress.seed % kCampusWorkloads.size())
+                           : Workload::kFull);
+    const std::string switches = std::string(arguments.splits   ? " --splits"
+                                             : arguments.campus ? " --campus"
+                                                                : "") +
                                  kSwitches.at(static_cast<std::size_t>(workload));
     RunOptions options{progress.seed, arguments.trace ? arguments.lines : 0, workload,
-                       arguments.splits};
+                       arguments.splits, arguments.campus};
     const RunResult result = run_cluster(options);
     progress.totals.add(result.totals);
     print_trace(result);
@@ -339,7 +353,8 @@ int main(int argc, char** argv) {
             "usage: cluster_sim [WORKLOAD] [--bug NAME] [--seeds N] [--first S] [--seconds T]\n"
             "       cluster_sim [WORKLOAD] --seed S [--trace]\n"
             "WORKLOAD is --full, --light, --queues, --rules, --broker or --streams.\n"
-            "With --splits, alone or beside one of them, the sets split.\n",
+            "With --splits, alone or beside one of them, the sets split.\n"
+            "With --campus in its place, a second campus follows and takes over.\n",
             stderr);
         return 2;
     }

@@ -344,6 +344,12 @@ void SimDevice::session_gone() {
     }
 }
 
+void SimDevice::fail_session(const std::string& what) {
+    if (!fleet_.went_back) {
+        world_.fail(what);
+    }
+}
+
 void SimDevice::drop(bool tell) {
     SocketPtr socket = std::exchange(socket_, nullptr);
     online_ = false;
@@ -386,7 +392,7 @@ void SimDevice::will_delivered(std::uint64_t id) {
         ++totals_.wills_delayed;
         if (will.accepted && !will.at_once &&
             world_.now() + kTimeSlack < will.known_at + options_.will_delay_s * kSecond * 9 / 10) {
-            world_.fail("the will of " + options_.name + " came before its delay was over");
+            fail_session("the will of " + options_.name + " came before its delay was over");
         }
     }
 }
@@ -399,7 +405,7 @@ void SimDevice::settle_wills() {
         }
     }
     // A delayed will is cancelled by the next connection: when that was in time is not known here.
-    if (options_.will_delay_s != 0) {
+    if (options_.will_delay_s != 0 || fleet_.has_grace) {
         return;
     }
     for (const WillRecord& will : wills_) {

@@ -55,6 +55,8 @@ public:
     std::map<std::uint64_t, Presence> presence;  // by id of the message
     std::uint64_t next_id = 1;
     bool finishing = false;  // nothing new is begun
+    bool has_grace = false;  // a change of campus may have cancelled any will
+    bool went_back = false;  // a campus was promoted by force, so sessions may be as they once were
 };
 
 // The client's end of a socket: it is opened, written to after `delay`, and closed.
@@ -179,6 +181,7 @@ private:
     Outgoing* find(std::uint16_t packet_id, std::uint8_t qos);
     void forget(std::uint16_t packet_id, std::uint8_t qos);
     void session_gone();
+    void fail_session(const std::string& what);
     void heard_of_core(TimeUs asked_at);
 
     void take(const mqtt::Connack& packet);

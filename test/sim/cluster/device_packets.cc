@@ -59,10 +59,10 @@ void SimDevice::take(const mqtt::Connack& packet) {
     if (packet.session_present && clean_) {
         world_.fail("session present after a clean start of " + options_.name);
     } else if (packet.session_present && certain_ && !expected_) {
-        world_.fail("session present for " + options_.name + ", which had none");
+        fail_session("session present for " + options_.name + ", which had none");
     } else if (!packet.session_present && expected_ && certain_) {
         note(EventKind::kLost, 0, 0, "");
-        world_.fail("the session of " + options_.name + " is gone");
+        fail_session("the session of " + options_.name + " is gone");
     } else if (!packet.session_present && expected_) {
         note(may_have_expired_ ? EventKind::kEnded : EventKind::kLost, 0, 0, "");
     }
@@ -97,8 +97,8 @@ void SimDevice::hear_presence(std::uint64_t id) {
     const Fleet::Presence& presence = found->second;
     std::uint64_t& last = last_[presence.who];
     if (presence.is_will && presence.connection < last) {
-        world_.fail("presence: a will came behind the first word of the next connection: " +
-                    std::to_string(id));
+        fail_session("presence: a will came behind the first word of the next connection: " +
+                     std::to_string(id));
     } else if (!presence.is_will && world_.now() - presence.since < kAwaited) {
         ++totals_.greetings;
         last = std::max(last, presence.connection);

@@ -249,7 +249,11 @@ void SimGateway::take_packets(Connection& connection) {
         const auto* connect = std::get_if<mqtt::Connect>(&decoded.packet);
         const bool available =
             connect == nullptr || streams_.available(streams_.home(connect->client_id));
-        connection.session.on_packet(decoded.packet, host_.now_ms(), available, effects_);
+        if (connect != nullptr && streams_.elsewhere() != nullptr) {
+            connection.session.on_elsewhere(*connect, *streams_.elsewhere(), effects_);
+        } else {
+            connection.session.on_packet(decoded.packet, host_.now_ms(), available, effects_);
+        }
         if (!effects_.run.waits) {
             perform(connection);
         }
@@ -478,7 +482,7 @@ void SimGateway::on_home_lost(GroupId home) {
     for (std::size_t i = 0; i < slots_.size(); ++i) {
         Connection* connection = slots_[i].connection.get();
         if (connection != nullptr && streams_.home(connection->session.client_id()) == home) {
-            connection->session.on_stream_lost(effects_);
+            connection->session.on_stream_lost(effects_, streams_.elsewhere());
             perform(*connection);
             release_if_done(*connection);
         }

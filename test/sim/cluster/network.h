@@ -81,6 +81,12 @@ public:
         const auto found = held_.find({from, to});
         return found == held_.end() ? 0 : found->second;
     }
+    // Effect: that replica and its peers get none of each other's Raft messages for so long.
+    void deafen(NodeId node, GroupId set, TimeUs span) { deaf_ = {node, set, world_.now() + span}; }
+    [[nodiscard]] bool loses(NodeId from, NodeId to, GroupId set) const {
+        return world_.now() < deaf_.until && set == deaf_.set &&
+               (from == deaf_.node || to == deaf_.node);
+    }
     void heal();
     // Effect: no frame takes longer from now on.
     void shorten(TimeUs delay_max) { options_.delay_max = delay_max; }
@@ -119,6 +125,11 @@ private:
     std::map<NodeId, bool> stopped_;
     std::map<std::pair<GroupId, GroupId>, TimeUs> held_;
     std::uint64_t blockades_ = 0;
+    struct {
+        NodeId node;
+        GroupId set;
+        TimeUs until = 0;
+    } deaf_;
 };
 
 }  // namespace causeway::sim

@@ -44,6 +44,7 @@ SimNode::SimNode(const Surroundings& around, NodeId id, std::string name, contro
       split_check_(around.split_check),
       router_(around.router),
       settings_(around.settings),
+      campus_(around.campus),
       id_(id),
       name_(std::move(name)),
       roles_(roles),
@@ -193,6 +194,9 @@ void SimNode::end_turn() {
     }
     for (const node::SetReplica* group : sets()) {
         observe(group->replica());
+        if (campus_ != nullptr) {
+            campus_->committed(group->id(), group->replica().raft().log().commit());
+        }
     }
     if (const replica::Replica* control = process_->control->group().replica()) {
         observe(*control);
@@ -233,6 +237,7 @@ void SimNode::tick() {
                     });
         }
         process_->core->on_tick();
+        tick_campus();
         if (!process_->turn_pending) {
             end_turn();
         }
@@ -259,7 +264,11 @@ void SimNode::maintain() {
         MemoryKv& kv = kvs_.at(set);
         kv.flush();
         note_table(set);
-        compact(group->replica(), std::min(kv.flushed_applied(), group->compaction_limit()), kept);
+        Index limit = std::min(kv.flushed_applied(), group->compaction_limit());
+        if (group->kept_for_campus() && (!over_limit || campus_->has_room())) {
+            limit = std::min(limit, group->kept_for_campus());
+        }
+        compact(group->replica(), limit, kept);
     }
     if (node::ControlGroup& control = process_->control->group(); control.replica() != nullptr) {
         compact(*control.replica(), control.compaction_limit(), kept);

@@ -21,6 +21,7 @@
 #include "cluster/sets/recovery.h"
 #include "core/replica/wal_reader.h"
 #include "core/wal/log.h"
+#include "test/sim/cluster/campus_end.h"
 #include "test/sim/cluster/checker.h"
 #include "test/sim/cluster/control_check.h"
 #include "test/sim/cluster/gateway.h"
@@ -95,6 +96,7 @@ struct Surroundings {
     SplitCheck& split_check;
     Router& router;
     const NodeSettings& settings;
+    CampusEnd* campus = nullptr;  // null: the run has one cluster
 
     // Those that own slots, as the control group has it; ascending.
     [[nodiscard]] std::vector<GroupId> sets() const;
@@ -179,6 +181,8 @@ public:
     void with_control(absl::AnyInvocable<void(node::Control&)> action);
     // Its data directory says that there is a cluster.
     [[nodiscard]] bool remembers_cluster() const { return remembers_cluster_; }
+    // Effect: as with_control(). `answered` may never be called.
+    void ask_campus(campus::Request request, campus::Answered answered);
     // Only while it is alive.
     [[nodiscard]] const control::Model& model() const { return process_->control->model(); }
     [[nodiscard]] std::uint64_t rules_active() const { return process_->rules_active; }
@@ -303,6 +307,7 @@ private:
         std::deque<Action> told;  // by the apply thread, not heard yet
         std::uint64_t heard = 0;
     };
+    class CampusPart;  // node_campus.cc
     struct Process {
         std::unique_ptr<wal::Log> log;
         std::map<GroupId, std::unique_ptr<replica::WalReader>> readers;
@@ -336,6 +341,7 @@ private:
         Lane for_core;
         Lane to_loops;
         Lane outgoing;
+        std::shared_ptr<CampusPart> campus;
     };
 
     struct Damage {
@@ -378,6 +384,10 @@ private:
     bool add_set(GroupId set, const raft::Start& start);
     bool open_control(node::Recovery& recovery);
     void read_level_mark();
+    void open_campus();
+    void tick_campus();
+    void tell_of_campus();
+    void on_campus_call(const wire::Call& call, Replied replied);
     void keep_level_mark();
     void keep_first_level();
     void load_rules(std::uint64_t version);
@@ -428,6 +438,7 @@ private:
     SplitCheck& split_check_;
     Router& router_;
     const NodeSettings& settings_;
+    CampusEnd* campus_;
     NodeId id_;
     std::string name_;
     control::Roles roles_;

@@ -19,6 +19,13 @@ void SimNode::apply(GroupId group, replica::Work work) {
             checker_.applying(id_, group, entry);
             split_check_.applying(group, entry);
         }
+        if (campus_ != nullptr) {
+            for (const node::SetReplica* held : sets()) {
+                campus_->committed(held->id(), held->replica().raft().log().commit());
+            }
+            campus_->applying(group, entries->entries,
+                              std::as_const(*lane_of(group).lane).sets().at(group)->serving());
+        }
     }
     SimLane& lane = lane_of(group);
     lane.to_apply.push_back(Task{group, std::move(work)});
@@ -216,6 +223,9 @@ void SimNode::install(GroupId group, const raft::SnapshotMeta& meta) {
         meta.configuration.has_voter(id_)) {
         checker_.founded(id_, group, meta.index);
         split_check_.founded(group, kv);
+        if (campus_ != nullptr) {
+            campus_->founded(group, kv);
+        }
     } else {
         checker_.snapshot_installed(id_, group, kv.applied(), hash_of_rows(kv.committed()));
     }

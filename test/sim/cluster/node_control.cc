@@ -44,6 +44,7 @@ void SimNode::control_changed(const node::SharedModel& model) {
         return;
     }
     process_->control->on_changed();
+    tell_of_campus();
     keep_first_level();
     load_rules(model->active_rules);
     for (const NodeId peer : process_->gate->former_members()) {
@@ -326,7 +327,8 @@ void SimNode::take_raft(NodeId from, wire::Frame& frame) {
         world_.fail(absl::StrCat("INV-no-strangers: node ", from.value(), " counts on node ",
                                  id_.value(), ", whose disk was emptied"));
     }
-    if (!process_->gate->admitted().contains(from) || is_in_blind_vote(raft)) {
+    if (!process_->gate->admitted().contains(from) || is_in_blind_vote(raft) ||
+        network_.loses(from, id_, raft.group)) {
         return;
     }
     if (raft.group == control::kControlGroup) {
@@ -344,6 +346,10 @@ bool SimNode::is_member(const node::Greeting& peer) const {
 void SimNode::on_call(const node::Greeting& from, const wire::Call& call, Replied replied) {
     if (const auto why = process_->gate->why_too_old(from)) {
         replied(wire::Reply{call.id, false, *why});
+        return;
+    }
+    if (call.method == campus::kMethod && process_->control->belongs(from.id, from.uuid)) {
+        on_campus_call(call, std::move(replied));
         return;
     }
     process_->callers.emplace(++process_->calls, std::move(replied));

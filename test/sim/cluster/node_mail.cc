@@ -182,6 +182,11 @@ void SimNode::queues_ready(std::vector<std::string> queues) {
 void SimNode::role_changed(GroupId set, bool serving) {
     world_.note("node " + std::to_string(id_.value()) + (serving ? " serves" : " leaves") +
                 " set " + std::to_string(set.value()));
+    // The product calls its sinks from now on.
+    const auto& held = std::as_const(*lane_of(set).lane).sets();
+    if (serving && held.at(set)->campus().status().standby) {
+        world_.fail(absl::StrCat("INV-standby-silent: set ", set.value(), " serves"));
+    }
     turn();
 }
 

@@ -145,8 +145,11 @@ bool SimNode::open_groups() {
         CW_CHECK(one.departures->recover(process_->log->groups()).has_value());
     }
     process_->core = std::make_unique<node::Core>(options, *this, *this, *this);
-    const std::uint32_t last_set =
+    std::uint32_t last_set =
         std::max(settings_.sets, control_check_.truth().growth.last_child.value());
+    for (const control::Newcomer& one : control_check_.truth().campus.newcomers) {
+        last_set = std::max(last_set, one.set.value());
+    }
     for (std::uint32_t group = 0; group <= last_set && !is_stranger(); ++group) {
         checker_.recovered(id_, GroupId(group), *process_->log);
     }
@@ -201,6 +204,7 @@ void SimNode::begin_process() {
         process_->core->on_new_loop(0);
         maintain();
     });
+    open_campus();
     process_->control->begin();
     keep_first_level();
     turn();

@@ -40,6 +40,9 @@ std::string Operator::unfinished() const {
 
 void Operator::act() {
     world_.after(world_.delay(50 * kMs, kSecond), [this] { act(); });
+    if (around_.campus != nullptr && truth().campus.role == control::CampusRole::kAlone) {
+        return;  // The campuses are paired first.
+    }
     if (!finishing_) {
         begin_job();
     }

@@ -7,6 +7,7 @@
 #include <absl/strings/str_join.h>
 
 #include "test/sim/cluster/app.h"
+#include "test/sim/cluster/campuses.h"
 #include "test/sim/cluster/one_broker.h"
 #include "test/sim/cluster/outboxes.h"
 #include "test/sim/cluster/population.h"
@@ -43,16 +44,22 @@ public:
         return options_.splits && !finishing && !split_faults_.is_near_a_moment() &&
                world_.random.chance(7, 8);
     }
-    [[nodiscard]] std::vector<GroupId> sets() const override { return around_.sets(); }
+    [[nodiscard]] std::vector<GroupId> sets() const override { return serving().around.sets(); }
 
 private:
     [[nodiscard]] bool light() const {
         return options_.workload != Workload::kFull && options_.workload != Workload::kRules;
     }
+    [[nodiscard]] const SimCluster& serving() const {
+        return campuses_ ? campuses_->serving() : founded_;
+    }
     // Effect: the world runs until nothing is `missing` any more, and fails if that takes longer.
     void expect(const char* invariant, TimeUs within, absl::FunctionRef<std::string()> missing);
     [[nodiscard]] Faults::Nodes voters(GroupId group);
     void finish_upgrade();
+    void begin();
+    void expect_campuses();
+    void judge();
     void expect_grown();
     void expect_settled();
     void make_devices();
@@ -80,19 +87,14 @@ private:
     RulesWithMemory with_memory_{queue_rule_};
     Router& rules_ =
         options_.workload == Workload::kRules ? static_cast<Router&>(with_memory_) : queue_rule_;
-    ClusterChecker checker_{world_, settings_.founders, settings_.sets,
-                            settings_.bounds.replica.raft};
-    ControlCheck control_check_{world_, checker_};
-    SplitCheck split_check_{world_, options_.splits ? settings_.sets : 0, control_check_.truth()};
-    Network network_{world_, NetworkOptions{}};
-    Surroundings around_{world_,       network_, checker_, control_check_,
-                         split_check_, rules_,   settings_};
-    Faults::Nodes nodes_;
-    Faults faults_{around_, nodes_};
-    Operator operator_{around_, faults_, nodes_};
+    std::unique_ptr<Campuses> campuses_ =  // null: there is one cluster
+        options_.campus ? std::make_unique<Campuses>(world_, *this, options_.workload) : nullptr;
+    SimCluster founded_{world_, settings_, rules_, campuses_ ? &campuses_->end(0) : nullptr};
+    std::unique_ptr<SimCluster> second_;
+    SimCluster* at_ = &founded_;               // that is waited for, and judged
     std::unique_ptr<RollingUpgrade> upgrade_;  // null: one program all the time
     std::vector<std::unique_ptr<SimDevice>> devices_;
-    SplitFaults split_faults_{around_, faults_, operator_, devices_};
+    SplitFaults split_faults_{founded_.around, founded_.faults, founded_.people, devices_};
     QueueCheck queue_{world_, history};
     std::vector<std::unique_ptr<SimApp>> apps_;
     std::unique_ptr<QueueApps> queue_apps_;  // null: another workload
@@ -107,8 +109,12 @@ ClusterRun::ClusterRun(const RunOptions& options)
     world_.trace_lines = options.trace_lines;
     payloads = settings_.bounds.payloads;
     if (settings_.first_level < kLevel) {
-        upgrade_ =
-            std::make_unique<RollingUpgrade>(world_, nodes_, faults_.totals, settings_.first_level);
+        upgrade_ = std::make_unique<RollingUpgrade>(world_, at_->nodes, at_->faults.totals,
+                                                    settings_.first_level);
+    }
+    if (campuses_) {
+        second_ = std::make_unique<SimCluster>(world_, settings_, rules_, &campuses_->end(1));
+        campuses_->join(founded_, *second_);
     }
     make_devices();
 }
@@ -122,17 +128,19 @@ void ClusterRun::make_devices() {
         vary_for_splits(world_.random, drawn);
     }
     for (DeviceOptions& options : drawn) {
-        devices_.push_back(std::make_unique<SimDevice>(world_, *this, checker_, device_totals_,
+        devices_.push_back(std::make_unique<SimDevice>(world_, *this, at_->checker, device_totals_,
                                                        std::move(options)));
     }
-    for (std::uint64_t apps = light() ? 0 : 1 + world_.random.below(2); apps > 0; --apps) {
+    for (std::uint64_t apps =
+             light() || (campuses_ && campuses_->forces()) ? 0 : 1 + world_.random.below(2);
+         apps > 0; --apps) {
         apps_.push_back(std::make_unique<SimApp>(world_, *this, queue_));
     }
     if (options_.workload == Workload::kQueues) {
         queue_apps_ = std::make_unique<QueueApps>(world_, *this);
     }
     if (options_.workload == Workload::kStreams) {
-        stream_apps_ = std::make_unique<StreamApps>(world_, *this, checker_);
+        stream_apps_ = std::make_unique<StreamApps>(world_, *this, at_->checker);
         settings_.stream_rules = [this] { return stream_apps_->make_router(); };
     }
     // The queue is owed what the rule sends there.
@@ -147,7 +155,7 @@ void ClusterRun::make_devices() {
 
 Fleet::Gateway ClusterRun::pick_gateway() {
     std::vector<SimNode*> living;
-    for (const auto& node : nodes_) {
+    for (const auto& node : (campuses_ ? campuses_->pick() : founded_).nodes) {
         if (node->alive()) {
             living.push_back(node);
         }
@@ -160,15 +168,11 @@ Fleet::Gateway ClusterRun::pick_gateway() {
 }
 
 bool ClusterRun::risen() {
-    for (const GroupId set : sets()) {
-        const bool one = std::any_of(nodes_.begin(), nodes_.end(), [&](const auto& node) {
+    return std::ranges::all_of(sets(), [this](GroupId set) {
+        return std::ranges::any_of(serving().nodes, [set](SimNode* node) {
             return node->replica_of(set) != nullptr && node->machine(set).limits().level >= 1;
         });
-        if (!one) {
-            return false;
-        }
-    }
-    return true;
+    });
 }
 
 // --- phase 2 -----------------------------------------------------------------------------------
@@ -178,39 +182,41 @@ void ClusterRun::expect(const char* invariant, TimeUs within,
     const TimeUs until = world_.now() + within;
     while (world_.failure.empty() && !missing().empty()) {
         if (world_.now() >= until) {
-            world_.fail(invariant + (": " + missing()) + describe_replicas(around_, nodes_));
+            world_.fail(invariant + (": " + missing()) +
+                        describe_replicas(at_->around, at_->nodes));
         }
         world_.run_until(world_.now() + 20 * kMs);
     }
 }
 
 Faults::Nodes ClusterRun::voters(GroupId group) {
-    Faults::Nodes voters = nodes_;
-    std::erase_if(voters,
-                  [&](SimNode* node) { return !checker_.members(group).has_voter(node->id()); });
+    Faults::Nodes voters = at_->nodes;
+    std::erase_if(
+        voters, [&](SimNode* node) { return !at_->checker.members(group).has_voter(node->id()); });
     return voters;
 }
 
 void ClusterRun::heal() {
-    totals_.control = control_check_.totals;
-    split_check_.totals.runs_completed_amid_faults = split_check_.totals.completed != 0 ? 1 : 0;
-    operator_.finish();
+    totals_.control = at_->control_check.totals;
+    at_->split_check.totals.runs_completed_amid_faults =
+        at_->split_check.totals.completed != 0 ? 1 : 0;
+    at_->people.finish();
     if (upgrade_) {
         upgrade_->stop();
     }
-    faults_.heal();
+    at_->faults.heal();
     // The deadlines are the product's. Where its windows are a thousandth of their size, catching
     // up takes a thousand times as many round trips, so each must be short.
     if (settings_.bounds.narrow) {
         settings_.sync_max = settings_.apply_max = settings_.apply_stall_max = 200;
-        network_.shorten(100);
+        at_->network.shorten(100);
     }
-    if (!operator_.can_outvote_a_clock()) {
-        faults_.put_clocks_right();
+    if (!at_->people.can_outvote_a_clock()) {
+        at_->faults.put_clocks_right();
     }
     expect("INV-members-meet", kLinksWithin, [this] {
-        const std::string link = missing_link(around_, nodes_);
-        return link.empty() && operator_.waits_for_a_join() ? "a node is not let in" : link;
+        const std::string link = missing_link(at_->around, at_->nodes);
+        return link.empty() && at_->people.waits_for_a_join() ? "a node is not let in" : link;
     });
 }
 
@@ -221,7 +227,7 @@ void ClusterRun::expect_leaders() {
     groups.insert(groups.begin(), control::kControlGroup);
     for (const GroupId set : groups) {
         expect("INV-liveness", until - std::min(until, world_.now()), [this, set] {
-            return faults_.leader(set) != nullptr
+            return at_->faults.leader(set) != nullptr
                        ? ""
                        : "set " + std::to_string(set.value()) + " has no leader in time";
         });
@@ -229,19 +235,18 @@ void ClusterRun::expect_leaders() {
 }
 
 void ClusterRun::finish_upgrade() {
-    if (upgrade_ && settings_.finish_upgrade_ms == 0 &&
-        control_check_.truth().level_required < kLevel) {
+    if (upgrade_ && settings_.finish_upgrade_ms == 0 && at_->truth().level_required < kLevel) {
         upgrade_->finish();
     }
 }
 
 // Devices and apps go on for a while, so that the last split has work to divide too.
 void ClusterRun::expect_grown() {
-    if (split_check_.totals.divided == 0) {
-        operator_.grow_by_one();
+    if (at_->split_check.totals.divided == 0) {
+        at_->people.grow_by_one();
     }
     const TimeUs until = world_.now() + 6 * kSecond;
-    while (world_.failure.empty() && operator_.grows() && world_.now() < until) {
+    while (world_.failure.empty() && at_->people.grows() && world_.now() < until) {
         finish_upgrade();
         world_.run_until(world_.now() + 100 * kMs);
     }
@@ -252,8 +257,8 @@ void ClusterRun::expect_settled() {
     finishing = true;
     expect("INV-settles", kSettledWithin, [this] {
         finish_upgrade();
-        const std::string job = operator_.unfinished();
-        return job.empty() ? unsettled(around_, nodes_) : job;
+        const std::string job = at_->people.unfinished();
+        return job.empty() ? unsettled(at_->around, at_->nodes) : job;
     });
 }
 
@@ -262,10 +267,10 @@ void ClusterRun::expect_one_broker() {
     constexpr std::uint32_t kRounds = 24;
     world_.run_until(world_.now() + 2 * kSecond);
     if (options_.splits) {  // The rounds are judged across a split, which may close no client.
-        operator_.grow_by_one();
+        at_->people.grow_by_one();
         expect("INV-settles", kSettledWithin, [this] {
-            const GroupId child = control_check_.truth().growth.split.child;
-            return (child && split_check_.is_staffed(child)) || !operator_.grows()
+            const GroupId child = at_->truth().growth.split.child;
+            return (child && at_->split_check.is_staffed(child)) || !at_->people.grows()
                        ? ""
                        : "the child does not get its voters";
         });
@@ -297,7 +302,7 @@ void ClusterRun::expect_streams() {
     world_.run_until(world_.now() + (upgrade_ ? 2 * kSecond : 0));
     // Producers and 3.1.1 devices repeat what a full set refuses until there is room.
     settings_.streams_bytes_max = StateLimits{}.streams_bytes_max;
-    for (SimNode* node : nodes_) {
+    for (SimNode* node : at_->nodes) {
         node->reload_stream_limit();
     }
     stream_apps_->finish();
@@ -318,21 +323,23 @@ void ClusterRun::expect_streams() {
 }
 
 void ClusterRun::expect_quiet() {
-    const TimeUs until = world_.now() + kQuietWithin;
+    // With campuses the devices have filled the queue for much longer.
+    const TimeUs until = world_.now() + (campuses_ ? 3 : 1) * kQuietWithin;
     std::size_t calm = 0;
     std::size_t seen = history.events.size();
     // Quiet for 18 s, so that silent gateways are declared dead, connections whose device went
     // without a word end by their keep-alive, and wills come. A light run has no wills, and waits
-    // for its inboxes instead. A run that splits waits for those too, and until just the devices
-    // that are online are attached.
+    // for its inboxes instead. A run that splits or has campuses waits for those too, and until
+    // just the devices that are online are attached.
     constexpr TimeUs kStep = 250 * kMs;
-    const std::size_t calm_steps = light() ? 1 : options_.splits ? 6 : 72;
+    const bool by_sessions = options_.splits || options_.campus;
+    const std::size_t calm_steps = light() ? 1 : by_sessions ? 6 : 72;
     while (world_.failure.empty() && calm < calm_steps && world_.now() < until) {
         world_.run_until(world_.now() + kStep);
         const bool quiet = std::all_of(devices_.begin(), devices_.end(),
                                        [](const auto& device) { return device->quiet(); });
-        calm = quiet && queues_empty() &&
-                       (light() ? nothing_owed() : !options_.splits || all_detached()) &&
+        calm = quiet && queues_empty() && !control::is_growing(at_->truth()) &&
+                       (light() ? nothing_owed() : !by_sessions || all_detached()) &&
                        seen == history.events.size()
                    ? calm + 1
                    : 0;
@@ -345,12 +352,12 @@ void ClusterRun::expect_quiet() {
         }
         who += queues_empty() ? "" : "; a queue is not empty";
         world_.fail("INV-liveness: something never came to an end" + who +
-                    describe_replicas(around_, nodes_));
+                    describe_replicas(at_->around, at_->nodes));
     }
 }
 
 bool ClusterRun::converged() {
-    for (const GroupId set : around_.groups()) {
+    for (const GroupId set : at_->around.groups()) {
         const Faults::Nodes holders = voters(set);
         if (holders.empty()) {
             return false;  // a child that is not founded yet
@@ -458,7 +465,7 @@ void ClusterRun::check_queue_history() {
         queues.insert(operation.queue);
     }
     for (const std::string& queue : queues) {
-        follow_moves(operations, split_check_.moves_of(queue));
+        follow_moves(operations, at_->split_check.moves_of(queue));
     }
     if (const auto all = check_queues(std::move(operations)); !all.empty()) {
         world_.fail("queue " + absl::StrJoin(all, "\nqueue "));
@@ -497,7 +504,7 @@ void ClusterRun::check_history() {
             continue;
         }
         // Levels before kLevelOfRefusalOrder do not remember a refusal that a 5.0 client missed.
-        if (violation.rule == Rule::kOrder && upgrade_ && faults_.totals.full_disks != 0 &&
+        if (violation.rule == Rule::kOrder && upgrade_ && at_->faults.totals.full_disks != 0 &&
             speaks_5(violation.publisher)) {
             continue;
         }
@@ -506,8 +513,8 @@ void ClusterRun::check_history() {
 }
 
 void ClusterRun::check_rules() {
-    const auto accepted = drain_outboxes(around_, faults_, RulesWithMemory::kAccepted);
-    const auto outputs = drain_outboxes(around_, faults_, RulesWithMemory::kOutputs);
+    const auto accepted = drain_outboxes(at_->around, at_->faults, RulesWithMemory::kAccepted);
+    const auto outputs = drain_outboxes(at_->around, at_->faults, RulesWithMemory::kOutputs);
     totals_.rule_outputs = outputs.size();
     if (std::string fault = check_rule_state(accepted, outputs); !fault.empty()) {
         world_.fail(std::move(fault));
@@ -517,17 +524,18 @@ void ClusterRun::check_rules() {
 void ClusterRun::collect(RunTotals& totals) {
     totals.runs = 1;
     totals.events = world_.events();
-    totals.log = checker_.totals;
+    totals.log = at_->checker.totals;
     totals.devices = device_totals_;
-    totals.faults = faults_.totals;
+    totals.faults = at_->faults.totals;
     totals.queue = queue_.totals;
     totals.requests = queue_apps_ ? queue_apps_->requests().totals() : RequestTotals{};
     totals.streams = stream_apps_ ? stream_apps_->totals() : StreamTotals{};
-    totals.splits = split_check_.totals;
+    totals.splits = at_->split_check.totals;
     totals.splits.runs = options_.splits ? 1 : 0;
     totals.splits.runs_completed = totals.splits.completed != 0 ? 1 : 0;
-    totals.operators = operator_.totals;
-    for (const auto& node : operator_.machines()) {
+    totals.operators = at_->people.totals;
+    totals.campuses = campuses_ ? campuses_->totals() : CampusTotals{};
+    for (const auto& node : at_->people.machines()) {
         if (node->alive()) {
             node->count_process();
         }
@@ -535,8 +543,8 @@ void ClusterRun::collect(RunTotals& totals) {
     }
 }
 
-RunResult ClusterRun::run() {
-    operator_.start();
+void ClusterRun::begin() {
+    founded_.people.start();
     for (const auto& device : devices_) {
         device->start();
     }
@@ -546,22 +554,24 @@ RunResult ClusterRun::run() {
     if (options_.workload == Workload::kBroker) {
         one_broker_.start();
     }
-    options_.splits ? split_faults_.start() : faults_.start();
-    const TimeUs until = (light() || options_.splits ? 12 : 16) * kSecond;
-    while (world_.failure.empty() && world_.now() < until &&
-           (!options_.splits || split_check_.totals.completed < settings_.splits)) {
-        world_.run_until(world_.now() + 250 * kMs);
+    if (campuses_) {
+        campuses_->start();
+    } else {
+        options_.splits ? split_faults_.start() : founded_.faults.start();
     }
-    if (world_.failure.empty()) {
-        heal();
-    }
-    if (world_.failure.empty()) {
-        expect_leaders();
-        if (options_.splits) {
-            expect_grown();
-        }
-        expect_settled();
-    }
+}
+
+void ClusterRun::expect_campuses() {
+    campuses_->heal();
+    at_ = second_.get();
+    heal();
+    at_ = &founded_;
+    heal();
+    expect("INV-settles", 2 * kSettledWithin, [this] { return campuses_->unfinished(); });
+    at_ = &campuses_->serving() == at_ ? at_ : second_.get();
+}
+
+void ClusterRun::judge() {
     if (world_.failure.empty() && options_.workload == Workload::kBroker) {
         expect_one_broker();
     }
@@ -582,7 +592,29 @@ RunResult ClusterRun::run() {
         check_history();
     }
     if (world_.failure.empty() && options_.splits) {
-        split_check_.check_end();
+        at_->split_check.check_end();
+    }
+}
+
+RunResult ClusterRun::run() {
+    begin();
+    const TimeUs until = (campuses_ ? 20 : light() || options_.splits ? 12 : 16) * kSecond;
+    while (world_.failure.empty() && world_.now() < until &&
+           (!options_.splits || at_->split_check.totals.completed < settings_.splits)) {
+        world_.run_until(world_.now() + 250 * kMs);
+    }
+    if (world_.failure.empty()) {
+        campuses_ ? expect_campuses() : heal();
+    }
+    if (world_.failure.empty()) {
+        expect_leaders();
+        if (options_.splits) {
+            expect_grown();
+        }
+        expect_settled();
+    }
+    if (!went_back) {
+        judge();
     }
     collect(totals_);
     RunResult result;

@@ -15,6 +15,7 @@ struct RunOptions {
     std::size_t trace_lines = 0;  // the last so many are kept; 0: none
     Workload workload = Workload::kFull;
     bool splits = false;
+    bool campus = false;  // a second one follows, and takes over
 };
 
 struct RunResult {

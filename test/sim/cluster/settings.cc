@@ -12,6 +12,26 @@ void draw_splits(Random& random, bool light, NodeSettings& settings) {
     settings.fault_pause_max *= random.between(1, 5);
 }
 
+// The judges of queues and streams cannot follow a split without SplitCheck.
+void draw_campuses(Random& random, Workload workload, NodeSettings& settings) {
+    const bool light = workload == Workload::kLight;
+    if ((light || workload == Workload::kFull) && random.chance(1, 3)) {
+        draw_splits(random, light, settings);
+    } else {
+        settings.fault_pause_max *= random.between(1, 5);
+    }
+}
+
+// An order for a second campus has a whole entry of the first in it.
+std::size_t largest_command_bytes(const RunOptions& options) {
+    if (options.workload == Workload::kBroker) {
+        return state::kPageBytes + (32U << 10);
+    }
+    // The records that have waited for a definition are forwarded as one item.
+    return (options.workload == Workload::kStreams ? 32U << 10 : 4096) +
+           (options.campus ? 8192 : 0);
+}
+
 }  // namespace
 
 NodeSettings draw_settings(Random& random, const RunOptions& options) {
@@ -21,10 +41,8 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     const bool broker = options.workload == Workload::kBroker;
     settings.sets = static_cast<std::uint32_t>(1 + random.below(light ? 2 : broker ? 4 : 3));
     const bool streams = options.workload == Workload::kStreams;
-    // The records that have waited for a definition are forwarded as one item.
-    const std::size_t command_bytes = streams ? 32U << 10 : 4096;
     settings.bounds = draw_bounds(random, light || broker || options.workload == Workload::kQueues,
-                                  broker ? state::kPageBytes + (32U << 10) : command_bytes);
+                                  largest_command_bytes(options));
     settings.sync_max = random.chance(1, 4) ? 30 * kMs : 3 * kMs;
     settings.apply_max = random.chance(1, 4) ? 20 * kMs : 1 * kMs;
     settings.apply_turns_per_stall = random.chance(1, 2) ? 100 : 1000;
@@ -36,7 +54,7 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     settings.round_ms = random.chance(1, 4) ? node::ControlOptions{}.round_ms : 150;
     settings.balance_ms = random.chance(1, 2) ? 0 : 1'000;
     settings.finish_upgrade_ms = random.chance(1, 2) ? 0 : 1'000;
-    if (options.seed % (options.splits ? 8 : 4) == 0) {
+    if (options.seed % (options.splits ? 8 : 4) == 0 && !options.campus) {
         settings.first_level = static_cast<std::uint32_t>(random.below(kLevel));
     }
     // The rule's queue is often full then, and apply refuses some messages of a run.
@@ -51,6 +69,9 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     }
     if (options.splits) {
         draw_splits(random, light, settings);
+    }
+    if (options.campus) {
+        draw_campuses(random, options.workload, settings);
     }
     return settings;
 }

@@ -59,6 +59,12 @@ std::string describe(const state::Machine& machine) {
     for (const state::PeerStatus& peer : statistics.peers) {
         absl::StrAppend(&text, ", ", peer.messages, " for set ", peer.set.value());
     }
+    for (const QueueStatus& queue : statistics.queues) {
+        if (queue.messages != 0) {
+            absl::StrAppend(&text, "; ", queue.messages, " in the queue ", queue.name, ", ",
+                            queue.leased, " leased, at time ", machine.time());
+        }
+    }
     if (const SplitStatus split = machine.split(); split.stage != SplitStage::kSettled) {
         absl::StrAppend(&text, "; stage ", static_cast<int>(split.stage), " of the split for ",
                         split.child.value(), ", followed ", split.followed.value());

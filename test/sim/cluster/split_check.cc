@@ -8,7 +8,6 @@
 #include <absl/strings/str_cat.h>
 
 #include "core/base/check.h"
-#include "core/base/hash.h"
 #include "core/raft/configuration.h"
 #include "core/state/rows.h"
 #include "core/state/session.h"
@@ -18,52 +17,6 @@
 
 namespace causeway::sim {
 namespace {
-
-std::uint64_t hash_of_row(std::string_view key, std::string_view value) {
-    return hash64(value, hash64(key));
-}
-
-// A table that knows its hash_of_rows() at any time. It never crashes.
-class HashedKv final : public state::Kv {
-public:
-    HashedKv(MemoryKv::Table table, Index index)
-        : rows_(std::move(table)), applied_(index), hash_(hash_of_rows(rows_)) {}
-
-    bool get(std::string_view key, std::string& value) override {
-        const auto found = rows_.find(key);
-        if (found != rows_.end()) {
-            value = found->second;
-        }
-        return found != rows_.end();
-    }
-    void scan(std::string_view from, std::string_view to, Visitor visitor) override {
-        auto row = rows_.lower_bound(from);
-        while (row != rows_.end() && row->first < to && visitor(row->first, row->second)) {
-            ++row;
-        }
-    }
-    void put(std::string_view key, std::string_view value) override {
-        const auto [row, is_new] = rows_.try_emplace(std::string{key});
-        hash_ += hash_of_row(key, value) - (is_new ? 0 : hash_of_row(key, row->second));
-        row->second = value;
-    }
-    void erase(std::string_view key) override {
-        if (const auto found = rows_.find(key); found != rows_.end()) {
-            hash_ -= hash_of_row(key, found->second);
-            rows_.erase(found);
-        }
-    }
-    void commit(Index index) override { applied_ = index; }
-    [[nodiscard]] Index applied() const override { return applied_; }
-
-    [[nodiscard]] const MemoryKv::Table& rows() const { return rows_; }
-    [[nodiscard]] std::uint64_t hash() const { return hash_; }
-
-private:
-    MemoryKv::Table rows_;
-    Index applied_;
-    std::uint64_t hash_;
-};
 
 // The client, topic or name whose slot the row belongs to; empty: it has none that is known here.
 std::string slot_key_of(const std::string& key, const std::string& value) {
@@ -94,14 +47,6 @@ std::string first_difference(const MemoryKv::Table& has, const MemoryKv::Table& 
 }
 
 }  // namespace
-
-std::uint64_t hash_of_rows(const MemoryKv::Table& table) {
-    std::uint64_t hash = 0;
-    for (const auto& [key, value] : table) {
-        hash += hash_of_row(key, value);
-    }
-    return hash;
-}
 
 struct SplitCheck::Reference {
     Reference(GroupId set, const MemoryKv::Table& table, Index index)
@@ -155,6 +100,9 @@ void SplitCheck::fail(const char* invariant, GroupId set, const std::string& wha
 }
 
 void SplitCheck::founded(GroupId child, const MemoryKv& kv) {
+    if (sets_.empty()) {
+        return;
+    }
     if (sets_.contains(child)) {
         fail("INV-one-child", child, "is founded again");
         return;
@@ -320,6 +268,9 @@ std::vector<QueueMove> SplitCheck::moves_of(const std::string& queue) const {
 }
 
 void SplitCheck::check_control() {
+    if (sets_.empty()) {
+        return;
+    }
     for (const auto& [child, division] : divisions_) {
         if (control::is_abandoned(truth_, child)) {
             fail("INV-parent-decides", child, "is given up, though its parent has divided");

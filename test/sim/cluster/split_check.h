@@ -14,9 +14,9 @@
 #include "cluster/control/model.h"
 #include "core/message/split.h"
 #include "core/raft/types.h"
+#include "test/sim/cluster/hashed_kv.h"
 #include "test/sim/cluster/world.h"
 #include "test/sim/history/queue_operation.h"
-#include "test/sim/kv/memory_kv.h"
 
 namespace causeway::sim {
 
@@ -44,9 +44,6 @@ enum class SplitMoment : std::uint8_t {
     kWitnessed,
     kErasing,
 };
-
-// The sum of the hashes of the rows.
-[[nodiscard]] std::uint64_t hash_of_rows(const MemoryKv::Table& table);
 
 class SplitCheck {
 public:

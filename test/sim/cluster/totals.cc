@@ -38,6 +38,20 @@ void each_split_count(const RunTotals& totals, auto take) {
     take("times replicas were raised", totals.operators.voters_raised, 3);
 }
 
+void each_campus_count(const CampusTotals& totals, auto take) {
+    take("runs completed a switch", totals.runs_switched, 50);
+    take("switches amid faults", totals.switches_amid_faults, 50);
+    take("switches given up", totals.given_up, 1);
+    take("forced promotions", totals.forced, 10);
+    take("messages exported", totals.exported, 50);
+    take("exports with gaps", totals.exports_with_gaps, 0);
+    take("cuts checked", totals.cuts, 1'000);
+    take("tables compared", totals.tables_compared, 1'000);
+    take("tables copied", totals.copies, 150);
+    take("sets added by splits", totals.newcomers, 3);
+    take("cuts of the link", totals.link_cuts, 50);
+}
+
 }  // namespace
 
 void RunTotals::add(const RunTotals& one) { sum_counters(*this, one); }
@@ -106,6 +120,11 @@ std::string RunTotals::text() const {
         each_split_count(*this, tell);
         out << "\n";
     }
+    if (campuses.runs != 0) {
+        before = "campuses: ";
+        each_campus_count(campuses, tell);
+        out << "\n";
+    }
     return out.str();
 }
 
@@ -117,9 +136,10 @@ std::string RunTotals::too_few(Workload workload) const {
             out << "too few " << what << ": " << is << " of " << runs * wanted / 100 << "\n";
         }
     };
-    if (splits.runs != 0) {
+    if (splits.runs != 0 || campuses.runs != 0) {
         if (runs >= 100) {
-            each_split_count(*this, at_least);
+            splits.runs != 0 ? each_split_count(*this, at_least)
+                             : each_campus_count(campuses, at_least);
         }
         return out.str();
     }

@@ -8,6 +8,7 @@
 #include <type_traits>
 
 #include "test/sim/cluster/app.h"
+#include "test/sim/cluster/campus_check.h"
 #include "test/sim/cluster/checker.h"
 #include "test/sim/cluster/device.h"
 #include "test/sim/cluster/faults.h"
@@ -52,6 +53,7 @@ struct RunTotals {
     ControlTotals control;
     OperatorTotals operators;
     SplitTotals splits;
+    CampusTotals campuses;
 
     void add(const RunTotals& one);
     // Several lines.
