@@ -4,9 +4,11 @@ import contextlib
 import gzip
 import http.client
 import json
+import pathlib
 import re
 import socket
 import subprocess
+import tempfile
 import time
 import traceback
 import types
@@ -20,6 +22,7 @@ from client import Client
 from console_form_walks import DEVICE_PORT
 from hub import wait_until
 from local_cluster import ROOT, STEADY_LEADERS, LocalCluster
+from rig.campuses import Campuses
 
 MARKUP = "<img src=x onerror=document.title=1>"
 HOSTILE = f"{MARKUP}\u202eevil%2F?&"
@@ -525,6 +528,17 @@ def test_the_ten_questions_of_the_manual(walk, page):
         walk.open(view)
         walk.until(f"{command} answers: {question}", lambda: answered(walk.command(command)))
         walk.until(f"/#/{view} answers: {question}", lambda: answered(page.texts("main")[0]))
+
+
+def test_both_campuses_are_shown(walk, page):
+    with tempfile.TemporaryDirectory() as folder, Campuses(pathlib.Path(folder), walk.cluster.program, 1, 1) as both:
+        both.start().do(both.west, "follow")
+        walk.role = None
+        page.fresh()
+        page.do("open", f"{both.west.node(1).api}/#/overview")
+        page.inspect("campuses", "west follows east")
+        page.see("The copy lags by")
+        page.fresh()
 
 
 def test_the_cluster_grows(walk, page):
