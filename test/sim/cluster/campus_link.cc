@@ -21,7 +21,7 @@ void CampusLink::call(std::size_t to, const campus::Request& request, campus::An
                  [this, call] { end(*call, fail("nothing has come over the link")); });
     world_.after(delay(), [this, call] {
         if (!is_cut()) {
-            world_.after(on_request(call->to, call->request), [this, call] { arrive(call); });
+            arrive(call);
         }
     });
 }

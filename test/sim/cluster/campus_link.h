@@ -26,8 +26,6 @@ public:
         delay_max_ = 200;
     }
 
-    // Called when a request arrives. It returns for how long that is still to wait.
-    std::function<TimeUs(std::size_t to, const campus::Request&)> on_request;
     std::function<void(std::size_t from, const campus::Request&, const std::string&)> on_answer;
 
 private:

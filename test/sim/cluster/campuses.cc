@@ -48,7 +48,6 @@ Campuses::Campuses(World& world, Fleet& fleet, Workload workload) : world_(world
     if (workload == Workload::kFull && random.chance(1, 2)) {
         force_at_ = random.between(6 * kSecond, 14 * kSecond);
     }
-    link_.on_request = std::bind_front(&Campuses::depose_before_cut, this);
     link_.on_answer = [this](std::size_t from, const campus::Request& request,
                              const std::string& answer) {
         campus::Word word;
@@ -197,6 +196,8 @@ void Campuses::act() {
     }
     if (!healed_ && random.chance(1, 40)) {
         cut_link(world_.delay(50 * kMs, 8 * kSecond));
+    } else if (!healed_ && random.chance(1, 3)) {
+        depose_unawares();
     }
 }
 
@@ -283,28 +284,20 @@ void Campuses::power_failure(std::size_t side, TimeUs span) {
     }
 }
 
-// The steward's node hands a set over, and hears late that it has. The question for a cut waits
-// until the new leader may serve.
-TimeUs Campuses::depose_before_cut(std::size_t side, const campus::Request& request) {
-    constexpr TimeUs kUnaware = 200 * kMs;
-    if (healed_ || request.step != Step::kWord || campus(side).role != Role::kFirst ||
-        !world_.random.chance(1, 6)) {
-        return 0;
-    }
-    SimCluster& cluster = *sides_.at(side);
+// A set that the steward's node leads elects another leader, and that node hears of it late.
+void Campuses::depose_unawares() {
+    constexpr TimeUs kUnaware = 900 * kMs;
+    SimCluster& cluster = serving();
+    const SimNode* steward = cluster.faults.leader(control::kControlGroup);
     const GroupId set = world_.any_of(cluster.around.sets());
-    SimNode* led = cluster.faults.leader(set);
     const NodeId heir = cluster.faults.any_node().id();
-    if (led == nullptr || led->id() == heir ||
-        led != cluster.faults.leader(control::kControlGroup)) {
-        return 0;
+    if (steward == nullptr || steward != cluster.faults.leader(set) || steward->id() == heir) {
+        return;
     }
-    const NodeId old = led->id();
-    led->transfer(set, heir);
+    const NodeId old = steward->id();
+    cluster.network.deafen(old, set, kUnaware);
     cluster.network.slow(heir, old, kUnaware);
     world_.after(kUnaware, [&cluster, heir, old] { cluster.network.slow(heir, old, 0); });
-    world_.after(2 * kMs, [&cluster, old, set] { cluster.network.deafen(old, set, kUnaware); });
-    return world_.random.between(20 * kMs, 150 * kMs);
 }
 
 }  // namespace causeway::sim

@@ -52,7 +52,7 @@ private:
     void export_from(std::size_t side);
     void cut_link(TimeUs span);
     void power_failure(std::size_t side, TimeUs span);
-    TimeUs depose_before_cut(std::size_t side, const campus::Request& request);
+    void depose_unawares();
 
     World& world_;
     Fleet& fleet_;
