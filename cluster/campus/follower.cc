@@ -112,16 +112,18 @@ bool Follower::found_newcomers() {
         }
         return false;
     }
-    if (site_.now() - founded_at_ >= kFoundAgainMs) {
-        founded_at_ = site_.now();
-        for (const control::Newcomer& one : site_.campus().newcomers) {
-            if (site_.model().groups.at(one.set).voters.empty()) {
-                site_.ask({.step = Step::kFound, .node = one.founder, .set = one.set},
-                          kFoundAgainMs, [](const Result<std::string>&) {});
-            }
+    const bool due = site_.now() - founded_at_ >= kFoundAgainMs;
+    founded_at_ = due ? site_.now() : founded_at_;
+    bool all = true;
+    for (const control::Newcomer& one : site_.campus().newcomers) {
+        const bool recorded = !site_.model().groups.at(one.set).voters.empty();
+        all = all && recorded;
+        if (due && !recorded) {
+            site_.ask({.step = Step::kFound, .node = one.founder, .set = one.set}, kFoundAgainMs,
+                      [](const Result<std::string>&) {});
         }
     }
-    return true;
+    return all;
 }
 
 void Follower::adopt_next() {

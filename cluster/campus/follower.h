@@ -38,7 +38,7 @@ private:
         enum class Stage : std::uint8_t { kStaging, kAdopting, kWaiting } stage = Stage::kStaging;
     };
     [[nodiscard]] Result<Round> round_of(const Word& first, std::uint64_t asked_ms) const;
-    // False: some set has no replica here yet.
+    // False: the control group knows of no replica of some set yet.
     bool found_newcomers();
     [[nodiscard]] std::vector<control::Newcomer> newcomers() const;
     void adopt_next();

@@ -269,8 +269,8 @@ void Source::order(const Request& request, Answered answered) {
         });
 }
 
-void Source::read_tail(const Request& request, Answered answered) {
-    const auto read = [asked = request,
+void Source::read_tail(const Request& asked, Answered answered) {
+    const auto read = [asked,
                        bytes_max = site_.options.piece_bytes](node::Lane& lane) -> Result<Tail> {
         Request request = asked;
         const node::SetReplica* held = lane.find_set(request.set);
@@ -287,7 +287,7 @@ void Source::read_tail(const Request& request, Answered answered) {
         });
     };
     site_.core.ask_lane(
-        request.set, read, [this, answered = std::move(answered)](Result<Tail> page) mutable {
+        asked.set, read, [this, answered = std::move(answered)](Result<Tail> page) mutable {
             if (!page) {
                 return answered(tl::unexpected(page.error()));
             }

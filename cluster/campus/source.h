@@ -34,7 +34,7 @@ private:
     void close_copy(GroupId set);
     void hold_or_release(const Request& request, Answered answered);
     void order(const Request& request, Answered answered);
-    void read_tail(const Request& request, Answered answered);
+    void read_tail(const Request& asked, Answered answered);
 
     const Site& site_;
     std::map<GroupId, Copy> copies_;

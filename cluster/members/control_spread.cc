@@ -38,10 +38,21 @@ bool removes_too_early(const control::Command& command, const control::Model& mo
             std::any_of(sets.begin(), sets.end(), unrecorded));
 }
 
+// One that is silent may go, and another founds the set in its place.
+bool removes_founder(const control::Command& command, const control::Model& model,
+                     const Core& core) {
+    const auto* remove = std::get_if<control::RemoveNode>(&command);
+    return remove != nullptr && core.hears(remove->node) &&
+           std::ranges::any_of(model.campus.newcomers, [&](const control::Newcomer& one) {
+               return one.founder == remove->node && model.groups.at(one.set).voters.empty();
+           });
+}
+
 }  // namespace
 
 void Control::decide(const control::Command& command, ControlGroup::Done done) {
-    if (removes_too_early(command, model(), core_.options().sets)) {
+    if (removes_too_early(command, model(), core_.options().sets) ||
+        removes_founder(command, model(), core_)) {
         done(control::Outcome{control::Code::kStillMember, {}, 0});
         return;
     }

@@ -190,7 +190,7 @@ void Campuses::act() {
     } else if (forces() && world_.now() >= force_at_ && !fleet_.went_back && at_rest) {
         force();
     } else if (world_.now() < promotes_until_) {
-        ask(second, {.step = Step::kPromote});
+        ask(promoted_, {.step = Step::kPromote});
     } else if (healed_ ? totals_.runs_switched == 0 && at_rest : random.chance(1, 8)) {
         begin_switch(random.below(2));
     }
@@ -227,6 +227,7 @@ void Campuses::force() {
     ++totals_.forced;
     const TimeUs span = world_.random.between(5 * kSecond, 10 * kSecond);
     const std::size_t first = serving_side();
+    promoted_ = 1 - first;
     promotes_until_ = world_.now() + span;
     cut_link(span);
     if (world_.random.chance(1, 2)) {

@@ -63,6 +63,7 @@ private:
     std::array<SimCluster*, 2> sides_{};
     TimeUs force_at_ = 0;  // 0: never
     TimeUs promotes_until_ = 0;
+    std::size_t promoted_ = 0;
     bool paired_ = false;
     bool healed_ = false;
     bool exported_ = false;
