@@ -89,6 +89,15 @@ TEST_F(Conditions, GrowthThatGetsNoFurther) {
     EXPECT_EQ(found(), "growth_stuck");
 }
 
+TEST_F(Conditions, ASecondCampus) {
+    EXPECT_EQ(with(facts.campus.lag_ms, 22'499), "");
+    facts.campus.trouble = "west does not answer";
+    EXPECT_EQ(with(facts.campus.lag_ms, 30'000), "campus_lag");
+    EXPECT_EQ(cause(), "The second campus lags by 30 s: west does not answer.");
+    facts.campus = {.other = "west", .sealed = true};
+    EXPECT_EQ(found(), "campus_sealed!");
+}
+
 TEST_F(Conditions, StreamsAndTheirGroups) {
     std::uint64_t& lag = facts.streams.lag_of_groups.emplace_back("a/#", 0).second;
     EXPECT_EQ(with(lag, 100'000), "group_lag/a%2F%23");

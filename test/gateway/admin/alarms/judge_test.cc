@@ -113,8 +113,9 @@ TEST_F(Judging, ANewLeaderRaisesAtOnceAndClearsNothingEarly) {
 TEST_F(Judging, TheLargestBookFitsItsDocument) {
     round.now = 4'000'000'000'000;
     // These have neither a node nor a subject, so there is one of each.
-    const std::set<Kind> single{Kind::kClocks,  Kind::kSetLeaderless, Kind::kSetStuck,
-                                Kind::kSetWeak, Kind::kSetLimit,      Kind::kGrowthStuck};
+    const std::set<Kind> single{Kind::kClocks,    Kind::kSetLeaderless, Kind::kSetStuck,
+                                Kind::kSetWeak,   Kind::kSetLimit,      Kind::kGrowthStuck,
+                                Kind::kCampusLag, Kind::kCampusSealed};
     const auto flood = [&](char letter) {
         round.findings.clear();
         for (std::size_t i = 0; i < 12 * kKinds; ++i) {
