@@ -113,9 +113,9 @@ def promtool(text):
 def test_metrics():
     rules = [{"id": "a", "sql": "SELECT * FROM 'a'", "actions": [{"queue": {"name": "a"}}]}]
     began = time.time()
-    # Each append waits 30 ms for others, so nothing that is logged can be answered sooner.
-    wal = {"segment_bytes": 8 << 20, "sync_delay_us": 30_000}
-    with Hub(PROGRAM, rules, {"wal": wal}) as hub:
+    # In a test build each fsync takes 30 ms, so nothing that is logged can be answered sooner.
+    least_s = 0.03 if b"CAUSEWAY_WRITE_BEHIND" in pathlib.Path(PROGRAM).read_bytes() else 0
+    with Hub(PROGRAM, rules, environment={"CAUSEWAY_WRITE_BEHIND": "slow"}) as hub:
         client = Client("c").connect(hub)
         for qos in (0, 1, 2, 1):
             client.publish("a", "{}", qos)
@@ -129,7 +129,8 @@ def test_metrics():
             buckets = {float(key.split('"')[-2]): value for key, value in got.items()
                        if key.startswith(f"{name}_bucket{{{before}le=")}
             assert got[f"{name}_count{own}"] == buckets[float("inf")] == count, (name, buckets)
-            assert buckets[0.025] == 0 and 0.03 * count <= got[f"{name}_sum{own}"] < took, (name, buckets)
+            assert not any(within for bound, within in buckets.items() if bound < least_s), (name, buckets)
+            assert least_s * count < got[f"{name}_sum{own}"] < took, (name, buckets)
         assert got["causeway_apply_duration_seconds_count"] >= 4
         assert got["causeway_wal_sync_duration_seconds_count"] >= 4
         assert 0 < got["causeway_wal_sync_duration_seconds_sum"] < took

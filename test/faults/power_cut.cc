@@ -1,7 +1,9 @@
 // Linked into the program of a test build, it makes kill -9 a power cut. The environment says how:
 //   CAUSEWAY_WRITE_BEHIND=1     nothing reaches the disk before its sync
 //   CAUSEWAY_WRITE_BEHIND=noop  and syncs do nothing
+//   CAUSEWAY_WRITE_BEHIND=slow  and each sync of the log takes 30 ms
 //   CAUSEWAY_POWER_CUT=N        as the first, and a backup or restore is killed at its Nth step
+#include <chrono>
 #include <csignal>
 #include <cstdlib>
 #include <memory>
@@ -21,10 +23,12 @@ bool set_layers() {
         return false;
     }
     const bool ignore_sync = mode != nullptr && std::string_view(mode) == "noop";
+    const std::chrono::milliseconds sync_time(
+        mode != nullptr && std::string_view(mode) == "slow" ? 30 : 0);
     node::DiskLayers& layers = node::disk_layers();
     layers.store = store::write_behind(ignore_sync);
-    layers.folder = [ignore_sync](const std::shared_ptr<wal::Disk>& real) {
-        return std::shared_ptr<wal::Disk>(new wal::WriteBehindDisk(*real, ignore_sync),
+    layers.folder = [ignore_sync, sync_time](const std::shared_ptr<wal::Disk>& real) {
+        return std::shared_ptr<wal::Disk>(new wal::WriteBehindDisk(*real, ignore_sync, sync_time),
                                           [real](wal::Disk* above) { delete above; });
     };
     if (cut != nullptr) {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <thread>
 #include <utility>
 
 namespace causeway::wal {
@@ -16,8 +17,11 @@ constexpr std::uint64_t kPage = 4096;
 // synced in `durable_` until its creation is.
 class WriteBehindDisk::File final : public DiskFile {
 public:
-    File(std::shared_ptr<DiskFile> below, std::uint64_t size, bool ignore_sync)
-        : below_(std::move(below)), size_(size), ignore_sync_(ignore_sync) {}
+    File(std::shared_ptr<DiskFile> below, std::uint64_t size, const WriteBehindDisk& disk)
+        : below_(std::move(below)),
+          size_(size),
+          ignore_sync_(disk.ignore_sync_),
+          sync_time_(disk.sync_time_) {}
 
     DiskResult<std::size_t> read(std::uint64_t offset, char* out, std::size_t size) override {
         const std::lock_guard lock(mutex_);
@@ -61,6 +65,7 @@ public:
     }
 
     DiskResult<> sync() override {
+        std::this_thread::sleep_for(sync_time_);
         const std::lock_guard lock(mutex_);
         if (ignore_sync_) {
             return {};
@@ -116,6 +121,7 @@ private:
     std::shared_ptr<DiskFile> below_;
     std::uint64_t size_;
     const bool ignore_sync_;
+    const std::chrono::milliseconds sync_time_;
     std::map<std::uint64_t, std::string> pages_;    // Written, not synced.
     std::map<std::uint64_t, std::string> durable_;  // Synced, but the file has no durable name.
     std::uint64_t durable_size_ = 0;
@@ -139,7 +145,7 @@ DiskResult<> WriteBehindDisk::load() {
         if (!size) {
             return tl::unexpected(size.error());
         }
-        names_[name] = std::make_shared<File>(*std::move(file), *size, ignore_sync_);
+        names_[name] = std::make_shared<File>(*std::move(file), *size, *this);
     }
     loaded_ = true;
     return {};
@@ -178,7 +184,7 @@ DiskResult<std::shared_ptr<DiskFile>> WriteBehindDisk::create(std::string_view n
     if (names_.contains(key)) {
         return tl::unexpected(DiskError{DiskFault::kExists, 0, key + " exists"});
     }
-    auto file = std::make_shared<File>(nullptr, 0, ignore_sync_);
+    auto file = std::make_shared<File>(nullptr, 0, *this);
     names_[key] = file;
     changes_.push_back({Change::What::kCreate, std::move(key), {}, file});
     return file;

@@ -5,7 +5,7 @@
 // missing sync.
 #pragma once
 
-
+#include <chrono>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -19,7 +19,9 @@ namespace causeway::wal {
 class WriteBehindDisk final : public Disk {
 public:
     // `below` must outlive this disk and every file opened through it.
-    WriteBehindDisk(Disk& below, bool ignore_sync) : below_(below), ignore_sync_(ignore_sync) {}
+    // The sync of a file takes at least `sync_time`.
+    WriteBehindDisk(Disk& below, bool ignore_sync, std::chrono::milliseconds sync_time = {})
+        : below_(below), ignore_sync_(ignore_sync), sync_time_(sync_time) {}
 
     DiskResult<std::vector<std::string>> list() override;
     DiskResult<std::shared_ptr<DiskFile>> open(std::string_view name) override;
@@ -43,6 +45,7 @@ private:
 
     Disk& below_;
     const bool ignore_sync_;
+    const std::chrono::milliseconds sync_time_;
     std::mutex mutex_;
     bool loaded_ = false;
     std::map<std::string, std::shared_ptr<File>> names_;
