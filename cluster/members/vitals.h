@@ -23,6 +23,8 @@ struct Vitals {
     struct Group {
         NodeId leader;  // 0: none is known, or it is not heard
         std::vector<NodeId> voters;
+        // Since it last marked a message as late while it was led here; nullopt: it has not.
+        std::optional<MonoMs> late_ms_ago{};
     };
 
     NodeId self;

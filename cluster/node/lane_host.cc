@@ -222,7 +222,35 @@ void LaneHost::on_applied(std::vector<replica::Applied>& all) {
         if (held != nullptr && held->serving()) {
             loss_log_.add(applied.inbox_losses);
         }
+        if (applied.late_messages != 0 || !applied.covers.over.empty()) {
+            note_covers(applied);
+        }
         lane_.on_applied(applied);
+    }
+}
+
+void LaneHost::note_covers(const replica::Applied& applied) {
+    const SetReplica* led = lane_.find_set(applied.group);
+    if (led == nullptr || !led->serving()) {
+        return;
+    }
+    if (applied.late_messages != 0) {
+        share_.gauges.change(applied.group,
+                             [this](SetGauge& gauge) { gauge.late_at = share_.clock.mono_ms(); });
+    }
+    const std::string set = "set " + std::to_string(applied.group.value());
+    const auto& before = led->covers().held;
+    for (const CoverStatus::With& cover : applied.covers.held) {
+        if (std::ranges::count(before, cover) == 0) {
+            share_.data.note(set + " covers set " + std::to_string(cover.set.value()) +
+                             ", which has no leader");
+        }
+    }
+    for (const CoverStatus::With& cover : before) {
+        if (std::ranges::count(applied.covers.held, cover.set, &CoverStatus::With::set) == 0) {
+            share_.data.note(set + " has handed back all that it held for set " +
+                             std::to_string(cover.set.value()));
+        }
     }
 }
 

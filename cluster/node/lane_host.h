@@ -119,6 +119,8 @@ private:
     void mail(Letter letter);
     void receive(std::vector<Letter>& letters);
     void on_applied(std::vector<replica::Applied>& all);
+    // For the log and the alarms.
+    void note_covers(const replica::Applied& applied);
     [[nodiscard]] replica::ReplicaOptions replica_options(GroupId set) const;
     void add_set(GroupId set, const raft::Start& start, std::unique_ptr<replica::WalReader> reader,
                  std::unique_ptr<state::Machine> machine);

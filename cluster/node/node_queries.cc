@@ -274,6 +274,9 @@ void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
         vitals.groups[control::kControlGroup].leader = if_heard(host_.control().leader());
         for (const GroupId set : lanes_.sets().slots()->sets()) {
             vitals.groups[set].leader = if_heard(core.leader_of(set).node);
+            if (const MonoMs late_at = lanes_.gauges().of(set).late_at; late_at != 0) {
+                vitals.groups[set].late_ms_ago = core.clock().mono_ms() - late_at;
+            }
         }
         for (const auto& [id, members] : model.groups) {
             if (!control::is_mirror(model, id)) {

@@ -7,6 +7,7 @@
 #include <mutex>
 
 #include "core/base/tagged.h"
+#include "core/base/time.h"
 
 namespace causeway::node {
 
@@ -15,6 +16,7 @@ struct SetGauge {
     std::uint32_t lane_permille = 0;  // of one thread, over the last few seconds
     std::uint32_t apply_permille = 0;
     bool copy_lacks_room = false;  // a mirror; it stays so until the replica is erased
+    MonoMs late_at = 0;            // when it last marked a message of a partner as late; 0: never
 };
 
 class SetGauges {

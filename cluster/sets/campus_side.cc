@@ -16,7 +16,8 @@ void CampusSide::committed(std::vector<raft::Entry> entries) {
     }
     for (const raft::Entry& entry : entries) {
         given_ = entry.index;
-        weighted_bytes_ += entry.payload.size() - mean_entry_bytes();
+        weighted_bytes_ += entry.payload.size() - (weight_ == kWeight ? mean_entry_bytes() : 0);
+        weight_ = std::min(weight_ + 1, kWeight);
         ByteReader fields(std::string_view{});
         const auto kind = first_command(entry.payload.view(), fields);
         if (kind == CommandKind::kCampus || kind == CommandKind::kSplit) {

@@ -5,6 +5,7 @@
 // Deterministic; its lane's loop only.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -27,7 +28,9 @@ public:
     // As it was applied here.
     [[nodiscard]] const CampusStatus& status() const { return status_; }
     // Of the entries that were committed lately.
-    [[nodiscard]] std::uint64_t mean_entry_bytes() const { return weighted_bytes_ / kWeight; }
+    [[nodiscard]] std::uint64_t mean_entry_bytes() const {
+        return weighted_bytes_ / std::max<std::uint64_t>(weight_, 1);
+    }
 
     void committed(std::vector<raft::Entry> entries);
     void on_applied(const CampusStatus& status);
@@ -61,7 +64,8 @@ private:
     Index given_;      // to apply
     Index unsettled_;  // the last of those that is an order or a split's command
     std::uint64_t weighted_bytes_ = 0;
-    std::uint64_t cut_ = 0;  // 0: it is not held
+    std::uint64_t weight_ = 0;  // entries so far, up to kWeight
+    std::uint64_t cut_ = 0;     // 0: it is not held
     MonoMs held_until_ = 0;
     std::vector<raft::Entry> held_;  // as many as Raft lets be unapplied
     std::deque<Proposed> proposed_;

@@ -84,7 +84,7 @@ void SetReplica::refuse(const Sender& from, wire::LoopId loop, wire::Attachment 
 }
 
 void SetReplica::take(const Sender& from, const wire::OpenStream& open) {
-    if (!serving_) {
+    if (!serving_ || fence_.is_up()) {
         refuse(from, open.loop, open.attachment);
         return;
     }
@@ -138,6 +138,7 @@ void SetReplica::perform(const Sender& from, wire::Commands& commands) {
         refuse(from, commands.loop, commands.attachment);
         return;
     }
+    notice_stall();
     const auto attached = attached_.find({from.node, commands.loop});
     if (attached == attached_.end() || attached->second.attachment != commands.attachment ||
         attached->second.stream != commands.stream) {
@@ -153,12 +154,50 @@ void SetReplica::perform(const Sender& from, wire::Commands& commands) {
     std::string_view command;
     const SetMs arrived = now();
     order_.begin(commands.stream);
-    while (next_frame(in, command)) {
+    while (next_frame(in, command) && !meets_fence(command)) {
         take_unlogged(unlogged, command);
         take_command(command, commands.stream, arrived);
     }
+    for (; fence_.is_up() && next_frame(unlogged, command); ++counters_.unlogged_dropped) {
+        order_.take_out(command);
+    }
     take_unlogged(unlogged, {});
     order_.end(commands.unlogged);
+}
+
+bool SetReplica::meets_fence(std::string_view command) {
+    if (command.starts_with(static_cast<char>(CommandKind::kCover))) {
+        ByteReader in(command);
+        CommandHeader header;
+        if (CoverOrder order; decode_header(in, header) && decode(in, order) &&
+                              order.action == CoverOrder::Action::kReturn) {
+            fence_.hear(order.set, order.number, view_.clock.mono_ms());
+        }
+    }
+    return fence_.is_up();
+}
+
+// A frame from before may hold a publish that its loop has since given to the partner.
+void SetReplica::drop_attachments() {
+    std::map<std::pair<NodeId, wire::LoopId>, wire::Attachment> in_order;
+    for (const auto& [loop, attached] : attached_) {
+        in_order.emplace(loop, attached.attachment);
+    }
+    if (!CAUSEWAY_BUG(kWithdrawnBehindCopy)) {
+        attached_.clear();
+    }
+    for (const auto& [loop, attachment] : in_order) {
+        refuse(Sender{loop.first}, loop.second, attachment);
+    }
+}
+
+// Its sockets may be read before that of the partner.
+void SetReplica::notice_stall() {
+    constexpr MonoMs kStallMs = 2'000;
+    const MonoMs now_ms = view_.clock.mono_ms();
+    if (now_ms - std::exchange(awake_at_, now_ms) >= kStallMs && view_.leaders.size() > 1) {
+        drop_attachments();
+    }
 }
 
 void SetReplica::take(const Sender& from, wire::ReadRecords& read) {
@@ -191,6 +230,12 @@ void SetReplica::take_command(std::string_view command, StreamId stream, SetMs a
         add_refusal(header, in, replica_.open_entry(arrived));
     } else if (header.kind == CommandKind::kPublish) {
         add_publish(command, in, arrived);
+    } else if (CoverOrder order; header.kind == CommandKind::kCover && decode(in, order)) {
+        if (order.action == CoverOrder::Action::kAsk && view_.leaderless.contains(order.set)) {
+            order.action = CoverOrder::Action::kBegin;
+        }
+        frame_in_place(replica_.open_entry(arrived),
+                       [&](std::string& out) { encode(header, order, out); });
     } else if (header.kind == CommandKind::kCursor) {
         const std::string routed = route_advance(command, router(), now());
         prepare_streams();
@@ -414,7 +459,7 @@ std::uint64_t SetReplica::route_self(const state::SelfItem& item) {
 }
 
 void SetReplica::declare_dead(StreamId stream) {
-    if (!serving_) {
+    if (!serving_ || fence_.is_up()) {  // A will comes behind what its client has published.
         return;
     }
     ++counters_.gateways_down;
@@ -493,6 +538,9 @@ void SetReplica::propose_limits() {
     wanted.wills_skip_rules = wanted.level >= kLevelOfStorms && !router().reads_messages();
     if (wanted.level == 0) {
         wanted.all_inboxes_bytes_max = StateLimits{}.all_inboxes_bytes_max;
+    }
+    if (wanted.level < kLevelOfCovers) {
+        wanted.cover_bytes_max = StateLimits{}.cover_bytes_max;
     }
     if (wanted.level < kLevelOfStreaming) {
         wanted.streams_bytes_max = StateLimits{}.streams_bytes_max;

@@ -54,6 +54,7 @@ void Core::on_tick() {
         pinged_at_ = now;
         ping_due_ = false;
         compare_clocks();
+        find_leaderless();
         send_to_all(ping());
     }
 }
@@ -155,6 +156,25 @@ void Core::set_leader(const LeaderIs& leader) {
     leaders_[leader.set] = leader;
     tell_lanes([leader](Lane& lane) { lane.on_leader(leader); });
     ports_.tell_loops(leader);
+}
+
+void Core::find_leaderless() {
+    const MonoMs now = clock_.mono_ms();
+    std::set<GroupId> leaderless;
+    for (const auto& [set, leader] : leaders_) {
+        MonoMs& led_at = led_at_.try_emplace(set, now).first->second;
+        const auto peer = peers_.find(leader.node);
+        led_at = leader.node == options_.self ? now
+                 : peer != peers_.end()       ? std::max(led_at, peer->second.heard_at)
+                                              : led_at;
+        if (now - led_at >= kHearsMs) {
+            leaderless.insert(set);
+        }
+    }
+    if (leaderless != leaderless_) {
+        leaderless_ = leaderless;
+        tell_lanes([leaderless](Lane& lane) { lane.view().leaderless = leaderless; });
+    }
 }
 
 void Core::on_new_loop(wire::LoopId loop) {

@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -150,6 +151,7 @@ private:
     void set_leader(const LeaderIs& leader);
     [[nodiscard]] wire::Ping ping() const;
     void compare_clocks();
+    void find_leaderless();
     void set_wall_at_boot(std::uint64_t wall_ms);
 
     CoreOptions options_;
@@ -160,6 +162,8 @@ private:
     std::map<NodeId, Peer> peers_;
     std::map<GroupId, LeaderIs> leaders_;  // of the founding sets, and of all that were heard of
     std::map<GroupId, Term> led_;          // the sets that are served here
+    std::map<GroupId, MonoMs> led_at_;     // when a leader of each was last heard
+    std::set<GroupId> leaderless_;
     bool disk_low_ = false;
     std::uint64_t wall_at_boot_ms_ = 0;  // as in NodeView
     MonoMs pinged_at_ = 0;

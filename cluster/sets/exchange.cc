@@ -1,6 +1,7 @@
 // The stream of this set to each other one, as its leader moves it: read what is owed, send it to
 // whoever leads there, and when that set has applied it, have it deleted here. The two state
 // machines number and deduplicate; here anything may be lost or sent twice.
+#include <algorithm>
 #include <utility>
 
 #include "cluster/sets/set_replica.h"
@@ -12,6 +13,10 @@ namespace {
 constexpr MonoMs kRetryMs = 300;
 // What came too early for the mark of a split is sent again after so long.
 constexpr MonoMs kMarkMs = 30;
+// A hand-back waits so long for a set that takes nothing, which may be returning too.
+constexpr MonoMs kStandsStillMs = 5'000;
+// And while so many items wait for the rules.
+constexpr std::size_t kForRulesMax = 8'192;
 
 }  // namespace
 
@@ -47,9 +52,10 @@ void SetReplica::send_items(replica::PeerRead& read) {
     exchange.sent_at = view_.clock.mono_ms();
     const auto leader = view_.leaders.find(read.set);
     if (leader != view_.leaders.end() && leader->second.node) {
-        view_.ports.send(leader->second.node,
-                         wire::PeerItems{id(), read.set, read.batch.first,
-                                         std::move(read.batch.items), replica_.term()});
+        view_.ports.send(
+            leader->second.node,
+            wire::PeerItems{id(), read.set, read.batch.first, std::move(read.batch.items),
+                            replica_.term(), fence_.held_for(read.set)});
     }
 }
 
@@ -87,14 +93,37 @@ void SetReplica::take(const wire::PeerItemsAck& ack) {
         return;
     }
     exchange.acked = ack.accepted;
+    exchange.acked_at = view_.clock.mono_ms();
     std::string command;
     encode(CommandHeader{}, PeerAcked{ack.to, ack.accepted}, command);
     propose(command);
     pump(ack.to);
 }
 
+bool SetReplica::meets_cover(const wire::PeerItems& items) {
+    const MonoMs now_ms = view_.clock.mono_ms();
+    const bool awaited = fence_.hear(items.from, items.cover, now_ms);
+    if (items.first == 0) {
+        return true;
+    }
+    const bool waits = serving_ && hand_back_waits();
+    if (awaited) {
+        fence_.on_items(items.from, waits ? 0 : items.first, now_ms);
+    }
+    return waits;
+}
+
+bool SetReplica::hand_back_waits() const {
+    const auto moves = [this](GroupId set) {
+        const auto found = exchanges_.find(set);
+        const MonoMs acked_at = found == exchanges_.end() ? 0 : found->second.acked_at;
+        return view_.clock.mono_ms() - std::max(acked_at, serving_since_) < kStandsStillMs;
+    };
+    return in_order_.size() > kForRulesMax || std::ranges::any_of(fence_.status().crowded, moves);
+}
+
 void SetReplica::take(const Sender& from, wire::PeerItems& items) {
-    if (!serving_) {
+    if ((items.cover != 0 && meets_cover(items)) || !serving_) {
         return;  // sent again, to whoever leads then
     }
     if (items.first == 0) {

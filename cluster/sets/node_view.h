@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -57,6 +58,7 @@ struct NodeView {
     FollowLimits follow{};
     std::uint64_t copy_bytes_per_s = 0;  // of a mirror's table; 0: no limit
     bool keeps_for_campus = false;       // another campus follows this one, or has until lately
+    std::set<GroupId> leaderless{};      // no leader of these was heard for a while
 
     [[nodiscard]] LeaderIs leader_of(GroupId set) const {
         const auto found = leaders.find(set);

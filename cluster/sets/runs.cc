@@ -27,6 +27,7 @@ std::size_t RunRouter::route_part(SetMs now, std::string& outputs) {
     part_.epoch = run_.epoch;
     part_.client_id = run_.client_id;
     part_.of_version_5 = run_.of_version_5;
+    part_.cover = run_.cover;
     part_.routed = routed_;
     part_.messages = messages.substr(0, messages.size() - reader_.rest().size());
     return count;

@@ -30,9 +30,10 @@ SetReplica::SetReplica(const replica::ReplicaOptions& options, const raft::Start
                  [this](NodeId node) { return performs_alike(node); }),
       split_(machine.split()),
       campus_(replica_, order_, machine.campus()),
+      fence_(machine.covers()),
       applied_limits_(machine.limits()) {
     replica_.observe_time(machine.time(), view_.clock.mono_ms());
-    had_time_at_ = started_at_ = view_.clock.mono_ms();
+    had_time_at_ = started_at_ = awake_at_ = view_.clock.mono_ms();
 }
 
 void SetReplica::check_time() {
@@ -53,6 +54,7 @@ SetMs SetReplica::now() {
 }
 
 void SetReplica::tick(MonoMs now_ms) {
+    notice_stall();
     replica_.tick();
     campus_.tick(now_ms);
     const bool stalls = replica_.log_stalls() && replica_.raft().leads();
@@ -75,6 +77,11 @@ void SetReplica::tick(MonoMs now_ms) {
     if (serving_) {
         propose_limits();  // the rules may ask for other events than before
         prepare_streams();
+        for (const CoverOrder& order : fence_.overdue(now_ms)) {
+            scratch_.clear();
+            encode(CommandHeader{}, order, scratch_);
+            propose(scratch_);
+        }
     }
 }
 
@@ -209,6 +216,7 @@ void SetReplica::on_role(GroupId group, bool leads) {
     }
     serving_ = serving;
     serving_since_ = view_.clock.mono_ms();
+    fence_.on_lead(serving_since_);
     attached_.clear();
     waiting_.clear();
     exchanges_.clear();
@@ -246,6 +254,9 @@ void SetReplica::on_applied(replica::Applied& applied) {
     replica_.observe_time(applied.time, view_.clock.mono_ms());
     replica_.on_applied(applied.index);
     split_ = applied.split;
+    if (fence_.on_applied(std::move(applied.covers))) {
+        drop_attachments();
+    }
     const bool stood_by = campus_.status().standby;
     campus_.on_applied(applied.campus);
     const bool born = follower_ && split_.stage != SplitStage::kMirror;
@@ -346,8 +357,17 @@ bool SetReplica::idle() const {
 }
 
 void SetReplica::beat() {
-    if (serving_) {
-        view_.ports.apply(id(), replica::Beat{});
+    if (!serving_) {
+        return;
+    }
+    view_.ports.apply(id(), replica::Beat{});
+    // Whichever replica of a covered set leads next must know before a gateway reaches it.
+    for (const auto& [set, cover] : fence_.status().held) {
+        const wire::Frame frame = wire::PeerItems{id(), set, 0, {}, replica_.term(), cover};
+        view_.ports.send(view_.self, frame);
+        for (const auto& [node, level] : view_.levels) {
+            view_.ports.send(node, frame);
+        }
     }
 }
 

@@ -22,6 +22,7 @@
 
 #include "cluster/sets/campus_side.h"
 #include "cluster/sets/capturing_router.h"
+#include "cluster/sets/cover_fence.h"
 #include "cluster/sets/mirror_feed.h"
 #include "cluster/sets/mirror_follower.h"
 #include "cluster/sets/node_view.h"
@@ -101,6 +102,7 @@ public:
     void take(const wire::PeerItemsAck& ack);
     // That set has another leader. Effect: what it has not acknowledged is sent again now.
     void retry_exchange(GroupId set);
+    [[nodiscard]] const CoverStatus& covers() const { return fence_.status(); }
 
     // Splits (docs/decisions/0051-splits.md). The status is the one applied here.
     [[nodiscard]] const SplitStatus& split() const { return split_; }
@@ -177,6 +179,7 @@ private:
         std::uint64_t acked = 0;  // applied there up to here
         std::uint64_t sent = 0;
         MonoMs sent_at = 0;
+        MonoMs acked_at = 0;
         bool reading = false;
         bool more = false;  // there was something new meanwhile
     };
@@ -191,6 +194,10 @@ private:
     void send_unlogged(std::vector<state::UnloggedPeers>& all);
     void retry_exchanges(MonoMs now);
     void propose_layout();
+    // True: the frame is done with, or its sender is to send it again later.
+    bool meets_cover(const wire::PeerItems& items);
+    // What has come back from a partner has filled what it goes into, and that is being emptied.
+    [[nodiscard]] bool hand_back_waits() const;
 
     void propose_split(const Split& command);
     void give_to_apply(replica::Work work);
@@ -198,6 +205,12 @@ private:
     void refuse(const Sender& from, wire::LoopId loop, wire::Attachment attachment);
     void perform(const Sender& from, wire::Commands& commands);
     void take_command(std::string_view command, StreamId stream, SetMs arrived);
+    // True: this command of a gateway and all behind it wait for the fence to come down.
+    bool meets_fence(std::string_view command);
+    // Effect: loops attach anew, and send what they have now.
+    void drop_attachments();
+    // Effect: the same if this thread has stood still for so long that a cover may have begun.
+    void notice_stall();
     // `fields`: the command behind its header.
     void add_publish(std::string_view command, ByteReader fields, SetMs arrived);
     void add_run(const CommandHeader& header, const PublishRun& run, SetMs arrived);
@@ -230,6 +243,7 @@ private:
     PeerArrivals arrivals_{replica_, order_};
     SplitStatus split_;
     CampusSide campus_;
+    CoverFence fence_;
     MirrorFeed feed_{replica_, split_, view_};
     std::optional<MirrorFollower> follower_;  // while it leads a mirror
     CapturingRouter capturing_{view_.router};
@@ -247,6 +261,7 @@ private:
     MonoMs handed_over_at_ = 0;         // because the log stalls or there is no time
     MonoMs had_time_at_ = 0;            // see Replica::lacks_time()
     MonoMs started_at_ = 0;
+    MonoMs awake_at_ = 0;
     bool step_under_way_ = false;
     SetMs step_at_ = 0;        // 0: no timer
     MonoMs work_since_ = 0;    // long work waits for the links; 0: none does

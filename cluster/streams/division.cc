@@ -90,6 +90,7 @@ void Streams::divide(Stream& parent, const std::vector<GroupId>& children, std::
         return;
     }
     options_.sets = options_.slots.sets();
+    covers_.leave(parent.set);
     send_acks(parent);
     const Unanswered before = std::exchange(parent.commands, Unanswered(parent.commands.first()));
     std::vector<GroupId> halves = children;
@@ -192,6 +193,9 @@ void Streams::move_unlogged(ByteReader& frames, std::uint64_t before,
 }
 
 void Streams::give_number(Unnumbered one) {
+    if (one.tag.standby && covers_.divert(one.set, one.command, one.tag, one.slot)) {
+        return;
+    }
     Stream& stream = stream_of(one.set);
     note_work(stream);
     send_acks(stream);  // it may be a CLOSE

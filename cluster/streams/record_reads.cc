@@ -73,6 +73,12 @@ void RecordReads::take_all_changed(GroupId set) {
     }
 }
 
+void RecordReads::give_up(GroupId set) {
+    for (const std::uint64_t number : of(set)) {
+        refused_.push_back(std::move(questions_.extract(number).mapped().take));
+    }
+}
+
 void RecordReads::on_tick(MonoMs now) {
     std::vector<Records::Take> over = std::exchange(refused_, {});
     // Oldest first.

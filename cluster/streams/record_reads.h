@@ -36,6 +36,8 @@ public:
     void take(const wire::RecordsChanged& changed);
     // Effect: anything of the set may have changed.
     void take_all_changed(GroupId set);
+    // Effect: the questions to this set get no answer, and are told so at the next tick.
+    void give_up(GroupId set);
     // Effect: ends questions that are too old.
     void on_tick(MonoMs now);
     [[nodiscard]] bool empty() const { return questions_.empty() && refused_.empty(); }

@@ -23,12 +23,6 @@ bool ends_ownership(std::string_view command) {
     return kind == CommandKind::kClose || kind == CommandKind::kOpen;
 }
 
-void tell_lost(SubmitterEvents& events, const CommandTag& tag, bool sent) {
-    if (tag.generation != 0) {
-        events.on_result_lost(tag, sent);
-    }
-}
-
 }  // namespace
 
 Streams::Streams(const StreamsOptions& options, SubmitterEvents& events, Send send, MonoMs now)
@@ -53,29 +47,31 @@ Streams::Stream& Streams::stream_of(GroupId set) {
 bool Streams::submit_for(GroupId set, Slot slot, std::string_view command, const CommandTag& tag) {
     Stream& stream = stream_of(set);
     std::string kept = kept_bytes(command);
-    if (crosses_ && joins_crossing(stream, slot, kept, tag)) {
-        return has_room(stream);
+    if (!(crosses_ && joins_crossing(stream, slot, kept, tag)) &&
+        !(tag.standby && covers_.divert(set, kept, tag, slot))) {
+        enqueue(stream, {tag, std::move(kept), slot});
     }
-    const bool paced = Pacer::paces(kept);
+    return tag.standby ? has_room(taker_of(set)) : has_room(stream);
+}
+
+void Streams::enqueue(Stream& stream, Pacer::Held&& one) {
+    const bool paced = Pacer::paces(one.command);
     if (!stream.pacer.empty() && (paced || !CAUSEWAY_BUG(kPassesHeldSubscribe))) {
-        if (auto before = stream.pacer.take_of(tag)) {
+        if (auto before = stream.pacer.take_of(one.tag)) {
             add_paced(stream, std::move(*before));
         }
     }
-    if (paced) {
-        if (stream.pacer.must_wait(now_)) {
-            stream.pacer.hold({tag, std::move(kept), slot});
-            go_on(stream);
-        } else {
-            add_paced(stream, {tag, std::move(kept), slot});
+    if (paced && stream.pacer.must_wait(now_)) {
+        stream.pacer.hold(std::move(one));
+        go_on(stream);
+    } else if (paced) {
+        add_paced(stream, std::move(one));
+    } else {
+        if (ends_ownership(one.command)) {
+            send_acks(stream);
         }
-        return has_room(stream);
+        add(stream, std::move(one.command), one.tag, one.slot);
     }
-    if (ends_ownership(kept)) {
-        send_acks(stream);
-    }
-    add(stream, std::move(kept), tag, slot);
-    return has_room(stream);
 }
 
 void Streams::stir() {
@@ -155,32 +151,19 @@ bool Streams::withdraw(std::string_view key, const CommandTag& tag) {
 void Streams::acknowledge(std::string_view client_id, const AckRange& range, bool urgent) {
     Stream& stream = stream_of(client_id);
     note_work(stream);
-    std::vector<AckRange>& ranges = stream.acks.ranges;
-    // Ranges of one session that follow each other are one.
-    if (!ranges.empty() && ranges.back().epoch == range.epoch &&
-        ranges.back().last + 1 == range.first) {
-        ranges.back().last = range.last;
-    } else {
-        ranges.push_back(range);
-    }
-    stream.acks_urgent = stream.acks_urgent || urgent || ranges.size() >= kAckRanges;
-    if (acks_since_ == 0) {
-        acks_since_ = now_;
-    }
+    stream.acks.add(range, urgent);
+    acks_since_ = acks_since_ == 0 ? now_ : acks_since_;
 }
 
 void Streams::send_acks(Stream& stream) {
-    stream.acks_urgent = false;
-    if (stream.acks.ranges.empty()) {
-        return;
+    if (!stream.acks.empty()) {
+        add(stream, stream.acks.take(), CommandTag{});
     }
-    add(stream, kept_form(stream.acks), CommandTag{});
-    stream.acks.ranges.clear();
 }
 
 bool Streams::submit_unlogged(std::string_view key, const Publish& publish) {
     Stream& stream = stream_of(key);
-    if (!stream.open && !stream.newborn) {
+    if ((!stream.open && !stream.newborn) || covers_.is_away(stream.set)) {
         ++unlogged_dropped_;  // there is no leader (INV-qos0-unlogged)
         return true;
     }
@@ -209,8 +192,8 @@ std::size_t Streams::run_messages_max(GroupId set) const {
     if (found == streams_.end() || found->second.level < kLevelOfRuns) {
         return 0;
     }
-    const std::size_t used =
-        std::min(found->second.commands.waiting().size(), options_.window_commands);
+    const Stream& taker = covers_.wanted() ? streams_.at(taker_of(set)) : found->second;
+    const std::size_t used = std::min(taker.commands.waiting().size(), options_.window_commands);
     return std::clamp<std::size_t>(options_.window_commands - used, 1, kRunMessagesMax);
 }
 
@@ -236,7 +219,7 @@ void Streams::tell_room() {
 
 bool Streams::available(GroupId set) const {
     const auto found = streams_.find(set);
-    if (found == streams_.end()) {
+    if (found == streams_.end() || covers_.is_away(set)) {
         return false;
     }
     const Stream& stream = found->second;
@@ -245,7 +228,7 @@ bool Streams::available(GroupId set) const {
 
 void Streams::flush() {
     for (Stream* stream : with_work_) {
-        if (stream->acks_urgent) {
+        if (stream->acks.is_urgent()) {
             send_acks(*stream);
         }
         flush(*stream);
@@ -470,12 +453,16 @@ void Streams::answer(Stream& stream, const CommandResult& result) {
         reach(stream);  // it sees another order than we sent: begin again where it stands
         return;
     }
-    if (const Unanswered::Waiting& front = stream.commands.waiting().front();
-        front.packet_id != 0) {
-        const CommandTag tag = front.tag;
+    if (covers_.on_result(stream, result.code) || stream.commands.pop_withdrawn(result)) {
+        return;
+    }
+    const CommandTag tag = stream.commands.waiting().front().tag;
+    const bool unknown = tag.sent_before && result.code == ResultCode::kQuotaExceeded;
+    const ResultCode code = unknown ? ResultCode::kDuplicate : result.code;  // promise 8
+    if (stream.commands.waiting().front().packet_id != 0) {
         packet_ids_.clear();
         stream.commands.pop_range(range_of(result), packet_ids_);
-        events_.on_result(tag, result.code, packet_ids_);
+        events_.on_result(tag, code, packet_ids_);
         return;
     }
     const Unanswered::Waiting waiting = stream.commands.pop();
@@ -483,15 +470,17 @@ void Streams::answer(Stream& stream, const CommandResult& result) {
         stream.pacer.answered(now_);
         go_on(stream);
     }
-    if (result.code == ResultCode::kLater) {
-        stream.later[result.seq] = Later{waiting.tag, now_, waiting.slot};
+    const auto kind = static_cast<CommandKind>(waiting.command.front());
+    if (kind == CommandKind::kCover) {
+        covers_.on_answer(stream, waiting.command, result, now_);
+    } else if (result.code == ResultCode::kLater) {
+        stream.later[result.seq] = {waiting.tag, now_, waiting.slot};
         // Of those only an OPEN can be withdrawn, and has kRefused in its place then.
-        const auto kind = static_cast<CommandKind>(waiting.command.front());
         if (kind == CommandKind::kOpen || kind == CommandKind::kRefused) {
             events_.on_result(waiting.tag, result.code, result.detail);
         }
-    } else if (waiting.tag.generation != 0) {
-        events_.on_result(waiting.tag, result.code, result.detail);
+    } else if (tag.generation != 0) {
+        events_.on_result(tag, code, result.detail);
     }
 }
 
@@ -510,7 +499,7 @@ void Streams::lose(Stream& stream) {
     stream.attachment = 0;
     stream.received = {};
     stream.level = 0;
-    stream.acks.ranges.clear();
+    stream.acks = {};
     stream.heard_at = now_;
     stream.unlogged = Uncredited(options_.window_bytes);
     stream.welcomed_at = 0;
@@ -522,12 +511,10 @@ void Streams::lose(Stream& stream) {
     const Unanswered lost = std::exchange(stream.commands, {});
     const auto later = std::exchange(stream.later, {});
     const std::vector<Pacer::Held> held = stream.pacer.clear();
+    covers_.on_lost(stream);
     // The sessions at home there first: what others owed to this set is theirs to end.
     events_.on_home_lost(stream.set);
-    std::uint64_t seq = lost.first();
-    for (const Unanswered::Waiting& one : lost.waiting()) {
-        tell_lost(events_, one.tag, seq++ <= lost.sent());
-    }
+    lost.tell_lost(events_);
     for (const Pacer::Held& one : held) {
         tell_lost(events_, one.tag, false);
     }
@@ -547,10 +534,11 @@ void Streams::give_up_silent(MonoMs now) {
     }
     MonoMs heard_at = now;
     for (auto& [set, stream] : streams_) {
-        if (stream.id != 0 && (stalled || now - stream.heard_at >= options_.give_up_ms)) {
+        const MonoMs last_word = std::max(stream.heard_at, covers_.confirmed_at(set));
+        if (stream.id != 0 && (stalled || now - last_word >= options_.give_up_ms)) {
             lose(stream);
         }
-        heard_at = stream.id != 0 ? std::min(heard_at, stream.heard_at) : heard_at;
+        heard_at = stream.id != 0 ? std::min(heard_at, last_word) : heard_at;
     }
     give_up_at_ = heard_at + options_.give_up_ms;
 }
@@ -558,6 +546,9 @@ void Streams::give_up_silent(MonoMs now) {
 MonoMs Streams::on_tick(MonoMs now) {
     asleep_ = false;
     give_up_silent(now);
+    if (covers_.wanted()) {
+        covers_.on_tick(now);
+    }
     const bool acks_due = acks_since_ != 0 && now - acks_since_ >= kAckDelayMs;
     for (auto& [set, stream] : streams_) {
         if (acks_due) {
@@ -590,7 +581,8 @@ MonoMs Streams::on_tick(MonoMs now) {
     };
     asleep_ =
         acks_since_ == 0 && !crosses_ && reads_.empty() && std::ranges::all_of(streams_, rests);
-    return asleep_ ? give_up_at_ - now : kTickMs;
+    const MonoMs rest_ms = covers_.wanted() ? Covers::kAskEveryMs : options_.give_up_ms;
+    return asleep_ ? std::min(give_up_at_ - now, rest_ms) : kTickMs;
 }
 
 bool Streams::all_available() const {

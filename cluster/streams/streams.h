@@ -6,8 +6,8 @@
 // A set is reached like this: whoever leads it is told by the node (LeaderIs); the loop attaches
 // there with the index of the outputs it has received (or opens a stream); what was not applied is
 // sent again, what was applied comes back as outputs. A set nobody speaks for during 5 s is given
-// up: its sessions here are closed, and another stream is opened. When a set splits, so does its
-// stream (division.cc).
+// up, unless a partner covers it (covers.h): its sessions here are closed, and another stream is
+// opened. When a set splits, so does its stream (division.cc).
 //
 // Deterministic: no clock, socket or thread of its own. Used on the gateway loop's thread, or by a
 // simulator.
@@ -26,10 +26,9 @@
 
 #include <absl/functional/any_invocable.h>
 
+#include "cluster/streams/covers.h"
 #include "cluster/streams/crossing.h"
-#include "cluster/streams/pacer.h"
 #include "cluster/streams/record_reads.h"
-#include "cluster/streams/unanswered.h"
 #include "cluster/wire/frames.h"
 #include "core/base/time.h"
 #include "core/message/slots.h"
@@ -125,6 +124,14 @@ public:
     [[nodiscard]] const std::string* elsewhere() const override {
         return elsewhere_ ? &*elsewhere_ : nullptr;
     }
+    [[nodiscard]] GroupId taker_of(GroupId set) const override { return covers_.taker_of(set); }
+    [[nodiscard]] std::uint64_t sent_twice() const override { return covers_.sent_twice(); }
+    void want_covers() override {
+        if (!covers_.wanted()) {
+            covers_.want();
+            stir();
+        }
+    }
     [[nodiscard]] Pacing pacing() const override;
     void end_pacing() override;
     void flush() override;
@@ -153,7 +160,6 @@ public:
     [[nodiscard]] std::uint64_t unlogged_dropped() const { return unlogged_dropped_; }
     [[nodiscard]] std::uint64_t streams_lost() const { return streams_lost_; }
 
-    static constexpr std::size_t kAckRanges = 256;
     static constexpr MonoMs kTickMs = 20;
 
 protected:
@@ -162,42 +168,7 @@ protected:
     virtual MonoMs wake() { return now_; }
 
 private:
-    // A command that waits for other sets: a SUBSCRIBE, or an OPEN that has its answer already.
-    struct Later {
-        CommandTag tag;
-        MonoMs since = 0;
-        Slot slot = kNoSlot;
-    };
-    // Large because it is a plain record of all that a new attachment to one set must carry over or
-    // reset.
-    struct Stream {
-        GroupId set;
-        NodeId leader;
-        Term term;
-        StreamId id = 0;  // 0: not open yet
-        wire::Attachment attachment = 0;
-        bool open = false;  // attached: commands may be sent
-        Index received;
-        std::uint32_t level = 0;  // StreamOutputs::level
-        Unanswered commands;
-        Uncredited unlogged;
-        std::map<std::uint64_t, Later> later;  // answered kLater, by number
-        Pacer pacer;
-        Ack acks;
-        bool acks_urgent = false;
-        bool listed = false;           // in with_work_
-        mutable bool blocked = false;  // somebody was told that there is no room
-        MonoMs tried_at = 0;
-        MonoMs heard_at = 0;   // the last word of a leader
-        MonoMs closed_at = 0;  // since when it is not open; meaningful while !open
-        GroupId last_child;
-        bool newborn = false;           // it was made by a split, and has not been open since
-        std::uint64_t welcomed_at = 0;  // Welcome::applied
-        bool owes_crossed = false;
-
-        // The set has split, and the news of that is still to come.
-        [[nodiscard]] bool split_ahead() const { return welcomed_at >= commands.next(); }
-    };
+    using Stream = LoopStream;
 
     void take(const LeaderIs& leader);
     void take(const PeerReset& reset);
@@ -222,6 +193,8 @@ private:
     void tell_room();
     void stir();
     void note_work(Stream& stream);
+    // Effect: numbers it, or gives it to the pacer.
+    void enqueue(Stream& stream, Pacer::Held&& one);
     void add(Stream& stream, std::string command, const CommandTag& tag, Slot slot = kNoSlot);
     // Effect: numbers it, whatever the pacer's window says.
     void give_number(Unnumbered one);
@@ -270,6 +243,11 @@ private:
     MonoMs give_up_at_ = 0;  // no set is given up before
     RecordReads reads_;
     Crossing crossing_{options_.slots};
+    Covers covers_{{streams_, events_, [this](Stream& stream) { note_work(stream); },
+                    [this](Stream& stream) {
+                        reads_.give_up(stream.set);
+                        reach(stream);
+                    }}};
     bool crosses_ = false;                       // go_on_crossing() has more to do
     std::map<GroupId, LeaderIs> early_leaders_;  // of sets that are not known here yet
     std::shared_ptr<const SlotMap> told_layout_;

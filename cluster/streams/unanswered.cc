@@ -1,6 +1,7 @@
 #include "cluster/streams/unanswered.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "core/base/check.h"
@@ -20,7 +21,7 @@ std::string kept_bytes(std::string_view command) {
     return kept;
 }
 
-void Unanswered::add(std::string&& command, const CommandTag& tag, Slot slot) {
+void Unanswered::add(std::string&& command, const CommandTag& tag, Slot slot, GroupId covered) {
     const auto behind = static_cast<std::uint32_t>(waiting_.size());
     if (static_cast<CommandKind>(command.front()) == CommandKind::kRun) {
         ByteReader fields(std::string_view{command}.substr(1));
@@ -38,6 +39,9 @@ void Unanswered::add(std::string&& command, const CommandTag& tag, Slot slot) {
     unsent_ += waiting_.size() - behind;
     bytes_ += command.size();
     waiting_.back().command = std::move(command);
+    for (std::size_t i = behind; covered && i < waiting_.size(); ++i) {
+        waiting_[i].covered = covered;
+    }
 }
 
 void Unanswered::add(Unnumbered one) {
@@ -111,6 +115,41 @@ bool Unanswered::withdraw(const CommandTag& tag, bool keep_numbers) {
     return never;
 }
 
+Unanswered Unanswered::take_out(Choose chosen, bool keep_numbers) {
+    Unanswered taken(first_);
+    const std::string refusal = kept_form(Refused{ResultCode::kStale});
+    std::deque<Waiting> all = std::exchange(waiting_, {});
+    std::uint64_t seq = first_;
+    for (auto begin = all.begin(); begin != all.end();) {
+        const auto last =
+            std::find_if(begin, all.end(), [](const Waiting& one) { return !one.command.empty(); });
+        const bool takes = chosen(*last, seq);
+        bytes_ -= takes ? last->command.size() : 0;
+        for (; begin != std::next(last); ++begin, ++seq) {
+            if (takes && (seq <= sent_ || keep_numbers)) {
+                waiting_.push_back(
+                    {{}, begin->behind, 0, 0, refusal, kNoSlot, begin->packet_id != 0});
+                bytes_ += refusal.size();
+            } else if (takes) {
+                --unsent_;
+            }
+            if (takes && seq <= sent_) {
+                ++taken.sent_;
+                begin->tag.sent_before = true;
+            }
+            (takes ? taken.waiting_ : waiting_).push_back(std::move(*begin));
+        }
+    }
+    return taken;
+}
+
+void Unanswered::tell_lost(SubmitterEvents& events) const {
+    std::uint64_t seq = first_;
+    for (const Waiting& one : waiting_) {
+        node::tell_lost(events, one.tag, seq++ <= sent_);
+    }
+}
+
 void Unanswered::encode_unsent(StreamId stream, std::size_t bytes_max, std::string& frames) {
     std::size_t at = waiting_.size() - unsent_;
     auto next = waiting_.begin() + static_cast<std::ptrdiff_t>(at);
@@ -156,6 +195,38 @@ void Unanswered::pop_range(std::uint64_t count, std::string& packet_ids) {
         ++first_;
     }
     unsent_ = std::min(unsent_, waiting_.size());
+}
+
+// A leader may have performed the run itself, and then answers in ranges.
+bool Unanswered::pop_withdrawn(const CommandResult& result) {
+    if (!waiting_.front().was_of_run) {
+        return false;
+    }
+    for (std::uint64_t count = range_of(result); count != 0 && !waiting_.empty(); --count) {
+        pop();
+    }
+    return true;
+}
+
+// --- acknowledgements --------------------------------------------------------------------------
+
+// Ranges of one session that follow each other are one.
+void UnsentAcks::add(const AckRange& range, bool urgent) {
+    std::vector<AckRange>& ranges = acks_.ranges;
+    if (!ranges.empty() && ranges.back().epoch == range.epoch &&
+        ranges.back().last + 1 == range.first) {
+        ranges.back().last = range.last;
+    } else {
+        ranges.push_back(range);
+    }
+    urgent_ = urgent_ || urgent || ranges.size() >= kRangesMax;
+}
+
+std::string UnsentAcks::take() {
+    std::string command = kept_form(acks_);
+    acks_.ranges.clear();
+    urgent_ = false;
+    return command;
 }
 
 // --- QoS 0 -------------------------------------------------------------------------------------

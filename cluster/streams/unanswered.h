@@ -1,5 +1,5 @@
-// What one stream has under way: its numbered commands until they are answered, and its QoS 0 until
-// it is credited. Pure.
+// What one stream has under way: its numbered commands until they are answered, its QoS 0 until it
+// is credited, and its clients' acknowledgements until they are a command. Pure.
 #pragma once
 
 #include <cstddef>
@@ -38,6 +38,13 @@ struct Unnumbered {
     std::optional<std::uint64_t> oldest{};
 };
 
+// Unless nobody waits for that command.
+inline void tell_lost(SubmitterEvents& events, const CommandTag& tag, bool sent) {
+    if (tag.generation != 0) {
+        events.on_result_lost(tag, sent);
+    }
+}
+
 // The commands, in the order of their numbers. Each message of a run has a number.
 class Unanswered {
 public:
@@ -49,13 +56,16 @@ public:
         // As kept_bytes() gives it. Of a run only the last has it, so that it is there until all of
         // them are answered.
         std::string command;
-        Slot slot = kNoSlot;  // which it follows at a split; not of a run
+        Slot slot = kNoSlot;      // which it follows at a split; not of a run
+        bool was_of_run = false;  // and is a refusal now
+        GroupId covered{};        // it is for that set, and this one is the partner
     };
 
     Unanswered() = default;
     explicit Unanswered(std::uint64_t first) : first_(first), sent_(first - 1) {}
 
-    void add(std::string&& command, const CommandTag& tag, Slot slot = kNoSlot);
+    void add(std::string&& command, const CommandTag& tag, Slot slot = kNoSlot,
+             GroupId covered = {});
     void add(Unnumbered one);
     // Effect: gives each command with its number. What is unanswered of a run is cut into runs of
     // one topic.
@@ -66,6 +76,12 @@ public:
     // Effect: the command, which is no run, is taken out or replaced by a refusal. With
     // `keep_numbers` it is never taken out. True: it was never sent.
     bool withdraw(const CommandTag& tag, bool keep_numbers);
+    // The same for all that `chosen` names, runs too, which it sees by their last message and their
+    // first number. Returns them in their order, where sent() is that of the last that was sent.
+    using Choose = absl::FunctionRef<bool(const Waiting&, std::uint64_t seq)>;
+    Unanswered take_out(Choose chosen, bool keep_numbers);
+    // Effect: SubmitterEvents::on_result_lost() for each.
+    void tell_lost(SubmitterEvents& events) const;
 
     // Effect: appends frames of what is not sent yet, until they have `bytes_max`.
     void encode_unsent(StreamId stream, std::size_t bytes_max, std::string& frames);
@@ -76,6 +92,8 @@ public:
     // those are appended, as a u16 each.
     Waiting pop();
     void pop_range(std::uint64_t count, std::string& packet_ids);
+    // True: the result is for messages of a run that was taken out, and they are gone now.
+    bool pop_withdrawn(const CommandResult& result);
 
     [[nodiscard]] const std::deque<Waiting>& waiting() const { return waiting_; }
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
@@ -93,6 +111,22 @@ private:
     std::uint64_t sent_ = 0;
     std::size_t unsent_ = 0;  // at the end of waiting_
     std::size_t bytes_ = 0;
+};
+
+// What clients have acknowledged, gathered for one command.
+class UnsentAcks {
+public:
+    static constexpr std::size_t kRangesMax = 256;  // so many are urgent
+
+    void add(const AckRange& range, bool urgent);
+    // Effect: none is left. The command is as kept_bytes() gives it.
+    [[nodiscard]] std::string take();
+    [[nodiscard]] bool empty() const { return acks_.ranges.empty(); }
+    [[nodiscard]] bool is_urgent() const { return urgent_; }
+
+private:
+    Ack acks_;
+    bool urgent_ = false;
 };
 
 // QoS 0 publishes. Their bytes say nothing of the deliveries that they will become, so the window

@@ -244,6 +244,7 @@ void fields(auto& a, flat::Is<PeerItems> auto& v) {
     a.varint("first", v.first);
     a.string("items", v.items);
     a.varint("term", v.term);
+    a.trailing("there is one, from level 10", v.cover != 0, [&] { a.varint("cover", v.cover); });
 }
 
 void fields(auto& a, flat::Is<PeerItemsAck> auto& v) {

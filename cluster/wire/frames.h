@@ -171,6 +171,9 @@ struct PeerItems {
     std::uint64_t first = 0;  // number of the first item; 0: QoS 0 publishes, which have none
     std::string items;        // core/message/peer.h; publishes: framed
     Term term;                // of the leader that sends; publishes: in which it took them
+    // `from` has this cover of `to`, whose mark is not acknowledged (core/message/cover.h). Without
+    // items the frame says only that, and goes to every node.
+    std::uint64_t cover = 0;
 };
 // `accepted`: every item up to here was applied by `to`.
 struct PeerItemsAck {

@@ -109,6 +109,11 @@ enum class SeededBug : std::uint8_t {
     kStandbyServes,         // cluster/sets: the leader of a set that stands by calls its sinks.
     kPromoteSkipsNoEpochs,  // core/state: a forced promotion gives epochs again.
     kSealedSetPerforms,     // core/state: a sealed set acknowledges what was under way.
+    // With standby sets, for their simulation.
+    kServeBeforeMark,      // core/state: a cover counts as handed back with its first item.
+    kWithdrawnBehindCopy,  // cluster/sets: a leader performs what a loop has since withdrawn.
+    kPartnerTakesQos2,     // cluster/streams: a loop sends QoS 2 to the partner.
+    kLateUnmarked,         // core/state: a message that was overtaken is not marked.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)

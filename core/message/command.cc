@@ -72,7 +72,7 @@ void encode(const CommandHeader& header, const Publish& command, std::string& ou
 bool decode(ByteReader& in, Publish& out) {
     // The other members are always read, and a whole new Publish would cost more than reading it.
     out.outputs = out.groups = out.username = out.peer_host = out.device = {};
-    out.rule_version = 0;
+    out.rule_version = out.cover = 0;
     out.resent = false;
     return read_command(in, out);
 }
@@ -80,7 +80,10 @@ bool decode(ByteReader& in, Publish& out) {
 void encode(const CommandHeader& header, const PublishRun& command, std::string& out) {
     write_command(header, command, out);
 }
-bool decode(ByteReader& in, PublishRun& out) { return read_command(in, out); }
+bool decode(ByteReader& in, PublishRun& out) {
+    out.cover = 0;
+    return read_command(in, out);
+}
 
 void encode(const CommandHeader& header, const Release& command, std::string& out) {
     write_command(header, command, out);
@@ -126,6 +129,16 @@ void encode(const CommandHeader& header, const CampusOrder& command, std::string
     write_command(header, command, out);
 }
 bool decode(ByteReader& in, CampusOrder& out) { return read_command(in, out); }
+
+void encode(const CommandHeader& header, const CoverOrder& command, std::string& out) {
+    write_command(header, command, out);
+}
+bool decode(ByteReader& in, CoverOrder& out) { return read_command(in, out); }
+
+void encode(const Covered& covered, std::string& out) { flat::write(covered, out); }
+bool decode(std::string_view in, Covered& out) {
+    return flat::read<flat::Refuse::kOverflow>(in, out);
+}
 
 std::optional<CommandKind> first_command(std::string_view entry, ByteReader& fields) {
     ByteReader frames(entry);

@@ -71,6 +71,7 @@ enum class CommandKind : std::uint8_t {
     kFollow,
     kCrossed,
     kCampus,  // an order about a second campus (campus.h); from level 10 on
+    kCover,   // an order about a set without a leader (cover.h); from level 10 on
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.
@@ -86,7 +87,7 @@ enum class ResultCode : std::uint8_t {
     kInvalid,        // bytes that are no command (our own fault, or a newer version's)
     kLater,          // other sets must apply something first; StreamOutputs::settled follows
     kConflict,       // a record has another revision, or a session another user: nothing was done
-    kMoved,          // a split has given it to another set: nothing was done
+    kMoved,          // a split has given it away, or its cover is over: nothing was done
 };
 
 struct CommandHeader {
@@ -183,6 +184,9 @@ struct Publish {
     // With `outputs_only`, from level 6 on: subscribers get it with this command, even if the rest
     // is refused.
     bool live = false;
+
+    // Tagged: the set takes it for the one that owns its topic, under this cover (cover.h).
+    std::uint64_t cover = 0;
 };
 
 // Who publishes on which connection, as a hash that every node computes alike; 0: no device.
@@ -385,6 +389,8 @@ struct StateLimits {
     bool wills_skip_rules = false;  // no rule reads messages. Only from kLevelOfStorms on.
     // Of the partitions of the set together. Only from kLevelOfStreaming on.
     std::uint64_t streams_bytes_max = 32ULL << 30;
+    // That it holds for one set without a leader. Only from kLevelOfCovers on.
+    std::uint64_t cover_bytes_max = 1U << 30;
 
     friend bool operator==(const StateLimits&, const StateLimits&) = default;
 };

@@ -9,6 +9,7 @@
 #include "core/message/campus.h"
 #include "core/message/command.h"
 #include "core/message/command_parts.h"
+#include "core/message/cover.h"
 #include "core/message/peer.h"
 #include "core/message/run.h"
 #include "core/message/split.h"
@@ -89,6 +90,7 @@ void fields(auto& a, flat::Is<StateLimits> auto& v) {
     });
     a.since(7, [&] { a.boolean("wills skip the rules", v.wills_skip_rules); });
     a.since(8, [&] { a.varint("streams bytes max", v.streams_bytes_max); });
+    a.since(10, [&] { a.varint("cover bytes max", v.cover_bytes_max); });
 }
 
 // --- sessions -----------------------------------------------------------------------------------
@@ -208,6 +210,7 @@ void fields(auto& a, flat::Is<Publish> auto& v) {
     fields_before_tags(a, v);
     const auto groups = [&](auto& in) { in.rest("shared subscriptions", v.groups); };
     const auto resent = [&](auto& in) { in.boolean("sent again by a 5.0 client", v.resent); };
+    const auto cover = [&](auto& in) { in.varint("cover, from level 10", v.cover); };
     const auto context = [&](auto& in) {
         in.string("username", v.username);
         in.string("peer host", v.peer_host);
@@ -216,13 +219,17 @@ void fields(auto& a, flat::Is<Publish> auto& v) {
     };
     const bool has_context = !v.username.empty() || !v.peer_host.empty() || !v.device.empty();
     routed_tags(a, v, flat::tag(4, !v.groups.empty(), groups), flat::tag(5, v.resent, resent),
+                flat::tag(6, v.cover != 0, cover),
                 flat::tag(kTagRouterContext, has_context, context));
 }
 
 void fields(auto& a, flat::Is<PublishRun> auto& v) {
     a.varint("epoch", v.epoch);
     a.string("client id", v.client_id);
-    a.packed(flat::bits<0x01>("it is a 5.0 client", v.of_version_5));
+    bool covered = v.cover != 0;
+    a.packed(flat::bits<0x01>("it is a 5.0 client", v.of_version_5),
+             flat::bits<0x02>("covered, from level 10", covered));
+    a.when("covered", covered, [&] { a.varint("cover", v.cover); });
     a.string("topic", v.topic);
     a.string("username", v.username);
     a.string("peer host", v.peer_host);
@@ -398,6 +405,21 @@ void fields(auto& a, flat::Is<CampusOrder> auto& v) {
     a.string("bytes", v.bytes);
 }
 
+void fields(auto& a, flat::Is<CoverOrder> auto& v) {
+    using Action = CoverOrder::Action;
+    a.fixed("action (1 ask, 2 begin, 3 return)", v.action);
+    a.check("1 to 3", v.action >= Action::kAsk && v.action <= Action::kReturn);
+    set_field(a, "the covered set, or of a return the partner", v.set);
+    a.varint("cover (0 unless it is a return)", v.number);
+}
+
+void fields(auto& a, flat::Is<Covered> auto& v) {
+    a.varint("cover", v.number);
+    set_field(a, "the covered set", v.set);
+    a.varint("taken at", v.at);
+    a.rest("a whole publish or queue command", v.command);
+}
+
 inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<Hello>(CommandKind::kHello, "hello"),
     flat::Kind<GatewayDown>(CommandKind::kGatewayDown, "gateway down"),
@@ -433,6 +455,7 @@ inline constexpr flat::Kinds kCommandKinds{
     flat::Kind<Follow>(CommandKind::kFollow, "follow"),
     flat::Kind<Crossed>(CommandKind::kCrossed, "crossed"),
     flat::Kind<CampusOrder>(CommandKind::kCampus, "campus"),
+    flat::Kind<CoverOrder>(CommandKind::kCover, "cover"),
 };
 
 }  // namespace causeway

@@ -120,7 +120,9 @@ void fields_from_level_6(auto& a, flat::Is<PeerItem> auto& v) {
 void fields(auto& a, flat::Is<PeerItem> auto& v) {
     using Kind = PeerItemKind;
     a.fixed("kind", v.kind);
-    a.check("1 to 19", v.kind >= Kind::kMessage && v.kind <= Kind::kOutboxClear);
+    a.check("1 to 21", v.kind >= Kind::kMessage && v.kind <= Kind::kCoverEnd);
+    a.when("kind 21", v.kind == Kind::kCoverEnd, [&] { a.varint("cover", v.session); });
+    a.when("kind 20", v.kind == Kind::kCovered, [&] { a.string("covered message", v.body); });
     a.when("kind 19", v.kind == Kind::kOutboxClear, [&] { a.string("sink", v.body); });
     a.when("kind 16", v.kind == Kind::kSplit, [&] { a.varint("child", v.session); });
     a.when("kind 15", v.kind == Kind::kStreaming, [&] { a.string("stream notice", v.body); });

@@ -45,6 +45,8 @@ inline constexpr std::uint32_t kLevelOfStreaming = 8;
 inline constexpr std::uint32_t kLevelOfSplits = 9;
 // From this level on a second campus may follow a cluster, and take its place.
 inline constexpr std::uint32_t kLevelOfCampuses = 10;
+// From this level on a set may cover one that has no leader.
+inline constexpr std::uint32_t kLevelOfCovers = 10;
 // The highest level of these sources. They perform every level below it, too.
 inline constexpr std::uint32_t kLevel = 10;
 

@@ -65,6 +65,9 @@ enum class PeerItemKind : std::uint8_t {
     kSplitKnown,   // the last item for both halves: behind it the sender tells them apart
     kSplitReady,   // the sending half has told all its interests
     kOutboxClear,  // the parent has ended what it held for the sink `body` when it split
+    // From level 10 on (cover.h).
+    kCovered,   // `body` is a Covered
+    kCoverEnd,  // the mark behind all of the cover `session`
 };
 
 // How many members of a shared subscription one set has.

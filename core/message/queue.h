@@ -81,6 +81,8 @@ struct Settings {
     std::string document;  // what only gateways understand, such as owner and rights
     // From kLevelOfSplits on: any set takes the sends that need neither order nor deduplication.
     bool spread = false;
+    // From kLevelOfCovers on: a partner takes the sends while the home has no leader.
+    bool standby = false;
 
     friend bool operator==(const Settings&, const Settings&) = default;
 };

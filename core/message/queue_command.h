@@ -39,6 +39,9 @@ struct Purge {};
 struct Send {
     std::vector<Message> messages;
     bool creates = true;  // the queue, if there is none
+    // As Publish::cover. Answer::number is then the set that has taken it.
+    std::uint64_t cover = 0;
+    bool standby = false;  // for the gateway's CommandTag, and not encoded
 };
 
 // Answer::number is the length of its leases in ms.

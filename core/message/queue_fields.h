@@ -35,7 +35,9 @@ void fields(auto& a, flat::Is<Settings> auto& v) {
     a.list("retry in s", v.retry_s, kRetriesMax);
     short_string(a, "document", v.document, kDocumentBytesMax);
     std::uint8_t spare = 0;
-    a.packed(flat::bits<0x01>("spread, from level 9", v.spread), flat::bits<0xFE>("spare", spare));
+    a.packed(flat::bits<0x01>("spread, from level 9", v.spread),
+             flat::bits<0x02>("standby, from level 10", v.standby),
+             flat::bits<0xFC>("spare", spare));
     a.check("spare is 0", spare == 0);
 }
 
@@ -199,6 +201,7 @@ void fields(auto&, flat::Is<Purge> auto&) {}
 void fields(auto& a, flat::Is<Send> auto& v) {
     a.list("messages", v.messages, kBatchMax);
     a.boolean("creates", v.creates);
+    a.trailing("it is covered, from level 10", v.cover != 0, [&] { a.varint("cover", v.cover); });
 }
 
 void fields(auto& a, flat::Is<Receive> auto& v) {

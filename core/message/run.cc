@@ -32,6 +32,7 @@ RunReader::RunReader(const CommandHeader& header, const PublishRun& run)
     publish_.username = run.username;
     publish_.peer_host = run.peer_host;
     publish_.device = run.device;
+    publish_.cover = run.cover;
 }
 
 bool RunReader::next() {

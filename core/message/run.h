@@ -29,6 +29,7 @@ struct PublishRun {
     std::string_view device;
     std::string_view routed;    // { RunRouted }, in the order of the messages; it may end early
     std::string_view messages;  // { RunMessage }; last, so that more can be appended to the command
+    std::uint64_t cover = 0;
 };
 
 struct RunMessage {

@@ -22,6 +22,10 @@ struct CommandTag {
     std::uint32_t slot = 0;
     std::uint32_t generation = 0;
     std::uint64_t token = 0;
+    // While its set has no leader, a partner may take a publish at QoS 1 or a send to a queue.
+    bool standby = false;
+    // Set by the Submitter: another set may have performed it, so a refusal proves nothing.
+    bool sent_before = false;
 
     bool operator==(const CommandTag&) const = default;
 };
@@ -57,6 +61,9 @@ public:
     // The stream to this set is lost: every session at home there is. A new stream is opened by
     // itself.
     virtual void on_home_lost(GroupId home) = 0;
+    // A partner covers this set, and the stream to it is kept. So no session there is lost, but
+    // only those with a standby are to go on. Results of session commands come when it is back.
+    virtual void on_home_covered(GroupId /*home*/) {}
     // `child` has taken slots of `parent`, and sets() and owner() say so already. Every result and
     // answer of the parent before this call is from before the split, and none after it is, but
     // for the second result of an OPEN or the result of a SUBSCRIBE that waited for other sets.
@@ -121,6 +128,13 @@ public:
 
     // False: the set has had no leader for more than 2 s; refuse CONNECT with 0x88.
     [[nodiscard]] virtual bool available(GroupId set) const = 0;
+
+    // The set that takes the standby commands of this one now: itself, or its partner.
+    [[nodiscard]] virtual GroupId taker_of(GroupId set) const { return set; }
+    // How many messages were sent to both of those, and so may come twice.
+    [[nodiscard]] virtual std::uint64_t sent_twice() const { return 0; }
+    // Effect: the loop has a client with a standby, and asks for covers from now on.
+    virtual void want_covers() {}
 
     // As far as this loop knows; 0: none. Records::watch() tells when it has reached another.
     [[nodiscard]] virtual NodeId leader_of(GroupId /*set*/) const { return {}; }

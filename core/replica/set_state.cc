@@ -86,7 +86,11 @@ void SetState::perform(ApplyEntries& work) {
 
 void SetState::apply(const raft::Entry& entry) {
     const bool command = entry.kind == raft::EntryKind::kCommand;
+    const SetMs before = machine_->time();
     machine_->apply(entry.index, command ? entry.payload : SharedBytes{}, outputs_);
+    if (std::exchange(new_leader_, entry.kind == raft::EntryKind::kEmpty) && before != 0) {
+        leaderless_ms_ += machine_->time() - before;
+    }
     touched_ = true;
     hand_out_steps(entry.index);
     hand_out_outputs(entry.index, entry.payload.view());
@@ -121,6 +125,7 @@ void SetState::hand_out_outputs(Index index, std::string_view entry) {
         news_.inbox_losses.add(std::exchange(outputs_.inbox_losses, {}));
     }
     outputs_.opened.clear();
+    news_.late_messages += std::exchange(outputs_.late_messages, 0);
     outputs_.closed.clear();
     // The leader knows of these before any gateway can act on this entry.
     if (serving_ && (!outputs_.self_items.empty() || machine_->captures() != reported_captures_)) {
@@ -154,7 +159,7 @@ void SetState::keep(Index index, std::size_t bytes,
         forget(*outputs, index);
         return;
     }
-    ring_.push_back(Kept{index, machine_->time(), bytes, outputs});
+    ring_.push_back(Kept{index, machine_->time() - leaderless_ms_, bytes, outputs});
     ring_bytes_ += bytes;
     trim();
 }
@@ -179,7 +184,7 @@ std::size_t SetState::ring_bytes_max() const {
 
 void SetState::trim() {
     const std::size_t bytes_max = ring_bytes_max();
-    const SetMs now = machine_->time();
+    const SetMs now = machine_->time() - leaderless_ms_;
     while (!ring_.empty() &&
            (ring_bytes_ > bytes_max || ring_.front().time + limits_.age_ms_max < now)) {
         const Kept& oldest = ring_.front();
@@ -405,6 +410,7 @@ void SetState::replace(std::unique_ptr<state::Machine> machine) {
     outputs_.clear();
     ring_.clear();
     ring_bytes_ = 0;
+    leaderless_ms_ = 0;
     drop_unlogged();
     trimmed_.clear();
     ring_from_ = machine_->applied();
@@ -461,6 +467,8 @@ void SetState::report() {
     }
     news_.urgent = std::exchange(reported_split_, news_.split) != news_.split || news_.urgent;
     news_.campus = machine_->campus();
+    news_.covers = machine_->covers();
+    news_.urgent = std::exchange(reported_covers_, news_.covers) != news_.covers || news_.urgent;
     news_.urgent =
         std::exchange(reported_order_, news_.campus.last) != news_.campus.last || news_.urgent;
     sink_.on_applied(news_);

@@ -66,6 +66,7 @@ struct Applied {
     StateLimits limits;
     SplitStatus split;
     CampusStatus campus;
+    CoverStatus covers;
     streaming::Captures captures;
     std::vector<CommandResult> leader;  // results of the leader's own commands
     std::vector<state::SelfItem> self_items;
@@ -80,6 +81,7 @@ struct Applied {
     std::optional<std::map<GroupId, std::uint64_t>> accepted;
     std::vector<std::string> changed_records;  // keys
     state::InboxLosses inbox_losses;
+    std::uint64_t late_messages = 0;
 };
 
 enum class AttachRefusal : std::uint8_t {
@@ -297,6 +299,7 @@ private:
     streaming::Captures reported_captures_;
     SplitStatus reported_split_ = machine_->split();
     OrderNumber reported_order_;
+    CoverStatus reported_covers_;
     std::deque<Unlogged> unlogged_;
     std::size_t unlogged_slice_;
     bool touched_ = false;  // since the last report
@@ -306,6 +309,9 @@ private:
     std::map<StreamId, Route> routes_;  // in order: what is sent must not hang on chance
     std::deque<Kept> ring_;
     std::size_t ring_bytes_ = 0;
+    // The ring ages only while the set has a leader: loops wait for a set that is covered.
+    SetMs leaderless_ms_ = 0;
+    bool new_leader_ = false;                       // and no entry of it has a time yet
     Index ring_from_;                               // outputs at or below it were never kept
     absl::flat_hash_map<StreamId, Index> trimmed_;  // newest output of the stream let go
 };

@@ -61,6 +61,10 @@ struct Counters {
     // Both halves of a split count what was pending as made. Each counts here the other's share.
     std::uint64_t inbox_moved = 0;
     std::uint64_t queue_moved = 0;
+    // Messages that it has held as a partner, and that it got back from one in order or late.
+    std::uint64_t cover_held = 0;
+    std::uint64_t cover_returned = 0;
+    std::uint64_t cover_late = 0;
 
     // Sums up what several sets counted.
     Counters& operator+=(const Counters& other);
@@ -127,6 +131,7 @@ struct Outputs {
     std::uint64_t unlogged_dropped = 0;        // for other sets, and had no room
     std::vector<std::string> changed_records;  // keys
     InboxLosses inbox_losses;
+    std::uint64_t late_messages = 0;
     std::vector<LiveStream> opened;
     std::vector<StreamId> closed;  // declared dead
     trace::Notes steps;
@@ -184,6 +189,9 @@ struct Context {
     Half half{};
     GraceRow grace{};
     bool repeated = false;  // the publish at hand was accepted before
+    SetMs held_since = 0;   // when a partner took the message at hand; 0: none did
+    bool late = false;      // and it may have been overtaken
+    absl::btree_set<GroupId> with_covers{};  // the peers whose rows have a PeerCover
 
     // The stream was one of the other campus, whose clients still have time to come over.
     [[nodiscard]] bool is_in_grace(StreamId stream) const { return stream < grace.streams_end; }
@@ -208,6 +216,8 @@ struct Context {
     }
 
     [[nodiscard]] SetMs now() const { return meta.time; }
+    // When the hub accepted the message at hand.
+    [[nodiscard]] SetMs accepted_at() const { return held_since != 0 ? held_since : now(); }
     // The set performs its entries by this level or a later one (kLevel).
     [[nodiscard]] bool since(std::uint32_t level) const { return meta.limits.level >= level; }
     [[nodiscard]] Counters& counters() { return meta.counters; }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/seeded_bug.h"
+#include "core/state/covering.h"
 #include "core/state/steps.h"
 
 namespace causeway::state {
@@ -148,6 +149,12 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
         case PeerItemKind::kOutboxClear:
             outboxes_.take_clear(from, item.body);
             break;
+        case PeerItemKind::kCovered:
+            hand_back_.take(from, item.body);
+            break;
+        case PeerItemKind::kCoverEnd:
+            hand_back_.take_mark(from, item.session);
+            break;
     }
 }
 
@@ -186,6 +193,7 @@ void Exchange::advance(Peer& peer, std::uint64_t upto) {
         work_.add(std::move(trim));
     }
     late_answers_.peer_applied(peer.set, upto);
+    Covering(context_, peers_).on_acknowledged(peer);
     wake(peer.set);
 }
 

@@ -9,6 +9,7 @@
 
 #include "core/state/context.h"
 #include "core/state/fanout.h"
+#include "core/state/hand_back.h"
 #include "core/state/inbox.h"
 #include "core/state/keyed_state.h"
 #include "core/state/late_answers.h"
@@ -45,6 +46,7 @@ public:
         Queues& outboxes;
         Splitting& splitting;
         Witness& witness;
+        HandBack& hand_back;
     };
     Exchange(Context& context, const Uses& uses)
         : context_(context),
@@ -63,7 +65,8 @@ public:
           streams_(uses.streams),
           outboxes_(uses.outboxes),
           splitting_(uses.splitting),
-          witness_(uses.witness) {}
+          witness_(uses.witness),
+          hand_back_(uses.hand_back) {}
 
     ResultCode set_layout(const SetLayout& command);
     // Effect: long work tells the other sets what they lack of this set's subscriptions.
@@ -100,6 +103,7 @@ private:
     Queues& outboxes_;
     Splitting& splitting_;
     Witness& witness_;
+    HandBack& hand_back_;
 };
 
 }  // namespace causeway::state

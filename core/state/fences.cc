@@ -29,6 +29,7 @@ bool Fences::load() {
                              FenceLeaderRow leader;
                              ok = decode(value, leader);
                              led_since_ = leader.led_since;
+                             forgotten_at_ = leader.forgotten_at;
                              return ok;
                          }
                          Fence fence;
@@ -49,8 +50,16 @@ bool Fences::admit(std::string_view client_id, std::uint64_t epoch) {
     for (int i = 0; led_long && i < kForgetMax && !by_time_.empty() &&
                     by_time_.begin()->first + kKeptMs + kRefreshMs < context_.now();
          ++i) {
+        if (context_.since(kLevelOfCovers)) {
+            forgotten_at_ = by_time_.begin()->first;
+            keep_leader();
+        }
         forget_oldest();
     }
+    return admit_held(client_id, epoch);
+}
+
+bool Fences::admit_held(std::string_view client_id, std::uint64_t epoch) {
     const auto found = by_client_.find(client_id);
     if (found != by_client_.end() && epoch < found->second.epoch) {
         return false;
@@ -69,7 +78,7 @@ void Fences::new_leader() {
 
 void Fences::keep_leader() {
     std::string value;
-    encode(FenceLeaderRow{led_since_}, value);
+    encode(FenceLeaderRow{led_since_, forgotten_at_}, value);
     context_.kv.put(key_of(Table::kFence), value);
 }
 

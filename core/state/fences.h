@@ -22,6 +22,10 @@ public:
     bool load();
     // Effect: false when a higher epoch of the client published in the last 30 s; else notes it.
     bool admit(std::string_view client_id, std::uint64_t epoch);
+    // The same for what a partner has held, which forgets nothing for age.
+    bool admit_held(std::string_view client_id, std::uint64_t epoch);
+    // Of the newest that was forgotten for age, from kLevelOfCovers on; 0: none was.
+    [[nodiscard]] SetMs forgotten_at() const { return forgotten_at_; }
     // Effect: nothing is forgotten for age before this leader has led for 8 s from the next admit()
     // on: the set's time may have leapt, while a gateway that stood still had not been declared
     // dead.
@@ -38,6 +42,7 @@ private:
     absl::btree_map<std::string, Fence, std::less<>> by_client_;
     absl::btree_set<std::pair<SetMs, std::string>> by_time_;
     SetMs led_since_ = 0;  // 0: no publish since the leader is new
+    SetMs forgotten_at_ = 0;
 };
 
 }  // namespace causeway::state

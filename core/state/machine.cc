@@ -214,6 +214,7 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
         case CommandKind::kPeerAcked:
         case CommandKind::kSplit:
         case CommandKind::kCrossed:
+        case CommandKind::kCover:
             result.code = perform_peer(header, in, result.detail);
             break;
         default:
@@ -381,6 +382,11 @@ ResultCode Machine::Parts::perform_peer(const CommandHeader& header, ByteReader&
             return with<Split>(in, [&](const Split& c) { return splitting.perform(c, applied); });
         case CommandKind::kCrossed:
             return splitting.crossed(header.stream);
+        case CommandKind::kCover:
+            return with<CoverOrder>(in, [&](const CoverOrder& c) {
+                return c.action == CoverOrder::Action::kReturn ? hand_back.serve_anyway(c)
+                                                               : covering.ask(c, detail);
+            });
         case CommandKind::kSetLayout:
             return with<SetLayout>(in, [&](const SetLayout& c) { return exchange.set_layout(c); });
         case CommandKind::kPeerItems:

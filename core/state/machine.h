@@ -39,6 +39,8 @@ struct PeerStatus {
     std::uint64_t accepted = 0;  // the last item from it that was applied here
     std::uint64_t messages = 0;  // pending
     std::uint64_t bytes = 0;
+    std::uint64_t covered_bytes = 0;  // of those
+    bool covered = false;             // this set takes publishes in its place now
 };
 
 // Heap bytes of what the state keeps in memory, about: sizes of objects and tables, not malloc's
@@ -123,6 +125,7 @@ public:
     [[nodiscard]] SetMs time() const;
     [[nodiscard]] const StateLimits& limits() const;
     [[nodiscard]] SplitStatus split() const;
+    [[nodiscard]] CoverStatus covers() const;
     // Null: it is the only set, and has never split. A mirror has its parent's.
     [[nodiscard]] const SetLayout* layout() const;
     // When the next timer is due (0: none): propose kStep then.

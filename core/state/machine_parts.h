@@ -44,11 +44,11 @@ struct Machine::Parts {
           records(context),
           keys(context, queues, peers),
           publisher(context, {queues, peers, fences, retained, sessions.table, sessions.incoming,
-                              sessions.sharing, sessions.fanout, keys, stream_service}),
+                              sessions.sharing, sessions.fanout, keys, stream_service, covering}),
           exchange(context,
                    {peers, work, publisher, sessions.table, sessions.index, sessions.inboxes,
                     sessions.sharing, sessions.fanout, sessions.late_answers, queue_service, keys,
-                    replays, stream_service, queues, splitting, witness}) {}
+                    replays, stream_service, queues, splitting, witness, hand_back}) {}
 
     Context context;
     Items items;
@@ -66,7 +66,10 @@ struct Machine::Parts {
     Records records;
     KeyedState keys;
     StreamService stream_service{context, peers};
+    Covering covering{context, peers};
     Publisher publisher;
+    HandBack hand_back{
+        context, {peers, covering, publisher, queue_service, sessions.table, fences, retained}};
     Splitting splitting{context,
                         {streams, work, peers, interests, sessions, queues, queue_service, keys,
                          stream_service, retained, records}};

@@ -84,6 +84,9 @@ CommandResult Machine::Parts::perform_in_order(const CommandHeader& header, Byte
 ResultCode Machine::Parts::publish_in_order(const CommandHeader& header, const Publish& publish,
                                             const Stream& stream, Publisher::Known& known,
                                             std::uint64_t& refused_of) {
+    if (publish.cover != 0 && !covering.set_of(publish.cover)) {
+        return ResultCode::kMoved;
+    }
     const bool follows = header.behind != 0 && !stream.not_ok.empty() && publish.epoch != 0 &&
                          !CAUSEWAY_BUG(kAcceptBehindRefused) &&
                          Streams::follows_refusal(stream, header, publisher_of(publish));

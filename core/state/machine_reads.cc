@@ -5,6 +5,7 @@
 namespace causeway::state {
 
 SplitStatus Machine::split() const { return parts_->splitting.status(); }
+CoverStatus Machine::covers() const { return parts_->covering.status(); }
 const SetLayout* Machine::layout() const { return parts_->context.layout.held(); }
 
 // A mirror leaves timers and work to its parent's leader.
@@ -103,8 +104,8 @@ ReadPlan Machine::plan_read(const RecordQuery& query) const {
 std::vector<PeerStatus> Machine::peers() const {
     std::vector<PeerStatus> all;
     for (const auto& [set, peer] : parts_->peers.all()) {
-        all.push_back(
-            PeerStatus{set, peer.tail, peer.acked, peer.accepted, peer.messages, peer.bytes});
+        all.push_back(PeerStatus{set, peer.tail, peer.acked, peer.accepted, peer.messages,
+                                 peer.bytes, peer.cover.bytes, peer.cover.is_on()});
     }
     return all;
 }

@@ -20,6 +20,10 @@ bool evictable(std::string_view item) {
            kind == PeerItemKind::kGroup;
 }
 
+bool covered(std::string_view item) {
+    return static_cast<PeerItemKind>(ByteReader(item).u8()) == PeerItemKind::kCovered;
+}
+
 bool control(PeerItemKind kind) {
     return kind == PeerItemKind::kInterestAdd || kind == PeerItemKind::kInterestDrop ||
            kind == PeerItemKind::kRetainedAsk || kind == PeerItemKind::kQueue ||
@@ -44,6 +48,9 @@ bool Peers::load() {
         });
     for (auto& [set, peer] : peers_) {
         load_items(peer);
+        if (peer.cover != PeerCover{}) {
+            context_.with_covers.insert(set);
+        }
     }
     return ok;
 }
@@ -156,21 +163,21 @@ bool Peers::has_room(GroupId set, std::uint64_t messages, std::uint64_t bytes) c
     if (peer == nullptr) {
         peer = &empty;
     }
-    return peer->messages + messages <= limits.peer_messages_max &&
-           peer->bytes + bytes + messages * kItemBytes <= limits.peer_bytes_max;
+    return peer->own_messages() + messages <= limits.peer_messages_max &&
+           peer->own_bytes() + bytes + messages * kItemBytes <= limits.peer_bytes_max;
 }
 
 bool Peers::has_room_for_control(GroupId set) const {
     const Peer* peer = find(set);
     return peer == nullptr ||
-           peer->messages - peer->evictable < context_.meta.limits.peer_messages_max;
+           peer->own_messages() - peer->evictable < context_.meta.limits.peer_messages_max;
 }
 
 bool Peers::crowded(GroupId set) const {
     const StateLimits& limits = context_.meta.limits;
     const Peer* peer = find(set);
-    return peer != nullptr && (peer->messages > limits.peer_messages_max / 2 ||
-                               peer->bytes > limits.peer_bytes_max / 2);
+    return peer != nullptr && (peer->own_messages() > limits.peer_messages_max / 2 ||
+                               peer->own_bytes() > limits.peer_bytes_max / 2);
 }
 
 std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
@@ -199,6 +206,10 @@ std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
     ++peer->messages;
     peer->bytes += stored.bytes();
     peer->evictable += evictable(scratch_) ? 1 : 0;
+    if (item.kind == PeerItemKind::kCovered) {
+        ++peer->cover.messages;
+        peer->cover.bytes += stored.bytes();
+    }
     if (!item.topic.empty() && item.kind != PeerItemKind::kRetained) {
         peer->last_by_client.resize(kClientHashes);
         peer->last_by_client[hash64(item.client_id) % kClientHashes] = n;
@@ -276,8 +287,8 @@ std::uint64_t Peers::fork(GroupId parent, GroupId child) {
 
 bool Peers::make_room(Peer& peer, std::uint64_t bytes) {
     const StateLimits& limits = context_.meta.limits;
-    while (peer.messages + 1 > limits.peer_messages_max ||
-           peer.bytes + bytes > limits.peer_bytes_max) {
+    while (peer.own_messages() + 1 > limits.peer_messages_max ||
+           peer.own_bytes() + bytes > limits.peer_bytes_max) {
         if (peer.evictable == 0) {
             return false;
         }
@@ -311,6 +322,10 @@ void Peers::remove(Peer& peer, std::uint64_t n, const Item& item) {
     --peer.messages;
     peer.bytes -= std::min(peer.bytes, item.bytes());
     peer.evictable -= evictable(item.message.body) ? 1 : 0;
+    if (covered(item.message.body)) {
+        --peer.cover.messages;
+        peer.cover.bytes -= item.bytes();
+    }
     mark(peer);
 }
 

@@ -5,7 +5,8 @@
 // Bounds (StateLimits::peer_*): a message to subscribers evicts the oldest such message when the
 // stream is full; what is owed (publishes) is refused before it is accepted, see has_room(); what
 // keeps sets agreed about interests is always taken, and its makers ask has_room_for_control().
-// Evicted numbers stay holes. Apply thread only.
+// What a cover holds counts against none of these (covering.h). Evicted numbers stay holes.
+// Apply thread only.
 #pragma once
 
 #include <cstdint>
@@ -19,10 +20,29 @@
 #include <absl/container/btree_map.h>
 #include <absl/container/inlined_vector.h>
 
+#include "core/message/cover.h"
 #include "core/message/peer.h"
 #include "core/state/item.h"
 
 namespace causeway::state {
+
+struct PeerCover {
+    // This set as the partner of that one.
+    CoverNumber number = 0;
+    std::uint64_t mark = 0;      // the item that has ended it
+    std::uint64_t messages = 0;  // of those of the Peer, as are the bytes
+    std::uint64_t bytes = 0;
+    std::uint64_t round_end = 0;  // of the hand-back
+    std::uint64_t round_items = 0;
+    // That set as the partner of this one: its last cover of which a message has come, whose mark
+    // has come, and before whose mark this set has served.
+    CoverNumber taken = 0;
+    CoverNumber closed = 0;
+    CoverNumber passed = 0;
+
+    [[nodiscard]] bool is_on() const { return number != 0 && mark == 0; }
+    friend bool operator==(const PeerCover&, const PeerCover&) = default;
+};
 
 // What is sent to another set, and what came from it.
 struct Peer {
@@ -41,6 +61,11 @@ struct Peer {
     // then the last message of the clients whose ids have each hash.
     std::uint64_t loaded = 0;
     std::vector<std::uint64_t> last_by_client{};
+    PeerCover cover{};
+
+    // What counts against the limits of the stream.
+    [[nodiscard]] std::uint64_t own_messages() const { return messages - cover.messages; }
+    [[nodiscard]] std::uint64_t own_bytes() const { return bytes - cover.bytes; }
 };
 
 // Items behind `after` as the other set's leader proposes them.

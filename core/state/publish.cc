@@ -6,16 +6,13 @@
 #include <vector>
 
 #include "core/base/seeded_bug.h"
+#include "core/state/needs.h"
 #include "core/state/rows.h"
 #include "core/state/steps.h"
 #include "core/state/tables.h"
 
 namespace causeway::state {
 namespace {
-
-QueueKind queue_kind(RouteKind kind) {
-    return kind == RouteKind::kSink ? QueueKind::kOutbox : QueueKind::kOperator;
-}
 
 bool is_for_stream(const RouteOutput& output) {
     return output.kind == RouteKind::kStream || output.kind == RouteKind::kCapture;
@@ -37,82 +34,6 @@ Outgoing qos0_message_of(const Publish& command, SetMs now) {
     return message;
 }
 
-// What a publish and its outputs take, summed up by where it goes.
-class Needs {
-public:
-    Needs(const Context& context, const Retained& table) : context_(context), table_(table) {}
-
-    void add_item(const RouteOutput& output, std::uint64_t bytes) {
-        Need* need = nullptr;
-        for (Need& other : items_) {
-            need = other.kind == output.kind && other.target == output.target ? &other : need;
-        }
-        if (need == nullptr) {
-            need = &items_.emplace_back(Need{output.kind, output.target, 0, 0});
-        }
-        ++need->messages;
-        need->bytes += bytes;
-    }
-    void add_republish(const RouteOutput& output, std::string_view client_id) {
-        if (!context_.layout.owns(output.target)) {
-            add_forwarded(output.target, output.body, client_id);
-        } else if (output.retain) {
-            table_.add_need(output.target, output.body, retained);
-        }
-    }
-    void add_forwarded(std::string_view topic, std::string_view body, std::string_view client_id) {
-        add_for_peer(topic, peer_item_bytes_max(topic.size(), body.size(), client_id.size()));
-    }
-    void add_for_peer(std::string_view topic_or_queue, std::uint64_t bytes) {
-        const GroupId set = context_.layout.owner(topic_or_queue);
-        PeerNeed* need = nullptr;
-        for (PeerNeed& other : peers_) {
-            need = other.set == set ? &other : need;
-        }
-        if (need == nullptr) {
-            need = &peers_.emplace_back(PeerNeed{set, 0, 0});
-        }
-        ++need->messages;
-        need->bytes += bytes;
-    }
-    // What has no room, in words; nothing: all fits.
-    [[nodiscard]] std::optional<std::string> lack(const Queues& queues, const Peers& peers) const {
-        if (!table_.has_room(retained)) {
-            return "the table of retained messages";
-        }
-        for (const Need& need : items_) {
-            if (!queues.has_room(queue_kind(need.kind), need.target, need.messages, need.bytes)) {
-                return (need.kind == RouteKind::kSink ? "the outbox of the sink " : "the queue ") +
-                       std::string(need.target);
-            }
-        }
-        for (const PeerNeed& need : peers_) {
-            if (!peers.has_room(need.set, need.messages, need.bytes)) {
-                return "the way to set " + std::to_string(need.set.value());
-            }
-        }
-        return std::nullopt;
-    }
-    RetainedNeed retained;
-
-private:
-    struct Need {
-        RouteKind kind;
-        std::string_view target;
-        std::uint64_t messages;
-        std::uint64_t bytes;
-    };
-    struct PeerNeed {
-        GroupId set;
-        std::uint64_t messages;
-        std::uint64_t bytes;
-    };
-    const Context& context_;
-    const Retained& table_;
-    std::vector<Need> items_;
-    std::vector<PeerNeed> peers_;
-};
-
 }  // namespace
 
 Item Publisher::item_of(const RouteOutput& output, const Origin& origin) {
@@ -133,7 +54,9 @@ streaming::MqttRecord Publisher::record_of(const RouteOutput& output, const Orig
 ResultCode Publisher::check(const Publish& command, const Origin& origin) const {
     Needs needs(context_, retained_);
     if (!context_.layout.owns(command.topic)) {
-        needs.add_forwarded(command.topic, command.body, command.client_id);
+        if (command.cover == 0) {
+            needs.add_forwarded(command.topic, command.body, command.client_id);
+        }
     } else if (command.retain) {
         retained_.add_need(command.topic, command.body, needs.retained);
     }
@@ -223,7 +146,8 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
         item.from_event = context_.from_event;
         const QueueKind kind = queue_kind(output.kind);
         // The copies of a republish may have filled the way to the queue's home since the check.
-        if (!queues_.has_room(kind, output.target, 1, item.bytes()) &&
+        // What a partner has acknowledged goes into a queue that is full, too.
+        if (context_.held_since == 0 && !queues_.has_room(kind, output.target, 1, item.bytes()) &&
             !(origin.checked && queues_.forwards(kind, output.target))) {
             auto& counters = context_.counters();
             ++(kind == QueueKind::kOutbox ? counters.sink_made : counters.queue_made);
@@ -308,6 +232,9 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     const Origin origin{command.topic, command.client_id, expires_at, true, command.body};
     const bool ours = known.owns_topic ? *known.owns_topic : context_.layout.owns(command.topic);
     known.owns_topic = ours;
+    if (command.cover != 0 && !ours) {
+        return publish_covered(command, origin);
+    }
     const bool takes_room = !ours || command.retain || !command.outputs.empty();
     const ResultCode checked = takes_room ? check(command, origin) : ResultCode::kOk;
     if (checked != ResultCode::kOk) {
@@ -343,6 +270,58 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     }
     tell_unwanted(message);
     return ResultCode::kNoSubscribers;
+}
+
+ResultCode Publisher::publish_covered(const Publish& command, const Origin& origin) {
+    std::string served;
+    std::string left;
+    ByteReader in(command.outputs);
+    for (RouteOutput output; next_route_output(in, output);) {
+        const bool at_once =
+            output.kind == RouteKind::kSink ||
+            (output.kind == RouteKind::kQueue && !queues_.is_ordered(output.target));
+        append_route_output(output, at_once ? served : left);
+    }
+    Publish part = command;
+    part.outputs = served;
+    ResultCode code = in.failed() ? ResultCode::kInvalid : check(part, origin);
+    part.outputs = left;
+    part.cover = part.rule_version = 0;
+    std::string held;
+    encode(CommandHeader{}, part, held);
+    const GroupId owner = context_.layout.owner(command.topic);
+    if (code == ResultCode::kOk && !covering_.has_room(owner, held.size())) {
+        steps::refused(context_, command.body, "its set has no leader, and the partner is full");
+        code = ResultCode::kQuotaExceeded;
+    }
+    if (code != ResultCode::kOk) {
+        ++context_.counters().publishes_refused;
+        return code;
+    }
+    ++context_.counters().publishes;
+    steps::note(context_, command.body, steps::Kind::kApplied, {}, "by the partner of its set");
+    covering_.hold(command.cover, owner, held);
+    steps::forwarded(context_, command.body, owner);
+    perform_outputs(served, origin);
+    return ResultCode::kOk;
+}
+
+void Publisher::publish_held(const Publish& command) {
+    Outgoing message = qos0_message_of(command, context_.held_since);
+    message.qos = command.qos;
+    const bool expired = message.expires_at != 0 && message.expires_at <= context_.now();
+    if (message.retain) {
+        keep(message);  // Even one that is over has replaced the one before.
+    }
+    perform_outputs(command.outputs,
+                    {command.topic, command.client_id, message.expires_at, true, command.body});
+    if (expired) {
+        --context_.counters().peer_done;
+        ++context_.counters().peer_expired;
+        steps::note(context_, command.body, steps::Kind::kExpired, {}, "while its set was away");
+    } else if (fanout_.deliver(message) == 0 && command.outputs.empty()) {
+        steps::unwanted(context_, message.body);
+    }
 }
 
 void Publisher::tell_unwanted(const Outgoing& message) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/state/context.h"
+#include "core/state/covering.h"
 #include "core/state/fanout.h"
 #include "core/state/fences.h"
 #include "core/state/incoming.h"
@@ -35,6 +36,7 @@ public:
         Fanout& fanout;
         KeyedState& keys;
         StreamService& streams;
+        Covering& covering;
     };
     Publisher(Context& context, const Uses& uses)
         : context_(context),
@@ -47,7 +49,8 @@ public:
           sharing_(uses.sharing),
           fanout_(uses.fanout),
           keys_(uses.keys),
-          streams_(uses.streams) {}
+          streams_(uses.streams),
+          covering_(uses.covering) {}
 
     // What one message of a run has found out for the next.
     struct Known {
@@ -68,6 +71,8 @@ public:
     ResultCode announce(const Announce& command);
     // A publish that another set took for a topic of this one. Never refused.
     void peer_publish(const Outgoing& message, bool retain_only);
+    // The same for one that a partner has held, with the outputs that it has left undone.
+    void publish_held(const Publish& command);
     // QoS 0, which changes no state: to connections, and named for the other sets that have such,
     // unless it is from one.
     void publish_unlogged(const Publish& command, bool from_peer);
@@ -89,6 +94,8 @@ private:
     // subscribers only, and all outputs must fit together, before anything is done.
     [[nodiscard]] ResultCode check(const Publish& command, const Origin& origin) const;
     ResultCode publish_logged(const Publish& command, StreamId stream, Known& known);
+    // As a partner. Effect: sinks and queues without order get their outputs, and the rest is held.
+    ResultCode publish_covered(const Publish& command, const Origin& origin);
     // Nobody was interested in an accepted message.
     void tell_unwanted(const Outgoing& message);
     // Effect: the sets get the frame of this publish, each with its place in the stream to it.
@@ -114,6 +121,7 @@ private:
     Fanout& fanout_;
     KeyedState& keys_;
     StreamService& streams_;
+    Covering& covering_;
 };
 
 }  // namespace causeway::state

@@ -82,6 +82,7 @@ public:
     [[nodiscard]] virtual bool has_room(std::string_view name, std::uint64_t messages,
                                         std::uint64_t bytes) const = 0;
     [[nodiscard]] virtual bool forwards(std::string_view name) const = 0;
+    [[nodiscard]] virtual bool is_ordered(std::string_view name) const = 0;
     // `sink`: the one that has given the item up, if any.
     virtual void put(std::string_view name, const Item& item, std::uint32_t delay_s,
                      std::string_view sink) = 0;
@@ -119,6 +120,9 @@ public:
 
     // Whether what is put into it travels to the set of its name.
     [[nodiscard]] bool forwards(QueueKind kind, std::string_view name) const;
+    [[nodiscard]] bool is_ordered(std::string_view name) const {
+        return successor_->is_ordered(name);
+    }
     // Effect: send() to the queue of that name, which is made if there is none.
     void put(QueueKind kind, std::string_view name, const Item& item, std::uint32_t delay_s);
     // Effect: appends an item and says to the leader that something is ready.

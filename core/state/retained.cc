@@ -138,7 +138,8 @@ void Retained::put(const Outgoing& message) {
     steps::note(context_, message.body, steps::Kind::kRetained, {{}, message.topic});
     scratch_.clear();
     // Without its mark, or each new subscriber would add to its trace for ever.
-    encode(RetainedRow{unmarked(message.body), message.client_id, message.expires_at, message.qos},
+    encode(RetainedRow{unmarked(message.body), message.client_id, message.expires_at, message.qos,
+                       context_.since(kLevelOfCovers) ? context_.accepted_at() : 0},
            scratch_);
     context_.kv.put(key_of(Table::kRetained, message.topic), scratch_);
     ++context_.meta.retained_messages;
@@ -149,6 +150,13 @@ void Retained::put(const Outgoing& message) {
             arm(at);
         }
     }
+}
+
+SetMs Retained::kept_at(std::string_view topic) const {
+    std::string record;
+    RetainedRow row;
+    const bool kept = context_.kv.get(key_of(Table::kRetained, topic), record);
+    return kept && decode(record, row) ? row.at : 0;
 }
 
 bool Retained::lacks(std::string_view filter) const {

@@ -34,6 +34,8 @@ public:
     void put(const Outgoing& message);
     // False: nothing was kept under the topic.
     bool erase(std::string_view topic);
+    // When the message under the topic was accepted; 0: there is none, or it is not known.
+    [[nodiscard]] SetMs kept_at(std::string_view topic) const;
     // True: the filter names one topic, and nothing is kept under it.
     [[nodiscard]] bool lacks(std::string_view filter) const;
     // Visits, in order, the topics behind `after` that may match the filter, with their rows.

@@ -81,6 +81,11 @@ void fields(auto& a, flat::Is<Meta> auto& v) {
         a.varint("inbox moved", v.counters.inbox_moved);
         a.varint("queue moved", v.counters.queue_moved);
     });
+    a.since(kLevelOfCovers, [&] {
+        a.varint("cover held", v.counters.cover_held);
+        a.varint("cover returned", v.counters.cover_returned);
+        a.varint("cover late", v.counters.cover_late);
+    });
 }
 
 void fields(auto& a, flat::Is<Stream::NotOk> auto& v) {
@@ -250,6 +255,7 @@ void fields(auto& a, flat::Is<RetainedRow> auto& v) {
     a.varint("expires at", v.expires_at);
     a.string("client id", v.client_id);
     a.string("body", v.body);
+    a.trailing("it is known, from level 10", v.at != 0, [&] { a.varint("accepted at", v.at); });
 }
 
 void fields(auto& a, flat::Is<RetainedTimerRow> auto& v) {
@@ -298,6 +304,17 @@ void fields(auto& a, flat::Is<Peer> auto& v) {
     a.varint("no evictable item up to", v.passed);
     a.varint("no item up to", v.trimmed);
     a.varint("accepted (the position of the stream from that set)", v.accepted);
+    a.trailing("either has covered the other, from level 10", v.cover != PeerCover{}, [&] {
+        a.varint("last cover of that set", v.cover.number);
+        a.varint("n of its mark (0: it is on)", v.cover.mark);
+        a.varint("covered messages", v.cover.messages);
+        a.varint("their bytes", v.cover.bytes);
+        a.varint("last n of the round", v.cover.round_end);
+        a.varint("items of the round", v.cover.round_items);
+        a.varint("last cover by that set of which a message has come", v.cover.taken);
+        a.varint("last one whose mark has come", v.cover.closed);
+        a.varint("last one that was not awaited", v.cover.passed);
+    });
 }
 
 void fields(auto& a, flat::Is<RefusedRow> auto& v) {
@@ -315,6 +332,8 @@ void fields(auto& a, flat::Is<FenceRow> auto& v) {
 
 void fields(auto& a, flat::Is<FenceLeaderRow> auto& v) {
     a.varint("time (0: none yet)", v.led_since);
+    a.trailing("one was forgotten, from level 10", v.forgotten_at != 0,
+               [&] { a.varint("time of the newest fence that was forgotten", v.forgotten_at); });
 }
 
 void fields(auto& a, flat::Is<Asked> auto& v) {

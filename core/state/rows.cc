@@ -19,6 +19,9 @@ Counters& Counters::operator+=(const Counters& other) {
     }
     inbox_moved += other.inbox_moved;
     queue_moved += other.queue_moved;
+    cover_held += other.cover_held;
+    cover_returned += other.cover_returned;
+    cover_late += other.cover_late;
     return *this;
 }
 

@@ -24,6 +24,7 @@ struct FenceRow {
 };
 struct FenceLeaderRow {
     SetMs led_since = 0;
+    SetMs forgotten_at = 0;
 };
 struct LoginRow {
     std::string_view username;
@@ -69,6 +70,7 @@ struct RetainedRow {
     std::string_view client_id;
     SetMs expires_at = 0;
     std::uint8_t qos = 0;
+    SetMs at = 0;
 };
 struct RetainedTimerRow {
     SetMs at = 0;

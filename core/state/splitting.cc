@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/seeded_bug.h"
+#include "core/state/covering.h"
 #include "core/state/machine.h"
 #include "core/state/rows.h"
 #include "core/state/snapshot.h"
@@ -117,7 +118,8 @@ bool Splitting::end_entry(Index index) {
     const auto crowded = [this](GroupId set) { return uses_.peers.crowded(set); };
     if ((self != nullptr && self->messages > kDividedSelfItemsMax) ||
         uses_.sessions.groups.size() > kDividedGroupsMax ||
-        std::ranges::any_of(context_.layout.others(), crowded)) {
+        std::ranges::any_of(context_.layout.others(), crowded) ||
+        !Covering(context_, uses_.peers).status().held.empty()) {
         return false;
     }
     divide(index);

@@ -254,7 +254,7 @@ def test_the_second_campus_runs_out_of_disk():
         wait_until("the alarm says why", lambda: any(
             "campus_lag" in json.dumps(one) and "disk is nearly full" in json.dumps(one)
             for one in east.read("/v1/alarms")["alarms"]), PATIENCE_S, 0.2)
-        assert east.metrics()["causeway_campus_lag_bytes"] > 0
+        wait_until("the lag in bytes", lambda: east.metrics()["causeway_campus_lag_bytes"] > 100_000, PATIENCE_S, 0.2)
         assert "has not caught up" in refusal(east, "switch")
         filler.unlink()
         both.do(both.east, "switch")

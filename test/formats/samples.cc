@@ -427,6 +427,7 @@ void add_frames(Samples& all) {
     frame(all, "frame/stream_news_level", wire::StreamNews{set, 2, 3, Index(300), told, 0});
     frame(all, "frame/ping", wire::Ping{kTime, {{set, Term(2), Index(300)}}});
     frame(all, "frame/peer_items", wire::PeerItems{set, GroupId(2), 300, "items", Term(3)});
+    frame(all, "frame/peer_items_cover", wire::PeerItems{set, GroupId(2), 0, {}, Term(3), 300});
     frame(all, "frame/peer_items_ack", wire::PeerItemsAck{set, GroupId(2), 300});
     frame(all, "frame/call", wire::Call{300, "method", "body"});
     frame(all, "frame/reply", wire::Reply{300, true, "body"});
@@ -509,6 +510,11 @@ void add_divided_queue(Samples& all, const mq::Counts& counts) {
     queue_row(
         all, "queue/row_part_divided",
         state::PartRow{1, 2, 3, kTime, 5, 6, true, counts, true, GroupId(7), GroupId(300), 9});
+    state::PartRow covered;
+    covered.sent_at = kTime;
+    covered.sent_by = GroupId(2);
+    covered.sent_otherwise_at = 300;
+    queue_row(all, "queue/row_part_covered", covered);
     mq::View divided;
     divided.queues.emplace_back().settings.spread = true;
     divided.rank = GroupId(300);
@@ -625,6 +631,7 @@ std::vector<Sample> samples() {
     add_cursor_samples(all);
     add_user_samples(all);
     add_campus_samples(all);
+    add_cover_samples(all);
     return all;
 }
 

@@ -65,5 +65,7 @@ void add_cursor_samples(std::vector<Sample>& all);
 void add_user_samples(std::vector<Sample>& all);
 // And in campus_samples.cc.
 void add_campus_samples(std::vector<Sample>& all);
+// And in cover_samples.cc.
+void add_cover_samples(std::vector<Sample>& all);
 
 }  // namespace causeway::formats

@@ -16,11 +16,17 @@ void fields(auto& a, flat::Is<PartRow> auto& v) {
     a.varint("adopt upto", v.adopt_upto);
     a.boolean("crowded", v.crowded);
     fields(a, v.counts);
-    a.trailing("it has been through a split, from level 9", v.divided, [&] {
+    const bool timed = v.sent_at != 0;
+    a.trailing("any of it is set, from level 9", v.divided || timed, [&] {
         a.boolean("divided", v.divided);
         a.varint("origin", v.origin);
         a.varint("rank", v.rank);
         a.varint("moved upto", v.moved_upto);
+        a.trailing("it is known, from level 10", timed, [&] {
+            a.varint("last send came at", v.sent_at);
+            a.varint("taken by which set", v.sent_by);
+            a.varint("last one by another set came at", v.sent_otherwise_at);
+        });
     });
 }
 

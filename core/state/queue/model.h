@@ -31,6 +31,11 @@ struct PartRow {
     GroupId origin{};              // the set that its uids are made of
     GroupId rank{};                // mq::View::rank
     std::uint64_t moved_upto = 0;  // the messages up to this number went to the home
+    // Of an ordered queue with a standby: when it got an app's last send, which set took that, and
+    // when it got the last one that another set took.
+    SetMs sent_at = 0;
+    GroupId sent_by{};
+    SetMs sent_otherwise_at = 0;
 };
 
 // Only the last job can be active, and the rest of the row is about it.

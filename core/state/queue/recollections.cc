@@ -31,8 +31,10 @@ void Recollections::flush() {
 
 std::optional<Recollection> Recollections::find(std::uint64_t owner, std::string_view id) const {
     Recollection found;
-    if (id.empty() || !get_row(context_.kv, key('i', owner, id), found) ||
-        found.until <= context_.now()) {
+    // What a partner has held may also be older than what is remembered.
+    const SetMs at = context_.accepted_at();
+    if (id.empty() || !get_row(context_.kv, key('i', owner, id), found) || found.until <= at ||
+        found.until >= at + 2 * window_ms_) {
         return std::nullopt;
     }
     return found;
@@ -46,7 +48,7 @@ void Recollections::add(std::uint64_t owner, std::string_view id, std::uint64_t 
     // However fast they come, they go as fast.
     forget(2);
     const bool short_lived = CAUSEWAY_BUG(kForgetDeduplication) && table_ == Table::kDeduplication;
-    const SetMs until = context_.now() + (short_lived ? window_ms_ / 1000 : window_ms_);
+    const SetMs until = context_.accepted_at() + (short_lived ? window_ms_ / 1000 : window_ms_);
     const std::string by_id = key('i', owner, id);
     put_row(context_.kv, by_id, Recollection{until, n, uid});
     std::string row;

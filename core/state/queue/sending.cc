@@ -1,8 +1,10 @@
 #include "core/state/queue/sending.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/message/body.h"
+#include "core/message/queue_attributes.h"
 #include "core/state/queue/steps.h"
 
 namespace causeway::state {
@@ -49,8 +51,10 @@ Sending::Amount Sending::room_of(const Part* part) const {
 bool Sending::has_room(std::string_view queue, bool forwarded, Amount amount) const {
     const Part* part = parts_.find(queue);
     if (forwarded) {
+        const GroupId home = context_.layout.owner(queue);
         return (part == nullptr || !part->crowded) &&
-               peers_.has_room(context_.layout.owner(queue), amount.messages, amount.bytes);
+               (amount.cover != 0 ? Covering(context_, peers_).has_room(home, amount.bytes)
+                                  : peers_.has_room(home, amount.messages, amount.bytes));
     }
     const Amount room = room_of(part);
     return amount.messages <= room.messages && amount.bytes <= room.bytes;
@@ -70,10 +74,19 @@ mq::Fault Sending::check(std::string_view queue, const mq::Message& message, Amo
     return has_room(queue, forwards(queue, message), before) ? mq::Fault::kNone : mq::Fault::kFull;
 }
 
-mq::Outcome Sending::put(std::string_view queue, Stored stored) {
+mq::Outcome Sending::put(std::string_view queue, Stored stored, CoverNumber cover) {
     mq::Message& message = stored.message;
+    std::string attributes;
+    if (context_.late) {
+        attributes = message.attributes;
+        mq::append({kLateProperty, "Number", std::to_string(context_.held_since)}, attributes);
+        message.attributes = attributes;
+    }
     if (forwards(queue, message)) {
         message.uid = message.uid != 0 ? message.uid : messages_.draw_uid();
+        if (cover != 0) {
+            return hold(queue, message, cover);
+        }
         tell(context_.layout.owner(queue), {queue, mq::Send{{message}}});
         steps::forwarded(context_, message.body, context_.layout.owner(queue));
         return {{}, false, 0, message.uid};
@@ -92,6 +105,30 @@ mq::Outcome Sending::put(std::string_view queue, Stored stored) {
     return {{}, false, n, uid};
 }
 
+// The partner remembers the ids itself, because the home will see them all at once.
+mq::Outcome Sending::hold(std::string_view queue, const mq::Message& message, CoverNumber cover) {
+    const std::uint64_t owner = parts_.open(queue).id;
+    const std::string_view id = deduplication_id_of(message);
+    if (const auto first = ids_.find(owner, id)) {
+        steps::spared(context_, message.body, steps::queue(queue), "its deduplication id is known");
+        return {{}, true, 0, first->uid};
+    }
+    ids_.add(owner, id, 0, message.uid);
+    std::string command;
+    mq::encode(CommandHeader{}, {queue, mq::Send{{message}}}, command);
+    Covering(context_, peers_).hold(cover, context_.layout.owner(queue), command);
+    steps::forwarded(context_, message.body, context_.layout.owner(queue));
+    return {{}, false, 0, message.uid};
+}
+
+void Sending::note_send(Part& part, GroupId by) {
+    if (std::exchange(part.sent_by, by) != by) {
+        part.sent_otherwise_at = part.sent_at;
+    }
+    part.sent_at = std::max({part.sent_at, context_.now(), context_.held_since});
+    parts_.mark(part);
+}
+
 // Were it forwarded, the app's next send could go straight to the home and overtake it.
 bool Sending::needs_home(std::string_view queue, const mq::Send& command) const {
     const Part* part = parts_.find(queue);
@@ -101,21 +138,27 @@ bool Sending::needs_home(std::string_view queue, const mq::Send& command) const 
 }
 
 void Sending::send(std::string_view queue, const mq::Send& command, mq::Answer& answer) {
-    if (!command.creates && parts_.find(queue) == nullptr) {
+    Part* known = parts_.find(queue);
+    if (!command.creates && known == nullptr) {
         answer.fault = mq::Fault::kNotFound;
         return;
+    }
+    if (command.cover != 0) {
+        answer.number = context_.layout.self().value();
+    } else if (known != nullptr && known->settings().standby && known->settings().ordered) {
+        note_send(*known, context_.layout.self());
     }
     std::set<std::string_view> refused_keys;
     answer.outcomes.reserve(command.messages.size());
     for (const mq::Message& message : command.messages) {
-        Amount alone;
+        Amount alone{0, 0, command.cover};
         const mq::Fault fault =
             refused_keys.contains(message.key) ? mq::Fault::kFull : check(queue, message, alone);
         const Part* part = fault == mq::Fault::kNone ? nullptr : parts_.find(queue);
         // Who repeats a send must not hear that it failed, when the first one has filled the queue.
         if (fault == mq::Fault::kNone ||
             (part != nullptr && ids_.find(part->id, deduplication_id_of(message)))) {
-            answer.outcomes.push_back(put(queue, Stored{message}));
+            answer.outcomes.push_back(put(queue, Stored{message}, command.cover));
             continue;
         }
         answer.outcomes.push_back({fault});

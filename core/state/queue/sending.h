@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/state/covering.h"
 #include "core/state/peers.h"
 #include "core/state/queue/messages.h"
 #include "core/state/queue/recollections.h"
@@ -22,6 +23,7 @@ public:
     struct Amount {
         std::uint64_t messages = 0;
         std::uint64_t bytes = 0;
+        CoverNumber cover = 0;  // under which they come
     };
 
     Sending(Context& context, QueueParts& parts, QueueMessages& messages, Recollections& ids,
@@ -39,7 +41,9 @@ public:
     [[nodiscard]] mq::Fault check(std::string_view queue, const mq::Message& message,
                                   Amount& before) const;
     // Effect: takes it whether there is room or not. The queue is made if there is none.
-    mq::Outcome put(std::string_view queue, Stored stored);
+    mq::Outcome put(std::string_view queue, Stored stored, CoverNumber cover = 0);
+    // Effect: the message at hand is the queue's last send (PartRow::sent_at).
+    void note_send(Part& part, GroupId by);
 
     // Of an app's send to a set that is not the home.
     [[nodiscard]] bool needs_home(std::string_view queue, const mq::Send& command) const;
@@ -54,6 +58,7 @@ public:
 private:
     [[nodiscard]] Amount room_of(const Part* part) const;
     void tell(GroupId set, const mq::Command& command);
+    mq::Outcome hold(std::string_view queue, const mq::Message& message, CoverNumber cover);
 
     Context& context_;
     QueueParts& parts_;

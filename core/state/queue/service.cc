@@ -32,9 +32,14 @@ bool has_earlier_receipts(const mq::Command& command) {
                        [](const mq::Receipt& receipt) { return receipt.may_be_earlier(); });
 }
 
-bool asks_to_spread(const mq::Command& command) {
-    const auto* define = std::get_if<mq::Define>(&command.action);
-    return define != nullptr && define->settings.spread;
+// The lowest at which a set knows all that it asks for.
+std::uint32_t level_of(const mq::Command& command) {
+    if (const auto* define = std::get_if<mq::Define>(&command.action)) {
+        return define->settings.standby  ? kLevelOfCovers
+               : define->settings.spread ? kLevelOfSplits
+                                         : 0;
+    }
+    return has_earlier_receipts(command) ? kLevelOfEarlierReceipts : 0;
 }
 
 bool is_for_home(const mq::Query& query) {
@@ -135,7 +140,7 @@ struct QueueService::Wiring {
     template <typename Action>
     [[nodiscard]] bool has_missed_home(std::string_view name, const Action& action) const {
         if constexpr (kIsAnyOf<Action, mq::Send>) {
-            return is_elsewhere(name) && sending.needs_home(name, action);
+            return action.cover == 0 && is_elsewhere(name) && sending.needs_home(name, action);
         } else {
             return kIsAnyOf<Action, mq::Define, mq::Delete, mq::Prepare, mq::Decide, mq::TakeChecks,
                             mq::DefineTopic, mq::DeleteTopic, mq::FanOut> &&
@@ -152,9 +157,12 @@ struct QueueService::Wiring {
 };
 
 ResultCode QueueService::Wiring::perform(const mq::Command& command, std::string& detail) {
-    if ((!context.since(kLevelOfEarlierReceipts) && has_earlier_receipts(command)) ||
-        (!context.since(kLevelOfSplits) && asks_to_spread(command))) {
+    if (!context.since(level_of(command))) {
         return ResultCode::kInvalid;  // as from the programs that cannot decode it
+    }
+    if (const auto* send = std::get_if<mq::Send>(&command.action);
+        send != nullptr && send->cover != 0 && !Covering(context, peers).set_of(send->cover)) {
+        return ResultCode::kMoved;
     }
     mq::Answer answer;
     if (!is_queue_name(command.name)) {
@@ -441,6 +449,20 @@ bool QueueService::has_room(std::string_view name, std::uint64_t messages,
 
 bool QueueService::forwards(std::string_view name) const {
     return wiring_->sending.forwards(name, {});
+}
+
+bool QueueService::is_ordered(std::string_view name) const {
+    const Part* part = wiring_->parts.find(name);
+    return part != nullptr && part->settings().ordered;
+}
+
+bool QueueService::comes_last(std::string_view name, GroupId partner, SetMs apart_ms) {
+    Part* part = wiring_->parts.find(name);
+    if (part == nullptr || !part->settings().ordered) {
+        return true;
+    }
+    wiring_->sending.note_send(*part, partner);
+    return part->sent_otherwise_at + apart_ms <= wiring_->context.held_since;
 }
 
 void QueueService::put(std::string_view name, const Item& item, std::uint32_t delay_s,

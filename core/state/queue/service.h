@@ -36,6 +36,9 @@ public:
     // kQueue, or one of the four commands that every level has.
     ResultCode perform(CommandKind kind, ByteReader& in, std::string& detail);
     void take_from_peer(std::string_view bytes);
+    // Of the send at hand, which `partner` has held. False: the queue is ordered, and got one by
+    // another way after this one was taken, or less than `apart_ms` before.
+    bool comes_last(std::string_view name, GroupId partner, SetMs apart_ms);
     // Effect: a bounded slice of what is due.
     void step();
     void end_entry();
@@ -52,6 +55,7 @@ private:
     [[nodiscard]] bool has_room(std::string_view name, std::uint64_t messages,
                                 std::uint64_t bytes) const override;
     [[nodiscard]] bool forwards(std::string_view name) const override;
+    [[nodiscard]] bool is_ordered(std::string_view name) const override;
     void put(std::string_view name, const Item& item, std::uint32_t delay_s,
              std::string_view sink) override;
     void discard(std::uint64_t id) override;

@@ -93,6 +93,10 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "`causeway campus leave`."},
     {"campus_sealed", "This campus serves nobody, and is no copy of the other one.",
      "`causeway campus status` says why it is sealed, and what to run."},
+    {"late_messages",
+     "Nothing is lost, but subscribers and ordered queues may have got newer messages first.",
+     "Each has the user property or attribute causeway-late. The alarm ends ten minutes after "
+     "the last one."},
 }};
 
 const Meaning& meaning_of(Kind kind) { return kMeanings.at(static_cast<std::size_t>(kind)); }

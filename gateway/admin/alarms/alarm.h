@@ -37,8 +37,9 @@ enum class Kind : std::uint8_t {
     kGrowthStuck,
     kCampusLag,
     kCampusSealed,
+    kLateMessages,
 };
-inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kCampusSealed) + 1;
+inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kLateMessages) + 1;
 
 enum class Severity : std::uint8_t { kNone, kWarning, kCritical };
 

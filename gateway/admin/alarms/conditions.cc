@@ -20,6 +20,7 @@ constexpr std::int64_t kDayS = 86'400;
 constexpr std::uint64_t kAsGoodAsFullPercent = 98;
 constexpr std::uint64_t kStalledTimes = 20;  // of Options::fsync_ms
 constexpr std::uint32_t kStuckTries = 3;
+constexpr MonoMs kLateAlarmMs = 600'000;
 
 // A figure must fall below three quarters of its threshold to be well again.
 Grade grade(std::uint64_t figure, std::uint64_t threshold, bool critical = false) {
@@ -256,6 +257,19 @@ struct Examination {
         }
     }
 
+    void late() {
+        std::vector<std::uint64_t> sets;
+        for (const auto& [id, group] : facts.vitals.groups) {
+            if (group.late_ms_ago.value_or(kLateAlarmMs) < kLateAlarmMs) {
+                sets.push_back(id.value());
+            }
+        }
+        if (!sets.empty()) {
+            add(Severity::kWarning, Kind::kLateMessages, {}, {},
+                StrCat("Messages that a partner held for ", groups_text(sets), " are late."));
+        }
+    }
+
     void stuck() {
         std::vector<std::uint64_t> groups;
         for (const node::GroupReport& replica : facts.vitals.replicas) {
@@ -318,6 +332,7 @@ std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
     examine.campus();
     examine.members();
     examine.groups();
+    examine.late();
     examine.stuck();
     examine.lag();
     return std::move(examine.found);

@@ -181,6 +181,9 @@ void add_gateway(const net::ShardStatus& gateway, Families& out) {
              {"connect_queue", gateway.connect_queue},
              {"connect_in_core", gateway.connects_in_flight}});
     add_pacing(gateway, out);
+    out.counter("causeway_standby_sent_twice_total",
+                "Messages that went to a set without an answer, and then to its partner",
+                gateway.sent_twice);
     out.counter("causeway_accept_pauses_total", "Times that newcomers had to wait outside",
                 gateway.accept_pauses);
     out.counter("causeway_tls_handshakes_total", "TLS handshakes begun", gateway.handshakes);
@@ -256,6 +259,21 @@ void add_between_sets(const state::Statistics& state, Families& out) {
     out.add(MetricType::Counter, "causeway_between_sets_received_total",
             "Items from other sets by what became of them", "outcome",
             {{"done", c.peer_done}, {"expired", c.peer_expired}, {"invalid", c.peer_invalid}});
+}
+
+void add_covers(const state::Statistics& state, Families& out) {
+    std::uint64_t covers = 0;
+    std::uint64_t bytes = 0;
+    for (const state::PeerStatus& peer : state.peers) {
+        covers += peer.covered ? 1 : 0;
+        bytes += peer.covered_bytes;
+    }
+    out.gauge("causeway_standby_covers", "Sets that those led here cover", covers);
+    out.gauge("causeway_standby_held_bytes", "What they hold for other sets", bytes);
+    const state::Counters& c = state.counters;
+    out.add(MetricType::Counter, "causeway_standby_messages_total",
+            "Messages that a partner has held, and how they came back", "outcome",
+            {{"held", c.cover_held}, {"in_order", c.cover_returned}, {"late", c.cover_late}});
 }
 
 void add_core(const node::NodeStatus& node, Families& out) {
@@ -350,6 +368,7 @@ void add_core(const node::NodeStatus& node, Families& out) {
              {"done", c.self_done},
              {"dropped", c.events_dropped}});
     add_between_sets(state, out);
+    add_covers(state, out);
     std::vector<Sample> queues;
     for (const QueueStatus& queue : state.queues) {
         queues.push_back(Sample{queue.name, queue.messages});

@@ -1,5 +1,5 @@
 // What of products, devices and bans older programs cannot read, because it came with plain user
-// names. Pure.
+// names or with standby sets. Pure.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +28,10 @@ inline std::string key_below_level(std::string_view device_key, std::uint32_t le
 }
 
 inline std::string product_below_level(const auth::Product& product, std::uint32_t level) {
+    if (product.standby && level < kLevelOfCovers) {
+        return "standby needs level 10: run version 1.9 on every node, then `causeway cluster "
+               "upgrade finish`";
+    }
     if (product.filter_deliveries || product.any_certificate) {
         return below_user_level(product.any_certificate ? "any_certificate" : "filter_deliveries",
                                 level);

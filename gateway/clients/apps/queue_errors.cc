@@ -53,8 +53,8 @@ QueueError pattern_of(mq::Fault fault) {
             return {507, "disk_full", "quota exceeded: the hub's disk is full; make room there"};
         case F::kUpgrading:
             return {503, "upgrading",
-                    "nothing was done: this needs level 3, and spread needs level 9; try again "
-                    "when the upgrade is finished"};
+                    "nothing was done: this needs level 3, spread level 9 and standby level 10; "
+                    "try again when the upgrade is finished"};
         case F::kUnavailable:
             return {503, "unavailable", "nothing was done: the set has no leader; try again"};
         case F::kMoved:

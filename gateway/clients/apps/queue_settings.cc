@@ -249,6 +249,9 @@ void read_settings(JsonFields& body, const queues::Document& held, queues::Defin
     if (named("spread")) {
         wanted.settings.spread = body.flag("spread");
     }
+    if (named("standby")) {
+        wanted.settings.standby = body.flag("standby");
+    }
     if (named("deduplicate_by_content")) {
         wanted.document.deduplicate_by_content = body.flag("deduplicate_by_content");
     }
@@ -279,6 +282,7 @@ Json settings_json(const queues::Definition& definition) {
     json["retry_s"] = definition.settings.retry_s;
     json["ordered"] = definition.settings.ordered;
     json["spread"] = definition.settings.spread;
+    json["standby"] = definition.settings.standby;
     json["deduplicate_by_content"] = document.deduplicate_by_content;
     json["push"] = document.push ? endpoint_json(*document.push) : Json();
     json["check"] = document.check ? endpoint_json(*document.check) : Json();

@@ -248,7 +248,7 @@ void receive(const QueueRequestPtr& request) {
         return;
     }
     // What apps send is at the home. Without it the other sets would call the queue empty.
-    if (lacks_home && !queues::spreads(request->definition(queue).settings)) {
+    if (lacks_home && !queues::delivers_without_home(request->definition(queue).settings)) {
         request->refuse_fault(mq::Fault::kUnavailable);
         return;
     }

@@ -122,7 +122,8 @@ void add_queue_routes(const QueuesApi& api, Routes& routes) {
     // clang-format off
     routes.define("Queue", "{visibility_timeout_s:0..43200 retention_s:int max_messages:int "
         "max_bytes:int max_receive_count:int dead_letter delay_s:0..604800 wait_s:0..30 "
-        "rewind_s:int ordered:bool spread:bool owner rights:{...} description labels:{...} "
+        "rewind_s:int ordered:bool spread:bool standby:bool "
+        "owner rights:{...} description labels:{...} "
         "revision:int ...}");
     routes.add("queue-api.md", {
         {"GET /v1/queues/{queue}", kQueueUser, for_queue(api, op::describe), "Describe a queue",

@@ -87,6 +87,7 @@ Result<Product> parse_product(std::string_view text) {
     reader.flag("any_client_id", product.any_client_id);
     reader.flag("any_certificate", product.any_certificate);
     reader.flag("filter_deliveries", product.filter_deliveries);
+    reader.flag("standby", product.standby);
     if (const Json* permissions = reader.take("permissions")) {
         reader.adopt(read_permissions(*permissions, "permissions", product.permissions));
     }
@@ -123,6 +124,9 @@ std::string to_json(const Product& product, Secrets secrets) {
     }
     if (product.filter_deliveries) {
         json["filter_deliveries"] = true;
+    }
+    if (product.standby) {
+        json["standby"] = true;
     }
     if (!product.permissions.empty()) {
         json["permissions"] = json_of(product.permissions);

@@ -70,6 +70,8 @@ struct Product {
     bool any_certificate = false;
     // Every SUBSCRIBE is granted, and the permissions decide on each message instead.
     bool filter_deliveries = false;
+    // Its devices go on publishing at QoS 1 while a set has no leader (docs/standby.md).
+    bool standby = false;
     std::vector<Permission> permissions;
     ProductLimits limits;
     Registration registration;

@@ -116,7 +116,7 @@ void Connection::note_stage() {
         if (in_core) {
             channel_.step(transport::event::Accepted{});
             shared_.stopwatch.end_login(nonce(), true);
-            limit_output(*this);
+            follow_product(*this);
             if (!end_noted_) {
                 const history::Note note = completed({.kind = history::Kind::kConnected}, *this);
                 channel_.online()->since_ms = note.time_ms;
@@ -448,9 +448,11 @@ void Connection::send(session::Effects& effects) {
     }
 }
 
-void limit_output(Connection& connection) {
+void follow_product(Connection& connection) {
     if (connection.open() && connection.session().online()) {
         connection.session().limit_inflight(connection.channel().limit_output());
+        const identity::Membership* membership = connection.channel().membership();
+        connection.session().want_standby(membership != nullptr && membership->product->standby);
     }
 }
 

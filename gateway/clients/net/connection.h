@@ -120,7 +120,8 @@ private:
     session::Session session_;
 };
 
-// Effect: a client that is online is held to the present limits of its listener and its product.
-void limit_output(Connection& connection);
+// Effect: a client that is online is held to the present limits of its listener and its product,
+// and has the product's standby.
+void follow_product(Connection& connection);
 
 }  // namespace causeway::net

@@ -46,7 +46,8 @@ bool Connections::submit(Connection& connection) {
     session::Effects& effects = shared_.effects;
     session::Session& session = connection.session();
     const CommandTag tag{transport::slot_of(connection.nonce()),
-                         transport::generation_of(connection.nonce()), 0};
+                         transport::generation_of(connection.nonce()), 0,
+                         session.has_standby(*submitter_)};
     if (effects.withdraw) {
         CommandTag own = tag;
         own.token = *std::exchange(effects.withdraw, std::nullopt);
@@ -152,7 +153,7 @@ bool Connections::available(std::string_view client_id) const {
 
 bool Connections::may_read(Connection& connection) const {
     const session::Session& session = connection.session();
-    return session.takes_packets() && submitter_->has_room(submitter_->home(session.client_id()));
+    return session.takes_packets() && session.finds_room(*submitter_);
 }
 
 void Connections::release_if_done(Connection& connection) {
@@ -237,6 +238,15 @@ void Connections::on_home_lost(GroupId home) {
         if (connection != nullptr && submitter_->home(connection->session().client_id()) == home) {
             step(*connection,
                  [this](auto& session, auto& out) { session.on_stream_lost(out, elsewhere()); });
+        }
+    }
+}
+
+void Connections::on_home_covered(GroupId home) {
+    for (std::size_t slot = 0; slot < slots_.slot_count(); ++slot) {
+        Connection* connection = slots_.at(slot);
+        if (connection != nullptr && submitter_->home(connection->session().client_id()) == home) {
+            step(*connection, [](auto& session, auto& out) { session.on_home_covered(out); });
         }
     }
 }

@@ -64,6 +64,7 @@ public:
     void on_takeover(const Takeover& takeover);
     void on_room();
     void on_home_lost(GroupId home);
+    void on_home_covered(GroupId home);
     void on_split(GroupId parent, GroupId child);
     void hand_out(const Delivery& delivery, const std::vector<Message>& messages,
                   SetMs set_now) override;

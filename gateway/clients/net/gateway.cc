@@ -44,36 +44,23 @@ void add(ShardStatus& sum, const ShardStatus& one) {
                                &Counters::credentials_expired}) {
         sum.sessions.*counter += one.sessions.*counter;
     }
-    constexpr std::uint64_t ShardStatus::*kCounters[] = {&ShardStatus::connections,
-                                                         &ShardStatus::online,
-                                                         &ShardStatus::accepted,
-                                                         &ShardStatus::refused_full,
-                                                         &ShardStatus::refused_address,
-                                                         &ShardStatus::refused_client,
-                                                         &ShardStatus::refused_busy,
-                                                         &ShardStatus::connects_queued,
-                                                         &ShardStatus::accept_pauses,
-                                                         &ShardStatus::handshakes,
-                                                         &ShardStatus::half_open,
-                                                         &ShardStatus::connect_queue,
-                                                         &ShardStatus::connects_in_flight,
-                                                         &ShardStatus::handshakes_under_way,
-                                                         &ShardStatus::handshake_queue,
-                                                         &ShardStatus::connection_bytes,
-                                                         &ShardStatus::table_bytes,
-                                                         &ShardStatus::tls_failed,
-                                                         &ShardStatus::tls_resumed,
-                                                         &ShardStatus::tls_psk,
-                                                         &ShardStatus::tls_dismissed,
-                                                         &ShardStatus::proxy_failed,
-                                                         &ShardStatus::websocket_refused,
-                                                         &ShardStatus::bytes_in,
-                                                         &ShardStatus::unavailable,
-                                                         &ShardStatus::paused,
-                                                         &ShardStatus::paused_unread,
-                                                         &ShardStatus::tls_handed_over,
-                                                         &ShardStatus::lobby,
-                                                         &ShardStatus::left_lobby};
+    constexpr std::uint64_t ShardStatus::*kCounters[] = {
+        &ShardStatus::connections,        &ShardStatus::online,
+        &ShardStatus::accepted,           &ShardStatus::refused_full,
+        &ShardStatus::refused_address,    &ShardStatus::refused_client,
+        &ShardStatus::refused_busy,       &ShardStatus::connects_queued,
+        &ShardStatus::accept_pauses,      &ShardStatus::handshakes,
+        &ShardStatus::half_open,          &ShardStatus::connect_queue,
+        &ShardStatus::connects_in_flight, &ShardStatus::handshakes_under_way,
+        &ShardStatus::handshake_queue,    &ShardStatus::connection_bytes,
+        &ShardStatus::table_bytes,        &ShardStatus::tls_failed,
+        &ShardStatus::tls_resumed,        &ShardStatus::tls_psk,
+        &ShardStatus::tls_dismissed,      &ShardStatus::proxy_failed,
+        &ShardStatus::websocket_refused,  &ShardStatus::bytes_in,
+        &ShardStatus::unavailable,        &ShardStatus::paused,
+        &ShardStatus::paused_unread,      &ShardStatus::sent_twice,
+        &ShardStatus::tls_handed_over,    &ShardStatus::lobby,
+        &ShardStatus::left_lobby};
     for (const auto counter : kCounters) {
         sum.*counter += one.*counter;
     }

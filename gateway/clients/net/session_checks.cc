@@ -84,7 +84,7 @@ void SessionChecks::apply_rights(Connection& connection,
                                              : history::cause_of(rights.denial));
         return;
     }
-    limit_output(connection);
+    follow_product(connection);
     connections_.step(connection, [&](auto& session, auto& out) {
         session.set_rates(rights.limits.publish_rate_max, rights.limits.publish_bytes_rate_max);
         if (!facts.empty()) {

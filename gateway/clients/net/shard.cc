@@ -231,6 +231,7 @@ ShardStatus Shard::status() const {
     status.lobby = lobby_.size();
     status.left_lobby = lobby_.gave_up();
     status.pacing = submitter_->pacing();
+    status.sent_twice = submitter_->sent_twice();
     status.unavailable = submitter_->all_available() ? 0 : 1;
     status.connection_bytes = status.connections * (sizeof(Connection) + sizeof(io::TcpStream));
     status.table_bytes = connections_.table_bytes();

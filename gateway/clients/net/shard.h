@@ -103,6 +103,7 @@ public:
     void on_outputs(const StreamOutputs& outputs) override;
     void on_room() override;
     void on_home_lost(GroupId home) override;
+    void on_home_covered(GroupId home) override { connections_.on_home_covered(home); }
     void on_split(GroupId parent, GroupId child) override;
 
 private:

@@ -21,6 +21,7 @@ struct ShardStatus : transport::AdmissionStatus, transport::ChannelStatus {
     std::uint64_t websocket_refused = 0;  // ended before CONNACK: no upgrade, or bad frames
     std::uint64_t paused = 0;         // how often reading stopped because the core did not keep up
     std::uint64_t paused_unread = 0;  // ... because the client left what it was sent unread
+    std::uint64_t sent_twice = 0;     // Submitter::sent_twice()
     LatencyCounts publish_latency;
     LatencyCounts login_latency;
     // Now.

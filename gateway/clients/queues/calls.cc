@@ -138,7 +138,10 @@ mq::View Calls::opened(mq::View view) const {
 std::uint64_t Calls::call(GroupId set, const mq::Command& command, Done done) {
     std::string bytes;
     mq::encode(CommandHeader{}, command, bytes);
-    return call_encoded(set, std::move(bytes), mq::takes_space(command), std::move(done));
+    const auto* send = std::get_if<mq::Send>(&command.action);
+    return begin(
+        {set, std::move(bytes), std::move(done), false, {}, send != nullptr && send->standby},
+        mq::takes_space(command));
 }
 
 std::uint64_t Calls::call_encoded(GroupId set, std::string command, bool waits_for_room,
@@ -148,12 +151,13 @@ std::uint64_t Calls::call_encoded(GroupId set, std::string command, bool waits_f
 
 std::uint64_t Calls::begin(Call made, bool waits_for_room) {
     const std::uint64_t id = ++last_id_;
-    const GroupId set = made.set;
+    const bool standby = made.standby;
+    const GroupId set = standby ? submitter_.taker_of(made.set) : made.set;
     calls_.emplace(id, std::move(made));
     if (!has_set(set)) {
         refuse_soon(id, mq::Fault::kBadReceipt);
     } else if (!submitter_.available(set)) {
-        refuse_soon(id, mq::Fault::kUnavailable);
+        standby ? submit(id) : refuse_soon(id, mq::Fault::kUnavailable);
     } else if (waits_for_room && !(held_[set].empty() && submitter_.has_room(set))) {
         held_[set].insert(id);
     } else {
@@ -170,8 +174,8 @@ void Calls::call_foreign(GroupId set, std::string command, bool waits_for_room, 
 void Calls::follow_slots(GroupId parent) {
     for (const std::uint64_t id : std::exchange(held_[parent], {})) {
         Call& held = calls_.at(id);
-        held.set = held.slot ? submitter_.owner(*held.slot) : parent;
-        held_[held.set].insert(id);
+        held.set = held.slot ? submitter_.owner(*held.slot) : held.set;
+        held_[held.slot ? held.set : parent].insert(id);
     }
     after(0, [this] { on_room(); });
 }
@@ -181,7 +185,7 @@ void Calls::submit(std::uint64_t id) {
     if (call.slot) {
         submitter_.submit_at(*call.slot, call.command, CommandTag{kSlot, 1, id});
     } else {
-        submitter_.submit_to(call.set, call.command, CommandTag{kSlot, 1, id});
+        submitter_.submit_to(call.set, call.command, CommandTag{kSlot, 1, id, call.standby});
     }
 }
 
@@ -201,10 +205,10 @@ void Calls::follow(std::uint64_t id) {
 }
 
 void Calls::withdraw(std::uint64_t call) {
-    if (const auto found = calls_.find(call); found != calls_.end() &&
-                                              held_.contains(found->second.set) &&
-                                              held_[found->second.set].erase(call) != 0) {
-        refuse_soon(call, mq::Fault::kUnavailable);
+    for (auto& [set, ids] : held_) {
+        if (ids.erase(call) != 0) {
+            refuse_soon(call, mq::Fault::kUnavailable);
+        }
     }
 }
 
@@ -213,7 +217,7 @@ void Calls::on_room() {
         while (!ids.empty() && (submitter_.has_room(set) || !submitter_.available(set))) {
             const std::uint64_t id = *ids.begin();
             ids.erase(ids.begin());
-            if (submitter_.available(set)) {
+            if (submitter_.available(set) || calls_.at(id).standby) {
                 submit(id);
             } else {
                 refuse_soon(id, mq::Fault::kUnavailable);
@@ -273,6 +277,9 @@ void Calls::on_result(const CommandTag& tag, ResultCode code, std::string_view d
         if (read.fault == mq::Fault::kMoved && read.outcomes.empty()) {
             follow(id);
         } else {
+            if (found->second.standby && read.number != 0) {
+                found->second.set = GroupId(static_cast<std::uint32_t>(read.number));
+            }
             answer(id, std::move(read));
         }
     } else if (code == ResultCode::kInvalid && !older) {

@@ -109,6 +109,7 @@ private:
         Done done;
         bool foreign = false;
         std::optional<Slot> slot{};
+        bool standby = false;  // it need not reach its set
     };
 
     std::uint64_t begin(Call made, bool waits_for_room);

@@ -150,7 +150,7 @@ void Catalog::find(std::string_view queue, Known known) {
                         return;
                     }
                     if (view.fault == mq::Fault::kUnavailable && !calls_.available(view.set)) {
-                        find_spread(name, std::move(tell));
+                        find_without_home(name, std::move(tell));
                         return;
                     }
                     Description whole;
@@ -162,13 +162,14 @@ void Catalog::find(std::string_view queue, Known known) {
                 });
 }
 
-void Catalog::find_spread(std::string_view queue, Known known) {
+void Catalog::find_without_home(std::string_view queue, Known known) {
     calls_.read_all(query_for(queue),
                     [told = std::move(known)](std::vector<mq::View> views) mutable {
                         const mq::View newest = merged(views, 1);
                         Description whole;
                         whole.fault = mq::Fault::kUnavailable;
-                        if (!newest.queues.empty() && spreads(newest.queues.front().settings)) {
+                        if (!newest.queues.empty() && (spreads(newest.queues.front().settings) ||
+                                                       newest.queues.front().settings.standby)) {
                             add_part(newest.queues.front(), true, whole);
                         }
                         told(whole);

@@ -46,7 +46,8 @@ public:
     // From memory, where it stays until it changes, and for 4 s at most. Null: ask find().
     [[nodiscard]] std::shared_ptr<const Definition> cached(std::string_view queue) const;
     // Calls `known` at once if the queue is cached(). That there is none is never cached. That the
-    // home cannot be reached is kUnavailable, unless the other sets say that the queue spreads.
+    // home cannot be reached is kUnavailable, unless the other sets say that the queue spreads or
+    // has a standby.
     void find(std::string_view queue, Known known);
     void describe(std::string_view queue, absl::AnyInvocable<void(const Description&)> done);
     // A page of one of the four lists of queues, merged over the sets and by name.
@@ -75,7 +76,7 @@ private:
 
     [[nodiscard]] std::atomic<std::uint64_t>& changes_of(std::string_view queue) const;
     void keep(const std::string& queue, const Definition& definition, std::uint64_t changes);
-    void find_spread(std::string_view queue, Known known);
+    void find_without_home(std::string_view queue, Known known);
     void try_change(const std::shared_ptr<Change>& change);
     void define(const std::shared_ptr<Change>& change);
     // Until every set has `revision` or a later one; 0: until none has the queue.

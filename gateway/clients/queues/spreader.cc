@@ -7,8 +7,8 @@
 
 namespace causeway::queues {
 
-GroupId Spreader::set_for(std::string_view queue, const mq::Settings& settings,
-                          const mq::Send& send) {
+GroupId Spreader::set_for(std::string_view queue, const mq::Settings& settings, mq::Send& send) {
+    send.standby = settings.standby;
     const auto deduplicates = [](const mq::Message& one) { return !one.deduplication_id.empty(); };
     GroupId chosen = submitter_.home(queue);
     if (!spreads(settings) ||

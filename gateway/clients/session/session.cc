@@ -383,6 +383,13 @@ void Session::on_stream_lost(Effects& out, const std::string* elsewhere) {
     }
 }
 
+void Session::on_home_covered(Effects& out) {
+    if (phase_ == Phase::kOnline && !standby_) {
+        fail(ReasonCode::kUseAnotherServer, "the session's set has no leader", out,
+             Cause::kNoLeader);
+    }
+}
+
 void Session::on_result_lost(std::uint64_t token, bool sent, Effects& out) {
     if (ticket_of(token) == Ticket::kBarrier) {
         on_result(token, ResultCode::kDead, {}, out);

@@ -146,6 +146,10 @@ public:
     // The core lost this loop's stream: what was submitted has no result.
     // `elsewhere`: as Submitter::elsewhere().
     void on_stream_lost(Effects& out, const std::string* elsewhere = nullptr);
+    // As SubmitterEvents has it, of this client's home. Effect: it ends unless it has a standby.
+    void on_home_covered(Effects& out);
+    // Its product asks for a standby from now on, or does not.
+    void want_standby(bool wanted) { wants_standby_ = wanted; }
     // Effect: refuses the CONNECT, because the other campus serves.
     void on_elsewhere(const mqtt::Connect& packet, std::string_view reference, Effects& out);
     // As SubmitterEvents has it. What is under way may now be so between other sets.
@@ -172,6 +176,12 @@ public:
                (phase_ == Phase::kOnline && held_until_ == 0 && !crowded_ && !behind_will_ &&
                 !out_of_turn_ && barriers_due_ == 0);
     }
+    // For the tags of its commands. It follows want_standby() once that can reorder no publishes.
+    [[nodiscard]] bool has_standby(Submitter& core) {
+        return (standby_ || wants_standby_) && settle_standby(core);
+    }
+    // Whoever would take its next command has room for it.
+    [[nodiscard]] bool finds_room(const Submitter& core) const;
     // With several sets, before on_packet(). False: the packet could take effect before an earlier
     // one of this client. Perform the effects, keep it, and offer it again when takes_packets().
     [[nodiscard]] bool has_its_turn(const mqtt::Packet& packet, const Submitter& core,
@@ -410,6 +420,7 @@ private:
     // False: it would pass what is under way, and nothing was noted.
     bool note_under_way(const mqtt::Packet& packet, const Submitter& core);
     void submit_barriers(const Submitter& core, Effects& out);
+    bool settle_standby(Submitter& core);
 
     // permissions.cc
     // By a publish or a will.
@@ -532,6 +543,8 @@ private:
     bool bridge_ : 1 = false;                  // mqtt::Connect::bridge
     bool readable_changed_ : 1 = false;        // since the core was last told
     bool crossing_ : 1 = false;  // after a split, some of its commands may be held back
+    bool wants_standby_ : 1 = false;
+    bool standby_ : 1 = false;
 };
 
 }  // namespace causeway::session

@@ -1,5 +1,5 @@
-// Which packets wait for earlier ones when there are several sets (INV-in-turn), and when the next
-// page of retained messages is asked for (INV-paced-replay).
+// Which packets wait for earlier ones when there are several sets (INV-in-turn) or for a set that
+// is covered, and when the next page of retained messages is asked for (INV-paced-replay).
 #include <algorithm>
 
 #include "core/base/seeded_bug.h"
@@ -12,6 +12,8 @@ namespace {
 
 // The next page is asked for when no more than this is left of the last, unsent or held back.
 constexpr std::size_t kPageRestBytes = 128U << 10;
+// So many commands of a client may wait for its covered home beyond the window of the stream.
+constexpr std::size_t kForCoveredHomeMax = 16;
 
 // The other sets that have topics of the filter.
 UnderWay::Sets sets_of(std::string_view filter, const Submitter& core, GroupId home) {
@@ -146,9 +148,28 @@ void Session::submit_barriers(const Submitter& core, Effects& out) {
             submit_at(set, Barrier{client_id_, {home}});
         }
     }
-    if (!from_home.sets.empty()) {
+    if (!from_home.sets.empty() && (!standby_ || core.available(home))) {
         submit_at(home, from_home);
     }
+}
+
+// A publish without a standby may wait for a set that is away, and later ones must not pass it.
+bool Session::settle_standby(Submitter& core) {
+    if (standby_ != wants_standby_ && (unanswered_ == 0 || core.all_available())) {
+        standby_ = wants_standby_;
+    }
+    core.want_covers();
+    return standby_;
+}
+
+bool Session::finds_room(const Submitter& core) const {
+    const GroupId home = core.home(client_id_);
+    if (!standby_) {
+        return core.has_room(home);
+    }
+    const std::size_t at_qos2 = extras_ ? extras_->receiving.size() : 0;
+    const bool few_wait = results_due_ + at_qos2 < unanswered_ + kForCoveredHomeMax;
+    return core.has_room(few_wait ? core.taker_of(home) : home);
 }
 
 bool Session::ask_next_page(std::size_t unsent_bytes, Effects& out) {

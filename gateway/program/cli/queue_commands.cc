@@ -104,6 +104,8 @@ void add_queue_settings(const Verb& verb) {
     verb.toggle("--ordered,!--no-ordered", "ordered", "One message of a key at a time");
     verb.toggle("--spread,!--no-spread", "spread",
                 "Sends without order or deduplication go to any set that has a leader");
+    verb.toggle("--standby,!--no-standby", "standby",
+                "Another set takes the sends while the queue's own has no leader");
     verb.toggle("--deduplicate-by-content,!--no-deduplicate-by-content", "deduplicate_by_content",
                 "Store the same payload once in five minutes");
     verb.option("--check-after", "check_after_s", kDuration,

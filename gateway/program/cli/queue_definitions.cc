@@ -53,6 +53,7 @@ void print_queue(const Json& queue) {
                                               "max_message_bytes",
                                               "ordered",
                                               "spread",
+                                              "standby",
                                               "deduplicate_by_content",
                                               "check_after_s",
                                               "max_checks",

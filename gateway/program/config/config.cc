@@ -106,6 +106,7 @@ std::string read_limits(const Json& json, Config& out) {
     section.number("inbox_bytes_max", state.inbox_bytes_max, 1024, kTiB);
     section.number("all_inboxes_bytes_max", state.all_inboxes_bytes_max, 0, 1024 * kTiB);
     section.number("streams_bytes_max", state.streams_bytes_max, 1024, 1024 * kTiB);
+    section.number("standby_bytes_max", state.cover_bytes_max, 1024, 1024 * kTiB);
     section.number("kafka_idle_timeout_s", out.kafka_idle_timeout_s, 1, 86'400);
     section.number("retained_messages_max", state.retained_messages_max, 0, 1'000'000'000);
     section.number("retained_bytes_max", state.retained_bytes_max, 0, kTiB);

@@ -297,6 +297,25 @@ TEST_F(SlicesTest, WhatIsKeptCountsWhatIsOutsideTheEntries) {
     }
 }
 
+TEST_F(SlicesTest, WhatIsKeptDoesNotAgeWhileTheSetHasNoLeader) {
+    const std::uint64_t first = open_with_will(1);
+    const std::uint64_t second = open_with_will(2);
+    begin();
+    const AttachRoute attach{Route{{NodeId(1), 0}, 2}, stream_, state_->machine().applied()};
+    lose(first);
+    take(
+        ApplyEntries{{{Term(2), state_->machine().applied().next(), raft::EntryKind::kEmpty, {}}}});
+    rig_.pass_ms(3'600'000);
+    lose(second);
+    said();
+    take(attach);
+    EXPECT_THAT(said(), ElementsAre("gone to 10", "gone to 10", "beat"));
+    rig_.pass_ms(RingLimits{}.age_ms_max + 1);
+    lose(second);
+    take(attach);
+    EXPECT_THAT(said(), ElementsAre("refused"));
+}
+
 TEST_F(SlicesTest, WhatIsNoFrameEndsThemAndIsCredited) {
     const std::string all = frames({"1"}) + "???";
     publish(all);

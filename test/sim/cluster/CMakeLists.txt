@@ -3,7 +3,7 @@ set(simulator app.cc checker.cc device.cc device_packets.cc faults.cc gateway.cc
     node_applied.cc population.cc rule_state.cc run.cc totals.cc upgrade.cc ../disk/sim_disk.cc
     control_check.cc node_control.cc node_start.cc operator.cc settled.cc world.cc
     node_mail.cc outboxes.cc settings.cc slot_watch.cc split_check.cc split_faults.cc
-    campus_check.cc campus_link.cc campuses.cc node_campus.cc
+    campus_check.cc campus_link.cc campuses.cc node_campus.cc cover_faults.cc ordered_sender.cc
     bounds.cc node_volume.cc slow_ways.cc ../history/delivery_check.cc ../history/register_check.cc)
 # One compilation: most of its time goes into headers.
 set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
@@ -64,6 +64,7 @@ causeway_add_test(cluster_sim_broker LONG simulation SECONDS 40 COMMAND cluster_
 causeway_add_test(cluster_sim_streams LONG simulation SECONDS 60 COMMAND cluster_sim --streams --seeds 200)
 causeway_add_test(cluster_sim_splits LONG simulation SECONDS 80 COMMAND cluster_sim --splits --seeds 300)
 causeway_add_test(cluster_sim_campus LONG simulation SECONDS 80 COMMAND cluster_sim --campus --seeds 200)
+causeway_add_test(cluster_sim_covers LONG simulation SECONDS 80 COMMAND cluster_sim --covers --seeds 200)
 
 # A seed is the whole run: its trace is the same each time.
 causeway_add_test(cluster_sim_replays LONG simulation
@@ -84,6 +85,7 @@ causeway_add_test(cluster_sim_sanitized_broker COMMAND cluster_sim_sanitized --b
 causeway_add_test(cluster_sim_sanitized_streams SECONDS 8 COMMAND cluster_sim_sanitized --streams --seeds 3)
 causeway_add_test(cluster_sim_sanitized_splits SECONDS 8 COMMAND cluster_sim_sanitized --splits --seeds 3)
 causeway_add_test(cluster_sim_sanitized_campus SECONDS 8 COMMAND cluster_sim_sanitized --campus --seeds 3)
+causeway_add_test(cluster_sim_sanitized_covers SECONDS 8 COMMAND cluster_sim_sanitized --covers --seeds 2)
 
 # The test of the tests: each bug of core/base/seeded_bug.h that is planted for it must be found, and by
 # the check that is there for it.
@@ -122,4 +124,7 @@ endforeach()
 foreach(bug perform_past_cut sends_while_held deposed_leader_in_cut standby_serves promote_skips_no_epochs
         sealed_set_performs)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --campus --full --bug ${bug} --seeds 300)
+endforeach()
+foreach(bug serve_before_mark withdrawn_behind_copy partner_takes_qos2 late_unmarked)
+  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --covers --bug ${bug} --seeds 300)
 endforeach()

@@ -1,7 +1,8 @@
 // cluster_sim --seeds N [--first S]: N runs; cluster_sim --seed S [--trace]: one, told line by
 // line. --light, --queues, --rules, --broker and --streams choose other workloads than --full. With
 // --splits the sets split, and with --campus a second campus follows and takes over; the seed then
-// chooses the workload unless one is named. Every failing seed is listed, also one that ends its
+// chooses the workload unless one is named. --covers is a full run on five nodes, whose sets lose
+// their majorities. Every failing seed is listed, also one that ends its
 // process; the first is run again, and the last lines of its trace are printed.
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -151,6 +152,10 @@ constexpr struct {
     {"standby_serves", SeededBug::kStandbyServes, {"INV-standby-silent"}},
     {"promote_skips_no_epochs", SeededBug::kPromoteSkipsNoEpochs, {"INV-numbers-skipped"}},
     {"sealed_set_performs", SeededBug::kSealedSetPerforms, {"INV-standby-silent", "INV-one-cut"}},
+    {"serve_before_mark", SeededBug::kServeBeforeMark, {"order"}},
+    {"withdrawn_behind_copy", SeededBug::kWithdrawnBehindCopy, {"order"}},
+    {"partner_takes_qos2", SeededBug::kPartnerTakesQos2, {"twice", "queue"}},
+    {"late_unmarked", SeededBug::kLateUnmarked, {"order"}},
 };
 
 bool plant(const std::string& name) {
@@ -187,6 +192,7 @@ struct Arguments {
     bool trace = false;
     bool splits = false;
     bool campus = false;
+    bool covers = false;
     std::optional<Workload> workload;
     std::uint64_t seconds_max = 0;  // of this machine's time; 0: no limit
     std::size_t lines = kTraceLines;
@@ -200,9 +206,10 @@ bool parse(int argc, char** argv, Arguments& out) {
             out.lines = 10'000'000;
             continue;
         }
-        if (name == "--splits" || name == "--campus") {
+        if (name == "--splits" || name == "--campus" || name == "--covers") {
             out.splits = name == "--splits";
-            out.campus = !out.splits;
+            out.campus = name == "--campus";
+            out.covers = name == "--covers";
             continue;
         }
         if (const auto* found = std::find(kSwitches.begin(), kSwitches.end(), " " + name);
@@ -265,10 +272,12 @@ std::string run_seed(const Arguments& arguments, Progress& progress) {
                            : Workload::kFull);
     const std::string switches = std::string(arguments.splits   ? " --splits"
                                              : arguments.campus ? " --campus"
+                                             : arguments.covers ? " --covers"
                                                                 : "") +
                                  kSwitches.at(static_cast<std::size_t>(workload));
-    RunOptions options{progress.seed, arguments.trace ? arguments.lines : 0, workload,
-                       arguments.splits, arguments.campus};
+    RunOptions options{progress.seed,    arguments.trace ? arguments.lines : 0,
+                       workload,         arguments.splits,
+                       arguments.campus, arguments.covers};
     const RunResult result = run_cluster(options);
     progress.totals.add(result.totals);
     print_trace(result);
@@ -354,7 +363,8 @@ int main(int argc, char** argv) {
             "       cluster_sim [WORKLOAD] --seed S [--trace]\n"
             "WORKLOAD is --full, --light, --queues, --rules, --broker or --streams.\n"
             "With --splits, alone or beside one of them, the sets split.\n"
-            "With --campus in its place, a second campus follows and takes over.\n",
+            "With --campus in its place, a second campus follows and takes over.\n"
+            "With --covers alone, sets lose their majorities and are covered.\n",
             stderr);
         return 2;
     }

@@ -97,12 +97,13 @@ std::string SimDevice::describe() const {
 }
 
 void SimDevice::note(EventKind kind, std::uint64_t id, std::uint8_t qos, std::string_view topic,
-                     bool persistent, bool dup, bool retain) {
+                     bool persistent, bool dup, bool retain, bool late) {
     Event event;
     event.kind = kind;
     event.qos = qos;
     event.dup = dup;
     event.retain = retain;
+    event.late = late;
     event.persistent = persistent;
     event.who = who_;
     event.topic = fleet_.history.names.intern(topic);
@@ -120,7 +121,7 @@ void SimDevice::note(EventKind kind, std::uint64_t id, std::uint8_t qos, std::st
                                           "LOST",    "evicted"};
         world_.note(options_.name + "." + std::to_string(connection_) + " " +
                     kNames[static_cast<int>(kind)] + " " + std::to_string(id) + " qos " +
-                    std::to_string(qos) + " " + std::string(topic));
+                    std::to_string(qos) + " " + std::string(topic) + (late ? " late" : ""));
     }
 }
 
@@ -184,7 +185,8 @@ void SimDevice::leave() {
 
 void SimDevice::act_online() {
     Random& random = world_.random;
-    if (random.chance(1, options_.reader ? 4 : 60)) {
+    const std::uint64_t rarity = options_.steady ? 10 : 1;
+    if (random.chance(1, options_.reader ? 4 : 60 * rarity)) {
         ++totals_.drops;
         drop(random.chance(2, 3));
         if (random.chance(1, options_.will_delay_s != 0 ? 2 : 8)) {
@@ -192,12 +194,12 @@ void SimDevice::act_online() {
         }
         return;
     }
-    if (random.chance(1, 120)) {
+    if (random.chance(1, 120 * rarity)) {
         disconnect();
         return;
     }
     // Over a second connection while the hub still holds the first.
-    if (random.chance(1, 80)) {
+    if (random.chance(1, 80 * rarity)) {
         ++totals_.takeovers;
         totals_.takeovers_qos2 += std::any_of(outgoing_.begin(), outgoing_.end(),
                                               [](const Outgoing& out) { return out.qos == 2; })

@@ -88,6 +88,7 @@ struct DeviceOptions {
     mqtt::Version version = mqtt::Version::k311;
     bool persistent = true;
     bool of_crew = false;
+    bool steady = false;  // it changes its connection far less often
     bool will = false;
     std::uint8_t will_qos = 1;
     std::uint32_t will_delay_s = 0;  // 5.0 only, as the next
@@ -176,7 +177,7 @@ private:
     void unsubscribe_one();
     void send(const mqtt::Packet& packet);
     void note(EventKind kind, std::uint64_t id, std::uint8_t qos, std::string_view topic,
-              bool persistent = false, bool dup = false, bool retain = false);
+              bool persistent = false, bool dup = false, bool retain = false, bool late = false);
     std::uint16_t free_packet_id();
     Outgoing* find(std::uint16_t packet_id, std::uint8_t qos);
     void forget(std::uint16_t packet_id, std::uint8_t qos);

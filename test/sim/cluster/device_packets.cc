@@ -138,8 +138,10 @@ void SimDevice::take(const mqtt::Publish& packet) {
         send(mqtt::Pubrec{packet.packet_id, mqtt::ReasonCode::kSuccess, {}});
         return;
     }
+    const bool late =
+        packet.properties.forward.wire.value_or("").find("causeway-late") != std::string_view::npos;
     note(EventKind::kDelivered, id, packet.qos, packet.topic, false, packet.duplicate,
-         packet.retain);
+         packet.retain, late);
     if (packet.qos == 1) {
         send(mqtt::Puback{packet.packet_id, mqtt::ReasonCode::kSuccess, {}});
     } else if (packet.qos == 2) {

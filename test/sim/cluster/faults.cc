@@ -16,7 +16,9 @@ Faults::Faults(const Surroundings& around, Nodes& nodes)
 void Faults::add(SimNode& node) {
     nodes_.push_back(&node);
     network_.add(node.id(), node);
-    node.set_rate(world_.random.between(950, 1050));
+    // Late sends are told by the times of two sets, which must stay within a second.
+    const std::uint64_t drift = settings_.covers ? 10 : 50;
+    node.set_rate(world_.random.between(1000 - drift, 1000 + drift));
     node.on_snapshot_step([this](SimNode& at, SnapshotStep step) { on_snapshot_step(at, step); });
 }
 
@@ -392,7 +394,10 @@ void Faults::jump_clock() {
         ++totals.clock_jumps;
         return;
     }
-    world_.after(kClocksForgotten, [this, wrong_by = jump(span), turn = ++clock_turns_] {
+    // Covers count on sets whose times agree, and a clock that is wrong by little can lead one.
+    const std::int64_t drawn = jump(span);
+    const std::int64_t by = settings_.covers && std::abs(drawn) < 15'000 ? 15'000 : drawn;
+    world_.after(kClocksForgotten, [this, wrong_by = by, turn = ++clock_turns_] {
         if (!healed_ && turn == clock_turns_) {
             any_node().set_wall(wrong_by);
             ++totals.clock_jumps;

@@ -205,8 +205,7 @@ void SimGateway::close(Connection& connection, bool flush) {
 // ----------------------------------------------------------------------------
 
 bool SimGateway::may_read(Connection& connection) const {
-    return connection.session.takes_packets() &&
-           streams_.has_room(streams_.home(connection.session.client_id()));
+    return connection.session.takes_packets() && connection.session.finds_room(streams_);
 }
 
 void SimGateway::pause(Connection& connection) {
@@ -300,9 +299,12 @@ void SimGateway::check_order(Connection& connection, std::uint64_t token) {
 
 void SimGateway::perform(Connection& connection) {
     session::Effects& effects = effects_;
-    const auto tag_of = [&connection](std::uint64_t token) {
+    connection.session.want_standby(has_standbys && connection.session.epoch() != 0 &&
+                                    !connection.session.client_id().ends_with('2'));
+    const auto tag_of = [&connection,
+                         standby = connection.session.has_standby(streams_)](std::uint64_t token) {
         return CommandTag{static_cast<std::uint32_t>(connection.nonce >> 32),
-                          static_cast<std::uint32_t>(connection.nonce), token};
+                          static_cast<std::uint32_t>(connection.nonce), token, standby};
     };
     if (effects.withdraw) {
         const CommandTag tag = tag_of(*std::exchange(effects.withdraw, std::nullopt));
@@ -473,6 +475,16 @@ void SimGateway::on_split(GroupId parent, GroupId child) {
     for (const Slot& slot : slots_) {
         if (slot.connection) {
             slot.connection->session.on_split(parent, child, streams_);
+        }
+    }
+}
+
+void SimGateway::on_home_covered(GroupId home) {
+    for (const Slot& slot : slots_) {
+        Connection* connection = slot.connection.get();
+        if (connection != nullptr && streams_.home(connection->session.client_id()) == home) {
+            connection->session.on_home_covered(effects_);
+            perform(*connection);
         }
     }
 }

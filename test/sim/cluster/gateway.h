@@ -63,6 +63,8 @@ public:
 
     // The product's segments have room for any run and its copies, and the drawn ones do not.
     std::size_t run_bytes_max = SIZE_MAX;
+    // Clients whose ids do not end in 2 have a standby.
+    bool has_standbys = false;
 
     // --- from the node -------------------------------------------------------------------------
     void take(std::vector<node::ToLoop>& messages);
@@ -102,6 +104,7 @@ public:
     void on_outputs(const StreamOutputs& outputs) override;
     void on_room() override;
     void on_home_lost(GroupId home) override;
+    void on_home_covered(GroupId home) override;
     void on_split(GroupId parent, GroupId child) override;
 
 private:

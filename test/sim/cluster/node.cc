@@ -172,6 +172,7 @@ void SimNode::count_process() {
     }
     if (process_->gateway) {
         totals.streams_lost += process_->gateway->streams().streams_lost();
+        totals.sent_twice += process_->gateway->streams().sent_twice();
         totals.slow_ways.count(SlowWay::kStreamWindowFull, process_->gateway->windows_reopened());
     }
 }

@@ -39,6 +39,7 @@ struct NodeSettings {
     std::size_t founders = 3;
     std::uint32_t sets = 1;    // at the founding
     std::uint32_t splits = 0;  // that the operator wants
+    bool covers = false;       // two nodes join at once, and most devices have a standby
     MonoMs split_patience_ms = node::ControlOptions{}.split_patience_ms;
     TimeUs fault_pause_max = 2'500 * kMs;
     Bounds bounds;
@@ -52,6 +53,7 @@ struct NodeSettings {
     std::uint64_t queue_messages_max = StateLimits{}.queue_messages_max;
     std::uint64_t peer_messages_max = StateLimits{}.peer_messages_max;
     std::uint64_t streams_bytes_max = StateLimits{}.streams_bytes_max;
+    std::uint64_t cover_bytes_max = StateLimits{}.cover_bytes_max;
     // Only in a run with streams, where each lane has rules of its own.
     std::function<std::unique_ptr<Router>()> stream_rules;
     MonoMs round_ms = 500;  // as in ControlOptions, and the next two
@@ -80,6 +82,7 @@ struct NodeTotals {
     std::uint64_t syncs = 0;
     std::uint64_t gateways_down = 0;  // streams declared dead by a leader
     std::uint64_t streams_lost = 0;
+    std::uint64_t sent_twice = 0;
     std::uint64_t snapshots_recorded_late = 0;  // at a start: a crash came before the log was told
     std::uint64_t stalls = 0;                   // commits that waited for space
     std::uint64_t damaged_stops = 0;            // starts refused: a record is damaged

@@ -139,6 +139,7 @@ bool SimNode::open_groups() {
         view.limits.queue_messages_max = settings_.queue_messages_max;
         view.limits.peer_messages_max = settings_.peer_messages_max;
         view.limits.streams_bytes_max = settings_.streams_bytes_max;
+        view.limits.cover_bytes_max = settings_.cover_bytes_max;
         view.exchange = settings_.bounds.exchange;
         one.lane = std::make_unique<node::Lane>(options, index, std::move(view), *this);
         one.departures = std::make_unique<node::Departures>(*one.lane, *this);
@@ -197,6 +198,7 @@ void SimNode::begin_process() {
                                                      world_.random.next());
     process_->gateway->run_bytes_max =
         (process_->log->batch_bytes_max() - settings_.bounds.replica.entry_bytes_max - 512) / 2;
+    process_->gateway->has_standbys = settings_.covers;
     if (settings_.stream_rules) {
         process_->gateway->serve_streams();
     }

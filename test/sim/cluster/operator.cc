@@ -22,6 +22,10 @@ SimNode& Operator::make_node(NodeId id, std::string name, control::Roles roles) 
 }
 
 void Operator::start() {
+    for (int joins = around_.settings.covers ? 2 : 0; joins != 0; --joins) {
+        applicants_.push_back(
+            &make_node(NodeId{}, absl::StrCat("n", machines_.size() + 1), {true, true}));
+    }
     for (SimNode* node : nodes_) {
         world_.after(world_.random.below(300 * kMs), [node] { node->start(); });
     }
@@ -43,10 +47,10 @@ void Operator::act() {
     if (around_.campus != nullptr && truth().campus.role == control::CampusRole::kAlone) {
         return;  // The campuses are paired first.
     }
-    if (!finishing_) {
+    if (!finishing_ && !waits) {
         begin_job();
     }
-    if (around_.settings.splits != 0) {
+    if (around_.settings.splits != 0 && !waits) {
         ask_for_sets();
     }
     if (drain_) {

@@ -50,6 +50,7 @@ public:
     [[nodiscard]] bool waits_for_a_join() const { return !applicants_.empty(); }
 
     OperatorTotals totals;
+    bool waits = false;  // begins no job yet
 
 private:
     enum class Aim : std::uint8_t { kUndo, kRemove, kRepair };

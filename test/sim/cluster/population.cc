@@ -109,6 +109,17 @@ void vary_for_splits(Random& random, std::vector<DeviceOptions>& devices) {
     }
 }
 
+void vary_for_covers(Random& random, std::vector<DeviceOptions>& devices) {
+    for (DeviceOptions& device : devices) {
+        device.steady = random.chance(2, 3);
+        if (device.topics.empty()) {
+            device.version = mqtt::Version::k5;
+        } else if (random.chance(1, 2)) {
+            std::erase(device.qos, 2);  // which would soon take all its packet ids
+        }
+    }
+}
+
 void draw_crew(Random& random, std::vector<DeviceOptions>& devices) {
     for (std::size_t i = random.between(1, 3); i > 0; --i) {
         DeviceOptions& member = devices.emplace_back(draw_subscriber(random, i));

@@ -25,5 +25,7 @@ std::vector<DeviceOptions> draw_devices(Random& random, Workload workload);
 void vary_for_splits(Random& random, std::vector<DeviceOptions>& devices);
 // Effect: adds the members of crew.h.
 void draw_crew(Random& random, std::vector<DeviceOptions>& devices);
+// Effect: subscribers see the mark of a late message, and many connections outlast an outage.
+void vary_for_covers(Random& random, std::vector<DeviceOptions>& devices);
 
 }  // namespace causeway::sim

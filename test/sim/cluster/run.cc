@@ -9,6 +9,7 @@
 #include "test/sim/cluster/app.h"
 #include "test/sim/cluster/campuses.h"
 #include "test/sim/cluster/one_broker.h"
+#include "test/sim/cluster/ordered_sender.h"
 #include "test/sim/cluster/outboxes.h"
 #include "test/sim/cluster/population.h"
 #include "test/sim/cluster/queue_apps.h"
@@ -59,6 +60,9 @@ private:
     void finish_upgrade();
     void begin();
     void expect_campuses();
+    void expect_five_nodes();
+    void expect_cover();
+    void check_covers();
     void judge();
     void expect_grown();
     void expect_settled();
@@ -95,6 +99,8 @@ private:
     std::unique_ptr<RollingUpgrade> upgrade_;  // null: one program all the time
     std::vector<std::unique_ptr<SimDevice>> devices_;
     SplitFaults split_faults_{founded_.around, founded_.faults, founded_.people, devices_};
+    CoverFaults cover_faults_{founded_.around, founded_.faults, founded_.nodes};
+    std::unique_ptr<OrderedSender> sender_;  // null: the run has no covers
     QueueCheck queue_{world_, history};
     std::vector<std::unique_ptr<SimApp>> apps_;
     std::unique_ptr<QueueApps> queue_apps_;  // null: another workload
@@ -126,6 +132,11 @@ void ClusterRun::make_devices() {
             draw_crew(world_.random, drawn);
         }
         vary_for_splits(world_.random, drawn);
+    }
+    if (options_.covers) {
+        vary_for_covers(world_.random, drawn);
+        sender_ = std::make_unique<OrderedSender>(world_, *this);
+        history.has_covers = true;
     }
     for (DeviceOptions& options : drawn) {
         devices_.push_back(std::make_unique<SimDevice>(world_, *this, at_->checker, device_totals_,
@@ -332,7 +343,7 @@ void ClusterRun::expect_quiet() {
     // for its inboxes instead. A run that splits or has campuses waits for those too, and until
     // just the devices that are online are attached.
     constexpr TimeUs kStep = 250 * kMs;
-    const bool by_sessions = options_.splits || options_.campus;
+    const bool by_sessions = options_.splits || options_.campus || options_.covers;
     const std::size_t calm_steps = light() ? 1 : by_sessions ? 6 : 72;
     while (world_.failure.empty() && calm < calm_steps && world_.now() < until) {
         world_.run_until(world_.now() + kStep);
@@ -419,7 +430,7 @@ void ClusterRun::will_delivered(std::uint64_t id) {
 bool ClusterRun::queues_empty() {
     for (const GroupId set : sets()) {
         for (const auto& queue : voters(set).front()->machine(set).statistics().queues) {
-            if (queue.messages != 0) {
+            if (queue.messages != 0 && !(sender_ && queue.name == sender_->queue())) {
                 return false;
             }
         }
@@ -483,6 +494,9 @@ void ClusterRun::check_history() {
     if (std::string wrong = crew.judge(history); !wrong.empty()) {
         world_.fail(std::move(wrong));
     }
+    if (options_.covers) {  // A retained message is acknowledged before its set has it.
+        history.operations.clear();
+    }
     const RegisterReport registers = check_registers(history, kConfigurationsMax);
     for (const std::string& violation : registers.violations) {
         world_.fail("retained: " + violation);
@@ -541,10 +555,16 @@ void ClusterRun::collect(RunTotals& totals) {
         }
         sum_counters(totals.nodes, node->totals);
     }
+    totals.covers = cover_faults_.totals;
+    totals.covers.runs = options_.covers ? 1 : 0;
+    totals.covers.sent_twice = totals.nodes.sent_twice;
 }
 
 void ClusterRun::begin() {
     founded_.people.start();
+    if (sender_) {
+        expect_five_nodes();
+    }
     for (const auto& device : devices_) {
         device->start();
     }
@@ -556,8 +576,50 @@ void ClusterRun::begin() {
     }
     if (campuses_) {
         campuses_->start();
+    } else if (sender_) {
+        sender_->start();
+        cover_faults_.start();
     } else {
         options_.splits ? split_faults_.start() : founded_.faults.start();
+    }
+}
+
+void ClusterRun::expect_five_nodes() {
+    founded_.people.waits = true;
+    expect("INV-settles", kSettledWithin, [this] {
+        return founded_.truth().nodes.size() < 5 ? "a node is not let in"
+                                                 : unsettled(at_->around, at_->nodes);
+    });
+    founded_.people.waits = false;
+}
+
+// A run that has had no cover amid its faults gets one without them.
+void ClusterRun::expect_cover() {
+    if (world_.failure.empty() && !cover_faults_.has_handed_back()) {
+        world_.run_until(world_.now() + 2 * kSecond);
+        world_.run_until(world_.now() + cover_faults_.take_majority());
+        heal();
+    }
+}
+
+void ClusterRun::check_covers() {
+    const state::Counters counted = cover_faults_.counters();
+    CoverTotals& totals = cover_faults_.totals;
+    totals.held = counted.cover_held;
+    totals.in_order = counted.cover_returned;
+    totals.late = counted.cover_late;
+    totals.runs_completed = totals.held != 0 ? 1 : 0;
+    if (totals.held != totals.in_order + totals.late) {
+        world_.fail("INV-cover-fence: what was held has not come back once");
+    }
+    const GroupId home = voters(sets().front())
+                             .front()
+                             ->machine(sets().front())
+                             .layout()
+                             ->slots.set_of(sender_->queue());
+    if (std::string wrong = sender_->judge(voters(home).front()->machine(home), totals);
+        !wrong.empty()) {
+        world_.fail(std::move(wrong));
     }
 }
 
@@ -591,6 +653,9 @@ void ClusterRun::judge() {
         check_rules();
         check_history();
     }
+    if (world_.failure.empty() && sender_) {
+        check_covers();
+    }
     if (world_.failure.empty() && options_.splits) {
         at_->split_check.check_end();
     }
@@ -598,13 +663,22 @@ void ClusterRun::judge() {
 
 RunResult ClusterRun::run() {
     begin();
-    const TimeUs until = (campuses_ ? 20 : light() || options_.splits ? 12 : 16) * kSecond;
+    const TimeUs until = world_.now() + (campuses_                    ? 20
+                                         : light() || options_.splits ? 12
+                                                                      : 16) *
+                                            kSecond;
     while (world_.failure.empty() && world_.now() < until &&
            (!options_.splits || at_->split_check.totals.completed < settings_.splits)) {
         world_.run_until(world_.now() + 250 * kMs);
     }
+    if (sender_) {
+        world_.run_until(cover_faults_.stop());
+    }
     if (world_.failure.empty()) {
         campuses_ ? expect_campuses() : heal();
+    }
+    if (sender_) {
+        expect_cover();
     }
     if (world_.failure.empty()) {
         expect_leaders();

@@ -16,6 +16,7 @@ struct RunOptions {
     Workload workload = Workload::kFull;
     bool splits = false;
     bool campus = false;  // a second one follows, and takes over
+    bool covers = false;
 };
 
 struct RunResult {

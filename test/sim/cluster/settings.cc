@@ -22,6 +22,18 @@ void draw_campuses(Random& random, Workload workload, NodeSettings& settings) {
     }
 }
 
+void draw_covers(Random& random, NodeSettings& settings) {
+    settings.covers = true;
+    settings.founders = 3;
+    settings.sets = static_cast<std::uint32_t>(random.between(3, 4));
+    settings.round_ms = 150;
+    settings.splits = random.chance(1, 6) ? 1 : 0;
+    settings.fault_pause_max *= random.between(1, 5);
+    if (random.chance(1, 6)) {
+        settings.cover_bytes_max = random.between(2'000, 20'000);
+    }
+}
+
 // An order for a second campus has a whole entry of the first in it.
 std::size_t largest_command_bytes(const RunOptions& options) {
     if (options.workload == Workload::kBroker) {
@@ -54,7 +66,7 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     settings.round_ms = random.chance(1, 4) ? node::ControlOptions{}.round_ms : 150;
     settings.balance_ms = random.chance(1, 2) ? 0 : 1'000;
     settings.finish_upgrade_ms = random.chance(1, 2) ? 0 : 1'000;
-    if (options.seed % (options.splits ? 8 : 4) == 0 && !options.campus) {
+    if (options.seed % (options.splits ? 8 : 4) == 0 && !options.campus && !options.covers) {
         settings.first_level = static_cast<std::uint32_t>(random.below(kLevel));
     }
     // The rule's queue is often full then, and apply refuses some messages of a run.
@@ -72,6 +84,9 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     }
     if (options.campus) {
         draw_campuses(random, options.workload, settings);
+    }
+    if (options.covers) {
+        draw_covers(random, settings);
     }
     return settings;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/message/body.h"
+#include "core/message/cover.h"
 #include "core/message/run.h"
 #include "test/sim/cluster/checker.h"
 
@@ -19,12 +20,18 @@ std::vector<SlotWatch::Routed> SlotWatch::new_commands(const state::Machine& mac
             header.seq <= machine.stream_position(header.stream).value_or(header.seq)) {
             continue;
         }
+        if (CoverOrder order; header.kind == CommandKind::kCover && decode(in, order)) {
+            was_covered_ = was_covered_ || order.action == CoverOrder::Action::kReturn;
+        }
+        // What a partner takes is performed again by the set that it is for.
         if (Open open; header.kind == CommandKind::kOpen && decode(in, open)) {
             all.push_back({header, open.client_id, open.client_id});
-        } else if (Publish one; header.kind == CommandKind::kPublish && decode(in, one)) {
+        } else if (Publish one;
+                   header.kind == CommandKind::kPublish && decode(in, one) && one.cover == 0) {
             all.push_back({header, one.client_id, one.qos == 2 ? one.client_id : one.topic,
                            one.epoch, one.body});
-        } else if (PublishRun run; header.kind == CommandKind::kRun && decode(in, run)) {
+        } else if (PublishRun run;
+                   header.kind == CommandKind::kRun && decode(in, run) && run.cover == 0) {
             for (RunReader reader(header, run); reader.next();) {
                 all.push_back({reader.header(), run.client_id, reader.publish().topic, run.epoch,
                                reader.publish().body});
@@ -53,7 +60,7 @@ std::string SlotWatch::judge(const Routed& command, state::Outputs& out) {
     }
     // A device sends a message once on each connection.
     const std::uint64_t id = command.epoch == 0 ? 0 : id_of(parse_body(command.body).payload);
-    if (id != 0 && !taken_.emplace(command.epoch, id).second) {
+    if (id != 0 && !taken_.emplace(command.epoch, id).second && !was_covered_) {
         return "INV-one-set-acts: message " + std::to_string(id) + " is taken again";
     }
     return "";

@@ -28,12 +28,13 @@ private:
         std::uint64_t epoch = 0;  // of a publish
         std::string_view body{};
     };
-    static std::vector<Routed> new_commands(const state::Machine& machine, std::string_view entry);
+    std::vector<Routed> new_commands(const state::Machine& machine, std::string_view entry);
     std::string judge(const Routed& command, state::Outputs& out);
 
     std::map<std::string, std::uint64_t, std::less<>> newest_epochs_;
     std::set<std::pair<std::uint64_t, std::uint64_t>> taken_;  // epoch and id of the message
     std::map<std::uint64_t, std::string> clients_;             // by epoch
+    bool was_covered_ = false;  // A loop sends again what its partner has not answered.
 };
 
 }  // namespace causeway::sim

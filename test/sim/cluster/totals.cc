@@ -52,6 +52,21 @@ void each_campus_count(const CampusTotals& totals, auto take) {
     take("cuts of the link", totals.link_cuts, 50);
 }
 
+void each_cover_count(const CoverTotals& totals, auto take) {
+    take("runs completed a cover", totals.runs_completed, 50);
+    take("runs did so amid faults", totals.runs_completed_amid_faults, 40);
+    take("outages", totals.outages, 100);
+    take("with a frozen leader", totals.frozen_leaders, 10);
+    take("leaders unheard", totals.unheard_leaders, 10);
+    take("returns hindered", totals.hindered_returns, 20);
+    take("messages held", totals.held, 1'000);
+    take("back in order", totals.in_order, 1'000);
+    take("late", totals.late, 50);
+    take("sent to both", totals.sent_twice, 50);
+    take("sends to an ordered queue", totals.sends, 1'000);
+    take("of them late", totals.late_sends, 5);
+}
+
 }  // namespace
 
 void RunTotals::add(const RunTotals& one) { sum_counters(*this, one); }
@@ -125,6 +140,11 @@ std::string RunTotals::text() const {
         each_campus_count(campuses, tell);
         out << "\n";
     }
+    if (covers.runs != 0) {
+        before = "covers: ";
+        each_cover_count(covers, tell);
+        out << "\n";
+    }
     return out.str();
 }
 
@@ -136,10 +156,11 @@ std::string RunTotals::too_few(Workload workload) const {
             out << "too few " << what << ": " << is << " of " << runs * wanted / 100 << "\n";
         }
     };
-    if (splits.runs != 0 || campuses.runs != 0) {
+    if (splits.runs != 0 || campuses.runs != 0 || covers.runs != 0) {
         if (runs >= 100) {
-            splits.runs != 0 ? each_split_count(*this, at_least)
-                             : each_campus_count(campuses, at_least);
+            splits.runs != 0   ? each_split_count(*this, at_least)
+            : covers.runs != 0 ? each_cover_count(covers, at_least)
+                               : each_campus_count(campuses, at_least);
         }
         return out.str();
     }

@@ -10,6 +10,7 @@
 #include "test/sim/cluster/app.h"
 #include "test/sim/cluster/campus_check.h"
 #include "test/sim/cluster/checker.h"
+#include "test/sim/cluster/cover_faults.h"
 #include "test/sim/cluster/device.h"
 #include "test/sim/cluster/faults.h"
 #include "test/sim/cluster/node.h"
@@ -54,6 +55,7 @@ struct RunTotals {
     OperatorTotals operators;
     SplitTotals splits;
     CampusTotals campuses;
+    CoverTotals covers;
 
     void add(const RunTotals& one);
     // Several lines.

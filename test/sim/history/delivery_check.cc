@@ -20,6 +20,7 @@ struct MessageFacts {
     bool refused = false;
     std::uint64_t times_sent = 0;
     std::uint64_t place = 0;  // Of the event that first sent it.
+    std::uint64_t acknowledged_place = 0;
 };
 
 struct Subscription {
@@ -60,6 +61,7 @@ private:
             case EventKind::kAcknowledged:
                 if (MessageFacts* message = find(event, "acknowledged")) {
                     message->acknowledged = true;
+                    message->acknowledged_place = place_;
                 }
                 return;
             case EventKind::kRefused:
@@ -146,11 +148,27 @@ private:
             if (event.qos == 2) {
                 violate(Rule::kTwice,
                         describe(*message, event.id) + " is delivered twice to " + text(event.who));
+            } else if (history_.has_covers && !event.dup && !event.late) {
+                check_repeat(event, *message);
             }
             return;
         }
         ++report_.totals.delivered;
-        check_order(event, *message);
+        if (!event.late) {
+            check_order(event, *message);
+        }
+    }
+
+    void check_repeat(const Event& event, const MessageFacts& message) {
+        const auto newest =
+            newest_.find(OrderKey{{message.publisher, message.topic}, {message.qos, event.who}});
+        if (message.times_sent == 1 && message.acknowledged && newest != newest_.end() &&
+            message.acknowledged_place < newest->second.first) {
+            violate(Rule::kOrder,
+                    describe(message, event.id) + " reaches " + text(event.who) + " again after " +
+                        std::to_string(newest->second.second) + ", which followed its PUBACK",
+                    text(message.publisher));
+        }
     }
 
     void check_order(const Event& event, const MessageFacts& message) {
@@ -161,7 +179,7 @@ private:
         }
         if (message.place < newest->second.first) {
             // A subscription that began between two sendings gets the second of them alone.
-            if (message.times_sent > 1 &&
+            if ((message.times_sent > 1 || history_.has_covers) &&
                 subscribed_since(event.who, event.topic) > message.place) {
                 return;
             }

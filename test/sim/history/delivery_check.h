@@ -10,6 +10,8 @@
 //   order         First deliveries to one subscriber of one publisher, topic and published QoS
 //                 stand in the order in which they were first sent; a message that was sent again
 //                 may come late to a subscription that was acknowledged after it was first sent.
+//                 What is marked as late has no place. With History::has_covers, what was sent once
+//                 is not repeated without DUP behind a message that followed its acknowledgement.
 //   lost          No session ends unasked.
 //
 // A message neither acknowledged nor refused is unknown: it may appear, or not. Deliveries from the

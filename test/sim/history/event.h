@@ -68,6 +68,7 @@ struct Event {
     bool dup = false;         // kDelivered
     bool retain = false;      // kDelivered: comes from the retained store, not from a publish.
     bool persistent = false;  // kSubscribed: the session outlives its connection.
+    bool late = false;        // kDelivered: the hub has marked it as perhaps overtaken.
     Name who = 0;             // The publisher, or the subscriber or queue.
     Name topic = 0;           // kSent, kDelivered; kSubscribed, kUnsubscribed: the filter.
     std::uint64_t id = 0;
@@ -92,6 +93,8 @@ struct History {
     std::vector<Operation> operations;
     std::vector<QueueOperation> queue_operations;
     std::vector<QueueMove> queue_moves;
+    // A partner may have repeated what was sent once. Event::dup and Event::late are then told.
+    bool has_covers = false;
 };
 
 }  // namespace causeway::sim

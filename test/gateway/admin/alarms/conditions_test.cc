@@ -98,6 +98,14 @@ TEST_F(Conditions, ASecondCampus) {
     EXPECT_EQ(found(), "campus_sealed!");
 }
 
+TEST_F(Conditions, MessagesThatCameLate) {
+    facts.vitals.groups[GroupId(1)].late_ms_ago = 599'999;
+    EXPECT_EQ(found(), "late_messages");
+    EXPECT_EQ(cause(), "Messages that a partner held for set 1 are late.");
+    facts.vitals.groups[GroupId(1)].late_ms_ago = 600'000;
+    EXPECT_EQ(found(), "");
+}
+
 TEST_F(Conditions, StreamsAndTheirGroups) {
     std::uint64_t& lag = facts.streams.lag_of_groups.emplace_back("a/#", 0).second;
     EXPECT_EQ(with(lag, 100'000), "group_lag/a%2F%23");

@@ -115,7 +115,7 @@ TEST_F(Judging, TheLargestBookFitsItsDocument) {
     // These have neither a node nor a subject, so there is one of each.
     const std::set<Kind> single{Kind::kClocks,    Kind::kSetLeaderless, Kind::kSetStuck,
                                 Kind::kSetWeak,   Kind::kSetLimit,      Kind::kGrowthStuck,
-                                Kind::kCampusLag, Kind::kCampusSealed};
+                                Kind::kCampusLag, Kind::kCampusSealed,  Kind::kLateMessages};
     const auto flood = [&](char letter) {
         round.findings.clear();
         for (std::size_t i = 0; i < 12 * kKinds; ++i) {

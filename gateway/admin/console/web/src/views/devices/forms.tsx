@@ -66,13 +66,17 @@ function ProductFields() {
       <Bound at={["description"]} label="Description" />
       <Choices at={["auth"]} label="Its devices log in with" options={SCHEMES} />
       <Permissions hint="The first that applies decides, and without one the answer is no." />
-      <More label="Limits and options" keys={["limits", "filter_deliveries", "any_client_id", "registration"]}>
+      <More
+        label="Limits and options"
+        keys={["limits", "filter_deliveries", "any_client_id", "standby", "registration"]}
+      >
         <Limit name="connections_max" label="Connections to one node" />
         <Limit name="sessions_max" label="Sessions of a user in each set" unset="1000" />
         <Limit name="publish_rate_max" label="Messages a second" />
         <Limit name="publish_bytes_rate_max" label="Bytes a second" />
         <Bound at={["filter_deliveries"]} kind="flag" label="Grant every subscription, and filter its messages" />
         <Bound at={["any_client_id"]} kind="flag" label="Allow any client id, even that of another's session" />
+        <Bound at={["standby"]} kind="flag" label="Standby set" />
         <Bound at={["registration", "enabled"]} kind="flag" label="Devices may fetch their own secret" />
       </More>
     </>

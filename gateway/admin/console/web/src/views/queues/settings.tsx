@@ -15,6 +15,7 @@ const DELIVERY: Setting[] = [
   ["ordered", "In order by key", "flag", "no"],
   ["deduplicate_by_content", "Deduplicate by content", "flag", "no"],
   ["spread", "Spread over the sets", "flag", "no"],
+  ["standby", "Standby set", "flag", "no"],
 ];
 
 const RETRIES: Setting[] = [

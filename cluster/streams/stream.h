@@ -1,0 +1,67 @@
+// The stream of one gateway loop to one set, as the loop has it. Plain data, for Streams and
+// Covers.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <utility>
+
+#include <absl/container/flat_hash_set.h>
+
+#include "cluster/streams/pacer.h"
+#include "cluster/streams/unanswered.h"
+#include "cluster/wire/frames.h"
+
+namespace causeway::node {
+
+// Large because it is a plain record of all that a new attachment to one set must carry over or
+// reset.
+struct LoopStream {
+    // A command that waits for other sets: a SUBSCRIBE, or an OPEN that has its answer already.
+    struct Later {
+        CommandTag tag;
+        MonoMs since = 0;
+        Slot slot = kNoSlot;
+    };
+
+    GroupId set;
+    NodeId leader;
+    Term term;
+    StreamId id = 0;  // 0: not open yet
+    wire::Attachment attachment = 0;
+    bool open = false;  // attached: commands may be sent
+    Index received;
+    std::uint32_t level = 0;  // StreamOutputs::level
+    Unanswered commands;
+    Uncredited unlogged;
+    std::map<std::uint64_t, Later> later;  // answered kLater, by number
+    Pacer pacer;
+    UnsentAcks acks;
+    bool listed = false;           // among those with work
+    mutable bool blocked = false;  // somebody was told that there is no room
+    MonoMs tried_at = 0;
+    MonoMs heard_at = 0;   // the last word of a leader
+    MonoMs closed_at = 0;  // since when it is not open; meaningful while !open
+    GroupId last_child;
+    bool newborn = false;           // it was made by a split, and has not been open since
+    std::uint64_t welcomed_at = 0;  // Welcome::applied
+    bool owes_crossed = false;
+    // The connections, by slot, of which a standby publish was refused while the commands below
+    // `refused_upto` were under way. Only this set knows to refuse theirs too (INV-refusal-order).
+    absl::flat_hash_set<std::uint32_t> refused;
+    std::uint64_t refused_upto = 0;
+
+    void note_refusal(const CommandTag& tag) {
+        if (commands.first() >= std::exchange(refused_upto, commands.next())) {
+            refused.clear();
+        }
+        refused.insert(tag.slot);
+    }
+    [[nodiscard]] bool may_follow_refusal(const CommandTag& tag, std::uint64_t seq) const {
+        return seq < refused_upto && refused.contains(tag.slot);
+    }
+    // The set has split, and the news of that is still to come.
+    [[nodiscard]] bool split_ahead() const { return welcomed_at >= commands.next(); }
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,148 @@
+#include "core/state/hand_back.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/seeded_bug.h"
+#include "core/message/body.h"
+#include "core/message/queue_command.h"
+#include "core/state/steps.h"
+
+namespace causeway::state {
+namespace {
+
+// The times of two sets are compared with so much room. A cover begins later than this after the
+// last command that its set has performed.
+constexpr SetMs kSetTimesApartMs = 1'000;
+
+// «MQTT 5.0 §3.3.2.3.7»
+void append_user_property(std::string_view name, std::string_view value, std::string& out) {
+    constexpr char kUserProperty = 0x26;
+    out.push_back(kUserProperty);
+    for (const std::string_view text : {name, value}) {
+        out.push_back(static_cast<char>(text.size() >> 8U));
+        out.push_back(static_cast<char>(text.size()));
+        out.append(text);
+    }
+}
+
+}  // namespace
+
+void HandBack::take(GroupId partner, std::string_view bytes) {
+    Covered covered;
+    if (!decode(bytes, covered)) {
+        return;
+    }
+    PeerCover& cover = uses_.covering.with(partner);
+    cover.taken = covered.number;
+    if (CAUSEWAY_BUG(kServeBeforeMark)) {
+        cover.closed = covered.number;
+    }
+    const bool late = covered.number <= cover.passed || covered.set != context_.layout.self();
+    ByteReader in(covered.command);
+    CommandHeader header;
+    decode_header(in, header);
+    context_.held_since = covered.at;
+    if (Publish publish; header.kind == CommandKind::kPublish && decode(in, publish)) {
+        take_publish(partner, publish, late);
+    } else if (header.kind == CommandKind::kQueue) {
+        take_send(partner, in, late);
+    }
+    context_.held_since = 0;
+    context_.late = false;
+}
+
+void HandBack::take_mark(GroupId partner, CoverNumber number) {
+    uses_.covering.with(partner).closed = number;
+}
+
+ResultCode HandBack::serve_anyway(const CoverOrder& order) {
+    if (order.set == context_.layout.self() || uses_.peers.open(order.set) == nullptr) {
+        return ResultCode::kInvalid;
+    }
+    if (PeerCover& cover = uses_.covering.with(order.set); cover.closed < order.number) {
+        cover.passed = std::max(cover.passed, order.number);
+    }
+    return ResultCode::kOk;
+}
+
+bool HandBack::is_superseded(const Publish& publish) {
+    if (context_.layout.owns(publish.client_id)) {
+        return !uses_.table.has_epoch(publish.epoch);
+    }
+    return !uses_.fences.admit_held(publish.client_id, publish.epoch) ||
+           uses_.fences.forgotten_at() + kSetTimesApartMs > context_.held_since;
+}
+
+void HandBack::take_publish(GroupId partner, const Publish& publish, bool late) {
+    if (context_.half.for_both && context_.is_ghost(publish.topic)) {
+        return;
+    }
+    judge(is_superseded(publish) || late);
+    steps::arrived(context_, publish.body, partner);
+    if (!context_.late) {
+        uses_.publisher.publish_held(publish);
+        return;
+    }
+    // Every subscriber shares this copy.
+    const SharedBytes bytes = SharedBytes::take(marked(publish));
+    ByteReader in(bytes.view());
+    CommandHeader header;
+    Publish copy;
+    CW_CHECK(decode_header(in, header) && decode(in, copy));
+    const SharedBytes* entry = std::exchange(context_.entry, &bytes);
+    uses_.publisher.publish_held(copy);
+    context_.entry = entry;
+}
+
+// An app has no connection by which its sends could be told from those of others.
+void HandBack::take_send(GroupId partner, ByteReader fields, bool late) {
+    const std::string_view bytes = fields.rest();
+    mq::Command command;
+    if (!decode(fields, command) || (context_.half.for_both && context_.is_ghost(command.name))) {
+        return;
+    }
+    judge(!uses_.queues.comes_last(command.name, partner, kSetTimesApartMs) || late);
+    uses_.queues.take_from_peer(bytes);
+}
+
+void HandBack::judge(bool late) {
+    context_.late = late && !CAUSEWAY_BUG(kLateUnmarked);
+    Counters& counters = context_.counters();
+    ++(context_.late ? counters.cover_late : counters.cover_returned);
+    context_.out->late_messages += context_.late ? 1 : 0;
+}
+
+std::string HandBack::marked(std::string_view body) const {
+    const BodyView parts = parse_body(body);
+    std::string properties(parts.properties);
+    append_user_property(kLateProperty, std::to_string(context_.held_since), properties);
+    std::string out(body.substr(0, body.size() - unmarked(body).size()));
+    append_body(properties, parts.payload, out);
+    return out;
+}
+
+std::string HandBack::marked(Publish publish) const {
+    const auto is_outdated = [this](std::string_view topic) {
+        return context_.layout.owns(topic) && uses_.retained.kept_at(topic) > context_.held_since;
+    };
+    std::string outputs;
+    ByteReader in(publish.outputs);
+    for (RouteOutput output; next_route_output(in, output);) {
+        const bool has_body =
+            output.kind == RouteKind::kRepublish || output.kind == RouteKind::kStream;
+        const std::string body = has_body ? marked(output.body) : std::string(output.body);
+        output.body = body;
+        output.retain = output.retain && !is_outdated(output.target);
+        append_route_output(output, outputs);
+    }
+    const std::string body = marked(publish.body);
+    publish.body = body;
+    publish.outputs = outputs;
+    publish.retain = publish.retain && !is_outdated(publish.topic);
+    std::string command;
+    encode(CommandHeader{}, publish, command);
+    return command;
+}
+
+}  // namespace causeway::state

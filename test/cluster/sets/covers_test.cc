@@ -1,0 +1,107 @@
+// A set's leader as a partner, and behind its fence: INV-cover-fence.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "core/message/body.h"
+#include "core/message/peer.h"
+#include "test/cluster/sets/core_world.h"
+
+namespace causeway::node {
+namespace {
+
+class LeaderCovers : public CoreTest {
+protected:
+    static constexpr CoverNumber kCover = 40;
+
+    void SetUp() override {
+        lead_beside_another();
+        attach();
+        while (options_.slots.set_of(topic_) != kSet) {
+            topic_ += "t";
+        }
+    }
+    template <typename Command>
+    void submit(const Command& command) {
+        std::string frames;
+        add(command, frames);
+        send(frames);
+        run(10);
+    }
+    // Whether a publish of the loop is performed.
+    bool takes_publish() {
+        const std::uint64_t before = state_->machine().statistics().counters.publishes;
+        const std::string body = make_body({}, "x");
+        submit(Publish{.topic = topic_, .body = body});
+        seq_ = state_->machine().stream_position(stream_).value_or(0);
+        return state_->machine().statistics().counters.publishes != before;
+    }
+    void attach_anew() {
+        ask(wire::AttachStream{kSet, 0, 1, stream_, state_->machine().applied()});
+    }
+    // From the other set, as the partner.
+    void hand_back(PeerItemKind kind) {
+        PeerItem item;
+        item.kind = kind;
+        item.session = kind == PeerItemKind::kCoverEnd ? kCover : 0;
+        std::string bytes;
+        encode(item, bytes);
+        std::string items;
+        append_peer_item(++items_, bytes, items);
+        wire::Frame frame = wire::PeerItems{kOther, kSet, items_, items, Term(5), kCover};
+        core->on_frame(NodeId(2), frame);
+        run(10);
+    }
+
+    std::string topic_ = "t";
+    std::uint64_t items_ = 0;
+};
+
+TEST_F(LeaderCovers, BeginOnlyForASetWhoseLeaderIsNotHeardHereEither) {
+    const CoverOrder asks{CoverOrder::Action::kAsk, kOther};
+    ping(2, 0, {{kOther, Term(5), Index(10)}});
+    submit(asks);
+    EXPECT_TRUE(state_->machine().covers().held.empty());
+    run(2 * kSecondMs);
+    submit(asks);
+    ASSERT_EQ(state_->machine().covers().held.size(), 1U);
+    run(kSecondMs);
+    EXPECT_TRUE(std::ranges::any_of(to_other_, [](const auto& frame) { return frame.first == 0; }));
+    for (const wire::PeerItems& frame : to_other_) {
+        EXPECT_EQ(frame.cover, state_->machine().covers().held[0].number);
+    }
+}
+
+TEST_F(LeaderCovers, TheFenceLastsWhileItemsComeAndEndsEveryAttachment) {
+    EXPECT_TRUE(takes_publish());
+    for (int i = 0; i < 4; ++i) {
+        hand_back(PeerItemKind::kMark);
+        run(CoverFence::kPatienceMs - 100);
+        EXPECT_FALSE(takes_publish());
+    }
+    hand_back(PeerItemKind::kCoverEnd);
+    EXPECT_FALSE(takes_publish()) << "its loop may have withdrawn it";
+    attach_anew();
+    EXPECT_TRUE(takes_publish());
+}
+
+TEST_F(LeaderCovers, APartnerThatALoopNamesIsNotAwaitedForEver) {
+    submit(CoverOrder{CoverOrder::Action::kReturn, kOther, kCover});
+    --seq_;
+    EXPECT_FALSE(takes_publish());
+    run(CoverFence::kPatienceMs);
+    attach_anew();
+    EXPECT_TRUE(takes_publish());
+    hand_back(PeerItemKind::kMark);
+    EXPECT_TRUE(takes_publish());
+}
+
+TEST_F(LeaderCovers, ALeaderThatHasStoodStillTakesNothingThatWasSentMeanwhile) {
+    now_ += 2 * kSecondMs;
+    EXPECT_FALSE(takes_publish());
+    attach_anew();
+    EXPECT_TRUE(takes_publish());
+}
+
+}  // namespace
+}  // namespace causeway::node
