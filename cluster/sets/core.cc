@@ -50,6 +50,7 @@ void Core::on_tick() {
     // The tick of a node that rests may come a little early, and must not miss its ping.
     constexpr MonoMs kEarlyMs = 10;
     const MonoMs now = clock_.mono_ms();
+    notice_stall(now);
     if (ping_due_ || now + kEarlyMs >= pinged_at_ + options_.ping_ms) {
         pinged_at_ = now;
         ping_due_ = false;
@@ -57,6 +58,12 @@ void Core::on_tick() {
         find_leaderless();
         send_to_all(ping());
     }
+}
+
+// What the others have said meanwhile may still be in the sockets.
+void Core::notice_stall(MonoMs now) {
+    constexpr MonoMs kStallMs = 2'000;
+    woke_at_ = now - pinged_at_ >= kStallMs ? now : woke_at_;
 }
 
 void Core::on_appended(std::uint64_t seq) { control_->on_appended(seq); }
@@ -167,7 +174,7 @@ void Core::find_leaderless() {
         led_at = leader.node == options_.self ? now
                  : peer != peers_.end()       ? std::max(led_at, peer->second.heard_at)
                                               : led_at;
-        if (now - led_at >= kHearsMs) {
+        if (now - std::max(led_at, woke_at_) >= kHearsMs) {
             leaderless.insert(set);
         }
     }
@@ -331,20 +338,22 @@ void Core::take(NodeId from, wire::Ping& ping) {
 
 // --- gateways ----------------------------------------------------------------------------------
 
-// INV-dead-gateway: 8 s of silence since its last word or since this node leads, or 2 s after its
-// connection was closed. Older boots of a node die with the HELLO of the newer one, or by silence
-// here.
+// INV-dead-gateway: 8 s of silence since its last word or since this node leads or woke, or 2 s
+// after its connection was closed. Older boots of a node die with the HELLO of the newer one, or by
+// silence here.
 void Core::on_streams(GroupId set, MonoMs since, const std::vector<state::LiveStream>& streams) {
     const MonoMs now = clock_.mono_ms();
+    notice_stall(now);
+    const MonoMs listens_since = std::max(since, woke_at_);
     for (const state::LiveStream& stream : streams) {
-        MonoMs heard = since;
+        MonoMs heard = listens_since;
         MonoMs gone_at = 0;
         for (const auto& [node, peer] : peers_) {
             if (peer.uuid != stream.node || peer.boot != stream.boot) {
                 continue;
             }
             heard = std::max(heard, peer.heard_at);
-            gone_at = peer.up ? 0 : std::max(peer.down_at, since);
+            gone_at = peer.up ? 0 : std::max(peer.down_at, listens_since);
         }
         const bool silent = now - heard >= options_.gateway_silence_ms;
         const bool gone = gone_at != 0 && now - gone_at >= options_.gateway_gone_ms;

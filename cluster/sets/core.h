@@ -151,6 +151,7 @@ private:
     void set_leader(const LeaderIs& leader);
     [[nodiscard]] wire::Ping ping() const;
     void compare_clocks();
+    void notice_stall(MonoMs now);
     void find_leaderless();
     void set_wall_at_boot(std::uint64_t wall_ms);
 
@@ -167,6 +168,7 @@ private:
     bool disk_low_ = false;
     std::uint64_t wall_at_boot_ms_ = 0;  // as in NodeView
     MonoMs pinged_at_ = 0;
+    MonoMs woke_at_ = 0;     // from its last stall
     MonoMs agreed_at_ = 0;   // a majority of the clocks
     bool ping_due_ = false;  // who leads has changed
 };

@@ -103,5 +103,19 @@ TEST_F(LeaderCovers, ALeaderThatHasStoodStillTakesNothingThatWasSentMeanwhile) {
     EXPECT_TRUE(takes_publish());
 }
 
+TEST_F(LeaderCovers, NorDoesItCountThatTimeAsTheSilenceOfGateways) {
+    const auto lives = [this] {
+        lane->on_streams(kSet, state_->machine().live_streams());
+        run(10);
+        return !state_->machine().live_streams().empty();
+    };
+    now_ += 2 * options_.gateway_silence_ms;
+    EXPECT_TRUE(lives());
+    run(options_.gateway_silence_ms - kSecondMs);
+    EXPECT_TRUE(lives());
+    run(kSecondMs);
+    EXPECT_FALSE(lives());
+}
+
 }  // namespace
 }  // namespace causeway::node
