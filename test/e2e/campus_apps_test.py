@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 from campus_clients import Traffic
-from campus_test import ask, refusal, two_campuses
+from campus_test import ask, two_campuses
 from hub import run_tests, wait_until
 from local_cluster import chosen_tests
 from rig import kafka
@@ -41,10 +41,11 @@ def test_the_second_campus_is_upgraded_first():
                 traffic.await_progress()
             finish_upgrade(both, both.west, level + 1)
             both.await_copy(both.west)
-            assert "format level" in refusal(both.east.node(1), "switch")
+            assert "upgrade this campus first" in both.do(both.east, "switch")
+            traffic.await_progress()
             install_next(both, both.east)
             finish_upgrade(both, both.east, level + 1)
-            both.do(both.east, "switch")
+            both.do(both.west, "switch")
             traffic.await_progress()
             traffic.expect_all()
 

@@ -144,7 +144,8 @@ class Scene:
     def settled_voters(self):
         status = ask(self.first, "GET", "/v1/cluster")
         counts = [node["replicas"] for node in status["nodes"]]
-        return (status["healthy"] and not status["under_way"] and max(counts) - min(counts) <= 1 and
+        of_three = all(len(one["replicas"]) == 3 for one in status["sets"])
+        return (status["healthy"] and not status["under_way"] and of_three and max(counts) - min(counts) <= 1 and
                 {one["set"]: {replica["node"] for replica in one["replicas"]} for one in status["sets"][1:]})
 
     def home_of(self, client_id):
