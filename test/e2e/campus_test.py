@@ -133,6 +133,13 @@ def test_twenty_switches_under_load():
         assert both.status(both.east)["own"]["generation"] >= 21
 
 
+def test_a_switch_straight_after_the_first_copy():
+    with two_campuses() as both:
+        both.start().do(both.west, "follow")
+        done = command(PROGRAM, both.east.node(1), "switch")
+        assert done.returncode == 0, done
+
+
 def test_both_campuses_die_during_switches():
     with two_campuses(nodes=3, sets=2) as both:
         both.start().do(both.west, "follow")

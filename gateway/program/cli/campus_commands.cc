@@ -189,6 +189,18 @@ int follow_campus(const CampusArguments& arguments) {
                     change_campus(arguments, "follow", {{"discard", arguments.discard}}, has_copy));
 }
 
+// The first campus hears a moment later than the second that the copy has caught up.
+void await_word_of_copy(const CampusArguments& arguments) {
+    HttpClient client;
+    for (int tries = 0; tries < 20; ++tries) {
+        if (client.request("GET", arguments.url()).body.find("has not caught up\"") ==
+            std::string::npos) {
+            return;
+        }
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
+}
+
 int switch_campus(const CampusArguments& arguments) {
     std::string role_before;
     const auto is_over = [&role_before](const Json& before, const Json& now) {
@@ -198,6 +210,7 @@ int switch_campus(const CampusArguments& arguments) {
         return first.value("role", "") == "first" &&
                first.at("generation") > before.at("own").at("generation");
     };
+    await_word_of_copy(arguments);
     const auto status = change_campus(arguments, "switch", Json::object(), is_over);
     const int exit_code = end_with(arguments, status);
     if (status && status->at("own").at("role") == role_before) {
