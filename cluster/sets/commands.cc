@@ -231,7 +231,7 @@ void SetReplica::take_command(std::string_view command, StreamId stream, SetMs a
     } else if (header.kind == CommandKind::kPublish) {
         add_publish(command, in, arrived);
     } else if (CoverOrder order; header.kind == CommandKind::kCover && decode(in, order)) {
-        if (order.action == CoverOrder::Action::kAsk && view_.leaderless.contains(order.set)) {
+        if (order.action == CoverOrder::Action::kAsk && is_leaderless(order.set)) {
             order.action = CoverOrder::Action::kBegin;
         }
         frame_in_place(replica_.open_entry(arrived),

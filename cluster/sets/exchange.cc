@@ -113,6 +113,15 @@ bool SetReplica::meets_cover(const wire::PeerItems& items) {
     return waits;
 }
 
+// The node's view may be a ping old when that set has already taken a cover back.
+bool SetReplica::is_leaderless(GroupId set) const {
+    constexpr MonoMs kHeardMs = 1'000;
+    const auto found = exchanges_.find(set);
+    return view_.leaderless.contains(set) &&
+           (found == exchanges_.end() ||
+            view_.clock.mono_ms() - found->second.acked_at >= kHeardMs);
+}
+
 bool SetReplica::hand_back_waits() const {
     const auto moves = [this](GroupId set) {
         const auto found = exchanges_.find(set);

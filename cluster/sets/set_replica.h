@@ -197,6 +197,7 @@ private:
     // True: the frame is done with, or its sender is to send it again later.
     bool meets_cover(const wire::PeerItems& items);
     // What has come back from a partner has filled what it goes into, and that is being emptied.
+    [[nodiscard]] bool is_leaderless(GroupId set) const;
     [[nodiscard]] bool hand_back_waits() const;
 
     void propose_split(const Split& command);

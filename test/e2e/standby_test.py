@@ -18,7 +18,7 @@ import time
 from auth_clients import connect_packet
 from hub import Hook, run_tests, wait_until
 from local_cluster import LocalCluster, chosen_tests
-from raw_client import CONNACK, DISCONNECT, PUBACK, PUBLISH, PUBREC, packet, text
+from raw_client import CONNACK, DISCONNECT, PUBACK, PUBLISH, PUBREC, SUBACK, SUBSCRIBE, packet, text
 from wire import Wire
 
 PROGRAM = sys.argv[1]
@@ -26,6 +26,7 @@ PATIENCE_S = 90
 PASSWORD = "correct horse"
 LATE = b"causeway-late"
 USE_ANOTHER_SERVER, QUOTA_EXCEEDED = 0x9C, 0x97
+PINGREQ, PINGRESP = 12, 13
 
 
 def ask(node, method, path, body=None):
@@ -135,7 +136,7 @@ class Scene:
         self.victims = [cluster.node(number) for number in voters[self.away] - voters[self.partner]]
         self.others = [cluster.node(number) for number in voters[self.partner] - voters[self.away]]
         self.names = itertools.count()
-        permissions = [{"effect": "allow", "action": "both", "topics": ["${product}/${device}/#"]}]
+        permissions = [{"effect": "allow", "action": "both", "topics": ["${product}/${device}/#", "shared/#"]}]
         for product, standby in (("meter", True), ("plain", False)):
             ask(self.first, "PUT", f"/v1/products/{product}",
                 {"auth": ["password"], "permissions": permissions, "standby": standby})
@@ -287,6 +288,12 @@ def test_what_is_served_meanwhile():
             victim.kill()
         meter.publish(f"{meter.key}/up", "exactly once", 61_000, qos=2)
         meter.send_more(2)
+        meter.socket.sendall(packet(SUBSCRIBE << 4 | 2, b"\0\1\0" + text(f"{meter.key}/down") + b"\1"))
+        for number in range(1, 9):  # Some of these are in other sets than the session.
+            meter.publish(f"shared/{number}", "behind a SUBSCRIBE", number)
+            assert meter.read(PATIENCE_S)[0] == PUBACK
+        meter.socket.sendall(packet(PINGREQ << 4, b""))
+        assert meter.read(PATIENCE_S)[0] == PINGRESP
         assert plain.expect(DISCONNECT)[0] == USE_ANOTHER_SERVER
         assert Device(node, meter.key).expect(CONNACK)[1] != 0
         wait_until("the sink has both", lambda: len(hook.calls) == 2, PATIENCE_S)
@@ -296,7 +303,7 @@ def test_what_is_served_meanwhile():
             assert len(got) == count, got
         assert meter.read(1) is None and not scene.inbox()
         scene.await_hand_back()
-        assert meter.read(PATIENCE_S)[0] == PUBREC
+        assert {meter.read(PATIENCE_S)[0] for _ in range(2)} == {PUBREC, SUBACK}
         got = [payload for payload, _ in scene.inbox()]
         assert got == [f"{meter.key} 1 ", f"{meter.key} 2 ", "exactly once"], got
         wait_until("the sink has the third", lambda: len(hook.calls) == 3, PATIENCE_S)

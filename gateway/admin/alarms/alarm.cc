@@ -46,8 +46,8 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "10 s, expiry and delays may come late.",
      "Have NTP set the clock of every node (`timedatectl`)."},
     {"set_leaderless",
-     "Such a set answers no publish and lets none of its clients in. Without the control group, "
-     "rules, products and tokens cannot be changed.",
+     "Such a set lets none of its clients in, and only publishes with a standby are answered. "
+     "Without the control group, rules, products and tokens cannot be changed.",
      "Bring a majority of the voters back. `causeway cluster status` shows which are missing."},
     {"set_stuck", "Such a set answers no publish and lets none of its clients in.",
      "`causeway cluster status` shows which replicas are behind. Look at the disks of their nodes "

@@ -384,6 +384,7 @@ void Session::on_stream_lost(Effects& out, const std::string* elsewhere) {
 }
 
 void Session::on_home_covered(Effects& out) {
+    out_of_turn_ = false;
     if (phase_ == Phase::kOnline && !standby_) {
         fail(ReasonCode::kUseAnotherServer, "the session's set has no leader", out,
              Cause::kNoLeader);

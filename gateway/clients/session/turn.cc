@@ -39,6 +39,12 @@ bool Session::has_its_turn(const mqtt::Packet& packet, const Submitter& core, Ef
     if (publish != nullptr && repeats(*publish, topic_of(*publish), out.run)) {
         return true;
     }
+    // What it would wait for may take as long as the outage, and a client whose pings go unread
+    // leaves.
+    if (standby_ && !core.all_available()) {
+        note_under_way(packet, core);
+        return true;
+    }
     if (publish != nullptr && extras_ &&
         !(extras_->subscribes.empty() && extras_->unsubscribes.empty())) {
         // Its message, or the reply to it, must find the subscriptions as they are to be.
@@ -148,7 +154,7 @@ void Session::submit_barriers(const Submitter& core, Effects& out) {
             submit_at(set, Barrier{client_id_, {home}});
         }
     }
-    if (!from_home.sets.empty() && (!standby_ || core.available(home))) {
+    if (!from_home.sets.empty()) {
         submit_at(home, from_home);
     }
 }

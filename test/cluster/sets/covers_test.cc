@@ -72,6 +72,20 @@ TEST_F(LeaderCovers, BeginOnlyForASetWhoseLeaderIsNotHeardHereEither) {
     }
 }
 
+TEST_F(LeaderCovers, NoneBeginsForASetThatHasJustTakenOneBack) {
+    const CoverOrder asks{CoverOrder::Action::kAsk, kOther};
+    run(2 * kSecondMs);
+    submit(asks);
+    for (int turn = 0; turn < 4; ++turn) {
+        wire::Frame frame =
+            wire::PeerItemsAck{kSet, kOther, state_->machine().statistics().peers.at(0).made};
+        core->on_frame(NodeId(2), frame);
+        run(10);
+    }
+    submit(asks);
+    EXPECT_TRUE(state_->machine().covers().held.empty());
+}
+
 TEST_F(LeaderCovers, TheFenceLastsWhileItemsComeAndEndsEveryAttachment) {
     EXPECT_TRUE(takes_publish());
     for (int i = 0; i < 4; ++i) {

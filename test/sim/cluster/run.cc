@@ -351,7 +351,7 @@ void ClusterRun::expect_quiet() {
                                        [](const auto& device) { return device->quiet(); });
         calm = quiet && queues_empty() && !control::is_growing(at_->truth()) &&
                        (light() ? nothing_owed() : !by_sessions || all_detached()) &&
-                       seen == history.events.size()
+                       (!options_.covers || nothing_owed()) && seen == history.events.size()
                    ? calm + 1
                    : 0;
         seen = history.events.size();
