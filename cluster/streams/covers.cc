@@ -196,7 +196,7 @@ void Covers::use(LoopStream& stream, GroupId partner, CoverNumber number) {
     const Unanswered moved = stream.commands.take_out(
         [&stream](const auto& one, std::uint64_t seq) {
             return may_be_covered(one.command, one.tag) && !is_sent_send(stream, one, seq) &&
-                   !stream.may_follow_refusal(one.tag, seq);
+                   !stream.may_follow_refusal(one.tag);
         },
         false);
     sent_twice_ += moved.sent() + 1 - moved.first();
@@ -226,8 +226,8 @@ void Covers::take_back(GroupId set) {
     LoopStream& stream = uses_.streams.at(set);
     const bool keep_numbers = partner.unlogged.has_unsent();
     const Unanswered lost = partner.commands.take_out(
-        [&](const auto& one, std::uint64_t seq) {
-            return one.covered == set && partner.may_follow_refusal(one.tag, seq);
+        [&](const auto& one, std::uint64_t) {
+            return one.covered == set && partner.may_follow_refusal(one.tag);
         },
         keep_numbers);
     const Unanswered moved = partner.commands.take_out(

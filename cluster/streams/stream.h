@@ -57,8 +57,9 @@ struct LoopStream {
         }
         refused.insert(tag.slot);
     }
-    [[nodiscard]] bool may_follow_refusal(const CommandTag& tag, std::uint64_t seq) const {
-        return seq < refused_upto && refused.contains(tag.slot);
+    // True of its later publishes too, which must not go on without the earlier ones.
+    [[nodiscard]] bool may_follow_refusal(const CommandTag& tag) const {
+        return commands.first() < refused_upto && refused.contains(tag.slot);
     }
     // The set has split, and the news of that is still to come.
     [[nodiscard]] bool split_ahead() const { return welcomed_at >= commands.next(); }

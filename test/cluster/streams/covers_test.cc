@@ -243,9 +243,9 @@ TEST_F(LoopCovers, WhatFollowsARefusalGoesToNoOtherSet) {
     answer(kPartner, ResultCode::kQuotaExceeded);
     publish("e");
     answer(kPartner, ResultCode::kMoved);
-    EXPECT_THAT(heard(), ElementsAre("refused 3", "lost 4"));
+    EXPECT_THAT(heard(), ElementsAre("refused 3", "lost 4", "lost 5"));
     come_back(1);
-    EXPECT_THAT(sent(kAway), ElementsAre("void", "return@40", "e@0"));
+    EXPECT_THAT(sent(kAway), ElementsAre("void", "return@40"));
 }
 
 TEST_F(LoopCovers, ASendGoesToAnotherSetOnlyIfTheFirstHasRefusedIt) {

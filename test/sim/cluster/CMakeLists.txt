@@ -126,5 +126,5 @@ foreach(bug perform_past_cut sends_while_held deposed_leader_in_cut standby_serv
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --campus --full --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug serve_before_mark withdrawn_behind_copy partner_takes_qos2 late_unmarked)
-  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --covers --bug ${bug} --seeds 300)
+  causeway_add_test(cluster_sim_${bug} LONG planted SECONDS 60 COMMAND cluster_sim --covers --bug ${bug} --seeds 1500)
 endforeach()
