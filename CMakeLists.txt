@@ -72,7 +72,7 @@ foreach(module
     cluster/streams cluster/sets cluster/members cluster/backup cluster/campus cluster/node
     certs
     rules/sql rules/zones rules/engine rules/convert rules/sink rules/runner
-    gateway/clients/mqtt gateway/clients/history gateway/clients/session gateway/clients/auth
+    gateway/clients/mqtt gateway/clients/device_http gateway/clients/history gateway/clients/session gateway/clients/auth
     gateway/clients/access gateway/admin/audit gateway/admin/registry
     gateway/clients/identity gateway/clients/transport gateway/clients/queues gateway/clients/push gateway/clients/sqs
     gateway/clients/partitions gateway/clients/broker gateway/clients/upkeep

@@ -107,6 +107,8 @@ causeway_built_for(cluster causeway_next)
 causeway_needed_by(faults causeway_next)
 causeway_needed_by(campus causeway_next)
 
+causeway_e2e(device_http_first quick 6 2 THREADS SCRIPT device_http test_a_connection_is_a_client_like_any_other)
+causeway_e2e(device_http clients 60 3)
 causeway_e2e(auth clients 75 2 THREADS)
 causeway_e2e(queue_api clients 30 3 THREADS)
 causeway_e2e(topics clients 40 2)

@@ -114,6 +114,8 @@ constexpr Words kWords[] = {
      "give each client an id of its own, unless it only reconnected"},
     {Cause::kProtocolError, "protocol_error", "it broke the MQTT protocol",
      "mend or update its software"},
+    {Cause::kBadRequest, "bad_request", "its HTTP request was refused",
+     "mend its software: the response says what is wrong"},
     {Cause::kPacketTooLarge, "packet_too_large", "it sent a packet that is too large",
      "send less at once, or raise limits.packet_bytes_max"},
     {Cause::kTakesTooLittle, "takes_too_little",

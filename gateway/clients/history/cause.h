@@ -66,6 +66,7 @@ enum class Cause : std::uint8_t {
     kPacketTimeout,
     kTakenOver,
     kProtocolError,
+    kBadRequest,
     kPacketTooLarge,
     kTakesTooLittle,
     kReceiveMaximum,

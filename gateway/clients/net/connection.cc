@@ -73,6 +73,13 @@ history::Note completed(history::Note note, Connection& connection) {
     if (note.name.empty()) {
         note.name = device_of(connection);
     }
+    // Its id is new with each connection, so nobody would find the note.
+    if (connection.channel().listener().options.http && !note.name.empty()) {
+        note.client_id = note.name;
+        if (note.kind != history::Kind::kConnected && note.cause == Cause::kDisconnect) {
+            note.detail = "it speaks HTTP, and had no more to send";
+        }
+    }
     note.address = session.host();
     note.listener = connection.channel().listener().name;
     note.epoch = session.epoch();
@@ -101,8 +108,15 @@ Connection::Connection(Shared& shared, std::uint64_t nonce, transport::Lobby::Gu
       waited_(guest.waited),
       session_(nonce,
                session::Peer{std::move(guest.host),
-                             auth::may_connect(guest.listener->options.policy, false)},
-               shared.options.limits, shared.status.sessions, random, shared.loop.now_ms()) {}
+                             auth::may_connect(guest.listener->options.policy, false),
+                             guest.listener->options.http},
+               shared.options.limits, shared.status.sessions, random, shared.loop.now_ms()) {
+    if (channel_.listener().options.http) {
+        translates_ = true;
+        shared.translators[nonce] =
+            std::make_unique<device_http::Translator>(shared.options.limits.packet_bytes_max);
+    }
+}
 
 void Connection::set_host(std::string host) { session_.set_host(std::move(host)); }
 
@@ -193,6 +207,12 @@ void Connection::abandon(session::End end) {
 }
 
 void Connection::on_left(transport::Leaving how) {
+    if (translates_ && how == transport::Leaving::kHalfClosed && !session_.half_open()) {
+        translator().end_input();
+        shared_.host.perform(*this);
+        shared_.host.release_if_done(*this);
+        return;
+    }
     const bool websocket = how == transport::Leaving::kWebSocketEnded;
     shared_.status.websocket_refused += websocket && session_.half_open() && !has_packets() ? 1 : 0;
     leaving_ = websocket ? session::End::kFlush : session::End::kNow;
@@ -209,6 +229,40 @@ void Connection::on_left(transport::Leaving how) {
 }
 
 void Connection::on_bytes(std::string_view bytes) {
+    translates_ ? translate(bytes) : take_bytes(bytes);
+}
+
+void Connection::translate(std::string_view bytes) {
+    std::string packets;
+    std::string reply;
+    device_http::Translator& http = translator();
+    http.take(bytes, packets, reply);
+    if (channel_.standing() == transport::Standing::kHalfOpen && packets.empty()) {
+        const std::size_t held = http.held_bytes() + kept_.size();
+        if (!channel_.listener().services.admission.keep_early(nonce(), held) &&
+            held > kEarlySmall) {
+            http.refuse({503, "too many large requests wait for their login: try again"}, reply);
+        }
+    }
+    channel_.write_answer(reply);
+    if (!packets.empty()) {
+        take_bytes(packets);
+        return;
+    }
+    shared_.host.perform(*this);
+    shared_.host.release_if_done(*this);
+}
+
+bool Connection::tell_last_word() {
+    if (!translator().is_over()) {
+        return false;
+    }
+    translates_ = false;
+    session_.on_last_word(translator().fault(), shared_.effects);
+    return true;
+}
+
+void Connection::take_bytes(std::string_view bytes) {
     if (!kept_.empty()) {
         kept_.append(bytes);
         resume();
@@ -421,6 +475,15 @@ void Connection::send(session::Effects& effects) {
     }
     transport::stage::Online* online = channel_.online();
     const std::string_view bytes = effects.bytes;
+    if (translates_) {
+        std::string reply;
+        translator().answer(bytes, reply);
+        channel_.write_answer(reply);
+        if (online != nullptr) {
+            online->bytes_out += reply.size();
+        }
+        return;
+    }
     auto piece = effects.pieces.begin();
     for (std::size_t at = 0; at < bytes.size();) {
         // PUBACKs in a row are written as one, unless each needs a frame.
@@ -461,6 +524,8 @@ void Connection::close(session::End end) {
         return;
     }
     kept_ = {};
+    translates_ = false;
+    shared_.translators.erase(nonce());
     channel_.listener().services.admission.keep_early(nonce(), 0);
     channel_.close(end == session::End::kFlush);
 }

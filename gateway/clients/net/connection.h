@@ -1,13 +1,18 @@
 // MQTT over one channel: makes packets of the client's bytes, keeps what cannot be taken yet, and
-// steps the session machine. Owned by Connections; loop thread only.
+// steps the session machine. On an HTTP listener a translator stands in between. Owned by
+// Connections; loop thread only.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
+#include <absl/container/flat_hash_map.h>
+
 #include "core/io/timer.h"
+#include "gateway/clients/device_http/translator.h"
 #include "gateway/clients/net/options.h"
 #include "gateway/clients/net/roster.h"
 #include "gateway/clients/net/status.h"
@@ -48,6 +53,9 @@ public:
         session::Effects effects{};               // of the step that is being made
         const Submitter* several_sets = nullptr;  // null: there is one
         bool reads = true;                        // false: the gateway shuts down
+        // Of the open connections of HTTP listeners, by nonce. They are kept here so that no other
+        // connection pays for the pointer.
+        absl::flat_hash_map<std::uint64_t, std::unique_ptr<device_http::Translator>> translators{};
     };
 
     Connection(Shared& shared, std::uint64_t nonce, transport::Lobby::Guest guest,
@@ -63,6 +71,8 @@ public:
     void refuse_queued();
     // Effect: writes what the session wants to send, if anybody can be sent anything.
     void send(session::Effects& effects);
+    // True: its translator has given the last response, and the session has effects that end it.
+    [[nodiscard]] bool ends_behind_response() { return translates_ && tell_last_word(); }
     // Effect: drops the transport.
     void close(session::End end);
 
@@ -93,6 +103,13 @@ private:
     void on_left(transport::Leaving how) override;
     void on_distrusted() override;
 
+    // Precondition: translates_.
+    [[nodiscard]] device_http::Translator& translator() const {
+        return *shared_.translators.at(nonce());
+    }
+    void translate(std::string_view bytes);
+    bool tell_last_word();
+    void take_bytes(std::string_view bytes);
     // The transport is of no use any more.
     void abandon(session::End end);
     // Takes packets off the front of `bytes` while they may be taken; returns how many bytes.
@@ -115,6 +132,7 @@ private:
     bool listed_ : 1 = false;                     // in the roster
     bool end_noted_ : 1 = false;
     bool waited_ : 1 = false;  // in the lobby
+    bool translates_ : 1 = false;
     bool paused_ = false;
     bool unread_ = false;  // it is not read until it takes what it was sent
     session::Session session_;

@@ -114,6 +114,9 @@ void Connections::perform(Connection& connection) {
         submit(connection);
         effects.clear();
     }
+    if (connection.ends_behind_response()) {
+        perform(connection);
+    }
 }
 
 void Connections::arm_timer(Connection& connection) {

@@ -341,7 +341,7 @@ void Session::on_timer(MonoMs now, Effects& out) {
 // reading it: of its commands there are more, as each PUBREL, PUBREC and SUBSCRIBE is one. Results
 // need nothing of the client, so whatever waits behind its unread packets, they go on.
 std::uint32_t Session::commands_max() const {
-    return (version_ == Version::k5 ? 2U : 1U) * limits_->receive_maximum;
+    return (version_ == Version::k5 && !peer_.translated ? 2U : 1U) * limits_->receive_maximum;
 }
 
 void Session::count_command() {
@@ -434,6 +434,18 @@ void Session::on_shutdown(mqtt::ReasonCode code, Effects& out, Cause cause) {
         }
         finish(End::kNow, "closed by the server", out, cause);
     }
+}
+
+void Session::on_last_word(std::string_view fault, Effects& out) {
+    if (phase_ == Phase::kOnline) {
+        submit_close(CloseReason::kNormal, std::nullopt, out);
+    } else if (phase_ == Phase::kOpening) {
+        out.withdraw = make_token(Ticket::kOpen, 0);
+    }
+    counters_->protocol_errors += fault.empty() ? 0 : 1;
+    out.detail = fault;
+    finish(End::kFlush, "the last response is sent", out,
+           fault.empty() ? Cause::kDisconnect : Cause::kBadRequest);
 }
 
 void Session::fail(mqtt::ReasonCode code, std::string_view why, Effects& out, Cause cause,

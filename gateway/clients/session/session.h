@@ -42,6 +42,7 @@ namespace causeway::session {
 struct Peer {
     std::string host;         // address without port
     bool may_connect = true;  // the listener lets this peer in
+    bool translated = false;  // It speaks another protocol, and knows no Receive Maximum.
 };
 
 // What a client that has proven who it is may do. The driver hands it over before the CONNECT.
@@ -130,6 +131,9 @@ public:
     void on_read_again(MonoMs now, Effects& out);
     // Close from our side, e.g. kServerShuttingDown. The will is published («MQTT 5.0 §3.1.2.5»).
     void on_shutdown(mqtt::ReasonCode code, Effects& out, Cause cause = Cause::kStopping);
+    // The connection of a translated client ends behind what it was sent. `fault`: why that
+    // client's last request was refused; empty: it has said goodbye.
+    void on_last_word(std::string_view fault, Effects& out);
     // From now on `policy`: queues it may not consume any more are let go, deliveries and publishes
     // are checked against it. Closed is a client whose values do not go into it, one whose will it
     // forbids (which is dropped), and one that has a shared subscription it forbids (which it has

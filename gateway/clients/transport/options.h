@@ -41,6 +41,7 @@ struct ListenerOptions {
     auth::ListenerPolicy policy;
     OutputLimits output{};
     bool websocket = false;       // the protocol in WebSocket frames (MQTT 5.0 §6)
+    bool http = false;            // its clients speak HTTP, which the protocol translates
     bool proxy_protocol = false;  // a load balancer says first who the client is
     bool first = true;            // false: another loop of this gateway has the port already
     int backlog = 4096;           // connections the kernel holds until they are accepted

@@ -43,7 +43,8 @@ struct CertificateConfig {
 
 // Large because it is a plain record with a member for each key.
 struct ListenerConfig {
-    bool kafka = false;         // else MQTT
+    bool kafka = false;
+    bool http = false;          // with neither it is MQTT
     Endpoint advertise{"", 0};  // to Kafka's clients; without a port the hub chooses
     bool tls = false;
     bool websocket = false;

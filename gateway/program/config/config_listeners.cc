@@ -145,8 +145,15 @@ void read_listener_auth(Section& section, ListenerConfig& out) {
 
 void read_listener_protocol(Section& section, ListenerConfig& out) {
     std::size_t protocol = 0;
-    section.word("protocol", protocol, {"mqtt", "kafka"});
+    section.word("protocol", protocol, {"mqtt", "kafka", "http"});
     out.kafka = protocol == 1;
+    out.http = protocol == 2;
+    if (out.http) {
+        out.bind.port = out.tls ? 8443 : 8081;
+        if (out.websocket) {
+            section.fault("type", "a listener for HTTP has no WebSocket: use tls or tcp");
+        }
+    }
     section.endpoint("advertise", out.advertise);
     const std::string& host = out.advertise.host;
     if (!out.kafka) {

@@ -190,6 +190,7 @@ std::vector<net::ListenerOptions> listener_options(const Config& config,
         made.backlog = static_cast<int>(config.listen_backlog);
         made.policy = listener.policy;
         made.websocket = listener.websocket;
+        made.http = listener.http;
         made.proxy_protocol = listener.proxy_protocol;
         made.output = listener.output;
         if (listener.kafka) {

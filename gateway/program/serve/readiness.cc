@@ -43,12 +43,14 @@ void Readiness::note_ports(const net::Gateway& gateway, const ApiServer* api) {
         const char* type =
             listener.websocket ? (listener.tls ? "wss" : "ws") : (listener.tls ? "tls" : "tcp");
         ports["listeners"].push_back({{"type", type}, {"port", gateway.ports()[i]}});
-        if (listener.kafka) {
-            ports["listeners"].back()["protocol"] = "kafka";
+        const std::string_view protocol = listener.kafka ? "kafka" : listener.http ? "http" : "";
+        if (!protocol.empty()) {
+            ports["listeners"].back()["protocol"] = protocol;
         }
         Endpoint bound = listener.bind;
         bound.port = gateway.ports()[i];
-        spdlog::info("listening on {} ({}{})", bound.text(), type, listener.kafka ? ", kafka" : "");
+        spdlog::info("listening on {} ({}{}{})", bound.text(), type, protocol.empty() ? "" : ", ",
+                     protocol);
     }
     if (api != nullptr) {
         ports["api"] = api->port();

@@ -20,7 +20,7 @@ function ConnectionCard({ identity, counters, ...connection }: Connection) {
           Since: <Time ms={connection.connected_ms} />,
           From: connection.address,
           To: `node ${connection.node}, listener ${connection.listener}`,
-          Protocol: `MQTT ${connection.protocol}${connection.websocket ? " over WebSocket" : ""}, ${connection.tls ? "with" : "without"} TLS`,
+          Protocol: `${connection.protocol === "http" ? "HTTP" : `MQTT ${connection.protocol}`}${connection.websocket ? " over WebSocket" : ""}, ${connection.tls ? "with" : "without"} TLS`,
           "Keep-alive": connection.keep_alive_s ? duration(connection.keep_alive_s) : "none",
           Login: identity.scheme,
           "User name": identity.username,

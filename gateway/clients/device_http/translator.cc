@@ -1,0 +1,176 @@
+#include "gateway/clients/device_http/translator.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/base/check.h"
+#include "core/message/topic.h"
+#include "gateway/clients/mqtt/decode.h"
+#include "gateway/clients/mqtt/encode.h"
+
+namespace causeway::device_http {
+namespace {
+
+constexpr std::uint64_t kPacketIds = 65'535;
+
+void append_response(const io::HttpResponse& response, bool keep_alive, std::string& reply) {
+    reply.append(io::http_response_head(response, keep_alive)).append(response.body);
+}
+
+// Its views are of both.
+mqtt::Publish publish_of(const Message& message, const io::HttpRequest& request) {
+    mqtt::Publish publish{.topic = message.topic, .qos = 1, .retain = message.retain};
+    publish.payload = message.payload;
+    publish.properties.message_expiry_interval_s = message.expiry_s;
+    mqtt::ForwardProperties& forward = publish.properties.forward;
+    if (!message.content_type.empty()) {
+        forward.content_type = message.content_type;
+    }
+    // A batch would repeat it for each message, so a long one is left out.
+    constexpr std::size_t kContextBytesMax = 512;
+    for (const std::string_view name : {"traceparent", "tracestate"}) {
+        if (const auto value = request.header(name);
+            value && value->size() <= kContextBytesMax && valid_utf8(*value)) {
+            forward.user_properties.push_back({name, *value});
+        }
+    }
+    return publish;
+}
+
+}  // namespace
+
+Translator::Translator(std::uint32_t packet_bytes_max) : packet_bytes_max_(packet_bytes_max) {}
+
+void Translator::take(std::string_view bytes, std::string& packets, std::string& reply) {
+    input_.append(reads_ ? bytes : std::string_view());
+    held_bytes_ += bytes.size();
+    while (reads_ && !input_.empty()) {
+        if (!parser_) {
+            parser_.emplace(io::HttpLimits{.body_bytes_max = packet_bytes_max_});
+        }
+        const io::HttpParser::Status status = parser_->parse(input_);
+        if (status == io::HttpParser::Status::kNeedMore) {
+            if (parser_->take_expects_continue() && due_.empty()) {
+                reply.append("HTTP/1.1 100 Continue\r\n\r\n");
+            }
+            return;
+        }
+        const std::size_t before = packets.size();
+        if (status == io::HttpParser::Status::kError) {
+            refuse({parser_->error_status(), parser_->error_text()}, reply);
+        } else if (auto translated = translate(parser_->take(), packets); !translated) {
+            packets.resize(before);
+            refuse(std::move(translated.error()), reply);
+        }
+        parser_.reset();
+        held_bytes_ = input_.size();
+    }
+    input_ = {};
+    held_bytes_ = 0;
+}
+
+// A proxy may send the requests of several devices over one connection.
+tl::expected<void, Refusal> Translator::log_in(const io::HttpRequest& request,
+                                               std::string& packets) {
+    const std::string_view authorization = request.header("Authorization").value_or("");
+    if (authorization_) {
+        if (authorization == *authorization_) {
+            return {};
+        }
+        return tl::unexpected(
+            Refusal{421, "a connection has one login: open another for other credentials"});
+    }
+    authorization_ = authorization;
+    return login_of(authorization).map([&packets](const Login& login) {
+        mqtt::Connect connect{mqtt::Version::k5, true, kKeepAliveS, login.client_id};
+        connect.user_name = login.user_name;
+        connect.password = login.password;
+        CW_CHECK(mqtt::encode(connect, mqtt::Version::k5, packets), "a header is short");
+    });
+}
+
+tl::expected<void, Refusal> Translator::translate(io::HttpRequest request, std::string& packets) {
+    const auto messages = messages_of(request);
+    if (!messages) {
+        return tl::unexpected(messages.error());
+    }
+    if (auto logged_in = log_in(request, packets); !logged_in) {
+        return logged_in;
+    }
+    if (codes_.size() + messages->all.size() > kUnderWayMax) {
+        return tl::unexpected(Refusal{429, "too many messages are under way: wait for responses"});
+    }
+    std::uint64_t number = responded_ + codes_.size();
+    for (const Message& message : messages->all) {
+        mqtt::Publish publish = publish_of(message, request);
+        publish.packet_id = static_cast<std::uint16_t>(1 + number++ % kPacketIds);
+        const std::size_t before = packets.size();
+        if (!mqtt::encode(publish, mqtt::Version::k5, packets) ||
+            packets.size() - before > packet_bytes_max_) {
+            return tl::unexpected(Refusal{413, "with its topic, the message is too large"});
+        }
+    }
+    reads_ = request.keep_alive && !request.http_1_0;
+    due_.push_back({messages->all.size(), messages->batch, reads_});
+    codes_.resize(codes_.size() + messages->all.size());
+    return {};
+}
+
+void Translator::refuse(Refusal refusal, std::string& reply) {
+    if (std::exchange(reads_, false)) {
+        last_ = std::move(refusal);
+        due_.emplace_back();
+        respond(reply);
+    }
+}
+
+void Translator::answer(std::string_view packets, std::string& reply) {
+    const mqtt::DecodeOptions options{mqtt::Version::k5, mqtt::Sender::kServer};
+    while (!packets.empty() && !is_over()) {
+        const auto result = mqtt::decode(packets, options);
+        const auto* decoded = std::get_if<mqtt::Decoded>(&result);
+        CW_CHECK(decoded != nullptr, "the session's packets are sound");
+        packets.remove_prefix(decoded->consumed);
+        const auto* connack = std::get_if<mqtt::Connack>(&decoded->packet);
+        if (const auto* puback = std::get_if<mqtt::Puback>(&decoded->packet)) {
+            codes_.at((puback->packet_id - 1U + kPacketIds - responded_ % kPacketIds) %
+                      kPacketIds) = puback->reason_code;
+            respond(reply);
+        } else if (connack != nullptr && connack->reason_code != mqtt::ReasonCode::kSuccess) {
+            end_with(response_to(*connack, authorization_ != ""), reply);
+        } else if (std::holds_alternative<mqtt::Disconnect>(decoded->packet)) {
+            end_with(response_to(Refusal{504, "the outcome is unknown: the hub may have it"}),
+                     reply);
+        }
+    }
+}
+
+void Translator::respond(std::string& reply) {
+    for (std::vector<mqtt::ReasonCode> codes; !due_.empty(); due_.pop_front()) {
+        const Due& due = due_.front();
+        const auto end = codes_.begin() + static_cast<std::ptrdiff_t>(due.messages);
+        // From the back, where an answer is missing longest.
+        if (std::find(std::make_reverse_iterator(end), codes_.rend(), std::nullopt) !=
+            codes_.rend()) {
+            return;
+        }
+        codes.clear();
+        std::for_each(codes_.begin(), end, [&codes](const auto& code) { codes.push_back(*code); });
+        codes_.erase(codes_.begin(), end);
+        responded_ += due.messages;
+        append_response(codes.empty() ? response_to(last_) : response_to(codes, due.batch),
+                        due.keep_alive, reply);
+    }
+}
+
+void Translator::end_with(const io::HttpResponse& response, std::string& reply) {
+    if (!due_.empty()) {
+        append_response(response, false, reply);
+    }
+    due_.clear();
+    reads_ = false;
+}
+
+}  // namespace causeway::device_http

@@ -1,0 +1,1 @@
+causeway_test(gateway_device_http_test SOURCES translator_test.cc DEPS gateway_device_http)
