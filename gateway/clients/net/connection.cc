@@ -17,9 +17,6 @@ using history::Cause;
 
 constexpr std::string_view kSubprotocols[] = {"mqtt", "mqttv3.1"};  // the second: MQTT 3.1's
 
-// While the loop keeps too much of first packets that are not complete, only small ones may wait.
-constexpr std::uint32_t kEarlySmall = 16U << 10;
-
 session::Admission admission_of(identity::Grant grant, identity::Authenticator& authenticator) {
     session::Admission admission;
     admission.access = std::move(grant.access);
@@ -113,8 +110,7 @@ Connection::Connection(Shared& shared, std::uint64_t nonce, transport::Lobby::Gu
                shared.options.limits, shared.status.sessions, random, shared.loop.now_ms()) {
     if (channel_.listener().options.http) {
         translates_ = true;
-        shared.translators[nonce] =
-            std::make_unique<device_http::Translator>(shared.options.limits.packet_bytes_max);
+        shared.translators.add(nonce, shared.options.limits.packet_bytes_max);
     }
 }
 
@@ -208,7 +204,7 @@ void Connection::abandon(session::End end) {
 
 void Connection::on_left(transport::Leaving how) {
     if (translates_ && how == transport::Leaving::kHalfClosed && !session_.half_open()) {
-        translator().end_input();
+        shared_.translators.end_input(channel_);
         shared_.host.perform(*this);
         shared_.host.release_if_done(*this);
         return;
@@ -229,40 +225,16 @@ void Connection::on_left(transport::Leaving how) {
 }
 
 void Connection::on_bytes(std::string_view bytes) {
-    translates_ ? translate(bytes) : take_bytes(bytes);
-}
-
-void Connection::translate(std::string_view bytes) {
     std::string packets;
-    std::string reply;
-    device_http::Translator& http = translator();
-    http.take(bytes, packets, reply);
-    if (channel_.standing() == transport::Standing::kHalfOpen && packets.empty()) {
-        const std::size_t held = http.held_bytes() + kept_.size();
-        if (!channel_.listener().services.admission.keep_early(nonce(), held) &&
-            held > kEarlySmall) {
-            http.refuse({503, "too many large requests wait for their login: try again"}, reply);
+    if (translates_) {
+        packets = shared_.translators.take(channel_, bytes);
+        bytes = packets;
+        if (packets.empty()) {
+            shared_.host.perform(*this);
+            shared_.host.release_if_done(*this);
+            return;
         }
     }
-    channel_.write_answer(reply);
-    if (!packets.empty()) {
-        take_bytes(packets);
-        return;
-    }
-    shared_.host.perform(*this);
-    shared_.host.release_if_done(*this);
-}
-
-bool Connection::tell_last_word() {
-    if (!translator().is_over()) {
-        return false;
-    }
-    translates_ = false;
-    session_.on_last_word(translator().fault(), shared_.effects);
-    return true;
-}
-
-void Connection::take_bytes(std::string_view bytes) {
     if (!kept_.empty()) {
         kept_.append(bytes);
         resume();
@@ -476,12 +448,7 @@ void Connection::send(session::Effects& effects) {
     transport::stage::Online* online = channel_.online();
     const std::string_view bytes = effects.bytes;
     if (translates_) {
-        std::string reply;
-        translator().answer(bytes, reply);
-        channel_.write_answer(reply);
-        if (online != nullptr) {
-            online->bytes_out += reply.size();
-        }
+        shared_.translators.answer(channel_, bytes);
         return;
     }
     auto piece = effects.pieces.begin();
@@ -524,8 +491,10 @@ void Connection::close(session::End end) {
         return;
     }
     kept_ = {};
-    translates_ = false;
-    shared_.translators.erase(nonce());
+    if (translates_) {
+        translates_ = false;
+        shared_.translators.remove(nonce());
+    }
     channel_.listener().services.admission.keep_early(nonce(), 0);
     channel_.close(end == session::End::kFlush);
 }

@@ -5,18 +5,15 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <string_view>
 
-#include <absl/container/flat_hash_map.h>
-
 #include "core/io/timer.h"
-#include "gateway/clients/device_http/translator.h"
 #include "gateway/clients/net/options.h"
 #include "gateway/clients/net/roster.h"
 #include "gateway/clients/net/status.h"
 #include "gateway/clients/net/stopwatch.h"
+#include "gateway/clients/net/translators.h"
 #include "gateway/clients/session/session.h"
 #include "gateway/clients/transport/channel.h"
 #include "gateway/clients/transport/lobby.h"
@@ -49,13 +46,11 @@ public:
         ShardStatus& status;
         history::History history{options.history_events_max, options.random};
         Roster roster{};
+        Translators translators{};
         Stopwatch stopwatch{loop, status};
         session::Effects effects{};               // of the step that is being made
         const Submitter* several_sets = nullptr;  // null: there is one
         bool reads = true;                        // false: the gateway shuts down
-        // Of the open connections of HTTP listeners, by nonce. They are kept here so that no other
-        // connection pays for the pointer.
-        absl::flat_hash_map<std::uint64_t, std::unique_ptr<device_http::Translator>> translators{};
     };
 
     Connection(Shared& shared, std::uint64_t nonce, transport::Lobby::Guest guest,
@@ -71,8 +66,6 @@ public:
     void refuse_queued();
     // Effect: writes what the session wants to send, if anybody can be sent anything.
     void send(session::Effects& effects);
-    // True: its translator has given the last response, and the session has effects that end it.
-    [[nodiscard]] bool ends_behind_response() { return translates_ && tell_last_word(); }
     // Effect: drops the transport.
     void close(session::End end);
 
@@ -103,13 +96,6 @@ private:
     void on_left(transport::Leaving how) override;
     void on_distrusted() override;
 
-    // Precondition: translates_.
-    [[nodiscard]] device_http::Translator& translator() const {
-        return *shared_.translators.at(nonce());
-    }
-    void translate(std::string_view bytes);
-    bool tell_last_word();
-    void take_bytes(std::string_view bytes);
     // The transport is of no use any more.
     void abandon(session::End end);
     // Takes packets off the front of `bytes` while they may be taken; returns how many bytes.

@@ -114,7 +114,7 @@ void Connections::perform(Connection& connection) {
         submit(connection);
         effects.clear();
     }
-    if (connection.ends_behind_response()) {
+    if (shared_.translators.ends(connection.nonce(), connection.session(), effects)) {
         perform(connection);
     }
 }
