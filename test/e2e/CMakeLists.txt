@@ -36,7 +36,10 @@ causeway_e2e(campus_apps campus 90 3 $<TARGET_FILE:causeway_next>)
 causeway_e2e(campus_bench campus 90 8)
 causeway_e2e(disasters_page campus 40 2 SCRIPT tutorial disasters.md)
 causeway_e2e(standby_first quick 30 4 THREADS SCRIPT standby test_what_is_served_meanwhile)
-causeway_e2e(standby standby 400 6)
+causeway_e2e(standby standby 200 4 test_publishers_go_on_while_the_leader_and_a_follower_are_dead
+             test_publishers_go_on_while_both_followers_are_dead test_a_frozen_leader_wakes_while_its_partner_covers
+             test_what_a_silent_partner_holds_comes_late)
+causeway_e2e(standby_full standby 200 8 SCRIPT standby test_a_long_outage_fills_the_partner)
 causeway_e2e(grow_commands_first quick 12 2 THREADS SCRIPT grow_commands test_a_hub_alone_grows_and_keeps_its_balance)
 causeway_e2e(storm quick 5 3)
 causeway_e2e(bursts quick 15 3)

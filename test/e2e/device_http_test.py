@@ -44,7 +44,8 @@ def devices(**limits):
 
 
 def curl(port, path, *words, scheme="http"):
-    said = output_of("curl", "-sS", "--noproxy", "*", "-w", " %{http_code}", *words, f"{scheme}://localhost:{port}{path}")
+    url = f"{scheme}://localhost:{port}{path}"
+    said = output_of("curl", "-sS", "--noproxy", "*", "-w", " %{http_code}", *words, url)
     body, _, status = said.rpartition(" ")
     return int(status), json.loads(body)
 

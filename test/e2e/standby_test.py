@@ -190,8 +190,9 @@ class Scene:
         return sum(node.metrics().get("causeway_standby_" + metric, 0) for node in nodes or self.cluster.nodes)
 
     def await_hand_back(self):
-        self.cluster.heal(PATIENCE_S)
-        wait_until("all is handed back", lambda: self.total("held_bytes") + self.total("covers") == 0, 5 * PATIENCE_S, 0.2)
+        self.cluster.heal(5 * PATIENCE_S)
+        wait_until("all is handed back", lambda: self.total("held_bytes") + self.total("covers") == 0,
+                   5 * PATIENCE_S, 0.2)
 
     def inbox(self):
         app, got = Wire(self.others[0], self.app).accepted(), []

@@ -119,7 +119,9 @@ TEST_F(LeaderCovers, ALeaderThatHasStoodStillTakesNothingThatWasSentMeanwhile) {
 
 TEST_F(LeaderCovers, NorDoesItCountThatTimeAsTheSilenceOfGateways) {
     const auto lives = [this] {
-        lane->on_streams(kSet, state_->machine().live_streams());
+        state::LiveStream stream = state_->machine().live_streams().at(0);
+        stream.node = 2;  // Those of its own node are not watched.
+        lane->on_streams(kSet, {stream});
         run(10);
         return !state_->machine().live_streams().empty();
     };
