@@ -25,26 +25,26 @@ struct LoopStream {
     };
 
     GroupId set;
+    StreamId id = 0;  // 0: not open yet
     NodeId leader;
     Term term;
-    StreamId id = 0;  // 0: not open yet
     wire::Attachment attachment = 0;
-    bool open = false;  // attached: commands may be sent
     Index received;
-    std::uint32_t level = 0;  // StreamOutputs::level
     Unanswered commands;
     Uncredited unlogged;
     std::map<std::uint64_t, Later> later;  // answered kLater, by number
     Pacer pacer;
     UnsentAcks acks;
+    MonoMs tried_at = 0;
+    MonoMs heard_at = 0;            // the last word of a leader
+    MonoMs closed_at = 0;           // since when it is not open; meaningful while !open
+    std::uint64_t welcomed_at = 0;  // Welcome::applied
+    std::uint32_t level = 0;        // StreamOutputs::level
+    GroupId last_child;
+    bool open = false;             // attached: commands may be sent
     bool listed = false;           // among those with work
     mutable bool blocked = false;  // somebody was told that there is no room
-    MonoMs tried_at = 0;
-    MonoMs heard_at = 0;   // the last word of a leader
-    MonoMs closed_at = 0;  // since when it is not open; meaningful while !open
-    GroupId last_child;
-    bool newborn = false;           // it was made by a split, and has not been open since
-    std::uint64_t welcomed_at = 0;  // Welcome::applied
+    bool newborn = false;          // it was made by a split, and has not been open since
     bool owes_crossed = false;
     // The connections, by slot, of which a standby publish was refused while the commands below
     // `refused_upto` were under way. Only this set knows to refuse theirs too (INV-refusal-order).
