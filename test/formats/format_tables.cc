@@ -155,6 +155,11 @@ std::string cursor_records() {
                     row<cursor::View>("view")});
 }
 
+std::string peer_items() {
+    return records({row<NumberedPeerItem>("numbered item"), row<PeerItem>("item"),
+                    row<Covered>("covered message")});
+}
+
 std::vector<Table> tables() {
     return {
         {"commands.md", "heads",
@@ -169,9 +174,7 @@ std::vector<Table> tables() {
         {"commands.md", "steering",
          records({row<steer::Command>("command"), row<steer::Answer>("answer"),
                   row<steer::Query>("query"), row<steer::View>("view")})},
-        {"commands.md", "peer items",
-         records({row<NumberedPeerItem>("numbered item"), row<PeerItem>("item"),
-                  row<Covered>("covered message")})},
+        {"commands.md", "peer items", peer_items()},
         {"state.md", "rows", state_rows()},
         {"queues.md", "actions", kinds("action", mq::kActionKinds)},
         {"queues.md", "records",
