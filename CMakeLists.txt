@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(causeway VERSION 1.9.0 LANGUAGES CXX)
+project(causeway VERSION 1.10.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -66,13 +66,14 @@ include(scripts/cmake/precompiled.cmake)
 include(scripts/cmake/units.cmake)
 
 foreach(module
-    core/base core/message core/keyed core/streaming core/kafka core/raft core/state core/tlsrecord core/keyring
+    core/base core/message core/keyed core/shadow core/streaming core/kafka core/raft core/state core/tlsrecord core/keyring
     core/io core/curl core/wal core/store core/replica
     cluster/wire cluster/control cluster/placement cluster/link
     cluster/streams cluster/sets cluster/members cluster/backup cluster/campus cluster/node
     certs
     rules/sql rules/zones rules/engine rules/convert rules/sink rules/runner
-    gateway/clients/mqtt gateway/clients/device_http gateway/clients/history gateway/clients/session gateway/clients/auth
+    gateway/clients/mqtt gateway/clients/translation gateway/clients/device_http gateway/clients/coap
+    gateway/clients/dialect gateway/clients/history gateway/clients/session gateway/clients/auth
     gateway/clients/access gateway/admin/audit gateway/admin/registry
     gateway/clients/identity gateway/clients/transport gateway/clients/queues gateway/clients/push gateway/clients/sqs
     gateway/clients/partitions gateway/clients/broker gateway/clients/upkeep

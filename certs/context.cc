@@ -26,12 +26,13 @@ constexpr unsigned char kSessionIdContext[] = "causeway";
 using Context = std::shared_ptr<SslContext>;
 
 Result<Context> new_context(const SSL_METHOD* method, TlsVersion min_version) {
+    const int version = min_version == TlsVersion::kDtls12  ? DTLS1_2_VERSION
+                        : min_version == TlsVersion::kTls13 ? TLS1_3_VERSION
+                                                            : TLS1_2_VERSION;
     ERR_clear_error();
     Context context(SSL_CTX_new(method), SSL_CTX_free);
     SSL_CTX* raw = context.get();
-    if (raw == nullptr ||
-        SSL_CTX_set_min_proto_version(
-            raw, min_version == TlsVersion::kTls13 ? TLS1_3_VERSION : TLS1_2_VERSION) != 1 ||
+    if (raw == nullptr || SSL_CTX_set_min_proto_version(raw, version) != 1 ||
         SSL_CTX_set_cipher_list(raw, kTls12Ciphers) != 1 ||
         SSL_CTX_set_ciphersuites(raw, kTls13Ciphers) != 1 ||
         SSL_CTX_set1_groups_list(raw, kGroups) != 1) {
@@ -59,6 +60,9 @@ Result<> choose_ciphers(SSL_CTX* context, const ServerTlsConfig& config) {
     if (ciphers.empty()) {
         // Most clients with a key offer the suites with certificates too, and cannot use them.
         ciphers = (config.psk ? std::string(kPskCiphers) + ":" : "") + kTls12Ciphers;
+        if (config.min_version == TlsVersion::kDtls12) {
+            ciphers += ":ECDHE-ECDSA-AES128-CCM8";  // «RFC 7252» §9.1.3.3
+        }
     }
     if (config.psk && SSL_CTX_set1_groups_list(context, kPskGroups) != 1) {
         return fail("cannot set up TLS: " + openssl_reason());
@@ -130,7 +134,9 @@ Result<std::shared_ptr<SslContext>> make_server_context(const ServerTlsConfig& c
 
 Result<std::shared_ptr<SslContext>> make_server_context(const ServerTlsConfig& config,
                                                         const Shown& shown) {
-    auto context = new_context(TLS_server_method(), config.min_version);
+    auto context = new_context(
+        config.min_version == TlsVersion::kDtls12 ? DTLS_server_method() : TLS_server_method(),
+        config.min_version);
     if (!context) {
         return context;
     }

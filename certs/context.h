@@ -32,7 +32,7 @@ enum class Verify : std::uint8_t {
     kRequired,
 };
 
-enum class TlsVersion : std::uint8_t { kTls12, kTls13 };
+enum class TlsVersion : std::uint8_t { kTls12, kTls13, kDtls12 };  // the last one only for servers
 
 struct CertificateFiles {
     std::string certificate{};  // PEM file: the certificate, then its intermediates.

@@ -16,9 +16,9 @@ DirectConduit::DirectConduit(io::StreamPtr accepted, ssl_ctx_st* server, Owner& 
     }
 }
 
-void DirectConduit::on_open(io::TcpStream& stream) {
+void DirectConduit::on_open(io::Stream& stream) {
     if (unacknowledged_limit_ms_ != 0) {
-        stream.set_unacknowledged_limit(unacknowledged_limit_ms_);
+        stream_->set_unacknowledged_limit(unacknowledged_limit_ms_);
     }
     owner_.on_open(certified_name(stream.tls()));
 }

@@ -57,11 +57,11 @@ public:
     }
 
 private:
-    void on_open(io::TcpStream& stream) override;
-    void on_bytes(io::TcpStream&, std::string_view bytes) override { owner_.on_bytes(bytes); }
-    void on_writable(io::TcpStream&) override {}
+    void on_open(io::Stream& stream) override;
+    void on_bytes(io::Stream&, std::string_view bytes) override { owner_.on_bytes(bytes); }
+    void on_writable(io::Stream&) override {}
     // The stream owns the text, and the owner may end the stream.
-    void on_end(io::TcpStream&, io::StreamEnd end, std::string_view why) override {
+    void on_end(io::Stream&, io::StreamEnd end, std::string_view why) override {
         owner_.on_end(end, std::string(why));
     }
 

@@ -25,6 +25,7 @@ void add_statistics(state::Statistics& sum, state::Statistics one) {
     sum.counters += one.counters;
     sum.memory += one.memory;
     sum.streams += one.streams;
+    sum.shadows += one.shadows;
     sum.peers.insert(sum.peers.end(), one.peers.begin(), one.peers.end());
     const auto add_queues = [](std::vector<QueueStatus>& into, std::vector<QueueStatus>& from) {
         into.reserve(into.size() + from.size());  // so that the names stay where they are

@@ -12,6 +12,7 @@
 #include "core/keyed/model.h"
 #include "core/message/command_parts.h"
 #include "core/message/queue_command.h"
+#include "core/shadow/model.h"
 #include "core/streaming/command.h"
 #include "core/streaming/cursor.h"
 
@@ -27,6 +28,9 @@ bool takes_space(CommandKind kind, ByteReader in) {
     }
     if (streaming::cursor::Command command; kind == CommandKind::kCursor && decode(in, command)) {
         return streaming::cursor::takes_space(command);
+    }
+    if (shadow::Request request; kind == CommandKind::kShadow && decode(in, request)) {
+        return shadow::takes_space(request);
     }
     return kind == CommandKind::kPublish || kind == CommandKind::kQueueSend ||
            kind == CommandKind::kRecordPut;
@@ -254,15 +258,17 @@ void SetReplica::take_command(std::string_view command, StreamId stream, SetMs a
 void SetReplica::add_publish(std::string_view command, ByteReader fields, SetMs arrived) {
     ++counters_.publishes;
     Publish publish;
-    outputs_.clear();
+    const bool sound = decode(fields, publish);
+    outputs_ = publish.outputs;  // a device's request, which its gateway has read
     std::uint64_t rule_version = 0;
-    if (decode(fields, publish) && is_for_rules(router(), publish)) {
+    if (sound && is_for_rules(router(), publish)) {
         rule_version = router().route(publish, now(), outputs_);
         prepare_streams();
     }
     std::string& entry = order_.open_entry(UnloggedOrder::key_of(publish.client_id), arrived);
     frame_in_place(entry, [&](std::string& out) {
-        append_routed_publish(command, outputs_, rule_version, out);
+        const bool has_more = outputs_.size() != publish.outputs.size();
+        append_routed_publish(command, has_more ? outputs_ : std::string_view(), rule_version, out);
     });
     if (const auto mark = trace::mark_in(publish.body)) {
         replica_.steps().add(*mark);

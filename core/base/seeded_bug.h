@@ -114,6 +114,15 @@ enum class SeededBug : std::uint8_t {
     kWithdrawnBehindCopy,  // cluster/sets: a leader performs what a loop has since withdrawn.
     kPartnerTakesQos2,     // cluster/streams: a loop sends QoS 2 to the partner.
     kLateUnmarked,         // core/state: a message that was overtaken is not marked.
+    // In shadows, commands, jobs and CoAP, for their simulation.
+    kVersionCheckedBeforeLog,    // core/state: apply trusts that an update has the right version.
+    kRefusedUpdateApplied,       // core/state: a refused publish changes a shadow.
+    kDeletionResetsVersion,      // core/state: a deleted shadow begins again at version 1.
+    kLateAnswerReplacesOutcome,  // core/state: an answer changes a command that has ended.
+    kEndedCommandStaysRetained,  // core/state: a device gets the request of an ended command.
+    kCursorBeforeCommands,       // core/state: a job passes a device whose command has no room.
+    kForgedAnswerDelivered,      // gateway: a device may publish what only the hub may.
+    kRepeatPublishedTwice,       // gateway: a repeated CoAP message counts as a new one.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)

@@ -78,9 +78,9 @@ void HttpConnection::unpack(HttpParcel& parcel) {
     process();
 }
 
-void HttpConnection::on_open(TcpStream&) {}
+void HttpConnection::on_open(Stream&) {}
 
-void HttpConnection::on_bytes(TcpStream&, std::string_view bytes) {
+void HttpConnection::on_bytes(Stream&, std::string_view bytes) {
     input_.append(bytes);
     process();
     if (stream_ != nullptr && blocked() && input_.size() > kPipelinedBytesMax) {
@@ -280,9 +280,9 @@ void HttpConnection::on_timeout() {
     }
 }
 
-void HttpConnection::on_writable(TcpStream&) { process(); }
+void HttpConnection::on_writable(Stream&) { process(); }
 
-void HttpConnection::on_end(TcpStream&, StreamEnd end, std::string_view) {
+void HttpConnection::on_end(Stream&, StreamEnd end, std::string_view) {
     peer_ended_ = true;
     if (end != StreamEnd::kPeerClosed) {
         stream_.reset();

@@ -78,10 +78,10 @@ public:
     bool write(std::string_view bytes);
     [[nodiscard]] std::size_t unsent_bytes() const { return stream_->queued_bytes(); }
 
-    void on_open(TcpStream& stream) override;
-    void on_bytes(TcpStream& stream, std::string_view bytes) override;
-    void on_writable(TcpStream& stream) override;
-    void on_end(TcpStream& stream, StreamEnd end, std::string_view why) override;
+    void on_open(Stream& stream) override;
+    void on_bytes(Stream& stream, std::string_view bytes) override;
+    void on_writable(Stream& stream) override;
+    void on_end(Stream& stream, StreamEnd end, std::string_view why) override;
 
 private:
     // The next request must wait.

@@ -80,8 +80,6 @@ TcpStream::TcpStream(LoopState& state) : state_(&state) {
 
 TcpStream::~TcpStream() = default;
 
-void StreamCloser::operator()(TcpStream* stream) const { stream->close(); }
-
 StreamPtr TcpStream::accept(LoopState& state, uv_stream_s* listener) {
     StreamPtr stream(new TcpStream(state));
     if (uv_accept(listener, stream->handle()) != 0) {
@@ -214,8 +212,6 @@ void TcpStream::on_read(std::string_view bytes) {
         owner_->on_bytes(*this, bytes);
     }
 }
-
-void StreamOwner::on_psk(TcpStream& stream, std::string_view) { stream.give_psk({}); }
 
 bool TcpStream::take_plaintext(std::string_view bytes) {
     announce_open();

@@ -21,7 +21,7 @@
 #include "core/base/bytes.h"
 #include "core/io/descriptors.h"
 #include "core/io/output_queue.h"
-#include "core/io/tls.h"
+#include "core/io/stream.h"
 
 struct uv_stream_s;
 
@@ -40,41 +40,6 @@ inline constexpr std::size_t kFlushesPerTurn = 256;
 inline constexpr std::size_t kFlushesPerShortTurn = 64;
 inline constexpr std::size_t kUrgentOutputBytes = std::size_t{16} * 1024;
 
-enum class StreamEnd : std::uint8_t {
-    kPeerClosed,     // The peer will send no more (FIN or close_notify); writing is still possible.
-    kFailed,         // The socket failed, e.g. connection reset.
-    kTlsFailed,      // The handshake or a record; the alert has been sent.
-    kConnectFailed,  // An outgoing connection could not be made.
-};
-
-// A connection as its user sees it. All calls on the loop's thread, never from within a call to the
-// stream. Must outlive its stream's start() .. StreamPtr drop.
-class StreamOwner {
-public:
-    virtual ~StreamOwner() = default;
-    // Once, before any bytes: the outgoing connection is made, the TLS handshake is done. Not
-    // called for an accepted stream without TLS.
-    virtual void on_open(TcpStream& stream) = 0;
-    // `bytes` (<= 64 KiB, plaintext) are valid until the call returns.
-    virtual void on_bytes(TcpStream& stream, std::string_view bytes) = 0;
-    // The TLS handshake with a client stops until stream.give_psk(), now or later: the key of this
-    // identity, which may be anything a stranger says. Reading is paused meanwhile.
-    virtual void on_psk(TcpStream& stream, std::string_view identity);
-    // Output that the socket did not take at once, or that was more than kWritableMarkBytes at a
-    // turn's end, has been taken. So an owner that stops at a queued_bytes() limit above that mark
-    // is called.
-    virtual void on_writable(TcpStream& stream) = 0;
-    // No more bytes will come. `why` is one line for the log. After any end but kPeerClosed nothing
-    // can be written either; kPeerClosed may be followed by a kFailed of the writing side. What the
-    // peer sent before it was gone came first, also when a write finds that out (then up to 1 MiB
-    // of it, even while reading is paused).
-    virtual void on_end(TcpStream& stream, StreamEnd end, std::string_view why) = 0;
-};
-
-struct StreamCloser {
-    // Effect: no more callbacks; unsent output is discarded; the socket is closed.
-    void operator()(TcpStream* stream) const;
-};
 using StreamPtr = std::unique_ptr<TcpStream, StreamCloser>;
 
 // An accepted connection between two loops. Its end closes the socket.
@@ -99,7 +64,7 @@ struct ConnectOptions {
 
 // Large because connecting, reading and writing all act on one libuv handle, and any of them can
 // end the others. Parts with pointers of their own would cost every idle connection memory.
-class TcpStream {  // [MQTT-4.2-1]
+class TcpStream final : public Stream {  // [MQTT-4.2-1]
 public:
     TcpStream(const TcpStream&) = delete;
     TcpStream& operator=(const TcpStream&) = delete;
@@ -118,29 +83,30 @@ public:
     static StreamPtr adopt(Loop& loop, LooseStream& loose);
     // Effect: an accepted stream gets its owner and begins to read; with `tls` (a server session)
     // the handshake comes first. Called once.
-    void start(StreamOwner& owner, std::unique_ptr<TlsSession> tls = nullptr);
+    void start(StreamOwner& owner, std::unique_ptr<TlsSession> tls) override;
+    using Stream::start;
     // Effect: a stream started in the clear goes on under TLS; `ciphertext` is what has come of it.
     // Only as the last thing of on_bytes(), which it may call again, and before any write.
-    void begin_tls(std::unique_ptr<TlsSession> tls, std::string_view ciphertext);
+    void begin_tls(std::unique_ptr<TlsSession> tls, std::string_view ciphertext) override;
     // Effect: answers on_psk(). Empty: there is no such identity. It may call the owner back.
-    void give_psk(std::string_view key);
+    void give_psk(std::string_view key) override;
 
     // Effect: queues output for the end of this turn. Small bytes are copied; a body is kept by
     // reference. No effect after a failure or finish(). The queue has no limit of its own: the
     // owner keeps queued_bytes() within its limit.
-    void write(std::string_view bytes);
-    void write(SharedBytes body);
+    void write(std::string_view bytes) override;
+    void write(SharedBytes body) override;
     // Effect: the kernel is given more only while it has less than `bytes` that it has not sent
     // (tcp(7), TCP_NOTSENT_LOWAT), and begin_message() cuts the queue into slices of that size.
     // Once connected.
-    void limit_unsent(std::uint32_t bytes);
+    void limit_unsent(std::uint32_t bytes) override;
     // Effect: write_ahead() may put its bytes in front of what is written from now on.
-    void begin_message();
+    void begin_message() override;
     // Effect: as write(), but the bytes pass all slices of which nothing was sent yet. They never
     // pass each other. Only between two messages.
-    void write_ahead(std::string_view bytes);
+    void write_ahead(std::string_view bytes) override;
     // Bytes accepted and not yet taken by the socket.
-    [[nodiscard]] std::size_t queued_bytes() const;
+    [[nodiscard]] std::size_t queued_bytes() const override;
     // Effect: after what is queued, says to the peer that no more will come (close_notify, FIN).
     void finish();
     // Effect: the same, and takes the stream over: what the peer still sends is discarded, and the
@@ -150,8 +116,8 @@ public:
 
     // Effect: stops reading: the peer is pushed back. At most the rest of the read in progress
     // still comes (TLS: up to 64 KiB more).
-    void pause_reading();
-    void resume_reading();
+    void pause_reading() override;
+    void resume_reading() override;
     [[nodiscard]] bool reading() const { return reading_; }
 
     // Effect: the connection fails when what was sent stays unacknowledged, or the peer takes
@@ -160,16 +126,12 @@ public:
     void set_unacknowledged_limit(unsigned limit_ms);
 
     // «192.0.2.1:50123» or «[2001:db8::1]:50123»; empty when the peer is gone.
-    [[nodiscard]] std::string peer_address() const;
+    [[nodiscard]] std::string peer_address() const override;
     // How many bytes the kernel still has of a peer that sends no more; nullopt: it may send more.
     // Also before start(), and while reading is paused.
-    [[nodiscard]] std::optional<std::size_t> unread_at_end() const;
-    // Null for a stream in the clear.
-    [[nodiscard]] const TlsSession* tls() const { return tls_.get(); }
-    [[nodiscard]] TlsSession* tls() { return tls_.get(); }
+    [[nodiscard]] std::optional<std::size_t> unread_at_end() const override;
 
 private:
-    friend struct StreamCloser;
     friend struct StreamCallbacks;
     friend class TcpListener;
     friend void flush_streams(LoopState& state);
@@ -185,12 +147,13 @@ private:
     };
 
     explicit TcpStream(LoopState& state);
-    ~TcpStream();
+    ~TcpStream() override;
     static StreamPtr accept(LoopState& state, uv_stream_s* listener);
 
     [[nodiscard]] uv_stream_s* handle() { return reinterpret_cast<uv_stream_s*>(handle_); }
     // tcp_stream.cc: life, reading
-    void close();
+    void close() override;
+    void linger() override { close_after_flush(StreamPtr(this)); }
     void on_read(std::string_view bytes);
     void on_read_end(int status);
     void tell_read_end(int status);
@@ -238,7 +201,6 @@ private:
     alignas(8) std::byte handle_[248];
     LoopState* state_;
     StreamOwner* owner_ = nullptr;
-    std::unique_ptr<TlsSession> tls_;
     std::string cipher_;  // TLS: ciphertext not yet taken by the socket; empty when idle.
     std::unique_ptr<OutputQueue> out_;
     std::unique_ptr<Backlog> backlog_;

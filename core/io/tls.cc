@@ -13,11 +13,12 @@
 #include <cstring>
 #include <new>
 #include <utility>
-#include <vector>
 
 #include "core/base/check.h"
+#include "core/io/dtls.h"
 #include "core/io/tls_hand_over.h"
 #include "core/io/tls_mismatch.h"
+#include "core/io/tls_open_connections.h"
 #include "core/io/tls_psk.h"
 
 namespace causeway::io {
@@ -109,68 +110,6 @@ void wipe(EVP_PKEY* key) {
     EVP_PKEY_free(key);
 }
 
-// What the open connections of a thread share. OpenSSL would keep each one's session, 1 KiB, for
-// resuming: what that takes is in the ticket.
-class OpenConnections {
-public:
-    static OpenConnections& of_this_thread() {
-        thread_local OpenConnections shared;
-        return shared;
-    }
-
-    // Effect: the connection lets go of its own session, and with it of a client's certificate. Not
-    // under TLS 1.2, and not with a maximum fragment length, which the session holds. Nor with
-    // another OpenSSL than 3.0: the SSL_set_session() of later ones begins the connection anew.
-    void take_in(SSL* ssl) {
-        if (OPENSSL_version_major() != 3 || OPENSSL_version_minor() != 0) {
-            return;
-        }
-        const SSL_SESSION* own = SSL_get0_session(ssl);
-        if (SSL_is_server(ssl) == 0 || SSL_version(ssl) != TLS1_3_VERSION ||
-            SSL_SESSION_get_max_fragment_length(own) != TLSEXT_max_fragment_length_DISABLED) {
-            return;
-        }
-        // SSL_set_session() begins anew when the context speaks other versions than this one.
-        const SSL_METHOD* method = SSL_get_ssl_method(ssl);
-        if (context_ == nullptr) {
-            context_.reset(SSL_CTX_new(method));
-        }
-        SSL_SESSION* session = session_of(SSL_SESSION_get0_cipher(own));
-        if (context_ != nullptr && session != nullptr &&
-            SSL_CTX_get_ssl_method(context_.get()) == method &&
-            SSL_set_SSL_CTX(ssl, context_.get()) != nullptr) {
-            SSL_set_session(ssl, session);
-            while (X509* one = sk_X509_pop(SSL_get0_verified_chain(ssl))) {
-                X509_free(one);
-            }
-        }
-    }
-
-private:
-    struct Free {
-        void operator()(SSL_CTX* context) const { SSL_CTX_free(context); }
-        void operator()(SSL_SESSION* session) const { SSL_SESSION_free(session); }
-    };
-
-    // Null: no memory.
-    SSL_SESSION* session_of(const SSL_CIPHER* cipher) {
-        for (const auto& session : sessions_) {
-            if (SSL_SESSION_get0_cipher(session.get()) == cipher) {
-                return session.get();
-            }
-        }
-        std::unique_ptr<SSL_SESSION, Free> made(SSL_SESSION_new());
-        if (made == nullptr || SSL_SESSION_set_cipher(made.get(), cipher) != 1 ||
-            SSL_SESSION_set_protocol_version(made.get(), TLS1_3_VERSION) != 1) {
-            return nullptr;
-        }
-        return sessions_.emplace_back(std::move(made)).get();
-    }
-
-    std::unique_ptr<SSL_CTX, Free> context_;
-    std::vector<std::unique_ptr<SSL_SESSION, Free>> sessions_;  // one for each cipher in use
-};
-
 std::string reason_text(SSL* ssl, int ssl_error) {
     // The oldest error of the queue is the cause; what follows are its consequences.
     const unsigned long code = ERR_get_error();
@@ -187,6 +126,14 @@ std::string reason_text(SSL* ssl, int ssl_error) {
         text += suite_mismatch(ssl);
     }
     return text;
+}
+
+// As SSL_do_handshake(), for the ClientHello that has followed a HelloVerifyRequest.
+int begin_dtls(SSL* ssl) {
+    BIO_ADDR* unknown = BIO_ADDR_new();
+    const int listened = unknown == nullptr ? -1 : DTLSv1_listen(ssl, unknown);
+    BIO_ADDR_free(unknown);
+    return listened == 1 ? SSL_do_handshake(ssl) : -1;
 }
 
 bool set_expected_name(SSL* ssl, const std::string& name) {
@@ -256,6 +203,12 @@ Result<std::unique_ptr<TlsSession>> TlsSession::server(ssl_ctx_st* context) {
     auto session = make(context);
     if (session) {
         SSL_set_accept_state((*session)->ssl_);
+        if (SSL_is_dtls((*session)->ssl_) != 0) {
+            SSL_set_options((*session)->ssl_, SSL_OP_NO_QUERY_MTU);
+            SSL_set_mtu((*session)->ssl_, kDatagramBytes);
+            // It keeps a buffer of this size.
+            SSL_set_max_send_fragment((*session)->ssl_, 2 * kDatagramBytes);
+        }
         (*session)->hand_over_ = HandOver::watch((*session)->ssl_);
     }
     return session;
@@ -331,6 +284,13 @@ bool TlsSession::may_go_on(std::string_view ciphertext) {
     if (psk_ == nullptr || (psk_->decided && psk_->held.empty())) {
         return true;
     }
+    if (SSL_is_dtls(ssl_) != 0 && !psk_->decided) {
+        // OpenSSL deals with what is repeated or out of order.
+        psk_->identity = dtls_psk_identity(ciphertext).value_or("");
+        psk_->waiting = is_psk_identity(psk_->identity);
+        psk_->held = psk_->waiting ? ciphertext : std::string_view();
+        return !psk_->waiting;
+    }
     psk_->held.append(ciphertext);
     if (psk_->held.size() > kHeldBytesMax) {
         status_ = TlsStatus::kFailed;
@@ -381,7 +341,10 @@ PskHandshake& begin_psk_handshake(ssl_st* ssl) {
 bool TlsSession::handshake(std::string& out) {
     ERR_clear_error();
     const std::size_t sent_before = out.size();
-    const int result = SSL_do_handshake(ssl_);
+    const bool is_dtls = SSL_is_dtls(ssl_) != 0;
+    const bool has_finished = is_dtls && has_dtls_finished(call.in);
+    const int result =
+        is_dtls && SSL_in_before(ssl_) != 0 ? begin_dtls(ssl_) : SSL_do_handshake(ssl_);
     if (hand_over_ != nullptr) {
         hand_over_->note_sent(std::string_view(out).substr(sent_before));
     }
@@ -409,6 +372,11 @@ bool TlsSession::handshake(std::string& out) {
     }
     if (error != SSL_ERROR_WANT_READ) {
         fail_with(error);
+    } else if (has_finished && SSL_get_state(ssl_) == TLS_ST_SR_CHANGE) {
+        // DTLS drops what it cannot open, so a wrong key would be neither counted nor told.
+        status_ = TlsStatus::kFailed;
+        error_ = std::make_unique<const std::string>("decryption failed or bad record mac");
+        out.append(dtls_decrypt_error());
     }
     return false;
 }

@@ -16,12 +16,6 @@ constexpr char kMark[] = "psk";  // In sessions and tickets that come of a pre-s
 constexpr unsigned char kAes128GcmSha256[] = {0x13, 0x01};
 constexpr std::size_t kKeyExchangeBytesMax = 1024;
 
-bool plausible(std::string_view identity) {
-    return !identity.empty() && identity.size() <= kPskIdentityBytesMax &&
-           std::all_of(identity.begin(), identity.end(),
-                       [](unsigned char c) { return c > 0x20 && c < 0x7F; });
-}
-
 std::size_t u16(std::string_view bytes) {
     return std::size_t{static_cast<unsigned char>(bytes[0])} << 8 |
            static_cast<unsigned char>(bytes[1]);
@@ -36,7 +30,7 @@ std::string_view offered_identity(std::string_view extension) {
     while (list.size() >= 2) {
         const std::size_t size = u16(list);
         const std::string_view identity = list.substr(2, size);
-        if (identity.size() == size && plausible(identity)) {
+        if (identity.size() == size && is_psk_identity(identity)) {
             return identity;
         }
         list.remove_prefix(std::min(list.size(), 2 + size + 4));  // and the ticket's age
@@ -136,7 +130,7 @@ int find_session(SSL* ssl, const unsigned char* identity, std::size_t size, SSL_
 // TLS 1.2; OpenSSL asks under 1.3, too, when find_session() has found nothing.
 unsigned find_key(SSL* ssl, const char* identity, unsigned char* key, unsigned key_bytes_max) {
     const PskHandshake* psk = psk_handshake_of(ssl);
-    if (SSL_version(ssl) != TLS1_2_VERSION || identity == nullptr || !key_is_for(psk, identity) ||
+    if (SSL_version(ssl) == TLS1_3_VERSION || identity == nullptr || !key_is_for(psk, identity) ||
         psk->key.size() > key_bytes_max ||
         SSL_SESSION_set1_ticket_appdata(SSL_get0_session(ssl), kMark, sizeof(kMark)) != 1) {
         return 0;
@@ -154,6 +148,12 @@ bool is_marked(SSL_SESSION* session) {
 
 }  // namespace
 
+bool is_psk_identity(std::string_view identity) {
+    return !identity.empty() && identity.size() <= kPskIdentityBytesMax &&
+           std::all_of(identity.begin(), identity.end(),
+                       [](unsigned char c) { return c > 0x20 && c < 0x7F; });
+}
+
 void accept_psk(ssl_ctx_st* context) {
     SSL_CTX_set_client_hello_cb(context, on_client_hello, nullptr);
     SSL_CTX_set_psk_find_session_callback(context, find_session);
@@ -165,7 +165,7 @@ bool expects_psk_identity(const ssl_st* ssl) {
 }
 
 bool used_psk(const ssl_st* ssl) {
-    return SSL_version(ssl) == TLS1_2_VERSION
+    return SSL_version(ssl) != TLS1_3_VERSION
                ? is_psk(SSL_get_current_cipher(ssl)) && SSL_session_reused(ssl) == 0
                : is_marked(SSL_get0_session(ssl));
 }
@@ -195,8 +195,9 @@ KeyExchange read_key_exchange(std::string_view records) {
             }
             if (whole.size() >= kMessageHead + 2 + identity) {
                 const std::string_view found = whole.substr(kMessageHead + 2, identity);
-                return plausible(found) ? KeyExchange{KeyExchangeStatus::kFound, std::string(found)}
-                                        : KeyExchange{};
+                return is_psk_identity(found)
+                           ? KeyExchange{KeyExchangeStatus::kFound, std::string(found)}
+                           : KeyExchange{};
             }
         }
         if (fragment.size() < size) {

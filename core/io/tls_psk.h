@@ -20,6 +20,7 @@ namespace causeway::io {
 
 inline constexpr std::size_t kPskIdentityBytesMax = 256;  // Printable ASCII without spaces.
 inline constexpr std::size_t kPskKeyBytesMax = 256;
+[[nodiscard]] bool is_psk_identity(std::string_view identity);
 
 // Effect: sessions of this server context take pre-shared keys, which TlsSession asks for. Its
 // cipher list must hold some for TLS 1.2. No session of a pre-shared key may be resumed, as its key

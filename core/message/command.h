@@ -72,6 +72,7 @@ enum class CommandKind : std::uint8_t {
     kCrossed,
     kCampus,  // an order about a second campus (campus.h); from level 10 on
     kCover,   // an order about a set without a leader (cover.h); from level 10 on
+    kShadow,  // shadows, commands to devices and jobs (core/shadow); from level 11 on
 };
 
 // What apply decided. The gateway maps it to an MQTT reason code, the API to an HTTP status.
@@ -168,7 +169,7 @@ struct Publish {
     bool retain = false;
     bool outputs_only = false;  // QoS 0: subscribers have it already; retain and outputs remain
     // Tagged fields.
-    std::string_view outputs;  // what rules made of it: encoded RouteOutput list
+    std::string_view outputs;  // what its gateway and the rules made of it: RouteOutputs
     std::uint64_t rule_version = 0;
     // QoS 0 between sets: only for one member of each of these shared subscriptions, { string }.
     // A string that begins with NUL goes on with PeerItem::passed for the subscription behind it.
@@ -465,6 +466,7 @@ bool decode(std::string_view in, OpenAnswer& out);
 // An observation (core/keyed/model.h) is the body of its output, and its key is the target.
 // A record for a stream has a body and may have a key. A capture has only its stream as the target:
 // it stores the message itself, and never makes the stream.
+// A request for a shadow or about a command (core/shadow) is a body, and its device is the target.
 enum class RouteKind : std::uint8_t {
     kQueue = 1,
     kRepublish,
@@ -472,6 +474,7 @@ enum class RouteKind : std::uint8_t {
     kObservation,
     kStream,
     kCapture,
+    kShadow,
 };
 
 struct RouteOutput {

@@ -12,8 +12,9 @@
 namespace causeway {
 
 void fields(auto& a, flat::Is<RouteOutput> auto& v) {
-    a.fixed("kind (1 queue, 2 republish, 3 sink, 4 observation, 5 stream, 6 capture)", v.kind);
-    a.check("one of these", v.kind >= RouteKind::kQueue && v.kind <= RouteKind::kCapture);
+    a.fixed("kind (1 queue, 2 republish, 3 sink, 4 observation, 5 stream, 6 capture, 7 shadow)",
+            v.kind);
+    a.check("one of these", v.kind >= RouteKind::kQueue && v.kind <= RouteKind::kShadow);
     a.string("target", v.target);
     a.string("key", v.key);
     a.string("body", v.body);
@@ -120,7 +121,11 @@ void fields_from_level_6(auto& a, flat::Is<PeerItem> auto& v) {
 void fields(auto& a, flat::Is<PeerItem> auto& v) {
     using Kind = PeerItemKind;
     a.fixed("kind", v.kind);
-    a.check("1 to 21", v.kind >= Kind::kMessage && v.kind <= Kind::kCoverEnd);
+    a.check("1 to 22", v.kind >= Kind::kMessage && v.kind <= Kind::kShadow);
+    a.when("kind 22", v.kind == Kind::kShadow, [&] {
+        a.boolean("made by a rule of an event", v.from_event);
+        a.string("request (see shadows.md)", v.body);
+    });
     a.when("kind 21", v.kind == Kind::kCoverEnd, [&] { a.varint("cover", v.session); });
     a.when("kind 20", v.kind == Kind::kCovered, [&] { a.string("covered message", v.body); });
     a.when("kind 19", v.kind == Kind::kOutboxClear, [&] { a.string("sink", v.body); });

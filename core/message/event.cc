@@ -9,7 +9,7 @@ EventMask events_matching(std::string_view filter) {
     for (std::size_t i = 0; i < kEventNames.size(); ++i) {
         mask |= topic_matches(filter, kEventNames[i]) ? mask_of(static_cast<EventKind>(i)) : 0;
     }
-    return filter.starts_with("$events/alarm/") ? mask : mask & ~kAlarmEvents;
+    return has_wildcard(device_key(filter)) ? mask & ~(kAlarmEvents | kShadowEvents) : mask;
 }
 
 }  // namespace causeway

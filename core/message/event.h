@@ -30,13 +30,17 @@ enum class EventKind : std::uint8_t {
     kRuleFailed,
     kAlarmRaised,
     kAlarmCleared,
+    kShadowUpdated,
+    kCommandEnded,
+    kJobStopped,
 };
 
-inline constexpr std::array<std::string_view, 12> kEventNames = {
+inline constexpr std::array<std::string_view, 15> kEventNames = {
     "$events/client/connected",   "$events/client/disconnected",  "$events/client/connack",
     "$events/session/subscribed", "$events/session/unsubscribed", "$events/message/delivered",
     "$events/message/acked",      "$events/message/dropped",      "$events/queue/dead_letter",
-    "$events/rule/failed",        "$events/alarm/raised",         "$events/alarm/cleared"};
+    "$events/rule/failed",        "$events/alarm/raised",         "$events/alarm/cleared",
+    "$events/shadow/updated",     "$events/command/ended",        "$events/job/stopped"};
 
 [[nodiscard]] constexpr std::string_view name(EventKind kind) {
     return kEventNames[static_cast<std::size_t>(kind)];
@@ -53,8 +57,11 @@ using EventMask = std::uint32_t;
 }
 inline constexpr EventMask kAlarmEvents =
     mask_of(EventKind::kAlarmRaised) | mask_of(EventKind::kAlarmCleared);
-// The kinds whose name matches the filter; 0: none. No wildcard stands for the level "alarm",
-// because rules that were written without alarms in mind must not get them.
+inline constexpr EventMask kShadowEvents = mask_of(EventKind::kShadowUpdated) |
+                                           mask_of(EventKind::kCommandEnded) |
+                                           mask_of(EventKind::kJobStopped);
+// The kinds whose name matches the filter; 0: none. No wildcard stands for the second level of
+// those above, because rules that were written without them in mind must not get them.
 [[nodiscard]] EventMask events_matching(std::string_view filter);
 
 // One event. Views; what an event of its kind does not have is empty or zero.

@@ -47,7 +47,9 @@ inline constexpr std::uint32_t kLevelOfSplits = 9;
 inline constexpr std::uint32_t kLevelOfCampuses = 10;
 // From this level on a set may cover one that has no leader.
 inline constexpr std::uint32_t kLevelOfCovers = 10;
+// From this level on devices have shadows and take commands, and fleets take jobs.
+inline constexpr std::uint32_t kLevelOfShadows = 11;
 // The highest level of these sources. They perform every level below it, too.
-inline constexpr std::uint32_t kLevel = 10;
+inline constexpr std::uint32_t kLevel = 11;
 
 }  // namespace causeway

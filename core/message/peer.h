@@ -68,6 +68,7 @@ enum class PeerItemKind : std::uint8_t {
     // From level 10 on (cover.h).
     kCovered,   // `body` is a Covered
     kCoverEnd,  // the mark behind all of the cover `session`
+    kShadow,    // from level 11 on: `body` is a shadow::Request
 };
 
 // How many members of a shared subscription one set has.

@@ -12,6 +12,7 @@ causeway_library(core_state
           partition/cursors.cc partition/decisions.cc partition/definitions.cc partition/intake.cc partition/model.cc
           partition/partitions.cc partition/producers.cc partition/reads.cc partition/service.cc
           partition/consumer_groups.cc partition/membership.cc
+          shadow/calls.cc shadow/jobs.cc shadow/service.cc shadow/shadows.cc shadow/table.cc shadow/voice.cc
   HEADERS covering.h hand_back.h chunk_fields.h context.h drop_notices.h due.h events.h exchange.h fanout.h fences.h former_owners.h
           groups.h inbox.h inbox_store.h incoming.h interests.h item.h kv.h late_answers.h layout.h losses.h
           machine.h needs.h outgoing.h peers.h presences.h publish.h queues.h recipient.h records.h replays.h retained.h row_fields.h rows.h
@@ -25,9 +26,10 @@ causeway_library(core_state
           partition/cursors.h partition/decisions.h partition/definitions.h partition/intake.h partition/model.h
           partition/partitions.h partition/producers.h partition/reads.h partition/service.h
           partition/consumer_groups.h partition/group_fields.h partition/membership.h
-  DEPS core_base core_keyed core_message core_streaming absl::btree absl::flat_hash_map absl::inlined_vector absl::function_ref)
+          shadow/calls.h shadow/jobs.h shadow/service.h shadow/shadows.h shadow/table.h shadow/voice.h
+  DEPS core_base core_keyed core_message core_shadow core_streaming absl::btree absl::flat_hash_map absl::inlined_vector absl::function_ref)
 # The parts on the way of a message are one compilation, so that calls between them can be inlined. Queues are another,
-# and streams a third.
+# streams a third, and shadows a fourth.
 get_target_property(sources core_state causeway_sources)
 set_source_files_properties(${sources} PROPERTIES UNITY_GROUP messages)
 set(queues ${sources})
@@ -36,6 +38,9 @@ set_source_files_properties(${queues} PROPERTIES UNITY_GROUP queues)
 set(partitions ${sources})
 list(FILTER partitions INCLUDE REGEX "/state/partition/")
 set_source_files_properties(${partitions} PROPERTIES UNITY_GROUP partitions)
+set(shadows ${sources})
+list(FILTER shadows INCLUDE REGEX "/state/shadow/")
+set_source_files_properties(${shadows} PROPERTIES UNITY_GROUP shadows)
 # With sanitizers the first would take nearly two minutes after each change, so it is halved.
 if(CAUSEWAY_SANITIZE)
   list(FILTER sources INCLUDE REGEX "/state/[a-m][a-z_]*\\.cc$")

@@ -119,6 +119,7 @@ private:
         set.splitting.stop_waiting();
         set.queue_service.end_entry();
         set.keys.end_entry();
+        set.shadows.end_entry();
         set.stream_service.end_entry();
         set.sessions.sharing.end_entry();
         set.context.out = nullptr;

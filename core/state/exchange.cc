@@ -132,6 +132,9 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
         case PeerItemKind::kObservation:
             keys_.take_from_peer(item.body, item.from_event);
             break;
+        case PeerItemKind::kShadow:
+            shadows_.take_from_peer(item.body, item.from_event);
+            break;
         case PeerItemKind::kGroup:
             sharing_.deliver_to_group(item.filter, message, item.passed);
             break;

@@ -47,6 +47,7 @@ public:
         Splitting& splitting;
         Witness& witness;
         HandBack& hand_back;
+        ShadowService& shadows;
     };
     Exchange(Context& context, const Uses& uses)
         : context_(context),
@@ -66,7 +67,8 @@ public:
           outboxes_(uses.outboxes),
           splitting_(uses.splitting),
           witness_(uses.witness),
-          hand_back_(uses.hand_back) {}
+          hand_back_(uses.hand_back),
+          shadows_(uses.shadows) {}
 
     ResultCode set_layout(const SetLayout& command);
     // Effect: long work tells the other sets what they lack of this set's subscriptions.
@@ -104,6 +106,7 @@ private:
     Splitting& splitting_;
     Witness& witness_;
     HandBack& hand_back_;
+    ShadowService& shadows_;
 };
 
 }  // namespace causeway::state

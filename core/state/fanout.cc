@@ -142,6 +142,12 @@ void Fanout::deliver_unlogged_here(const Outgoing& message) {
     deliver_collected(message, true);
 }
 
+bool Fanout::is_wanted(std::string_view topic) {
+    bool wanted = false;
+    index_.match(topic, [&wanted](const Target&) { wanted = true; });
+    return wanted;
+}
+
 void Fanout::deliver_collected(const Outgoing& message, bool attached_only) {
     for (Recipient& to : recipients_) {
         to.qos = attached_only ? 0 : std::min(to.qos, message.qos);  // [MQTT-3.8.4-8]

@@ -46,6 +46,8 @@ public:
     Elsewhere deliver_unlogged(const Outgoing& message);
     // The same when it came from another set.
     void deliver_unlogged_here(const Outgoing& message);
+    // False: a message of this topic would go to nobody.
+    [[nodiscard]] bool is_wanted(std::string_view topic);
 
 private:
     enum class ToGroups : std::uint8_t { kNone, kLogged, kUnlogged };

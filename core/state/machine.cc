@@ -42,7 +42,8 @@ bool Machine::Parts::load() {
     retained.load();
     return placed && streams.load() && queues.load() && work.load() && peers.load() &&
            interests.load() && fences.load() && sessions.load() && records.load() &&
-           refusals.load() && queue_service.load() && keys.load() && stream_service.load();
+           refusals.load() && queue_service.load() && keys.load() && stream_service.load() &&
+           shadows.load();
 }
 
 // A table that is replaced has rows where earlier ones were dropped, and appends where they were
@@ -89,6 +90,7 @@ void Machine::Parts::apply(const SharedBytes& entry, Outputs& out) {
         do {
             queue_service.end_entry();
             keys.end_entry();
+            shadows.end_entry();
             stream_service.end_entry();
             sessions.sharing.end_entry();
         } while (splitting.end_entry(applied));
@@ -194,6 +196,7 @@ CommandResult Machine::Parts::perform(const CommandHeader& header, ByteReader& i
         case CommandKind::kRecordPut:
         case CommandKind::kRecordDelete:
         case CommandKind::kForget:
+        case CommandKind::kShadow:
             result.code = perform_by_key(header, in, result.detail);
             break;
         case CommandKind::kQueue:
@@ -369,7 +372,13 @@ ResultCode Machine::Parts::perform_by_key(const CommandHeader& header, ByteReade
         case CommandKind::kRecordPut:
             return with<RecordPut>(in, [&](const RecordPut& c) { return records.put(c, detail); });
         case CommandKind::kRecordDelete:
-            return with<RecordDelete>(in, [&](const RecordDelete& c) { return records.erase(c); });
+            return with<RecordDelete>(in, [&](const RecordDelete& c) {
+                const ResultCode code = records.erase(c);
+                shadows.forget_device(code == ResultCode::kOk ? c.key : std::string_view());
+                return code;
+            });
+        case CommandKind::kShadow:
+            return shadows.perform(in, detail);
         default:
             return with<Forget>(in, [&](const Forget& c) { return keys.forget(c, detail); });
     }
@@ -510,6 +519,7 @@ void Machine::Parts::step(bool quiet) {
     }
     queue_service.step();
     keys.step();
+    shadows.step(quiet);
     stream_service.step();
     splitting.step();
     witness.step();
@@ -557,6 +567,7 @@ void Machine::Parts::flush() {
     peers.flush();
     records.flush();
     keys.flush();
+    shadows.flush();
     stream_service.flush();
     std::string record;
     encode(context.meta, record);

@@ -19,6 +19,7 @@
 #include "core/message/output.h"
 #include "core/message/records.h"
 #include "core/message/split.h"
+#include "core/shadow/model.h"
 #include "core/state/context.h"
 #include "core/state/peers.h"
 #include "core/state/queues.h"
@@ -77,6 +78,7 @@ struct Statistics {
     std::vector<PeerStatus> peers;  // by set
     Memory memory;
     streaming::Totals streams;
+    shadow::Totals shadows;
 };
 
 // Added as chunk `number` behind those of its parent's table at `followed`, this makes the table of

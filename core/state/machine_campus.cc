@@ -66,6 +66,11 @@ void Machine::Parts::note_outcome(const CommandHeader& header, bool performed, R
                 failed = answer.fault != streaming::Fault::kNone;
             }
             break;
+        case CommandKind::kShadow:
+            if (shadow::Answer answer; !failed && decode(detail, answer)) {
+                failed = answer.status >= 400;
+            }
+            break;
         case CommandKind::kPublish:
         case CommandKind::kRun:
         case CommandKind::kRecordPut:

@@ -43,12 +43,13 @@ struct Machine::Parts {
                   {sessions.table, work, peers, retained, sessions.store, sessions.inboxes}),
           records(context),
           keys(context, queues, peers),
-          publisher(context, {queues, peers, fences, retained, sessions.table, sessions.incoming,
-                              sessions.sharing, sessions.fanout, keys, stream_service, covering}),
+          publisher(context,
+                    {queues, peers, fences, retained, sessions.table, sessions.incoming,
+                     sessions.sharing, sessions.fanout, keys, stream_service, covering, shadows}),
           exchange(context,
                    {peers, work, publisher, sessions.table, sessions.index, sessions.inboxes,
                     sessions.sharing, sessions.fanout, sessions.late_answers, queue_service, keys,
-                    replays, stream_service, queues, splitting, witness, hand_back}) {}
+                    replays, stream_service, queues, splitting, witness, hand_back, shadows}) {}
 
     Context context;
     Items items;
@@ -67,12 +68,13 @@ struct Machine::Parts {
     KeyedState keys;
     StreamService stream_service{context, peers};
     Covering covering{context, peers};
+    ShadowService shadows{context, {items, queues, peers, retained, sessions}};
     Publisher publisher;
     HandBack hand_back{
         context, {peers, covering, publisher, queue_service, sessions.table, fences, retained}};
     Splitting splitting{context,
                         {streams, work, peers, interests, sessions, queues, queue_service, keys,
-                         stream_service, retained, records}};
+                         stream_service, retained, records, shadows}};
     Witness witness{context, {work, peers, interests, sessions, stream_service}};
     Exchange exchange;
     Steering steering{context, items, streams, sessions, retained};

@@ -69,6 +69,7 @@ CommandResult Machine::Parts::perform_in_order(const CommandHeader& header, Byte
             Publisher::Known known;
             return publish_in_order(header, publish, stream, known, refused_of);
         });
+        result.detail = shadows.take_answer();
         return result;
     }
     ByteReader again = in;

@@ -12,15 +12,18 @@ const SetLayout* Machine::layout() const { return parts_->context.layout.held();
 SetMs Machine::next_timer() const {
     const Parts& p = *parts_;
     SetMs first = p.context.timers.empty() ? 0 : p.context.timers.begin()->at;
-    for (const SetMs at : {p.stream_service.next_timer(), p.queue_service.next_timer(),
-                           p.keys.next_timer(), p.splitting.next_timer(), p.context.grace.until}) {
+    for (const SetMs at :
+         {p.stream_service.next_timer(), p.queue_service.next_timer(), p.keys.next_timer(),
+          p.shadows.next_timer(), p.splitting.next_timer(), p.context.grace.until}) {
         first = earlier(first, at);
     }
     return p.splitting.mirrors() ? 0 : first;
 }
 
 bool Machine::has_work() const {
-    return (!parts_->work.empty() && !parts_->splitting.mirrors()) || has_quiet_work();
+    const SetMs of_shadows = parts_->shadows.next_timer();
+    const bool sends = !parts_->work.empty() || (of_shadows != 0 && of_shadows <= time());
+    return (sends && !parts_->splitting.mirrors()) || has_quiet_work();
 }
 
 bool Machine::has_quiet_work() const {
@@ -94,6 +97,8 @@ ReadPlan Machine::plan_read(const RecordQuery& query) const {
         encode(parts_->steering.read(std::move(*asked)), found.records.emplace_back().value);
     } else if (const auto kept = keyed::query_of(query.key)) {
         encode(parts_->keys.read(*kept), found.records.emplace_back().value);
+    } else if (const auto of_shadows = shadow::query_of(query.key)) {
+        encode(parts_->shadows.read(*of_shadows), found.records.emplace_back().value);
     } else {
         found = parts_->records.read(query);
     }
@@ -143,6 +148,7 @@ Statistics Machine::statistics() const {
     all.fences = p.fences.size();
     all.parked_work = p.work.parked().size();
     all.streams = p.stream_service.totals();
+    all.shadows = p.shadows.totals();
     all.peers = peers();
     all.memory.sessions = p.sessions.table.sessions_bytes();
     all.memory.indexes = p.sessions.table.indexes_bytes();

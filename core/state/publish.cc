@@ -70,11 +70,13 @@ ResultCode Publisher::check(const Publish& command, const Origin& origin) const 
                 steps::refused(context_, command.body, full + " is full");
                 return ResultCode::kQuotaExceeded;
             }
-        } else if (output.kind == RouteKind::kObservation) {
+        } else if (output.kind == RouteKind::kObservation || output.kind == RouteKind::kShadow) {
+            const bool observes = output.kind == RouteKind::kObservation;
             if (!context_.layout.owns(output.target)) {
                 needs.add_forwarded(output.target, output.body, {});
-            } else if (!keys_.has_room()) {
-                steps::refused(context_, command.body, "too much waits for the rules");
+            } else if (observes ? !keys_.has_room() : !shadows_.has_room()) {
+                steps::refused(context_, command.body,
+                               observes ? "too much waits for the rules" : "too many ask at once");
                 return ResultCode::kQuotaExceeded;
             }
         } else {
@@ -136,6 +138,10 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
         }
         if (output.kind == RouteKind::kObservation) {
             keys_.take(output.target, output.body);
+            continue;
+        }
+        if (output.kind == RouteKind::kShadow) {
+            shadows_.take(output.target, output.body);
             continue;
         }
         if (is_for_stream(output)) {
@@ -239,6 +245,10 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     const ResultCode checked = takes_room ? check(command, origin) : ResultCode::kOk;
     if (checked != ResultCode::kOk) {
         ++context_.counters().publishes_refused;
+        ByteReader in(CAUSEWAY_BUG(kRefusedUpdateApplied) ? command.outputs : "");
+        if (RouteOutput first; next_route_output(in, first) && first.kind == RouteKind::kShadow) {
+            shadows_.take(first.target, first.body);
+        }
         return checked;
     }
     if (command.qos == 2 && session != nullptr) {

@@ -18,6 +18,7 @@
 #include "core/state/queues.h"
 #include "core/state/retained.h"
 #include "core/state/session_table.h"
+#include "core/state/shadow/service.h"
 #include "core/state/share.h"
 
 namespace causeway::state {
@@ -37,6 +38,7 @@ public:
         KeyedState& keys;
         StreamService& streams;
         Covering& covering;
+        ShadowService& shadows;
     };
     Publisher(Context& context, const Uses& uses)
         : context_(context),
@@ -50,7 +52,8 @@ public:
           fanout_(uses.fanout),
           keys_(uses.keys),
           streams_(uses.streams),
-          covering_(uses.covering) {}
+          covering_(uses.covering),
+          shadows_(uses.shadows) {}
 
     // What one message of a run has found out for the next.
     struct Known {
@@ -122,6 +125,7 @@ private:
     KeyedState& keys_;
     StreamService& streams_;
     Covering& covering_;
+    ShadowService& shadows_;
 };
 
 }  // namespace causeway::state

@@ -27,6 +27,7 @@ enum class SplitPhase : std::uint8_t {
     kKeys,
     kQueues,
     kPartitions,
+    kShadows,  // only in a half that has such rows
 };
 
 // The two streams between a half and a witness.

@@ -164,6 +164,7 @@ void Splitting::divide(Index index) {
     uses_.queues.divide();
     uses_.queue_service.divide();
     uses_.keys.divide();
+    uses_.shadows.divide();
     uses_.stream_service.divide();
 }
 
@@ -272,6 +273,8 @@ bool Splitting::do_slice() {
             return uses_.queue_service.erase_ghosts(row_.cursor);
         case SplitPhase::kPartitions:
             return uses_.stream_service.erase_ghosts(row_.cursor);
+        case SplitPhase::kShadows:
+            return uses_.shadows.erase_ghosts(row_.cursor);
         default:
             return true;
     }
@@ -303,7 +306,8 @@ bool Splitting::walk_sessions(bool ghosts) {
 }
 
 void Splitting::end_phase() {
-    if (row_.phase == SplitPhase::kPartitions) {
+    if (row_.phase == SplitPhase::kShadows ||
+        (row_.phase == SplitPhase::kPartitions && uses_.shadows.totals().rows == 0)) {
         row_.begin(SplitStage::kSettled, row_.parent, row_.child, true);
         set_half();
         return;

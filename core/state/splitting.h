@@ -20,6 +20,7 @@
 #include "core/state/records.h"
 #include "core/state/retained.h"
 #include "core/state/session_parts.h"
+#include "core/state/shadow/service.h"
 
 namespace causeway::state {
 
@@ -38,6 +39,7 @@ public:
         StreamService& stream_service;
         Retained& retained;
         Records& records;
+        ShadowService& shadows;
     };
     Splitting(Context& context, const Uses& uses) : context_(context), uses_(uses) {}
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/state/shadow/calls.h"
 #include "core/state/steps.h"
 
 namespace causeway::state {
@@ -27,7 +28,8 @@ ResultCode Steering::perform(const steer::Command& command, std::string& detail)
             return ResultCode::kMoved;
         }
         for (const std::string& topic : command.names) {
-            answer.removed += retained_.erase(topic) ? 1 : 0;
+            answer.removed +=
+                !is_open_request(context_.kv, topic) && retained_.erase(topic) ? 1 : 0;
         }
     } else {
         Session* session = sessions_.table.find(command.session);

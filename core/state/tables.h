@@ -79,6 +79,10 @@ enum class Table : char {
     // From level 10 on (standby.h).
     kGrace = 'G',
     kCampus = 'H',  // alone: its part in a second campus; 's', number: staged; 'u', index: undone
+    // From level 11 on (core/state/shadow).
+    kShadowTotals = '#',
+    kShadow = '$',        // kind, subject, name: a shadow, a command, a job or one of its devices
+    kCommandTimer = '%',  // due at, number: the key of that command
 };
 
 inline std::string key_of(Table table) { return {static_cast<char>(table)}; }

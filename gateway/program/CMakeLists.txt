@@ -23,7 +23,7 @@ add_library(gateway_program STATIC
   cli/event_stream.cc cli/live_commands.cc cli/screen.cc cli/top_text.cc
   cli/password.cc cli/product_commands.cc cli/queue_commands.cc cli/rotate.cc cli/rules_cluster_commands.cc
   cli/queue_call.cc cli/queue_definitions.cc cli/queue_jobs.cc cli/queue_messages.cc cli/display.cc
-  cli/stream_call.cc cli/stream_commands.cc cli/stream_records.cc
+  cli/stream_call.cc cli/stream_commands.cc cli/stream_records.cc cli/fleet_call.cc cli/fleet_commands.cc
   cli/rules_commands.cc cli/rules_offline.cc cli/stream_history.cc cli/serve_command.cc cli/standard_output.cc cli/terminal.cc
   cli/token_commands.cc cli/completion_names.cc cli/rules_try_command.cc cli/shell_line.cc cli/sink_commands.cc cli/table.cc
   cli/migrate_commands.cc cli/retained_copy.cc cli/source_broker.cc

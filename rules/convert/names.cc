@@ -9,7 +9,7 @@ namespace causeway::rules {
 namespace {
 
 constexpr EventMask kInAll = ~EventMask{0};
-constexpr EventMask kInClients = ~kAlarmEvents;
+constexpr EventMask kInClients = ~(kAlarmEvents | kShadowEvents);
 constexpr EventMask kInConnected = mask_of(EventKind::kClientConnected);
 constexpr EventMask kInConnack = mask_of(EventKind::kClientConnack);
 constexpr EventMask kInConnects = kInConnected | kInConnack;

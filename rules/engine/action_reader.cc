@@ -28,6 +28,8 @@ public:
             stream(body);
         } else if (kind == "republish") {
             republish(body);
+        } else if (kind == "shadow") {
+            shadow(body);
         } else if (kind == "http") {
             http(body);
         } else {
@@ -115,6 +117,22 @@ private:
         action_.kind = ActionKind::kStream;
         action_.target = read_stream_name(file_, object, "name");
         action_.key = text(object, "key", Place::kKey);
+    }
+
+    void shadow(const JsonNode& object) {
+        file_.check_keys(object, {"device", "name", "part", "body", "missing"});
+        file_.novel_in_1_10(object.offset, "the action shadow");
+        action_.kind = ActionKind::kShadow;
+        action_.topic = text(object, "device", Place::kKey);
+        action_.target = action_.topic.source;
+        action_.key = text(object, "name", Place::kKey);
+        const std::string part = file_.string(object, "part", "");
+        action_.reported = part == "reported";
+        if (action_.target.empty() || (!action_.reported && part != "desired")) {
+            fault(object.offset,
+                  "a shadow needs a 'device', such as \"${product}/${device}\", and a 'part', "
+                  "which is \"desired\" or \"reported\"");
+        }
     }
 
     void tags(const JsonNode& object) {
@@ -237,7 +255,7 @@ private:
 
 bool known_action(std::string_view kind) {
     return kind == "queue" || kind == "republish" || kind == "http" || kind == "file" ||
-           kind == "console" || kind == "stream";
+           kind == "console" || kind == "stream" || kind == "shadow";
 }
 
 std::optional<Action> read_action(const FileReader& file, const JsonNode& node,
@@ -247,13 +265,15 @@ std::optional<Action> read_action(const FileReader& file, const JsonNode& node,
     }
     if (node.members.size() != 1) {
         file.report(node.offset,
-                    "an action has one key: queue, stream, republish, http, file or console");
+                    "an action has one key: queue, stream, republish, shadow, http, file or "
+                    "console");
         return std::nullopt;
     }
     const JsonMember& member = node.members[0];
     if (!known_action(member.key)) {
-        file.report(member.key_offset, "unknown action '" + member.key +
-                                           "'; known: queue stream republish http file console");
+        file.report(member.key_offset,
+                    "unknown action '" + member.key +
+                        "'; known: queue stream republish shadow http file console");
         return std::nullopt;
     }
     Action action;

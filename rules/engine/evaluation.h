@@ -12,7 +12,15 @@
 namespace causeway::rules {
 
 // Those from kHttp on are deliveries to a sink of that type.
-enum class ActionKind : std::uint8_t { kQueue, kRepublish, kStream, kHttp, kFile, kConsole };
+enum class ActionKind : std::uint8_t {
+    kQueue,
+    kRepublish,
+    kStream,
+    kShadow,
+    kHttp,
+    kFile,
+    kConsole
+};
 [[nodiscard]] std::string_view name(ActionKind kind);
 
 // Why a rule or an action failed.
@@ -40,9 +48,9 @@ struct Output {
     std::uint32_t rule = 0;    // index in the RuleSet
     std::uint32_t action = 0;  // index in the rule's actions, or error actions
     bool error_action = false;
-    std::string target;                // queue or stream, topic name, or sink id
-    std::string key;                   // queue, sinks: ordering key; stream: its key; empty: none
-    std::string body;                  // republish: the payload
+    std::string target;                // queue or stream, topic name, device, or sink id
+    std::string key;                   // ordering key, key of a record, name of a shadow, or empty
+    std::string body;                  // republish: the payload; shadow: the update
     std::uint32_t delay_s = 0;         // queue
     std::vector<std::string> tags;     // queue
     std::uint8_t qos = 0;              // republish

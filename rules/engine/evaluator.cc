@@ -16,6 +16,7 @@
 #include "rules/engine/memory/kept_message.h"
 #include "rules/engine/memory/observer.h"
 #include "rules/engine/rule.h"
+#include "rules/engine/shadow_update.h"
 #include "rules/engine/witness.h"
 
 namespace causeway::rules {
@@ -436,8 +437,10 @@ std::optional<RenderError> Evaluator::Impl::make(const Action& action,
         if (auto error = make_republish(action, render_context, made)) {
             return error;
         }
-    } else {
+    } else if (action.kind != ActionKind::kShadow) {
         made.target = action.target;
+    } else if (auto error = render(action.topic, render_context, made.target)) {
+        return error;
     }
     if (auto error = render(action.key, render_context, made.key)) {
         return error;
@@ -465,6 +468,9 @@ std::optional<RenderError> Evaluator::Impl::make(const Action& action,
     if (auto error = render(action.body, render_context, made.body)) {
         return error;
     }
+    if (action.kind == ActionKind::kShadow) {
+        return make_shadow_update(action, context->level, made);
+    }
     return action.kind == ActionKind::kStream ? make_record(machine, made) : std::nullopt;
 }
 
@@ -477,7 +483,8 @@ std::optional<RenderError> Evaluator::Impl::make_republish(const Action& action,
     if (!valid_topic_name(made.target)) {
         return RenderError{FailReason::kTemplate, "'" + action.target + "' made no topic name"};
     }
-    if (is_own_topic(made.target)) {
+    if (is_own_topic(made.target) || (context->features_of != nullptr &&
+                                      shadow::is_reserved(made.target, *context->features_of))) {
         return RenderError{FailReason::kTemplate,
                            "'" + action.target + "' made a topic of the hub's own"};
     }

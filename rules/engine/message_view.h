@@ -14,6 +14,7 @@
 #include "core/base/random.h"
 #include "core/message/event.h"
 #include "core/message/level.h"
+#include "core/shadow/topics.h"
 
 namespace causeway::rules {
 
@@ -101,6 +102,8 @@ struct EvalContext {
     // Observations hold nothing of a higher one. A rule that needs more fails.
     std::uint32_t level = kLevel;
     bool knows_births = true;  // false: a Sparkplug message is read by itself, and at once
+    // No rule republishes to the topics that these reserve. Null: there are none.
+    const shadow::FeaturesOf* features_of = nullptr;
 
     static constexpr std::uint32_t kAllRules = std::numeric_limits<std::uint32_t>::max();
     static bool everywhere(std::string_view) { return true; }

@@ -63,6 +63,9 @@ std::string to_json(const RuleSet& set, const Output& output) {
                 out += ",\"delay_s\":" + std::to_string(output.delay_s);
             }
             break;
+        case ActionKind::kShadow:
+            text("device", output.target);
+            break;
         case ActionKind::kRepublish:
             text("topic", output.target);
             out += ",\"qos\":" + std::to_string(output.qos);
@@ -74,7 +77,7 @@ std::string to_json(const RuleSet& set, const Output& output) {
             text("path", output.path);
             break;
     }
-    text("key", output.key);
+    text(output.kind == ActionKind::kShadow ? "name" : "key", output.key);
     for (std::size_t i = 0; i < output.tags.size(); ++i) {
         out += (i == 0 ? ",\"tags\":[" : ",") + json_string(output.tags[i]);
     }

@@ -24,13 +24,14 @@ namespace causeway::rules {
 struct Action {
     ActionKind kind = ActionKind::kQueue;
     std::string target;  // queue, stream or sink; of a republish: the topic template as written
-    Template topic;      // republish
-    Template key;        // queue, stream, http
+    Template topic;      // republish; of a shadow: its device
+    Template key;        // queue, stream, http; of a shadow: its name
     Template body;
     Template path;       // http
     std::string method;  // http; empty: the sink's
     std::vector<std::pair<std::string, Template>> properties;
     std::vector<Template> tags;  // queue
+    bool reported = false;       // shadow: else the body is for "desired"
     std::uint32_t delay_s = 0;
     std::uint8_t qos = 0;
     bool retain = false;
@@ -86,6 +87,7 @@ struct RuleSetImpl {
     std::optional<Diagnostic> novelty_of_1_3;  // and 1.2
     std::optional<Diagnostic> novelty_of_1_5;  // and 1.4
     std::optional<Diagnostic> novelty_of_1_7;  // and 1.6
+    std::optional<Diagnostic> novelty_of_1_10;                    // and 1.9
     absl::flat_hash_map<std::string, std::uint32_t> with_memory;  // enabled rules, by id
     // The enabled rules that may ask for a Sparkplug birth, by the hash of their id.
     absl::flat_hash_map<std::uint64_t, std::uint32_t> with_births;

@@ -56,6 +56,8 @@ bool read_sources(const SqlPlace& place, const sql::Query& query, Rule& rule) {
             good = false;
         } else if (source.filter.starts_with("$events/alarm/")) {
             place.file.novel(place.in_file(source.offset), "$events/alarm");
+        } else if ((events_matching(source.filter) & kShadowEvents) != 0) {
+            place.file.novel_in_1_10(place.in_file(source.offset), source.filter);
         } else if (names_foreign_events(source.filter)) {
             rule.suspicions.push_back(place.file.at(
                 place.in_file(source.offset),
@@ -263,10 +265,11 @@ void check_expectation(const FileReader& file, const JsonNode& node) {
     }
     file.check_keys(node,
                     {"action", "error", "name", "key", "delay_s", "tags", "topic", "qos", "retain",
-                     "user_properties", "sink", "path", "method", "headers", "body"});
+                     "user_properties", "sink", "path", "method", "headers", "body", "device"});
     const std::string action = file.string(node, "action", "");
     if (!known_action(action)) {
-        file.report(node.offset, "'action' must be queue, stream, republish, http, file or console");
+        file.report(node.offset,
+                    "'action' must be queue, stream, republish, shadow, http, file or console");
     }
     file.boolean(node, "error", false);
 }

@@ -37,10 +37,11 @@ public:
     [[nodiscard]] bool empty() const { return list_.empty(); }
     [[nodiscard]] bool full() const { return list_.size() >= kDiagnosticsMax; }
 
-    // The first thing met that version 1.1 refuses, and the first that 1.2 and 1.6 do.
+    // The first thing met that version 1.1 refuses, and the first that 1.2, 1.6 and 1.9 do.
     std::optional<Diagnostic> novelty;
     std::optional<Diagnostic> novelty_of_1_3;
     std::optional<Diagnostic> novelty_of_1_7;
+    std::optional<Diagnostic> novelty_of_1_10;
 
 private:
     std::vector<Diagnostic> list_;
@@ -57,6 +58,7 @@ public:
     void novel(std::uint32_t offset, std::string what) const;
     void novel_in_1_3(std::uint32_t offset, std::string what) const;
     void novel_in_1_7(std::uint32_t offset, std::string what) const;
+    void novel_in_1_10(std::uint32_t offset, std::string what) const;
     // As JSON: see plain_json().
     [[nodiscard]] std::string_view text() const { return plain_; }
 

@@ -96,6 +96,7 @@ public:
         set_->novelty = diagnostics_.novelty;
         set_->novelty_of_1_3 = diagnostics_.novelty_of_1_3;
         set_->novelty_of_1_7 = diagnostics_.novelty_of_1_7;
+        set_->novelty_of_1_10 = diagnostics_.novelty_of_1_10;
         set_->definitions = definitions_;
         return std::move(set_);
     }
@@ -451,7 +452,7 @@ std::string to_string(const Diagnostic& diagnostic, std::span<const SourceFile> 
 }
 
 std::string_view name(ActionKind kind) {
-    constexpr std::array<std::string_view, 6> kNames = {"queue", "republish", "stream",
+    constexpr std::array<std::string_view, 7> kNames = {"queue", "republish", "stream", "shadow",
                                                         "http",  "file",      "console"};
     return kNames[static_cast<std::size_t>(kind)];
 }
@@ -492,7 +493,8 @@ std::span<const Diagnostic> RuleSet::warnings() const { return impl_->warnings; 
 
 std::optional<Diagnostic> RuleSet::novelty(std::uint32_t level) const {
     for (auto [found, needed, version] :
-         {std::tuple(impl_->novelty_of_1_7, kLevelOfStreaming, "1.7"),
+         {std::tuple(impl_->novelty_of_1_10, kLevelOfShadows, "1.10"),
+          std::tuple(impl_->novelty_of_1_7, kLevelOfStreaming, "1.7"),
           std::tuple(impl_->novelty_of_1_5, kLevelOfDeviceTime, "1.5"),
           std::tuple(impl_->novelty_of_1_3, kLevelOfRuleState, "1.3"),
           std::tuple(impl_->novelty, kLevelOfInsight, "1.2")}) {

@@ -168,7 +168,9 @@ void compare_output(const std::string& path, const JsonNode& expected, const Out
         const std::string& key = member.key;
         if (key == "action") {
             compare_text(at, member.value, name(actual.kind), out);
-        } else if (key == "name" || key == "topic" || key == "sink") {
+        } else if (key == "name" && actual.kind == ActionKind::kShadow) {
+            compare_text(at, member.value, actual.key, out);
+        } else if (key == "name" || key == "topic" || key == "sink" || key == "device") {
             compare_text(at, member.value, actual.target, out);
         } else if (key == "tags") {
             compare_tags(at, member.value, actual.tags, out);

@@ -146,6 +146,10 @@ bool event_has(EventKind kind, Field field) {
             return in(kOfMessage, " clientid queue sink dead_letter reason key ");
         case EventKind::kRuleFailed:
             return !of_events(field) || in(" rule failures reason ");
+        case EventKind::kShadowUpdated:
+        case EventKind::kCommandEnded:
+            return in(kOfMessage, " clientid ");
+        case EventKind::kJobStopped:
         case EventKind::kAlarmRaised:
         case EventKind::kAlarmCleared:
             break;

@@ -24,7 +24,7 @@ causeway_unit(unit_cluster hot core_store core_replica cluster_wire cluster_cont
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   set(protocol gateway_mqtt gateway_session)
 endif()
-causeway_unit(unit_clients hot ${protocol} gateway_device_http gateway_auth gateway_history gateway_identity
+causeway_unit(unit_clients hot ${protocol} gateway_translation gateway_device_http gateway_coap gateway_auth gateway_history gateway_identity
               gateway_transport gateway_net)
 causeway_unit(unit_routing hot rules_sink rules_runner gateway_router)
 causeway_unit(unit_apps warm gateway_queues gateway_push gateway_sqs gateway_callout)

@@ -120,8 +120,13 @@ void Api::attach() {
     node::Node& node = parts_.node;
     submitter_ = node.link(loop_, *this);
     records_.attach(submitter_.get(), &node.keys());
-    const AppParts shared{guard_, node.keys(), parts_.recorder, evaluated_.active,
-                          std::bind_front(&node::Node::watch_queues, &node)};
+    const AppParts shared{
+        guard_,
+        node.keys(),
+        parts_.recorder,
+        evaluated_.active,
+        std::bind_front(&node::Node::watch_queues, &node),
+        std::bind_front(&registry::Directory::shared_catalogue, &parts_.directory)};
     apps_ = std::make_unique<Apps>(loop_, *submitter_, shared, parts_.routes);
     app_loops_ = std::make_unique<AppLoops>(*server_, parts_.gateway, shared);
     pusher_ = std::make_unique<push::Pusher>(loop_, apps_->client(),

@@ -114,7 +114,7 @@ DocumentsApi::DocumentsApi(io::Loop& loop, node::Node& node, const registry::Dir
          "{id! token! access_key_id secret_access_key}",
          "{role!:read-only|app|operator|admin description expires_in_s:1..316224000 queues:[text] "
          "topics:[text] subscribe:[text] read_streams:[text] write_streams:[text] groups:[text] "
-         "areas:[text] sqs:bool}"},
+         "read_shadows:[text] write_shadows:[text] call_devices:[text] areas:[text] sqs:bool}"},
         {"DELETE /v1/tokens/{id}", {.change = true}, use(&DocumentsApi::revoke_token),
          "Revoke a token", "{revoked!}"},
     });
@@ -483,10 +483,8 @@ void DocumentsApi::store_token(const access::Token& token, io::HttpResponder res
                                io::HttpResponse answer) {
     control::PutDocument put{std::string(access::kTokenDocuments), token.id, 0,
                              access::to_json(token, true)};
-    if (access::speaks_of_streams(token) && directory_.level() < kLevelOfStreaming) {
-        responder.respond(error(409,
-                                "rights to streams need level 8: run version 1.7 on every node, "
-                                "then `causeway cluster upgrade finish`"));
+    if (const std::string why = token_below_level(token, directory_.level()); !why.empty()) {
+        responder.respond(error(409, why));
         return;
     }
     if (token.subscribe.empty()) {

@@ -91,6 +91,23 @@ private:
     std::vector<MetricFamily> families_;
 };
 
+void add_shadows(const shadow::Totals& t, Families& out) {
+    std::vector<Sample> ended;
+    for (auto state = static_cast<std::size_t>(shadow::State::kSucceeded);
+         state < shadow::kStateNames.size(); ++state) {
+        ended.push_back({shadow::kStateNames.at(state), t.commands.all.at(state)});
+    }
+    out.gauge("causeway_shadows", "Shadows of devices", t.shadows);
+    out.gauge("causeway_shadows_bytes", "Bytes of shadows, commands and jobs", t.bytes);
+    out.counter("causeway_shadows_changes_total", "Updates and deletions of shadows", t.changes);
+    out.counter("causeway_shadows_rejected_total",
+                "Requests for shadows, commands and jobs that got an error", t.rejected);
+    out.gauge("causeway_commands_open", "Commands to devices that have no outcome yet",
+              t.commands[shadow::State::kPending]);
+    out.add(MetricType::Counter, "causeway_commands_ended_total", "Commands to devices by outcome",
+            "outcome", ended);
+}
+
 void add_streams(const streaming::Totals& t, Families& out) {
     out.add(MetricType::Counter, "causeway_streams_records_total",
             "Records of all streams by what became of them", "outcome",
@@ -515,6 +532,7 @@ std::string render_metrics(const node::NodeStatus& node, const net::ShardStatus&
     add_core(node, families);
     add_loads(node, families);
     add_streams(node.state.streams, families);
+    add_shadows(node.state.shadows, families);
     add_latencies(node, gateway, families);
     return families.text();
 }

@@ -1,5 +1,4 @@
-// What of products, devices and bans older programs cannot read, because it came with plain user
-// names or with standby sets. Pure.
+// What of products, devices, bans and tokens older programs cannot read. Pure.
 #pragma once
 
 #include <cstdint>
@@ -7,9 +6,13 @@
 #include <string_view>
 
 #include "core/message/level.h"
+#include "gateway/clients/access/token.h"
 #include "gateway/clients/auth/product.h"
 
 namespace causeway::api {
+
+inline constexpr std::string_view kNeedShadowLevel =
+    " need level 11: run version 1.10 on every node, then `causeway cluster upgrade finish`";
 
 // Each returns the refusal, or an empty text if the cluster at `level` takes it.
 
@@ -28,6 +31,9 @@ inline std::string key_below_level(std::string_view device_key, std::uint32_t le
 }
 
 inline std::string product_below_level(const auth::Product& product, std::uint32_t level) {
+    if (product.features != shadow::Features() && level < kLevelOfShadows) {
+        return std::string("shadows and commands").append(kNeedShadowLevel);
+    }
     if (product.standby && level < kLevelOfCovers) {
         return "standby needs level 10: run version 1.9 on every node, then `causeway cluster "
                "upgrade finish`";
@@ -39,6 +45,16 @@ inline std::string product_below_level(const auth::Product& product, std::uint32
     return below_user_level(
         product.limits.sessions_max == auth::kUserSessionsDefault ? "" : "limits.sessions_max",
         level);
+}
+
+inline std::string token_below_level(const access::Token& token, std::uint32_t level) {
+    if (!token.devices.empty() && level < kLevelOfShadows) {
+        return std::string("rights to shadows and commands").append(kNeedShadowLevel);
+    }
+    return access::speaks_of_streams(token) && level < kLevelOfStreaming
+               ? "rights to streams need level 8: run version 1.7 on every node, then `causeway "
+                 "cluster upgrade finish`"
+               : "";
 }
 
 }  // namespace causeway::api

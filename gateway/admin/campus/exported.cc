@@ -14,6 +14,9 @@
 #include "core/message/queue_attributes.h"
 #include "core/message/queue_sends.h"
 #include "core/message/topic.h"
+#include "core/shadow/model.h"
+#include "core/shadow/topics.h"
+#include "core/shadow/tree.h"
 #include "core/streaming/batch.h"
 #include "core/streaming/command.h"
 #include "gateway/admin/api/time_text.h"
@@ -138,7 +141,14 @@ private:
     void add(const Performed& command) {
         at_ = command.at;
         ByteReader in(command.fields);
-        if (command.kind == CommandKind::kPublish && !command.publish.outputs_only) {
+        if (const auto address = shadow::address_of(command.publish.topic);
+            command.kind == CommandKind::kPublish && address && !command.publish.outputs.empty()) {
+            note("a device sent a request to ", command.publish.topic, "");
+            lines_.back().update(with_payload(command.publish.body));
+        } else if (shadow::Request asked;
+                   command.kind == CommandKind::kShadow && decode(in, asked)) {
+            add_of_fleet(asked);
+        } else if (command.kind == CommandKind::kPublish && !command.publish.outputs_only) {
             request("POST", "/v1/publish", publish_json(command.publish));
             lines_.back()["client_id"] = command.publish.client_id;
         } else if (mq::Command queue; command.kind == CommandKind::kQueue && decode(in, queue)) {
@@ -151,6 +161,24 @@ private:
             note(
                 "the device ", in.string(),
                 command.kind == CommandKind::kRecordPut ? " was added or changed" : " was deleted");
+        }
+    }
+
+    // Only notes: nobody wants an old command, or an old state, to be sent without a thought.
+    void add_of_fleet(const shadow::Request& asked) {
+        if (const auto* update = std::get_if<shadow::UpdateShadow>(&asked.action)) {
+            std::string state;
+            shadow::append_values(update->change, state);
+            note("an app asked to update a shadow of ", asked.subject, "");
+            lines_.back().update({{"shadow", asked.name}, {"state", api::parse_json(state)}});
+        } else if (const auto* call = std::get_if<shadow::Call>(&asked.action)) {
+            note("an app called ", asked.subject, "");
+            lines_.back().update({{"id", asked.name}, {"name", call->order.name}});
+        } else if (std::holds_alternative<shadow::DeleteShadow>(asked.action)) {
+            note("an app asked to delete a shadow of ", asked.subject, "");
+        } else if (std::holds_alternative<shadow::DefineJob>(asked.action) ||
+                   std::holds_alternative<shadow::SteerJob>(asked.action)) {
+            note("the job ", asked.subject.substr(0, asked.subject.size() - 1), " was changed");
         }
     }
 

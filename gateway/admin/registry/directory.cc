@@ -91,7 +91,10 @@ void Directory::set_level(std::uint32_t level) {
 
 void Directory::hand_out(std::shared_ptr<auth::Catalogue> catalogue) {
     catalogue->level = level_;
-    catalogue_ = std::move(catalogue);
+    {
+        const std::lock_guard lock(mutex_);
+        catalogue_ = std::move(catalogue);
+    }
     for (const Listener& listener : listeners_) {
         listener.loop->post([weak = listener.registry, catalogue = catalogue_] {
             if (const auto registry = weak.lock()) {

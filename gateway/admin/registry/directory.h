@@ -54,6 +54,15 @@ public:
         const std::lock_guard lock(mutex_);
         return shared_tokens_;
     }
+    // Any thread. An empty one before the first update().
+    [[nodiscard]] std::shared_ptr<const auth::Catalogue> shared_catalogue() const {
+        const std::lock_guard lock(mutex_);
+        return catalogue_ != nullptr ? catalogue_ : std::make_shared<auth::Catalogue>();
+    }
+    // Any thread.
+    [[nodiscard]] shadow::Features features_of(std::string_view product) const {
+        return shared_catalogue()->features_of(product);
+    }
 
 private:
     struct Read {
@@ -73,7 +82,7 @@ private:
     std::shared_ptr<const control::Documents> documents_;
     std::shared_ptr<const auth::Catalogue> catalogue_;
     std::shared_ptr<const access::Tokens> tokens_ = std::make_shared<access::Tokens>();
-    mutable std::mutex mutex_;  // of the next
+    mutable std::mutex mutex_;  // of the next, and of changing catalogue_
     std::shared_ptr<const access::Tokens> shared_tokens_;
     std::map<std::string, Read> products_;  // unchanged ones are not read again
     std::vector<Listener> listeners_;

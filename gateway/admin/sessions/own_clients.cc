@@ -70,7 +70,7 @@ struct LiveFacts {
     mqtt::Version version{};
     bool tls = false;
     bool websocket = false;
-    bool http = false;
+    std::string translated;
 };
 
 LiveFacts live_facts(net::Connection& connection) {
@@ -106,7 +106,7 @@ LiveFacts live_facts(net::Connection& connection) {
     facts.version = session.version();
     facts.tls = tls != nullptr;
     facts.websocket = channel.listener().options.websocket;
-    facts.http = channel.listener().options.http;
+    facts.translated = channel.listener().options.translated;
     return facts;
 }
 
@@ -122,7 +122,7 @@ Json live_json(const LiveFacts& facts, const std::string& node) {
         std::from_chars(&facts.socket[colon + 1], facts.socket.data() + facts.socket.size(), port);
         json["port"] = port;
     }
-    json["protocol"] = facts.http                             ? "http"
+    json["protocol"] = !facts.translated.empty()              ? facts.translated
                        : facts.version == mqtt::Version::k5   ? "5.0"
                        : facts.version == mqtt::Version::k311 ? "3.1.1"
                                                               : "3.1";

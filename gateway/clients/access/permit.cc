@@ -25,16 +25,20 @@ bool operates_streams(const Principal& who) {
     return who.role >= Role::kOperator && in_areas(who, {Need::kOperate, {}, Area::kStreams});
 }
 
+bool operates_devices(const Principal& who) {
+    return who.role >= Role::kOperator && in_areas(who, {Need::kOperate, {}, Area::kDevices});
+}
+
 }  // namespace
 
 Principal principal_of(const Token& token) {
-    return {"token:" + token.id, token.role,      token.queues, token.topics,
-            token.areas,         token.subscribe, token.streams};
+    return {"token:" + token.id, token.role,      token.queues,  token.topics,
+            token.areas,         token.subscribe, token.streams, token.devices};
 }
 
 std::string_view name(Need need) {
-    constexpr std::array<std::string_view, 8> kNames = {"none",    "known", "queue",   "stream",
-                                                        "publish", "read",  "operate", "admin"};
+    constexpr std::array<std::string_view, 9> kNames = {
+        "none", "known", "queue", "stream", "publish", "device", "read", "operate", "admin"};
     return kNames.at(static_cast<std::size_t>(need));
 }
 
@@ -50,6 +54,8 @@ bool may(const Principal& who, const RequestNeed& need) {
                                           : who.role >= Role::kOperator && in_areas(who, need);
         case Need::kStream:
             return !who.streams.empty() || operates_streams(who);
+        case Need::kDevice:
+            return !who.devices.empty() || operates_devices(who);
         case Need::kPublish:
             return who.role == Role::kApp ? !who.topics.empty()
                                           : who.role >= Role::kOperator && in_areas(who, need);
@@ -103,6 +109,18 @@ bool may_see_group(const Principal& who, std::string_view group) {
 
 bool may_use_group(const Principal& who, std::string_view group) {
     return names(who.streams.groups, group) || operates_streams(who);
+}
+
+bool may_read_shadows(const Principal& who, std::string_view device) {
+    return names(who.devices.read_shadows, device) || may_write_shadows(who, device);
+}
+
+bool may_write_shadows(const Principal& who, std::string_view device) {
+    return names(who.devices.write_shadows, device) || operates_devices(who);
+}
+
+bool may_call(const Principal& who, std::string_view device) {
+    return names(who.devices.call, device) || operates_devices(who);
 }
 
 }  // namespace causeway::access

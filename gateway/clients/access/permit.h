@@ -6,6 +6,7 @@
 //   publish                            –          its topics yes       yes
 //   subscribe                          –          its list   yes       yes
 //   records, streams, consumer groups  –          its lists  yes       yes
+//   shadows, commands                  –          its lists  yes       yes
 //   rules, products, devices, bans     –          –          yes       yes
 //   clients, traces, retained, sinks   –          –          yes       yes
 //   cluster, tokens                    –          –          –         yes
@@ -35,6 +36,7 @@ struct Principal {
     std::vector<Area> areas{};  // none: whatever the role may
     std::vector<std::string> subscribe{};
     StreamRights streams{};
+    DeviceRights devices{};
 };
 [[nodiscard]] Principal principal_of(const Token& token);
 
@@ -44,6 +46,7 @@ enum class Need : std::uint8_t {
     kQueue,    // messages of Request::queue
     kStream,   // some stream or consumer group; the handler asks which, as may_read_stream()
     kPublish,  // which topic is seen in the body: may_publish()
+    kDevice,   // the shadows or commands of some device, as kStream
     kRead,
     kOperate,
     kAdmin,
@@ -75,5 +78,10 @@ struct RequestNeed {
 [[nodiscard]] bool may_see_group(const Principal& who, std::string_view group);
 // To join it, commit its offsets or delete it.
 [[nodiscard]] bool may_use_group(const Principal& who, std::string_view group);
+
+// `device` is its key. Who may change a shadow may read it, since a refusal tells its state.
+[[nodiscard]] bool may_read_shadows(const Principal& who, std::string_view device);
+[[nodiscard]] bool may_write_shadows(const Principal& who, std::string_view device);
+[[nodiscard]] bool may_call(const Principal& who, std::string_view device);
 
 }  // namespace causeway::access

@@ -130,6 +130,23 @@ std::string check_stream_rights(const Token& token) {
     return "";
 }
 
+std::string check_device_rights(const Token& token) {
+    const DeviceRights& rights = token.devices;
+    if (token.role != Role::kApp && !rights.empty()) {
+        return "read_shadows, write_shadows and call_devices are for the role app";
+    }
+    for (const auto* list : {&rights.read_shadows, &rights.write_shadows, &rights.call}) {
+        for (const std::string& pattern : *list) {
+            if (!is_group_pattern(pattern) || pattern.find_first_of("/*") == std::string::npos ||
+                pattern.find_first_of("+#") != std::string::npos) {
+                return "read_shadows, write_shadows and call_devices: PRODUCT/DEVICE, PRODUCT/* or "
+                       "*";
+            }
+        }
+    }
+    return check_stream_rights(token);
+}
+
 bool is_live(const Token& token, std::uint64_t now_s) {
     return token.expires_s == 0 || now_s < token.expires_s;
 }
@@ -188,9 +205,9 @@ std::string check_scopes(const Token& token) {
         return "subscribe is for the role app";
     }
     if (token.role == Role::kApp && token.queues.empty() && token.topics.empty() &&
-        token.subscribe.empty() && token.streams.empty()) {
-        return "an app needs queues, topics, subscribe, read_streams or write_streams: without it "
-               "may do nothing";
+        token.subscribe.empty() && token.streams.empty() && token.devices.empty()) {
+        return "an app needs queues, topics, subscribe, read_streams, write_streams, read_shadows, "
+               "write_shadows or call_devices: without it may do nothing";
     }
     for (const std::string& queue : token.queues) {
         if (!is_queue_pattern(queue)) {
@@ -207,7 +224,7 @@ std::string check_scopes(const Token& token) {
             return "subscribe: a topic filter, such as plant/+/up";
         }
     }
-    return check_stream_rights(token);
+    return check_device_rights(token);
 }
 
 bool speaks_of_streams(const Token& token) {
@@ -235,6 +252,9 @@ Result<Token> parse_token(std::string_view text) {
         read_names(json, "read_streams", token.streams.read) &&
         read_names(json, "write_streams", token.streams.write) &&
         read_names(json, "groups", token.streams.groups) &&
+        read_names(json, "read_shadows", token.devices.read_shadows) &&
+        read_names(json, "write_shadows", token.devices.write_shadows) &&
+        read_names(json, "call_devices", token.devices.call) &&
         read_text(json, "sqs_secret", kShort, token.sqs_secret);
     const auto parsed = parse_role(role);
     if (!sound || !parsed) {
@@ -259,7 +279,10 @@ std::string to_json(const Token& token, bool hash) {
          {std::pair("queues", &token.queues), std::pair("topics", &token.topics),
           std::pair("subscribe", &token.subscribe), std::pair("read_streams", &token.streams.read),
           std::pair("write_streams", &token.streams.write),
-          std::pair("groups", &token.streams.groups)}) {
+          std::pair("groups", &token.streams.groups),
+          std::pair("read_shadows", &token.devices.read_shadows),
+          std::pair("write_shadows", &token.devices.write_shadows),
+          std::pair("call_devices", &token.devices.call)}) {
         if (!list->empty()) {
             json[key] = *list;
         }

@@ -56,6 +56,16 @@ struct StreamRights {
     friend bool operator==(const StreamRights&, const StreamRights&) = default;
 };
 
+// The same, by the keys of devices: "thermo/d1", "thermo/*".
+struct DeviceRights {
+    std::vector<std::string> read_shadows{};
+    std::vector<std::string> write_shadows{};
+    std::vector<std::string> call{};
+
+    [[nodiscard]] bool empty() const { return *this == DeviceRights(); }
+    friend bool operator==(const DeviceRights&, const DeviceRights&) = default;
+};
+
 struct Token {
     std::string id;
     std::string description;
@@ -74,6 +84,7 @@ struct Token {
     std::string sqs_secret{};
     std::vector<std::string> subscribe{};  // of an app: filters of the topics it may read
     StreamRights streams{};
+    DeviceRights devices{};  // stored only from kLevelOfShadows on
 
     friend bool operator==(const Token&, const Token&) = default;
 };

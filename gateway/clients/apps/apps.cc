@@ -11,7 +11,10 @@ Apps::Apps(io::Loop& loop, Submitter& submitter, const AppParts& parts, Routes& 
       client_(submitter, [&loop] { return loop.now_ms(); }),
       queues_{loop, client_, submitter, parts.door, parts.active_rules, marking_},
       streams_api_{streams_, parts.door, parts.active_rules},
-      messages_(submitter, marking_, routes),
+      fleet_{submitter, client_.calls, streams_.news, parts.door, parts.keys, parts.catalogue},
+      messages_(
+          submitter, marking_, routes,
+          [this](std::string_view product) { return fleet_.catalogue()->features_of(product); }),
       timer_(loop, [this] { client_.calls.on_timer(); }),
       hook_(loop.at_turn_end([this] { end_turn(); })) {
     client_.calls.seal_with(parts.keys);
@@ -20,6 +23,7 @@ Apps::Apps(io::Loop& loop, Submitter& submitter, const AppParts& parts, Routes& 
     add_topic_routes(queues_, routes);
     add_sqs_routes(queues_, routes);
     add_stream_routes(streams_api_, routes);
+    add_fleet_routes(fleet_, routes);
     parts.watch_queues(
         loop, client_.polls.waiters(),
         [this](const std::vector<std::string>& names) { client_.polls.wake(names); });
@@ -31,6 +35,8 @@ Apps::Apps(io::Loop& loop, Submitter& submitter, const AppParts& parts, Routes& 
 void Apps::end_polls() {
     client_.polls.cancel_all();
     streams_api_.end_polls();
+    fleet_.stopping = true;
+    streams_.news.wake({});
 }
 
 void Apps::end_turn() {

@@ -1,5 +1,5 @@
-// What apps send by HTTP, on one loop: queues, fan-out topics, SQS, streams and publishes. Made and
-// destroyed while that loop does not run.
+// What apps send by HTTP, on one loop: queues, fan-out topics, SQS, streams, shadows, commands and
+// publishes. Made and destroyed while that loop does not run.
 #pragma once
 
 #include <atomic>
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/io/timer.h"
+#include "gateway/clients/apps/fleet_api.h"
 #include "gateway/clients/apps/messages_api.h"
 #include "gateway/clients/apps/queues_api.h"
 #include "gateway/clients/apps/streams_api.h"
@@ -28,6 +29,7 @@ struct AppParts {
     std::function<void(io::Loop&, std::shared_ptr<const std::atomic<std::size_t>>,
                        absl::AnyInvocable<void(const std::vector<std::string>&)>)>
         watch_queues;
+    CatalogueNow catalogue;
     std::shared_ptr<queues::ChangeCounts> changes = std::make_shared<queues::ChangeCounts>();
 };
 
@@ -58,6 +60,7 @@ private:
     partitions::Client streams_{submitter_, client_.calls};
     QueuesApi queues_;
     StreamsApi streams_api_;
+    FleetApi fleet_;
     MessagesApi messages_;
     io::Timer timer_;
     MonoMs timer_at_ = 0;

@@ -27,8 +27,9 @@ io::HttpResponse refusal_of(ResultCode code) {
 
 }  // namespace
 
-MessagesApi::MessagesApi(Submitter& submitter, Marking& marking, Routes& routes)
-    : submitter_(submitter), marking_(marking) {
+MessagesApi::MessagesApi(Submitter& submitter, Marking& marking, Routes& routes,
+                         shadow::FeaturesOf features_of)
+    : submitter_(submitter), marking_(marking), features_of_(std::move(features_of)) {
     routes.add(
         "api.md",
         {{"POST /v1/publish",
@@ -64,6 +65,12 @@ void MessagesApi::publish(Call& call) {
                                 "topic must be a topic's name and none of the hub's own ($SYS, "
                                 "$share, $queue, $events), payload a string (with encoding utf8 "
                                 "or base64), retain a boolean"));
+        return;
+    }
+    if (shadow::is_reserved(name, features_of_)) {
+        responder.respond(error(403,
+                                "only the hub and the device publish here: use "
+                                "/v1/devices/PRODUCT/DEVICE/shadow or /commands"));
         return;
     }
     const bool permitted = access::may_publish(call.who, name);

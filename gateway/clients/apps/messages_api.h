@@ -10,6 +10,7 @@
 #include "core/io/http_server.h"
 #include "core/message/submitter.h"
 #include "core/message/trace.h"
+#include "core/shadow/topics.h"
 #include "gateway/clients/http/routes.h"
 
 namespace causeway::api {
@@ -21,7 +22,8 @@ public:
     static constexpr std::uint32_t kSlot = ~2U;  // in the tags of its commands
 
     // Effect: `routes` gets its row. All must outlive it.
-    MessagesApi(Submitter& submitter, Marking& marking, Routes& routes);
+    MessagesApi(Submitter& submitter, Marking& marking, Routes& routes,
+                shadow::FeaturesOf features_of);
 
     // Of the commands it submitted; another's are ignored.
     void on_result(const CommandTag& tag, ResultCode code);
@@ -44,6 +46,7 @@ private:
 
     Submitter& submitter_;
     Marking& marking_;
+    shadow::FeaturesOf features_of_;
     // Bounded by the server's connections.
     absl::flat_hash_map<std::uint64_t, io::HttpResponder> pending_;
     absl::flat_hash_map<std::uint64_t, trace::Mark> traced_;  // of those

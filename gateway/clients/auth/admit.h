@@ -25,6 +25,9 @@ struct ListenerPolicy {
     bool filter_deliveries = false;            // as a product's, for sessions that are no device's
     std::string product{};                     // whose devices log in here as users; empty: none
     std::vector<std::string> user_products{};  // those that any listener of the node names
+    // Its clients leave without a word, so their protocol bounds a device's connections by ending
+    // the one that has been silent longest.
+    bool replaces_idle = false;
 
     [[nodiscard]] bool is_of_users(std::string_view name) const {
         return std::ranges::find(user_products, name) != user_products.end();

@@ -1,5 +1,6 @@
 #include "gateway/clients/auth/product.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -53,6 +54,41 @@ std::string read_limits(const Json& json, ProductLimits& out) {
     return reader.done();
 }
 
+constexpr std::array<std::string_view, 3> kDialects = {"", "aws", "tencent"};
+
+void read_features(ObjectReader& reader, shadow::Features& out) {
+    reader.flag("shadows", out.shadows);
+    reader.flag("commands", out.commands);
+    std::string dialect;
+    reader.text("dialect", kNameBytesMax, dialect);
+    const auto* known = std::ranges::find(kDialects, dialect);
+    if (known == kDialects.end()) {
+        reader.fault("dialect", "must be aws or tencent");
+    } else if (!dialect.empty() && !out.shadows && !out.commands) {
+        reader.fault("dialect", R"(needs "shadows": true or "commands": true)");
+    } else {
+        out.dialect = static_cast<shadow::Dialect>(known - kDialects.begin());
+    }
+    out.devices_set_desired = out.dialect == shadow::Dialect::kAws;
+    reader.flag("devices_set_desired", out.devices_set_desired);
+}
+
+// Only what is on, because older programs refuse these keys.
+void write_features(const shadow::Features& features, Json& json) {
+    if (features.shadows) {
+        json["shadows"] = true;
+    }
+    if (features.commands) {
+        json["commands"] = true;
+    }
+    if (features.dialect != shadow::Dialect::kNone) {
+        json["dialect"] = kDialects.at(static_cast<std::size_t>(features.dialect));
+    }
+    if (features.devices_set_desired != (features.dialect == shadow::Dialect::kAws)) {
+        json["devices_set_desired"] = features.devices_set_desired;
+    }
+}
+
 }  // namespace
 
 std::string_view name(Scheme scheme) { return kSchemeNames[static_cast<std::size_t>(scheme)]; }
@@ -88,6 +124,7 @@ Result<Product> parse_product(std::string_view text) {
     reader.flag("any_certificate", product.any_certificate);
     reader.flag("filter_deliveries", product.filter_deliveries);
     reader.flag("standby", product.standby);
+    read_features(reader, product.features);
     if (const Json* permissions = reader.take("permissions")) {
         reader.adopt(read_permissions(*permissions, "permissions", product.permissions));
     }
@@ -128,6 +165,7 @@ std::string to_json(const Product& product, Secrets secrets) {
     if (product.standby) {
         json["standby"] = true;
     }
+    write_features(product.features, json);
     if (!product.permissions.empty()) {
         json["permissions"] = json_of(product.permissions);
     }

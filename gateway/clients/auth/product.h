@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "core/shadow/topics.h"
 #include "gateway/clients/auth/device.h"
 #include "gateway/clients/auth/permission.h"
 
@@ -72,6 +73,7 @@ struct Product {
     bool filter_deliveries = false;
     // Its devices go on publishing at QoS 1 while a set has no leader (docs/standby.md).
     bool standby = false;
+    shadow::Features features;  // docs/shadows.md, docs/commands.md
     std::vector<Permission> permissions;
     ProductLimits limits;
     Registration registration;

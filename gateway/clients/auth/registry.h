@@ -52,6 +52,10 @@ struct Catalogue {
         const auto found = products.find(name);
         return found == products.end() ? nullptr : found->second;
     }
+    [[nodiscard]] shadow::Features features_of(std::string_view name) const {
+        const auto found = products.find(name);
+        return found == products.end() ? shadow::Features() : found->second->features;
+    }
 };
 
 class RegistryEvents {

@@ -1,12 +1,10 @@
 #include "gateway/clients/device_http/requests.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
-#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <nlohmann/json.hpp>
 
@@ -16,40 +14,13 @@ namespace causeway::device_http {
 namespace {
 
 using Json = nlohmann::json;
-using mqtt::ReasonCode;
+using translation::is_text;
+using translation::kBadTopic;
 
 constexpr std::string_view kTopics = "/topics/";
-constexpr std::string_view kBadTopic =
-    "the topic must be 1 to 65,535 bytes of UTF-8 without + and #";
 
 tl::unexpected<Refusal> refuse(std::string_view why, int status = 400) {
     return tl::unexpected(Refusal{status, std::string(why)});
-}
-
-bool is_text(std::string_view text) {
-    return text.size() <= std::numeric_limits<std::uint16_t>::max() && valid_utf8(text) &&
-           text.find('\0') == std::string_view::npos;
-}
-
-// Tencent's signature covers a client id. Only that of a further connection is taken, because any
-// other would end the device's own session.
-std::string signed_client_id(std::string_view user_name) {
-    const std::string_view id = user_name.substr(0, user_name.find(';'));
-    return std::string(id.size() < user_name.size() && std::ranges::count(id, '/') >= 2 ? id : "");
-}
-
-// False: it is unknown, or its value is wrong.
-bool read_option(std::string_view name, std::string_view value, Message& message) {
-    if (name == "retain") {
-        message.retain = value == "true";
-        return message.retain || value == "false";
-    }
-    if (std::uint32_t seconds = 0;
-        name == "expiry_s" && absl::SimpleAtoi(std::string(value), &seconds)) {
-        message.expiry_s = seconds;
-        return seconds != 0;
-    }
-    return name == "qos" && (value == "0" || value == "1");
 }
 
 tl::expected<Messages, Refusal> one_message(io::HttpRequest& request) {
@@ -59,11 +30,17 @@ tl::expected<Messages, Refusal> one_message(io::HttpRequest& request) {
     if (!is_text(message.topic) || !valid_topic_name(message.topic)) {
         return refuse(kBadTopic);
     }
+    if (request.method == "GET") {
+        auto reading = translation::reading_of(message.topic);
+        if (!reading) {
+            return refuse("publish with POST", 405);
+        }
+        return Messages{{std::move(*reading)}};
+    }
     for (std::string_view rest = request.query; !rest.empty();) {
         const std::string_view option = rest.substr(0, rest.find('&'));
         rest.remove_prefix(std::min(rest.size(), option.size() + 1));
-        const std::string_view name = option.substr(0, option.find('='));
-        if (!read_option(name, option.substr(std::min(option.size(), name.size() + 1)), message)) {
+        if (!translation::read_option(option, message)) {
             return refuse("the query may have qos=0|1, retain=true|false and expiry_s=SECONDS");
         }
     }
@@ -159,23 +136,6 @@ tl::expected<Messages, Refusal> batch_of(const io::HttpRequest& request) {
     return messages;
 }
 
-// Nothing: it was stored.
-std::optional<Refusal> refusal_of(ReasonCode puback) {
-    switch (puback) {
-        case ReasonCode::kSuccess:
-        case ReasonCode::kNoMatchingSubscribers:
-            return std::nullopt;
-        case ReasonCode::kNotAuthorized:
-            return Refusal{403, "no permission allows this publish at QoS 1"};
-        case ReasonCode::kTopicNameInvalid:
-            return Refusal{400, "the topic is too long or has too many levels"};
-        case ReasonCode::kQuotaExceeded:
-            return Refusal{507, "the hub has no room for the message: try again later"};
-        default:
-            return Refusal{500, "the hub has refused the message"};
-    }
-}
-
 }  // namespace
 
 tl::expected<Login, Refusal> login_of(std::string_view authorization) {
@@ -186,7 +146,7 @@ tl::expected<Login, Refusal> login_of(std::string_view authorization) {
     std::string value(authorization.substr(scheme.size()));
     absl::StripAsciiWhitespace(&value);
     if (io::equals_ignoring_case(scheme, "Bearer")) {
-        return Login{{}, std::nullopt, std::move(value)};
+        return Login{std::nullopt, std::move(value)};
     }
     std::string pair;
     const bool basic =
@@ -196,7 +156,7 @@ tl::expected<Login, Refusal> login_of(std::string_view authorization) {
     if (!basic || colon == std::string::npos || !is_text(user_name)) {
         return refuse("Authorization must be Basic with USER:PASSWORD in base64, or Bearer", 401);
     }
-    return Login{signed_client_id(user_name), user_name, pair.substr(colon + 1)};
+    return Login{user_name, pair.substr(colon + 1)};
 }
 
 tl::expected<Messages, Refusal> messages_of(io::HttpRequest& request) {
@@ -204,7 +164,7 @@ tl::expected<Messages, Refusal> messages_of(io::HttpRequest& request) {
     if (!batch && !request.path.starts_with(kTopics)) {
         return refuse("this port is for devices, which POST to /topics/TOPIC or /batch", 404);
     }
-    if (request.method != "POST") {
+    if (request.method != "POST" && (batch || request.method != "GET")) {
         return refuse("publish with POST", 405);
     }
     return batch ? batch_of(request) : one_message(request);
@@ -221,49 +181,32 @@ io::HttpResponse response_to(const Refusal& refusal) {
 }
 
 io::HttpResponse response_to(const mqtt::Connack& connack, bool has_login) {
-    Refusal refusal{403, "this client may not connect"};
-    switch (connack.reason_code) {
-        case ReasonCode::kBadUserNameOrPassword:
-            refusal = {401, "the credentials are wrong"};
-            break;
-        case ReasonCode::kNotAuthorized:
-            refusal =
-                has_login ? refusal : Refusal{401, "this client has not logged in, or may not"};
-            break;
-        case ReasonCode::kQuotaExceeded:
-        case ReasonCode::kConnectionRateExceeded:
-            refusal = {429, "there are too many connections or logins: try again later"};
-            break;
-        case ReasonCode::kServerUnavailable:
-        case ReasonCode::kServerBusy:
-        case ReasonCode::kUseAnotherServer:
-            refusal = {503, "the hub cannot take this client now: try again later"};
-            break;
-        default:
-            break;
-    }
-    io::HttpResponse response = response_to(refusal);
-    for (const mqtt::UserProperty& property : connack.properties.user_properties) {
-        if (property.name == "retry-after") {
-            response.headers.emplace_back("Retry-After", property.value);
-        }
+    io::HttpResponse response = response_to(translation::refusal_of(connack, has_login));
+    if (const std::uint32_t seconds = translation::retry_after_of(connack); seconds != 0) {
+        response.headers.emplace_back("Retry-After", std::to_string(seconds));
     }
     return response;
 }
 
-io::HttpResponse response_to(std::span<const ReasonCode> codes, bool batch) {
+io::HttpResponse response_to(std::span<const translation::Fate> fates, bool batch,
+                             bool only_reads) {
     io::HttpResponse response;
     if (!batch) {
-        if (const auto refusal = refusal_of(codes.front())) {
+        const translation::Fate& fate = fates.front();
+        if (const auto refusal = translation::refusal_of(fate, only_reads)) {
             return response_to(*refusal);
         }
-        response.body = codes.front() == ReasonCode::kSuccess ? "{\"subscribers\":true}\n"
-                                                              : "{\"subscribers\":false}\n";
+        response.status = fate.answer ? fate.answer->status : response.status;
+        response.body = fate.answer                               ? fate.answer->json + "\n"
+                        : fate.code == mqtt::ReasonCode::kSuccess ? "{\"subscribers\":true}\n"
+                                                                  : "{\"subscribers\":false}\n";
         return response;
     }
     Json body;
-    for (const ReasonCode code : codes) {
-        const auto refusal = refusal_of(code);
+    for (const translation::Fate& fate : fates) {
+        const auto refusal = fate.answer && fate.answer->status >= 400
+                                 ? Refusal{fate.answer->status, fate.answer->json}
+                                 : translation::refusal_of(fate, false);
         Json& statuses = body["statuses"];
         statuses.push_back(refusal ? refusal->status : 200);
         if (refusal && response.status == 200) {

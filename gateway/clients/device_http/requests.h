@@ -2,8 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
-#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -11,31 +9,15 @@
 #include <tl/expected.hpp>
 
 #include "core/io/http_message.h"
-#include "gateway/clients/mqtt/connect.h"
+#include "gateway/clients/translation/forms.h"
 
 namespace causeway::device_http {
 
 inline constexpr std::size_t kBatchMax = 1'000;
 
-struct Refusal {
-    int status = 400;
-    std::string why;
-};
-
-struct Login {
-    std::string client_id;  // empty: the hub assigns one
-    std::optional<std::string> user_name;
-    std::optional<std::string> password;
-};
-
-// Its texts are valid for MQTT.
-struct Message {
-    std::string topic{};
-    std::string payload{};
-    std::string content_type{};  // empty: it has none
-    std::optional<std::uint32_t> expiry_s{};
-    bool retain = false;
-};
+using translation::Login;
+using translation::Message;
+using translation::Refusal;
 
 struct Messages {
     std::vector<Message> all;  // at least one
@@ -50,7 +32,7 @@ tl::expected<Messages, Refusal> messages_of(io::HttpRequest& request);
 io::HttpResponse response_to(const Refusal& refusal);
 // Precondition: it refuses. `has_login`: the request had an Authorization header.
 io::HttpResponse response_to(const mqtt::Connack& connack, bool has_login);
-// `codes`: of the PUBACKs for a request's messages.
-io::HttpResponse response_to(std::span<const mqtt::ReasonCode> codes, bool batch);
+// `fates`: of a request's messages. `only_reads`: as its one message has it.
+io::HttpResponse response_to(std::span<const translation::Fate> fates, bool batch, bool only_reads);
 
 }  // namespace causeway::device_http

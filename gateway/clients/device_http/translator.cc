@@ -15,19 +15,15 @@ namespace {
 
 constexpr std::uint64_t kPacketIds = 65'535;
 
-void append_response(const io::HttpResponse& response, bool keep_alive, std::string& reply) {
-    reply.append(io::http_response_head(response, keep_alive)).append(response.body);
+void append_response(const io::HttpResponse& response, bool keep_alive, translation::Output& out) {
+    out.replies.push_back(io::http_response_head(response, keep_alive).append(response.body));
 }
 
 // Its views are of both.
-mqtt::Publish publish_of(const Message& message, const io::HttpRequest& request) {
-    mqtt::Publish publish{.topic = message.topic, .qos = 1, .retain = message.retain};
-    publish.payload = message.payload;
-    publish.properties.message_expiry_interval_s = message.expiry_s;
+mqtt::Publish traced_publish_of(const Message& message, std::uint16_t packet_id,
+                                const io::HttpRequest& request) {
+    mqtt::Publish publish = translation::publish_of(message, packet_id);
     mqtt::ForwardProperties& forward = publish.properties.forward;
-    if (!message.content_type.empty()) {
-        forward.content_type = message.content_type;
-    }
     // A batch would repeat it for each message, so a long one is left out.
     constexpr std::size_t kContextBytesMax = 512;
     for (const std::string_view name : {"traceparent", "tracestate"}) {
@@ -43,7 +39,8 @@ mqtt::Publish publish_of(const Message& message, const io::HttpRequest& request)
 
 Translator::Translator(std::uint32_t packet_bytes_max) : packet_bytes_max_(packet_bytes_max) {}
 
-void Translator::take(std::string_view bytes, std::string& packets, std::string& reply) {
+void Translator::take(std::string_view bytes, MonoMs /*now*/, Output& out) {
+    std::string& packets = out.packets;
     input_.append(reads_ ? bytes : std::string_view());
     held_bytes_ += bytes.size();
     while (reads_ && !input_.empty()) {
@@ -53,16 +50,16 @@ void Translator::take(std::string_view bytes, std::string& packets, std::string&
         const io::HttpParser::Status status = parser_->parse(input_);
         if (status == io::HttpParser::Status::kNeedMore) {
             if (parser_->take_expects_continue() && due_.empty()) {
-                reply.append("HTTP/1.1 100 Continue\r\n\r\n");
+                out.replies.emplace_back("HTTP/1.1 100 Continue\r\n\r\n");
             }
             return;
         }
         const std::size_t before = packets.size();
         if (status == io::HttpParser::Status::kError) {
-            refuse({parser_->error_status(), parser_->error_text()}, reply);
+            refuse({parser_->error_status(), parser_->error_text()}, out);
         } else if (auto translated = translate(parser_->take(), packets); !translated) {
             packets.resize(before);
-            refuse(std::move(translated.error()), reply);
+            refuse(std::move(translated.error()), out);
         }
         parser_.reset();
         held_bytes_ = input_.size();
@@ -84,9 +81,8 @@ tl::expected<void, Refusal> Translator::log_in(const io::HttpRequest& request,
     }
     authorization_ = authorization;
     return login_of(authorization).map([&packets](const Login& login) {
-        mqtt::Connect connect{mqtt::Version::k5, true, kKeepAliveS, login.client_id};
-        connect.user_name = login.user_name;
-        connect.password = login.password;
+        mqtt::Connect connect = translation::connect_of(login);
+        connect.keep_alive_s = kKeepAliveS;
         CW_CHECK(mqtt::encode(connect, mqtt::Version::k5, packets), "a header is short");
     });
 }
@@ -99,13 +95,13 @@ tl::expected<void, Refusal> Translator::translate(io::HttpRequest request, std::
     if (auto logged_in = log_in(request, packets); !logged_in) {
         return logged_in;
     }
-    if (codes_.size() + messages->all.size() > kUnderWayMax) {
+    if (fates_.size() + messages->all.size() > kUnderWayMax) {
         return tl::unexpected(Refusal{429, "too many messages are under way: wait for responses"});
     }
-    std::uint64_t number = responded_ + codes_.size();
+    std::uint64_t number = responded_ + fates_.size();
     for (const Message& message : messages->all) {
-        mqtt::Publish publish = publish_of(message, request);
-        publish.packet_id = static_cast<std::uint16_t>(1 + number++ % kPacketIds);
+        const mqtt::Publish publish = traced_publish_of(
+            message, static_cast<std::uint16_t>(1 + number++ % kPacketIds), request);
         const std::size_t before = packets.size();
         if (!mqtt::encode(publish, mqtt::Version::k5, packets) ||
             packets.size() - before > packet_bytes_max_) {
@@ -113,20 +109,21 @@ tl::expected<void, Refusal> Translator::translate(io::HttpRequest request, std::
         }
     }
     reads_ = request.keep_alive && !request.http_1_0;
-    due_.push_back({messages->all.size(), messages->batch, reads_});
-    codes_.resize(codes_.size() + messages->all.size());
+    due_.push_back(
+        {messages->all.size(), messages->batch, reads_, messages->all.front().only_reads});
+    fates_.resize(fates_.size() + messages->all.size());
     return {};
 }
 
-void Translator::refuse(Refusal refusal, std::string& reply) {
+void Translator::refuse(Refusal refusal, Output& out) {
     if (std::exchange(reads_, false)) {
         last_ = std::move(refusal);
         due_.emplace_back();
-        respond(reply);
+        respond(out);
     }
 }
 
-void Translator::answer(std::string_view packets, std::string& reply) {
+void Translator::answer(std::string_view packets, MonoMs /*now*/, Output& out) {
     const mqtt::DecodeOptions options{mqtt::Version::k5, mqtt::Sender::kServer};
     while (!packets.empty() && !is_over()) {
         const auto result = mqtt::decode(packets, options);
@@ -135,39 +132,41 @@ void Translator::answer(std::string_view packets, std::string& reply) {
         packets.remove_prefix(decoded->consumed);
         const auto* connack = std::get_if<mqtt::Connack>(&decoded->packet);
         if (const auto* puback = std::get_if<mqtt::Puback>(&decoded->packet)) {
-            codes_.at((puback->packet_id - 1U + kPacketIds - responded_ % kPacketIds) %
-                      kPacketIds) = puback->reason_code;
-            respond(reply);
+            fates_.at((puback->packet_id - 1U + kPacketIds - responded_ % kPacketIds) %
+                      kPacketIds) = {puback->reason_code, std::exchange(answer_, {})};
+            respond(out);
+        } else if (const auto* publish = std::get_if<mqtt::Publish>(&decoded->packet)) {
+            answer_ = translation::answer_in(*publish);
         } else if (connack != nullptr && connack->reason_code != mqtt::ReasonCode::kSuccess) {
-            end_with(response_to(*connack, authorization_ != ""), reply);
+            end_with(response_to(*connack, authorization_ != ""), out);
         } else if (std::holds_alternative<mqtt::Disconnect>(decoded->packet)) {
-            end_with(response_to(Refusal{504, "the outcome is unknown: the hub may have it"}),
-                     reply);
+            end_with(response_to(Refusal{504, std::string(translation::kUnknownOutcome)}), out);
         }
     }
 }
 
-void Translator::respond(std::string& reply) {
-    for (std::vector<mqtt::ReasonCode> codes; !due_.empty(); due_.pop_front()) {
+void Translator::respond(Output& out) {
+    for (std::vector<translation::Fate> fates; !due_.empty(); due_.pop_front()) {
         const Due& due = due_.front();
-        const auto end = codes_.begin() + static_cast<std::ptrdiff_t>(due.messages);
+        const auto end = fates_.begin() + static_cast<std::ptrdiff_t>(due.messages);
         // From the back, where an answer is missing longest.
-        if (std::find(std::make_reverse_iterator(end), codes_.rend(), std::nullopt) !=
-            codes_.rend()) {
+        if (std::any_of(std::make_reverse_iterator(end), fates_.rend(), std::logical_not())) {
             return;
         }
-        codes.clear();
-        std::for_each(codes_.begin(), end, [&codes](const auto& code) { codes.push_back(*code); });
-        codes_.erase(codes_.begin(), end);
+        fates.clear();
+        std::for_each(fates_.begin(), end,
+                      [&fates](auto& fate) { fates.push_back(std::move(*fate)); });
+        fates_.erase(fates_.begin(), end);
         responded_ += due.messages;
-        append_response(codes.empty() ? response_to(last_) : response_to(codes, due.batch),
-                        due.keep_alive, reply);
+        append_response(
+            fates.empty() ? response_to(last_) : response_to(fates, due.batch, due.only_reads),
+            due.keep_alive, out);
     }
 }
 
-void Translator::end_with(const io::HttpResponse& response, std::string& reply) {
+void Translator::end_with(const io::HttpResponse& response, Output& out) {
     if (!due_.empty()) {
-        append_response(response, false, reply);
+        append_response(response, false, out);
     }
     due_.clear();
     reads_ = false;

@@ -12,46 +12,42 @@
 
 #include "core/io/http_parser.h"
 #include "gateway/clients/device_http/requests.h"
+#include "gateway/clients/translation/translator.h"
 
 namespace causeway::device_http {
 
-class Translator {
+class Translator final : public translation::Translator {
 public:
     // The session ends a connection that is silent for one and a half times as long.
     static constexpr std::uint16_t kKeepAliveS = 50;
     // From the oldest message without a response on. Packet ids stay distinct within it.
     static constexpr std::size_t kUnderWayMax = 16'384;
+    using Output = translation::Output;
 
     explicit Translator(std::uint32_t packet_bytes_max);
 
-    // Of the client. Effect: appends whole packets for the session, and bytes for the client.
-    void take(std::string_view bytes, std::string& packets, std::string& reply);
-    // Whole packets of the session. Effect: appends bytes for the client.
-    void answer(std::string_view packets, std::string& reply);
-    // Effect: this is the last response, behind those that are due.
-    void refuse(Refusal refusal, std::string& reply);
-    // The client sends no more.
-    void end_input() { reads_ = false; }
+    void take(std::string_view bytes, MonoMs now, Output& out) override;
+    void answer(std::string_view packets, MonoMs now, Output& out) override;
+    void refuse(Refusal refusal, Output& out) override;
+    void end_input() override { reads_ = false; }
 
-    // It has given its last response, and the connection is to be closed behind that.
-    [[nodiscard]] bool is_over() const { return !reads_ && due_.empty(); }
-    // Why it has refused a request by itself; empty: it has not.
-    [[nodiscard]] const std::string& fault() const { return last_.why; }
-    // Of a request that is not complete.
-    [[nodiscard]] std::size_t held_bytes() const { return held_bytes_; }
+    [[nodiscard]] bool is_over() const override { return !reads_ && due_.empty(); }
+    [[nodiscard]] std::string_view fault() const override { return last_.why; }
+    [[nodiscard]] std::size_t held_bytes() const override { return held_bytes_; }
 
 private:
     struct Due {
         std::size_t messages = 0;  // 0: it gets `last_`
         bool batch = false;
         bool keep_alive = false;
+        bool only_reads = false;
     };
 
     tl::expected<void, Refusal> translate(io::HttpRequest request, std::string& packets);
     tl::expected<void, Refusal> log_in(const io::HttpRequest& request, std::string& packets);
-    void respond(std::string& reply);
+    void respond(Output& out);
     // Effect: the oldest request gets this response, and no other gets any.
-    void end_with(const io::HttpResponse& response, std::string& reply);
+    void end_with(const io::HttpResponse& response, Output& out);
 
     std::uint32_t packet_bytes_max_;
     std::optional<io::HttpParser> parser_;  // between requests there is none
@@ -59,8 +55,9 @@ private:
     std::size_t held_bytes_ = 0;
     std::optional<std::string> authorization_;  // of the first request
     std::deque<Due> due_;
-    std::deque<std::optional<mqtt::ReasonCode>> codes_;  // of their messages
-    std::uint64_t responded_ = 0;                        // messages before those
+    std::deque<std::optional<translation::Fate>> fates_;  // of their messages
+    std::uint64_t responded_ = 0;                         // messages before those
+    std::optional<shadow::Answer> answer_;                // for the next PUBACK
     Refusal last_;
     bool reads_ = true;
 };

@@ -16,6 +16,19 @@ auth::Policy::List list_of(const std::shared_ptr<const std::vector<auth::Permiss
     return listener == nullptr ? auth::Policy::List() : auth::Policy::List(*listener);
 }
 
+// A product that turns them on allows each device its own topics, before all other permissions.
+std::vector<auth::Permission> own_topics(const shadow::Features& features) {
+    auth::Permission own;
+    own.publish = own.subscribe = true;
+    if (features.shadows) {
+        own.topics.emplace_back("${product}/${device}/$shadow/#");
+    }
+    if (features.commands) {
+        own.topics.emplace_back("${product}/${device}/$commands/#");
+    }
+    return {own};
+}
+
 }  // namespace
 
 void Memberships::note_user(Attempt& attempt, const auth::ListenerPolicy& listener) const {
@@ -94,8 +107,8 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
     const bool further = !proof.user && !product->any_client_id && !verdict.grant.own_id;
     verdict.grant.ends_with_connection = further;
     verdict.grant.device = encode_device_facts(device.product, device.name, device.tags);
-    Entrant entrant{device.key(), proof.client_id, product->limits.connections_max, further,
-                    proof.user};
+    Entrant entrant{device.key(), proof.client_id, product->limits.connections_max,
+                    further && !listener.replaces_idle, proof.user};
     if (attempt.scram != nullptr) {
         if (attempt.scram->secrets.size() == 1) {
             proof.credential = attempt.scram->secrets.front();
@@ -160,13 +173,16 @@ std::shared_ptr<const auth::Policy> Memberships::policy_for(const Membership& me
     const Mode mode = product.filter_deliveries ? Mode::kFiltering : unfiltered;
     const auth::Policy::List of_listener = list_of(membership.listener);
     if (own != nullptr && !own->permissions.empty()) {
-        const auth::Policy::List lists[] = {own->permissions, product.permissions, of_listener};
+        const auto given = own_topics(product.features);
+        const auth::Policy::List lists[] = {given, own->permissions, product.permissions,
+                                            of_listener};
         return auth::Policy::compile(lists, mode);
     }
     const auto current = registry_->catalogue()->product(product.name);
     Compiled& kept = policies_[{product.name, membership.listener.get(), mode}];
     if (kept.policy == nullptr || kept.product != current) {
-        const auth::Policy::List lists[] = {product.permissions, of_listener};
+        const auto given = own_topics(product.features);
+        const auth::Policy::List lists[] = {given, product.permissions, of_listener};
         kept = Compiled{current, auth::Policy::compile(lists, mode)};
     }
     return kept.policy;

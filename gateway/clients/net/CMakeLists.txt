@@ -4,5 +4,5 @@ causeway_library(gateway_net
   HEADERS connection.h connections.h device_scram.h fan_out.h gateway.h options.h paused_line.h queue_consumers.h
           queue_feed.h queue_leases.h roster.h session_checks.h shard.h status.h stopwatch.h sys_topics.h
           translators.h
-  DEPS core_base core_message core_io gateway_mqtt gateway_device_http gateway_session gateway_auth gateway_identity gateway_transport
+  DEPS core_base core_message core_io gateway_mqtt gateway_coap gateway_device_http gateway_session gateway_auth gateway_identity gateway_transport
        absl::any_invocable absl::btree absl::flat_hash_map absl::function_ref Threads::Threads)

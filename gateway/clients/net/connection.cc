@@ -71,10 +71,10 @@ history::Note completed(history::Note note, Connection& connection) {
         note.name = device_of(connection);
     }
     // Its id is new with each connection, so nobody would find the note.
-    if (connection.channel().listener().options.http && !note.name.empty()) {
+    if (!connection.channel().listener().options.translated.empty() && !note.name.empty()) {
         note.client_id = note.name;
         if (note.kind != history::Kind::kConnected && note.cause == Cause::kDisconnect) {
-            note.detail = "it speaks HTTP, and had no more to send";
+            note.detail = "it had no more to send, as is usual in its protocol";
         }
     }
     note.address = session.host();
@@ -82,6 +82,18 @@ history::Note completed(history::Note note, Connection& connection) {
     note.epoch = session.epoch();
     note.time_ms = io::SystemClock().wall_ms();
     return note;
+}
+
+void bound_connections_of(Connection& connection, Connection::Shared& shared) {
+    const std::string_view device = device_of(connection);
+    if (device.empty() || !connection.channel().listener().options.policy.replaces_idle) {
+        return;
+    }
+    std::vector<std::uint64_t> nonces;
+    for (const Connection* one : shared.roster.of_device(device, 16 * Translators::kSilentMax)) {
+        nonces.push_back(one->nonce());
+    }
+    shared.translators.bound(nonces);
 }
 
 // Nothing else would tell the operator why a client is closed again and again.
@@ -106,11 +118,11 @@ Connection::Connection(Shared& shared, std::uint64_t nonce, transport::Lobby::Gu
       session_(nonce,
                session::Peer{std::move(guest.host),
                              auth::may_connect(guest.listener->options.policy, false),
-                             guest.listener->options.http},
+                             !guest.listener->options.translated.empty()},
                shared.options.limits, shared.status.sessions, random, shared.loop.now_ms()) {
-    if (channel_.listener().options.http) {
+    if (!channel_.listener().options.translated.empty()) {
         translates_ = true;
-        shared.translators.add(nonce, shared.options.limits.packet_bytes_max);
+        shared.translators.add(channel_, shared.options.limits.packet_bytes_max, random);
     }
 }
 
@@ -118,6 +130,9 @@ void Connection::set_host(std::string host) { session_.set_host(std::move(host))
 
 void Connection::on_secured(bool proven) {
     session_.set_may_connect(auth::may_connect(channel_.listener().options.policy, proven));
+    if (translates_ && proven) {
+        shared_.translators.on_proven(channel_);
+    }
 }
 
 void Connection::note_stage() {
@@ -133,6 +148,7 @@ void Connection::note_stage() {
                 shared_.history.add(note);
                 shared_.roster.add(*this);
                 listed_ = true;
+                bound_connections_of(*this, shared_);
             }
         }
     } else if (session_.opening()) {
@@ -225,15 +241,16 @@ void Connection::on_left(transport::Leaving how) {
 }
 
 void Connection::on_bytes(std::string_view bytes) {
-    std::string packets;
-    if (translates_) {
-        packets = shared_.translators.take(channel_, bytes);
-        bytes = packets;
-        if (packets.empty()) {
-            shared_.host.perform(*this);
-            shared_.host.release_if_done(*this);
-            return;
-        }
+    translates_ ? take_bytes(shared_.translators.take(channel_, bytes)) : take_bytes(bytes);
+}
+
+void Connection::on_translator_due() { take_bytes(shared_.translators.on_timer(channel_)); }
+
+void Connection::take_bytes(std::string_view bytes) {
+    if (bytes.empty()) {  // Its translator may be over.
+        shared_.host.perform(*this);
+        shared_.host.release_if_done(*this);
+        return;
     }
     if (!kept_.empty()) {
         kept_.append(bytes);
@@ -301,7 +318,7 @@ std::size_t Connection::take_packets(std::string_view bytes) {
             shared_.host.pause(*this);
             break;
         }
-        const auto result = mqtt::decode(bytes.substr(taken), session_.decode_options());
+        auto result = mqtt::decode(bytes.substr(taken), session_.decode_options());
         if (const auto* more = std::get_if<mqtt::NeedMore>(&result)) {
             wanted_ = static_cast<std::uint32_t>(more->bytes_min);
             session_.on_partial(now, shared_.effects);
@@ -313,7 +330,8 @@ std::size_t Connection::take_packets(std::string_view bytes) {
             shared_.host.perform(*this);
             return bytes.size();
         }
-        const auto& decoded = std::get<mqtt::Decoded>(result);
+        auto& decoded = std::get<mqtt::Decoded>(result);
+        session_.to_own_form(decoded.packet, shared_.effects);
         if (shared_.several_sets != nullptr &&
             !session_.has_its_turn(decoded.packet, *shared_.several_sets, shared_.effects)) {
             shared_.host.perform(*this);
@@ -448,7 +466,10 @@ void Connection::send(session::Effects& effects) {
     transport::stage::Online* online = channel_.online();
     const std::string_view bytes = effects.bytes;
     if (translates_) {
-        shared_.translators.answer(channel_, bytes);
+        for (auto last = effects.pieces.rbegin(); last != effects.pieces.rend(); ++last) {
+            effects.bytes.insert(last->at, last->body.view());
+        }
+        shared_.translators.answer(channel_, effects.bytes);
         return;
     }
     auto piece = effects.pieces.begin();

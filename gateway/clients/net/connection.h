@@ -1,5 +1,5 @@
 // MQTT over one channel: makes packets of the client's bytes, keeps what cannot be taken yet, and
-// steps the session machine. On an HTTP listener a translator stands in between. Owned by
+// steps the session machine. For another protocol a translator stands in between. Owned by
 // Connections; loop thread only.
 #pragma once
 
@@ -20,6 +20,7 @@
 
 namespace causeway::net {
 
+// Large because the channel, the session and a translator each call it back.
 class Connection final : public transport::Protocol {
 public:
     class Host {
@@ -37,6 +38,8 @@ public:
         [[nodiscard]] virtual bool available(std::string_view client_id) const = 0;
         // As Submitter::elsewhere().
         [[nodiscard]] virtual const std::string* elsewhere() const = 0;
+        // Effect: calls on_translator_due() of the connection, if that is still open.
+        virtual void on_translator_due(std::uint64_t nonce) = 0;
     };
     // The same for all connections of a loop.
     struct Shared {
@@ -46,7 +49,8 @@ public:
         ShardStatus& status;
         history::History history{options.history_events_max, options.random};
         Roster roster{};
-        Translators translators{};
+        Translators translators{loop,
+                                [this](std::uint64_t nonce) { host.on_translator_due(nonce); }};
         Stopwatch stopwatch{loop, status};
         session::Effects effects{};               // of the step that is being made
         const Submitter* several_sets = nullptr;  // null: there is one
@@ -66,6 +70,7 @@ public:
     void refuse_queued();
     // Effect: writes what the session wants to send, if anybody can be sent anything.
     void send(session::Effects& effects);
+    void on_translator_due();
     // Effect: drops the transport.
     void close(session::End end);
 
@@ -76,6 +81,11 @@ public:
     [[nodiscard]] bool open() const { return channel_.open(); }
     // It can be sent something.
     [[nodiscard]] bool reachable() const { return open() && !gone_; }
+    // That its client has not taken yet. Precondition: open().
+    [[nodiscard]] std::size_t unsent_bytes() const {
+        return channel_.stream().queued_bytes() +
+               (translates_ ? shared_.translators.queued_bytes(channel_) : 0);
+    }
     // There are bytes of the client that wait for their turn, and not for more of them.
     [[nodiscard]] bool has_packets() const { return !kept_.empty() && kept_.size() >= wanted_; }
     // More than one packet waits for its turn.
@@ -96,6 +106,8 @@ private:
     void on_left(transport::Leaving how) override;
     void on_distrusted() override;
 
+    // Of the client, or of its translator.
+    void take_bytes(std::string_view bytes);
     // The transport is of no use any more.
     void abandon(session::End end);
     // Takes packets off the front of `bytes` while they may be taken; returns how many bytes.

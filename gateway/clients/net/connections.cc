@@ -110,7 +110,7 @@ void Connections::perform(Connection& connection) {
         pause(connection);
     }
     if (connection.session().awaits_room() && connection.reachable() &&
-        connection.session().ask_next_page(connection.channel().stream().queued_bytes(), effects)) {
+        connection.session().ask_next_page(connection.unsent_bytes(), effects)) {
         submit(connection);
         effects.clear();
     }
@@ -281,8 +281,8 @@ void Connections::hand_out(const Delivery& delivery, const std::vector<Message>&
     if (delivery.release) {
         session.on_release(delivery, shared_.effects);
     } else {
-        const bool full = !delivery.paced && connection->channel().stream().queued_bytes() >
-                                                 shared_.options.output_bytes_max;
+        const bool full =
+            !delivery.paced && connection->unsent_bytes() > shared_.options.output_bytes_max;
         const session::Arrival arrival{set_now, shared_.loop.now_ms(), full};
         session.on_delivery(delivery, messages[delivery.message], arrival, shared_.effects);
     }
@@ -318,6 +318,12 @@ void Connections::on_timer(std::uint64_t nonce) {
         return;
     }
     arm_timer(*connection);
+}
+
+void Connections::on_translator_due(std::uint64_t nonce) {
+    if (Connection* connection = find_open(nonce)) {
+        connection->on_translator_due();
+    }
 }
 
 void Connections::stop_reading() {

@@ -76,6 +76,7 @@ private:
     void pause(Connection& connection) override;
     [[nodiscard]] bool available(std::string_view client_id) const override;
     [[nodiscard]] const std::string* elsewhere() const override { return submitter_->elsewhere(); }
+    void on_translator_due(std::uint64_t nonce) override;
 
     // Gives the core what the effects have for it. False: some set that it went to is full.
     bool submit(Connection& connection);

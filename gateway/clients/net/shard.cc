@@ -15,9 +15,7 @@ Shard::Shard(const ShardOptions& options, identity::SlowWorkers& workers,
       trimmer_(loop_, admission_),
       listeners_({loop_, admission_, authenticator_, options_.auth.refusals.get(), status_,
                   [this](std::uint64_t nonce) { return channel(nonce); }},
-                 [this](io::StreamPtr stream, const transport::Listener& listener) {
-                     accept(std::move(stream), listener);
-                 }),
+                 std::bind_front(&Shard::accept, this)),
       lobby_(options.admission.lobby_max, MonoMs{options.limits.connect_timeout_s} * 1000, clock_,
              *this),
       queues_(loop_, options.output_bytes_max, queue_consumers),
@@ -30,6 +28,10 @@ Shard::Shard(const ShardOptions& options, identity::SlowWorkers& workers,
               std::exchange(shut_down_.done, nullptr)();
           }
       }) {
+    options_.limits.features_of = [this](std::string_view product) {
+        const auto catalogue = authenticator_.memberships().known_catalogue();
+        return catalogue == nullptr ? shadow::Features() : catalogue->features_of(product);
+    };
     loop_.set_handshakes_per_turn(options.tls_handshakes_per_turn);
 }
 
@@ -76,11 +78,11 @@ void Shard::set_tls(std::size_t listener, const ListenerTls& tls, bool recheck) 
     }
 }
 
-void Shard::accept(io::StreamPtr stream, const transport::Listener& listener) {
+void Shard::accept(io::AnyStreamPtr stream, const transport::Listener& listener, bool has_room) {
     transport::Lobby::Guest guest{std::move(stream), {}, &listener};
     guest.host = transport::host_of(*guest.stream);
     guest.tls = listener.options.tls != nullptr;
-    if (shut_down_.begun || !io::TcpStream::place(guest.stream, io::SocketUse::kClient)) {
+    if (shut_down_.begun || !has_room) {
         refuse(guest, shut_down_.begun ? history::Cause::kStopping : history::Cause::kNodeFull);
     } else if (listener.options.proxy_protocol || admission_.admit_address(guest.host)) {
         lobby_.enter(std::move(guest));

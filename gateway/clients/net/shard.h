@@ -114,7 +114,7 @@ private:
         io::Task done;
     };
 
-    void accept(io::StreamPtr stream, const transport::Listener& listener);
+    void accept(io::AnyStreamPtr stream, const transport::Listener& listener, bool has_room);
     void refuse(const transport::Lobby::Guest& guest, history::Cause cause);
     // Null: it is not open any more.
     [[nodiscard]] transport::Channel* channel(std::uint64_t nonce) const;

@@ -8,6 +8,8 @@
 #include "core/base/hash.h"
 #include "core/message/body.h"
 #include "core/message/device_facts.h"
+#include "core/shadow/model.h"
+#include "core/shadow/reading.h"
 #include "core/streaming/command.h"
 #include "gateway/clients/mqtt/property.h"
 #include "rules/engine/codecs/births.h"
@@ -273,6 +275,9 @@ rules::EventView view_of(const Event& event) {
         case EventKind::kMessageDropped:
         case EventKind::kAlarmRaised:
         case EventKind::kAlarmCleared:
+        case EventKind::kShadowUpdated:
+        case EventKind::kCommandEnded:
+        case EventKind::kJobStopped:
             view.has_message = true;
             break;
         default:
@@ -362,6 +367,7 @@ std::uint64_t LaneRouter::run(InUse& rules, const rules::MessageView& message,
                               const keyed::Recall* recall, rules::EvalContext context,
                               std::string& outputs) {
     context.only_rule = only_rule_;
+    context.features_of = &features_of_;
     // A birth of the past must not replace today's.
     context.knows_births = only_rule_ == rules::EvalContext::kAllRules;
     context.level = recall == nullptr ? level_ : std::max(level_, kLevelOfRuleState);
@@ -415,6 +421,19 @@ void LaneRouter::append(const rules::Output& output, std::string& outputs) {
             route.kind = RouteKind::kStream;
             append_body(output.forwarded, output.body, body_);
             break;
+        case rules::ActionKind::kShadow: {
+            route.kind = RouteKind::kShadow;
+            route.key = {};
+            const std::string change = shadow::read_update(output.body).change.value_or("");
+            encode(shadow::Request{shadow::Sender::kRule,
+                                   output.target,
+                                   output.key,
+                                   shadow::UpdateShadow{{}, change},
+                                   {},
+                                   true},
+                   body_);
+            break;
+        }
         case rules::ActionKind::kRepublish: {
             route.kind = RouteKind::kRepublish;
             mqtt::ForwardProperties forward;

@@ -42,6 +42,8 @@ public:
     LaneRouter(std::string node_id, std::uint64_t seed);
     // Before the first message. It outlives the last one.
     void set_recorder(trace::Recorder* recorder) { steps_.set_recorder(recorder); }
+    // Likewise. It is called on the lane's loop.
+    void set_features(shadow::FeaturesOf features_of) { features_of_ = std::move(features_of); }
 
     // Effect: the next message is evaluated by `rules`; null: by none. Counters start at zero, and
     // a canary ends.
@@ -107,6 +109,7 @@ private:
     rules::Evaluator evaluator_;
     rules::Evaluation evaluation_;
     std::function<void(FailedRule)> tell_;
+    shadow::FeaturesOf features_of_;
     std::string body_;
     std::string properties_;
     std::string tags_;

@@ -50,6 +50,7 @@ Router& RulesRouter::add_lane() {
     LaneRouter& lane = lanes_.emplace_back(node_id_, seeds_.next());
     lane.set_recorder(recorder_);
     lane.on_failure(tell_);
+    lane.set_features(features_of_);
     lane.activate(active_);
     return lane;
 }

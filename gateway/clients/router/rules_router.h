@@ -20,9 +20,11 @@ public:
 
     RulesRouter(std::string node_id, std::uint64_t seed)
         : node_id_(std::move(node_id)), seeds_(seed) {}
-    // Both before the first lane is added. `tell` is called on the lanes' loops.
+    // These before the first lane is added. Their functions are called on the lanes' loops.
     void set_recorder(trace::Recorder* recorder) { recorder_ = recorder; }
     void on_failure(std::function<void(FailedRule)> tell) { tell_ = std::move(tell); }
+    void set_features(shadow::FeaturesOf features_of) { features_of_ = std::move(features_of); }
+    [[nodiscard]] const shadow::FeaturesOf& features_of() const { return features_of_; }
     // Returns the router of one more lane, with the active rule set. Before any canary.
     Router& add_lane();
 
@@ -40,6 +42,7 @@ private:
     std::string node_id_;
     trace::Recorder* recorder_ = nullptr;
     std::function<void(FailedRule)> tell_;
+    shadow::FeaturesOf features_of_;
     mutable std::mutex mutex_;  // Guards the rest, so that sums are of one rule set.
     Random seeds_;
     Set active_;

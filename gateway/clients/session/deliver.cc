@@ -157,8 +157,13 @@ void Session::send_numbered(const Delivery& delivery, const Message& message, co
     }
 }
 
-bool Session::write_publish(const Delivery& delivery, std::uint16_t packet_id,
-                            const Message& message, SetMs now, Effects& out) {
+bool Session::write_publish(const Delivery& delivery, std::uint16_t packet_id, const Message& own,
+                            SetMs now, Effects& out) {
+    const std::optional<Message> spoken = access() != nullptr ? in_dialect(own) : std::nullopt;
+    const Message& message = spoken ? *spoken : own;
+    if (message.topic.size() == 0) {
+        return false;
+    }
     const BodyView body = parse_body(message.body.view());
     mqtt::PublishHead head;
     head.topic = message.topic.view();

@@ -20,6 +20,7 @@ constexpr std::size_t kSharedMax = 256;  // shared subscriptions of one client
 
 bool Session::may_publish(std::string_view topic, std::uint8_t qos, bool retain) const {
     return (!is_own_topic(topic) || bridge_of(topic) == client_id_) &&
+           !shadow::is_reserved(topic, limits_->features_of) &&
            (access() == nullptr || access()->may_publish(topic, qos, retain));
 }
 

@@ -101,6 +101,9 @@ void Session::handle(const mqtt::Publish& packet, Effects& out) {
         refuse_topic(packet, ReasonCode::kTopicNameInvalid, out);
         return;
     }
+    if (topic.find('$') != std::string_view::npos && take_request(packet, topic, mark, out)) {
+        return;
+    }
     if (!may_publish(topic, packet.qos, packet.retain)) {
         trace_denial(mark, topic, packet.qos, out);
         deny_publish(packet, out);
@@ -180,9 +183,11 @@ void Session::refuse_topic(const mqtt::Publish& packet, ReasonCode code, Effects
     }
 }
 
-// To the core: in a run, as a command, or at QoS 0 without one.
+// To the core: in a run, as a command, or at QoS 0 without one. One with a `request`, which is an
+// encoded output, is always a command of its own, and is never retained.
 void Session::pass_on(const mqtt::Publish& packet, std::string_view topic,
-                      const std::optional<trace::Mark>& mark, Effects& out) {
+                      const std::optional<trace::Mark>& mark, Effects& out,
+                      std::string_view request) {
     const std::string_view properties = packet.properties.forward.wire.value_or(std::string_view{});
     out.body.clear();
     if (mark) {
@@ -196,7 +201,7 @@ void Session::pass_on(const mqtt::Publish& packet, std::string_view topic,
         CW_CHECK(mqtt::append_forward_properties(packet.properties.forward, encoded));
         append_body(encoded, packet.payload, out.body);
     }
-    if (packet.qos == 1 && !mark && join_run(packet, topic, out)) {
+    if (packet.qos == 1 && !mark && request.empty() && join_run(packet, topic, out)) {
         return;
     }
     causeway::Publish publish;
@@ -206,7 +211,8 @@ void Session::pass_on(const mqtt::Publish& packet, std::string_view topic,
     publish.body = out.body;
     publish.expiry_s = expiry_of(packet.properties.message_expiry_interval_s);
     publish.qos = packet.qos;
-    publish.retain = packet.retain;
+    publish.retain = packet.retain && request.empty();
+    publish.outputs = request;
     publish.username = username_;
     publish.peer_host = peer_.host;
     if (admission_) {
@@ -214,8 +220,11 @@ void Session::pass_on(const mqtt::Publish& packet, std::string_view topic,
     }
     if (packet.qos == 0) {
         ++counters_->unlogged_passed;
-        out.has_unlogged = true;
+        out.has_unlogged = request.empty();
         out.unlogged = publish;
+        if (!request.empty()) {
+            submit_request(publish, 0, out);
+        }
         return;
     }
     if (version_ == Version::k5) {  // only it can miss a refusal and go on publishing
@@ -237,6 +246,8 @@ void Session::pass_on(const mqtt::Publish& packet, std::string_view topic,
     }
     if (packet.qos == 2) {
         submit(make_token(Ticket::kPublish, packet.packet_id | kQos2Bit), publish, {}, out);
+    } else if (!request.empty()) {
+        submit_request(publish, packet.packet_id, out);
     } else {
         submit(make_token(Ticket::kPublish, packet.packet_id), publish, topic, out);
     }

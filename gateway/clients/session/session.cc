@@ -195,6 +195,9 @@ void Session::on_result(std::uint64_t token, ResultCode code, std::string_view d
                 run_published(detail, code, out);
             }
             break;
+        case Ticket::kRequest:
+            requested(what_of(token), code, detail, out);
+            break;
         case Ticket::kRelease:
             released(static_cast<std::uint16_t>(what_of(token)), code, out);
             break;

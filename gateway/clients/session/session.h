@@ -9,7 +9,8 @@
 //
 // connect.cc the beginning and the end · publish.cc what the client sends · deliver.cc what it is
 // sent · subscribe.cc its subscriptions · permissions.cc what it may no more · authenticate.cc
-// AUTH · turn.cc what waits for earlier packets · runs.cc publishes in a row.
+// AUTH · turn.cc what waits for earlier packets · runs.cc publishes in a row ·
+// requests.cc shadows and commands.
 // Sources: MQTT 5.0 §3, §4; MQTT 3.1.1 §3, §4.
 #pragma once
 
@@ -186,6 +187,15 @@ public:
     }
     // Whoever would take its next command has room for it.
     [[nodiscard]] bool finds_room(const Submitter& core) const;
+    // First of all. Effect: topics and filters in the dialect of its product become ours, which
+    // live in `out` until the next packet.
+    void to_own_form(mqtt::Packet& packet, Effects& out) const {
+        const auto* publish = std::get_if<mqtt::Publish>(&packet);
+        if (publish != nullptr ? publish->topic.starts_with('$')
+                               : !std::holds_alternative<mqtt::Puback>(packet)) {
+            translate_names(packet, out);
+        }
+    }
     // With several sets, before on_packet(). False: the packet could take effect before an earlier
     // one of this client. Perform the effects, keep it, and offer it again when takes_packets().
     [[nodiscard]] bool has_its_turn(const mqtt::Packet& packet, const Submitter& core,
@@ -350,11 +360,22 @@ private:
     void published(std::uint64_t what, ResultCode code, Effects& out);
     void released(std::uint16_t packet_id, ResultCode code, Effects& out);
     void pass_on(const mqtt::Publish& packet, std::string_view topic,
-                 const std::optional<trace::Mark>& mark, Effects& out);
+                 const std::optional<trace::Mark>& mark, Effects& out,
+                 std::string_view request = {});
     void refuse_topic(const mqtt::Publish& packet, mqtt::ReasonCode code, Effects& out);
     // Null: the client has no such QoS 2 packet under way.
     Receiving* find_receiving(std::uint16_t packet_id);
     void erase_receiving(std::uint16_t packet_id);
+
+    // requests.cc
+    void translate_names(mqtt::Packet& packet, Effects& out) const;
+    // Nothing: as it is. Without a topic: not at all.
+    [[nodiscard]] std::optional<Message> in_dialect(const Message& message) const;
+    // False: it is an ordinary publish, and nothing was done.
+    bool take_request(const mqtt::Publish& packet, std::string_view topic,
+                      const std::optional<trace::Mark>& mark, Effects& out);
+    void submit_request(const causeway::Publish& publish, std::uint16_t packet_id, Effects& out);
+    void requested(std::uint64_t what, ResultCode code, std::string_view answer, Effects& out);
 
     // runs.cc
     // The message before it in the run has passed every check of topic and permissions for it.
@@ -374,7 +395,7 @@ private:
     void handle(const mqtt::Pubrec& packet, Effects& out);
     void handle(const mqtt::Pubcomp& packet, Effects& out);
     // False: the client would not take so large a packet.
-    bool write_publish(const Delivery& delivery, std::uint16_t packet_id, const Message& message,
+    bool write_publish(const Delivery& delivery, std::uint16_t packet_id, const Message& own,
                        SetMs now, Effects& out);
     // At QoS 1 or 2, under the core's number or the next of this connection.
     void send_numbered(const Delivery& delivery, const Message& message, const Arrival& at,

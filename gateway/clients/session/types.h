@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <forward_list>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "core/message/output.h"
 #include "core/message/submitter.h"
 #include "core/message/trace_marker.h"
+#include "core/shadow/topics.h"
 #include "gateway/clients/history/cause.h"
 #include "gateway/clients/mqtt/reason_code.h"
 
@@ -45,6 +47,7 @@ struct Limits {
     // acknowledged and nothing is done («MQTT 3.1.1» §3.3.5).
     bool close_denied = true;
     const AuthMethods* authentication = nullptr;  // null: no method is known
+    shadow::FeaturesOf features_of{};             // null: no product has any
 };
 
 // Where a result belongs; carried through the core as CommandTag::token.
@@ -58,7 +61,8 @@ enum class Ticket : std::uint8_t {
     kReceived,
     kBarrier,
     kNextPage,
-    kReadable
+    kReadable,
+    kRequest,  // a publish for a shadow or about a command, below QoS 2
 };
 
 // How many commands a result is for: a range of a run has one for each packet id in its detail.
@@ -168,6 +172,7 @@ struct Effects {
     bool has_unlogged = false;
     Publish unlogged;
     std::string body;
+    std::forward_list<std::string> own_names;  // of the last packet in a dialect
     // The token of an OPEN that is not wanted any more: Submitter::withdraw(), then on_withdrawn().
     std::optional<std::uint64_t> withdraw;
     End end = End::kNone;

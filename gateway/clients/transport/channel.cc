@@ -53,7 +53,7 @@ std::unique_ptr<const KeptCertificate> keep_certificate(io::TlsSession& tls,
 }
 
 Channel::Channel(Protocol& protocol, const Listener& listener, std::uint64_t nonce,
-                 io::StreamPtr stream, std::span<const std::string_view> subprotocols)
+                 io::AnyStreamPtr stream, std::span<const std::string_view> subprotocols)
     : protocol_(protocol),
       listener_(listener),
       nonce_(nonce),
@@ -82,13 +82,13 @@ Standing Channel::standing() const {
     return in<stage::Ended>() ? Standing::kEnded : Standing::kHalfOpen;
 }
 
-void Channel::on_open(io::TcpStream&) { step(event::HandshakeDone{}); }
+void Channel::on_open(io::Stream&) { step(event::HandshakeDone{}); }
 
-void Channel::on_psk(io::TcpStream&, std::string_view identity) { step(event::PskNamed{identity}); }
+void Channel::on_psk(io::Stream&, std::string_view identity) { step(event::PskNamed{identity}); }
 
-void Channel::on_writable(io::TcpStream&) { protocol_.on_writable(); }
+void Channel::on_writable(io::Stream&) { protocol_.on_writable(); }
 
-void Channel::on_bytes(io::TcpStream&, std::string_view bytes) {
+void Channel::on_bytes(io::Stream&, std::string_view bytes) {
     if (in<stage::AwaitsProxyHeader, stage::AwaitsClientHello, stage::QueuedForHandshake>()) {
         step(event::Bytes{bytes});
     } else if (websocket_ == nullptr) {
@@ -120,7 +120,7 @@ void Channel::take_frames(std::string_view bytes) {
     }
 }
 
-void Channel::on_end(io::TcpStream&, io::StreamEnd end, std::string_view why) {
+void Channel::on_end(io::Stream&, io::StreamEnd end, std::string_view why) {
     const bool keyless = open() && owes_psk_identity(stream_->tls());
     if (keyless) {
         why = "it offered PSK suites and then named no key";
@@ -182,7 +182,7 @@ std::uint32_t Channel::limit_output() {
 }
 
 void Channel::close(bool flush) {
-    io::StreamPtr closing = std::move(stream_);
+    io::AnyStreamPtr closing = std::move(stream_);
     if (!flush) {
         return;
     }
@@ -191,7 +191,7 @@ void Channel::close(bool flush) {
         websocket_->append_close(bye);
         closing->write(bye);
     }
-    io::TcpStream::close_after_flush(std::move(closing));
+    io::Stream::close_after_flush(std::move(closing));
 }
 
 std::string Channel::certificate_name() const {

@@ -33,8 +33,8 @@ std::unique_ptr<const KeptCertificate> keep_certificate(io::TlsSession& tls,
 class Channel final : io::StreamOwner {
 public:
     // `subprotocols`: the protocol's names in WebSocket; static storage.
-    Channel(Protocol& protocol, const Listener& listener, std::uint64_t nonce, io::StreamPtr stream,
-            std::span<const std::string_view> subprotocols);
+    Channel(Protocol& protocol, const Listener& listener, std::uint64_t nonce,
+            io::AnyStreamPtr stream, std::span<const std::string_view> subprotocols);
 
     // Effect: starts reading. The connection counts in admission from start() to retire().
     void start();
@@ -56,7 +56,7 @@ public:
     // Returns the lower inflight_bytes_max of its listener and its product; 0: neither has one.
     // Effect: bounds, by that limit, the output that an answer cannot pass any more.
     [[nodiscard]] std::uint32_t limit_output();
-    [[nodiscard]] io::TcpStream& stream() const { return *stream_; }
+    [[nodiscard]] io::Stream& stream() const { return *stream_; }
 
     template <typename... Stages>
     [[nodiscard]] bool in() const {
@@ -85,11 +85,11 @@ public:
 private:
     class Steps;  // stages.cc
 
-    void on_open(io::TcpStream& stream) override;
-    void on_bytes(io::TcpStream& stream, std::string_view bytes) override;
-    void on_psk(io::TcpStream& stream, std::string_view identity) override;
-    void on_writable(io::TcpStream& stream) override;
-    void on_end(io::TcpStream& stream, io::StreamEnd end, std::string_view why) override;
+    void on_open(io::Stream& stream) override;
+    void on_bytes(io::Stream& stream, std::string_view bytes) override;
+    void on_psk(io::Stream& stream, std::string_view identity) override;
+    void on_writable(io::Stream& stream) override;
+    void on_end(io::Stream& stream, io::StreamEnd end, std::string_view why) override;
 
     void take_frames(std::string_view bytes);
     [[nodiscard]] bool still_trusted() const;
@@ -99,7 +99,7 @@ private:
     Protocol& protocol_;
     const Listener& listener_;
     std::uint64_t nonce_;
-    io::StreamPtr stream_;
+    io::AnyStreamPtr stream_;
     std::unique_ptr<io::WebSocket> websocket_;
     std::unique_ptr<identity::Membership> membership_;
     std::unique_ptr<const KeptCertificate> certificate_;

@@ -10,7 +10,7 @@ constexpr unsigned kAcceptsPerTurn = 256;
 
 std::string listener_name(const ListenerOptions& options, std::uint16_t port) {
     const bool tls = options.tls != nullptr;
-    const std::string type = options.websocket ? (tls ? "wss" : "ws") : (tls ? "tls" : "tcp");
+    const std::string type(type_of_listener(tls, options.websocket, options.datagrams));
     const bool v6 = options.host.find(':') != std::string::npos;
     return type + "://" + (v6 ? "[" + options.host + "]" : options.host) + ":" +
            std::to_string(port);
@@ -26,18 +26,42 @@ Result<std::uint16_t> Listeners::listen(const ListenerOptions& options) {
     listen.first = options.first;
     listen.backlog = options.backlog;
     listen.accepts_per_turn = kAcceptsPerTurn;
-    auto socket = io::TcpListener::listen(services_.loop, listen,
-                                          [this, at = listeners_.size()](io::StreamPtr stream) {
-                                              accept_(std::move(stream), listeners_[at]);
+    auto port = options.datagrams ? listen_udp(listen, options.gate) : listen_tcp(listen);
+    if (port) {
+        listeners_.push_back(Listener{options, services_, listener_name(options, *port)});
+        set_accepting(accepting_);
+    }
+    return port;
+}
+
+Result<std::uint16_t> Listeners::listen_tcp(const io::ListenOptions& options) {
+    auto socket = io::TcpListener::listen(
+        services_.loop, options, [this, at = listeners_.size()](io::StreamPtr stream) {
+            const bool has_room = io::TcpStream::place(stream, io::SocketUse::kClient);
+            accept_(std::move(stream), listeners_[at], has_room);
+        });
+    if (!socket) {
+        return tl::unexpected(socket.error());
+    }
+    return sockets_.emplace_back(std::move(*socket))->port();
+}
+
+Result<std::uint16_t> Listeners::listen_udp(const io::ListenOptions& options,
+                                            io::UdpListener::Gate gate) {
+    auto socket = io::UdpListener::listen(services_.loop, options, gate,
+                                          [this, at = listeners_.size()](io::AnyStreamPtr stream) {
+                                              accept_(std::move(stream), listeners_[at], true);
                                           });
     if (!socket) {
         return tl::unexpected(socket.error());
     }
-    listeners_.push_back(Listener{options, services_, listener_name(options, (*socket)->port())});
-    if (!accepting_) {
-        (*socket)->pause();
-    }
-    return sockets_.emplace_back(std::move(*socket))->port();
+    return udp_.emplace_back(std::move(*socket))->port();
+}
+
+void Listeners::close() {
+    is_closed_ = true;
+    sockets_.clear();
+    set_accepting(false);
 }
 
 void Listeners::set_tls(std::size_t listener, const ListenerTls& tls) {
@@ -48,6 +72,9 @@ void Listeners::set_tls(std::size_t listener, const ListenerTls& tls) {
 
 void Listeners::set_accepting(bool accepting) {
     accepting_ = accepting;
+    for (const auto& socket : udp_) {
+        socket->set_accepting(accepting && !is_closed_);
+    }
     for (const auto& socket : sockets_) {
         if (accepting) {
             socket->resume();
@@ -57,7 +84,7 @@ void Listeners::set_accepting(bool accepting) {
     }
 }
 
-std::string host_of(const io::TcpStream& stream) {
+std::string host_of(const io::Stream& stream) {
     const std::string address = stream.peer_address();  // "host:port", "[host]:port"
     const std::string host = address.substr(0, address.rfind(':'));
     return host.starts_with('[') ? io::normal_address(host).value_or(host) : host;

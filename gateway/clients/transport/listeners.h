@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/io/tcp_listener.h"
+#include "core/io/udp_listener.h"
 #include "gateway/clients/identity/authenticator.h"
 #include "gateway/clients/transport/admission.h"
 #include "gateway/clients/transport/options.h"
@@ -38,7 +39,9 @@ struct Listener {
 
 class Listeners {
 public:
-    using Accept = std::function<void(io::StreamPtr stream, const Listener& listener)>;
+    // `has_room`: there is a descriptor for the stream, or it needs none.
+    using Accept =
+        std::function<void(io::AnyStreamPtr stream, const Listener& listener, bool has_room)>;
     Listeners(Services services, Accept accept)
         : services_(std::move(services)), accept_(std::move(accept)) {}
 
@@ -49,18 +52,23 @@ public:
     void set_tls(std::size_t listener, const ListenerTls& tls);
     // Effect: false leaves new connections in the kernel, as at first.
     void set_accepting(bool accepting);
-    // Effect: closes the sockets. What channels refer to stays.
-    void close() { sockets_.clear(); }
+    // Effect: takes no more clients. What channels refer to stays, and so do the sockets of UDP.
+    void close();
 
 private:
+    Result<std::uint16_t> listen_tcp(const io::ListenOptions& options);
+    Result<std::uint16_t> listen_udp(const io::ListenOptions& options, io::UdpListener::Gate gate);
+
     Services services_;
     Accept accept_;
     std::deque<Listener> listeners_;  // they keep their addresses
     std::vector<std::unique_ptr<io::TcpListener>> sockets_;
+    std::vector<std::unique_ptr<io::UdpListener>> udp_;
+    bool is_closed_ = false;
     bool accepting_ = false;
 };
 
 // The peer's address without its port.
-[[nodiscard]] std::string host_of(const io::TcpStream& stream);
+[[nodiscard]] std::string host_of(const io::Stream& stream);
 
 }  // namespace causeway::transport

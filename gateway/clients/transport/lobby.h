@@ -21,7 +21,7 @@ namespace causeway::transport {
 class Lobby {
 public:
     struct Guest {
-        io::StreamPtr stream;  // not started
+        io::AnyStreamPtr stream;  // not started
         std::string host;
         const Listener* listener = nullptr;
         MonoMs came_at = 0;

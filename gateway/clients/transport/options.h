@@ -1,10 +1,12 @@
 // What can be set about listeners, and about who gets in when many come at once.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "gateway/clients/auth/admit.h"
 
@@ -33,6 +35,15 @@ struct OutputLimits {
     std::uint32_t inflight_bytes_max = 0;  // unacknowledged by one client; 0: the protocol chooses
 };
 
+// As the configuration has it.
+[[nodiscard]] constexpr std::string_view type_of_listener(bool tls, bool websocket,
+                                                          bool datagrams) {
+    return datagrams   ? (tls ? "dtls" : "udp")
+           : websocket ? (tls ? "wss" : "ws")
+           : tls       ? "tls"
+                       : "tcp";
+}
+
 struct ListenerOptions {
     std::string host = "127.0.0.1";
     std::uint16_t port = 0;
@@ -40,8 +51,11 @@ struct ListenerOptions {
     std::shared_ptr<const certs::PskTable> psks;  // as ListenerTls
     auth::ListenerPolicy policy;
     OutputLimits output{};
-    bool websocket = false;       // the protocol in WebSocket frames (MQTT 5.0 §6)
-    bool http = false;            // its clients speak HTTP, which the protocol translates
+    bool websocket = false;  // the protocol in WebSocket frames (MQTT 5.0 §6)
+    bool datagrams = false;  // UDP, or with `tls` DTLS
+    // Of datagrams in the clear, as io::UdpListener::Gate.
+    bool (*gate)(std::string_view, const std::array<std::string, 2>&, std::string&) = nullptr;
+    std::string translated{};     // what its clients speak in the place of MQTT: "http", "coap"
     bool proxy_protocol = false;  // a load balancer says first who the client is
     bool first = true;            // false: another loop of this gateway has the port already
     int backlog = 4096;           // connections the kernel holds until they are accepted

@@ -91,9 +91,9 @@ std::string Client::connect_packet() const {
     return packet;
 }
 
-void Client::on_open(io::TcpStream& stream) { stream.write(connect_packet()); }
+void Client::on_open(io::Stream& stream) { stream.write(connect_packet()); }
 
-void Client::on_bytes(io::TcpStream&, std::string_view bytes) {
+void Client::on_bytes(io::Stream&, std::string_view bytes) {
     const std::uint64_t now_ns = io::PreciseTimer::now_ns();
     if (partial_.empty()) {
         partial_.assign(take_packets(bytes, now_ns));
@@ -213,13 +213,13 @@ std::size_t Client::queued_bytes() const {
     return state_ == State::kOpen ? stream_->queued_bytes() : 0;
 }
 
-void Client::on_writable(io::TcpStream&) {
+void Client::on_writable(io::Stream&) {
     if (state_ == State::kOpen) {
         owner_.on_room(*this);
     }
 }
 
-void Client::on_end(io::TcpStream&, io::StreamEnd end, std::string_view why) {
+void Client::on_end(io::Stream&, io::StreamEnd end, std::string_view why) {
     fail(std::string(text_of(end)) + std::string(why));
 }
 

@@ -87,10 +87,10 @@ public:
     Notes notes{};
 
 private:
-    void on_open(io::TcpStream& stream) override;
-    void on_bytes(io::TcpStream& stream, std::string_view bytes) override;
-    void on_writable(io::TcpStream& stream) override;
-    void on_end(io::TcpStream& stream, io::StreamEnd end, std::string_view why) override;
+    void on_open(io::Stream& stream) override;
+    void on_bytes(io::Stream& stream, std::string_view bytes) override;
+    void on_writable(io::Stream& stream) override;
+    void on_end(io::Stream& stream, io::StreamEnd end, std::string_view why) override;
     std::string_view take_packets(std::string_view bytes, std::uint64_t now_ns);
     void handle(const mqtt::Packet& packet, std::uint64_t now_ns);
     void handle_pingresp(std::uint64_t now_ns);

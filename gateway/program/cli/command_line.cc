@@ -46,6 +46,7 @@ int run_command_line(int argc, char** argv) {
     add_sink_commands(app, exit_code);
     add_product_commands(app, exit_code);
     add_device_commands(app, exit_code);
+    add_fleet_commands(app, exit_code);
     add_token_commands(app, exit_code);
     add_audit_commands(app, exit_code);
     add_queue_commands(app, exit_code);

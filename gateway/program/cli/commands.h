@@ -29,6 +29,8 @@ void add_rules_convert_command(CLI::App& rules, int& exit_code);
 void add_sink_commands(CLI::App& app, int& exit_code);
 void add_product_commands(CLI::App& app, int& exit_code);
 void add_device_commands(CLI::App& app, int& exit_code);
+// Shadows, commands and jobs. After those, because it adds to `causeway device`.
+void add_fleet_commands(CLI::App& app, int& exit_code);
 // Tokens and bans.
 void add_token_commands(CLI::App& app, int& exit_code);
 void add_audit_commands(CLI::App& app, int& exit_code);

@@ -134,9 +134,9 @@ bool SourceBroker::wait_until(const std::function<bool()>& done) {
     return fault_.empty();
 }
 
-void SourceBroker::on_open(io::TcpStream& /*stream*/) { is_open_ = true; }
+void SourceBroker::on_open(io::Stream& /*stream*/) { is_open_ = true; }
 
-void SourceBroker::on_bytes(io::TcpStream& /*stream*/, std::string_view bytes) {
+void SourceBroker::on_bytes(io::Stream& /*stream*/, std::string_view bytes) {
     heard_at_ms_ = loop_.now_ms();
     received_.append(bytes);
     std::string_view rest = received_;
@@ -156,7 +156,7 @@ void SourceBroker::on_bytes(io::TcpStream& /*stream*/, std::string_view bytes) {
     received_.erase(0, received_.size() - rest.size());
 }
 
-void SourceBroker::on_end(io::TcpStream& /*stream*/, io::StreamEnd end, std::string_view why) {
+void SourceBroker::on_end(io::Stream& /*stream*/, io::StreamEnd end, std::string_view why) {
     if (!fault_.empty()) {
         return;
     }

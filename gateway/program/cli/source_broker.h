@@ -55,10 +55,10 @@ public:
     [[nodiscard]] std::size_t filter_bytes_max() const { return filter_bytes_max_; }
 
 private:
-    void on_open(io::TcpStream& stream) override;
-    void on_bytes(io::TcpStream& stream, std::string_view bytes) override;
-    void on_writable(io::TcpStream& /*stream*/) override {}
-    void on_end(io::TcpStream& stream, io::StreamEnd end, std::string_view why) override;
+    void on_open(io::Stream& stream) override;
+    void on_bytes(io::Stream& stream, std::string_view bytes) override;
+    void on_writable(io::Stream& /*stream*/) override {}
+    void on_end(io::Stream& stream, io::StreamEnd end, std::string_view why) override;
 
     bool try_version(const SourceLogin& login, mqtt::Version version);
     void take_connack(const mqtt::Connack& connack);

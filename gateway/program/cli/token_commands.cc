@@ -28,6 +28,9 @@ struct TokenArguments {
     std::vector<std::string> read_streams;
     std::vector<std::string> write_streams;
     std::vector<std::string> groups;
+    std::vector<std::string> read_shadows;
+    std::vector<std::string> write_shadows;
+    std::vector<std::string> call_devices;
     std::vector<std::string> areas;
     std::uint64_t expires_in_s = 0;
     bool sqs = false;
@@ -56,7 +59,11 @@ int create(const TokenArguments& arguments) {
           std::pair("subscribe", &arguments.subscribe),
           std::pair("read_streams", &arguments.read_streams),
           std::pair("write_streams", &arguments.write_streams),
-          std::pair("groups", &arguments.groups), std::pair("areas", &arguments.areas)}) {
+          std::pair("groups", &arguments.groups),
+          std::pair("read_shadows", &arguments.read_shadows),
+          std::pair("write_shadows", &arguments.write_shadows),
+          std::pair("call_devices", &arguments.call_devices),
+          std::pair("areas", &arguments.areas)}) {
         if (!list->empty()) {
             body[key] = *list;
         }
@@ -197,6 +204,12 @@ void add_token_commands(CLI::App& app, int& exit_code) {
                          "Of an app: a stream it may create and write to, in the same form");
     creating->add_option("--group", arguments->groups,
                          "Of an app: a consumer group it may use, in the same form");
+    creating->add_option("--read-shadow", arguments->read_shadows,
+                         "Of an app: a device whose shadows it may read, or PRODUCT/*");
+    creating->add_option("--write-shadow", arguments->write_shadows,
+                         "Of an app: a device whose shadows it may change, in the same form");
+    creating->add_option("--call-device", arguments->call_devices,
+                         "Of an app: a device that it may send commands, in the same form");
     creating
         ->add_option("--area", arguments->areas,
                      "Of an operator or admin: what it may change [all its role may]")

@@ -37,7 +37,8 @@ std::vector<Binding> bindings_of(const Config& config) {
         all.push_back({"registration.bind", config.registration.bind});
     }
     for (std::size_t i = 0; i < config.listeners.size(); ++i) {
-        all.push_back({"listeners[" + std::to_string(i) + "].bind", config.listeners[i].bind});
+        all.push_back({"listeners[" + std::to_string(i) + "].bind", config.listeners[i].bind, false,
+                       config.listeners[i].datagrams});
     }
     return all;
 }
@@ -47,7 +48,7 @@ std::string port_given_twice(std::span<const Binding> bindings) {
         const Endpoint& own = bindings[i].address;
         for (const Binding& before : bindings.first(own.port == 0 ? 0 : i)) {
             const Endpoint& other = before.address;
-            if (own.port == other.port &&
+            if (own.port == other.port && bindings[i].is_udp == before.is_udp &&
                 (host_covers(own.host, other.host) || host_covers(other.host, own.host))) {
                 return bindings[i].key + ": " + own.text() + " is taken by " + before.key +
                        ", which is " + other.text() + "; give each a port of its own";

@@ -13,6 +13,7 @@ struct Binding {
     std::string key;  // of the configuration
     Endpoint address;
     bool of_links = false;
+    bool is_udp = false;
 };
 
 // The listeners, the API, registration and the links to other nodes, as far as they are used.

@@ -96,9 +96,10 @@ private:
     Result<> add_token(const nlohmann::json& given) {
         // A misspelt limit must not leave a token without it.
         static const std::set<std::string> keys{
-            "token",     "id",    "sha256",      "role",      "queues",       "topics",
-            "subscribe", "areas", "description", "expires_s", "read_streams", "write_streams",
-            "groups"};
+            "token",       "id",           "sha256",        "role",
+            "queues",      "topics",       "subscribe",     "areas",
+            "description", "expires_s",    "read_streams",  "write_streams",
+            "groups",      "read_shadows", "write_shadows", "call_devices"};
         if (!given.is_object()) {
             return fail("must be an object");
         }

@@ -44,7 +44,9 @@ struct CertificateConfig {
 // Large because it is a plain record with a member for each key.
 struct ListenerConfig {
     bool kafka = false;
-    bool http = false;          // with neither it is MQTT
+    std::string translated;  // "http" or "coap"; with neither it is MQTT
+    bool datagrams = false;
+    bool prove_addresses = true;
     Endpoint advertise{"", 0};  // to Kafka's clients; without a port the hub chooses
     bool tls = false;
     bool websocket = false;

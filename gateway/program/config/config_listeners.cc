@@ -52,7 +52,7 @@ void check_listener_tls(Section& section, const ListenerConfig& out) {
     const bool tls_scheme =
         out.policy.schemes.has(auth::Scheme::kX509) || out.policy.schemes.has(auth::Scheme::kPsk);
     if (tls_scheme && !out.tls) {
-        section.fault("auth", "x509 and psk belong to a listener of type tls or wss");
+        section.fault("auth", "x509 and psk belong to a listener of type tls, wss or dtls");
     }
     if (out.policy.schemes.has(auth::Scheme::kX509) && out.verify == Verify::kNone) {
         section.fault("verify", "x509 needs optional or required");
@@ -145,10 +145,13 @@ void read_listener_auth(Section& section, ListenerConfig& out) {
 
 void read_listener_protocol(Section& section, ListenerConfig& out) {
     std::size_t protocol = 0;
-    section.word("protocol", protocol, {"mqtt", "kafka", "http"});
+    section.word("protocol", protocol, {"mqtt", "kafka", "http", "coap"});
     out.kafka = protocol == 1;
-    out.http = protocol == 2;
-    if (out.http) {
+    out.translated = protocol == 2 ? "http" : protocol == 3 ? "coap" : "";
+    if (out.datagrams != (out.translated == "coap")) {
+        section.fault("type", R"(udp and dtls go with "protocol": "coap", and it with them)");
+    }
+    if (out.translated == "http") {
         out.bind.port = out.tls ? 8443 : 8081;
         if (out.websocket) {
             section.fault("type", "a listener for HTTP has no WebSocket: use tls or tcp");
@@ -179,13 +182,27 @@ void read_listener_protocol(Section& section, ListenerConfig& out) {
     }
 }
 
+void read_listener_datagrams(Section& section, ListenerConfig& out) {
+    section.flag("prove_addresses", out.prove_addresses);
+    if (!out.prove_addresses && (!out.datagrams || out.tls)) {
+        section.fault("prove_addresses", "belongs to a listener of type udp");
+    }
+    for (const char* key :
+         {"proxy_protocol", "tls_min", "tls_hand_over", "ciphersuites", "tls_record_bytes_max"}) {
+        if (out.datagrams && section.take(key) != nullptr) {
+            section.fault(key, "is for TCP: leave it out");
+        }
+    }
+}
+
 std::string read_listener(const Json& json, const std::string& path, ListenerConfig& out) {
     Section section(json, path);
     std::size_t type = 0;
-    section.word("type", type, {"tcp", "tls", "ws", "wss"});
-    constexpr std::uint16_t kPorts[] = {1883, 8883, 8083, 8084};
-    out.tls = type == 1 || type == 3;
-    out.websocket = type >= 2;
+    section.word("type", type, {"tcp", "tls", "ws", "wss", "udp", "dtls"});
+    constexpr std::uint16_t kPorts[] = {1883, 8883, 8083, 8084, 5683, 5684};
+    out.tls = type % 2 == 1;
+    out.websocket = type == 2 || type == 3;
+    out.datagrams = type >= 4;
     out.bind.port = kPorts[type];
     read_listener_protocol(section, out);
     section.flag("proxy_protocol", out.proxy_protocol);
@@ -197,12 +214,14 @@ std::string read_listener(const Json& json, const std::string& path, ListenerCon
     read_listener_users(section, out.policy);
     read_listener_tls(section, out);
     check_listener_tls(section, out);
+    read_listener_datagrams(section, out);
     if (out.verify != Verify::kNone && out.client_ca.empty()) {
         section.fault("client_ca", "verifying clients needs the PEM file of their CA");
     }
     if (!out.tls && !out.bind.is_loopback() && !out.plaintext) {
-        section.fault("bind",
-                      "plaintext is for loopback: use type tls or wss, or say \"plaintext\": true");
+        section.fault("bind", std::string("plaintext is for loopback: use type ") +
+                                  (out.datagrams ? "dtls" : "tls or wss") +
+                                  ", or say \"plaintext\": true");
     }
     if (!out.policy.anonymous && out.verify != Verify::kRequired && out.policy.schemes.empty() &&
         out.psk_file.empty() && !out.kafka) {

@@ -7,6 +7,7 @@
 
 #include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/api/secrets.h"
+#include "gateway/admin/api/user_level.h"
 #include "gateway/clients/http/json_body.h"
 
 namespace causeway::root {
@@ -117,8 +118,8 @@ void Bootstrap::take_step() {
 }
 
 void Bootstrap::store_token(const access::Token& token, io::HttpResponder responder) {
-    if (access::speaks_of_streams(token) && directory_.level() < kLevelOfStreaming) {
-        responder.respond(api::error(409, "rights to streams need level 8: finish the upgrade"));
+    if (const std::string why = api::token_below_level(token, directory_.level()); !why.empty()) {
+        responder.respond(api::error(409, why));
         return;
     }
     node_.propose(loop_,

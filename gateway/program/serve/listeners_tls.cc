@@ -5,9 +5,11 @@
 #include <spdlog/spdlog.h>
 
 #include "certs/watch.h"
+#include "core/io/dtls.h"
 #include "core/io/tls_hand_over.h"
 #include "core/io/tls_psk.h"
 #include "core/io/tls_record_limit.h"
+#include "gateway/clients/net/translators.h"
 
 namespace causeway::root {
 namespace {
@@ -21,7 +23,9 @@ certs::ServerTlsConfig tls_config(const ListenerConfig& config) {
     }
     tls.client_ca = config.client_ca;
     tls.verify = static_cast<certs::Verify>(config.verify);
-    tls.min_version = config.tls13_only ? certs::TlsVersion::kTls13 : certs::TlsVersion::kTls12;
+    tls.min_version = config.datagrams    ? certs::TlsVersion::kDtls12
+                      : config.tls13_only ? certs::TlsVersion::kTls13
+                                          : certs::TlsVersion::kTls12;
     if (!config.crl.empty()) {
         tls.crls.push_back(config.crl);
     }
@@ -39,7 +43,17 @@ void prepare_for_devices(certs::SslContext* context) {
     (Steps(context), ...);
 }
 
+template <certs::ServerTls::Prepare... Steps>
+void prepare_for_datagrams(certs::SslContext* context) {
+    io::accept_datagrams(context);
+    (Steps(context), ...);
+}
+
 certs::ServerTls::Prepare preparation(const ListenerConfig& config) {
+    if (config.datagrams) {
+        return config.takes_psk() ? &prepare_for_datagrams<io::accept_psk>
+                                  : &prepare_for_datagrams<>;
+    }
     if (!config.takes_psk()) {
         return config.tls_hand_over ? &prepare_for_devices<io::allow_hand_over>
                                     : &prepare_for_devices<>;
@@ -190,7 +204,6 @@ std::vector<net::ListenerOptions> listener_options(const Config& config,
         made.backlog = static_cast<int>(config.listen_backlog);
         made.policy = listener.policy;
         made.websocket = listener.websocket;
-        made.http = listener.http;
         made.proxy_protocol = listener.proxy_protocol;
         made.output = listener.output;
         if (listener.kafka) {
@@ -199,6 +212,7 @@ std::vector<net::ListenerOptions> listener_options(const Config& config,
         const net::ListenerTls tls = contexts.of(all.size());
         made.tls = tls.context;
         made.psks = tls.psks;
+        net::set_protocol(listener.translated, listener.prove_addresses, made);
         all.push_back(std::move(made));
     }
     return all;

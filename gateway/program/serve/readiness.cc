@@ -40,10 +40,10 @@ void Readiness::note_ports(const net::Gateway& gateway, const ApiServer* api) {
     ports["listeners"] = nlohmann::json::array();
     for (std::size_t i = 0; i < config_.listeners.size(); ++i) {
         const ListenerConfig& listener = config_.listeners[i];
-        const char* type =
-            listener.websocket ? (listener.tls ? "wss" : "ws") : (listener.tls ? "tls" : "tcp");
+        const std::string_view type =
+            transport::type_of_listener(listener.tls, listener.websocket, listener.datagrams);
         ports["listeners"].push_back({{"type", type}, {"port", gateway.ports()[i]}});
-        const std::string_view protocol = listener.kafka ? "kafka" : listener.http ? "http" : "";
+        const std::string protocol = listener.kafka ? "kafka" : listener.translated;
         if (!protocol.empty()) {
             ports["listeners"].back()["protocol"] = protocol;
         }

@@ -73,8 +73,7 @@ constexpr std::uint64_t kFilesPollMs = 2'000;
 constexpr std::uint64_t kTlsWarnMs = 12ULL * 3600 * 1000;
 
 // The parts in the order they are made; destroyed in the opposite one.
-// Large because it is the root: it has a member for each part of the program, and their order here
-// is what makes each outlive its users.
+// Large because it is the root, where the order of the members makes each part outlive its users.
 class Hub {
 public:
     Hub(const Config& config, ConfigOptions options)
@@ -333,6 +332,7 @@ Result<> Hub::open_node(const std::string& restored_from) {
     options.keys = keys_.ring();
     options.recorder = &ring_;
     router_.set_recorder(&ring_);
+    router_.set_features(std::bind_front(&registry::Directory::features_of, &directory_));
     options.version = program_version();
     options.level = program_level();
     std::error_code unknown;

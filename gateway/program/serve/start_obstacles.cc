@@ -161,7 +161,7 @@ bool may_be_own_port(const Binding& binding, const std::string& data_dir) {
 
 // errno of binding as a listener does; 0: it works. A socket that does not listen keeps nobody out.
 int try_binding(const addrinfo& address) {
-    const int fd = ::socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const int fd = ::socket(address.ai_family, address.ai_socktype | SOCK_CLOEXEC, 0);
     if (fd < 0) {
         return errno;
     }
@@ -178,7 +178,7 @@ int try_binding(const addrinfo& address) {
 void look_at_binding(Binding& binding, const std::string& data_dir, std::vector<Obstacle>& out) {
     const std::string cannot = "cannot listen on " + binding.address.text() + ": ";
     addrinfo hints{};
-    hints.ai_socktype = SOCK_STREAM;
+    hints.ai_socktype = binding.is_udp ? SOCK_DGRAM : SOCK_STREAM;
     hints.ai_flags = AI_PASSIVE;
     addrinfo* found = nullptr;
     if (const int why = ::getaddrinfo(binding.address.host.c_str(),
@@ -204,7 +204,9 @@ void look_at_binding(Binding& binding, const std::string& data_dir, std::vector<
         if (!has_running_hub(data_dir) || !may_be_own_port(binding, data_dir)) {
             out.push_back({binding.key, cannot +
                                             "address already in use, and not by the hub of this "
-                                            "data directory; `ss -ltnp` names the program"});
+                                            "data directory; `ss -l" +
+                                            (binding.is_udp ? "u" : "t") +
+                                            "np` names the program"});
         }
     } else if (why != 0) {
         out.push_back({binding.key, cannot + std::generic_category().message(why) +

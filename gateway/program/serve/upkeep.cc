@@ -27,6 +27,7 @@ public:
                    config.gateway.shard.limits.packet_bytes_max}),
           timer_(loop_, [this] { calls_.on_timer(); }),
           hook_(loop_.at_turn_end([this] { end_turn(); })) {
+        router_.set_features(rules.features_of());
         link_->records()->watch(
             [this](GroupId set, const auto& keys) { keeper_.on_changed(set, keys); });
         node.watch_queues(loop_, client_.news.waiters(),

@@ -25,14 +25,14 @@ namespace {
 TEST(Loop, ALongTurnTakesItsMailBetweenTwoSockets) {
     struct Slow final : StreamOwner {
         Slow(Loop& on, std::string& to) : loop(on), events(to) {}
-        void on_bytes(TcpStream&, std::string_view) override {
+        void on_bytes(Stream&, std::string_view) override {
             events += "read ";
             loop.post([this] { events += "mail "; });
             std::this_thread::sleep_for(std::chrono::milliseconds(kMailOverdueMs + 1));
         }
-        void on_open(TcpStream&) override {}
-        void on_writable(TcpStream&) override {}
-        void on_end(TcpStream&, StreamEnd, std::string_view) override {}
+        void on_open(Stream&) override {}
+        void on_writable(Stream&) override {}
+        void on_end(Stream&, StreamEnd, std::string_view) override {}
         Loop& loop;
         std::string& events;
     };

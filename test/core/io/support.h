@@ -35,20 +35,20 @@ inline bool run_until(Loop& loop, const std::function<bool()>& done) {
 // Keeps what it is told; `on_data` may react.
 class Recorder : public StreamOwner {
 public:
-    void on_open(TcpStream&) override { opened = true; }
-    void on_bytes(TcpStream& from, std::string_view bytes) override {
+    void on_open(Stream&) override { opened = true; }
+    void on_bytes(Stream& from, std::string_view bytes) override {
         received.append(bytes);
         if (on_data) {
             on_data(from, bytes);
         }
     }
-    void on_writable(TcpStream& to) override {
+    void on_writable(Stream& to) override {
         ++writable;
         if (on_room) {
             on_room(to);
         }
     }
-    void on_end(TcpStream&, StreamEnd how, std::string_view text) override {
+    void on_end(Stream&, StreamEnd how, std::string_view text) override {
         ++ends;
         end = how;
         why = text;
@@ -64,8 +64,8 @@ public:
     StreamEnd end = StreamEnd::kPeerClosed;
     std::string why;
     std::string received;
-    std::function<void(TcpStream&, std::string_view)> on_data;
-    std::function<void(TcpStream&)> on_room;
+    std::function<void(Stream&, std::string_view)> on_data;
+    std::function<void(Stream&)> on_room;
     std::function<void()> on_gone;
 };
 

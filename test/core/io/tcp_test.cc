@@ -100,7 +100,7 @@ TEST(TcpStream, OutputOfOneTurnIsOneRead) {
     Pair pair(loop);
     ASSERT_TRUE(pair.open());
     int reads = 0;
-    pair.server.on_data = [&](TcpStream&, std::string_view) { ++reads; };
+    pair.server.on_data = [&](Stream&, std::string_view) { ++reads; };
     for (int i = 0; i < 50; ++i) {
         pair.client.stream->write("small");
     }
@@ -139,7 +139,7 @@ TEST(TcpStream, AWriterThatStopsAtALimitIsAlwaysCalledBack) {
     constexpr std::size_t kTotal = 40U << 20;
     std::size_t sent = 0;
     const SharedBytes chunk = SharedBytes::copy(std::string(10'000, 'x'));
-    const auto fill = [&](TcpStream& stream) {
+    const auto fill = [&](Stream& stream) {
         while (sent < kTotal && stream.queued_bytes() <= kWritableMarkBytes) {
             stream.write(chunk);
             sent += chunk.size();
@@ -155,7 +155,7 @@ TEST(TcpStream, PausingWithinACallbackHolds) {
     Pair pair(loop);
     ASSERT_TRUE(pair.open());
     int reads = 0;
-    pair.server.on_data = [&](TcpStream& stream, std::string_view) {
+    pair.server.on_data = [&](Stream& stream, std::string_view) {
         ++reads;
         stream.pause_reading();
     };
@@ -190,13 +190,13 @@ TEST(TcpStream, CloseAfterFlushDeliversTheLastBytesToAPeerThatStillSends) {
     Pair pair(loop);
     ASSERT_TRUE(pair.open());
     const std::string last = pattern(3 * 1024 * 1024, 9);
-    pair.server.on_data = [&](TcpStream&, std::string_view) {
+    pair.server.on_data = [&](Stream&, std::string_view) {
         if (pair.server.stream) {
             pair.server.stream->write(SharedBytes::copy(last));
             TcpStream::close_after_flush(std::move(pair.server.stream));
         }
     };
-    pair.client.on_data = [&](TcpStream& stream, std::string_view) { stream.write("more"); };
+    pair.client.on_data = [&](Stream& stream, std::string_view) { stream.write("more"); };
     pair.client.stream->write("x");
     ASSERT_TRUE(run_until(loop, [&] { return pair.client.ends > 0; }));
     EXPECT_EQ(pair.client.end, StreamEnd::kPeerClosed);
@@ -208,7 +208,7 @@ TEST(TcpStream, DroppingItInACallbackIsSafe) {
     for (int round = 0; round < 20; ++round) {
         Pair pair(loop);
         ASSERT_TRUE(pair.open());
-        pair.server.on_data = [&](TcpStream& stream, std::string_view) {
+        pair.server.on_data = [&](Stream& stream, std::string_view) {
             stream.write("never sent");
             pair.server.stream.reset();
         };
@@ -466,7 +466,7 @@ TEST(TcpListener, ManyConnectionsEcho) {
     std::vector<std::unique_ptr<Recorder>> servers;
     auto listener = TcpListener::listen(loop, {}, [&](StreamPtr stream) {
         auto server = std::make_unique<Recorder>();
-        server->on_data = [](TcpStream& from, std::string_view bytes) { from.write(bytes); };
+        server->on_data = [](Stream& from, std::string_view bytes) { from.write(bytes); };
         server->stream = std::move(stream);
         server->stream->start(*server);
         servers.push_back(std::move(server));

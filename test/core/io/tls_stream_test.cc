@@ -12,7 +12,7 @@ using certs::Verify;
 TEST(TlsStream, OpensAndEchoes) {
     Loop loop;
     Pair pair(loop, TestCerts::get().server(), TestCerts::get().client(), "localhost");
-    pair.server.on_data = [](TcpStream& from, std::string_view bytes) { from.write(bytes); };
+    pair.server.on_data = [](Stream& from, std::string_view bytes) { from.write(bytes); };
     pair.client.stream->write("sent when the handshake is done");
     ASSERT_TRUE(pair.open()) << pair.client.why;
     ASSERT_TRUE(run_until(loop, [&] { return pair.client.received.size() == 31; }));
@@ -31,7 +31,7 @@ TEST(TlsStream, HandshakesTakeTurns) {
                                                TestCerts::get().client(), "localhost"));
     }
     pairs[3]->client.stream.reset();  // gone before its turn
-    pairs[5]->server.on_data = [](TcpStream& from, std::string_view bytes) { from.write(bytes); };
+    pairs[5]->server.on_data = [](Stream& from, std::string_view bytes) { from.write(bytes); };
     pairs[5]->client.stream->write("hello");
     for (std::size_t i = 0; i < pairs.size(); ++i) {
         ASSERT_TRUE(i == 3 || pairs[i]->open()) << pairs[i]->client.why;
@@ -125,7 +125,7 @@ TEST(TlsStream, DroppingItBetweenTwoRecordsIsSafe) {
     Loop loop;
     Pair pair(loop, TestCerts::get().server(), TestCerts::get().client());
     ASSERT_TRUE(pair.open());
-    pair.server.on_data = [&](TcpStream&, std::string_view) { pair.server.stream.reset(); };
+    pair.server.on_data = [&](Stream&, std::string_view) { pair.server.stream.reset(); };
     pair.client.stream->write(SharedBytes::copy(std::string(100'000, 'x')));
     ASSERT_TRUE(run_until(loop, [&] { return pair.client.ends > 0; }));
     EXPECT_LE(pair.server.received.size(), 16U * 1024);

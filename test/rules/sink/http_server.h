@@ -80,10 +80,10 @@ private:
                 stream_->write(bytes);
             }
         }
-        void on_open(io::TcpStream&) override {}
-        void on_writable(io::TcpStream&) override {}
-        void on_end(io::TcpStream&, io::StreamEnd, std::string_view) override { stream_.reset(); }
-        void on_bytes(io::TcpStream& stream, std::string_view bytes) override {
+        void on_open(io::Stream&) override {}
+        void on_writable(io::Stream&) override {}
+        void on_end(io::Stream&, io::StreamEnd, std::string_view) override { stream_.reset(); }
+        void on_bytes(io::Stream& stream, std::string_view bytes) override {
             in_.append(bytes);
             for (std::size_t end = in_.find("\r\n\r\n"); end != std::string::npos;
                  end = in_.find("\r\n\r\n")) {

@@ -1,0 +1,102 @@
+// A client's way to the hub as its owner sees it, whatever carries it: a TCP connection
+// (tcp_stream.h, which says what each function does) or the datagrams of one address
+// (udp_listener.h). Loop thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/base/bytes.h"
+#include "core/io/tls.h"
+
+namespace causeway::io {
+
+class Stream;
+
+enum class StreamEnd : std::uint8_t {
+    kPeerClosed,     // The peer will send no more (FIN or close_notify); writing is still possible.
+    kFailed,         // The socket failed, e.g. connection reset.
+    kTlsFailed,      // The handshake or a record; the alert has been sent.
+    kConnectFailed,  // An outgoing connection could not be made.
+};
+
+// A connection as its user sees it. All calls on the loop's thread, never from within a call to the
+// stream. Must outlive its stream's start() .. StreamPtr drop.
+class StreamOwner {
+public:
+    virtual ~StreamOwner() = default;
+    // Once, before any bytes: the outgoing connection is made, the TLS handshake is done. Not
+    // called for an accepted stream without TLS.
+    virtual void on_open(Stream& stream) = 0;
+    // `bytes` (<= 64 KiB, plaintext) are valid until the call returns.
+    virtual void on_bytes(Stream& stream, std::string_view bytes) = 0;
+    // The TLS handshake with a client stops until stream.give_psk(), now or later: the key of this
+    // identity, which may be anything a stranger says. Reading is paused meanwhile.
+    virtual void on_psk(Stream& stream, std::string_view identity);
+    // Output that the socket did not take at once, or that was more than kWritableMarkBytes at a
+    // turn's end, has been taken. So an owner that stops at a queued_bytes() limit above that mark
+    // is called.
+    virtual void on_writable(Stream& stream) = 0;
+    // No more bytes will come. `why` is one line for the log. After any end but kPeerClosed nothing
+    // can be written either; kPeerClosed may be followed by a kFailed of the writing side. What the
+    // peer sent before it was gone came first, also when a write finds that out (then up to 1 MiB
+    // of it, even while reading is paused).
+    virtual void on_end(Stream& stream, StreamEnd end, std::string_view why) = 0;
+};
+
+struct StreamCloser {
+    // Effect: no more callbacks; unsent output is discarded; the socket is closed.
+    void operator()(Stream* stream) const;
+};
+using AnyStreamPtr = std::unique_ptr<Stream, StreamCloser>;
+
+class Stream {
+public:
+    Stream(const Stream&) = delete;
+    Stream& operator=(const Stream&) = delete;
+    virtual ~Stream() = default;
+
+    void start(StreamOwner& owner) { start(owner, nullptr); }
+    virtual void start(StreamOwner& owner, std::unique_ptr<TlsSession> tls) = 0;
+    virtual void begin_tls(std::unique_ptr<TlsSession> tls, std::string_view ciphertext) = 0;
+    virtual void give_psk(std::string_view key) = 0;
+
+    virtual void write(std::string_view bytes) = 0;
+    virtual void write(SharedBytes body) { write(body.view()); }
+    virtual void write_ahead(std::string_view bytes) { write(bytes); }
+    virtual void limit_unsent(std::uint32_t /*bytes*/) {}
+    virtual void begin_message() {}
+    [[nodiscard]] virtual std::size_t queued_bytes() const { return 0; }
+    // Effect: takes the stream over, and closes it behind what was written.
+    static void close_after_flush(AnyStreamPtr stream) { stream.release()->linger(); }
+
+    virtual void pause_reading() = 0;
+    virtual void resume_reading() = 0;
+
+    [[nodiscard]] virtual std::string peer_address() const = 0;
+    [[nodiscard]] virtual std::optional<std::size_t> unread_at_end() const = 0;
+    // Null for a stream in the clear.
+    [[nodiscard]] const TlsSession* tls() const { return tls_.get(); }
+    [[nodiscard]] TlsSession* tls() { return tls_.get(); }
+
+protected:
+    Stream() = default;
+    // With both the stream owns itself, and is freed in a later turn.
+    virtual void close() = 0;
+    virtual void linger() { close(); }
+
+    std::unique_ptr<TlsSession> tls_;
+
+    friend struct StreamCloser;
+};
+
+inline void StreamCloser::operator()(Stream* stream) const { stream->close(); }
+inline void StreamOwner::on_psk(Stream& stream, std::string_view /*identity*/) {
+    stream.give_psk({});
+}
+
+}  // namespace causeway::io

@@ -1,0 +1,76 @@
+// Inside this module.
+#pragma once
+
+#include <openssl/crypto.h>
+#include <openssl/ssl.h>
+#include <openssl/x509.h>
+
+#include <memory>
+#include <utility>
+#include <vector>
+
+namespace causeway::io {
+
+// What the open connections of a thread share. OpenSSL would keep each one's session, 1 KiB, for
+// resuming: what that takes is in the ticket.
+class OpenConnections {
+public:
+    static OpenConnections& of_this_thread() {
+        thread_local OpenConnections shared;
+        return shared;
+    }
+
+    // Effect: the connection lets go of its own session, and with it of a client's certificate. Not
+    // under TLS 1.2, and not with a maximum fragment length, which the session holds. Nor with
+    // another OpenSSL than 3.0: the SSL_set_session() of later ones begins the connection anew.
+    void take_in(SSL* ssl) {
+        if (OPENSSL_version_major() != 3 || OPENSSL_version_minor() != 0) {
+            return;
+        }
+        const SSL_SESSION* own = SSL_get0_session(ssl);
+        if (SSL_is_server(ssl) == 0 || SSL_version(ssl) != TLS1_3_VERSION ||
+            SSL_SESSION_get_max_fragment_length(own) != TLSEXT_max_fragment_length_DISABLED) {
+            return;
+        }
+        // SSL_set_session() begins anew when the context speaks other versions than this one.
+        const SSL_METHOD* method = SSL_get_ssl_method(ssl);
+        if (context_ == nullptr) {
+            context_.reset(SSL_CTX_new(method));
+        }
+        SSL_SESSION* session = session_of(SSL_SESSION_get0_cipher(own));
+        if (context_ != nullptr && session != nullptr &&
+            SSL_CTX_get_ssl_method(context_.get()) == method &&
+            SSL_set_SSL_CTX(ssl, context_.get()) != nullptr) {
+            SSL_set_session(ssl, session);
+            while (X509* one = sk_X509_pop(SSL_get0_verified_chain(ssl))) {
+                X509_free(one);
+            }
+        }
+    }
+
+private:
+    struct Free {
+        void operator()(SSL_CTX* context) const { SSL_CTX_free(context); }
+        void operator()(SSL_SESSION* session) const { SSL_SESSION_free(session); }
+    };
+
+    // Null: no memory.
+    SSL_SESSION* session_of(const SSL_CIPHER* cipher) {
+        for (const auto& session : sessions_) {
+            if (SSL_SESSION_get0_cipher(session.get()) == cipher) {
+                return session.get();
+            }
+        }
+        std::unique_ptr<SSL_SESSION, Free> made(SSL_SESSION_new());
+        if (made == nullptr || SSL_SESSION_set_cipher(made.get(), cipher) != 1 ||
+            SSL_SESSION_set_protocol_version(made.get(), TLS1_3_VERSION) != 1) {
+            return nullptr;
+        }
+        return sessions_.emplace_back(std::move(made)).get();
+    }
+
+    std::unique_ptr<SSL_CTX, Free> context_;
+    std::vector<std::unique_ptr<SSL_SESSION, Free>> sessions_;  // one for each cipher in use
+};
+
+}  // namespace causeway::io

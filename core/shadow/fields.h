@@ -1,0 +1,198 @@
+// The descriptions (core/base/flat.h) of shadows, commands and jobs: docs/formats/shadows.md. For
+// the codecs and test/formats only.
+#pragma once
+
+#include "core/base/flat.h"
+#include "core/shadow/model.h"
+#include "core/shadow/tree.h"
+
+namespace causeway::shadow {
+
+void state_field(auto& a, auto& state) {
+    a.fixed("state", state);
+    a.check("0 to 7", state <= State::kCancelled);
+}
+
+void version_field(auto& a, auto& version) {
+    bool has_version = version.has_value();
+    a.boolean("has a version", has_version);
+    a.optional("has a version", has_version, version);
+}
+
+void fields(auto& a, flat::Is<Member> auto& v) {
+    a.string("key", v.key);
+    a.fixed("kind (0 null, 1 value, 2 object)", v.kind);
+    a.check("one of these", v.kind <= Member::Kind::kObject);
+    a.varint("written at, in s", v.time_s);
+    a.string("JSON, or members", v.content);
+}
+
+void fields(auto& a, flat::Is<Counts> auto& v) {
+    for (std::size_t state = 0; state < kStateNames.size(); ++state) {
+        a.varint(kStateNames.at(state).data(), v.all.at(state));
+    }
+}
+
+void fields(auto& /*a*/, flat::Is<GetShadow> auto& /*v*/) {}
+void fields(auto& /*a*/, flat::Is<ListWaiting> auto& /*v*/) {}
+
+void fields(auto& a, flat::Is<UpdateShadow> auto& v) {
+    version_field(a, v.version);
+    a.string("change (members)", v.change);
+    a.check("a sorted tree of at most 8 levels", [&] { return is_tree(v.change); });
+}
+
+void fields(auto& a, flat::Is<DeleteShadow> auto& v) { version_field(a, v.version); }
+
+void fields(auto& a, flat::Is<Malformed> auto& v) {
+    a.string("topic of the answer", v.topic);
+    a.varint("status", v.status);
+    a.string("why", v.why);
+}
+
+void fields(auto& a, flat::Is<Order> auto& v) {
+    a.string("name", v.name);
+    a.string("payload", v.payload);
+    a.varint("expiry in s", v.expiry_s);
+}
+
+void fields(auto& a, flat::Is<Call> auto& v) {
+    fields(a, v.order);
+    a.string("job", v.job);
+}
+
+void fields(auto& a, flat::Is<Reply> auto& v) {
+    a.fixed("state", v.state);
+    a.check("2 to 4", v.state >= State::kRunning && v.state <= State::kFailed);
+    a.string("result", v.result);
+}
+
+void fields(auto& a, flat::Is<SteerCommand> auto& v) {
+    using Action = SteerCommand::Action;
+    a.fixed("action (1 cancel, 2 hold, 3 offer)", v.action);
+    a.check("one of these", v.action >= Action::kCancel && v.action <= Action::kOffer);
+    a.string("job", v.job);
+}
+
+void fields(auto& a, flat::Is<Plan> auto& v) {
+    a.string("product", v.product);
+    a.string("tags", v.tags);
+    fields(a, v.order);
+    a.varint("rate", v.rate);
+    a.list("stages", v.stages, kStagesMax);
+    a.check("a rate, and a last stage of 100",
+            v.rate != 0 && !v.stages.empty() && v.stages.back() == 100);
+    a.varint("stage wait in s", v.stage_wait_s);
+    a.varint("failures percent max", v.failures_percent_max);
+    a.varint("answers min", v.answers_min);
+}
+
+void fields(auto& a, flat::Is<DefineJob> auto& v) { fields(a, v.plan); }
+void fields(auto& a, flat::Is<Enroll> auto& v) { a.list("devices", v.devices, kPageMax); }
+
+void fields(auto& a, flat::Is<Outcome> auto& v) {
+    a.string("device", v.device);
+    a.fixed("state", v.state);
+    a.check("3 to 7", is_outcome(v.state) && v.state <= State::kCancelled);
+    a.string("result", v.result);
+}
+
+void fields(auto& a, flat::Is<SteerJob> auto& v) {
+    using Action = SteerJob::Action;
+    a.fixed("action (1 start, 2 pause, 3 resume, 4 cancel, 5 delete)", v.action);
+    a.check("one of these", v.action >= Action::kStart && v.action <= Action::kDelete);
+}
+
+inline constexpr flat::Kinds kRequestKinds{
+    flat::Kind<GetShadow>(1, "get shadow"),
+    flat::Kind<UpdateShadow>(2, "update shadow"),
+    flat::Kind<DeleteShadow>(3, "delete shadow"),
+    flat::Kind<Malformed>(4, "malformed"),
+    flat::Kind<Call>(5, "call"),
+    flat::Kind<Reply>(6, "reply"),
+    flat::Kind<SteerCommand>(7, "steer command"),
+    flat::Kind<ListWaiting>(8, "list waiting"),
+    flat::Kind<DefineJob>(9, "define job"),
+    flat::Kind<Enroll>(10, "enroll"),
+    flat::Kind<Outcome>(11, "outcome"),
+    flat::Kind<SteerJob>(12, "steer job"),
+};
+
+void fields(auto& a, flat::Is<Request> auto& v) {
+    a.fixed("sender (0 device, 1 waiting device, 2 app, 3 rule, 4 set)", v.sender);
+    a.check("one of these", v.sender <= Sender::kSet);
+    a.string("subject", v.subject);
+    a.string("name", v.name);
+    a.string("client token", v.token);
+    a.boolean("needs a record", v.needs_record);
+    a.choice("action", v.action, kRequestKinds);
+}
+
+void fields(auto& a, flat::Is<Answer> auto& v) {
+    a.varint("status", v.status);
+    a.string("JSON", v.json);
+}
+
+void fields(auto& a, flat::Is<Query> auto& v) {
+    using Kind = Query::Kind;
+    a.fixed("kind (1 shadows, 2 command, 3 commands, 4 job, 5 jobs, 6 devices of a job)", v.kind);
+    a.check("one of these", v.kind >= Kind::kShadows && v.kind <= Kind::kJobDevices);
+    a.string("subject", v.subject);
+    a.string("name", v.name);
+    a.varint("max", v.max);
+    a.string("name of a state, or nothing", v.state);
+}
+
+void fields(auto& a, flat::Is<ShadowRow> auto& v) {
+    a.varint("version", v.version);
+    a.boolean("exists", v.exists);
+    a.string("state (members)", v.state);
+}
+
+void fields(auto& a, flat::Is<CommandRow> auto& v) {
+    fields(a, v.order);
+    a.string("job", v.job);
+    state_field(a, v.state);
+    a.boolean("held", v.held);
+    a.string("result", v.result);
+    a.varint("made at", v.made_at);
+    a.varint("ended at", v.ended_at);
+    a.varint("number of its timer", v.timer);
+}
+
+void fields(auto& a, flat::Is<JobRow> auto& v) {
+    fields(a, v.plan);
+    a.string("id of its commands", v.id);
+    a.fixed("phase (0 choosing, 1 running, 2 stopped, 3 cancelled, 4 finished, 5 deleted)",
+            v.phase);
+    a.check("one of these", v.phase <= JobRow::Phase::kDeleted);
+    a.string("reason", v.reason);
+    fields(a, v.counts);
+    a.varint("made at", v.made_at);
+    a.varint("due at", v.due_at);
+    a.varint("stage", v.stage);
+    a.check("one of its stages", v.stage < v.plan.stages.size());
+    a.string("last device that was sent", v.sent);
+    a.varint("sent at, in µs", v.sent_at_us);
+    a.boolean("sweeps", v.sweeps);
+    a.string("last device that was swept", v.swept);
+    a.varint("excused answers", v.excused_answers);
+    a.varint("excused failures", v.excused_failures);
+    a.boolean("the stage is excused", v.stage_is_excused);
+}
+
+void fields(auto& a, flat::Is<JobDeviceRow> auto& v) {
+    state_field(a, v.state);
+    a.string("result", v.result);
+}
+
+void fields(auto& a, flat::Is<Totals> auto& v) {
+    a.varint("rows", v.rows);
+    a.varint("bytes", v.bytes);
+    a.varint("shadows", v.shadows);
+    a.varint("changes", v.changes);
+    a.varint("rejected", v.rejected);
+    fields(a, v.commands);
+}
+
+}  // namespace causeway::shadow

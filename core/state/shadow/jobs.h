@@ -1,0 +1,72 @@
+// The jobs whose names are this set's (INV-job-counts). A job has a row for each of its devices,
+// sends their sets its command at its rate, and is told each outcome. So stages and the share of
+// failures are decided in one place, by apply. Memory holds the jobs, but not their devices. Apply
+// thread only.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/shadow/texts.h"
+#include "core/state/shadow/table.h"
+#include "core/state/shadow/voice.h"
+
+namespace causeway::state {
+
+class FleetJobs {
+public:
+    FleetJobs(Context& context, ShadowTable& table, ShadowVoice& voice)
+        : context_(context), table_(table), voice_(voice) {}
+    // False: damaged.
+    bool load();
+
+    shadow::Answer perform(const shadow::Request& request, const shadow::DefineJob& define);
+    shadow::Answer perform(const shadow::Request& request, const shadow::Enroll& enroll);
+    shadow::Answer perform(const shadow::Request& request, const shadow::Outcome& outcome);
+    shadow::Answer perform(const shadow::Request& request, const shadow::SteerJob& steer);
+
+    // Effect: the job that is due first does up to 256 devices.
+    void step();
+    // Effect: writes those that have changed.
+    void end_entry();
+    [[nodiscard]] SetMs next_timer() const;
+    // Of a job, or of one of its devices.
+    void erase_row(std::string_view key);
+
+    [[nodiscard]] shadow::Answer show(const shadow::Query& query) const;
+    [[nodiscard]] shadow::Answer list() const;
+    [[nodiscard]] shadow::Answer list_devices(const shadow::Query& query) const;
+
+private:
+    using All = std::map<std::string, shadow::JobRow, std::less<>>;  // by subject
+    using Job = All::value_type;
+    struct Device {
+        std::string key;
+        shadow::State state{};
+    };
+
+    // Null: there is none, or the request is for another job of its name.
+    Job* change(const shadow::Request& request);
+    [[nodiscard]] shadow::Answer refusal(std::uint16_t status, std::string_view why) const;
+    [[nodiscard]] std::vector<Device> devices_behind(const Job& job, std::string_view after,
+                                                     std::uint64_t max) const;
+    // False: it has another state than `from`.
+    bool move(Job& job, std::string_view device, shadow::State from,
+              const shadow::JobDeviceRow& to);
+    void enter(Job& job, shadow::JobRow::Phase phase, std::string reason);
+    void sweep(Job& job);
+    void send(Job& job, std::uint64_t devices_max);
+    void end_stage(Job& job);
+
+    Context& context_;
+    ShadowTable& table_;
+    ShadowVoice& voice_;
+    All jobs_;
+    std::set<std::string, std::less<>> changed_;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,199 @@
+#include "core/state/shadow/service.h"
+
+#include "core/shadow/topics.h"
+#include "core/state/ghost_rows.h"
+
+namespace causeway::state {
+namespace {
+
+// Of the answers and messages of one entry. Reads are turned away first.
+constexpr std::uint64_t kSaidToReadsMax = 8U << 20;
+constexpr std::uint64_t kSaidMax = 16U << 20;
+
+template <typename... Action>
+bool asks(const shadow::Request& request) {
+    return (std::holds_alternative<Action>(request.action) || ...);
+}
+
+std::string topic_of_rejection(const shadow::Request& request) {
+    if (const auto* malformed = std::get_if<shadow::Malformed>(&request.action)) {
+        return std::string(malformed->topic);
+    }
+    if (asks<shadow::Reply, shadow::ListWaiting>(request)) {
+        return shadow::command_topic(request.subject, request.name, "rejected");
+    }
+    return shadow::shadow_topic(request.subject, request.name,
+                                asks<shadow::GetShadow>(request)      ? "get/rejected"
+                                : asks<shadow::DeleteShadow>(request) ? "delete/rejected"
+                                                                      : "update/rejected");
+}
+
+// Its keys and topics must have the subject as their first two levels.
+bool has_sound_names(const shadow::Request& request) {
+    const std::string_view subject = request.subject;
+    if (!request.name.empty() && !shadow::is_name(request.name)) {
+        return false;
+    }
+    if (asks<shadow::DefineJob, shadow::Enroll, shadow::Outcome, shadow::SteerJob>(request)) {
+        return subject.ends_with('/') && shadow::is_name(subject.substr(0, subject.size() - 1));
+    }
+    return shadow::is_addressable(subject);
+}
+
+}  // namespace
+
+bool ShadowService::load() {
+    const bool sound = table_.load() && jobs_.load();
+    calls_.end_entry();
+    return sound;
+}
+
+shadow::Answer ShadowService::answer(const shadow::Request& request) {
+    const shadow::Stamp stamp{context_.now() / 1000, request.token};
+    if (!has_sound_names(request)) {
+        return shadow::rejection(400, "this is not the name of a device, a shadow or a job", stamp);
+    }
+    const auto perform = [&](const auto& action) {
+        if constexpr (requires { shadows_.perform(request, action); }) {
+            return shadows_.perform(request, action);
+        } else if constexpr (requires { calls_.perform(request, action); }) {
+            return calls_.perform(request, action);
+        } else if constexpr (requires { jobs_.perform(request, action); }) {
+            return jobs_.perform(request, action);
+        } else {
+            return shadow::rejection(action.status, action.why, stamp);
+        }
+    };
+    const bool is_busy = asks<shadow::GetShadow, shadow::ListWaiting>(request)
+                             ? voice_.has_said(kSaidToReadsMax)
+                             : shadow::waits(request.sender) && !has_room();
+    shadow::Answer given = is_busy
+                               ? shadow::rejection(429, "too many ask at once: try again", stamp)
+                               : std::visit(perform, request.action);
+    const bool is_rejected = given.status >= 400 && request.sender != shadow::Sender::kSet;
+    table_.count().rejected += is_rejected ? 1 : 0;
+    if (shadow::waits(request.sender)) {
+        voice_.count(given.json.size());
+    } else if (is_rejected) {
+        voice_.publish(topic_of_rejection(request), [&given] { return given.json; });
+    }
+    return given;
+}
+
+bool ShadowService::has_room() const { return !voice_.has_said(kSaidMax); }
+
+void ShadowService::perform_posted() {
+    while (const auto bytes = voice_.next()) {
+        if (shadow::Request request; decode(*bytes, request)) {
+            voice_.follow(*bytes);
+            answer(request);
+        }
+    }
+    voice_.follow({});
+}
+
+ResultCode ShadowService::perform(ByteReader& in, std::string& detail) {
+    shadow::Request request;
+    if (!decode(in, request)) {
+        return ResultCode::kInvalid;
+    }
+    encode(context_.layout.owns(request.subject) ? answer(request)
+                                                 : shadow::Answer{shadow::Answer::kMoved, {}},
+           detail);
+    perform_posted();
+    return ResultCode::kOk;
+}
+
+void ShadowService::take(std::string_view subject, std::string_view request) {
+    shadow::Request read;
+    if (!context_.layout.owns(subject)) {
+        voice_.post(subject, request);
+    } else if (decode(request, read) && read.subject == subject) {
+        voice_.follow(request);
+        const shadow::Answer given = answer(read);
+        if (read.sender == shadow::Sender::kWaitingDevice) {
+            answer_.clear();
+            encode(given, answer_);
+        }
+        perform_posted();
+    }
+}
+
+void ShadowService::take_from_peer(std::string_view request, bool from_event) {
+    // What is not for both halves may still have missed its set, after a recovery.
+    if (shadow::Request read;
+        decode(request, read) && (!context_.half.for_both || context_.layout.owns(read.subject))) {
+        context_.from_event = from_event;
+        voice_.post(read.subject, request);
+        perform_posted();
+        context_.from_event = false;
+    }
+}
+
+void ShadowService::forget_device(std::string_view device) {
+    if (totals().rows != 0 && shadow::is_addressable(device)) {
+        shadows_.forget_device(device);
+        calls_.forget_device(device);
+        perform_posted();
+    }
+}
+
+void ShadowService::step(bool quiet) {
+    calls_.step();
+    if (!quiet) {
+        jobs_.step();
+    }
+    perform_posted();
+}
+
+void ShadowService::end_entry() {
+    calls_.end_entry();
+    jobs_.end_entry();
+    voice_.end_entry();
+    answer_.clear();
+}
+
+SetMs ShadowService::next_timer() const { return earlier(calls_.next_timer(), jobs_.next_timer()); }
+
+void ShadowService::divide() {
+    if (context_.half.child && totals().rows != 0) {
+        const shadow::Totals before = totals();
+        shadow::Totals& kept = table_.count();
+        kept = {before.rows, before.bytes, before.shadows, 0, 0, {}};
+        kept.commands[shadow::State::kPending] = before.commands[shadow::State::kPending];
+    }
+}
+
+bool ShadowService::erase_ghosts(std::string& cursor) {
+    return erase_ghost_rows(context_, Table::kShadow, ShadowTable::kSubjectAt, cursor,
+                            [this](std::string_view key) {
+                                const auto kind = static_cast<ShadowTable::Kind>(key[1]);
+                                kind == ShadowTable::Kind::kShadow    ? shadows_.erase_row(key)
+                                : kind == ShadowTable::Kind::kCommand ? calls_.erase_row(key)
+                                                                      : jobs_.erase_row(key);
+                            });
+}
+
+shadow::Answer ShadowService::read(const shadow::Query& query) const {
+    using Kind = shadow::Query::Kind;
+    if (query.kind != Kind::kJobs && !context_.layout.owns(query.subject)) {
+        return {shadow::Answer::kMoved, {}};
+    }
+    switch (query.kind) {
+        case Kind::kShadows:
+            return shadows_.list(query.subject);
+        case Kind::kCommand:
+            return calls_.show(query);
+        case Kind::kCommands:
+            return calls_.list(query);
+        case Kind::kJob:
+            return jobs_.show(query);
+        case Kind::kJobDevices:
+            return jobs_.list_devices(query);
+        case Kind::kJobs:
+            break;
+    }
+    return jobs_.list();
+}
+
+}  // namespace causeway::state

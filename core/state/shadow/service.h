@@ -1,0 +1,75 @@
+// The one door to a set's shadows, commands and jobs (docs/decisions/0055-shadows.md). Requests
+// exist only once the cluster is at level 11, and every set performs them, whatever its own level.
+// A set that has had none behaves as at the levels below. Apply thread only.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/state/shadow/calls.h"
+#include "core/state/shadow/jobs.h"
+#include "core/state/shadow/shadows.h"
+
+namespace causeway::state {
+
+class ShadowService {
+public:
+    // The parts it works with.
+    struct Uses {
+        Items& items;
+        Queues& queues;
+        Peers& peers;
+        Retained& retained;
+        SessionParts& sessions;
+    };
+    ShadowService(Context& context, const Uses& uses)
+        : context_(context),
+          table_(context),
+          voice_(context, uses.sessions.fanout, uses.queues, uses.peers),
+          shadows_(context, table_, voice_),
+          calls_(context, {table_, voice_, uses.retained, uses.sessions, uses.items}),
+          jobs_(context, table_, voice_) {}
+    // False: damaged.
+    bool load();
+    void flush() { table_.flush(); }
+
+    // A command of an app. `detail` gets the encoded shadow::Answer.
+    ResultCode perform(ByteReader& in, std::string& detail);
+    // False: this entry has said so much that a publish with a request should be refused.
+    [[nodiscard]] bool has_room() const;
+    // Effect: performs an output of a publish, or sends it to the set of its subject.
+    void take(std::string_view subject, std::string_view request);
+    void take_from_peer(std::string_view request, bool from_event);
+    // Encoded, for a device that waits; empty: none was given since the last call.
+    [[nodiscard]] std::string take_answer() { return std::exchange(answer_, {}); }
+    // Its record was deleted.
+    void forget_device(std::string_view device);
+
+    // `quiet`: jobs send nothing.
+    void step(bool quiet);
+    void end_entry();
+    [[nodiscard]] SetMs next_timer() const;
+
+    // Effect: the child of a split leaves to its parent what was counted so far.
+    void divide();
+    // Effect: erases a slice of what a split has given to the other half. True: nothing is left.
+    bool erase_ghosts(std::string& cursor);
+
+    [[nodiscard]] shadow::Answer read(const shadow::Query& query) const;
+    [[nodiscard]] const shadow::Totals& totals() const { return table_.totals(); }
+
+private:
+    shadow::Answer answer(const shadow::Request& request);
+    void perform_posted();
+
+    Context& context_;
+    ShadowTable table_;
+    ShadowVoice voice_;
+    Shadows shadows_;
+    DeviceCalls calls_;
+    FleetJobs jobs_;
+    std::string answer_;
+};
+
+}  // namespace causeway::state

@@ -1,0 +1,169 @@
+#include "core/state/shadow/shadows.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/base/concat.h"
+#include "core/base/seeded_bug.h"
+#include "core/shadow/topics.h"
+#include "core/shadow/tree.h"
+
+namespace causeway::state {
+namespace {
+
+constexpr std::string_view kOtherVersion = "the shadow has another version";
+constexpr std::string_view kNoShadow = "there is no such shadow";
+
+ShadowTable::Place place_of_shadow(const shadow::Request& request) {
+    return {ShadowTable::key(ShadowTable::Kind::kShadow, request.subject, request.name)};
+}
+
+}  // namespace
+
+shadow::Answer Shadows::accept(const shadow::Request& request, std::string_view rest,
+                               ShadowVoice::Text text) {
+    const bool waits = shadow::waits(request.sender);
+    if (!waits || !std::holds_alternative<shadow::GetShadow>(request.action)) {
+        voice_.publish(shadow::shadow_topic(request.subject, request.name, rest), text);
+    }
+    return {200, waits ? text() : std::string()};
+}
+
+shadow::Answer Shadows::perform(const shadow::Request& request, const shadow::GetShadow& /*get*/) {
+    ShadowTable::Place place = place_of_shadow(request);
+    shadow::ShadowRow row;
+    if (!table_.find(place, row) || !row.exists) {
+        return shadow::rejection(404, kNoShadow, stamp_of(request), &row);
+    }
+    return accept(request, "get/accepted", [&] { return shadow_json(row, stamp_of(request)); });
+}
+
+shadow::Answer Shadows::perform(const shadow::Request& request,
+                                const shadow::UpdateShadow& update) {
+    const shadow::Stamp stamp = stamp_of(request);
+    ShadowTable::Place place = place_of_shadow(request);
+    shadow::ShadowRow before;
+    const bool has_row = table_.find(place, before);
+    if (!has_row && request.needs_record && !table_.has_device(request.subject)) {
+        return shadow::rejection(404, "there is no such device", stamp);
+    }
+    if (update.version.value_or(before.version) != before.version &&
+        !CAUSEWAY_BUG(kVersionCheckedBeforeLog)) {
+        return shadow::rejection(409, kOtherVersion, stamp, &before);
+    }
+    const std::string state = shadow::merged(before.state, update.change, stamp.time_s);
+    if (const std::size_t bytes = shadow::json_size(state); bytes > shadow::kStateBytesMax) {
+        return shadow::rejection(
+            413, concat("the state would have ", bytes, " bytes, and may have 16384"), stamp);
+    }
+    if (state.size() > before.state.size() && !table_.has_room(state.size())) {
+        return shadow::rejection(507, "the set has no room for more shadows", stamp);
+    }
+    const auto version = has_row || request.name.empty() ? std::optional(before.version)
+                                                         : make_room_for_name(request.subject);
+    if (!version) {
+        return shadow::rejection(403, "a device has at most 16 named shadows", stamp);
+    }
+    const shadow::ShadowRow after{*version + 1, true, state};
+    shadow::Answer answer = accept(request, "update/accepted", [&] {
+        return shadow::accepted_json(update.change, after.version, stamp);
+    });
+    if (const std::string delta = shadow::delta_of(state); !delta.empty()) {
+        voice_.publish(shadow::shadow_topic(request.subject, request.name, "update/delta"),
+                       [&] { return shadow::delta_json(delta, after.version, stamp); });
+    }
+    store(request, place, before, after);
+    return answer;
+}
+
+shadow::Answer Shadows::perform(const shadow::Request& request,
+                                const shadow::DeleteShadow& removal) {
+    const shadow::Stamp stamp = stamp_of(request);
+    ShadowTable::Place place = place_of_shadow(request);
+    shadow::ShadowRow before;
+    if (!table_.find(place, before) || !before.exists) {
+        return shadow::rejection(404, kNoShadow, stamp, &before);
+    }
+    if (removal.version.value_or(before.version) != before.version) {
+        return shadow::rejection(409, kOtherVersion, stamp, &before);
+    }
+    const std::uint64_t version = before.version + 1;
+    store(request, place, before, {CAUSEWAY_BUG(kDeletionResetsVersion) ? 0 : version, false, {}});
+    return accept(request, "delete/accepted", [&] { return deleted_json(version, stamp); });
+}
+
+void Shadows::store(const shadow::Request& request, const ShadowTable::Place& place,
+                    const shadow::ShadowRow& before, const shadow::ShadowRow& after) {
+    table_.put(place, after);
+    ++table_.count().changes;
+    table_.count().shadows += after.exists ? 1 : 0;
+    table_.count().shadows -= before.exists ? 1 : 0;
+    const std::string topic =
+        shadow::shadow_topic(request.subject, request.name, "update/documents");
+    const auto documents = [&] {
+        return documents_json(request, before, after, stamp_of(request));
+    };
+    if (after.exists) {
+        voice_.publish(topic, documents);
+    }
+    voice_.emit(EventKind::kShadowUpdated, request.subject, topic, documents);
+}
+
+// A deleted shadow gives up its row when all are taken. From then on a new name goes on from the
+// highest version of all, so that none of its own earlier versions comes again.
+std::optional<std::uint64_t> Shadows::make_room_for_name(std::string_view device) {
+    std::size_t names = 0;
+    std::uint64_t highest = 0;
+    std::string deleted;
+    table_.scan(ShadowTable::Kind::kShadow, device, {}, [&](auto name, std::string_view bytes) {
+        if (shadow::ShadowRow row; !name.empty() && decode(bytes, row)) {
+            ++names;
+            highest = std::max(highest, row.version);
+            deleted = row.exists ? deleted : std::string(name);
+        }
+        return true;
+    });
+    if (names < shadow::kNamedShadowsMax) {
+        return 0;
+    }
+    if (deleted.empty()) {
+        return std::nullopt;
+    }
+    erase_row(ShadowTable::key(ShadowTable::Kind::kShadow, device, deleted));
+    return highest;
+}
+
+void Shadows::erase_row(std::string_view key) {
+    ShadowTable::Place place{std::string(key)};
+    if (shadow::ShadowRow row; table_.find(place, row)) {
+        table_.count().shadows -= row.exists ? 1 : 0;
+        table_.erase(place);
+    }
+}
+
+void Shadows::forget_device(std::string_view device) {
+    std::vector<std::string> keys;
+    table_.scan(ShadowTable::Kind::kShadow, device, {}, [&](std::string_view name, auto /*row*/) {
+        keys.push_back(ShadowTable::key(ShadowTable::Kind::kShadow, device, name));
+        return true;
+    });
+    for (const std::string& key : keys) {
+        erase_row(key);
+    }
+}
+
+shadow::Answer Shadows::list(std::string_view device) const {
+    std::string json = R"({"shadows":[)";
+    const char* comma = "";
+    table_.scan(ShadowTable::Kind::kShadow, device, {}, [&](auto name, std::string_view bytes) {
+        if (shadow::ShadowRow row; decode(bytes, row) && row.exists) {
+            append_all(json, std::exchange(comma, ","), R"({"name":")", shadow::escaped(name),
+                       R"(","version":)", row.version, "}");
+        }
+        return true;
+    });
+    return {200, json + "]}"};
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,46 @@
+// The shadows of a set's devices (INV-shadow-version). Each is one row. Apply thread only.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/shadow/texts.h"
+#include "core/state/shadow/table.h"
+#include "core/state/shadow/voice.h"
+
+namespace causeway::state {
+
+class Shadows {
+public:
+    Shadows(Context& context, ShadowTable& table, ShadowVoice& voice)
+        : context_(context), table_(table), voice_(voice) {}
+
+    // The JSON of an answer that is no rejection is made only for a sender who waits for it.
+    shadow::Answer perform(const shadow::Request& request, const shadow::GetShadow& get);
+    shadow::Answer perform(const shadow::Request& request, const shadow::UpdateShadow& update);
+    shadow::Answer perform(const shadow::Request& request, const shadow::DeleteShadow& removal);
+
+    // Effect: nothing is left of the device's shadows, and nobody is told.
+    void forget_device(std::string_view device);
+    void erase_row(std::string_view key);
+    [[nodiscard]] shadow::Answer list(std::string_view device) const;
+
+private:
+    [[nodiscard]] shadow::Stamp stamp_of(const shadow::Request& request) const {
+        return {context_.now() / 1000, request.token};
+    }
+    // For a name without a row. Returns the version that it goes on from; nothing: there is no
+    // room.
+    std::optional<std::uint64_t> make_room_for_name(std::string_view device);
+    void store(const shadow::Request& request, const ShadowTable::Place& place,
+               const shadow::ShadowRow& before, const shadow::ShadowRow& after);
+    shadow::Answer accept(const shadow::Request& request, std::string_view rest,
+                          ShadowVoice::Text text);
+
+    Context& context_;
+    ShadowTable& table_;
+    ShadowVoice& voice_;
+};
+
+}  // namespace causeway::state

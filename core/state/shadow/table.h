@@ -1,0 +1,81 @@
+// The rows of shadows, commands and jobs in a set's table, and their totals, which are all that
+// memory holds of shadows and commands. Apply thread only.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "core/shadow/model.h"
+#include "core/state/context.h"
+
+namespace causeway::state {
+
+class ShadowTable {
+public:
+    // The second byte of a key. Behind it stand the subject, a slash and a name.
+    enum class Kind : char { kShadow = 's', kCommand = 'c', kJob = 'j', kJobDevice = 'd' };
+    static constexpr std::size_t kSubjectAt = 2;
+
+    // A row's place, and what is there. Views of the decoded row point into `bytes`.
+    struct Place {
+        std::string key;
+        std::string bytes{};  // empty: nothing is there
+    };
+
+    explicit ShadowTable(Context& context) : context_(context) {}
+    // False: damaged.
+    bool load();
+    void flush();
+
+    [[nodiscard]] static std::string key(Kind kind, std::string_view subject,
+                                         std::string_view name);
+    // Of a key.
+    [[nodiscard]] static std::string_view subject_in(std::string_view key);
+    [[nodiscard]] static std::string_view name_in(std::string_view key);
+
+    // False: there is no such row.
+    bool find(Place& place, auto& row) const {
+        if (!context_.kv.get(place.key, place.bytes)) {
+            place.bytes.clear();
+        }
+        return !place.bytes.empty() && decode(place.bytes, row);
+    }
+    // Precondition of both: the place is as find() left it, and was not written since.
+    void put(const Place& place, const auto& row) {
+        scratch_.clear();
+        encode(row, scratch_);
+        put_scratch(place);
+    }
+    void erase(const Place& place);
+    // Visits the subject's rows behind the name `after`, with their names. Empty: from the first.
+    void scan(Kind kind, std::string_view subject, std::string_view after,
+              Kv::Visitor visitor) const;
+    // {"LIST": […], "next": "…"} of the query's rows. `item` gives a row's JSON, or nothing.
+    using Item = absl::FunctionRef<std::string(std::string_view name, std::string_view row)>;
+    [[nodiscard]] shadow::Answer page(Kind kind, const shadow::Query& query, std::string_view list,
+                                      Item item) const;
+
+    // They may take as many bytes as the set's records.
+    [[nodiscard]] bool has_room(std::uint64_t more_bytes) const {
+        return totals_.bytes + more_bytes <= context_.meta.limits.records_bytes_max;
+    }
+    [[nodiscard]] bool has_device(std::string_view key) const;
+    [[nodiscard]] const shadow::Totals& totals() const { return totals_; }
+    // To change them.
+    shadow::Totals& count() {
+        dirty_ = true;
+        return totals_;
+    }
+
+private:
+    void put_scratch(const Place& place);
+
+    Context& context_;
+    shadow::Totals totals_;
+    bool dirty_ = false;
+    std::string scratch_;
+};
+
+}  // namespace causeway::state

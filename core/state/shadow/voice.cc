@@ -1,0 +1,73 @@
+#include "core/state/shadow/voice.h"
+
+#include <utility>
+
+#include "core/state/steps.h"
+
+namespace causeway::state {
+
+void ShadowVoice::publish(const std::string& topic, Text text) {
+    if (mark_.empty() && !fanout_.is_wanted(topic)) {
+        return;
+    }
+    std::string body = mark_;
+    append_body({}, text(), body);
+    steps::note(context_, body, steps::Kind::kRepublished, {{}, topic});
+    publish({.topic = topic, .body = body, .client_id = {}, .qos = 1});
+}
+
+void ShadowVoice::publish(const Outgoing& message) {
+    Outgoing own = message;
+    own.from_event = context_.from_event;
+    if (fanout_.deliver(own) != 0) {
+        count(own.body.size());
+    }
+}
+
+void ShadowVoice::emit(EventKind kind, std::string_view device, const std::string& topic,
+                       Text text) {
+    if (!context_.wants(kind)) {
+        return;
+    }
+    const std::string body = make_body({}, text());
+    Event event;
+    event.kind = kind;
+    event.client_id = device;
+    event.topic = topic;
+    event.body = body;
+    event.qos = 1;
+    queues_.emit(event);
+}
+
+void ShadowVoice::post(const shadow::Request& request) {
+    std::string bytes;
+    encode(request, bytes);
+    post(request.subject, bytes);
+}
+
+void ShadowVoice::post(std::string_view subject, std::string_view request) {
+    if (context_.layout.owns(subject)) {
+        own_.emplace_back(request);
+        return;
+    }
+    PeerItem item;
+    item.kind = PeerItemKind::kShadow;
+    item.body = request;
+    item.from_event = context_.from_event;
+    peers_.append(context_.layout.owner(subject), item);
+}
+
+std::optional<std::string> ShadowVoice::next() {
+    if (own_.empty()) {
+        return std::nullopt;
+    }
+    std::string request = std::move(own_.front());
+    own_.pop_front();
+    return request;
+}
+
+bool ShadowVoice::is_crowded(std::string_view subject) const {
+    return !context_.layout.owns(subject) && peers_.crowded(context_.layout.owner(subject));
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,50 @@
+// Payloads that do not fit one datagram, in either direction. Pure. Source: «RFC 7959» §2.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "gateway/clients/coap/requests.h"
+
+namespace causeway::coap {
+
+// The one payload that a client is sending.
+class Upload {
+public:
+    // Nothing: that was the last block, and the request has the whole payload now. Else the
+    // response. After one that refuses, the client must begin again.
+    std::optional<Message> take(Request& request, const Block& part, std::size_t bytes_max);
+    [[nodiscard]] std::size_t bytes() const { return payload_.size(); }
+
+private:
+    std::string topic_;
+    std::string payload_;
+};
+
+// A response whose later blocks the client is still to ask for, with any token.
+class Download {
+public:
+    // Returns the response if it fits the block. Else it returns that block, and keeps the rest.
+    Message begin(std::string_view path, Message response, Block wanted);
+    [[nodiscard]] bool is_for(std::string_view path) const { return whole_ && path == path_; }
+    // Precondition: is_for() its path.
+    Message block(Block wanted);
+    // The last block was not asked for yet.
+    [[nodiscard]] bool is_open() const { return is_open_; }
+    void end() {
+        whole_.reset();
+        is_open_ = false;
+    }
+
+private:
+    std::string path_;
+    std::optional<Message> whole_;
+    bool is_open_ = false;
+};
+
+[[nodiscard]] Message too_large(std::size_t bytes_max);
+
+}  // namespace causeway::coap

@@ -1,0 +1,54 @@
+// What a device's CoAP request asks for, and what it is answered (docs/coap.md). Pure.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <tl/expected.hpp>
+
+#include "gateway/clients/coap/message.h"
+#include "gateway/clients/translation/forms.h"
+
+namespace causeway::coap {
+
+// The option Block1 or Block2.
+struct Block {
+    static constexpr std::uint8_t kLargest = 6;
+    std::uint32_t number = 0;
+    bool more = false;
+    std::uint8_t exponent = kLargest;
+
+    [[nodiscard]] std::size_t size() const { return std::size_t{16} << exponent; }
+    [[nodiscard]] std::size_t offset() const { return number * size(); }
+    [[nodiscard]] std::uint32_t value() const { return number << 4U | (more ? 8U : 0U) | exponent; }
+};
+
+struct Request {
+    enum class Kind : std::uint8_t { kPublish, kGet, kObserve, kStopObserving };
+    Kind kind{};
+    translation::Login login{};
+    translation::Message message{};  // Its topic is the path, which may be a filter.
+    std::optional<Block> part{};     // of the payload
+    Block wanted{};                  // of the response
+    std::uint32_t announced_bytes = 0;
+};
+// Effect: the payload is moved out.
+tl::expected<Request, translation::Refusal> request_of(Message& message);
+
+// With its reason as the payload.
+[[nodiscard]] Message response_to(const translation::Refusal& refusal);
+// The Content-Format of a media type; nothing: it has none that is known here.
+[[nodiscard]] std::optional<std::uint32_t> format_of(std::string_view content_type);
+inline constexpr std::uint32_t kJsonFormat = 50;
+
+// As io::UdpListener::Gate. The first asks by the option Echo («RFC 9175» §2.4). The second takes
+// any request at its word.
+bool prove_address(std::string_view datagram, const std::array<std::string, 2>& cookies,
+                   std::string& reply);
+bool trust_address(std::string_view datagram, const std::array<std::string, 2>& cookies,
+                   std::string& reply);
+
+}  // namespace causeway::coap

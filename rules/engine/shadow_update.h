@@ -1,0 +1,17 @@
+// The output of the action `shadow`. Inside this module. Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "rules/engine/evaluation.h"
+#include "rules/engine/rule.h"
+#include "rules/engine/template.h"
+
+namespace causeway::rules {
+
+// Effect: the body becomes the update of one part of the shadow.
+std::optional<RenderError> make_shadow_update(const Action& action, std::uint32_t level,
+                                              Output& made);
+
+}  // namespace causeway::rules
