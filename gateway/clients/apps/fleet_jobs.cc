@@ -33,7 +33,8 @@ void check_firmware(JsonFields firmware) {
 
 std::vector<std::uint8_t> stages_in(JsonFields& body) {
     std::vector<std::uint8_t> stages;
-    for (const JsonView& item : body.list("stages", 1, shadow::kStagesMax)) {
+    const std::size_t min = body.find("stages") == nullptr ? 0 : 1;
+    for (const JsonView& item : body.list("stages", min, shadow::kStagesMax)) {
         const std::uint64_t percent = item.number.value_or(0);
         const bool rises = percent <= 100 && percent > (stages.empty() ? 0 : stages.back());
         stages.push_back(rises ? static_cast<std::uint8_t>(percent) : 0);
