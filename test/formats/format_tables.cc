@@ -11,6 +11,7 @@
 #include "core/message/content_fields.h"
 #include "core/message/steer_fields.h"
 #include "core/raft/stored_fields.h"
+#include "core/shadow/fields.h"
 #include "core/state/campus_rows.h"
 #include "core/state/chunk_fields.h"
 #include "core/state/partition/fields.h"
@@ -160,6 +161,19 @@ std::string peer_items() {
                     row<Covered>("covered message")});
 }
 
+std::vector<Table> shadow_tables() {
+    return {
+        {"shadows.md", "records",
+         records({row<shadow::Request>("request"), row<shadow::Answer>("answer"),
+                  row<shadow::Query>("query"), row<shadow::Member>("member")})},
+        {"shadows.md", "actions", kinds("action", shadow::kRequestKinds)},
+        {"shadows.md", "rows",
+         records({row<shadow::Totals>("totals"), row<shadow::ShadowRow>("shadow"),
+                  row<shadow::CommandRow>("command"), row<shadow::JobRow>("job"),
+                  row<shadow::JobDeviceRow>("device of a job")})},
+    };
+}
+
 std::vector<Table> tables() {
     return {
         {"commands.md", "heads",
@@ -271,8 +285,10 @@ int main(int argc, char** argv) try {
         return 2;
     }
     bool fresh = true;
-    for (const auto& table : causeway::formats::tables()) {
-        fresh = causeway::formats::visit(argv[1], table, write) && fresh;
+    for (const auto& some : {causeway::formats::tables(), causeway::formats::shadow_tables()}) {
+        for (const auto& table : some) {
+            fresh = causeway::formats::visit(argv[1], table, write) && fresh;
+        }
     }
     return fresh ? 0 : 1;
 } catch (const std::exception& error) {

@@ -632,6 +632,7 @@ std::vector<Sample> samples() {
     add_user_samples(all);
     add_campus_samples(all);
     add_cover_samples(all);
+    add_shadow_samples(all);
     return all;
 }
 

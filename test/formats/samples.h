@@ -67,5 +67,7 @@ void add_user_samples(std::vector<Sample>& all);
 void add_campus_samples(std::vector<Sample>& all);
 // And in cover_samples.cc.
 void add_cover_samples(std::vector<Sample>& all);
+// And in shadow_samples.cc.
+void add_shadow_samples(std::vector<Sample>& all);
 
 }  // namespace causeway::formats
