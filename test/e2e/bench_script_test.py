@@ -116,6 +116,18 @@ def measured(mode, *words):
         return said, json.loads(output.read_text())
 
 
+def test_the_hub_counts_what_devices_of_each_protocol_count():
+    said, figures = measured("devices", "--clients=4", "--rounds=1", "--warmup=0", "--duration=0.2")
+    assert all(way["messages"] >= 12 for way in figures["rounds"][0].values()) and "share of MQTT's rate" in said, said
+    assert list(figures["rounds"][0]) == ["mqtt", "http", "coap", "shadow"], figures
+
+
+def test_idle_shadows_are_counted_after_a_restart():
+    said, figures = measured("shadows", "--shadows=640", "--settle=0")
+    assert figures["moments"]["restarted_all"]["shadows"] == 640 and "| bytes a shadow |" in said, said
+    assert figure_list.shadows(figures)["all-store"].rounds[0][0] > 0, figures
+
+
 def test_a_thread_has_a_share_of_its_own_node():
     used = {(1, 1, "gateway-0"): 30, (1, 2, "gateway-1"): 50, (1, 3, "apply"): 20, (2, 4, "apply"): 6,
             (2, 5, "gateway-0"): 4}
