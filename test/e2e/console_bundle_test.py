@@ -15,7 +15,7 @@ import node_clients
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 WEB = ROOT / "gateway/admin/console/web"
-GZIP_BYTES_MAX = 80_000
+GZIP_BYTES_MAX = 85_000
 
 
 def files_in(folder):

@@ -4,7 +4,7 @@ const assert = require("node:assert/strict");
 const { buildSync } = require(`${process.cwd()}/node_modules/esbuild`);
 
 const built = buildSync({ entryPoints: ["src/text/json.ts"], format: "iife", globalName: "json", write: false });
-const { parse, withValue } = new Function(`${built.outputFiles[0].text}; return json`)();
+const { parse, withValue, treeOf, patchOf } = new Function(`${built.outputFiles[0].text}; return json`)();
 
 let seed = Number(process.argv[2] ?? Date.now() % 2147483646) + 1;
 console.log(`seed ${seed - 1}`);
@@ -61,3 +61,20 @@ for (let round = 0; round < 1000; ++round) {
 }
 for (const text of ["", "{", '{"a" 1}', "[1 2]", "{a: 1}", '["x]', "[1] 2", "[,]", "/* [", "[".repeat(100_000)])
   assert.throws(() => parse(text), /at line 1, column \d+/, text.slice(0, 20));
+
+// A patch, merged as RFC 7386 says, leads from one state to the other. A shadow holds no null.
+const isObject = (value) => value instanceof Object && !Array.isArray(value);
+function merged(state, patch) {
+  if (!isObject(patch)) return patch;
+  const all = { ...(isObject(state) && state) };
+  for (const [key, value] of Object.entries(patch))
+    if (value === null) delete all[key];
+    else all[key] = merged(all[key], value);
+  return all;
+}
+for (let round = 0; round < 2000; round++) {
+  const [before, after] = [0, 1].map(() => merged({}, { a: anyValue(3), b: anyValue(2) }));
+  const treeFor = (value) => treeOf(JSON.stringify(value));
+  assert.deepEqual(merged(before, JSON.parse(patchOf(treeFor(before), treeFor(after)) ?? "{}")), after);
+  assert.equal(patchOf(treeFor(after), treeFor(after)), undefined);
+}

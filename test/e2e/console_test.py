@@ -14,6 +14,7 @@ import traceback
 import types
 
 import chromium
+import console_fleet_walks
 import console_form_walks
 import console_rule_walks
 import console_stream_walks
@@ -609,14 +610,17 @@ def main():
     parser.add_argument("program")
     parser.add_argument("folder", help="where the packages of npm are installed")
     parser.add_argument("tests", nargs="*", help="parts of their names; default: all")
+    parser.add_argument("--without", metavar="PART", help="leaves out the tests that have it in their names")
     parser.add_argument("--screenshots", metavar="DIR", help="saves each view: wide and on a phone, light and dark")
     parser.add_argument("--limit", type=int, default=120, metavar="SECONDS", help="how long a step may take")
     options = parser.parse_args()
     folder = node_clients.install_or_skip(options.folder, chromium.install, "the browser")
     # The last two change the sets and kill a node.
     *first, grows, fatal = [test for name, test in globals().items() if name.startswith("test_")]
-    walks = (*first, *console_stream_walks.TESTS, *console_rule_walks.TESTS, *console_form_walks.TESTS, grows, fatal)
+    walks = (*first, *console_stream_walks.TESTS, *console_rule_walks.TESTS, *console_form_walks.TESTS,
+             *console_fleet_walks.TESTS, grows, fatal)
     tests = [test for test in walks if any(part in test.__name__ for part in options.tests or [""])]
+    tests = [test for test in tests if not options.without or options.without not in test.__name__]
     assert tests, "no test has such a name"
     for may_repeat in True, True, False:
         with chromium.Browser(folder, options.limit, options.screenshots) as page:

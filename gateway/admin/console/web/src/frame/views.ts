@@ -5,6 +5,7 @@ import { Alarms } from "../views/alarms";
 import { Audit } from "../views/audit";
 import { Clients } from "../views/clients/clients";
 import { Devices } from "../views/devices/devices";
+import { Jobs } from "../views/devices/jobs";
 import { Log } from "../views/log";
 import { Messages } from "../views/messages";
 import { Overview } from "../views/overview/overview";
@@ -34,6 +35,7 @@ const GROUPS: Record<string, Entry[]> = {
   Fleet: [
     { label: "Clients", roots: ["clients", "refusals", "bans"], Component: Clients },
     { label: "Devices", roots: ["devices", "products"], Component: Devices },
+    { label: "Jobs", roots: ["jobs"], Component: Jobs },
   ],
   Messages: [
     { label: "Topics", roots: ["retained", "subscribers"], Component: Topics },

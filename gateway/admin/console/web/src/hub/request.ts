@@ -5,7 +5,7 @@ export class Refusal extends Error {
   /** `status` is 0 if there was no answer. */
   constructor(
     readonly status: number,
-    readonly body: { error?: string },
+    readonly body: { error?: string; version?: number },
   ) {
     super(body.error ?? `The node answered with status ${status}.`);
   }
@@ -13,12 +13,13 @@ export class Refusal extends Error {
 
 export const messageOf = (problem: unknown) => (problem instanceof Error ? problem.message : String(problem));
 
-/** The answer as it came, for JSON whose large numbers must not be rounded. */
-export async function requestText(method: string, path: string, body?: object): Promise<string> {
+/** The answer as it came, for JSON whose large numbers must not be rounded. A `body` may be such a text, too. */
+export async function requestText(method: string, path: string, body?: object | string): Promise<string> {
   let response;
   try {
     const signal = AbortSignal.timeout(30_000);
-    response = await fetch(`.${path}`, { method, signal, body: JSON.stringify(body), cache: "no-store" });
+    const text = typeof body === "string" ? body : JSON.stringify(body);
+    response = await fetch(`.${path}`, { method, signal, body: text, cache: "no-store" });
   } catch {
     const outcome = method === "GET" ? "" : " What you asked for may have been done or not.";
     throw new Refusal(0, { error: `The node did not answer.${outcome}` });
@@ -27,7 +28,7 @@ export async function requestText(method: string, path: string, body?: object): 
   return response.text();
 }
 
-export const request = async <T>(method: string, path: string, body?: object): Promise<T> =>
+export const request = async <T>(method: string, path: string, body?: object | string): Promise<T> =>
   JSON.parse(await requestText(method, path, body));
 
 /** Rises whenever what is shown has to be read again. */
@@ -36,5 +37,5 @@ export const generation = new Store(0);
 export const refresh = () => generation.set(generation.value + 1);
 
 /** A request after which the views show its effect at once. */
-export const change = <T>(method: string, path: string, body?: object) =>
+export const change = <T>(method: string, path: string, body?: object | string) =>
   request<T>(method, path, body).finally(refresh);

@@ -152,3 +152,22 @@ export const pretty = (value: unknown) => JSON.stringify(value, null, 2);
 
 export const withValue = (text: string, path: Path, value: unknown) =>
   withText(text, path, value === undefined ? undefined : pretty(value));
+
+/** Objects as maps, and all other values as their text. */
+export type Tree = string | Map<string, Tree>;
+
+export const treeOf = (text: string, span = parse(text)): Tree =>
+  isObject(span.value)
+    ? new Map(span.members?.map((member) => [String(member.key), treeOf(text, member.span)]))
+    : text.slice(span.from, span.to);
+
+/** The merge patch (RFC 7386) that leads from one to the other. Undefined if they are the same. */
+export function patchOf(before: Tree | undefined, after: Tree | undefined): string | undefined {
+  if (!(after instanceof Map)) return before === after ? undefined : (after ?? "null");
+  const old = before instanceof Map ? before : new Map<string, Tree>();
+  const members = [...new Set([...old.keys(), ...after.keys()])].flatMap((key) => {
+    const patch = patchOf(old.get(key), after.get(key));
+    return patch ? `${JSON.stringify(key)}:${patch}` : [];
+  });
+  return members.length || old !== before ? `{${members.join()}}` : undefined;
+}

@@ -94,6 +94,8 @@ function pairOf(line: string): [string, string] {
   return [name.trim(), value.trim()];
 }
 
+export const pairsOf = (text: string) => Object.fromEntries(linesOf(text).map(pairOf));
+
 function showPairs(value: unknown): string | false {
   if (!isObject(value)) return false;
   const lines = Object.entries(value).map(([name, text]) => {
@@ -114,7 +116,7 @@ const KINDS = {
     (value) => Array.isArray(value) && value.every(isLine) && value.join("\n"),
     (text) => linesOf(text).map((line) => line.trim()),
   ],
-  pairs: ["lines", showPairs, (text) => Object.fromEntries(linesOf(text).map(pairOf))],
+  pairs: ["lines", showPairs, pairsOf],
 } satisfies Record<string, [Field["type"], (value: unknown) => string | false, (text: string) => unknown]>;
 
 /** The field of one value. While it is empty or not checked, the document lacks the key. */

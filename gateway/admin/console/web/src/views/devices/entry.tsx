@@ -6,11 +6,13 @@ import { go, withQuery } from "../../route";
 import { count, words } from "../../text/format";
 import { type Question, Action, Badge, Card, Facts, Loaded, Name, Notice, Table, View } from "../../ui";
 import { clientLink } from "../clients/model";
+import { Commands } from "./commands";
 import { renewDevice, renewProduct } from "./credentials";
 import { addDevice, edit } from "./forms";
 import { type Device, type DevicePage, type Product, type Registered, pathOf } from "./model";
+import { Shadow } from "./shadow";
 
-export const tagsOf = ({ tags = {} }: Device) =>
+export const tagsOf = ({ tags = {} }: Pick<Device, "tags">) =>
   Object.entries(tags)
     .map((tag) => tag.join(": "))
     .join(", ");
@@ -76,6 +78,9 @@ function factsOf(record: Device | Product) {
     Description: record.description,
     Logins: record.auth?.join(", "),
     Registration: record.registration?.enabled ? "Devices may fetch their own secret" : "off",
+    Shadows: record.shadows ? "on" : "off",
+    Commands: record.commands ? "on" : "off",
+    Dialect: record.dialect,
     Devices: (
       <>
         <a href={withQuery("#/devices", { product })}>All</a> ·{" "}
@@ -90,6 +95,9 @@ export function Entry({ area, names }: { area: "devices" | "products"; names: st
   const title = names.join("/");
   const answer = useWatch<Device | Product>(path);
   const known = answer.data;
+  const product = useWatch<Product>(
+    area === "devices" && may(area) && `/v1/products/${pathOf(names.slice(0, 1))}`,
+  ).data;
   return (
     <View
       title={title}
@@ -130,6 +138,8 @@ export function Entry({ area, names }: { area: "devices" | "products"; names: st
                 }}
               />
             </Card>
+            {product?.shadows && <Shadow device={path} />}
+            {product?.commands && <Commands device={path} />}
             <Card title="Permissions">
               <Table
                 rows={record.permissions ?? []}

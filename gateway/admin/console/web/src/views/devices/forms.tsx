@@ -36,6 +36,12 @@ const ACTIONS: [string, string][] = [
   ["both", "Publish and subscribe"],
 ];
 
+const DIALECTS: [string, string][] = [
+  ["", "None"],
+  ["aws", "AWS"],
+  ["tencent", "Tencent"],
+];
+
 function Permissions({ hint }: { hint: string }) {
   return (
     <Repeat
@@ -66,6 +72,17 @@ function ProductFields() {
       <Bound at={["description"]} label="Description" />
       <Choices at={["auth"]} label="Its devices log in with" options={SCHEMES} />
       <Permissions hint="The first that applies decides, and without one the answer is no." />
+      <More label="Shadows and commands" keys={["shadows", "commands", "dialect", "devices_set_desired"]}>
+        <Bound at={["shadows"]} kind="flag" label="Its devices have shadows" />
+        <Bound at={["commands"]} kind="flag" label="Its devices take commands" />
+        <Bound at={["devices_set_desired"]} kind="flag" label="They may set desired" />
+        <Bound
+          at={["dialect"]}
+          label="Dialect"
+          options={DIALECTS}
+          hint="With AWS they may set desired, unless the JSON says false."
+        />
+      </More>
       <More
         label="Limits and options"
         keys={["limits", "filter_deliveries", "any_client_id", "standby", "registration"]}
@@ -98,7 +115,7 @@ function DeviceFields() {
 }
 
 /** The name that stands in the form or in its JSON. */
-function nameIn({ name }: Record<string, unknown>): string {
+export function nameIn({ name }: Record<string, unknown>): string {
   if (typeof name !== "string" || !name) throw new Error('The JSON needs a "name".');
   if (/^\.\.?$/.test(name)) throw new Error("A browser cannot send this name. Choose another one.");
   return name;

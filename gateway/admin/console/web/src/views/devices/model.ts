@@ -14,6 +14,9 @@ export interface Product extends Registered {
   description?: string;
   auth?: string[];
   registration?: { enabled: boolean };
+  shadows?: boolean;
+  commands?: boolean;
+  dialect?: string;
 }
 
 export interface Device extends Registered {

@@ -9,9 +9,16 @@ const KINDS: [string, string][] = [
   ["queue", "Put into a queue"],
   ["stream", "Append to a stream"],
   ["republish", "Publish to a topic"],
+  ["shadow", "Update a shadow"],
   ["http", "Send to an HTTP sink"],
   ["file", "Write to a file sink"],
   ["console", "Print to a console sink"],
+];
+
+const PARTS: [string, string][] = [
+  ["", "Choose one"],
+  ["desired", "Desired"],
+  ["reported", "Reported"],
 ];
 
 function Target({ at, kind, sinks }: { at: Path; kind: string; sinks: Entry[] }) {
@@ -28,6 +35,14 @@ function Target({ at, kind, sinks }: { at: Path; kind: string; sinks: Entry[] })
         <Bound at={[...at, "topic"]} label="To topic" example="alarm/${device}" required />
         <Bound at={[...at, "qos"]} label="QoS" kind="number" />
         <Bound at={[...at, "retain"]} label="Retain" kind="flag" />
+      </>
+    );
+  if (kind === "shadow")
+    return (
+      <>
+        <Bound at={[...at, "device"]} label="Of the device" example="${product}/${device}" required />
+        <Bound at={[...at, "part"]} label="Part" options={PARTS} required />
+        <Bound at={[...at, "name"]} label="Name of the shadow" example="none" />
       </>
     );
   const names = sinks.filter(({ value }) => (value.type ?? "http") === kind).map(({ name }) => name);

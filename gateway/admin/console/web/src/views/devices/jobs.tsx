@@ -1,0 +1,226 @@
+// Jobs for a fleet (docs/commands.md).
+import { useWatch } from "../../hub/hooks";
+import { change, request } from "../../hub/request";
+import { may } from "../../hub/session";
+import { decode, go, here, useRoute, withQuery } from "../../route";
+import { duration, number, words } from "../../text/format";
+import type { Field, Question } from "../../ui";
+import { Action, Card, Facts, Input, Loaded, Name, Notice, Pager, Table, Time, View } from "../../ui";
+import { alarming, listOf, numberOf, pairsOf } from "../../ui";
+import { ORDER_FIELDS, expiryField, jobLink, jsonText, stateOf, withPayload } from "./commands";
+import { tagsOf } from "./entry";
+import { nameIn } from "./forms";
+import { type Product, namesOf, pathOf } from "./model";
+
+const STATES = ["queued", "pending", "succeeded", "failed", "timed_out", "expired", "cancelled"] as const;
+
+type Job = Record<"name" | "state" | "product" | "command", string> &
+  Record<"stage" | "rate" | "expiry_s" | "stage_wait_s" | "failures_percent_max" | "created_ms", number> & {
+    reason?: string;
+    tags?: Record<string, string>;
+    payload?: unknown;
+    stages: number[];
+    devices: Record<"all" | (typeof STATES)[number], number>;
+  };
+
+const FIRMWARE_FIELDS: Field[] = [
+  { name: "url", label: "Address of the file", example: "https://…", required: true },
+  { name: "sha256", label: "SHA-256", example: "64 hexadecimal digits", required: true },
+  { name: "signature", label: "Signature", example: "as the devices check it", required: true },
+  { name: "version", label: "Version", example: "2.1" },
+  { name: "size", label: "Size in bytes", type: "number" },
+];
+
+const NUMBER_FIELDS: Field[] = [
+  { name: "stage_wait_s", label: "Seconds to wait after a stage", type: "number", example: "300" },
+  { name: "failures_percent_max", label: "Stop above % of failures", type: "number", example: "10" },
+  { name: "answers_min", label: "Answers before that counts", type: "number", example: "10" },
+  { name: "rate", label: "Commands a second", type: "number", example: "100" },
+  expiryField("604800"),
+];
+
+async function start(isFirmware: boolean): Promise<Question> {
+  const all = await request<{ products: Product[] }>("GET", "/v1/products");
+  const options = all.products.filter((one) => one.commands).map(({ name }): [string, string] => [name, name]);
+  const title = isFirmware ? "Update firmware" : "New job";
+  if (!options.length) return { title, body: "No product has commands. Edit one, and turn them on." };
+  return {
+    title,
+    submit: "Start",
+    wide: true,
+    fields: [
+      { name: "name", label: "Name", required: true },
+      { name: "product", label: "Product", options },
+      { name: "tags", label: "Only with these tags, one on each line", type: "lines", example: "site: Lyon" },
+      ...(isFirmware ? FIRMWARE_FIELDS : ORDER_FIELDS),
+      {
+        name: "stages",
+        label: "Stages, in % of the devices",
+        value: isFirmware ? "1, 10, 100" : "100",
+        required: true,
+      },
+      ...NUMBER_FIELDS,
+    ],
+    async run(values) {
+      const { product, command, payload, tags = "", stages, url, version, sha256, size, signature } = values;
+      const name = nameIn(values);
+      const plan = {
+        product,
+        tags: pairsOf(tags),
+        stages: listOf(stages).map(Number),
+        ...(isFirmware ? { firmware: { url, version, sha256, size: numberOf(size), signature } } : { command }),
+        ...Object.fromEntries(NUMBER_FIELDS.map((field) => [field.name, numberOf(values[field.name])])),
+      };
+      const job = await change<Job>("PUT", `/v1/jobs/${pathOf([name])}`, withPayload(plan, payload));
+      go(`#/jobs/${name}`);
+      return `The job is ${job.state}.`;
+    },
+  };
+}
+
+function Steering({ path, job: { state } }: { path: string; job: Job }) {
+  const button = (label: string, body: string, look?: "danger") => {
+    const verb = label.split(" ")[0] ?? "";
+    async function run() {
+      if (verb !== "Delete") return `The job is ${(await change<Job>("POST", `${path}/${verb.toLowerCase()}`)).state}.`;
+      await change("DELETE", path);
+      go("#/jobs");
+      return "The job is deleted.";
+    }
+    return <Action label={label} look={look} ask={() => ({ title: `${verb} this job?`, body, run })} />;
+  };
+  return (
+    <>
+      {state === "running" && button("Pause", "It sends no more, and holds back what no device has got yet.")}
+      {state === "stopped" && button("Resume", "The failures so far will not stop it again.")}
+      {state === "finished" || state === "cancelled"
+        ? button("Delete", "The outcomes of its devices are forgotten.", "danger")
+        : button("Cancel job", "Its open commands are cancelled, and it cannot be resumed.", "danger")}
+    </>
+  );
+}
+
+function progressOf({ devices: { all, queued, pending } }: Job) {
+  const ended = all - queued - pending;
+  return (
+    <div class="usage">
+      {number(ended)} of {number(all)} ended
+      <meter aria-label="Progress" value={ended} max={all} />
+    </div>
+  );
+}
+
+function JobDevices({ path }: { path: string }) {
+  const { state = "failed", after } = useRoute().query;
+  const list = useWatch<{ devices: { device: string; state: string; result?: unknown }[] }>(
+    withQuery(`${path}/devices`, { state: state === "any" ? "" : state, after }),
+  );
+  return (
+    <Card title="Devices">
+      <form class="inline">
+        <Input
+          name=""
+          label="In the state"
+          options={["any", ...STATES].map((one) => [one, words(one)])}
+          value={state}
+          onInput={(chosen) => go(here({ state: chosen, after: "" }))}
+        />
+      </form>
+      <Loaded from={list}>
+        {({ devices, next }) => (
+          <Table
+            rows={devices}
+            id={(one) => one.device}
+            empty={next || after ? "There is none on this page." : "No device is in this state."}
+            columns={[
+              ["Device", ({ device }) => <Name of={device} to={`#/devices/${pathOf(namesOf(device))}`} />, "wide"],
+              ["State", stateOf],
+              ["Result", (one) => jsonText(one.result), "wide"],
+            ]}
+          />
+        )}
+      </Loaded>
+      <Pager next={list.data?.next} />
+    </Card>
+  );
+}
+
+function OneJob({ name }: { name: string }) {
+  const path = `/v1/jobs/${pathOf([name])}`;
+  const answer = useWatch<Job>(path);
+  return (
+    <View
+      title={name}
+      parent={["Jobs", "#/jobs"]}
+      actions={answer.data && may("devices") && <Steering path={path} job={answer.data} />}
+    >
+      <Loaded from={answer}>
+        {(job) => (
+          <>
+            <Notice tone="warn">{job.reason && `The job is ${job.state}: ${job.reason}.`}</Notice>
+            <Facts look="tiles" of={Object.fromEntries(STATES.map((state) => [words(state), job.devices[state]]))} />
+            <Card>
+              <Facts
+                of={{
+                  State: stateOf(job),
+                  Progress: progressOf(job),
+                  Stage: `${job.stage} of ${job.stages.length} (${job.stages.join(" %, ")} %)`,
+                  Product: <Name of={job.product} to={`#/products/${job.product}`} />,
+                  Tags: tagsOf(job),
+                  Command: job.command,
+                  Payload: jsonText(job.payload, 4000),
+                  Started: <Time ms={job.created_ms} />,
+                  Rate: `${number(job.rate)} a second`,
+                  "Wait after a stage": duration(job.stage_wait_s),
+                  "Commands expire after": duration(job.expiry_s),
+                  "Stops above": `${job.failures_percent_max} % of failures`,
+                }}
+              />
+            </Card>
+            <JobDevices path={path} />
+          </>
+        )}
+      </Loaded>
+    </View>
+  );
+}
+
+export function Jobs() {
+  const [, name] = useRoute().parts;
+  const list = useWatch<{ jobs: Job[] }>(!name && "/v1/jobs");
+  if (name) return <OneJob name={decode(name)} />;
+  return (
+    <View
+      title="Jobs"
+      actions={
+        may("devices") && (
+          <>
+            <Action label="Update firmware" ask={() => start(true)} />
+            <Action label="New job" look="primary" ask={() => start(false)} />
+          </>
+        )
+      }
+    >
+      <Card>
+        <Loaded from={list}>
+          {({ jobs }) => (
+            <Table
+              rows={jobs}
+              id={(job) => job.name}
+              empty="A job sends a command or firmware to the devices of a product, in stages. There is none yet."
+              columns={[
+                ["Job", (job) => jobLink(job.name), "wide"],
+                ["State", stateOf],
+                ["Product", (job) => job.product],
+                ["Command", (job) => job.command],
+                ["Stage", (job) => `${job.stage} of ${job.stages.length}`],
+                ["Progress", progressOf],
+                ["Failed", ({ devices }) => alarming(devices.failed + devices.timed_out, "bad"), "number"],
+              ]}
+            />
+          )}
+        </Loaded>
+      </Card>
+    </View>
+  );
+}
