@@ -34,15 +34,20 @@ simdjson::error_code parse(simdjson::dom::parser& parser, std::string_view json,
     return code != simdjson::SUCCESS ? code : parser.parse(json.data(), json.size()).get(out);
 }
 
-// 1.0 is 1, and -0.0 is 0.
+// 1.0 is 1, and -0.0 is 0. A whole number beyond 64 bits can be read again only with an exponent.
 void append_number(double number, std::string& out) {
-    constexpr double kWholeMax = 9.2e18;
-    if (std::abs(number) < kWholeMax && std::trunc(number) == number) {
-        append_all(out, static_cast<std::int64_t>(number));
-        return;
-    }
     std::array<char, 32> text{};
-    out.append(text.begin(), std::to_chars(text.begin(), text.end(), number).ptr);
+    if (std::trunc(number) != number) {
+        out.append(text.begin(), std::to_chars(text.begin(), text.end(), number).ptr);
+    } else if (number < -0x1p63 || number >= 0x1p64) {
+        constexpr auto kWithExponent = std::chars_format::scientific;
+        out.append(text.begin(),
+                   std::to_chars(text.begin(), text.end(), number, kWithExponent).ptr);
+    } else if (number < 0) {
+        append_all(out, static_cast<std::int64_t>(number));
+    } else {
+        append_all(out, static_cast<std::uint64_t>(number));
+    }
 }
 
 // Makes a tree of a parsed state, or says why it cannot.
