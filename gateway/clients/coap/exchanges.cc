@@ -68,7 +68,7 @@ std::optional<Exchanges::Number> Exchanges::begin(const Message& request, std::u
         hashes_.pop_front();
         ++first_;
     }
-    const bool is_confirmable = request.type == Type::kConfirmable;
+    const bool is_confirmable = request.type != Type::kNonConfirmable;
     if (all_.size() >= kRememberedMax ||
         unanswered_.size() + confirmables_.size() >= kUnansweredMax) {
         // A confirmable one comes again, and an answer now might be overtaken by that one's.
@@ -81,6 +81,9 @@ std::optional<Exchanges::Number> Exchanges::begin(const Message& request, std::u
     const auto unwanted =
         static_cast<std::uint8_t>(request.number(Option::kNoResponse).value_or(0));
     all_.push_back({now, request.token, {}, request.id, is_confirmable, unwanted});
+    if (request.type == Type::kAck) {  // Its response cannot ride on an ACK.
+        all_.back().ack = encode({Type::kAck, kEmpty, request.id});
+    }
     hashes_.push_back(hash);
     return unanswered_.emplace_back(first_ + all_.size() - 1);
 }

@@ -31,15 +31,23 @@ void Translator::take(std::string_view datagram, MonoMs now, Output& out) {
     }
     heard_at_ = message ? now : heard_at_;
     if (message && message->type >= Type::kAck) {
-        if (confirmables_.on_reply(message->id, now, out.replies) == Observations::kTag) {
+        const auto tag = confirmables_.on_reply(message->id, now, out.replies);
+        if (tag == Observations::kTag) {
             observations_.on_reply(message->type == Type::kReset, now, out);
+        }
+        // Against «RFC 7252» §4.2, go-coap puts its request for the next block into its ACK.
+        if (!tag || !reads_ || message->type != Type::kAck || message->code == kEmpty ||
+            message->code > kPut) {
+            return;
         }
     } else if (!message || !message->is_request()) {
         if (std::string reset = rejection_of(datagram); !reset.empty()) {
             out.replies.push_back(std::move(reset));
         }
-    } else if (const auto exchange =
-                   exchanges_.begin(*message, hash64(datagram, seed_), now, out.replies)) {
+        return;
+    }
+    if (const auto exchange =
+            exchanges_.begin(*message, hash64(datagram, seed_), now, out.replies)) {
         auto response = perform(*message, *exchange, now, out);
         if (response && response->code == kContinue && !is_online_) {
             behind_login_.emplace_back(*exchange, std::move(*response));
@@ -169,8 +177,8 @@ void Translator::take(const mqtt::Packet& packet, MonoMs now, Output& out) {
 
 void Translator::on_connack(const mqtt::Connack& connack, MonoMs now, Output& out) {
     if (connack.reason_code != mqtt::ReasonCode::kSuccess) {
-        Message response =
-            response_to(translation::refusal_of(connack, login_ != translation::Login()));
+        const bool has_login = is_proven_ || login_ != translation::Login();
+        Message response = response_to(translation::refusal_of(connack, has_login));
         if (const std::uint32_t seconds = translation::retry_after_of(connack); seconds != 0) {
             response.add(Option::kMaxAge, seconds);
         }

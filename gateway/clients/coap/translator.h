@@ -1,6 +1,7 @@
-// The datagrams of one CoAP client as an MQTT 5.0 client (docs/decisions/0056-coap.md). Its first
-// request becomes a CONNECT, a POST or PUT a PUBLISH at QoS 1, and an observation a SUBSCRIBE. A
-// response is sent when their answer comes. Pure.
+// The datagrams of one CoAP client as an MQTT 5.0 client
+// (docs/decisions/0054-http-for-devices.md). Its first request becomes a CONNECT, a POST or PUT a
+// PUBLISH at QoS 1, and an observation a SUBSCRIBE. A response is sent when their answer comes.
+// Pure.
 #pragma once
 
 #include <cstddef>
