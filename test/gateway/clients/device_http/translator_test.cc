@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/shadow/topics.h"
 #include "gateway/clients/mqtt/decode.h"
 #include "gateway/clients/mqtt/encode.h"
 
@@ -38,10 +39,11 @@ class HttpDevice {
 public:
     // The packets in words. All must be sound.
     Lines send(std::string_view bytes) {
-        std::string packets;
-        http.take(bytes, packets, reply);
+        translation::Output out;
+        http.take(bytes, 1, out);
+        keep_replies(out);
         Lines lines;
-        for (std::string_view rest = packets; !rest.empty();) {
+        for (std::string_view rest = out.packets; !rest.empty();) {
             const auto decoded = std::get<mqtt::Decoded>(mqtt::decode(rest, {mqtt::Version::k5}));
             rest.remove_prefix(decoded.consumed);
             if (const auto* connect = std::get_if<mqtt::Connect>(&decoded.packet)) {
@@ -61,7 +63,14 @@ public:
     void hear(const mqtt::Packet& packet) {
         std::string bytes;
         ASSERT_TRUE(mqtt::encode(packet, mqtt::Version::k5, bytes));
-        http.answer(bytes, reply);
+        translation::Output out;
+        http.answer(bytes, 1, out);
+        keep_replies(out);
+    }
+    void keep_replies(const translation::Output& out) {
+        for (const std::string& one : out.replies) {
+            reply += one;
+        }
     }
     std::vector<int> statuses() {
         std::vector<int> all;
@@ -105,8 +114,22 @@ TEST(Translator, OtherCredentialsAreNotTakenForThoseOfTheConnection) {
 }
 
 TEST(Translator, ASignedNameNeverGivesTheIdOfTheDevicesOwnSession) {
-    EXPECT_EQ(login_of("Basic cC9kOzE7MjszOng=")->client_id, "") << "p/d;1;2;3:x";
-    EXPECT_EQ(login_of("Basic cC9kL2g7MTsyOzM6eA==")->client_id, "p/d/h");
+    EXPECT_EQ(connect_of(Login{"p/d;1;2;3", "x"}).client_id, "");
+    EXPECT_EQ(connect_of(Login{"p/d/h;1;2;3", "x"}).client_id, "p/d/h");
+}
+
+TEST(Translator, TheAnswerToARequestIsItsResponse) {
+    HttpDevice device;
+    const std::string get = "GET /topics/p/d/$shadow HTTP/1.1\r\nHost: h\r\n\r\n";
+    EXPECT_THAT(device.send(get + get),
+                ElementsAre("connect |-|-", "p/d/$shadow/get=", "p/d/$shadow/get="));
+    std::string answer;
+    shadow::encode(shadow::Answer{404, R"({"code":404})"}, answer);
+    device.hear(mqtt::Publish{.topic = shadow::kAnswerTopic, .payload = answer});
+    device.hear(mqtt::Puback{1});
+    device.hear(mqtt::Puback{2});
+    EXPECT_THAT(device.reply, HasSubstr(R"({"code":404})"));
+    EXPECT_THAT(device.statuses(), ElementsAre(404, 503));
 }
 
 TEST(Translator, AnOutcomeThatIsUnknownIsNoRefusal) {
