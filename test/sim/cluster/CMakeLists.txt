@@ -10,6 +10,9 @@ set_source_files_properties(${simulator} PROPERTIES UNITY_GROUP simulator)
 set(apps one_broker.cc probe.cc queue_apps.cc queue_requests.cc
     stream_apps.cc stream_consumer.cc stream_producer.cc stream_requests.cc)
 set_source_files_properties(${apps} PROPERTIES UNITY_GROUP apps)
+set(shadow_apps coap_device.cc shadow_apps.cc shadow_device.cc shadow_notes.cc ../history/shadow_check.cc)
+set_source_files_properties(${shadow_apps} PROPERTIES UNITY_GROUP shadow_apps)
+list(APPEND apps ${shadow_apps})
 set(judge ../history/queue_check.cc ../history/queue_lease_check.cc ../history/queue_ledger.cc
     ../history/stream_check.cc ../../core/state/audit.cc ../../core/state/queue_audit.cc)
 set_source_files_properties(${judge} PROPERTIES UNITY_GROUP judge)
@@ -35,6 +38,11 @@ function(simulate group)
 endfunction()
 simulate(core core_base core_message core_keyed core_wal core_raft)
 simulate(state core_state)
+simulate(shadows core_shadow gateway_dialect gateway_translation gateway_coap)
+# Apart from the rest of the state, as in the product.
+get_target_property(sources core_state causeway_sources)
+list(FILTER sources INCLUDE REGEX "/state/shadow/")
+set_source_files_properties(${sources} PROPERTIES UNITY_GROUP shadow_state)
 simulate(keyring core_keyring)
 simulate(cluster core_replica cluster_wire cluster_control cluster_placement cluster_streams cluster_sets
          cluster_members cluster_campus)
@@ -48,7 +56,7 @@ target_compile_options(sim_fast PUBLIC -fno-sanitize=all -O2)
 target_link_options(sim_fast PUBLIC -fno-sanitize=all)
 target_link_libraries(sim_fast PUBLIC PkgConfig::xxhash absl::any_invocable absl::btree absl::flat_hash_map
   absl::flat_hash_set absl::function_ref absl::hash absl::inlined_vector absl::span absl::strings
-  OpenSSL::Crypto PkgConfig::batches ZLIB::ZLIB)
+  OpenSSL::Crypto PkgConfig::batches PkgConfig::json simdjson::simdjson ZLIB::ZLIB)
 
 add_executable(cluster_sim cluster_sim.cc)
 target_link_libraries(cluster_sim PRIVATE sim_fast)
@@ -62,6 +70,8 @@ causeway_add_test(cluster_sim_queues LONG simulation SECONDS 20 COMMAND cluster_
 causeway_add_test(cluster_sim_rules LONG simulation SECONDS 50 COMMAND cluster_sim --rules --seeds 300)
 causeway_add_test(cluster_sim_broker LONG simulation SECONDS 40 COMMAND cluster_sim --broker --seeds 100)
 causeway_add_test(cluster_sim_streams LONG simulation SECONDS 60 COMMAND cluster_sim --streams --seeds 200)
+causeway_add_test(cluster_sim_shadows LONG simulation SECONDS 40 COMMAND cluster_sim --shadows --seeds 200)
+causeway_add_test(cluster_sim_shadows_splits LONG simulation SECONDS 30 COMMAND cluster_sim --splits --shadows --seeds 90)
 causeway_add_test(cluster_sim_splits LONG simulation SECONDS 80 COMMAND cluster_sim --splits --seeds 300)
 causeway_add_test(cluster_sim_campus LONG simulation SECONDS 80 COMMAND cluster_sim --campus --seeds 200)
 causeway_add_test(cluster_sim_covers LONG simulation SECONDS 80 COMMAND cluster_sim --covers --seeds 200)
@@ -76,13 +86,14 @@ set_target_properties(cluster_sim_sanitized PROPERTIES UNITY_BUILD ON UNITY_BUIL
 causeway_compile_as(cluster_sim_sanitized hot)
 target_include_directories(cluster_sim_sanitized PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(cluster_sim_sanitized PRIVATE cluster_campus gateway_session gateway_mqtt gateway_queues
-  gateway_upkeep absl::strings)
+  gateway_upkeep gateway_coap absl::strings)
 causeway_add_test(cluster_sim_sanitized_first SECONDS 15 COMMAND cluster_sim_sanitized --seeds 9)
 causeway_add_test(cluster_sim_sanitized LONG simulation SECONDS 70 COMMAND cluster_sim_sanitized --first 10 --seeds 50)
 causeway_needed_by(simulation cluster_sim_sanitized)
 causeway_add_test(cluster_sim_sanitized_queues COMMAND cluster_sim_sanitized --queues --seeds 4)
 causeway_add_test(cluster_sim_sanitized_broker COMMAND cluster_sim_sanitized --broker --seeds 1)
 causeway_add_test(cluster_sim_sanitized_streams SECONDS 8 COMMAND cluster_sim_sanitized --streams --seeds 3)
+causeway_add_test(cluster_sim_sanitized_shadows SECONDS 5 COMMAND cluster_sim_sanitized --shadows --seeds 2)
 causeway_add_test(cluster_sim_sanitized_splits SECONDS 8 COMMAND cluster_sim_sanitized --splits --seeds 3)
 causeway_add_test(cluster_sim_sanitized_campus SECONDS 8 COMMAND cluster_sim_sanitized --campus --seeds 3)
 causeway_add_test(cluster_sim_sanitized_covers SECONDS 8 COMMAND cluster_sim_sanitized --covers --seeds 2)
@@ -116,6 +127,10 @@ foreach(bug produce_answered_early repeat_appended_again batch_behind_refused pr
         forwarded_record_evicted deposed_end_believed old_generation_commits emptied_begins_at_zero
         record_into_namesake compacts_newest)
   causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --streams --bug ${bug} --seeds 300)
+endforeach()
+foreach(bug version_checked_before_log refused_update_applied deletion_resets_version late_answer_replaces_outcome
+        ended_command_stays_retained cursor_before_commands forged_answer_delivered repeat_published_twice)
+  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --shadows --bug ${bug} --seeds 300)
 endforeach()
 foreach(bug ghost_will_fires command_behind_split layout_from_control trim_on_parents_word child_overtakes_mark
         withdraw_early both_take_shared ghost_fences_nothing abandon_divided_split founder_founds_child)

@@ -1,9 +1,9 @@
 // cluster_sim --seeds N [--first S]: N runs; cluster_sim --seed S [--trace]: one, told line by
-// line. --light, --queues, --rules, --broker and --streams choose other workloads than --full. With
-// --splits the sets split, and with --campus a second campus follows and takes over; the seed then
-// chooses the workload unless one is named. --covers is a full run on five nodes, whose sets lose
-// their majorities. Every failing seed is listed, also one that ends its
-// process; the first is run again, and the last lines of its trace are printed.
+// line. --light, --queues, --rules, --broker, --streams and --shadows choose other workloads than
+// --full. With --splits the sets split, and with --campus a second campus follows and takes over;
+// the seed then chooses the workload unless one is named. --covers is a full run on five nodes,
+// whose sets lose their majorities. Every failing seed is listed, also one that ends its process;
+// the first is run again, and the last lines of its trace are printed.
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -33,8 +33,8 @@ using causeway::sim::Workload;
 
 constexpr std::size_t kTraceLines = 60;
 // In the order of Workload.
-constexpr std::array kSwitches{" --full",  " --light",  " --queues",
-                               " --rules", " --broker", " --streams"};
+constexpr std::array kSwitches{" --full",   " --light",   " --queues", " --rules",
+                               " --broker", " --streams", " --shadows"};
 // Their number is odd, because every eighth seed is an upgrade.
 constexpr std::array kSplitWorkloads{
     Workload::kLight,   Workload::kFull, Workload::kQueues, Workload::kStreams, Workload::kLight,
@@ -156,6 +156,14 @@ constexpr struct {
     {"withdrawn_behind_copy", SeededBug::kWithdrawnBehindCopy, {"order"}},
     {"partner_takes_qos2", SeededBug::kPartnerTakesQos2, {"twice", "queue"}},
     {"late_unmarked", SeededBug::kLateUnmarked, {"order"}},
+    {"version_checked_before_log", SeededBug::kVersionCheckedBeforeLog, {"shadow condition"}},
+    {"refused_update_applied", SeededBug::kRefusedUpdateApplied, {"shadow refused"}},
+    {"deletion_resets_version", SeededBug::kDeletionResetsVersion, {"shadow version"}},
+    {"late_answer_replaces_outcome", SeededBug::kLateAnswerReplacesOutcome, {"command outcome"}},
+    {"ended_command_stays_retained", SeededBug::kEndedCommandStaysRetained, {"command retained"}},
+    {"cursor_before_commands", SeededBug::kCursorBeforeCommands, {"job passed"}},
+    {"forged_answer_delivered", SeededBug::kForgedAnswerDelivered, {"forged"}},
+    {"repeat_published_twice", SeededBug::kRepeatPublishedTwice, {"shadow twice"}},
 };
 
 bool plant(const std::string& name) {
@@ -361,7 +369,7 @@ int main(int argc, char** argv) {
         std::fputs(
             "usage: cluster_sim [WORKLOAD] [--bug NAME] [--seeds N] [--first S] [--seconds T]\n"
             "       cluster_sim [WORKLOAD] --seed S [--trace]\n"
-            "WORKLOAD is --full, --light, --queues, --rules, --broker or --streams.\n"
+            "WORKLOAD is --full, --light, --queues, --rules, --broker, --streams or --shadows.\n"
             "With --splits, alone or beside one of them, the sets split.\n"
             "With --campus in its place, a second campus follows and takes over.\n"
             "With --covers alone, sets lose their majorities and are covered.\n",

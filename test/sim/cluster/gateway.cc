@@ -19,6 +19,16 @@ constexpr std::uint64_t nonce_of(std::uint32_t slot, std::uint32_t generation) {
     return std::uint64_t{slot} << 32 | generation;
 }
 
+// A user name is the key of a device, whose permissions allow everything.
+session::Admission admission_of_device(std::string_view key) {
+    const std::vector<auth::Permission> all{{true, true, true, 0b111, {}, {"#"}}};
+    const std::array<auth::Policy::List, 1> lists{all};
+    session::Admission admission;
+    admission.access =
+        auth::Access::bind(auth::Policy::compile(lists), {std::string(key), {}, {}, {}});
+    return admission;
+}
+
 }  // namespace
 
 struct SimGateway::Streaming {
@@ -126,8 +136,9 @@ void SimGateway::accept(const SocketPtr& socket) {
     ++slot.generation;
     ++connections_;
     random_ = random_ * 6364136223846793005U + 1442695040888963407U;
-    slot.connection = std::make_unique<Connection>(nonce_of(index, slot.generation), limits_,
-                                                   counters_, random_, host_.now_ms());
+    slot.connection =
+        std::make_unique<Connection>(nonce_of(index, slot.generation), limits_, counters_, random_,
+                                     host_.now_ms(), socket->translated);
     slot.connection->socket = socket;
     socket->nonce = slot.connection->nonce;
 }
@@ -246,6 +257,9 @@ void SimGateway::take_packets(Connection& connection) {
         }
         taken += decoded.consumed;
         const auto* connect = std::get_if<mqtt::Connect>(&decoded.packet);
+        if (connect != nullptr && connect->user_name) {
+            connection.session.admit(admission_of_device(*connect->user_name));
+        }
         const bool available =
             connect == nullptr || streams_.available(streams_.home(connect->client_id));
         if (connect != nullptr && streams_.elsewhere() != nullptr) {

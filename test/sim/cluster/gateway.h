@@ -50,6 +50,7 @@ struct Socket {
     std::uint64_t nonce = 0;
     std::size_t queued = 0;  // bytes for the device not taken yet
     TimeUs read_delay = 0;   // of a slow reader
+    bool translated = false;  // its owner is the translator of another protocol
     Lane up;
     Lane down;
 };
@@ -110,8 +111,9 @@ public:
 private:
     struct Connection {
         Connection(std::uint64_t of, const session::Limits& limits, session::Counters& counters,
-                   std::uint64_t random, MonoMs now)
-            : nonce(of), session(of, {"192.0.2.1", true}, limits, counters, random, now) {}
+                   std::uint64_t random, MonoMs now, bool translated)
+            : nonce(of),
+              session(of, {"192.0.2.1", true, translated}, limits, counters, random, now) {}
         std::uint64_t nonce;
         session::Session session;
         SocketPtr socket;  // null: closed

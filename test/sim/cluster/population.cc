@@ -140,6 +140,9 @@ std::vector<DeviceOptions> draw_devices(Random& random, Workload workload) {
         publisher.will_delay_s = 0;
         publisher.topics = {topic(0, 0)};
         publisher.act_every = subscriber.act_every = 600 * kMs;
+        if (workload == Workload::kShadows) {  // whose narrow ways between sets would evict copies
+            return {publisher};
+        }
         return {publisher, subscriber};
     }
     std::vector<DeviceOptions> devices;

@@ -16,8 +16,9 @@ inline constexpr std::string_view kQueueFilter = "d/+/t1";
 // will and one subscriber, so that many more seeds fit into the same time. A run of queues has
 // these two, and the apps of queue_apps.h. A run of rules is a full one with those of rule_state.h.
 // A broker run is a light one with the rounds of one_broker.h. A run of streams has three
-// publishers, a subscriber that is owed nothing, and the apps of stream_apps.h.
-enum class Workload : std::uint8_t { kFull, kLight, kQueues, kRules, kBroker, kStreams };
+// publishers, a subscriber that is owed nothing, and the apps of stream_apps.h. A run of shadows
+// has the slow publisher, and the devices and apps of shadow_apps.h.
+enum class Workload : std::uint8_t { kFull, kLight, kQueues, kRules, kBroker, kStreams, kShadows };
 
 std::vector<DeviceOptions> draw_devices(Random& random, Workload workload);
 // Effect: subscribers and some topics get other slots in each run, and a will that comes twice

@@ -31,6 +31,9 @@ Probe& Probe::connect(const Login& login) {
         packet.will->payload = "will";
         packet.will->qos = 1;
     }
+    if (!login.device.empty()) {
+        packet.user_name = login.device;
+    }
     answers_due_ = 1;
     add(packet);
     return *this;
@@ -112,6 +115,9 @@ void Probe::on_bytes(std::uint64_t, std::string_view bytes) {
         }
         taken += decoded->consumed;
         take(decoded->packet);
+        if (on_packet) {
+            on_packet(decoded->packet);
+        }
     }
     unread_.erase(0, taken);
     write();
@@ -143,7 +149,9 @@ void Probe::take(const mqtt::Packet& packet) {
         add(mqtt::Pubcomp{pubrel->packet_id, kSuccess, {}});
     } else if (const auto* pubrec = std::get_if<mqtt::Pubrec>(&packet)) {
         answer(pubrec->reason_code);
-        add(mqtt::Pubrel{pubrec->packet_id, kSuccess, {}});
+        if (!mqtt::is_error(pubrec->reason_code)) {
+            add(mqtt::Pubrel{pubrec->packet_id, kSuccess, {}});
+        }
     } else if (const auto* puback = std::get_if<mqtt::Puback>(&packet)) {
         answer(puback->reason_code);
     } else if (const auto* connack = std::get_if<mqtt::Connack>(&packet)) {

@@ -1,8 +1,10 @@
-// A plain MQTT 5.0 client for the rounds of one_broker.h. It writes several packets at once, waits
-// for no answer, acknowledges what it gets, and never connects again by itself.
+// A plain MQTT 5.0 client for the rounds of one_broker.h and for shadow_device.h. It writes several
+// packets at once, waits for no answer, acknowledges what it gets, and never connects again by
+// itself.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -17,6 +19,7 @@ public:
         std::uint16_t receive_maximum = 100;
         TimeUs read_delay = 0;
         std::string will_topic{};  // empty: no will. Its payload is "will".
+        std::string device{};      // that it logs in as; empty: none
     };
     struct Got {
         std::string topic;
@@ -43,7 +46,11 @@ public:
     // It was refused something, or closed.
     [[nodiscard]] bool broken() const { return broken_; }
     [[nodiscard]] bool has(const std::string& payload) const;
+    [[nodiscard]] bool connected() const { return socket_ != nullptr; }
+    // Of the last packet that has one.
+    [[nodiscard]] std::uint16_t packet_id() const { return packet_id_; }
     std::vector<Got> got;
+    std::function<void(const mqtt::Packet&)> on_packet;  // null: nobody else is told
 
     void on_bytes(std::uint64_t connection, std::string_view bytes) override;
     void on_closed(std::uint64_t connection) override;

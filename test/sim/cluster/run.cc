@@ -6,6 +6,7 @@
 
 #include <absl/strings/str_join.h>
 
+#include "core/state/tables.h"
 #include "test/sim/cluster/app.h"
 #include "test/sim/cluster/campuses.h"
 #include "test/sim/cluster/one_broker.h"
@@ -17,6 +18,7 @@
 #include "test/sim/cluster/rule_state.h"
 #include "test/sim/cluster/settings.h"
 #include "test/sim/cluster/settled.h"
+#include "test/sim/cluster/shadow_apps.h"
 #include "test/sim/cluster/split_faults.h"
 #include "test/sim/cluster/stream_apps.h"
 #include "test/sim/cluster/upgrade.h"
@@ -57,6 +59,9 @@ private:
     // Effect: the world runs until nothing is `missing` any more, and fails if that takes longer.
     void expect(const char* invariant, TimeUs within, absl::FunctionRef<std::string()> missing);
     [[nodiscard]] Faults::Nodes voters(GroupId group);
+    [[nodiscard]] GroupId set_of(std::string_view key) const {
+        return at_->truth().slots.set_of(key);
+    }
     void finish_upgrade();
     void begin();
     void expect_campuses();
@@ -72,6 +77,7 @@ private:
     void expect_one_broker();
     void expect_drained();
     void expect_streams();
+    void expect_shadows();
     void expect_quiet();
     [[nodiscard]] bool queues_empty();
     [[nodiscard]] bool nothing_owed();
@@ -80,6 +86,7 @@ private:
     void check_history();
     void check_queue_history();
     void check_rules();
+    void check_shadow_history();
     [[nodiscard]] bool speaks_5(std::string_view client_id) const;
     void collect(RunTotals& totals);
     [[nodiscard]] bool converged();
@@ -89,8 +96,11 @@ private:
     NodeSettings settings_;
     QueueRule queue_rule_;
     RulesWithMemory with_memory_{queue_rule_};
-    Router& rules_ =
-        options_.workload == Workload::kRules ? static_cast<Router&>(with_memory_) : queue_rule_;
+    OverflowRule overflow_rule_;
+    Router& rules_ = options_.workload == Workload::kRules ? static_cast<Router&>(with_memory_)
+                     : options_.workload == Workload::kShadows
+                         ? static_cast<Router&>(overflow_rule_)
+                         : queue_rule_;
     std::unique_ptr<Campuses> campuses_ =  // null: there is one cluster
         options_.campus ? std::make_unique<Campuses>(world_, *this, options_.workload) : nullptr;
     SimCluster founded_{world_, settings_, rules_, campuses_ ? &campuses_->end(0) : nullptr};
@@ -105,6 +115,7 @@ private:
     std::vector<std::unique_ptr<SimApp>> apps_;
     std::unique_ptr<QueueApps> queue_apps_;  // null: another workload
     std::unique_ptr<StreamApps> stream_apps_;
+    std::unique_ptr<ShadowApps> shadow_apps_;
     OneBroker one_broker_{world_, *this};
     DeviceTotals device_totals_;
     RunTotals totals_;
@@ -153,6 +164,12 @@ void ClusterRun::make_devices() {
     if (options_.workload == Workload::kStreams) {
         stream_apps_ = std::make_unique<StreamApps>(world_, *this, at_->checker);
         settings_.stream_rules = [this] { return stream_apps_->make_router(); };
+    }
+    if (options_.workload == Workload::kShadows) {
+        shadow_apps_ = std::make_unique<ShadowApps>(
+            world_, *this, [this](std::string_view key) -> const state::Machine& {
+                return voters(set_of(key)).front()->machine(set_of(key));
+            });
     }
     // The queue is owed what the rule sends there.
     Event event;
@@ -331,6 +348,17 @@ void ClusterRun::expect_streams() {
         }
         stream_apps_->judge(counted);
     }
+}
+
+// A job that has passed a device over would wait for ever, which is told by its own name.
+void ClusterRun::expect_shadows() {
+    const TimeUs until = world_.now() + kQuietWithin;
+    while (world_.failure.empty() && world_.now() < until && !shadow_apps_->unfinished().empty()) {
+        world_.run_until(world_.now() + 250 * kMs);
+    }
+    world_.run_until(world_.now() + kSecond);  // for requests that are still on their way
+    expect("job passed", 10 * kSecond, [this] { return shadow_apps_->passed_over(); });
+    expect("INV-liveness", 10 * kSecond, [this] { return shadow_apps_->unfinished(); });
 }
 
 void ClusterRun::expect_quiet() {
@@ -535,6 +563,16 @@ void ClusterRun::check_rules() {
     }
 }
 
+void ClusterRun::check_shadow_history() {
+    std::string wrong = shadow_apps_->judge([this](const std::string& topic) {
+        const MemoryKv& kv = voters(set_of(topic)).front()->kv(set_of(topic));
+        return kv.committed().contains(key_of(state::Table::kRetained, topic));
+    });
+    if (!wrong.empty()) {
+        world_.fail(std::move(wrong));
+    }
+}
+
 void ClusterRun::collect(RunTotals& totals) {
     totals.runs = 1;
     totals.events = world_.events();
@@ -544,6 +582,7 @@ void ClusterRun::collect(RunTotals& totals) {
     totals.queue = queue_.totals;
     totals.requests = queue_apps_ ? queue_apps_->requests().totals() : RequestTotals{};
     totals.streams = stream_apps_ ? stream_apps_->totals() : StreamTotals{};
+    totals.shadows = shadow_apps_ ? shadow_apps_->totals() : ShadowTotals{};
     totals.splits = at_->split_check.totals;
     totals.splits.runs = options_.splits ? 1 : 0;
     totals.splits.runs_completed = totals.splits.completed != 0 ? 1 : 0;
@@ -573,6 +612,9 @@ void ClusterRun::begin() {
     }
     if (options_.workload == Workload::kBroker) {
         one_broker_.start();
+    }
+    if (shadow_apps_) {
+        shadow_apps_->start();
     }
     if (campuses_) {
         campuses_->start();
@@ -643,6 +685,9 @@ void ClusterRun::judge() {
     if (world_.failure.empty() && stream_apps_) {
         expect_streams();
     }
+    if (world_.failure.empty() && shadow_apps_) {
+        expect_shadows();
+    }
     if (world_.failure.empty()) {
         expect_quiet();
     }
@@ -652,6 +697,9 @@ void ClusterRun::judge() {
     if (world_.failure.empty()) {
         check_rules();
         check_history();
+    }
+    if (world_.failure.empty() && shadow_apps_) {
+        check_shadow_history();
     }
     if (world_.failure.empty() && sender_) {
         check_covers();

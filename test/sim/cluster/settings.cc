@@ -1,6 +1,7 @@
 #include "test/sim/cluster/settings.h"
 
 #include "core/state/session.h"
+#include "test/sim/cluster/shadow_apps.h"
 
 namespace causeway::sim {
 namespace {
@@ -34,6 +35,16 @@ void draw_covers(Random& random, NodeSettings& settings) {
     }
 }
 
+// Products turn shadows on only at their level. A job crowds a narrow way with one page.
+void draw_shadows(Random& random, NodeSettings& settings) {
+    settings.first_level = kLevel;
+    settings.limits.features_of = [](std::string_view) { return shadow::Features{true, true}; };
+    settings.queue_messages_max = OverflowRule::kQueueMessagesMax;
+    if (random.chance(1, 2)) {
+        settings.peer_messages_max = random.between(4, 16);
+    }
+}
+
 // An order for a second campus has a whole entry of the first in it.
 std::size_t largest_command_bytes(const RunOptions& options) {
     if (options.workload == Workload::kBroker) {
@@ -53,8 +64,10 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     const bool broker = options.workload == Workload::kBroker;
     settings.sets = static_cast<std::uint32_t>(1 + random.below(light ? 2 : broker ? 4 : 3));
     const bool streams = options.workload == Workload::kStreams;
-    settings.bounds = draw_bounds(random, light || broker || options.workload == Workload::kQueues,
-                                  largest_command_bytes(options));
+    const bool shadows = options.workload == Workload::kShadows;
+    settings.bounds =
+        draw_bounds(random, light || broker || shadows || options.workload == Workload::kQueues,
+                    largest_command_bytes(options));
     settings.sync_max = random.chance(1, 4) ? 30 * kMs : 3 * kMs;
     settings.apply_max = random.chance(1, 4) ? 20 * kMs : 1 * kMs;
     settings.apply_turns_per_stall = random.chance(1, 2) ? 100 : 1000;
@@ -78,6 +91,9 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     }
     if (streams && random.chance(1, 2)) {
         settings.peer_messages_max = random.between(6, 24);
+    }
+    if (shadows) {
+        draw_shadows(random, settings);
     }
     if (options.splits) {
         draw_splits(random, light, settings);

@@ -29,6 +29,8 @@ std::string slot_key_of(const std::string& key, const std::string& value) {
         case state::Table::kRetained:
         case state::Table::kConsumerGroup:
             return key.substr(1);
+        case state::Table::kShadow:
+            return key.substr(2);
         case state::Table::kKeptKey:
             return key.substr(1 + sizeof(std::uint64_t));
         default:

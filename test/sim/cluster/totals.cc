@@ -130,6 +130,11 @@ std::string RunTotals::text() const {
         streams.each_count(tell);
         out << "\n";
     }
+    if (shadows.reads != 0) {
+        before = "apps: ";
+        shadows.each_count(tell);
+        out << "\n";
+    }
     if (splits.runs != 0) {
         before = "splits: ";
         each_split_count(*this, tell);
@@ -176,10 +181,12 @@ std::string RunTotals::too_few(Workload workload) const {
         at_least("rounds judged as of one broker", broker_rounds, 2'000);
         return out.str();
     }
-    if (workload == Workload::kQueues || workload == Workload::kStreams) {
+    if (workload == Workload::kQueues || workload == Workload::kStreams ||
+        workload == Workload::kShadows) {
         if (runs >= 100) {
-            workload == Workload::kQueues ? each_count(requests, at_least)
-                                          : streams.each_count(at_least);
+            workload == Workload::kQueues    ? each_count(requests, at_least)
+            : workload == Workload::kShadows ? shadows.each_count(at_least)
+                                             : streams.each_count(at_least);
         }
         return out.str();
     }

@@ -17,6 +17,7 @@
 #include "test/sim/cluster/operator.h"
 #include "test/sim/cluster/population.h"
 #include "test/sim/cluster/queue_requests.h"
+#include "test/sim/cluster/shadow_totals.h"
 #include "test/sim/cluster/stream_totals.h"
 
 namespace causeway::sim {
@@ -51,6 +52,7 @@ struct RunTotals {
     QueueTotals queue;
     RequestTotals requests;
     StreamTotals streams;
+    ShadowTotals shadows;
     ControlTotals control;
     OperatorTotals operators;
     SplitTotals splits;

@@ -1,9 +1,9 @@
 # The judges of histories, the program for scripts, and the tests that the judges are not asleep.
 causeway_library(sim_history
   SOURCES availability.cc delivery_check.cc json_lines.cc register_check.cc
-          queue_check.cc queue_lease_check.cc queue_ledger.cc stream_check.cc
+          queue_check.cc queue_lease_check.cc queue_ledger.cc shadow_check.cc stream_check.cc
   HEADERS availability.h delivery_check.h event.h json_lines.h register_check.h
-          queue_check.h queue_ledger.h queue_operation.h stream_check.h
+          queue_check.h queue_ledger.h queue_operation.h shadow_check.h stream_check.h
   DEPS core_base absl::flat_hash_map absl::flat_hash_set
   PRIVATE_DEPS simdjson::simdjson)
 
@@ -15,7 +15,7 @@ endforeach()
 
 causeway_test(sim_history_test SECONDS 10
   SOURCES availability_test.cc delivery_check_test.cc json_lines_test.cc register_check_test.cc
-          queue_check_test.cc stream_check_test.cc
+          queue_check_test.cc shadow_check_test.cc stream_check_test.cc
   DEPS sim_history)
 
 foreach(history good deleted)
