@@ -128,10 +128,11 @@ private:
         action_.key = text(object, "name", Place::kKey);
         const std::string part = file_.string(object, "part", "");
         action_.reported = part == "reported";
-        if (action_.target.empty() || (!action_.reported && part != "desired")) {
+        if (file_.string(object, "device", "").empty() ||
+            (!action_.reported && part != "desired")) {
             fault(object.offset,
-                  "a shadow needs a 'device', such as \"${product}/${device}\", and a 'part', "
-                  "which is \"desired\" or \"reported\"");
+                  "a shadow needs a 'device', such as \"${$.product}/${$.device}\", and a "
+                  "'part', which is \"desired\" or \"reported\"");
         }
     }
 
