@@ -97,8 +97,10 @@ void CoapDevice::take(const coap::Message& message) {
     ++notes_.totals.coap_responses;
     if (message.payload.starts_with('{')) {
         notes_.hear_answer(message.payload);
-    } else if (message.code == coap::kChanged) {  // A new leader has only the result's code.
+    } else if (message.code == coap::kChanged) {  // without its answer, but not for a rejection
         notes_.performed(id);
+        notes_.history.requests[id].is_owed =
+            notes_.history.requests[id].kind != ShadowHistory::Request::Kind::kGet;
     } else if (message.code != coap::code_of(504)) {
         notes_.refused(id);
     }

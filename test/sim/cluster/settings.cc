@@ -96,7 +96,7 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
         draw_shadows(random, settings);
     }
     if (options.splits) {
-        draw_splits(random, light, settings);
+        draw_splits(random, light || shadows, settings);
     }
     if (options.campus) {
         draw_campuses(random, options.workload, settings);
