@@ -2,7 +2,7 @@
 from typing import Callable
 
 from released import (access, device_time, exchanges, insight, load, pages, queue_service, queues, registry, retained,
-                      rule_state, rules, runs, sessions, splits, streams, users)
+                      rule_state, rules, runs, sessions, shadows, splits, streams, users)
 from released.deployment import Deployment
 from released.mqtt import DAY_S
 from released.report import Json, Report
@@ -10,7 +10,7 @@ from released.report import Json, Report
 Check = Callable[[Deployment, Json, Report], None]
 
 # Rules and devices are first because others use them; the audit log is last because others write to it.
-FILLS = {"rules": rules.fill, "users": users.fill,
+FILLS = {"rules": rules.fill, "users": users.fill, "shadows": shadows.fill,
          "registry": registry.fill, "sessions": sessions.fill, "shared": sessions.fill_shared,
          "exchanges": exchanges.fill, "retained": retained.fill, "queues": queues.fill,
          "queue_service": queue_service.fill, "insight": insight.fill, "rule_state": rule_state.fill,
@@ -21,9 +21,11 @@ CHECKS: dict[str, Check] = {
     "exchanges": exchanges.check, "retained": retained.check, "queues": queues.check, "access": access.check,
     "load": load.check, "queue_service": queue_service.check, "insight": insight.check,
     "rule_state": rule_state.check, "device_time": device_time.check, "runs": runs.check,
-    "users": users.check, "pages": pages.check, "streams": streams.check, "splits": splits.check}
+    "users": users.check, "pages": pages.check, "streams": streams.check, "splits": splits.check,
+    "shadows": shadows.check}
 LATER_CHECKS: dict[str, Check] = {"retained": retained.check_later, "queues": queues.check_later,
-                                  "rule_state": rule_state.check_later, "device_time": device_time.check_later}
+                                  "rule_state": rule_state.check_later, "device_time": device_time.check_later,
+                                  "shadows": shadows.check_later}
 
 
 def fill(hub: Deployment) -> Json:

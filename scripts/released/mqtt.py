@@ -63,8 +63,8 @@ def by_topic(messages: list[Json]) -> list[Json]:
 class Connection(Wire):
     """It ends without DISCONNECT, as that of a device which loses its network."""
 
-    def __init__(self, port: int, version: int) -> None:
-        super().__init__(port, timeout=60)
+    def __init__(self, port: int, version: int, host: str = "127.0.0.1") -> None:
+        super().__init__(port, timeout=60, host=host)
         self.version = version
         self.present = False
         self.acknowledges = True

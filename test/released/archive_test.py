@@ -195,6 +195,45 @@ def test_streams_wait_for_level_8():
         wait_until("the records", lambda: counts() == [16, 16], 60)
 
 
+def test_shadows_wait_for_level_11():
+    def send(method, path, body):
+        return wait_until("an answer", lambda: (got := hub.nodes[0].send(method, path, body))[0] != 503 and got, 60)
+
+    def put_rule(**rule):
+        return send("PUT", "/v1/rules", {"files": [{"name": "new.json", "text": json.dumps({"id": "new", **rule})}]})
+
+    def tries():
+        keys = ({"devices_set_desired": True}, {"commands": True}, {"shadows": True, "dialect": "aws"},
+                {"shadows": True})
+        action = {"shadow": {"device": "new/d", "part": "reported"}}
+        return [*(send("PUT", "/v1/products/new", {"auth": ["hmac"], **one}) for one in keys),
+                *(send("POST", "/v1/tokens", {"role": "app", right: ["new/*"]})
+                  for right in ("read_shadows", "write_shadows", "call_devices")),
+                *(put_rule(sql=f"SELECT topic FROM '$events/{event}'")
+                  for event in ("shadow/updated", "command/ended", "job/stopped")),
+                put_rule(sql="SELECT topic FROM 'new'", actions=[action])]
+    with copy_of(ARCHIVE, PROGRAM) as (hub, _):
+        hub.start()
+        for status, answer in tries():
+            assert status == 409 and "cluster upgrade finish" in answer["error"], answer
+        # Nothing else leads to a command that version 1.9 could not read.
+        assert send("PATCH", "/v1/devices/meter/jwt/shadow", {"state": None})[0] == 409
+        assert send("PUT", "/v1/jobs/new", {"product": "meter", "command": "reboot"})[0] == 409
+        assert send("POST", "/v1/jobs/new/cancel", {})[0] == 404
+        assert hub.total("causeway_shadows_rejected_total") == 0
+        finish(hub)
+        answers = tries()
+        assert all(status in (200, 201) for status, _ in answers), answers
+        wait_until("the rule on every node", lambda: {
+            node["active"] for node in hub.ask("GET", "rules")["nodes"]} == {answers[-1][1]["active"]}, 60)
+        hub.ask("PUT", "devices/new/d", {})
+        with hub.connect() as device:
+            device.publish("new", b"")
+        app = access.Bearer(hub.nodes[0], answers[4][1]["token"])
+        wait_until("the shadow", lambda: app.get("/v1/devices/new/d/shadow")[1].get("state") == {
+            "reported": {"topic": "new"}}, 60)
+
+
 def test_after_the_upgrade():
     with copy_of(ARCHIVE, PROGRAM) as (hub, expected):
         hub.start()
@@ -243,6 +282,8 @@ if __name__ == "__main__":
         tests.append(test_users_wait_for_level_6)
     if STORED_LEVEL == 7 and ARCHIVE.name == "three-nodes.tar.xz":
         tests.append(test_streams_wait_for_level_8)
+    if STORED_LEVEL == 10 and ARCHIVE.name == "one-node.tar.xz":
+        tests.append(test_shadows_wait_for_level_11)
     if STORED_LEVEL != current_level():
         tests.append(test_after_the_upgrade)
         if ARCHIVE.name not in ("one-node.tar.xz", BACKUP):  # the other two cover a node alone and a flushed store
