@@ -116,10 +116,10 @@ causeway_e2e(device_http clients 60 3)
 causeway_e2e(coap_first quick 5 2 THREADS SCRIPT coap test_libcoap_with_a_key)
 causeway_e2e(coap clients 40 3 test_libcoap_in_the_other_ways test_aiocoap test_go_coap test_a_shadow_and_a_command_by_http
              test_logins_in_the_query test_who_gets_in_and_what_the_operator_sees)
-causeway_e2e(coap_input clients 40 1 SCRIPT coap test_datagrams_of_dtls_are_lost_and_doubled
+causeway_e2e(coap_input clients 30 2 SCRIPT coap test_datagrams_of_dtls_are_lost_and_doubled
              test_an_unproven_address_gets_no_state_and_few_bytes test_bad_requests_are_refused_and_repeats_are_known
              test_limits_of_a_client_and_of_a_device)
-causeway_e2e(coap_cluster clients 90 4 SCRIPT coap test_nothing_acknowledged_is_lost_when_leaders_are_killed)
+causeway_e2e(coap_cluster clients 40 4 SCRIPT coap test_nothing_acknowledged_is_lost_when_leaders_are_killed)
 causeway_e2e(shadows_first quick 8 2 THREADS SCRIPT shadows test_a_device_follows_what_is_desired
              test_a_command_has_one_outcome)
 causeway_e2e(shadows clients 60 3 THREADS)
