@@ -15,6 +15,8 @@ from released import interface
 
 PROGRAM = sys.argv[1]
 RULES = [{"id": "a", "sql": "SELECT counter() AS n FROM 'a'", "actions": [{"queue": {"name": "a"}}]}]
+CAMPUS = {"name": "a", "bind": "127.0.0.1:1", "peers": ["127.0.0.1:2"], "ca": "a", "certificate": "a",
+          "private_key": "a"}
 
 
 def hold(kind, has, *made_up):
@@ -48,6 +50,8 @@ def test_configuration_keys():
         config = value = [[None]]
         for part in reversed(key.split(".")):
             config = {part.removesuffix("[]"): [config] if part.endswith("[]") else config}
+        if "campus" in config:  # Only the first fault is told, and these keys must not be missing.
+            config["campus"] = CAMPUS | config["campus"]
         file.write_text(json.dumps({"listeners": [{"bind": "127.0.0.1:0", "anonymous": True}]} | config))
         done = subprocess.run([PROGRAM, "serve", "--check", "--config", file], capture_output=True, text=True)
         said = done.stdout + done.stderr
@@ -55,7 +59,7 @@ def test_configuration_keys():
         return key.replace("[]", "[0]") in said and "no such key" not in said
     with tempfile.TemporaryDirectory() as folder:
         file = Path(folder, "causeway.json")
-        hold("key", has, "never", "limits.never", "listeners[].never", "cluster.nodes[].never")
+        hold("key", has, "never", "limits.never", "listeners[].never", "cluster.nodes[].never", "campus.never")
 
 
 def test_routes_and_metrics():
