@@ -28,7 +28,7 @@ STATES = ("cancelled", "failed", "pending", "running", "succeeded")  # the ids o
 
 
 def ask(node, method, path, body=b""):
-    """Only for requests that may be repeated."""
+    """Repeats it while a set has no leader."""
     def answer():
         status, got = node.send(method, f"/v1/{path}", body)
         assert status in (200, 201, 202, 503), (path, status, got)
