@@ -208,6 +208,11 @@ Result<std::unique_ptr<TlsSession>> TlsSession::server(ssl_ctx_st* context) {
             SSL_set_mtu((*session)->ssl_, kDatagramBytes);
             // It keeps a buffer of this size.
             SSL_set_max_send_fragment((*session)->ssl_, 2 * kDatagramBytes);
+            // Clients repeat their flight after 1 s, and libcoap with GnuTLS does not if ours comes
+            // first.
+            DTLS_set_timer_cb((*session)->ssl_, [](SSL*, unsigned last_us) {
+                return std::clamp(2 * last_us, 2'000'000U, 60'000'000U);
+            });
         }
         (*session)->hand_over_ = HandOver::watch((*session)->ssl_);
     }
