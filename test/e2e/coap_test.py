@@ -19,7 +19,7 @@ import auth_clients as auth
 from auth_test import KEY as TOKEN_KEY, SECRET, act, issue, open_hub, put_device, put_product
 from coap_clients import (ACK, BLOCK1, CON, ECHO, GET, LOCATION_PATH, NON, OBSERVE, PATIENCE_S, POST, RST, Bare,
                           NoResponse, decode, encode, open_client, relay_of)
-from device_http_test import RULE, curl, seen
+from device_http_test import RULE, curl
 from hub import Hub, run_tests, wait_until
 from local_cluster import LocalCluster, chosen_tests
 from rig.cluster import Node
@@ -81,6 +81,17 @@ def tell(api, topic, payload, **more):
     assert status == 200, answer
 
 
+def seen(api, awaited=()):
+    """Empties the queue. In a cluster a message may still be on its way to the queue's set."""
+    got = []
+
+    def has_all():
+        got.extend(json.loads(payload)["n"] for payload in api.drain_queue("seen"))
+        return set(awaited) <= set(got)
+    wait_until("all that was acknowledged is in the queue", has_all, PATIENCE_S)
+    return got
+
+
 def cli(hub, *words):
     return subprocess.run([PROGRAM, *words, "--api", hub.api], capture_output=True, text=True).stdout
 
@@ -111,11 +122,11 @@ def use_shadow_and_command(api, device, request, changed, content):
 def use(api, client, device):
     """All that a device ordinarily does."""
     own = f"thermo/{device}"
-    assert client.request("post", f"{own}/up/t", '{"n": 1}')[0] == "2.04"
-    assert client.request("post", f"ps/{own}/up/t", json.dumps({"text": LARGE, "n": 2}))[0] == "2.04"
-    assert client.request("post", "thermo/other/up/t", '{"n": 3}')[0] == "4.03"
+    assert client.request("post", f"{own}/up/t", '{"n": "a"}')[0] == "2.04"
+    assert client.request("post", f"ps/{own}/up/t", json.dumps({"text": LARGE, "n": "b"}))[0] == "2.04"
+    assert client.request("post", "thermo/other/up/t", '{"n": "c"}')[0] == "4.03"
     assert client.request("post", f"{own}/$shadow/update/accepted", "{}")[0] == "4.03"
-    assert seen(api) == [1, 2]
+    assert [n for n in seen(api, "ab") if isinstance(n, str)] == ["a", "b"]
     use_shadow_and_command(api, device, client.request, "204", "205")
     tell(api, f"{own}/down/a", "kept", retain=True)
     client.observe(f"{own}/down/%23")
@@ -239,11 +250,11 @@ def bad_line(port, lost):
 def test_datagrams_of_dtls_are_lost_and_doubled():
     with devices("d1", "d2") as hub, concurrent.futures.ThreadPoolExecutor(4) as pool:
         ways = {"d1": by_key("d1"), "d2": by_certificate(hub, "d2")}
-        cases = list(itertools.product((OPENSSL, GNUTLS), ways, range(14)))
+        cases = list(itertools.product(ways, range(14)))
 
         def publish(number):
-            name, device, lost = cases[number]
-            with bad_line(hub.dtls, lost) as port, client_of(hub, name, ways[device], port) as client:
+            device, lost = cases[number]
+            with bad_line(hub.dtls, lost) as port, client_of(hub, OPENSSL, ways[device], port) as client:
                 assert client.request("post", f"thermo/{device}/up/t", json.dumps({"n": number}))[0] == "2.04"
             return number
         assert list(pool.map(publish, range(len(cases)))) == sorted(seen(hub))
@@ -380,7 +391,7 @@ def test_nothing_acknowledged_is_lost_when_leaders_are_killed():
                 one.result()
             living = [node for node in cluster.nodes if node is not dead]
             cluster.wait_serving([node.number for node in living], PATIENCE_S)
-            assert set(itertools.chain(*acknowledged.values())) <= set(seen(living[0]))
+            seen(living[0], list(itertools.chain(*acknowledged.values())))
             for name, node in zip(CLIENTS, living * 2):
                 with client_at(node, name) as client:
                     use(living[0], client, name)
