@@ -144,23 +144,6 @@ def keys(found: Json) -> dict[str, Row]:
             "replay": alone("seconds to serve after `kill -9`", *(rule["replay_s"] for rule, _ in found["rounds"]))}
 
 
-def devices(found: Json) -> dict[str, Row]:
-    ways = {"http": "HTTP publishes", "coap": "confirmable CoAP publishes", "shadow": "shadow updates by MQTT at QoS 1"}
-    rounds = found["rounds"]
-    return {"mqtt": alone("MQTT publishes at QoS 1: PUBACKs a second", *(one["mqtt"]["per_s"] for one in rounds)),
-            **{way: alone(f"{label}: share of that rate", *(one[way]["per_s"] / one["mqtt"]["per_s"] for one in rounds))
-               for way, label in ways.items()}}
-
-
-def shadows(found: Json) -> dict[str, Row]:
-    moments = {"none": "without shadows", "all": "with them", "restarted_all": "with them, after a restart"}
-    rows = {}
-    for moment, when in moments.items():
-        rows[moment] = alone(f"resident MiB {when}", found["moments"][moment]["resident"] / MIB)
-        rows[f"{moment}-store"] = alone("of that, cache and write buffers", found["moments"][moment]["store"] / MIB)
-    return rows
-
-
 # In the order of the page and of the run. What matters least is last, where the end of the budget would meet it.
 MEASUREMENTS = {
     "messages": Measurement(
@@ -210,10 +193,6 @@ MEASUREMENTS = {
         "same round ([method](throughput.md#rules)).",
         "rules --program build/release/causeway --ways silent,queue,previous --rounds 5 --duration 0.6 --warmup 0.2",
         rules),
-    "devices": Measurement(
-        "HTTP, CoAP and shadows",
-        "64 registered devices send the same small update, with one under way each ([method](devices.md#rates)).",
-        "devices --rounds 3 --duration 1 --warmup 0.3", devices),
     "threads": Measurement(
         "The busiest thread",
         "One node has 8 gateway loops, 8 sets and 8 lanes ([method](throughput.md#threads)). The command is run three "
@@ -255,8 +234,4 @@ MEASUREMENTS = {
         "Keys of a rule with memory",
         "`held_for` keeps a timer for each of 100,000 topics ([method](throughput.md#rules)).",
         "keys --keys 100000 --settle 0 --rounds 1", keys),
-    "shadows": Measurement(
-        "Idle shadows",
-        "62,500 devices write 16 shadows each to one node, and leave ([method](devices.md#idle-shadows)).",
-        "shadows --shadows 1000000", shadows),
 }
