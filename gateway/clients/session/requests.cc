@@ -3,6 +3,7 @@
 #include "gateway/clients/dialect/requests.h"
 #include "core/base/seeded_bug.h"
 #include "core/message/body.h"
+#include "core/shadow/model.h"
 #include "gateway/clients/dialect/spoken.h"
 #include "gateway/clients/session/effects.h"
 
@@ -110,6 +111,14 @@ void Session::requested(std::uint64_t what, ResultCode code, std::string_view an
                         Effects& out) {
     if (what == kAtQos0) {
         return;
+    }
+    // A new leader may know only the result's code, which is the same for a rejected request.
+    std::string lost;
+    if (peer_.translated && answer.empty() &&
+        (code == ResultCode::kOk || code == ResultCode::kNoSubscribers)) {
+        encode(shadow::Answer{504, R"({"code":504,"message":"the answer was lost: ask again"})"},
+               lost);
+        answer = lost;
     }
     if (!answer.empty()) {
         send(mqtt::Publish{.topic = shadow::kAnswerTopic, .payload = answer}, out);

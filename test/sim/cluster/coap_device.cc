@@ -95,13 +95,15 @@ void CoapDevice::take(const coap::Message& message) {
     const std::size_t id = asking_->id;
     asking_.reset();
     ++notes_.totals.coap_responses;
+    if (message.code == coap::code_of(504)) {
+        return;
+    }
     if (message.payload.starts_with('{')) {
         notes_.hear_answer(message.payload);
-    } else if (message.code == coap::kChanged) {  // without its answer, but not for a rejection
+    } else if (message.code == coap::kChanged) {  // It should have had its answer.
         notes_.performed(id);
-        notes_.history.requests[id].is_owed =
-            notes_.history.requests[id].kind != ShadowHistory::Request::Kind::kGet;
-    } else if (message.code != coap::code_of(504)) {
+        notes_.history.requests[id].is_owed = true;
+    } else {
         notes_.refused(id);
     }
 }

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "core/shadow/model.h"
 #include "test/gateway/clients/session/device.h"
 
 namespace causeway::session::test {
@@ -38,6 +39,23 @@ protected:
     [[nodiscard]] bool v5() const { return GetParam() == Version::k5; }
     Device device;
 };
+
+TEST(Requests, ATranslatorIsToldThatTheAnswerIsLost) {
+    Limits limits;
+    limits.features_of = [](std::string_view) { return shadow::Features{.shadows = true}; };
+    Peer peer{"192.0.2.1", true};
+    peer.translated = true;
+    Device device(limits, peer);
+    Admission own;
+    own.access = auth::Access::bind(policy("#", "#"), {"thermo/d1", "thermo/d1", "", ""});
+    device.session.admit(std::move(own));
+    device.online(Version::k5);
+    device.publish("thermo/d1/$shadow/update", 1, 4, R"({"state": {}, "version": 7})");
+    device.answer(ResultCode::kOk);
+    shadow::Answer answer;
+    ASSERT_TRUE(decode(device.take<mqtt::Publish>().payload, answer));
+    EXPECT_EQ(answer.status, 504);
+}
 
 TEST_P(PermissionsEachVersion, WhatIsAllowedGoesOn) {
     device.publish("up/d1", 1, 4);
