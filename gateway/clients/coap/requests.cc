@@ -99,7 +99,7 @@ tl::expected<Request, Refusal> request_of(Message& message) {
         const auto observe = message.number(Option::kObserve);
         request.kind = observe == 0U   ? Request::Kind::kObserve
                        : observe == 1U ? Request::Kind::kStopObserving
-                                       : Request::Kind::kGet;
+                                       : Request::Kind::kRead;
     } else if (message.code != kPost && message.code != kPut) {
         return tl::unexpected(Refusal{405, "publish with POST or PUT, and observe with GET"});
     }

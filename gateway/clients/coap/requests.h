@@ -27,7 +27,7 @@ struct Block {
 };
 
 struct Request {
-    enum class Kind : std::uint8_t { kPublish, kGet, kObserve, kStopObserving };
+    enum class Kind : std::uint8_t { kPublish, kRead, kObserve, kStopObserving };
     Kind kind{};
     translation::Login login{};
     translation::Message message{};  // Its topic is the path, which may be a filter.

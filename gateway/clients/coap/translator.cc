@@ -76,13 +76,13 @@ std::optional<Message> Translator::perform(Message& message, Exchanges::Number e
         return response_to(request.error());
     }
     const std::string& path = request->message.topic;
-    if (request->kind == Request::Kind::kGet && path == ".well-known/core") {
+    if (request->kind == Request::Kind::kRead && path == ".well-known/core") {
         return links();
     }
     if (!log_in(request->login, out)) {
         return response_to({401, "an address has one login: show the same in each request"});
     }
-    if (request->kind == Request::Kind::kGet || request->wanted.number != 0) {
+    if (request->kind == Request::Kind::kRead || request->wanted.number != 0) {
         if (auto block = observations_.block(*request, now)) {
             return block;
         }
@@ -103,7 +103,7 @@ std::optional<Message> Translator::perform(Message& message, Exchanges::Number e
 std::optional<Message> Translator::publish(Request& request, Exchanges::Number exchange,
                                            Output& out) {
     const std::string& path = request.message.topic;
-    const bool only_reads = request.kind == Request::Kind::kGet;
+    const bool only_reads = request.kind == Request::Kind::kRead;
     const auto reading = only_reads ? translation::reading_of(path) : std::nullopt;
     if (only_reads && !reading) {
         return response_to({405, "only a shadow and commands can be read: observe a topic"});
