@@ -181,6 +181,7 @@ def test_limits_at_their_size():
         assert len(hub.read(f"{D1}/shadows")["shadows"]) == 17
         assert [hub.post(f"{D1}/commands", {"name": "c"})[0] for _ in range(65)] == [202] * 64 + [429]
         assert hub.post("/v1/devices/thermo/d2/commands", {"name": "c", "payload": "x" * 16383})[0] == 400
+        assert hub.send("PATCH", f"{D1}/shadow", reported(a=1) | {"verison": 1})[0] == 400
         put_product(hub, "plain")
         assert hub.get("/v1/devices/plain/d1/shadow")[0] == 409
 
@@ -190,7 +191,7 @@ def test_a_full_set_refuses_only_what_grows():
         assert [desire(hub, f"?name=n{n}", a="x" * 15_000)[0] for n in range(3)] == [200, 200, 507]
         assert hub.post(f"{D1}/commands", {"name": "c", "payload": "x" * 15_000})[0] == 507
         assert (desire(hub, "?name=n0", a=None)[0], desire(hub, "?name=n2", a="x" * 15_000)[0]) == (200, 200)
-    with fleet(devices=()) as hub, concurrent.futures.ThreadPoolExecutor(16) as pool:
+    with fleet(devices=["d1"]) as hub, concurrent.futures.ThreadPoolExecutor(16) as pool:
         plan, room = {"product": "thermo", "command": "c"}, 256 * len(hub.read("/healthz")["sets"])
         statuses = list(pool.map(lambda n: hub.send("PUT", f"/v1/jobs/j{n}", plan)[0], range(room + 1)))
         assert set(statuses) == {201, 507} and len(hub.read("/v1/jobs")["jobs"]) == statuses.count(201) >= 256
@@ -254,13 +255,16 @@ def test_rules_hear_of_changes_and_make_them():
 def test_a_job_stops_by_itself_and_goes_on_when_told():
     with fleet(devices=["other"]) as hub:
         for n in range(10):
-            put_device(hub, f"d{n}", tags={"site": "a"})
+            put_device(hub, f"d{n}", tags={"site": "a" if n else "b", "old": "1"})
+        assert causeway(hub, "device", "tag", "thermo/d0", "site=a", "old=") == (0, '{"site":"a"}\n')
         devices = [Device(hub, f"d{n}", "$commands/+/request") for n in range(10)]
         firmware = {"url": "https://files.example/2.bin", "sha256": "ab" * 32, "signature": "c2ln"}
         start = ["job", "start", "fw", "--product", "thermo", "--tag", "site=a", "--stages", "20,100", "--firmware"]
         assert "sha256" in causeway(hub, *start, json.dumps(firmware | {"sha256": "ab"}))[1]
-        for _ in range(2):
-            assert causeway(hub, *start, json.dumps(firmware))[0] == 0
+        code, said = causeway(hub, *start, json.dumps(firmware), "--tag", "typo=1")
+        assert code == 2 and "no enabled device" in said, said
+        wait_until("its name is free", lambda: causeway(hub, *start, json.dumps(firmware))[0] == 0)
+        assert causeway(hub, *start, json.dumps(firmware))[0] == 0
 
         def answer(device, outcome):
             request = device.heard()[1]
@@ -278,6 +282,9 @@ def test_a_job_stops_by_itself_and_goes_on_when_told():
         assert causeway(hub, "job", "devices", "fw", "--state", "failed")[1].split()[3:] == [
             "thermo/d1", "failed", '"flash"']
         assert causeway(hub, "job", "list")[1].splitlines()[1].split() == "fw finished thermo firmware 10 9 1".split()
+        reader = ["--json", "--token", hub.post("/v1/tokens", {"role": "read-only"})[1]["token"]]
+        seen = causeway(hub, "job", "show", "fw", *reader)[1] + causeway(hub, "job", "devices", "fw", *reader)[1]
+        assert "finished" in seen and "thermo/d1" in seen and "flash" not in seen and "https" not in seen, seen
         assert causeway(hub, "job", "delete", "fw")[0] == 0 and hub.read("/v1/jobs")["jobs"] == []
 
 

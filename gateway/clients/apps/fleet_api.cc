@@ -113,7 +113,7 @@ void add_fleet_routes(FleetApi& api, Routes& routes) {
          with(kReadShadow, does::get_shadow), "Get a shadow", "Shadow"},
         {"PATCH /v1/devices/{product}/{device}/shadow?name", kUser,
          with(kWriteShadow, does::update_shadow), "Update a shadow", "Shadow",
-         "{state!:{desired:any reported:any} version:int clientToken ...}"},
+         "{state!:{desired:any reported:any} version:int clientToken}"},
         {"DELETE /v1/devices/{product}/{device}/shadow?name version:int", kUser,
          with(kWriteShadow, does::delete_shadow), "Delete a shadow", "Shadow"},
     });

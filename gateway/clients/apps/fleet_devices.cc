@@ -117,6 +117,7 @@ void update_shadow(const FleetRequestPtr& request) {
         request->answer(shadow::rejection(update.status, update.why, {now_s(), update.token}));
         return;
     }
+    request->body();  // A misspelt version must not make the update unconditional.
     request->perform(FleetRequest::name_in(query, "name"),
                      shadow::UpdateShadow{update.version, *update.change}, nullptr, update.token);
 }

@@ -14,6 +14,11 @@ namespace {
 
 using JobAction = shadow::SteerJob::Action;
 
+// The address of a firmware may hold a secret, and so may what a device answers.
+bool sees_payloads(const FleetRequest& request) {
+    return access::may(request.call.who, {access::Need::kOperate, {}, Area::kDevices});
+}
+
 void check_firmware(JsonFields firmware) {
     constexpr std::size_t kHashDigits = 64;
     firmware.only({"url", "sha256", "signature", "version", "size"});
@@ -90,7 +95,8 @@ public:
           id_(job.value("command_id", "")),
           tags_(job.value("tags", Json::object())),
           page_{job.value("product", "") + "/", true, {}, kRecordScanMax},
-          status_(status) {}
+          status_(status),
+          has_devices_(job.at("devices").at("all") != 0) {}
 
     void go_on() {
         const FleetApi& api = request_->api;
@@ -100,6 +106,10 @@ public:
             page_.after.clear();
         }
         const auto self = shared_from_this();
+        if (passed_ == sets_.size() && !has_devices_) {
+            give_up();
+            return;
+        }
         if (passed_ == sets_.size()) {
             request_->perform(id_, shadow::SteerJob{JobAction::kStart}, [self](shadow::Answer job) {
                 self->request_->answer({self->status_, std::move(job.json)});
@@ -115,6 +125,19 @@ private:
         return device.enabled && std::ranges::count_if(device.tags, [this](const auto& tag) {
                                      return tags_.value(tag.first, Json()) == tag.second;
                                  }) == std::ssize(tags_);
+    }
+
+    // It is most likely a mistake, which must neither pass for success nor use up the name.
+    void give_up() {
+        const auto refuse = [request = request_](const shadow::Answer&) {
+            request->refuse({404, "no_devices",
+                             "no enabled device of the product has these tags, so there is no job; "
+                             "`causeway device tag` gives a device tags"});
+        };
+        request_->perform(id_, shadow::SteerJob{JobAction::kCancel},
+                          [request = request_, id = id_, refuse](const shadow::Answer&) {
+                              request->perform(id, shadow::SteerJob{JobAction::kDelete}, refuse);
+                          });
     }
 
     void enroll(RecordsFound* found) {
@@ -141,6 +164,7 @@ private:
         if (chosen.devices.empty()) {
             go_on();
         } else {
+            has_devices_ = true;
             request_->perform(
                 id_, std::move(chosen),
                 [self = shared_from_this()](const shadow::Answer&) { self->go_on(); });
@@ -152,6 +176,7 @@ private:
     Json tags_;
     RecordQuery page_;
     std::uint16_t status_;
+    bool has_devices_;
     std::vector<GroupId> sets_;
     std::size_t passed_ = 0;
 };
@@ -206,12 +231,11 @@ void start_job(const FleetRequestPtr& request) {
                      });
 }
 
-// The address of a firmware may hold a secret.
 void show_job(const FleetRequestPtr& request) {
     request->query();
     request->read({shadow::Query::Kind::kJob}, [request](const shadow::Answer& seen) {
         Json job = Json::parse(seen.json);
-        if (!access::may(request->call.who, {access::Need::kOperate, {}, Area::kDevices})) {
+        if (!sees_payloads(*request)) {
             job.erase("payload");
         }
         request->call.responder.respond(ok(job));
@@ -219,7 +243,17 @@ void show_job(const FleetRequestPtr& request) {
 }
 
 void list_job_devices(const FleetRequestPtr& request) {
-    request->read(request->page_query(shadow::Query::Kind::kJobDevices));
+    request->read(request->page_query(shadow::Query::Kind::kJobDevices),
+                  [request](shadow::Answer seen) {
+                      if (!sees_payloads(*request)) {
+                          Json page = Json::parse(seen.json);
+                          for (Json& device : page["devices"]) {
+                              device.erase("result");
+                          }
+                          seen.json = compact_json(page);
+                      }
+                      request->answer(std::move(seen));
+                  });
 }
 
 void steer_job(const FleetRequestPtr& request) {

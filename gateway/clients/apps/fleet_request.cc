@@ -167,7 +167,9 @@ void FleetRequest::answer(shadow::Answer given) {
     }
     Json error = parse_json(given.json);
     error["code"] = code_of_status(given.status);
-    error["error"] = error["message"];
+    error["error"] = error.value("message", "") + (given.status == 409 && error.contains("version")
+                                                       ? ", which is " + error["version"].dump()
+                                                       : "");
     error.erase("message");
     call.responder.respond(ok(error, given.status));
 }

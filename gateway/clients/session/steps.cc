@@ -46,7 +46,9 @@ void Session::trace_denial(const std::optional<trace::Mark>& mark, std::string_v
     if (is_own_topic(topic) && bridge_of(topic) != client_id_) {
         why = "only the hub publishes to this topic";
     } else if (shadow::is_reserved(topic, limits_->features_of)) {
-        why = "only a device itself asks about its shadows and commands, and only the hub answers";
+        why =
+            "only the device itself publishes here, and only to $shadow/get, update or delete, or "
+            "to $commands/ID/running, succeeded or failed";
     } else if (may_publish(topic, qos, false)) {
         why = "its permissions do not allow it to retain here";
     } else if (may_publish(topic, 0, false)) {

@@ -197,6 +197,18 @@ int cancel_command(const Call& call) {
                        "the command is cancelled");
 }
 
+int tag_device(const Call& call) {
+    Json device = ask_api("GET", url_of(call, ""));
+    if (device.is_null()) {
+        return 2;
+    }
+    device.erase("secrets");  // It keeps those that are not named.
+    device.erase("passwords");
+    device["tags"].merge_patch(call.body.at("tags"));
+    return call.report(ask_api("PUT", url_of(call, ""), device.dump()),
+                       device["tags"].dump(-1, ' ', true));
+}
+
 int list_jobs(const Call& call) {
     return print_list_of(call, "jobs",
                          {"name", "state", "product", "command", "all", "succeeded", "failed"});
@@ -204,11 +216,7 @@ int list_jobs(const Call& call) {
 
 int start_job(const Call& call) {
     const Json plan = call.with_settings();
-    const Json job = plan.is_null() ? Json() : call.ask("PUT", "", plan);
-    if (job.is_object() && job.at("devices").at("all") == 0) {
-        std::cerr << "no enabled device of the product has these tags\n";
-    }
-    return follow_job(call, job);
+    return plan.is_null() ? 2 : follow_job(call, call.ask("PUT", "", plan));
 }
 
 int show_job(const Call& call) { return follow_job(call, call.ask("GET", "")); }

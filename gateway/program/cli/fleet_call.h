@@ -17,6 +17,7 @@ int delete_shadow(const Call& call);
 int call_device(const Call& call);
 int list_commands(const Call& call);
 int cancel_command(const Call& call);
+int tag_device(const Call& call);
 
 int list_jobs(const Call& call);
 int start_job(const Call& call);

@@ -27,7 +27,8 @@ bool put_json(const std::string& text, Json& member) {
     const auto read = json ? parse_written_json(is_file ? text.substr(1) : "the JSON", *json)
                            : fail(json.error().message);
     if (!read) {
-        throw CLI::ValidationError(read.error().message);
+        throw CLI::ValidationError(read.error().message +
+                                   (is_file ? "" : "; a file is named as @FILE"));
     }
     member = read->value;
     return true;
@@ -39,6 +40,14 @@ bool put_tag(const std::string& text, Json& member) {
     return at != std::string::npos;
 }
 
+bool put_tag_change(const std::string& text, Json& member) {
+    const bool read = put_tag(text, member);
+    if (read && text.find('=') == text.size() - 1) {
+        member[text.substr(0, text.size() - 1)] = nullptr;
+    }
+    return read;
+}
+
 bool put_stages(const std::string& text, Json& member) {
     member = Json::parse("[" + text + "]", nullptr, false);
     return member.is_array();
@@ -47,6 +56,7 @@ bool put_stages(const std::string& text, Json& member) {
 constexpr Form kJson{"JSON", "JSON, or @FILE", put_json};
 constexpr Form kSeconds{"DURATION", "a duration such as 90s, 1h30m or 7d", queue_cli::put_duration};
 constexpr Form kTags{"NAME=VALUE", "NAME=VALUE", put_tag, true};
+constexpr Form kTagChanges{"NAME=VALUE", "NAME=VALUE", put_tag_change, true};
 constexpr Form kStages{"LIST", "percentages such as 1,10,100", put_stages};
 
 struct Family {
@@ -111,6 +121,9 @@ void add_call_verbs(const Family& device) {
     calling.option("--id", "id", kWord, "A repeated call with this id is the same command");
     const Verb listing = device.add("commands", "Its open and recent commands", list_commands);
     listing.into(listing.call->filter, "--state", "state", kWord, "Only those, such as pending");
+    device.add("tag", "Change the tags by which jobs and rules know it", tag_device)
+        .option("TAGS", "tags", kTagChanges, "NAME= removes one")
+        ->required();
     device.add("cancel", "Cancel a command", cancel_command).id("ID", "Of the command")->required();
 }
 
