@@ -201,6 +201,9 @@ def test_who_gets_in_and_what_the_operator_sees():
                 except NoResponse:
                     return None
         assert publish(OPENSSL, by_key("d1")) == "2.04", "with the suite of Tencent's devices"
+        with client_of(hub, OPENSSL, by_key("d1")) as client:
+            assert client.request("get", "thermo/d1/up/t")[0] == "4.05"
+        assert "refused" not in cli(hub, "client", "history", "thermo/d1"), "its login was sound"
         assert publish(OPENSSL, by_key("d2")) == "4.03"
         assert publish(OPENSSL, by_key("nobody")) is None
         assert publish(OPENSSL, by_key("d1") | {"KEY": "wrong"}) is None

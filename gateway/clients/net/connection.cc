@@ -74,6 +74,7 @@ history::Note completed(history::Note note, Connection& connection) {
     if (!connection.channel().listener().options.translated.empty() && !note.name.empty()) {
         note.client_id = note.name;
         if (note.kind != history::Kind::kConnected && note.cause == Cause::kDisconnect) {
+            note.kind = history::Kind::kDisconnected;  // also if its login was still under way
             note.detail = "it had no more to send, as is usual in its protocol";
         }
     }
