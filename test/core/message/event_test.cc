@@ -58,8 +58,8 @@ TEST(Event, ComesBackAndMayGrow) {
 
 TEST(Event, SourcesNameThemByFilters) {
     constexpr EventMask kAll = (EventMask{1} << kEventNames.size()) - 1;
-    EXPECT_EQ(events_matching("$events/#"), kAll & ~kAlarmEvents);
-    EXPECT_EQ(events_matching("$events/+/+"), kAll & ~kAlarmEvents);
+    EXPECT_EQ(events_matching("$events/#"), kAll & ~(kAlarmEvents | kShadowEvents));
+    EXPECT_EQ(events_matching("$events/+/+"), kAll & ~(kAlarmEvents | kShadowEvents));
     EXPECT_EQ(events_matching("$events/alarm/#"), kAlarmEvents);
     EXPECT_EQ(events_matching("$events/+/failed"), mask_of(EventKind::kRuleFailed));
     EXPECT_EQ(events_matching("$events/client/connected"), mask_of(EventKind::kClientConnected));

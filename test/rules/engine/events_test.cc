@@ -34,7 +34,8 @@ TEST(EventsTest, ReachTheRulesThatNameThem) {
                 "," + rule("topics", "SELECT topic FROM '#'") + "," +
                 rule("off", "SELECT topic FROM '$events/rule/failed'", R"(, "enabled": false)") +
                 "]");
-    EXPECT_EQ(bench.set().events(), ((EventMask{1} << kEventNames.size()) - 1) & ~kAlarmEvents);
+    EXPECT_EQ(bench.set().events(),
+              ((EventMask{1} << kEventNames.size()) - 1) & ~(kAlarmEvents | kShadowEvents));
     EventView event;
     event.kind = EventKind::kClientConnected;
     const std::string body = R"({"event":"$events/client/connected"})";

@@ -129,7 +129,7 @@ protected:
     TestSet set;
     Marking marking{loop, nullptr};
     Routes routes;
-    MessagesApi messages{set, marking, routes};
+    MessagesApi messages{set, marking, routes, nullptr};
     registry::Directory directory;
     Guard guard{loop, {}, directory, nullptr};
     queues::Client client{set, [] { return MonoMs{1}; }};
