@@ -66,6 +66,7 @@ public:
     virtual void give_psk(std::string_view key) = 0;
 
     virtual void write(std::string_view bytes) = 0;
+    // NOLINTNEXTLINE(performance-unnecessary-value-param): an override keeps it
     virtual void write(SharedBytes body) { write(body.view()); }
     virtual void write_ahead(std::string_view bytes) { write(bytes); }
     virtual void limit_unsent(std::uint32_t /*bytes*/) {}

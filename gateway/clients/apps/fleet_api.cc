@@ -25,8 +25,8 @@ void admit_to_device(const FleetRequestPtr& request, const DeviceRight& right,
     Call& call = request->call;
     request->subject = io::percent_decode(absl::StrJoin({call.names[0], call.names[1]}, "/"))
                            .value_or(std::string());
-    const std::string& device = request->subject;
-    const std::string_view product = std::string_view(device).substr(0, device.find('/'));
+    const std::string_view device = request->subject;
+    const std::string_view product = device.substr(0, device.find('/'));
     if (!shadow::is_addressable(device)) {
         request->refuse(QueueError::invalid(
             "only a device whose name is one topic level, without + and # and not beginning "

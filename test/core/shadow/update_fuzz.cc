@@ -93,6 +93,7 @@ void take(std::string_view request, std::string& state, Json& model) {
 }  // namespace
 }  // namespace causeway::shadow
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer's name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     std::string_view rest(reinterpret_cast<const char*>(data), size);
     std::string state;

@@ -55,6 +55,15 @@ std::size_t largest_command_bytes(const RunOptions& options) {
            (options.campus ? 8192 : 0);
 }
 
+void draw_streams(Random& random, NodeSettings& settings) {
+    if (random.chance(1, 3)) {
+        settings.streams_bytes_max = random.between(20'000, 80'000) / settings.sets;
+    }
+    if (random.chance(1, 2)) {
+        settings.peer_messages_max = random.between(6, 24);
+    }
+}
+
 }  // namespace
 
 NodeSettings draw_settings(Random& random, const RunOptions& options) {
@@ -63,7 +72,6 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     settings.founders = random.chance(1, 8) ? 1 : 3;
     const bool broker = options.workload == Workload::kBroker;
     settings.sets = static_cast<std::uint32_t>(1 + random.below(light ? 2 : broker ? 4 : 3));
-    const bool streams = options.workload == Workload::kStreams;
     const bool shadows = options.workload == Workload::kShadows;
     settings.bounds =
         draw_bounds(random, light || broker || shadows || options.workload == Workload::kQueues,
@@ -86,11 +94,8 @@ NodeSettings draw_settings(Random& random, const RunOptions& options) {
     if (options.seed % 4 == 1 && options.workload == Workload::kFull) {
         settings.queue_messages_max = random.between(4, 16);
     }
-    if (streams && random.chance(1, 3)) {
-        settings.streams_bytes_max = random.between(20'000, 80'000) / settings.sets;
-    }
-    if (streams && random.chance(1, 2)) {
-        settings.peer_messages_max = random.between(6, 24);
+    if (options.workload == Workload::kStreams) {
+        draw_streams(random, settings);
     }
     if (shadows) {
         draw_shadows(random, settings);

@@ -226,6 +226,19 @@ void ShadowApps::begin_job() {
     job.plan.answers_min = number(1, 4);
 }
 
+namespace {
+
+// To start a job again only shows it.
+shadow::SteerJob::Action steering_by(std::uint64_t dice) {
+    using Steer = shadow::SteerJob::Action;
+    return dice == 0   ? Steer::kCancel
+           : dice < 6  ? Steer::kPause
+           : dice < 20 ? Steer::kStart
+                       : Steer::kResume;
+}
+
+}  // namespace
+
 // Each step is repeated until it is answered.
 void ShadowApps::drive(Job& job) {
     using Steer = shadow::SteerJob::Action;
@@ -250,11 +263,7 @@ void ShadowApps::drive(Job& job) {
                 notes_.history.commands[{device, noted.id}].cancel_was_asked = true;
             }
         }
-        // To start it again only shows it.
-        steer(job, dice == 0   ? Steer::kCancel
-                   : dice < 6  ? Steer::kPause
-                   : dice < 20 ? Steer::kStart
-                               : Steer::kResume);
+        steer(job, steering_by(dice));
     }
 }
 
@@ -297,7 +306,7 @@ std::map<std::string, std::string> ShadowApps::states_in(const Job& job) const {
     const std::string json = read(QueryKind::kJobDevices, job.subject);
     std::map<std::string, std::string> states;
     for (std::size_t at = 0; (at = json.find(R"({"device":)", at + 1)) != std::string::npos;) {
-        const std::string_view item = std::string_view(json).substr(at);
+        const std::string_view item = std::string_view{json}.substr(at);
         states.emplace(json_member(item, "device"), json_member(item, "state"));
     }
     return states;

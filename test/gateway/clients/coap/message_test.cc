@@ -11,7 +11,7 @@
 namespace causeway::coap {
 namespace {
 
-using std::string_literals::operator""s;
+using std::string_literals::operator""s;  // NOLINT(misc-unused-using-decls): it misses literals
 
 // «RFC 7252», figure 17.
 TEST(CoapMessage, HasTheBytesOfTheSpecification) {
