@@ -69,7 +69,7 @@ CommandResult Machine::Parts::perform_in_order(const CommandHeader& header, Byte
             Publisher::Known known;
             return publish_in_order(header, publish, stream, known, refused_of);
         });
-        result.detail = shadows.take_answer();
+        shadows.take_answer(result.detail);
         return result;
     }
     ByteReader again = in;

@@ -41,8 +41,12 @@ public:
     // Effect: performs an output of a publish, or sends it to the set of its subject.
     void take(std::string_view subject, std::string_view request);
     void take_from_peer(std::string_view request, bool from_event);
-    // Encoded, for a device that waits; empty: none was given since the last call.
-    [[nodiscard]] std::string take_answer() { return std::exchange(answer_, {}); }
+    // Effect: `detail`, which is empty, gets the encoded answer if a device waits for one.
+    void take_answer(std::string& detail) {
+        if (!answer_.empty()) {
+            detail.swap(answer_);
+        }
+    }
     // Its record was deleted.
     void forget_device(std::string_view device);
 

@@ -101,10 +101,12 @@ void Session::handle(const mqtt::Publish& packet, Effects& out) {
         refuse_topic(packet, ReasonCode::kTopicNameInvalid, out);
         return;
     }
-    if (topic.find('$') != std::string_view::npos && take_request(packet, topic, mark, out)) {
+    const bool is_plain = topic.find('$') == std::string_view::npos;  // so none of the hub's own
+    if (!is_plain && take_request(packet, topic, mark, out)) {
         return;
     }
-    if (!may_publish(topic, packet.qos, packet.retain)) {
+    if (is_plain ? access() != nullptr && !access()->may_publish(topic, packet.qos, packet.retain)
+                 : !may_publish(topic, packet.qos, packet.retain)) {
         trace_denial(mark, topic, packet.qos, out);
         deny_publish(packet, out);
         return;
