@@ -138,7 +138,8 @@ foreach(bug ghost_will_fires command_behind_split layout_from_control trim_on_pa
 endforeach()
 foreach(bug perform_past_cut sends_while_held deposed_leader_in_cut standby_serves promote_skips_no_epochs
         sealed_set_performs)
-  causeway_add_test(cluster_sim_${bug} LONG planted COMMAND cluster_sim --campus --full --bug ${bug} --seeds 300)
+  causeway_add_test(cluster_sim_${bug} LONG planted SECONDS 60
+                    COMMAND cluster_sim --campus --full --bug ${bug} --seeds 1000)
 endforeach()
 foreach(bug serve_before_mark withdrawn_behind_copy partner_takes_qos2 late_unmarked)
   causeway_add_test(cluster_sim_${bug} LONG planted SECONDS 60 COMMAND cluster_sim --covers --bug ${bug} --seeds 1500)
