@@ -159,11 +159,16 @@ void Session::send_numbered(const Delivery& delivery, const Message& message, co
 
 bool Session::write_publish(const Delivery& delivery, std::uint16_t packet_id, const Message& own,
                             SetMs now, Effects& out) {
-    const std::optional<Message> spoken = access() != nullptr ? in_dialect(own) : std::nullopt;
-    const Message& message = spoken ? *spoken : own;
-    if (message.topic.size() == 0) {
-        return false;
+    std::unique_ptr<const Message> spoken;  // On the stack it would cost every delivery.
+    if (access() != nullptr) {
+        if (auto other = in_dialect(own)) {
+            if (other->topic.size() == 0) {
+                return false;
+            }
+            spoken = std::make_unique<const Message>(std::move(*other));
+        }
     }
+    const Message& message = spoken != nullptr ? *spoken : own;
     const BodyView body = parse_body(message.body.view());
     mqtt::PublishHead head;
     head.topic = message.topic.view();
