@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(causeway VERSION 1.10.0 LANGUAGES CXX)
+project(causeway VERSION 1.11.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -71,13 +71,15 @@ foreach(module
     cluster/wire cluster/control cluster/placement cluster/link
     cluster/streams cluster/sets cluster/members cluster/backup cluster/campus cluster/node
     certs
-    rules/sql rules/zones rules/engine rules/convert rules/sink rules/runner
+    rules/sql rules/zones rules/kinds rules/engine rules/convert rules/sink rules/destination rules/runner
+    rules/destination/sql rules/destination/kafka rules/destination/web
     gateway/clients/mqtt gateway/clients/translation gateway/clients/device_http gateway/clients/coap
     gateway/clients/dialect gateway/clients/history gateway/clients/session gateway/clients/auth
     gateway/clients/access gateway/admin/audit gateway/admin/registry
     gateway/clients/identity gateway/clients/transport gateway/clients/queues gateway/clients/push gateway/clients/sqs
     gateway/clients/partitions gateway/clients/broker gateway/clients/upkeep
     gateway/clients/net gateway/clients/kafka gateway/clients/callout gateway/clients/router gateway/clients/http gateway/clients/apps
+    gateway/clients/bridge
     gateway/admin/backup gateway/admin/api gateway/admin/rulewatch gateway/admin/sealing gateway/admin/campus
     gateway/admin/streamwatch
     gateway/admin/sessions gateway/admin/tracing gateway/admin/alarms gateway/admin/live gateway/admin/console

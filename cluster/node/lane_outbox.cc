@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/node/on_loop.h"
+#include "core/message/level.h"
 
 namespace causeway::node {
 namespace {
@@ -36,7 +37,7 @@ void LaneOutbox::read(std::string_view sink, std::uint64_t after, std::uint64_t 
                 answer = on_loop(loop_, std::move(take))](Lane& lane) mutable {
         SetReplica* held = lane.find_set(set);
         if (held == nullptr || !held->serving()) {
-            answer(std::vector<OwedDelivery>(), SetMs{0});  // the leader delivers
+            answer(std::vector<OwedDelivery>(), SetMs{0}, std::uint64_t{0});  // the leader delivers
             return;
         }
         host.apply_thread().ask(set, [name = std::move(name), after, bytes_max, now = held->now(),
@@ -47,7 +48,8 @@ void LaneOutbox::read(std::string_view sink, std::uint64_t after, std::uint64_t 
                 owed.push_back(OwedDelivery{item.n, item.sent_at, std::move(item.key),
                                             std::move(item.request)});
             }
-            answer(std::move(owed), std::max(now, state.machine().time()));
+            answer(std::move(owed), std::max(now, state.machine().time()),
+                   state.machine().outbox_front(name));
         });
     });
 }
@@ -58,6 +60,23 @@ void LaneOutbox::done(std::string_view sink, std::uint64_t n, bool delivered,
     encode(CommandHeader{}, OutboxDone{sink, n, delivered, reason, dead_letter}, command);
     host_.post([set = set_, command = std::move(command)](Lane& lane) {
         if (SetReplica* held = lane.find_set(set)) {
+            held->propose(command);
+        }
+    });
+}
+
+void LaneOutbox::delivered(std::string_view sink, std::uint64_t first, std::uint64_t last) {
+    host_.post([set = set_, name = std::string(sink), first, last](Lane& lane) {
+        SetReplica* held = lane.find_set(set);
+        if (held == nullptr) {
+            return;
+        }
+        const std::uint64_t most = held->level() >= kLevelOfDestinations ? kOutboxFollowingMax : 0;
+        std::string command;
+        for (std::uint64_t n = first; n <= last; n += most + 1) {
+            command.clear();
+            encode(CommandHeader{}, OutboxDone{name, n, true, {}, {}, std::min(last - n, most)},
+                   command);
             held->propose(command);
         }
     });

@@ -306,7 +306,11 @@ struct OutboxDone {
     bool delivered = true;
     std::string_view reason;       // why not, when not delivered
     std::string_view dead_letter;  // queue that gets it then; empty: counted and dropped
+    // So many numbers behind `n` were delivered too; at most kOutboxFollowingMax count. Only from
+    // kLevelOfDestinations on.
+    std::uint64_t following = 0;
 };
+inline constexpr std::uint64_t kOutboxFollowingMax = 1'023;
 
 // Stands for a command the leader could not take (kQuotaExceeded) or a gateway withdrew (kStale).
 struct Refused {

@@ -297,6 +297,8 @@ void fields(auto& a, flat::Is<OutboxDone> auto& v) {
     a.boolean("delivered", v.delivered);
     a.string("reason", v.reason);
     a.string("dead letter queue", v.dead_letter);
+    a.trailing("more were delivered, from level 12", v.following != 0,
+               [&] { a.varint("numbers behind n", v.following); });
 }
 
 void fields(auto& a, flat::Is<RecordPut> auto& v) {

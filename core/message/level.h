@@ -49,7 +49,10 @@ inline constexpr std::uint32_t kLevelOfCampuses = 10;
 inline constexpr std::uint32_t kLevelOfCovers = 10;
 // From this level on devices have shadows and take commands, and fleets take jobs.
 inline constexpr std::uint32_t kLevelOfShadows = 11;
+// From this level on sinks write to destinations and can be paused, and one command ends many
+// deliveries.
+inline constexpr std::uint32_t kLevelOfDestinations = 12;
 // The highest level of these sources. They perform every level below it, too.
-inline constexpr std::uint32_t kLevel = 11;
+inline constexpr std::uint32_t kLevel = 12;
 
 }  // namespace causeway

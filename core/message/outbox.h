@@ -25,8 +25,10 @@ public:
     virtual ~Outbox() = default;
 
     // Effect: calls `take` once, later, with deliveries behind number `after`, in order: at most
-    // about `bytes_max` bytes, at least one if there is one. `now` is the set's time.
-    using Take = absl::AnyInvocable<void(std::vector<OwedDelivery> owed, SetMs now)>;
+    // about `bytes_max` bytes, at least one if there is one. `now` is the set's time, and nothing
+    // up to number `front` is owed any more.
+    using Take =
+        absl::AnyInvocable<void(std::vector<OwedDelivery> owed, SetMs now, std::uint64_t front)>;
     virtual void read(std::string_view sink, std::uint64_t after, std::uint64_t bytes_max,
                       Take take) = 0;
 
@@ -35,6 +37,13 @@ public:
     // that is empty.
     virtual void done(std::string_view sink, std::uint64_t n, bool delivered,
                       std::string_view reason, std::string_view dead_letter) = 0;
+
+    // Effect: as done() for the deliveries from `first` to `last`, all of which were delivered.
+    virtual void delivered(std::string_view sink, std::uint64_t first, std::uint64_t last) {
+        for (std::uint64_t n = first; n <= last; ++n) {
+            done(sink, n, true, {}, {});
+        }
+    }
 
     // Effect: `ready` is called, on the sink loop, with the name of a sink whose outbox got
     // something, and with every non-empty one when this node begins to lead (again). Replaces the

@@ -147,6 +147,8 @@ public:
     // bytes, one item at least when there is one.
     [[nodiscard]] std::vector<OutboxItem> read_outbox(std::string_view sink, std::uint64_t after,
                                                       std::uint64_t bytes_max);
+    // No delivery up to this number is owed any more. It may lag.
+    [[nodiscard]] std::uint64_t outbox_front(std::string_view sink) const;
     [[nodiscard]] std::vector<SelfItem> read_self(std::uint64_t after, std::uint64_t bytes_max);
     // Items of the stream to another set behind `after`; at most 1,024.
     [[nodiscard]] PeerBatch read_peer(GroupId set, std::uint64_t after,

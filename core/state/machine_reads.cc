@@ -55,6 +55,11 @@ std::vector<OutboxItem> Machine::read_outbox(std::string_view sink, std::uint64_
     return items;
 }
 
+std::uint64_t Machine::outbox_front(std::string_view sink) const {
+    const Queue* queue = parts_->queues.find(QueueKind::kOutbox, sink);
+    return queue == nullptr ? 0 : queue->front;
+}
+
 std::vector<SelfItem> Machine::read_self(std::uint64_t after, std::uint64_t bytes_max) {
     std::vector<SelfItem> items;
     if (Queue* queue = parts_->queues.find(QueueKind::kSelf, "self")) {

@@ -209,8 +209,12 @@ void Queues::remove(Queue& queue, std::uint64_t n, const Item& item) {
         queue.due.erase(context_.kv, due_key(queue), item.visible_at, n);
         --queue.leased;
     }
+    remove(queue, n, item.bytes());
+}
+
+void Queues::remove(Queue& queue, std::uint64_t n, std::uint64_t bytes) {
     --queue.messages;
-    queue.bytes -= std::min(queue.bytes, item.bytes());
+    queue.bytes -= std::min(queue.bytes, bytes);
     items_.erase(queue.id, n);
     queue.front += n == queue.front + 1 ? 1 : 0;
     mark(queue);
@@ -402,6 +406,11 @@ ResultCode Queues::acknowledge(const QueueAck& command, std::string& answer) {
 
 ResultCode Queues::outbox_done(const OutboxDone& command) {
     Queue* queue = find(QueueKind::kOutbox, command.sink);
+    if (queue != nullptr && command.delivered && command.following != 0 &&
+        context_.since(kLevelOfDestinations)) {
+        return outbox_delivered(*queue, command.n,
+                                std::min(command.following, kOutboxFollowingMax));
+    }
     std::string record;
     Item item;
     if (queue == nullptr || !items_.get(queue->id, command.n, record, item)) {
@@ -422,6 +431,33 @@ ResultCode Queues::outbox_done(const OutboxDone& command) {
                         command.reason);
         move_to_dead_letter(*queue, command.dead_letter, item, command.reason);
     }
+    return ResultCode::kOk;
+}
+
+// One scan, where looking each up would cost several times as much.
+ResultCode Queues::outbox_delivered(Queue& outbox, std::uint64_t first, std::uint64_t following) {
+    std::vector<std::pair<std::uint64_t, std::uint64_t>> found;  // with their bytes
+    if (first <= outbox.tail) {
+        items_.scan(outbox.id, first, std::min(first + following, outbox.tail),
+                    [&](std::uint64_t n, std::string_view record) {
+                        if (Item item; decode(record, item)) {
+                            found.emplace_back(n, item.bytes());
+                        }
+                        return true;
+                    });
+    }
+    if (found.empty()) {
+        return ResultCode::kNotFound;
+    }
+    for (const auto& [n, bytes] : found) {
+        remove(outbox, n, bytes);
+        for (OutboxHeir& heir : outbox.heirs) {
+            heir.left -= n <= heir.upto ? 1 : 0;
+        }
+    }
+    clear_heirs(outbox);
+    outbox.acknowledged += found.size();
+    context_.counters().sink_delivered += found.size();
     return ResultCode::kOk;
 }
 

@@ -166,6 +166,8 @@ public:
 
 private:
     void divide_self(Queue& self);
+    ResultCode outbox_delivered(Queue& outbox, std::uint64_t first, std::uint64_t following);
+    void remove(Queue& queue, std::uint64_t n, std::uint64_t bytes);
     void leave_to_parent(Queue& outbox);
     void clear_heirs(Queue& outbox);
     bool lease(Queue& queue, std::uint64_t n, std::uint32_t visibility_s, std::string& answer);

@@ -32,6 +32,8 @@ public:
             shadow(body);
         } else if (kind == "http") {
             http(body);
+        } else if (const SinkKind* to = find_sink_kind(kind)) {
+            destination(*to, body);
         } else {
             file_.check_keys(body, {"sink", "key", "body", "missing"});
             action_.kind = kind == "file" ? ActionKind::kFile : ActionKind::kConsole;
@@ -83,8 +85,10 @@ private:
         const JsonNode* node = object.find("body");
         const bool object_output = program_ == nullptr || !program_->value;
         if (node == nullptr) {
-            action_.body = *compile_template("${.}", Place::kBody, program_);
-            action_.body_is_json = object_output;
+            const SinkKind* kind = kind_of(action_.kind);
+            const std::string_view fallback = kind != nullptr ? kind->body : "${.}";
+            action_.body = *compile_template(fallback, Place::kBody, program_);
+            action_.body_is_json = fallback == "${.}" && object_output;
         } else if (node->is(JsonNode::Kind::kString)) {
             action_.body = text(*node, Place::kBody);
             action_.body_is_json = node->text == "${.}" && object_output;
@@ -211,6 +215,42 @@ private:
         properties(object, "headers");
     }
 
+    void destination(const SinkKind& kind, const JsonNode& object) {
+        std::vector<std::string_view> keys{"sink", "key", "body", "missing"};
+        for (const ActionKey& key : kind.action_keys) {
+            keys.push_back(key.name);
+            destination_key(key, object.find(key.name));
+        }
+        action_.kind = type_of(kind);
+        if (!kind.action_map.empty()) {
+            keys.push_back(kind.action_map);
+            properties(object, kind.action_map);
+        }
+        file_.check_keys(object, keys);
+        action_.target = file_.identifier(object, "sink");
+        action_.key = text(object, "key", Place::kKey);
+    }
+
+    // A number or a flag stands for its text.
+    void destination_key(const ActionKey& key, const JsonNode* node) {
+        const Place place = key.is_topic ? Place::kTopic : Place::kKey;
+        std::string name = ":" + std::string(key.name);
+        std::string_view fixed = key.fallback;
+        if (node != nullptr &&
+            (node->is(JsonNode::Kind::kInteger) || node->is(JsonNode::Kind::kBoolean))) {
+            fixed = file_.text().substr(node->offset, node->end - node->offset);
+        } else if (node != nullptr) {
+            if (file_.want(*node, JsonNode::Kind::kString, "'" + std::string(key.name) + "'")) {
+                action_.properties.emplace_back(std::move(name), text(*node, place));
+            }
+            return;
+        }
+        if (!fixed.empty()) {
+            action_.properties.emplace_back(std::move(name),
+                                            *compile_template(fixed, place, program_));
+        }
+    }
+
     // Literal text of a path or a header: no control characters, no blanks in a path.
     void check_plain(const JsonNode* node) {
         if (node == nullptr) {
@@ -229,13 +269,17 @@ private:
             !file_.want(*node, JsonNode::Kind::kObject, "'" + std::string(key) + "'")) {
             return;
         }
-        const bool headers = key == "headers";
+        const bool headers = action_.kind == ActionKind::kHttp;
         if (node->members.size() > kPropertiesMax) {
             fault(node->offset, "more than " + std::to_string(kPropertiesMax) + " entries");
         }
         for (const JsonMember& member : node->members) {
             if (headers && !settable_header(member.key)) {
                 fault(member.key_offset, "'" + member.key + "' is not a header that can be set");
+            }
+            if (kind_of(action_.kind) != nullptr &&
+                (member.key.empty() || member.key[0] == ':' || !valid_utf8(member.key))) {
+                fault(member.key_offset, "a name here cannot be empty, begin with ':' or hold NUL");
             }
             if (!file_.want(member.value, JsonNode::Kind::kString, "'" + member.key + "'")) {
                 continue;
@@ -256,7 +300,16 @@ private:
 
 bool known_action(std::string_view kind) {
     return kind == "queue" || kind == "republish" || kind == "http" || kind == "file" ||
-           kind == "console" || kind == "stream" || kind == "shadow";
+           kind == "console" || kind == "stream" || kind == "shadow" ||
+           find_sink_kind(kind) != nullptr;
+}
+
+std::string destination_names() {
+    std::string names;
+    for (const SinkKind& kind : sink_kinds()) {
+        names.append(" ").append(kind.name);
+    }
+    return names;
 }
 
 std::optional<Action> read_action(const FileReader& file, const JsonNode& node,
@@ -266,15 +319,17 @@ std::optional<Action> read_action(const FileReader& file, const JsonNode& node,
     }
     if (node.members.size() != 1) {
         file.report(node.offset,
-                    "an action has one key: queue, stream, republish, shadow, http, file or "
-                    "console");
+                    "an action has one key, which is its kind: queue stream republish shadow http "
+                    "file console" +
+                        destination_names());
         return std::nullopt;
     }
     const JsonMember& member = node.members[0];
     if (!known_action(member.key)) {
         file.report(member.key_offset,
                     "unknown action '" + member.key +
-                        "'; known: queue stream republish shadow http file console");
+                        "'; known: queue stream republish shadow http file console" +
+                        destination_names());
         return std::nullopt;
     }
     Action action;

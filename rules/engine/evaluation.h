@@ -11,7 +11,8 @@
 
 namespace causeway::rules {
 
-// Those from kHttp on are deliveries to a sink of that type.
+// Those from kHttp on are deliveries to a sink of that type. Those from kPostgres on go to a
+// destination, and rules/kinds describes them.
 enum class ActionKind : std::uint8_t {
     kQueue,
     kRepublish,
@@ -19,7 +20,13 @@ enum class ActionKind : std::uint8_t {
     kShadow,
     kHttp,
     kFile,
-    kConsole
+    kConsole,
+    kPostgres,
+    kMysql,
+    kKafka,
+    kMqtt,
+    kInfluxdb,
+    kS3,
 };
 [[nodiscard]] std::string_view name(ActionKind kind);
 
@@ -57,7 +64,8 @@ struct Output {
     bool retain = false;               // republish
     std::uint8_t hops = 0;             // republish: pass on in MessageView
     std::vector<std::uint64_t> trail;  // republish: pass on in MessageView
-    std::vector<Property> properties;  // republish: user properties; http: headers of the action
+    // Republish: user properties. HTTP: headers. A destination: see Record::properties.
+    std::vector<Property> properties;
     std::string method;                // http
     std::string path;                  // http: appended to the sink's url; percent-encoded
     std::string forwarded;             // stream: the message's MQTT properties, encoded

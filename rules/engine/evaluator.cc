@@ -464,6 +464,12 @@ std::optional<RenderError> Evaluator::Impl::make(const Action& action,
             return RenderError{FailReason::kTemplate,
                                "the user property '" + property + "' is no MQTT string"};
         }
+        if (action.kind >= ActionKind::kPostgres && (value.size() > 65'535 || !valid_utf8(value))) {
+            return RenderError{FailReason::kTemplate,
+                               "'" + text.source +
+                                   "' made a text that has NUL, is not UTF-8, or "
+                                   "has more than 65,535 bytes"};
+        }
     }
     if (auto error = render(action.body, render_context, made.body)) {
         return error;

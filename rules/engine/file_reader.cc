@@ -82,6 +82,12 @@ void FileReader::novel_in_1_10(std::uint32_t offset, std::string what) const {
     }
 }
 
+void FileReader::novel_in_1_11(std::uint32_t offset, std::string what) const {
+    if (!diagnostics_.novelty_of_1_11) {
+        diagnostics_.novelty_of_1_11 = at(offset, std::move(what));
+    }
+}
+
 std::optional<JsonNode> FileReader::unfold(const JsonNode& outline,
                                            std::initializer_list<std::string_view> outlined) const {
     auto whole = unfold_json(text(), outline, outlined);

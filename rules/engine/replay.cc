@@ -82,9 +82,23 @@ std::string to_json(const RuleSet& set, const Output& output) {
         out += (i == 0 ? ",\"tags\":[" : ",") + json_string(output.tags[i]);
     }
     out += output.tags.empty() ? "" : "]";
-    if (!output.properties.empty()) {
-        out += output.kind == ActionKind::kRepublish ? ",\"user_properties\":" : ",\"headers\":";
-        out += properties_json(output.properties);
+    const SinkKind* kind = kind_of(output.kind);
+    std::vector<Property> named;
+    for (const Property& property : output.properties) {
+        if (kind != nullptr && property.name.starts_with(':')) {
+            text(property.name.substr(1), property.value);
+        } else {
+            named.push_back(property);
+        }
+    }
+    if (!named.empty()) {
+        const bool republish = output.kind == ActionKind::kRepublish;
+        out.append(",\"")
+            .append(kind != nullptr ? kind->action_map
+                    : republish     ? "user_properties"
+                                    : "headers")
+            .append("\":")
+            .append(properties_json(named));
     }
     return out + ",\"body\":" + body_json(output.body) + "}";
 }

@@ -88,6 +88,7 @@ struct RuleSetImpl {
     std::optional<Diagnostic> novelty_of_1_5;  // and 1.4
     std::optional<Diagnostic> novelty_of_1_7;  // and 1.6
     std::optional<Diagnostic> novelty_of_1_10;                    // and 1.9
+    std::optional<Diagnostic> novelty_of_1_11;                    // and 1.10
     absl::flat_hash_map<std::string, std::uint32_t> with_memory;  // enabled rules, by id
     // The enabled rules that may ask for a Sparkplug birth, by the hash of their id.
     absl::flat_hash_map<std::uint64_t, std::uint32_t> with_births;

@@ -263,13 +263,14 @@ void check_expectation(const FileReader& file, const JsonNode& node) {
     if (!file.want(node, JsonNode::Kind::kObject, "an expectation")) {
         return;
     }
-    file.check_keys(node,
-                    {"action", "error", "name", "key", "delay_s", "tags", "topic", "qos", "retain",
-                     "user_properties", "sink", "path", "method", "headers", "body", "device"});
+    file.check_keys(node, {"action", "error", "name", "key", "delay_s", "tags", "topic", "qos",
+                           "retain", "user_properties", "sink", "path", "method", "headers", "body",
+                           "device", "measurement", "time", "folder"});
     const std::string action = file.string(node, "action", "");
     if (!known_action(action)) {
         file.report(node.offset,
-                    "'action' must be queue, stream, republish, shadow, http, file or console");
+                    "'action' must be one of: queue stream republish shadow http file console" +
+                        destination_names());
     }
     file.boolean(node, "error", false);
 }

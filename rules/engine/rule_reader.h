@@ -37,11 +37,12 @@ public:
     [[nodiscard]] bool empty() const { return list_.empty(); }
     [[nodiscard]] bool full() const { return list_.size() >= kDiagnosticsMax; }
 
-    // The first thing met that version 1.1 refuses, and the first that 1.2, 1.6 and 1.9 do.
+    // The first thing met that version 1.1 refuses, and the first that 1.2, 1.6, 1.9 and 1.10 do.
     std::optional<Diagnostic> novelty;
     std::optional<Diagnostic> novelty_of_1_3;
     std::optional<Diagnostic> novelty_of_1_7;
     std::optional<Diagnostic> novelty_of_1_10;
+    std::optional<Diagnostic> novelty_of_1_11;
 
 private:
     std::vector<Diagnostic> list_;
@@ -59,6 +60,7 @@ public:
     void novel_in_1_3(std::uint32_t offset, std::string what) const;
     void novel_in_1_7(std::uint32_t offset, std::string what) const;
     void novel_in_1_10(std::uint32_t offset, std::string what) const;
+    void novel_in_1_11(std::uint32_t offset, std::string what) const;
     // As JSON: see plain_json().
     [[nodiscard]] std::string_view text() const { return plain_; }
 
@@ -106,6 +108,12 @@ private:
                                 CapturedMessage& message);
 [[nodiscard]] std::optional<TestCase> read_test(const FileReader& file, const JsonNode& node);
 [[nodiscard]] SinkConfig read_sink(const FileReader& file, const JsonNode& object);
+// A string, {"env": "NAME"} or {"file": "path"}.
+[[nodiscard]] SecretText read_secret(const FileReader& file, const JsonNode& node,
+                                     std::string_view what);
+// Effect: fills the settings and the secrets of `sink`.
+void read_settings(const FileReader& file, const JsonNode& object, const SinkKind& kind,
+                   SinkConfig& sink);
 [[nodiscard]] QueueConfig read_queue(const FileReader& file, const JsonNode& object);
 [[nodiscard]] StreamConfig read_stream(const FileReader& file, const JsonNode& object);
 // Empty: something was reported.
@@ -117,6 +125,8 @@ private:
 // A header name that rules may set: not one that frames or routes the request.
 [[nodiscard]] bool settable_header(std::string_view name);
 [[nodiscard]] bool known_method(std::string_view method);
+// The names of the kinds in rules/kinds, each behind a blank.
+[[nodiscard]] std::string destination_names();
 [[nodiscard]] bool known_action(std::string_view kind);
 
 }  // namespace causeway::rules

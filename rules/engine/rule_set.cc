@@ -70,6 +70,12 @@ std::string place_of(const Diagnostic& where) {
     return where.file + ":" + std::to_string(where.line);
 }
 
+bool takes_json_only(const SinkConfig& sink) {
+    const SinkKind* kind = kind_of(sink.type);
+    return kind != nullptr ? kind->json_only
+                           : sink.batch.items_max > 1 || sink.type == ActionKind::kFile;
+}
+
 class SetReader {
 public:
     tl::expected<std::unique_ptr<RuleSetImpl>, std::vector<Diagnostic>> run(
@@ -97,6 +103,7 @@ public:
         set_->novelty_of_1_3 = diagnostics_.novelty_of_1_3;
         set_->novelty_of_1_7 = diagnostics_.novelty_of_1_7;
         set_->novelty_of_1_10 = diagnostics_.novelty_of_1_10;
+        set_->novelty_of_1_11 = diagnostics_.novelty_of_1_11;
         set_->definitions = definitions_;
         return std::move(set_);
     }
@@ -290,12 +297,13 @@ private:
                                  std::string(name(sink.type)) + ": the action is named " +
                                  std::string(name(sink.type)) + " too";
             diagnostics_.add(std::move(diagnostic));
-        } else if ((sink.batch.items_max > 1 || sink.type == ActionKind::kFile) &&
-                   !action.body_is_json) {
-            diagnostic.message = "the sink '" + action.target +
-                                 "' takes JSON only (a batch, a file of lines), so 'body' must be "
-                                 "an object, an array, or the whole output "
-                                 "of a SELECT without VALUE";
+        } else if (takes_json_only(sink) && !action.body_is_json) {
+            diagnostic.message =
+                "the sink '" + action.target + "' takes JSON only" +
+                (kind_of(sink.type) != nullptr ? "" : " (a batch, a file of lines)") +
+                ", so 'body' must be "
+                "an object, an array, or the whole output "
+                "of a SELECT without VALUE";
             diagnostics_.add(std::move(diagnostic));
         }
     }
@@ -399,59 +407,20 @@ private:
 
 }  // namespace
 
-std::string to_string(const Diagnostic& diagnostic) {
-    return diagnostic.file + ":" + std::to_string(diagnostic.line) + ":" +
-           std::to_string(diagnostic.column) + ": " + diagnostic.message;
+const SinkKind* kind_of(ActionKind type) {
+    const int index = static_cast<int>(type) - static_cast<int>(ActionKind::kPostgres);
+    return index < 0 ? nullptr : &sink_kinds()[static_cast<std::size_t>(index)];
 }
 
-namespace {
-
-constexpr std::size_t kExcerptBefore = 60;  // characters of a long line
-constexpr std::size_t kExcerptAfter = 40;
-
-std::string_view line_of(std::string_view text, std::uint32_t line) {
-    for (std::uint32_t i = 1; i < line; ++i) {
-        const std::size_t end = text.find('\n');
-        text = end == std::string_view::npos ? std::string_view{} : text.substr(end + 1);
-    }
-    text = text.substr(0, text.find('\n'));
-    return text.substr(0, text.find('\r'));
-}
-
-// Two lines: characters of `line` around `column` (from 1), and the caret.
-std::string excerpt(std::string_view line, std::uint32_t column) {
-    std::string shown;
-    std::string caret;
-    std::size_t at = 0;
-    for (const char c : line) {
-        at += begins_character(c) ? 1 : 0;
-        if (at > column + kExcerptAfter) {
-            break;
-        }
-        if (at + kExcerptBefore < column) {
-            continue;
-        }
-        shown.push_back(c == '\t' ? ' ' : c);
-        if (begins_character(c) && at < column) {
-            caret.push_back(' ');
-        }
-    }
-    return "    " + shown + "\n    " + caret + "^";
-}
-
-}  // namespace
-
-std::string to_string(const Diagnostic& diagnostic, std::span<const SourceFile> files) {
-    std::string out = to_string(diagnostic);
-    for (const SourceFile& file : files) {
-        if (file.path == diagnostic.file) {
-            return out + "\n" + excerpt(line_of(file.text, diagnostic.line), diagnostic.column);
-        }
-    }
-    return out;
+ActionKind type_of(const SinkKind& kind) {
+    return static_cast<ActionKind>(&kind - sink_kinds().data() +
+                                   static_cast<int>(ActionKind::kPostgres));
 }
 
 std::string_view name(ActionKind kind) {
+    if (const SinkKind* destination = kind_of(kind)) {
+        return destination->name;
+    }
     constexpr std::array<std::string_view, 7> kNames = {"queue", "republish", "stream", "shadow",
                                                         "http",  "file",      "console"};
     return kNames[static_cast<std::size_t>(kind)];
@@ -493,7 +462,8 @@ std::span<const Diagnostic> RuleSet::warnings() const { return impl_->warnings; 
 
 std::optional<Diagnostic> RuleSet::novelty(std::uint32_t level) const {
     for (auto [found, needed, version] :
-         {std::tuple(impl_->novelty_of_1_10, kLevelOfShadows, "1.10"),
+         {std::tuple(impl_->novelty_of_1_11, kLevelOfDestinations, "1.11"),
+          std::tuple(impl_->novelty_of_1_10, kLevelOfShadows, "1.10"),
           std::tuple(impl_->novelty_of_1_7, kLevelOfStreaming, "1.7"),
           std::tuple(impl_->novelty_of_1_5, kLevelOfDeviceTime, "1.5"),
           std::tuple(impl_->novelty_of_1_3, kLevelOfRuleState, "1.3"),

@@ -20,6 +20,7 @@
 #include "core/message/event.h"
 #include "core/streaming/model.h"
 #include "rules/engine/evaluation.h"
+#include "rules/kinds/kinds.h"
 
 namespace causeway::rules {
 
@@ -74,8 +75,9 @@ struct RetryConfig {
     std::uint32_t retry_after_max_ms = 300'000;  // a longer Retry-After is taken for this
 };
 
-// Of connections to an HTTP sink.
+// Of connections to a sink.
 struct TlsConfig {
+    bool given = false;     // the sink has the key
     std::string ca_file;    // PEM; empty: the server's default
     std::string cert_file;  // PEM of the client certificate; empty: none
     std::string key_file;   // its key
@@ -111,7 +113,7 @@ struct FileConfig {
 
 struct SinkConfig {
     std::string id;
-    ActionKind type = ActionKind::kHttp;  // kHttp, kFile, kConsole
+    ActionKind type = ActionKind::kHttp;  // or one behind it
     SecretText url;                       // http:// or https://
     TlsConfig tls;
     SignatureConfig signature;
@@ -126,7 +128,15 @@ struct SinkConfig {
     bool ordered_by_key = false;
     RetryConfig retry;
     std::string dead_letter;  // a queue; empty: none
+    // Of a sink that writes to a destination.
+    SinkSettings settings;
+    std::vector<SinkHeader> secrets;  // those of the settings that the file names
+    std::uint32_t connections = 1;    // of each node
 };
+
+// Null: it does not write to a destination.
+[[nodiscard]] const SinkKind* kind_of(ActionKind type);
+[[nodiscard]] ActionKind type_of(const SinkKind& kind);
 
 struct QueueConfig {
     std::string name;

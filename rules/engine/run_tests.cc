@@ -1,6 +1,7 @@
 #include "rules/engine/run_tests.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/message/topic.h"
@@ -155,6 +156,30 @@ void compare_body(const std::string& path, const JsonNode& expected, const std::
     compare_json(path, expected, *parsed, out);
 }
 
+// False: it is no key that only actions for destinations have.
+bool compare_destination(const std::string& path, const JsonMember& expected, const Output& actual,
+                         std::string& out) {
+    const SinkKind* kind = kind_of(actual.kind);
+    if (kind == nullptr) {
+        return false;
+    }
+    if (expected.key == kind->action_map) {
+        std::vector<Property> named = actual.properties;
+        std::erase_if(named, [](const Property& one) { return one.name.starts_with(':'); });
+        compare_properties(path, expected.value, named, out);
+        return true;
+    }
+    if (std::ranges::count(kind->action_keys, expected.key, &ActionKey::name) == 0) {
+        return false;
+    }
+    const auto made = std::ranges::find(actual.properties, ":" + expected.key, &Property::name);
+    JsonNode text = expected.value;
+    text.text = text.is(JsonNode::Kind::kString) ? text.text : shown(text);
+    text.kind = JsonNode::Kind::kString;
+    compare_text(path, text, made == actual.properties.end() ? "" : made->value, out);
+    return true;
+}
+
 void compare_output(const std::string& path, const JsonNode& expected, const Output& actual,
                     std::string& out) {
     const JsonNode* error = expected.find("error");
@@ -166,6 +191,9 @@ void compare_output(const std::string& path, const JsonNode& expected, const Out
     for (const JsonMember& member : expected.members) {
         const std::string at = path + "." + member.key;
         const std::string& key = member.key;
+        if (compare_destination(at, member, actual, out)) {
+            continue;
+        }
         if (key == "action") {
             compare_text(at, member.value, name(actual.kind), out);
         } else if (key == "name" && actual.kind == ActionKind::kShadow) {
@@ -217,6 +245,7 @@ public:
                 report.results.push_back(std::move(result));
             }
         }
+        report.sink_samples = std::move(samples_);
         return report;
     }
 
@@ -242,6 +271,11 @@ private:
             given.timestamp_ms = now;
             context.now_ms = step.has_time ? given.now_ms : now;
             take(rehearsal_.run(view_of(given, parts), context));
+        }
+        for (const Output& output : all.outputs) {
+            if (output.kind >= ActionKind::kHttp && sampled_.insert(output.target).second) {
+                samples_.push_back(output);
+            }
         }
         return all;
     }
@@ -301,6 +335,8 @@ private:
     const RuleSet& set_;
     const KnownDevices& devices_;
     Rehearsal rehearsal_;
+    std::vector<Output> samples_;
+    std::set<std::string> sampled_;
 };
 
 std::string xml(std::string_view text) {

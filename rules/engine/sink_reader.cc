@@ -1,16 +1,13 @@
 // Reads sinks and queues.
 #include <initializer_list>
 #include <utility>
+#include <vector>
 
 #include "rules/engine/rule_reader.h"
 
 namespace causeway::rules {
-namespace {
 
-constexpr std::int64_t kYearS = 31'536'000;
-
-// A string, {"env": "NAME"} or {"file": "path"}.
-SecretText secret(const FileReader& file, const JsonNode& node, std::string_view what) {
+SecretText read_secret(const FileReader& file, const JsonNode& node, std::string_view what) {
     if (node.is(JsonNode::Kind::kString)) {
         return {SecretText::From::kText, node.text};
     }
@@ -27,6 +24,12 @@ SecretText secret(const FileReader& file, const JsonNode& node, std::string_view
     return {};
 }
 
+namespace {
+
+constexpr std::int64_t kYearS = 31'536'000;
+// A database or an uplink may be away for longer than a weekend.
+constexpr std::uint32_t kDestinationAgeS = 7 * 86'400;
+
 void read_headers(const FileReader& file, const JsonNode& object, SinkConfig& sink) {
     const JsonNode* headers = object.find("headers");
     if (headers == nullptr || !file.want(*headers, JsonNode::Kind::kObject, "'headers'")) {
@@ -37,7 +40,7 @@ void read_headers(const FileReader& file, const JsonNode& object, SinkConfig& si
             file.report(member.key_offset, "'" + member.key + "' is not a header that can be set");
             continue;
         }
-        SecretText value = secret(file, member.value, member.key);
+        SecretText value = read_secret(file, member.value, member.key);
         if (value.text.find_first_of(std::string_view("\r\n\0", 3)) != std::string::npos) {
             file.report(member.value.offset, "control characters cannot stand here");
         }
@@ -63,9 +66,11 @@ public:
             console();
         } else if (type == "http") {
             http();
+        } else if (const SinkKind* kind = find_sink_kind(type)) {
+            destination(*kind);
         } else {
             file_.report(object_.find("type")->offset,
-                         "unknown type of sink; known: http file console");
+                         "unknown type of sink; known: http file console" + destination_names());
         }
         sink_.max_in_flight = number(object_, "max_in_flight", {1, 10'000, sink_.max_in_flight});
         const std::string ordered_by = file_.string(object_, "ordered_by", "none");
@@ -114,6 +119,32 @@ private:
         breaker();
     }
 
+    void destination(const SinkKind& kind) {
+        std::vector<std::string_view> keys{"sink",       "type",       "description", "dead_letter",
+                                           "retry",      "breaker",    "batch",       "tls",
+                                           "timeout_ms", "connections"};
+        for (const SettingKey& key : kind.settings) {
+            keys.push_back(key.name);
+        }
+        file_.check_keys(object_, keys);
+        file_.novel_in_1_11(object_.offset, "a sink of type " + std::string(kind.name));
+        sink_.type = type_of(kind);
+        read_settings(file_, object_, kind, sink_);
+        sink_.timeout_ms = number(object_, "timeout_ms", {1, 600'000, 30'000});
+        sink_.connections = number(object_, "connections", {1, 64, 1});
+        sink_.retry.max_age_s = kDestinationAgeS;
+        BatchConfig& batch = sink_.batch;
+        batch = {kind.batch.items_max, kind.batch.wait_ms, kind.batch.bytes_max};
+        if (const JsonNode* node = part("batch", {"max_items", "wait_ms", "max_bytes"})) {
+            batch.items_max = number(*node, "max_items", {1, 100'000, batch.items_max});
+            batch.wait_ms = number(*node, "wait_ms", {0, 3'600'000, batch.wait_ms});
+            batch.bytes_max = number(*node, "max_bytes", {1024, 67'108'864, batch.bytes_max});
+        }
+        retry(false);
+        tls();
+        breaker();
+    }
+
     void file_sink() {
         file_.check_keys(object_, {"sink", "type", "description", "path", "rotate_bytes", "keep",
                                    "max_in_flight", "ordered_by", "retry", "dead_letter"});
@@ -140,7 +171,7 @@ private:
         if (url == nullptr) {
             return file_.report(object_.offset, "the key 'url' is missing");
         }
-        sink_.url = secret(file_, *url, "url");
+        sink_.url = read_secret(file_, *url, "url");
         const std::string_view text = sink_.url.text;
         const bool plain =
             text.find_first_of(std::string_view(" \t\r\n\0", 5)) == std::string_view::npos;
@@ -195,6 +226,7 @@ private:
         if (node == nullptr) {
             return;
         }
+        sink_.tls.given = true;
         sink_.tls.ca_file = file_.string(*node, "ca_file", "");
         sink_.tls.cert_file = file_.string(*node, "cert_file", "");
         sink_.tls.key_file = file_.string(*node, "key_file", "");
@@ -225,7 +257,7 @@ private:
         if (key == nullptr) {
             return file_.report(node->offset, "the key 'key' is missing");
         }
-        signature.key = secret(file_, *key, "key");
+        signature.key = read_secret(file_, *key, "key");
         if (signature.key.text.empty()) {
             file_.report(key->offset, "'key' is empty");
         }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/io/text_file.h"
 #include "rules/runner/runner.h"
 #include "rules/sink/console_sink.h"
 #include "rules/sink/file_sink.h"
@@ -12,6 +13,10 @@ namespace {
 
 // Deliveries held for batches: beyond max_in_flight they only wait in memory.
 constexpr std::uint32_t kBatchedInFlightMax = 4'096;
+constexpr std::uint32_t kNextBatchBytesMax = 1U << 20U;
+constexpr std::size_t kPemBytesMax = 4U << 20U;
+
+}  // namespace
 
 SecretSource source_of(const SecretText& text) {
     switch (text.from) {
@@ -25,14 +30,20 @@ SecretSource source_of(const SecretText& text) {
     return {SecretSource::From::kText, text.text};
 }
 
-}  // namespace
-
 SinkPolicy policy_of(const SinkConfig& config) {
     SinkPolicy policy;
     // The limit counts requests, and a batch is one.
     policy.max_in_flight =
         std::min<std::uint32_t>(config.max_in_flight * config.batch.items_max,
                                 std::max<std::uint32_t>(config.max_in_flight, kBatchedInFlightMax));
+    if (kind_of(config.type) != nullptr) {
+        // One batch is written while the next waits, unless batches are large.
+        policy.in_order = true;
+        policy.max_in_flight =
+            config.batch.items_max + std::min(config.batch.items_max, 2 * kBatchedInFlightMax);
+        policy.bytes_in_flight_max =
+            config.batch.bytes_max + std::min(config.batch.bytes_max, kNextBatchBytesMax);
+    }
     policy.ordered_by_key = config.ordered_by_key;
     policy.backoff_initial_ms = config.retry.initial_ms;
     policy.backoff_max_ms = config.retry.max_ms;
@@ -80,10 +91,48 @@ HttpSinkOptions http_options(const SinkConfig& config, const HttpSinkDefaults& d
 
 }  // namespace
 
-MakeSink all_sinks(io::Loop& loop, HttpSinkDefaults defaults, ConsoleWrite console) {
+Result<DestinationOptions> destination_options(const SinkConfig& config, const std::string& node) {
+    const TlsConfig& tls = config.tls;
+    DestinationOptions options{
+        .sink = config.id,
+        .kind = std::string(name(config.type)),
+        .node = node,
+        .settings = config.settings,
+        .secrets = {},
+        .tls = {tls.given, tls.ca_file, tls.cert_file, tls.key_file, tls.verify},
+        .timeout_ms = config.timeout_ms,
+        .items_max = config.batch.items_max,
+        .bytes_max = config.batch.bytes_max,
+        .wait_ms = config.batch.wait_ms};
+    for (const auto& [key, named] : config.secrets) {
+        auto value = resolve(source_of(named));
+        if (!value) {
+            return fail(key + ": " + value.error().message);
+        }
+        options.secrets.push_back(*value);
+        options.settings.values[key] = std::move(*value);
+    }
+    for (const std::string* file : {&tls.ca_file, &tls.cert_file, &tls.key_file}) {
+        if (const auto text = file->empty() ? "" : io::read_text(*file, kPemBytesMax); !text) {
+            return fail("tls: " + text.error().message);
+        }
+    }
+    return options;
+}
+
+MakeSink all_sinks(io::Loop& loop, HttpSinkDefaults defaults, ConsoleWrite console,
+                   Destinations destinations) {
     auto write = std::make_shared<ConsoleWrite>(std::move(console));
-    return [&loop, defaults = std::move(defaults),
+    return [&loop, defaults = std::move(defaults), to = std::move(destinations),
             write = std::move(write)](const SinkConfig& config) -> Result<std::unique_ptr<Sink>> {
+        if (kind_of(config.type) != nullptr) {
+            auto options = destination_options(config, to.node);
+            if (!options || to.pool == nullptr) {
+                return fail(options ? "there are no destinations here" : options.error().message);
+            }
+            options->connection = static_cast<std::uint32_t>(to.set.value() % config.connections);
+            return to.pool->sink_for(loop, *options);
+        }
         if (config.type == ActionKind::kConsole) {
             return std::unique_ptr<Sink>(std::make_unique<ConsoleSink>(
                 loop, [write](std::string_view line) { (*write)(line); }));

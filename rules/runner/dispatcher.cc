@@ -25,6 +25,7 @@ void Dispatcher::configure(std::optional<SinkPolicy> policy, MonoMs now, bool el
     const bool relined =
         was_configured && policy && policy->ordered_by_key != policy_->ordered_by_key;
     policy_ = std::move(policy);
+    draining_ = true;  // What is in flight is on the sink that was replaced.
     if (!policy_) {
         held_.release_waiting();
         read_from_front();
@@ -49,6 +50,7 @@ void Dispatcher::lead(bool leading) {
         return;
     }
     leading_ = leading;
+    draining_ = true;
     recent_.failing_since.reset();
     held_.release_waiting();
     settled_.clear();
@@ -69,8 +71,12 @@ void Dispatcher::ready() {
 
 DispatchActions Dispatcher::poll(MonoMs now) {
     DispatchActions actions;
+    draining_ = draining_ && held_.in_flight() != 0;
+    failed_together_ = failed_together_ && draining_;
     if (active()) {
-        start(now, actions.started);
+        if (!suspended_) {
+            start(now, actions.started);
+        }
         actions.read = plan_read(now);
         actions.wake_at = wake_at(now);
     }
@@ -79,6 +85,11 @@ DispatchActions Dispatcher::poll(MonoMs now) {
 }
 
 bool Dispatcher::may_start(MonoMs now) const {
+    const std::uint64_t bytes_max = policy_->bytes_in_flight_max;
+    if ((policy_->in_order && draining_) ||
+        (bytes_max != 0 && held_.bytes() - held_.waiting_bytes() >= bytes_max)) {
+        return false;
+    }
     return held_.in_flight() < policy_->max_in_flight && now >= paused_until_ &&
            breaker_.allows(now);
 }
@@ -107,7 +118,7 @@ void Dispatcher::start(MonoMs now, std::vector<StartDelivery>& out) {
         ++item.attempts;
         ++counters_.sent;
         breaker_.begin(n);
-        out.push_back(StartDelivery{n, item.attempts, item.request});
+        out.push_back(StartDelivery{n, item.attempts, item.request, item.key});
     }
 }
 
@@ -146,6 +157,7 @@ void Dispatcher::remember(const DeliveryOutcome& outcome, MonoMs now) {
 void Dispatcher::give_back(At at, MonoMs now) {
     auto& [n, item] = *at;
     breaker_.untried(n, now);
+    draining_ = true;
     ++counters_.retried;
     --item.attempts;
     if (!active() || n > high_) {  // as in retry()
@@ -157,7 +169,15 @@ void Dispatcher::give_back(At at, MonoMs now) {
 
 void Dispatcher::retry(At at, const DeliveryOutcome& outcome, MonoMs now) {
     auto& [n, item] = *at;
-    breaker_.failed(n, policy_ ? policy_->breaker : BreakerPolicy{}, now);
+    const bool in_order = policy_ && policy_->in_order;
+    // What fails together is one failure, and waits together.
+    if (!in_order || !std::exchange(failed_together_, true)) {
+        breaker_.failed(n, policy_ ? policy_->breaker : BreakerPolicy{}, now);
+        if (in_order) {
+            paused_until_ = now + std::max(backoff(item.attempts), outcome.after_ms);
+            draining_ = true;
+        }
+    }
     // One that reading has not come to again since it began anew from the front: what stands before
     // it in its line may not be known yet. It is still owed, and comes back in order.
     const bool unread = n > high_;
@@ -175,6 +195,9 @@ void Dispatcher::retry(At at, const DeliveryOutcome& outcome, MonoMs now) {
     }
     ++counters_.retried;
     item.last_reason = outcome.reason;
+    if (in_order) {
+        return held_.wait(at);
+    }
     item.not_before = now + std::max(backoff(item.attempts), outcome.after_ms);
     if (outcome.after_ms != 0) {
         paused_until_ = std::max(paused_until_, now + outcome.after_ms);
@@ -209,7 +232,7 @@ void Dispatcher::end(At at, bool delivered, std::string reason, MonoMs now,
 std::optional<MonoMs> Dispatcher::wake_at(MonoMs now) const {
     std::optional<MonoMs> at;
     const auto earliest = [&](MonoMs when) { at = at ? std::min(*at, when) : when; };
-    if (const auto until = held_.delayed_until()) {
+    if (const auto until = held_.delayed_until(); until && !suspended_) {
         earliest(*until);
     }
     if (held_.has_startable() && paused_until_ > now) {

@@ -15,6 +15,10 @@
 // Order: with ordered_by_key, deliveries of one key are a line; only its head may be tried, and the
 // next becomes the head when the head has ended. Deliveries with an empty key are in no line.
 //
+// With in_order, deliveries begin by their numbers, and many are in flight. The sink keeps that
+// order. After a retriable failure nothing begins until all have come back and one back-off is
+// over.
+//
 // Breaker: closed -> (breaker_failures retriable failures in a row) -> open: nothing is tried ->
 // (after a time that doubles) -> half open: one probe -> closed, or open again. Any answer that is
 // not a retriable failure closes it.
@@ -43,6 +47,8 @@ namespace causeway::rules {
 struct SinkPolicy {
     std::uint32_t max_in_flight = 32;
     bool ordered_by_key = false;
+    bool in_order = false;
+    std::uint64_t bytes_in_flight_max = 0;  // and one delivery more; 0: no limit
     std::uint64_t backoff_initial_ms = 1'000;
     std::uint64_t backoff_max_ms = 60'000;
     std::uint32_t attempts_max = 0;         // 0: no limit
@@ -69,6 +75,7 @@ struct StartDelivery {
     std::uint64_t n = 0;
     std::uint32_t attempt = 1;
     SharedBytes request;
+    std::string key{};
 };
 struct EndDelivery {
     std::uint64_t n = 0;
@@ -113,6 +120,7 @@ struct RecentAttempts {
     std::optional<MonoMs> failing_since;  // nothing was delivered after that failure
 };
 
+// Large because reading, sweeping, pausing and the breaker all decide on the same deliveries.
 class Dispatcher {
 public:
     // Leads, and has no policy: nothing is read or tried before configure().
@@ -128,6 +136,10 @@ public:
     void lead(bool leading);
     // Effect: nothing waits for its back-off, a Retry-After or an open breaker any longer.
     void retry_now(MonoMs now);
+    // Effect: while it is suspended nothing begins, and nothing is given up for its age.
+    void suspend(bool suspended) { suspended_ = suspended; }
+    // Effect: forgets the settled deliveries up to `front`, which the outbox no longer has.
+    void passed(std::uint64_t front);
     // The outbox has something.
     void ready();
     // The answer to read `id`; an answer to a read given up since is ignored.
@@ -178,13 +190,16 @@ private:
     std::optional<SinkPolicy> policy_;
     std::string dead_letter_;  // of the last policy
     bool leading_ = true;
+    bool suspended_ = false;
+    bool draining_ = false;         // in_order: nothing begins until nothing is in flight
+    bool failed_together_ = false;  // one of those that come back meanwhile has failed
 
     HeldDeliveries held_;
     absl::btree_map<std::uint64_t, Settled> settled_;
     std::vector<EndDelivery> ends_;  // for the next poll
 
     Breaker breaker_;
-    MonoMs paused_until_ = 0;  // by Retry-After
+    MonoMs paused_until_ = 0;  // by Retry-After, or the back-off of in_order
 
     std::uint64_t cursor_ = 0;  // read up to here
     std::uint64_t high_ = 0;    // ... and once before up to here

@@ -81,6 +81,10 @@ void Dispatcher::taken(std::uint64_t id, std::vector<OwedDelivery> owed, SetMs s
     }
 }
 
+void Dispatcher::passed(std::uint64_t front) {
+    settled_.erase(settled_.begin(), settled_.upper_bound(front));
+}
+
 void Dispatcher::reconcile(const std::vector<OwedDelivery>& owed, MonoMs now) {
     // The answer is complete for the numbers from cursor_ to `last`.
     const std::uint64_t last =

@@ -86,6 +86,9 @@ tl::expected<SinkConfig, OutOfReach> within(const SinkReach& reach, SinkConfig s
     for (SinkHeader& header : sink.headers) {
         resolver.read(header.value);
     }
+    for (SinkHeader& secret : sink.secrets) {
+        resolver.read(secret.value);
+    }
     for (std::string* file : {&sink.tls.ca_file, &sink.tls.cert_file, &sink.tls.key_file}) {
         resolver.read(*file, false);
     }
@@ -109,6 +112,9 @@ std::vector<std::string> files_read(const SinkReach& reach, const SinkConfig& si
     add(sink.signature.key);
     for (const SinkHeader& header : sink.headers) {
         add(header.value);
+    }
+    for (const SinkHeader& secret : sink.secrets) {
+        add(secret.value);
     }
     std::erase(files, "");
     for (std::string& file : files) {

@@ -41,6 +41,8 @@ struct Runner::Impl : std::enable_shared_from_this<Runner::Impl> {
         SecretText url;
         std::string written;  // the path of its file as configured,
         std::string place;    // and where that leads
+        bool to_destination = false;
+        SinkSettings settings;
         bool marked = false;
         std::optional<MonoMs> wake_at;
     };
@@ -57,8 +59,9 @@ struct Runner::Impl : std::enable_shared_from_this<Runner::Impl> {
     One* find_or_add(std::string_view name);
     void mark(Sinks::value_type& entry);
     void step();
-    void step(const std::string& name, One& one);
-    void start(const std::string& name, One& one, StartDelivery what);
+    void step(Sinks::value_type& entry);
+    void log_ends(const std::string& name, std::span<const EndDelivery> ends);
+    void start(Sinks::value_type& entry, StartDelivery what);
     void tell(const std::string& name, const One& one, const DeliveryOutcome& outcome);
     void read(const std::string& name, const ReadOutbox& what);
     void wake();
@@ -73,6 +76,7 @@ struct Runner::Impl : std::enable_shared_from_this<Runner::Impl> {
     RunnerOptions options;
     trace::Notes steps;
     bool leading = true;
+    std::set<std::string> paused;
     Sinks sinks;  // Entries stay: callbacks find theirs by name.
     std::vector<Sinks::value_type*> marked;
     std::vector<Sinks::value_type*> stepping;
@@ -89,6 +93,7 @@ Runner::Impl::One* Runner::Impl::find_or_add(std::string_view name) {
         }
         at = sinks.try_emplace(std::string(name), hash64(name, options.seed), options.limits).first;
         at->second.dispatcher.lead(leading);
+        at->second.dispatcher.suspend(paused.contains(at->first));
     }
     mark(*at);
     return &at->second;
@@ -108,23 +113,19 @@ void Runner::Impl::step() {
     stepping.swap(marked);
     for (Sinks::value_type* entry : stepping) {
         entry->second.marked = false;
-        step(entry->first, entry->second);
+        step(*entry);
     }
     stepping.clear();
     arm();
 }
 
-void Runner::Impl::step(const std::string& name, One& one) {
+void Runner::Impl::step(Sinks::value_type& entry) {
+    auto& [name, one] = entry;
     std::erase_if(one.replaced, [](const auto& sink) { return sink->in_flight() == 0; });
     DispatchActions actions = one.dispatcher.poll(loop.now_ms());
-    for (const EndDelivery& end : actions.ended) {
-        outbox.done(name, end.n, end.delivered, end.reason, end.dead_letter);
-        if (options.log != nullptr && !end.delivered && !end.repeated) {
-            options.log->gave_up(name, end);
-        }
-    }
+    log_ends(name, actions.ended);
     for (StartDelivery& begin : actions.started) {
-        start(name, one, std::move(begin));
+        start(entry, std::move(begin));
     }
     if (actions.read) {
         read(name, *actions.read);
@@ -132,24 +133,41 @@ void Runner::Impl::step(const std::string& name, One& one) {
     one.wake_at = actions.wake_at;
 }
 
-void Runner::Impl::start(const std::string& name, One& one, StartDelivery what) {
-    std::string id =
-        std::to_string(options.set.value()) + "/" + name + "/" + std::to_string(what.n);
+void Runner::Impl::log_ends(const std::string& name, std::span<const EndDelivery> ends) {
+    for (std::size_t i = 0; i < ends.size(); ++i) {
+        const EndDelivery& end = ends[i];
+        if (end.delivered) {
+            while (i + 1 < ends.size() && ends[i + 1].delivered && ends[i + 1].n == ends[i].n + 1) {
+                ++i;
+            }
+            outbox.delivered(name, end.n, ends[i].n);
+            continue;
+        }
+        outbox.done(name, end.n, false, end.reason, end.dead_letter);
+        if (options.log != nullptr && !end.repeated) {
+            options.log->gave_up(name, end);
+        }
+    }
+}
+
+// The runner closes its sinks before it ends, so no completion outlives it.
+void Runner::Impl::start(Sinks::value_type& entry, StartDelivery what) {
+    std::string id;  // One for a destination has its own.
+    if (!entry.second.to_destination) {
+        id = std::to_string(options.set.value()) + "/" + entry.first + "/" + std::to_string(what.n);
+    }
     const auto traced = trace::mark_in(what.request.view());
-    one.sink->deliver({std::move(id), std::move(what.request)},
-                      [self = weak_from_this(), name, n = what.n, attempt = what.attempt,
-                       traced](const DeliveryOutcome& outcome) {
-                          if (const auto impl = self.lock()) {
-                              const auto at = impl->sinks.find(name);
-                              at->second.dispatcher.ended(n, outcome, impl->loop.now_ms());
-                              impl->tell(name, at->second, outcome);
-                              if (traced) {
-                                  note_attempt(*traced, name, attempt, outcome, impl->steps);
-                                  impl->steps.give_to(impl->options.recorder);
-                              }
-                              impl->mark(*at);
-                          }
-                      });
+    entry.second.sink->deliver(
+        {std::move(id), std::move(what.request), std::move(what.key)},
+        [this, &entry, n = what.n, attempt = what.attempt, traced](const DeliveryOutcome& outcome) {
+            entry.second.dispatcher.ended(n, outcome, loop.now_ms());
+            tell(entry.first, entry.second, outcome);
+            if (traced) {
+                note_attempt(*traced, entry.first, attempt, outcome, steps);
+                steps.give_to(options.recorder);
+            }
+            mark(entry);
+        });
 }
 
 void Runner::Impl::tell(const std::string& name, const One& one, const DeliveryOutcome& outcome) {
@@ -164,15 +182,16 @@ void Runner::Impl::tell(const std::string& name, const One& one, const DeliveryO
 }
 
 void Runner::Impl::read(const std::string& name, const ReadOutbox& what) {
-    outbox.read(
-        name, what.after, what.bytes_max,
-        [self = weak_from_this(), name, id = what.id](std::vector<OwedDelivery> owed, SetMs now) {
-            if (const auto impl = self.lock()) {
-                const auto at = impl->sinks.find(name);
-                at->second.dispatcher.taken(id, std::move(owed), now, impl->loop.now_ms());
-                impl->mark(*at);
-            }
-        });
+    outbox.read(name, what.after, what.bytes_max,
+                [self = weak_from_this(), name, id = what.id](std::vector<OwedDelivery> owed,
+                                                              SetMs now, std::uint64_t front) {
+                    if (const auto impl = self.lock()) {
+                        const auto at = impl->sinks.find(name);
+                        at->second.dispatcher.taken(id, std::move(owed), now, impl->loop.now_ms());
+                        at->second.dispatcher.passed(front);
+                        impl->mark(*at);
+                    }
+                });
 }
 
 void Runner::Impl::wake() {
@@ -271,7 +290,10 @@ std::vector<SinkProblem> Runner::apply(std::span<const SinkConfig> sinks, const 
         }
         if (Impl::One* one = impl_->find_or_add(config.id)) {
             impl_->replace(*one, std::move(*sink));
-            one->dispatcher.configure(policy_of(config), now, one->url != config.url);
+            one->dispatcher.configure(policy_of(config), now,
+                                      one->url != config.url || one->settings != config.settings);
+            one->to_destination = kind_of(config.type) != nullptr;
+            one->settings = config.settings;
             one->url = config.url;
             one->written = config.file.path;
             one->place = placed.file.path;
@@ -303,6 +325,14 @@ void Runner::Impl::lead(bool leads) {
 
 void Runner::lead(bool leading) { impl_->lead(leading); }
 
+void Runner::pause(std::set<std::string> sinks) {
+    impl_->paused = std::move(sinks);
+    for (auto& entry : impl_->sinks) {
+        entry.second.dispatcher.suspend(impl_->paused.contains(entry.first));
+        impl_->mark(entry);
+    }
+}
+
 void Runner::retry_now(std::string_view sink) {
     if (const auto at = impl_->sinks.find(sink); at != impl_->sinks.end()) {
         at->second.dispatcher.retry_now(impl_->loop.now_ms());
@@ -311,11 +341,11 @@ void Runner::retry_now(std::string_view sink) {
 }
 
 void Runner::oldest_age(std::string_view sink, absl::AnyInvocable<void(std::uint64_t)> take) {
-    impl_->outbox.read(
-        sink, 0, 1,
-        [take = std::move(take)](const std::vector<OwedDelivery>& owed, SetMs now) mutable {
-            take(owed.empty() ? 0 : now - std::min(now, owed.front().sent_at));
-        });
+    impl_->outbox.read(sink, 0, 1,
+                       [take = std::move(take)](const std::vector<OwedDelivery>& owed, SetMs now,
+                                                std::uint64_t) mutable {
+                           take(owed.empty() ? 0 : now - std::min(now, owed.front().sent_at));
+                       });
 }
 
 std::vector<SinkStatus> Runner::status() const {

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -22,10 +23,12 @@
 #include "core/io/loop.h"
 #include "core/message/outbox.h"
 #include "core/message/trace.h"
+#include "rules/destination/pool.h"
 #include "rules/engine/rule_set.h"
 #include "rules/runner/dispatcher.h"
 #include "rules/runner/reach.h"
 #include "rules/runner/sink_log.h"
+#include "rules/sink/secret.h"
 #include "rules/sink/sink.h"
 
 namespace causeway::rules {
@@ -39,9 +42,22 @@ struct HttpSinkDefaults {
 };
 // Gets each line of a console sink, on the sink loop.
 using ConsoleWrite = absl::AnyInvocable<void(std::string_view line)>;
+// Where one set's sinks get their destinations.
+struct Destinations {
+    DestinationPool* pool = nullptr;  // outlives the sinks; null: such sinks cannot be made
+    std::string node{};
+    GroupId set{};
+};
 // MakeSink for every type of sink. `loop` is the sink loop.
-[[nodiscard]] MakeSink all_sinks(io::Loop& loop, HttpSinkDefaults defaults, ConsoleWrite console);
+[[nodiscard]] MakeSink all_sinks(io::Loop& loop, HttpSinkDefaults defaults, ConsoleWrite console,
+                                 Destinations destinations = {});
 
+// Effect: reads the secrets of a sink that has passed within() and writes to a destination.
+// Errors: one line without any secret.
+[[nodiscard]] Result<DestinationOptions> destination_options(const SinkConfig& config,
+                                                             const std::string& node);
+
+[[nodiscard]] SecretSource source_of(const SecretText& text);
 [[nodiscard]] SinkPolicy policy_of(const SinkConfig& config);
 
 struct RunnerOptions {
@@ -92,6 +108,8 @@ public:
     // leads (again). It leads at first.
     void lead(bool leading);
 
+    // Effect: these sinks begin nothing and keep what they are owed, and all others go on.
+    void pause(std::set<std::string> sinks);
     // Effect: what waits for the sink is tried at once.
     void retry_now(std::string_view sink);
     // Effect: `take` is called later with the age of the oldest delivery that the sink is owed; 0:

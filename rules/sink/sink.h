@@ -1,6 +1,7 @@
-// The Sink port: the one outside place that deliveries of a sink go to. Implemented by HttpSink;
-// tests have their own. Called by rules/runner, which decides when, how many at once and how often;
-// a sink only tries once and says how that ended. Everything is on the sink loop's thread.
+// The Sink port: the one outside place that deliveries of a sink go to. Implemented here for HTTP,
+// files and the console, and by rules/destination for the rest. Called by rules/runner, which
+// decides when, how many at once and how often; a sink only tries once and says how that ended.
+// Everything is on the sink loop's thread.
 #pragma once
 
 #include <cstddef>
@@ -18,6 +19,7 @@ struct Delivery {
     // by it. ASCII without blanks.
     std::string id;
     SharedBytes request;  // as the rule encoded it
+    std::string key{};    // the action's
 };
 
 enum class OutcomeKind : std::uint8_t {

@@ -26,7 +26,7 @@ if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
 endif()
 causeway_unit(unit_clients hot ${protocol} gateway_translation gateway_device_http gateway_coap gateway_auth gateway_history gateway_identity
               gateway_transport gateway_net)
-causeway_unit(unit_routing hot rules_sink rules_runner gateway_router)
+causeway_unit(unit_routing hot rules_sink rules_destination rules_runner gateway_router)
 causeway_unit(unit_apps warm gateway_queues gateway_push gateway_sqs gateway_callout)
 causeway_unit(unit_http warm gateway_access gateway_http gateway_apps)
 causeway_unit(unit_admin cold gateway_audit gateway_registry gateway_backup gateway_api

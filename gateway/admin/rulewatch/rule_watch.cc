@@ -8,6 +8,7 @@
 #include "cluster/node/node.h"
 #include "gateway/admin/rulewatch/canary_keeper.h"
 #include "gateway/admin/rulewatch/failures.h"
+#include "gateway/admin/rulewatch/sink_kinds.h"
 #include "gateway/admin/rulewatch/sink_list.h"
 #include "gateway/admin/rulewatch/state_api.h"
 #include "gateway/clients/http/routes.h"
@@ -144,6 +145,9 @@ void RuleWatch::Parts::add_routes(api::Routes& routes) {
          "{state!}"},
         {"DELETE /v1/rules/canary", kEdit, by(&*canary, &CanaryKeeper::answer),
          "Withdraw the canary", "{state!}"},
+        {"GET /v1/sink-kinds", kReader,
+         [](api::Call& call) { call.responder.respond(api::ok(sink_kinds_json())); },
+         "List the settings of each kind of sink", "{kinds!:[{type!}]}"},
         {"GET /v1/sinks", kReader, by(this, &Parts::show_sinks), "List sinks", "{sinks!:[{id!}]}"},
         {"GET /v1/sinks/{id}", kReader, by(this, &Parts::show_sinks), "Show a sink"},
         {"POST /v1/sinks/{id}/retry", kEdit, by(this, &Parts::retry_sink), "Retry a sink", "{id!}"},

@@ -22,6 +22,9 @@ constexpr Grades kStates = {"ok", "failing", "not_configured"};
 constexpr Grades kBreakers = {"closed", "half_open", "open"};
 
 std::string target_of(const rules::SinkConfig& config) {
+    if (const rules::SinkKind* kind = rules::kind_of(config.type)) {
+        return kind->target(config.settings);
+    }
     if (config.type != rules::ActionKind::kHttp) {
         return config.type == rules::ActionKind::kFile ? config.file.path : "standard output";
     }

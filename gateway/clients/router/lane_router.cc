@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <random>
 #include <utility>
 
 #include "core/base/hash.h"
@@ -44,6 +45,12 @@ std::array<char, 32> hex_id(std::uint64_t a, std::uint64_t b) {
     return id;
 }
 
+// Not of the router's seed, which another router may have too.
+std::uint64_t new_incarnation() {
+    std::random_device system;
+    return std::uint64_t{system()} << 32U | system();
+}
+
 // `counters`: empty until the first message under a new set.
 std::vector<rules::RuleStatistics> statistics_of(const rules::RuleSet* set,
                                                  std::span<const rules::RuleCounters> counters) {
@@ -76,7 +83,7 @@ LaneRouter::InUse::InUse(Set rules) : set(std::move(rules)) {
 }
 
 LaneRouter::LaneRouter(std::string node_id, std::uint64_t seed)
-    : node_id_(std::move(node_id)), random_(seed) {}
+    : node_id_(std::move(node_id)), random_(seed), ids_(new_incarnation()) {}
 
 void LaneRouter::activate(Set rules) {
     const std::lock_guard lock(mutex_);
@@ -383,7 +390,7 @@ std::uint64_t LaneRouter::run(InUse& rules, const rules::MessageView& message,
         count(rules, message, recall, context);
     }
     for (const rules::Output& output : evaluation_.outputs) {
-        append(output, outputs);
+        append(output, context.now_ms, outputs);
     }
     for (const rules::Remembered& one : evaluation_.remembered) {
         RouteOutput route;
@@ -399,7 +406,23 @@ std::uint64_t LaneRouter::run(InUse& rules, const rules::MessageView& message,
     return rules.set->version();
 }
 
-void LaneRouter::append(const rules::Output& output, std::string& outputs) {
+void LaneRouter::append_request(const rules::Output& output, SetMs now) {
+    rules::HttpRequestView request;
+    request.method = output.method;
+    request.path = output.path;
+    request.body = output.body;
+    std::string made_at;
+    if (output.kind >= rules::ActionKind::kPostgres) {
+        made_at = std::to_string(now);
+        request.headers = {{rules::kIdProperty, ids_.next()}, {rules::kMadeAtProperty, made_at}};
+    }
+    for (const rules::Property& header : output.properties) {
+        request.headers.push_back(rules::HttpHeaderView{header.name, header.value});
+    }
+    rules::append_http_request(request, body_, steps_.carried());
+}
+
+void LaneRouter::append(const rules::Output& output, SetMs now, std::string& outputs) {
     RouteOutput route;
     route.target = output.target;
     route.key = output.key;
@@ -449,20 +472,10 @@ void LaneRouter::append(const rules::Output& output, std::string& outputs) {
             append_body(properties_, output.body, body_);
             break;
         }
-        case rules::ActionKind::kHttp:
-        case rules::ActionKind::kFile:
-        case rules::ActionKind::kConsole: {
+        default:
             route.kind = RouteKind::kSink;
-            rules::HttpRequestView request;
-            request.method = output.method;
-            request.path = output.path;
-            request.body = output.body;
-            for (const rules::Property& header : output.properties) {
-                request.headers.push_back(rules::HttpHeaderView{header.name, header.value});
-            }
-            rules::append_http_request(request, body_, steps_.carried());
+            append_request(output, now);
             break;
-        }
     }
     route.body = body_;
     append_route_output(route, outputs);

@@ -21,6 +21,7 @@
 #include "gateway/clients/router/rule_steps.h"
 #include "rules/engine/evaluator.h"
 #include "rules/engine/rule_set.h"
+#include "rules/sink/delivery_ids.h"
 
 namespace causeway::router {
 
@@ -100,10 +101,13 @@ private:
     void count(InUse& rules, const rules::MessageView& message, const keyed::Recall* recall,
                const rules::EvalContext& context);
     void tell_failures(InUse& rules, const rules::MessageView& message);
-    void append(const rules::Output& output, std::string& outputs);
+    void append(const rules::Output& output, SetMs now, std::string& outputs);
+    // Effect: appends what the output owes to its sink to body_.
+    void append_request(const rules::Output& output, SetMs now);
 
     std::string node_id_;
     Random random_;
+    rules::DeliveryIds ids_;
     std::uint32_t level_ = kLevel;
     std::uint32_t only_rule_ = rules::EvalContext::kAllRules;
     rules::Evaluator evaluator_;

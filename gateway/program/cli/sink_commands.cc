@@ -7,6 +7,7 @@
 
 #include "gateway/program/cli/commands.h"
 #include "gateway/program/cli/queue_call.h"
+#include "gateway/program/cli/sink_trial.h"
 
 namespace causeway::root {
 namespace {
@@ -70,11 +71,25 @@ int ask_about_sinks(const queue_cli::Call& call, void (*print)(const Json&)) {
     return 0;
 }
 
+void add_sink_test(CLI::App& sink, int& exit_code) {
+    auto arguments = std::make_shared<SinkTrialArguments>();
+    CLI::App* test = sink.add_subcommand(
+        "test", "Try the sinks of a rule file step by step, from this machine and without a hub");
+    test->add_option("FILE", arguments->file, "A rule file, or a folder of them")->required();
+    test->add_option("--sink", arguments->sink, "Only this one");
+    test->add_flag("--no-write", arguments->no_write, "Leave out the step that writes");
+    test->add_flag("--json", arguments->json, "Print JSON");
+    test->footer(
+        "The last step writes what a rule's first test makes for the sink.\n"
+        "Exit code: 0 all steps passed, 1 one failed, 2 the file cannot be read.");
+    test->callback([arguments, &exit_code] { exit_code = try_sinks(*arguments); });
+}
+
 }  // namespace
 
 void add_sink_commands(CLI::App& app, int& exit_code) {
     CLI::App* sink =
-        app.add_subcommand("sink", "How the endpoints and files that rules deliver to do");
+        app.add_subcommand("sink", "The endpoints, databases and brokers that rules deliver to");
     sink->require_subcommand(1)->footer(
         "Examples:\n"
         "  causeway sink list\n"
@@ -97,6 +112,7 @@ void add_sink_commands(CLI::App& app, int& exit_code) {
     add("list", "Every sink with its backlog, and why those fail that do", print_sink_list);
     add("show", "One sink with its breaker and its last error", print_one_sink);
     add("retry", "Try what waits now, without waiting for the back-off", print_sink_retry);
+    add_sink_test(*sink, exit_code);
 }
 
 }  // namespace causeway::root

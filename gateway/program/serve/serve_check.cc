@@ -165,6 +165,10 @@ private:
         if (!resolved) {
             return refuse("sink " + config.id, resolved.error().message);
         }
+        if (rules::kind_of(config.type) != nullptr) {
+            const auto options = rules::destination_options(*resolved, config_.node.name);
+            return options ? void() : refuse("sink " + config.id, options.error().message);
+        }
         // That of a file would make it.
         if (config.type != rules::ActionKind::kHttp) {
             return;

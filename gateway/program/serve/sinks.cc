@@ -11,6 +11,7 @@
 
 #include "certs/watch.h"
 #include "core/io/thread_name.h"
+#include "gateway/program/serve/destinations.h"
 
 namespace causeway::root {
 namespace {
@@ -23,8 +24,11 @@ void print_line(std::string_view line) {
 
 }  // namespace
 
-Sinks::Sinks(io::Loop& admin)
-    : admin_(admin), log_(admin, [](std::string_view line) { spdlog::warn("{}", line); }) {}
+Sinks::Sinks(io::Loop& admin, std::string node_name)
+    : admin_(admin),
+      log_(admin, [](std::string_view line) { spdlog::warn("{}", line); }),
+      pool_(make_destination),
+      node_name_(std::move(node_name)) {}
 
 void Sinks::attach(node::Node& node, std::uint64_t seed, trace::Recorder* recorder) {
     node_ = &node;
@@ -45,10 +49,11 @@ void Sinks::add_sets(const std::vector<GroupId>& sets) {
         Lane& lane = lanes_[node_->lane_of(set)];
         options_.set = set;
         lane.loop.post([&lane, outbox = node_->outbox(lane.loop, set), options = options_,
-                        configs = configs_, reach = reach_]() mutable {
+                        to = rules::Destinations{&pool_, node_name_, set}, configs = configs_,
+                        reach = reach_]() mutable {
             lane.outboxes.push_back(std::move(outbox));
             lane.runners.push_back(std::make_unique<rules::Runner>(
-                lane.loop, *lane.outboxes.back(), rules::all_sinks(lane.loop, {}, print_line),
+                lane.loop, *lane.outboxes.back(), rules::all_sinks(lane.loop, {}, print_line, to),
                 options));
             if (configs) {
                 lane.runners.back()->apply(*configs,

@@ -25,7 +25,7 @@ namespace causeway::root {
 class Sinks {
 public:
     // `admin` outlives it.
-    explicit Sinks(io::Loop& admin);
+    Sinks(io::Loop& admin, std::string node_name);
 
     // Effect: drains what each set of the node owes, from start() on. The
     // node outlives close().
@@ -73,6 +73,8 @@ private:
 
     io::Loop& admin_;
     rules::SinkLog log_;
+    rules::DestinationPool pool_;
+    std::string node_name_;
     node::Node* node_ = nullptr;  // from attach() to stop()
     rules::RunnerOptions options_;
     std::set<GroupId> sets_;  // that have a runner

@@ -104,9 +104,10 @@ protected:
         bool asked = false;
         outbox_->on_ready([&](std::string_view sink) {
             if (!std::exchange(asked, true)) {
-                outbox_->read(sink, 0, 1U << 20, [&](std::vector<OwedDelivery> all, SetMs now) {
-                    found = Owed{std::move(all), now};
-                });
+                outbox_->read(sink, 0, 1U << 20,
+                              [&](std::vector<OwedDelivery> all, SetMs now, std::uint64_t) {
+                                  found = Owed{std::move(all), now};
+                              });
             }
         });
         while (!found) {

@@ -102,6 +102,48 @@ TEST_F(DispatcherTest, KeepsToTheWindow) {
     EXPECT_EQ(started(end(1, retry())), (Numbers{4}));
 }
 
+TEST_F(DispatcherTest, InOrderAllBeginAgainTogetherAfterOneFailure) {
+    policy.in_order = true;
+    policy.max_in_flight = 3;
+    policy.breaker.failures = 2;
+    EXPECT_EQ(started(begin({owed(1), owed(2), owed(3), owed(4)})), (Numbers{1, 2, 3}));
+    EXPECT_EQ(started(end(1, retry())), Numbers{});
+    now += policy.backoff_initial_ms;
+    EXPECT_EQ(started(end(2, retry())), Numbers{});
+    EXPECT_EQ(dispatcher.breaker(), BreakerState::kClosed);
+    EXPECT_EQ(started(end(3, {OutcomeKind::kUntried, 0, {}})), (Numbers{1, 2, 3}));
+    end(1, retry());
+    end(2, retry());
+    const DispatchActions waiting = end(3, retry());
+    EXPECT_EQ(started(waiting), Numbers{});
+    EXPECT_EQ(dispatcher.breaker(), BreakerState::kOpen);
+    EXPECT_EQ(started(wake(waiting)), Numbers{1});
+    EXPECT_EQ(started(end(1, kDelivered)), (Numbers{2, 3, 4}));
+}
+
+TEST_F(DispatcherTest, KeepsToTheBytesInFlight) {
+    policy.bytes_in_flight_max = 10;
+    EXPECT_EQ(started(begin({owed(1), owed(2), owed(3)})), (Numbers{1, 2}));
+    EXPECT_EQ(started(end(1, kDelivered)), Numbers{3});
+}
+
+TEST_F(DispatcherTest, ForgetsWhatTheOutboxHasPassed) {
+    begin({owed(1), owed(2)});
+    end(1, kDelivered);
+    end(2, kDelivered);
+    dispatcher.passed(1);
+    EXPECT_EQ(dispatcher.settled(), 1U);
+}
+
+TEST_F(DispatcherTest, SuspendedItBeginsNothingAndGivesNothingUp) {
+    dispatcher.suspend(true);
+    const DispatchActions actions = begin({owed(1, {}, 1), owed(2)});
+    EXPECT_TRUE(actions.started.empty() && actions.ended.empty());
+    dispatcher.suspend(false);
+    EXPECT_EQ(started(dispatcher.poll(now)), Numbers{2});
+    EXPECT_EQ(dispatcher.counters().too_old, 1U);
+}
+
 TEST_F(DispatcherTest, RefusedIsDeadLetteredWithTheReason) {
     policy.dead_letter = "lost";
     begin({owed(1)});

@@ -33,7 +33,7 @@ public:
             for (auto at = owed[sink].upper_bound(after); at != owed[sink].end(); ++at) {
                 behind.push_back(at->second);
             }
-            take(std::move(behind), kSetNow);
+            take(std::move(behind), kSetNow, 0);
         });
     }
     void done(std::string_view sink, std::uint64_t n, bool delivered, std::string_view reason,

@@ -1,0 +1,205 @@
+#include "rules/destination/batch_writer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/base/one_line.h"
+#include "core/io/thread_name.h"
+#include "rules/sink/http_secrets.h"
+
+namespace causeway::rules {
+namespace {
+
+constexpr std::chrono::seconds kIdleEvery{1};
+
+std::size_t bytes_of(const Delivery& delivery) {
+    return delivery.key.size() + delivery.request.size();
+}
+
+// Servers answer in several lines, and name tables and values in any script.
+std::string plain_reason(std::string_view text) { return first_words(text, kReasonBytesMax); }
+
+}  // namespace
+
+BatchWriter::BatchWriter(DestinationOptions options, MakeDestination make)
+    : options_(std::move(options)), make_(make) {}
+
+BatchWriter::~BatchWriter() {
+    if (thread_.joinable()) {
+        thread_.join();
+    }
+}
+
+std::shared_ptr<BatchWriter::Feed> BatchWriter::join(Tell tell) {
+    const std::lock_guard lock(mutex_);
+    if (stop_) {
+        return nullptr;
+    }
+    ++feeds_;
+    return std::make_shared<Feed>(Feed{std::move(tell), false});
+}
+
+void BatchWriter::add(const std::shared_ptr<Feed>& feed, std::vector<Delivery> deliveries,
+                      bool afresh) {
+    const Clock::time_point now = Clock::now();
+    const std::lock_guard lock(mutex_);
+    feed->halted = feed->halted && !afresh;
+    withdrawn_ = withdrawn_ || feed->halted;
+    for (Delivery& delivery : deliveries) {
+        waiting_bytes_ += bytes_of(delivery);
+        waiting_.push_back({feed, std::move(delivery), now});
+    }
+    if (!thread_.joinable()) {
+        thread_ = std::thread([this] { run(); });
+    }
+    changed_.notify_one();
+}
+
+void BatchWriter::withdraw(Feed& feed) {
+    const std::lock_guard lock(mutex_);
+    feed.halted = withdrawn_ = true;
+    changed_.notify_one();
+}
+
+void BatchWriter::leave(Feed& feed) {
+    const std::lock_guard lock(mutex_);
+    feed.tell = nullptr;
+    feed.halted = withdrawn_ = true;
+    if (--feeds_ == 0) {
+        stop_ = true;
+        ended_ = !thread_.joinable();
+    }
+    changed_.notify_one();
+}
+
+// Precondition: something waits.
+BatchWriter::Clock::time_point BatchWriter::due() const {
+    const bool full = waiting_.size() >= options_.items_max || waiting_bytes_ >= options_.bytes_max;
+    return waiting_.front().since +
+           std::chrono::milliseconds(full || failed_ ? 0 : options_.wait_ms);
+}
+
+void BatchWriter::run() {
+    io::name_thread("sink-writer");
+    std::unique_lock lock(mutex_);
+    Clock::time_point idle_at = Clock::now() + kIdleEvery;
+    while (!stop_) {
+        give_back_halted();
+        const Clock::time_point now = Clock::now();
+        if (!waiting_.empty() && now >= due()) {
+            const std::vector<Waiting> batch = take_batch();
+            lock.unlock();
+            std::vector<DeliveryOutcome> outcomes = write(batch);
+            lock.lock();
+            failed_ = destination_ == nullptr;
+            withdrawn_ = withdrawn_ || failed_;
+            tell(batch, std::move(outcomes));
+            idle_at = Clock::now() + kIdleEvery;
+        } else if (destination_ != nullptr && now >= idle_at) {
+            lock.unlock();
+            if (Deadline deadline(options_.timeout_ms, stop_); !destination_->idle(deadline)) {
+                destination_.reset();
+            }
+            lock.lock();
+            idle_at = Clock::now() + kIdleEvery;
+        } else if (waiting_.empty() && destination_ == nullptr) {
+            changed_.wait(lock);
+        } else {
+            const Clock::time_point next = destination_ != nullptr ? idle_at : due();
+            changed_.wait_until(lock, waiting_.empty() ? next : std::min(next, due()));
+        }
+    }
+    waiting_.clear();
+    lock.unlock();
+    destination_.reset();
+    ended_ = true;
+}
+
+std::vector<BatchWriter::Waiting> BatchWriter::take_batch() {
+    std::vector<Waiting> batch;
+    batch.reserve(std::min<std::size_t>(waiting_.size(), options_.items_max));
+    std::size_t bytes = 0;
+    while (!waiting_.empty() && batch.size() < options_.items_max) {
+        const std::size_t size = bytes_of(waiting_.front().delivery);
+        if (!batch.empty() && bytes + size > options_.bytes_max) {
+            break;
+        }
+        bytes += size;
+        batch.push_back(std::move(waiting_.front()));
+        waiting_.pop_front();
+    }
+    waiting_bytes_ -= bytes;
+    return batch;
+}
+
+std::vector<DeliveryOutcome> BatchWriter::write(const std::vector<Waiting>& batch) {
+    std::vector<Record> records;
+    records.reserve(batch.size());
+    std::vector<std::size_t> foreign;
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+        if (auto record = parse_record(batch[i].delivery.request.view(), batch[i].delivery.key)) {
+            records.push_back(std::move(*record));
+        } else {
+            foreign.push_back(i);
+        }
+    }
+    if (destination_ == nullptr) {
+        destination_ = make_(options_);
+    }
+    std::vector<DeliveryOutcome> outcomes;
+    if (Deadline deadline(options_.timeout_ms, stop_); !records.empty()) {
+        outcomes = destination_->write(records, deadline);
+    }
+    CW_CHECK(outcomes.size() == records.size());
+    for (const std::size_t at : foreign) {
+        outcomes.insert(outcomes.begin() + static_cast<std::ptrdiff_t>(at),
+                        refused("request: it was made while the sink had another type"));
+    }
+    for (DeliveryOutcome& outcome : outcomes) {
+        if (outcome.kind == OutcomeKind::kDelivered) {
+            continue;
+        }
+        for (std::string* text : {&outcome.reason, &outcome.detail}) {
+            *text = plain_reason(without_secrets(std::move(*text), options_.secrets));
+        }
+        if (outcome.kind == OutcomeKind::kRetry) {
+            destination_.reset();
+        }
+    }
+    return outcomes;
+}
+
+void BatchWriter::tell(const std::vector<Waiting>& batch, std::vector<DeliveryOutcome> outcomes) {
+    std::vector<DeliveryOutcome> of_feed;
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+        Feed& feed = *batch[i].feed;
+        feed.halted = feed.halted || outcomes[i].kind == OutcomeKind::kRetry;
+        of_feed.push_back(std::move(outcomes[i]));
+        if (i + 1 == batch.size() || batch[i + 1].feed != batch[i].feed) {
+            if (feed.tell) {
+                feed.tell(std::move(of_feed));
+            }
+            of_feed = {};
+        }
+    }
+}
+
+// On the thread, so that it comes behind the outcomes of a batch that was being written.
+void BatchWriter::give_back_halted() {
+    if (!std::exchange(withdrawn_, false)) {
+        return;
+    }
+    std::vector<Waiting> back;
+    for (Waiting& one : std::exchange(waiting_, {})) {
+        if (one.feed->halted) {
+            waiting_bytes_ -= bytes_of(one.delivery);
+            back.push_back(std::move(one));
+        } else {
+            waiting_.push_back(std::move(one));
+        }
+    }
+    tell(back, std::vector<DeliveryOutcome>(back.size(), {OutcomeKind::kUntried, 0, {}}));
+}
+
+}  // namespace causeway::rules

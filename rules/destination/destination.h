@@ -1,0 +1,106 @@
+// The Destination port: one connection to a database, broker or store, which takes batches. It has
+// a thread to itself (pool.h) and may block, but only as long as its Deadline allows. Batching,
+// order, retrying, dead letters and hiding secrets are done for it. Source: docs/sinks.md.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "rules/destination/deadline.h"
+#include "rules/kinds/settings.h"
+#include "rules/sink/http_request.h"
+#include "rules/sink/sink.h"
+
+namespace causeway::rules {
+
+struct DestinationTls {
+    bool on = false;        // the sink has the key "tls"; with a URL, the scheme decides
+    std::string ca_file;    // PEM, and no other CA counts; empty: the system's CAs
+    std::string cert_file;  // PEM of our certificate; empty: none
+    std::string key_file;
+    bool verify = true;  // the chain and the host's name
+
+    friend bool operator==(const DestinationTls&, const DestinationTls&) = default;
+};
+
+struct DestinationOptions {
+    std::string sink;              // its id
+    std::string kind;              // SinkKind::name
+    std::string node;              // this node's name
+    std::uint32_t connection = 0;  // which of the sink's "connections" on this node
+    SinkSettings settings;         // with the values of its secrets
+    std::vector<std::string> secrets;
+    DestinationTls tls;
+    std::uint32_t timeout_ms = 10'000;
+    std::uint32_t items_max = 1'000;  // of a batch
+    std::uint32_t bytes_max = 1U << 20U;
+    std::uint32_t wait_ms = 0;
+
+    friend bool operator==(const DestinationOptions&, const DestinationOptions&) = default;
+};
+
+// One delivery. The views are into its bytes.
+struct Record {
+    // The same in every attempt, and in no other delivery of any hub: kDeliveryIdBytes of ASCII.
+    std::string_view id;
+    std::uint64_t made_at_ms = 0;  // since the Unix epoch; the same in every attempt
+    std::string_view key;          // any bytes; may be empty
+    std::string_view body;
+    // Of the action: its templates as ":name", and the entries of its map. All are UTF-8.
+    std::vector<HttpHeaderView> properties;
+    std::string_view bytes;  // all of it, for trace::onward_context()
+
+    // What the template ":name" has made; empty if there is none.
+    [[nodiscard]] std::string_view property(std::string_view name) const;
+};
+
+// Nothing: these bytes are no delivery to a destination.
+[[nodiscard]] std::optional<Record> parse_record(std::string_view bytes, std::string_view key);
+
+// Of `causeway sink test`: "TLS", "login", "table" and the like, with what the other side said.
+struct TrialStep {
+    std::string name;
+    bool passed = false;
+    std::string said;
+};
+
+class Destination {
+public:
+    virtual ~Destination() = default;
+
+    // Effect: connects if need be, and writes the records in their order. Returns an outcome for
+    // each. kDelivered: the server has it for good. kPermanent: this record is at fault and can
+    // never be taken, while the others are not held up. kRetry: anything else, such as a server
+    // that is away or full, a refused login or a missing table. Where the server allows it, no
+    // record is written behind one that is to be retried.
+    // After a kRetry the destination is destroyed, and the next batch gets a new one.
+    virtual std::vector<DeliveryOutcome> write(std::span<const Record> records,
+                                               Deadline& deadline) = 0;
+
+    // Called about once a second while there is nothing to write. False: it is to be destroyed.
+    virtual bool idle(Deadline& /*deadline*/) { return true; }
+
+    // Effect: tries what comes behind the name and the connection, step by step until one fails.
+    // The last step writes `sample` if there is one, and takes that back where it can.
+    virtual std::vector<TrialStep> examine(const Record* sample, Deadline& deadline) = 0;
+};
+
+// Makes one that is not connected yet, so it cannot fail. Called on the destination's thread.
+using MakeDestination = std::unique_ptr<Destination> (*)(const DestinationOptions& options);
+
+// `reason` begins with a class, such as "connect: ", "tls: ", "login: ", "timeout: " or "row: ".
+// `remedy` says what an operator can do. The pool makes both printable and hides secrets in them.
+[[nodiscard]] inline DeliveryOutcome to_retry(std::string reason, std::string remedy = {}) {
+    return {OutcomeKind::kRetry, 0, std::move(reason), std::move(remedy)};
+}
+[[nodiscard]] inline DeliveryOutcome refused(std::string reason, std::string remedy = {}) {
+    return {OutcomeKind::kPermanent, 0, std::move(reason), std::move(remedy)};
+}
+[[nodiscard]] inline DeliveryOutcome delivered() { return {OutcomeKind::kDelivered, 0, {}}; }
+
+}  // namespace causeway::rules

@@ -1,0 +1,59 @@
+// A diagnostic as people read it.
+#include "rules/engine/rule_reader.h"
+#include "rules/engine/rule_set.h"
+
+namespace causeway::rules {
+
+std::string to_string(const Diagnostic& diagnostic) {
+    return diagnostic.file + ":" + std::to_string(diagnostic.line) + ":" +
+           std::to_string(diagnostic.column) + ": " + diagnostic.message;
+}
+
+namespace {
+
+constexpr std::size_t kExcerptBefore = 60;  // characters of a long line
+constexpr std::size_t kExcerptAfter = 40;
+
+std::string_view line_of(std::string_view text, std::uint32_t line) {
+    for (std::uint32_t i = 1; i < line; ++i) {
+        const std::size_t end = text.find('\n');
+        text = end == std::string_view::npos ? std::string_view{} : text.substr(end + 1);
+    }
+    text = text.substr(0, text.find('\n'));
+    return text.substr(0, text.find('\r'));
+}
+
+// Two lines: characters of `line` around `column` (from 1), and the caret.
+std::string excerpt(std::string_view line, std::uint32_t column) {
+    std::string shown;
+    std::string caret;
+    std::size_t at = 0;
+    for (const char c : line) {
+        at += begins_character(c) ? 1 : 0;
+        if (at > column + kExcerptAfter) {
+            break;
+        }
+        if (at + kExcerptBefore < column) {
+            continue;
+        }
+        shown.push_back(c == '\t' ? ' ' : c);
+        if (begins_character(c) && at < column) {
+            caret.push_back(' ');
+        }
+    }
+    return "    " + shown + "\n    " + caret + "^";
+}
+
+}  // namespace
+
+std::string to_string(const Diagnostic& diagnostic, std::span<const SourceFile> files) {
+    std::string out = to_string(diagnostic);
+    for (const SourceFile& file : files) {
+        if (file.path == diagnostic.file) {
+            return out + "\n" + excerpt(line_of(file.text, diagnostic.line), diagnostic.column);
+        }
+    }
+    return out;
+}
+
+}  // namespace causeway::rules
