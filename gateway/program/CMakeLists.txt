@@ -8,7 +8,7 @@ add_library(gateway_program STATIC
   cli/campus_commands.cc config/config_campus.cc
   config/config_sealing.cc serve/key_source.cc serve/sealing_keys.cc cli/sealing_commands.cc
   serve/upkeep.cc cli/rules_backfill_commands.cc
-  serve/declared_queues.cc serve/destinations.cc
+  serve/declared_queues.cc serve/destinations.cc serve/bridges.cc serve/bridge_filters.cc
   serve/broker_watch.cc serve/kafka_loops.cc
   serve/alarm_setup.cc cli/alarm_commands.cc
   serve/api_server.cc serve/api_tls.cc serve/auth_setup.cc serve/config_watch.cc serve/data_folder.cc
@@ -25,7 +25,7 @@ add_library(gateway_program STATIC
   cli/queue_call.cc cli/queue_definitions.cc cli/queue_jobs.cc cli/queue_messages.cc cli/display.cc
   cli/stream_call.cc cli/stream_commands.cc cli/stream_records.cc cli/fleet_call.cc cli/fleet_commands.cc
   cli/rules_commands.cc cli/rules_offline.cc cli/stream_history.cc cli/serve_command.cc cli/standard_output.cc cli/terminal.cc
-  cli/token_commands.cc cli/completion_names.cc cli/rules_try_command.cc cli/shell_line.cc cli/sink_commands.cc cli/sink_trial.cc cli/table.cc
+  cli/token_commands.cc cli/completion_names.cc cli/rules_try_command.cc cli/shell_line.cc cli/sink_commands.cc cli/sink_schema.cc cli/sink_trial.cc cli/table.cc
   cli/migrate_commands.cc cli/retained_copy.cc cli/source_broker.cc
   cli/growth_commands.cc cli/recover_commands.cc cli/refill_command.cc cli/rules_canary.cc cli/rules_state_commands.cc
   cli/rule_files.cc cli/rules_convert_command.cc cli/rules_replay_command.cc cli/saved_lists.cc cli/trace_commands.cc cli/trace_tree.cc cli/upgrade_commands.cc cli/upgrade_plan.cc)

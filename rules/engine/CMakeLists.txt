@@ -4,10 +4,10 @@ causeway_library(rules_engine
           functions_array.cc functions_bits.cc functions_codec.cc functions_compress.cc
           functions_date.cc functions_format.cc functions_map.cc functions_pattern.cc
           functions_print.cc functions_text.cc functions_time.cc date_pattern.cc date_text.cc
-          evaluator.cc shadow_update.cc template.cc witness.cc
+          evaluator.cc bridges.cc shadow_update.cc template.cc witness.cc
           compile.cc compile_names.cc signatures.cc suspicions.cc constants.cc definitions.cc
           json_text.cc file_reader.cc action_reader.cc rule_reader.cc sink_reader.cc destination_reader.cc stream_settings.cc
-          diagnostic_text.cc loops.cc other_dialect.cc rule_set.cc check.cc run_tests.cc
+          diagnostic_text.cc loops.cc other_dialect.cc rule_set.cc check.cc run_tests.cc sink_fields.cc
           capture.cc explain.cc replay.cc failure_place.cc fingerprint.cc set_changes.cc
           memory/compile_memory.cc memory/durations.cc memory/kept_message.cc memory/kept_value.cc
           memory/machine_memory.cc memory/observer.cc memory/rehearsal.cc memory/state_text.cc
@@ -15,7 +15,7 @@ causeway_library(rules_engine
           codecs/codec.cc codecs/avro.cc codecs/births.cc codecs/cbor.cc codecs/csv.cc codecs/msgpack.cc
           codecs/protobuf.cc codecs/sparkplug.cc codecs/struct.cc
   HEADERS capture.h check.h evaluation.h evaluator.h explain.h message_view.h replay.h rule_set.h
-          run_tests.h stream_settings.h failure_place.h fingerprint.h set_changes.h witness.h signatures.h other_dialect.h codecs/births.h
+          run_tests.h sink_fields.h stream_settings.h failure_place.h fingerprint.h set_changes.h witness.h signatures.h other_dialect.h codecs/births.h
           memory/durations.h memory/kept_message.h memory/rehearsal.h memory/state_text.h
   DEPS core_base core_keyed core_shadow core_message core_streaming rules_sql rules_zones rules_kinds absl::function_ref
   PRIVATE_DEPS absl::flat_hash_map absl::strings simdjson::simdjson PkgConfig::re2 OpenSSL::Crypto ZLIB::ZLIB

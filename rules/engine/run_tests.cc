@@ -1,7 +1,7 @@
 #include "rules/engine/run_tests.h"
 
 #include <algorithm>
-#include <set>
+#include <map>
 #include <utility>
 
 #include "core/message/topic.h"
@@ -236,7 +236,7 @@ public:
         TestReport report;
         const auto& rules = set_.impl().rules;
         for (std::uint32_t i = 0; i < rules.size(); ++i) {
-            report.rules_without_tests += rules[i].tests.empty() ? 1 : 0;
+            report.rules_without_tests += rules[i].tests.empty() && !rules[i].implied ? 1 : 0;
             for (const TestCase& test : rules[i].tests) {
                 TestResult result{rules[i].id, test.name, test.where, false, {}};
                 result.difference = difference(i, rules[i], test);
@@ -273,7 +273,8 @@ private:
             take(rehearsal_.run(view_of(given, parts), context));
         }
         for (const Output& output : all.outputs) {
-            if (output.kind >= ActionKind::kHttp && sampled_.insert(output.target).second) {
+            if (output.kind >= ActionKind::kHttp &&
+                ++sampled_[{index, output.target}] <= kSamplesMax) {
                 samples_.push_back(output);
             }
         }
@@ -336,7 +337,8 @@ private:
     const KnownDevices& devices_;
     Rehearsal rehearsal_;
     std::vector<Output> samples_;
-    std::set<std::string> sampled_;
+    static constexpr std::size_t kSamplesMax = 16;
+    std::map<std::pair<std::uint32_t, std::string>, std::size_t> sampled_;  // by rule and sink
 };
 
 std::string xml(std::string_view text) {

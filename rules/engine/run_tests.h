@@ -25,7 +25,7 @@ struct TestReport {
     std::vector<TestResult> results;  // in the order of rules and tests
     std::size_t failed = 0;
     std::size_t rules_without_tests = 0;
-    std::vector<Output> sink_samples;  // the first that the tests have made for each sink
+    std::vector<Output> sink_samples;  // the first few that each rule's tests made for each sink
 };
 
 [[nodiscard]] TestReport run_tests(const RuleSet& set, const KnownDevices& devices = {});

@@ -149,6 +149,7 @@ causeway_e2e(rules rules 55 3 THREADS)
 causeway_e2e(births rules 30 4)
 causeway_e2e(canary rules 20 5)
 causeway_e2e(rule_watch rules 30 4)
+causeway_e2e(sink_pause rules 25 4)
 
 causeway_e2e(alarms operating 35 2)
 causeway_e2e(observe operating 25 3)
@@ -158,7 +159,8 @@ causeway_e2e(large_files operating 60 4)
 causeway_e2e(registry operating 60 4)
 causeway_e2e(client_history operating 15 3)
 causeway_e2e(trace_steps operating 40 2)
-causeway_e2e(console operating 260 5 ${downloads}/browser --without test_fleet_)
+causeway_e2e(console operating 260 5 ${downloads}/browser --without test_fleet_ --without test_sinks_)
+causeway_e2e(console_sinks sinks 60 5 SCRIPT console ${downloads}/browser-sinks test_sinks_)
 causeway_e2e(console_fleet operating 50 5 SCRIPT console ${downloads}/browser-fleet test_fleet_)
 causeway_e2e(stream_api streams 50 4 THREADS)
 causeway_e2e(stream_space streams 50 4 280)
@@ -210,3 +212,9 @@ causeway_add_test(heavy_splits LONG heavy SECONDS 200 QUARTERS 8
                           --faults short_outage kill_all full_disk)
 # They first measure what the machine takes.
 set_tests_properties(heavy_one_set heavy_four_sets heavy_splits PROPERTIES RUN_SERIAL ON)
+
+# Sinks that write to PostgreSQL and MySQL.
+causeway_e2e(sink_postgres_first quick 15 3 THREADS SCRIPT sql_sinks postgres test_the_example_of_the_manual
+             test_text_stays_text test_a_bad_row_is_given_up_alone_and_comes_back test_fields_that_come_and_go)
+causeway_e2e(sink_postgres sinks 120 6 SCRIPT sql_sinks postgres)
+causeway_e2e(sink_mysql sinks 70 4 SCRIPT sql_sinks mysql)

@@ -29,25 +29,6 @@ struct ReplayArguments {
     std::string since;
 };
 
-// Null: stderr says why.
-std::shared_ptr<const rules::RuleSet> active_rules(const std::string& api) {
-    const auto answer = good(request(api + "/v1/rules", std::nullopt));
-    const nlohmann::json files =
-        answer ? files_of_version(nlohmann::json::parse(*answer), 0) : nlohmann::json();
-    if (files.is_null()) {
-        return nullptr;
-    }
-    std::vector<rules::SourceFile> sources;
-    for (const nlohmann::json& file : files) {
-        sources.push_back({file.value("name", ""), file.value("text", "")});
-    }
-    const auto set = rules::RuleSet::compile(sources);
-    if (!set) {
-        std::cerr << "this program cannot read the hub's rules; use one of the hub's version\n";
-    }
-    return set.value_or(nullptr);
-}
-
 rules::CapturedMessage captured_of(const nlohmann::json& queued) {
     const std::string payload = queued.at("payload");
     rules::CapturedMessage message;

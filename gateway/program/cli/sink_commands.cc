@@ -1,4 +1,5 @@
-// `causeway sink list|show|retry`: the sinks of the whole cluster, by the HTTP API of any node.
+// `causeway sink list|show|retry|pause|resume`: the sinks of the whole cluster, by the HTTP API of
+// any node.
 #include <iostream>
 #include <memory>
 #include <string>
@@ -7,6 +8,7 @@
 
 #include "gateway/program/cli/commands.h"
 #include "gateway/program/cli/queue_call.h"
+#include "gateway/program/cli/sink_schema.h"
 #include "gateway/program/cli/sink_trial.h"
 
 namespace causeway::root {
@@ -14,6 +16,12 @@ namespace {
 
 using Json = nlohmann::json;
 using display::cell;
+
+// Empty if it is not paused.
+std::string pause_text(const Json& sink) {
+    const Json pause = sink.value("paused", Json());
+    return pause.is_object() ? "since " + cell(pause, "at_ms") + " by " + cell(pause, "by") : "";
+}
 
 void print_sink_list(const Json& answer) {
     display::Rows rows{
@@ -24,6 +32,9 @@ void print_sink_list(const Json& answer) {
                         sink.at("backlog") == 0 ? "-" : cell(sink, "oldest_age_s"),
                         cell(sink, "delivered"), cell(sink, "failed"), cell(sink, "dead_lettered"),
                         cell(sink, "target")});
+        if (const std::string pause = pause_text(sink); !pause.empty()) {
+            reasons.push_back({cell(sink, "id") + ":", "paused " + pause});
+        }
         if (!sink.value("problem", "").empty()) {
             reasons.push_back({cell(sink, "id") + ":", cell(sink, "problem")});
         } else if (sink.at("state") == "failing" && sink.at("last_error").is_object()) {
@@ -44,6 +55,15 @@ void print_one_sink(const Json& answer) {
         display::rows_of(sink, {"kind", "target", "state", "problem", "failing_for_s", "breaker",
                                 "backlog", "backlog_bytes", "oldest_age_s", "in_flight",
                                 "delivered", "failed", "dead_lettered", "dead_letter"});
+    if (const std::string pause = pause_text(sink); !pause.empty()) {
+        rows.push_back({"paused", pause});
+    }
+    if (const Json in = sink.value("incoming", Json()); in.is_object()) {
+        const std::string where = in.value("node", "").empty() ? "" : " on " + cell(in, "node");
+        rows.push_back({"incoming", cell(in, "state") + where + ": " + cell(in, "taken") +
+                                        " taken, " + cell(in, "dropped") + " dropped, " +
+                                        cell(in, "returned") + " returned"});
+    }
     if (const Json& last = sink.at("last_error"); last.is_object()) {
         rows.push_back({"last error", cell(last, "at_ms") + " on " + cell(last, "node") + ": " +
                                           cell(last, "error")});
@@ -57,9 +77,18 @@ void print_sink_retry(const Json& answer) {
               << " is tried again now; see causeway sink show " << cell(answer, "id") << "\n";
 }
 
+void print_sink_pause(const Json& answer) {
+    std::cout
+        << cell(answer, "id")
+        << (answer.at("paused") == true
+                ? " is paused: what is in flight ends, and the rest waits up to retry.max_age_s\n"
+                : " is resumed\n");
+}
+
 int ask_about_sinks(const queue_cli::Call& call, void (*print)(const Json&)) {
-    const Json answer =
-        call.verb == "retry" ? call.ask("POST", "/retry", Json::object()) : call.ask("GET", "");
+    const Json answer = call.verb == "list" || call.verb == "show"
+                            ? call.ask("GET", "")
+                            : call.ask("POST", "/" + call.verb, Json::object());
     if (answer.is_null()) {
         return 2;
     }
@@ -112,7 +141,10 @@ void add_sink_commands(CLI::App& app, int& exit_code) {
     add("list", "Every sink with its backlog, and why those fail that do", print_sink_list);
     add("show", "One sink with its breaker and its last error", print_one_sink);
     add("retry", "Try what waits now, without waiting for the back-off", print_sink_retry);
+    add("pause", "Hold its deliveries on all nodes, also over restarts", print_sink_pause);
+    add("resume", "End the pause, and deliver what has waited", print_sink_pause);
     add_sink_test(*sink, exit_code);
+    add_sink_schema_command(*sink, exit_code);
 }
 
 }  // namespace causeway::root

@@ -1,0 +1,72 @@
+// The rows that a batch of deliveries makes for one table. Pure. Source: docs/sinks.md.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "rules/destination/destination.h"
+#include "rules/destination/sql/table.h"
+#include "rules/destination/sql/values.h"
+
+namespace causeway::rules {
+
+struct SqlCell {
+    enum class State : std::uint8_t { kMissing, kNull, kValue };
+    State state = State::kMissing;  // the column's default applies then
+    std::uint32_t offset = 0;
+    std::uint32_t size = 0;
+};
+
+class SqlRows {
+public:
+    // `table` outlives it, and is not unfit().
+    SqlRows(const SqlTable& table, SqlDialect dialect, std::string_view id_column);
+    ~SqlRows();
+    SqlRows(const SqlRows&) = delete;
+    SqlRows& operator=(const SqlRows&) = delete;
+
+    // Effect: makes a row of the record's id and the fields of its body. With a fault there is no
+    // new row. A field without a column is no fault of the row, as only a rule can name a field.
+    [[nodiscard]] std::optional<SqlFault> add(const Record& record);
+
+    [[nodiscard]] std::size_t size() const { return starts_.size() - 1; }
+    // Those that some record has named. The first key_size() are SqlTable::key(), so the id is
+    // first.
+    [[nodiscard]] std::span<const SqlColumn* const> columns() const { return columns_; }
+    [[nodiscard]] std::size_t key_size() const { return key_size_; }
+    [[nodiscard]] SqlCell cell(std::size_t row, std::size_t column) const {
+        return starts_[row] + column < starts_[row + 1] ? cells_[starts_[row] + column] : SqlCell{};
+    }
+    [[nodiscard]] std::string_view value(SqlCell cell) const {
+        return {values_.data() + cell.offset, cell.size};
+    }
+
+private:
+    struct Parser;
+
+    std::optional<SqlFault> read_fields(std::string_view body);
+    std::optional<std::size_t> column_for(std::string_view field);
+    std::optional<SqlFault> put(std::size_t column, SqlValue value);
+    std::optional<SqlFault> complete_key(const Record& record);
+
+    const SqlTable& table_;
+    SqlDialect dialect_;
+    std::vector<const SqlColumn*> columns_;
+    std::size_t key_size_;
+    std::vector<std::pair<std::string, std::size_t>> fields_;  // with their columns
+    std::size_t last_field_ = 0;
+    std::vector<SqlCell> row_;  // that is being made
+    std::vector<SqlCell> cells_;
+    std::vector<std::size_t> starts_{0};  // of each row's cells, and the end of the last
+    std::string values_;
+    std::unique_ptr<Parser> parser_;
+};
+
+}  // namespace causeway::rules

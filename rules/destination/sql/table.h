@@ -1,0 +1,72 @@
+// A table of PostgreSQL or MySQL as its server describes it, and what its columns take. Pure.
+// Source: docs/sinks.md.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "rules/kinds/settings.h"
+
+namespace causeway::rules {
+
+enum class SqlDialect : std::uint8_t { kPostgres, kMysql };
+
+struct SqlFault {
+    std::string reason;  // begins with its class, as destination.h says
+    std::string remedy{};
+    bool of_rows = false;  // one of the rows is at fault, or they are too many; none was written
+};
+
+enum class ColumnKind : std::uint8_t {
+    kText,
+    kExact,  // integers and decimals
+    kFloat,
+    kTime,
+    kDate,
+    kJson,
+    kBytes,
+    kArray,
+    kOther,  // the server reads the text
+};
+
+struct SqlColumn {
+    std::string name;
+    ColumnKind kind = ColumnKind::kOther;
+    std::string type;  // as the server writes it, without a size
+    // The characters of a text, or the digits behind the point of a number or of a time's seconds.
+    // A server would cut or round what has more, and in many cases say nothing.
+    std::optional<std::int64_t> limit{};
+    std::string fallback{};  // of PostgreSQL: its default as SQL; empty: NULL
+
+    friend bool operator==(const SqlColumn&, const SqlColumn&) = default;
+};
+
+struct SqlTable {
+    std::vector<SqlColumn> columns;
+    // The columns of each unique index that always holds, and is over whole values.
+    std::vector<std::vector<std::string>> unique_indexes;
+    std::string unsafe{};  // why it would not keep a batch whole through a crash; empty: it would
+
+    // The column of that name, or else one whose name differs only in case. Null: there is none.
+    [[nodiscard]] const SqlColumn* find(std::string_view name) const;
+    // The id's column, and then the others of the smallest unique index that has it. Empty: no
+    // index has it.
+    [[nodiscard]] std::vector<const SqlColumn*> key(std::string_view id_column) const;
+
+    friend bool operator==(const SqlTable&, const SqlTable&) = default;
+};
+
+// Why rows could be lost or doubled in this table. `name` is the table's, as SQL.
+[[nodiscard]] std::optional<SqlFault> unfit(const SqlTable& table, SqlDialect dialect,
+                                            const std::string& name, const std::string& id_column);
+
+// A name as SQL.
+[[nodiscard]] std::string quoted_name(SqlDialect dialect, std::string_view name);
+// The table of a sink as SQL.
+[[nodiscard]] std::string quoted_table(SqlDialect dialect, const SinkSettings& settings);
+
+}  // namespace causeway::rules

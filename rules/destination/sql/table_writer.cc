@@ -1,0 +1,241 @@
+#include "rules/destination/sql/table_writer.h"
+
+#include <netdb.h>
+#include <poll.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <future>
+#include <numeric>
+#include <thread>
+#include <utility>
+
+namespace causeway::rules {
+namespace {
+
+// A change of the table is noticed after this time, or when a row does not go in.
+constexpr std::chrono::seconds kDescriptionLasts{1};
+
+using Addresses = tl::expected<std::vector<std::string>, SqlFault>;
+
+Addresses look_up_now(const std::string& host) {
+    addrinfo hints{};
+    hints.ai_socktype = SOCK_STREAM;
+    addrinfo* found = nullptr;
+    if (const int error = ::getaddrinfo(host.c_str(), nullptr, &hints, &found); error != 0) {
+        return tl::unexpected(SqlFault{"connect: " + host + ": " + ::gai_strerror(error)});
+    }
+    std::vector<std::string> addresses;
+    for (const addrinfo* one = found; one != nullptr; one = one->ai_next) {
+        std::array<char, NI_MAXHOST> text{};
+        if (::getnameinfo(one->ai_addr, one->ai_addrlen, text.data(), text.size(), nullptr, 0,
+                          NI_NUMERICHOST) == 0) {
+            addresses.emplace_back(text.data());
+        }
+    }
+    ::freeaddrinfo(found);
+    return addresses;
+}
+
+// getaddrinfo() cannot be interrupted, so it has a thread that nobody must wait for.
+Addresses look_up_host(const std::string& host, const Deadline& deadline) {
+    std::packaged_task<Addresses()> task([host] { return look_up_now(host); });
+    std::future<Addresses> addresses = task.get_future();
+    std::thread thread(std::move(task));
+    while (addresses.wait_for(std::chrono::milliseconds(Deadline::kSliceMs)) !=
+           std::future_status::ready) {
+        if (deadline.over()) {
+            thread.detach();
+            return tl::unexpected(SqlFault{"timeout: no name server has answered for " + host});
+        }
+    }
+    thread.join();
+    return addresses.get();
+}
+
+DeliveryOutcome outcome_of(const SqlFault& fault) {
+    return (fault.of_rows ? refused : to_retry)(fault.reason, fault.remedy);
+}
+
+TrialStep failed_step(std::string name, const SqlFault& fault) {
+    return {std::move(name), false,
+            fault.reason.substr(fault.reason.find(": ") + 2) +
+                (fault.remedy.empty() ? "" : "; " + fault.remedy)};
+}
+
+class TableWriter final : public Destination {
+public:
+    TableWriter(DestinationOptions options, SqlDialect dialect, MakeDatabase make)
+        : options_(std::move(options)), dialect_(dialect), make_(make) {}
+
+    std::vector<DeliveryOutcome> write(std::span<const Record> records,
+                                       Deadline& deadline) override {
+        std::optional<SqlFault> fault = idle(deadline) ? std::nullopt : connect(deadline);
+        const bool fresh = Clock::now() >= described_at_ + kDescriptionLasts;
+        if (!fault && fresh) {
+            fault = describe(deadline);
+        }
+        if (fault) {
+            return {records.size(), to_retry(fault->reason, fault->remedy)};
+        }
+        std::vector<DeliveryOutcome> outcomes = attempt(records, deadline);
+        const auto done = [](const DeliveryOutcome& one) {
+            return one.kind == OutcomeKind::kDelivered;
+        };
+        if (fresh || std::ranges::all_of(outcomes, done)) {
+            return outcomes;
+        }
+        // Nothing is given up because of what the table was a moment ago.
+        if (const SqlTable before = table_; !describe(deadline) && table_ != before) {
+            std::vector<DeliveryOutcome> again = attempt(records, deadline);
+            for (std::size_t i = 0; i < outcomes.size(); ++i) {
+                outcomes[i] = done(outcomes[i]) ? delivered() : std::move(again[i]);
+            }
+        }
+        return outcomes;
+    }
+
+    // A server speaks unasked only to say goodbye.
+    bool idle(Deadline& /*deadline*/) override {
+        pollfd asked{database_ != nullptr ? database_->socket() : -1, POLLIN, 0};
+        return asked.fd >= 0 && ::poll(&asked, 1, 0) == 0;
+    }
+
+    std::vector<TrialStep> examine(const Record* sample, Deadline& deadline) override {
+        if (const auto fault = connect(deadline)) {
+            return {failed_step(fault->reason.starts_with("tls: ") ? "TLS" : "login", *fault)};
+        }
+        std::vector<TrialStep> steps;
+        if (options_.tls.on) {
+            steps.push_back(
+                {"TLS", true, greeting_.cipher + (options_.tls.verify ? "" : ", not verified")});
+        }
+        steps.push_back({"login", true,
+                         options_.settings.text("user") + " at " + greeting_.server +
+                             (greeting_.warning.empty() ? "" : "; warning: " + greeting_.warning)});
+        if (const auto fault = describe(deadline)) {
+            steps.push_back(failed_step("table", *fault));
+            return steps;
+        }
+        std::string key;
+        for (const SqlColumn* column : table_.key(id_column())) {
+            key += (key.empty() ? "" : ", ") + column->name;
+        }
+        steps.push_back(
+            {"table", true,
+             std::to_string(table_.columns.size()) + " columns, and a unique index of " + key});
+        if (sample != nullptr) {
+            const auto fault = rehearse(*sample, deadline);
+            steps.push_back(fault ? failed_step("row", *fault)
+                                  : TrialStep{"row", true, "inserted, and rolled back"});
+        }
+        return steps;
+    }
+
+private:
+    using Clock = std::chrono::steady_clock;
+
+    [[nodiscard]] const std::string& id_column() const {
+        return options_.settings.text("id_column");
+    }
+
+    std::optional<SqlFault> connect(Deadline& deadline) {
+        described_at_ = Clock::now() - kDescriptionLasts;
+        database_ = make_(options_);
+        auto greeting = look_up_host(options_.settings.text("host"), deadline)
+                            .and_then([&](const auto& addresses) {
+                                return database_->connect(addresses, deadline);
+                            });
+        if (!greeting) {
+            return greeting.error();
+        }
+        greeting_ = std::move(*greeting);
+        deadline.renew();
+        return std::nullopt;
+    }
+
+    std::optional<SqlFault> describe(Deadline& deadline) {
+        auto table = database_->describe(deadline);
+        if (auto fault = table ? unfit(*table, dialect_, quoted_table(dialect_, options_.settings),
+                                       id_column())
+                               : table.error()) {
+            return fault;
+        }
+        table_ = std::move(*table);
+        described_at_ = Clock::now();
+        return std::nullopt;
+    }
+
+    std::vector<DeliveryOutcome> attempt(std::span<const Record> records, Deadline& deadline) {
+        std::vector<DeliveryOutcome> outcomes;
+        outcomes.reserve(records.size());
+        const auto retry_from = [&](std::size_t first, const SqlFault& fault) {
+            outcomes.resize(first);
+            outcomes.resize(records.size(), outcome_of(fault));
+        };
+        SqlRows rows(table_, dialect_, id_column());
+        std::vector<std::size_t> record_of;  // each row
+        while (outcomes.size() < records.size()) {
+            if (const auto fault = rows.add(records[outcomes.size()]); !fault) {
+                record_of.push_back(outcomes.size());
+                outcomes.push_back(delivered());
+            } else if (fault->of_rows) {
+                outcomes.push_back(outcome_of(*fault));
+            } else {
+                retry_from(outcomes.size(), *fault);
+            }
+        }
+        std::vector<std::size_t> all(rows.size());
+        std::iota(all.begin(), all.end(), 0);
+        // The step halves at a refusal and doubles at a success. So one bad row takes few
+        // statements, and a batch of bad rows hardly more than one for each.
+        RowIndexes left = all;
+        for (std::size_t step = left.size(); !left.empty(); deadline.renew()) {
+            step = std::min(step, left.size());
+            const auto fault = deadline.over()
+                                   ? no_answer_in_time()
+                                   : database_->insert(rows, left.first(step), deadline);
+            if (!fault) {
+                left = left.subspan(std::exchange(step, 2 * step));
+            } else if (!fault->of_rows) {
+                retry_from(record_of[left.front()], *fault);
+                break;
+            } else if (step > 1) {
+                step /= 2;
+            } else {
+                outcomes[record_of[left.front()]] = outcome_of(*fault);
+                left = left.subspan(1);
+            }
+        }
+        return outcomes;
+    }
+
+    std::optional<SqlFault> rehearse(const Record& sample, Deadline& deadline) {
+        SqlRows rows(table_, dialect_, id_column());
+        std::optional<SqlFault> fault = rows.add(sample);
+        if (fault || (fault = database_->execute("START TRANSACTION", deadline))) {
+            return fault;
+        }
+        fault = database_->insert(rows, std::array<std::size_t, 1>{0}, deadline);
+        const auto undone = database_->execute("ROLLBACK", deadline);
+        return fault ? fault : undone;
+    }
+
+    const DestinationOptions options_;
+    const SqlDialect dialect_;
+    const MakeDatabase make_;
+    std::unique_ptr<Database> database_;
+    Database::Greeting greeting_;
+    SqlTable table_;
+    Clock::time_point described_at_;
+};
+
+}  // namespace
+
+std::unique_ptr<Destination> make_table_writer(const DestinationOptions& options,
+                                               SqlDialect dialect, MakeDatabase make) {
+    return std::make_unique<TableWriter>(options, dialect, make);
+}
+
+}  // namespace causeway::rules

@@ -1,0 +1,23 @@
+// Turns a JSON value into what is bound for a column. It refuses what the server would cut, round
+// or read differently at another time. Pure. Source: docs/sinks.md.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "rules/destination/sql/table.h"
+
+namespace causeway::rules {
+
+struct SqlValue {
+    std::string_view json;  // not null
+    std::string_view text;  // of a string what it holds, and otherwise the JSON
+};
+
+// Effect: appends the value's text, or its bytes for kBytes. Returns why the column cannot take it,
+// or nothing. `out` may have grown in both cases.
+[[nodiscard]] std::string_view append_sql_value(const SqlColumn& column, SqlDialect dialect,
+                                                SqlValue value, std::string& out);
+
+}  // namespace causeway::rules

@@ -1,0 +1,401 @@
+"""The sinks for PostgreSQL and MySQL against real servers: sql_sinks_test.py PROGRAM postgres|mysql [TEST...]."""
+import contextlib
+import datetime
+import json
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+
+from backups import api_of, create, restore, run
+from client import Client
+from faults_test import fill, small_disk
+from hub import Certificates, Hook, Hub, run_tests, wait_until
+from rig.mariadb import Mariadb
+from rig.postgres import Postgres
+from sink_rig import assert_arrived, await_sink, dead_letters, manual_example, publish_through_kills, sink_test
+from splits_test import grow
+
+PROGRAM, KIND = sys.argv[1:3]
+POSTGRES = KIND == "postgres"
+SERVER = Postgres() if POSTGRES else Mariadb()
+SOON = {"retry": {"initial_ms": 50, "max_ms": 200}, "dead_letter": "bad"}
+NUMBERED = "seq bigserial" if POSTGRES else "seq bigint AUTO_INCREMENT UNIQUE"
+ID = "delivery_id varchar(29) PRIMARY KEY"
+sql = SERVER.sql
+
+
+def into(table, items="payload.device, payload.n", source="plant/+/up", **settings):
+    """A sink that is named after its table, and a rule for it."""
+    return [{"sink": table, "table": table, **SERVER.sink(), **SOON, **settings},
+            {"id": table, "sql": f"SELECT {items} FROM '{source}'", "actions": [{KIND: {"sink": table}}]}]
+
+
+def plain_table(name, more=""):
+    sql(f"CREATE TABLE {name} ({NUMBERED}, {ID}, device text, n integer) {more}")
+
+
+def arrivals(table):
+    return [(id, device, int(n)) for id, device, n in sql(f"SELECT delivery_id, device, n FROM {table} ORDER BY seq")]
+
+
+def hub_for(rules, **config):
+    return Hub(PROGRAM, rules, config, SERVER.environment())
+
+
+def publish(hub, messages, client_id="7"):
+    """Each is a topic and a payload, as bytes or as what JSON is to hold."""
+    device = Client(client_id).connect(hub)
+    sent = [device.mqtt.publish(topic, payload if isinstance(payload, bytes) else json.dumps(payload), 1)
+            for topic, payload in messages]
+    wait_until("every PUBACK", lambda: all(one.is_published() for one in sent), 120)
+    device.disconnect()
+
+
+def count_up(hub, numbers, devices=("d0",)):
+    for device in devices:
+        publish(hub, [(f"plant/{device}/up", {"device": device, "n": n}) for n in numbers], device)
+    return [(device, n) for device in devices for n in numbers]
+
+
+def drained(hub, sink):
+    return await_sink(hub, sink, lambda said: said["backlog"] == 0)
+
+
+def waits(hub, sink, words):
+    """The sink has failed with these words, and has given nothing up."""
+    said = await_sink(hub, sink, lambda said: words in (said["last_error"] or {}).get("error", ""))
+    assert said["backlog"] > 0 and said["dead_lettered"] == 0, said
+    return said
+
+
+def reasons(hub, count):
+    letters = wait_until(f"{count} dead letters", lambda: len(some := dead_letters(hub, "bad")) >= count and some, 60, 1.2)
+    assert len(letters) == count, letters
+    return [letter["reason"] for letter in letters]
+
+
+def trial(rules, code, *words, environment=None):
+    ended, said = sink_test(PROGRAM, rules, SERVER.environment() | (environment or {}))
+    assert ended == code and all(word in " ".join(said.split()) for word in words) and "s3cret" not in said, said
+
+
+def schema_of(rules, sink):
+    with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
+        json.dump(rules, file)
+        file.flush()
+        return run("sink", "schema", sink, file.name).stdout.decode()
+
+
+def as_hex(column):
+    return f"encode(convert_to({column}::text, 'UTF8'), 'hex')" if POSTGRES else f"lower(hex({column}))"
+
+
+def test_the_example_of_the_manual():
+    rules = manual_example("PostgreSQL" if POSTGRES else "MySQL and MariaDB", host="localhost", port=SERVER.port, tls=None)
+    rules[0]["retry"] = SOON["retry"]
+    trial(rules, 1, "ok login", "FAILED table", "sink schema")
+    trial(rules, 1, "FAILED login", environment={"CAUSEWAY_SINK_DB": "a wrong s3cret"})
+    with hub_for(rules) as hub:
+        before = time.time()
+        publish(hub, [("plant/7/up", {"temp": 21.5})])
+        after = time.time()
+        answers = [waits(hub, "readings", "does not exist"), hub.read("/v1/rules")]
+        statement = run("sink", "schema", "readings", *api_of(hub)).stdout.decode()
+        assert statement == schema_of(rules, "readings")
+        run("sink", "schema", "other", *api_of(hub), code=2, says="no sink 'other'")
+        sql(statement)
+        drained(hub, "readings")
+        assert "s3cret" not in json.dumps(answers) + hub.log_text()
+    elsewhere = {"PGHOSTADDR": "127.0.0.2", "PGOPTIONS": "-c default_transaction_read_only=on", "PGSSLMODE": "require",
+                 "PGTARGETSESSIONATTRS": "standby", "MYSQL_TCP_PORT": "1"}
+    trial(rules, 0, "ok table", "unique index of delivery_id", "ok row", environment=elsewhere)
+    [[at, device, temp]] = sql("SELECT time, device, temp FROM readings")
+    stored = datetime.datetime.fromisoformat(at).replace(tzinfo=datetime.timezone.utc).timestamp()
+    assert (device, temp) == ("7", "21.5") and before - 0.001 <= stored <= after, (at, device, temp)
+
+
+def test_text_stays_text():
+    name = "o'dd \"na`me\"; --"
+    quoted = '"' + name.replace('"', '""') + '"' if POSTGRES else "`" + name.replace("`", "``") + "`"
+    rules = into("odd", "payload.v AS v, payload AS whole, base64_encode(raw_payload()) AS raw")
+    rules[0].update(table=name, id_column="the ? $1 id")
+    rules[1]["actions"][0][KIND]["body"] = {name: "v: ${v}", "whole": "${whole}"}
+    sql(schema_of(rules, "odd"))
+    sql(f"ALTER TABLE {quoted} ADD {NUMBERED}, ADD raw {'bytea' if POSTGRES else 'blob'}")
+    rules[1]["actions"][0][KIND]["body"]["raw"] = "${raw}"
+    texts = ["'); DROP TABLE readings; --", '"\\', "a\r\nb\t\\N", "{NULL,}", "$1 ? %s", "żółć 🌡", "x" * 60_000]
+    texts += [] if POSTGRES else ["a\0b"]
+    payloads = [json.dumps({"v": text}).encode() for text in texts] + [b"\xff\x00\xfe"]
+    with hub_for(rules) as hub:
+        publish(hub, [("plant/7/up", payload) for payload in payloads])
+        assert drained(hub, "odd")["dead_lettered"] == 0, dead_letters(hub, "bad")
+    raw = "encode(raw, 'hex')" if POSTGRES else "hex(raw)"
+    rows = [[*map(bytes.fromhex, row)] for row in
+            sql(f"SELECT {as_hex(quoted)}, {as_hex('whole')}, {raw} FROM {quoted} ORDER BY seq")]
+    assert [row[0].decode() for row in rows] == ["v: " + text for text in texts + [""]]
+    assert [json.loads(row[1]) for row in rows] == [{"v": text} for text in texts] + ["/wD+"]
+    assert [row[2] for row in rows] == payloads
+
+
+def test_a_bad_row_is_given_up_alone_and_comes_back():
+    sql(f"CREATE TABLE strict ({NUMBERED}, {ID}, n integer NOT NULL UNIQUE, code varchar(3), price numeric(5, 2), "
+        f"at {'timestamptz' if POSTGRES else 'datetime'}(3), doc json, CONSTRAINT small CHECK (n < 1000))")
+    bad = [({"n": "many"}, "is no number"), ({"n": 1.5}, "rounded"), ({"n": 2 ** 40}, "range"), ({"n": 0}, "uplicate"),
+           ({"n": None}, "null"), ({}, "null" if POSTGRES else "default"), ({"n": 1000}, "small"),
+           ({"n": 101, "code": "abc "}, "too long"), ({"n": 102, "price": 1.005}, "rounded"),
+           ({"n": 103, "price": 1000}, "overflow" if POSTGRES else "range"), ({"n": 104, "at": "now"}, "no time")]
+    bad += [({"n": 105, "code": "\0"}, "NUL"), ({"n": 106, "doc": "\0"}, "Unicode")] if POSTGRES else []
+    sql("ALTER TABLE strict ALTER doc TYPE jsonb" if POSTGRES else "SELECT 1")
+    good = {"code": "żó🌡", "price": "12.50", "at": "2026-03-01T13:00:00.25+01:00", "doc": [1]}
+    rules = into("strict", "payload.n, payload.code, payload.price, payload.at, payload.doc", batch={"wait_ms": 500})
+    with hub_for(rules) as hub:
+        publish(hub, [("plant/7/up", one) for n, (row, _) in enumerate(bad) for one in ({"n": float(n), **good}, row)])
+        drained(hub, "strict")
+        for reason, (row, words) in zip(reasons(hub, len(bad)), bad):
+            assert "row: " in reason and words in reason, (row, reason)
+        rows = sql("SELECT n, code, price, at, doc FROM strict ORDER BY seq")
+        at = "2026-03-01 12:00:00.25" + ("+00" if POSTGRES else "0")
+        assert rows == [[str(n), "żó🌡", "12.50", at, "[1]"] for n in range(len(bad))], rows
+        sql(f"ALTER TABLE strict {'ALTER code TYPE' if POSTGRES else 'MODIFY code'} varchar(4)")
+
+        def redriven():  # A redrive passes over what is still leased.
+            hub.post("/v1/queues/bad/redrive", {})
+            return sql("SELECT code FROM strict WHERE n = 101") == [["abc "]]
+        wait_until("the mended row", redriven, 60, 0.5)
+
+
+def test_fields_that_come_and_go():
+    sql(f"CREATE TABLE mixed ({NUMBERED}, {ID}, n integer, unit varchar(5) DEFAULT 'C', note text)")
+    rules = into("mixed", "payload.n AS N, payload.unit, payload.later", batch={"wait_ms": 200})
+    rules.append({**rules[1], "id": "notes", "sql": "SELECT payload.note FROM 'notes'"})
+    with hub_for(rules) as hub:
+        publish(hub, [("plant/7/up", {"n": 1}), ("plant/7/up", {"n": 2, "unit": None}), ("notes", {"note": "x"}),
+                      ("plant/7/up", {"n": 3, "unit": "K", "chosen": "by the device"}),
+                      ("plant/7/up", {"n": 4, "later": 9}), ("plant/7/up", {"n": 5})])
+        waits(hub, "mixed", "no column for the field")
+        first = [["1", "C", "NULL"], ["2", "NULL", "NULL"], ["NULL", "C", "x"], ["3", "K", "NULL"]]
+        assert sql("SELECT n, unit, note FROM mixed ORDER BY seq") == first
+        sql("ALTER TABLE mixed ADD later integer")
+        assert drained(hub, "mixed")["dead_lettered"] == 0
+    assert sql("SELECT n, later FROM mixed ORDER BY seq")[len(first):] == [["4", "9"], ["5", "NULL"]]
+
+
+def test_tables_that_would_lose_or_double_rows():
+    partly = "CREATE UNIQUE INDEX some_rows ON unfit (delivery_id) WHERE n > 0" if POSTGRES else \
+        "CREATE UNIQUE INDEX some_bytes ON unfit (delivery_id(8))"
+    for statement, words in [
+            ("CREATE TABLE unfit (n integer UNIQUE)", "has no column"),
+            ("CREATE TABLE unfit (delivery_id varchar(28) UNIQUE)", "at least 29"),
+            (f"CREATE TABLE unfit (delivery_id varchar(29), n integer UNIQUE); {partly}", "ADD UNIQUE"),
+            (f"CREATE UNLOGGED TABLE unfit ({ID})", "SET LOGGED") if POSTGRES else
+            (f"CREATE TABLE unfit ({ID}) ENGINE=MyISAM", "ENGINE=InnoDB")]:
+        sql(f"DROP TABLE IF EXISTS unfit; {statement}")
+        trial(into("unfit"), 1, "FAILED table", words)
+
+
+def test_a_large_batch_and_one_of_bad_rows():
+    """The first has more values than a statement of MySQL can, and the second takes longer than timeout_ms."""
+    columns = [f"c{i}" for i in range(70)]
+    sql(f"CREATE TABLE wide ({ID}, {', '.join(name + ' smallint' for name in columns)})")
+    slow = ("CREATE FUNCTION slowly() RETURNS trigger LANGUAGE plpgsql AS "
+            "$$BEGIN PERFORM pg_sleep(0.05); RAISE 'unwanted'; END$$;"
+            "CREATE TRIGGER picky BEFORE INSERT ON wide FOR EACH ROW WHEN (NEW.c0 < 0) EXECUTE FUNCTION slowly()"
+            if POSTGRES else "DELIMITER |\nCREATE TRIGGER picky BEFORE INSERT ON wide FOR EACH ROW IF NEW.c0 < 0 THEN "
+            "DO SLEEP(0.05); SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'unwanted'; END IF|")
+    sql(slow)
+    rules = into("wide", ", ".join(f"payload.n AS {name}" for name in columns), timeout_ms=5000,
+                 batch={"wait_ms": 3_600_000, "max_items": 1120, "max_bytes": 8 << 20})
+    with hub_for(rules, cluster={"sets": 1}) as hub:
+        count_up(hub, range(-120, 1000))
+        drained(hub, "wide")
+        assert all("unwanted" in reason for reason in reasons(hub, 120))
+    assert sql("SELECT count(*), sum(c69) FROM wide") == [["1000", "499500"]]
+
+
+def test_exactly_once_through_kills():
+    plain_table("killed")
+    published = publish_through_kills(PROGRAM, into("killed"), SERVER, SERVER.environment(), nodes=3 if POSTGRES else 1)
+    assert_arrived(published, arrivals("killed"), once=True)
+
+
+def test_tls_and_another_certificate():
+    def serve(certificates):
+        for file in certificates.server:
+            SERVER.give(pathlib.Path(shutil.copy(file, SERVER.folder)))
+        crt, key = SERVER.folder / "server.crt", SERVER.folder / "server.key"
+        SERVER.restart(**{"ssl": "on", "ssl_cert_file": crt, "ssl_key_file": key} if POSTGRES else
+                       {"ssl_cert": crt, "ssl_key": key})
+    plain_table("secure")
+    with tempfile.TemporaryDirectory() as one, tempfile.TemporaryDirectory() as two:
+        first, second = Certificates(PROGRAM, one), Certificates(PROGRAM, two)
+        trusted = {"ca_file": first.ca}
+        trial(into("secure", tls=trusted), 1, "FAILED TLS")
+        trial(into("secure", tls={"verify": False}), 1, "FAILED TLS")
+        serve(first)
+        trial(into("secure", tls=trusted, host="localhost"), 0, "ok TLS", "ok table")
+        trial(into("secure", tls=trusted, host="127.1"), 1, "FAILED TLS")  # the same address by a name that it lacks
+        trial(into("secure", tls={}), 1, "FAILED TLS")
+        trial(into("secure", tls={"verify": False}), 0, "not verified")
+        with hub_for(into("secure", tls=trusted, timeout_ms=600_000)) as hub:
+            published = count_up(hub, range(10))
+            drained(hub, "secure")
+            serve(second)
+            published += count_up(hub, range(10, 20))
+            waits(hub, "secure", "tls: ")
+            shutil.copy(second.ca, first.ca)
+            drained(hub, "secure")
+            with frozen():
+                published += count_up(hub, range(20, 30))
+                await_sink(hub, "secure", lambda said: said["in_flight"] > 0)
+                assert hub.stop()[0] == 0
+            drained(hub.start(), "secure")
+    assert_arrived(published, arrivals("secure"), once=True)
+
+
+def test_a_server_that_is_read_only():
+    plain_table("later")
+    switch = "ALTER SYSTEM SET default_transaction_read_only = {}; SELECT pg_reload_conf()" if POSTGRES else \
+        "SET GLOBAL read_only = {}"
+    with hub_for(into("later")) as hub:
+        published = count_up(hub, range(10))
+        drained(hub, "later")
+        SERVER.restart()
+        published += count_up(hub, range(10, 20))
+        assert drained(hub, "later")["failed"] == 0, "a connection that was closed while idle counts as a failure"
+        sql(switch.format("on"))
+        wait_until("read-only", lambda: not POSTGRES or sql("SHOW transaction_read_only") == [["on"]])
+        published += count_up(hub, range(20, 30))
+        waits(hub, "later", "read-only")
+        sql(switch.format("off"))
+        drained(hub, "later")
+    assert_arrived(published, arrivals("later"), once=True)
+
+
+def test_a_server_that_is_full():
+    with small_disk(32 << 20) as disk:
+        if disk is None:
+            return
+        SERVER.give(disk)
+        sql(f"CREATE TABLESPACE small LOCATION '{disk}'" if POSTGRES else "SELECT 1")
+        plain_table("cramped", "TABLESPACE small" if POSTGRES else f"DATA DIRECTORY '{disk}'")
+        filler = fill(disk, 0)
+        with hub_for(into("cramped")) as hub:
+            published = count_up(hub, range(3000))
+            waits(hub, "cramped", "No space left" if POSTGRES else "is full")
+            filler.unlink()
+            drained(hub, "cramped")
+        assert_arrived(published, arrivals("cramped"), once=True)
+        sql("DROP TABLE cramped" + ("; DROP TABLESPACE small" if POSTGRES else ""))
+
+
+@contextlib.contextmanager
+def frozen():
+    SERVER.signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        SERVER.signal(signal.SIGCONT)
+
+
+@contextlib.contextmanager
+def locked(table):
+    with subprocess.Popen(SERVER.client(), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as holder:
+        lock = f"BEGIN; LOCK TABLE {table}" if POSTGRES else f"LOCK TABLES {table} WRITE"
+        print(f"{lock}; SELECT 'held';", file=holder.stdin, flush=True)
+        assert holder.stdout.readline() == "held\n"
+        yield
+
+
+def test_a_slow_server_holds_up_nobody_else():
+    plain_table("slow")
+    plain_table("patient")
+    hook = Hook()
+    rules = into("slow", timeout_ms=500) + into("patient", timeout_ms=600_000)
+    rules += [{"sink": "hook", "type": "http", "url": hook.url},
+              {**rules[1], "id": "hook", "actions": [{"http": {"sink": "hook"}}]}]
+    with hub_for(rules) as hub:
+        with locked("slow"):
+            published = count_up(hub, range(10))
+            waits(hub, "slow", "timeout: ")
+            drained(hub, "patient")
+        drained(hub, "slow")
+        with frozen():
+            for numbers in (range(10, 20), range(20, 30)):  # first with a connection, and then while it is made
+                published += count_up(hub, numbers)
+                wait_until("the other sink", lambda: len({call[1] for call in hook.calls}) == len(published))
+                await_sink(hub, "patient", lambda said: said["in_flight"] > 0)
+                assert hub.stop()[0] == 0  # which does not wait for ten minutes
+                hub.start()
+        for table in ("slow", "patient"):
+            drained(hub, table)
+            assert_arrived(published, arrivals(table), once=True)
+
+
+def test_postgres_types_and_partitions():
+    sql("CREATE DOMAIN short AS varchar(3) DEFAULT 'dom'; CREATE DOMAIN shorter AS short; CREATE SCHEMA \"Other\";"
+        'GRANT USAGE ON SCHEMA "Other" TO causeway; SET search_path = "Other", public;'
+        "CREATE TABLE parted (delivery_id text, time timestamptz DEFAULT now(), n integer GENERATED BY DEFAULT AS "
+        "IDENTITY (START 70), code shorter, list float8[], id uuid, up boolean, day date, UNIQUE (time, delivery_id)) "
+        "PARTITION BY RANGE (time); CREATE TABLE recent PARTITION OF parted FOR VALUES FROM ('2020-01-01') TO (MAXVALUE)")
+    rules = into("parted", ", ".join("payload." + name for name in "time n code list id up day".split()),
+                 schema="Other", batch={"wait_ms": 200})
+    uuid = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"
+    with hub_for(rules) as hub, tempfile.TemporaryDirectory() as folder:
+        SERVER.kill()
+        publish(hub, [("plant/7/up", one) for one in (
+            {"n": 1, "code": "abc", "list": [1.5, None], "id": uuid, "up": True, "day": "2026-03-01"}, {},
+            {"n": 2, "code": "abcd"}, {"n": 3, "time": 5}, {"n": 4, "time": None}, {"n": 5, "id": "x"})])
+        create(hub, folder)
+        SERVER.start()
+        drained(hub, "parted")
+        for reason, words in zip(reasons(hub, 4), ("too long", "no partition", "unique index", "uuid")):
+            assert words in reason, reason
+        again = hub_for(rules)
+        restore(folder, again)
+    with again:
+        drained(again, "parted")
+    rows = sql('SELECT least(n, 70), code, list, id, up, day FROM "Other".parted ORDER BY n')
+    assert rows == [["1", "abc", "{1.5,NULL}", uuid, "t", "2026-03-01"], ["70", "dom"] + ["NULL"] * 4], rows
+
+
+def test_postgres_splits_with_a_backlog():
+    plain_table("split")
+    devices = [f"d{i}" for i in range(8)]
+    with hub_for(into("split", timeout_ms=500, batch={"max_items": 10}), cluster={"sets": 1}) as hub:
+        with locked("split"):
+            published = count_up(hub, range(300), devices)
+            grow(hub, 2)
+            published += count_up(hub, range(300, 400), devices)
+        grow(hub, 4)
+        published += count_up(hub, range(400, 500), devices)
+        drained(hub, "split")
+    assert_arrived(published, arrivals("split"), once=True)
+
+
+def test_postgres_two_restores_and_two_hubs():
+    plain_table("shared")
+    rules = into("shared")
+    with tempfile.TemporaryDirectory() as folder, hub_for(rules) as hub, hub_for(rules) as other:
+        with locked("shared"):
+            published = count_up(hub, range(100), ["old"]) + count_up(other, range(100), ["other"])
+            create(hub, folder)
+        for name in ("first", "second"):
+            restored = hub_for(rules)
+            restore(folder, restored)
+            with restored:
+                published += count_up(restored, range(100), [name])
+                assert drained(restored, "shared")["delivered"] == 200
+        drained(hub, "shared")
+        drained(other, "shared")
+    assert_arrived(published, arrivals("shared"), once=True)
+
+
+if __name__ == "__main__":
+    tests = {name: test for name, test in globals().items()
+             if name.startswith("test_") and (POSTGRES or not name.startswith("test_postgres"))}
+    with SERVER:
+        assert run_tests([tests[name] for name in sys.argv[3:] or tests]) == 0

@@ -1,0 +1,1 @@
+causeway_test(rules_sql_sink_test SOURCES sql_test.cc DEPS rules_destination_sql)
