@@ -117,7 +117,8 @@ TEST_F(DispatcherTest, InOrderAllBeginAgainTogetherAfterOneFailure) {
     const DispatchActions waiting = end(3, retry());
     EXPECT_EQ(started(waiting), Numbers{});
     EXPECT_EQ(dispatcher.breaker(), BreakerState::kOpen);
-    EXPECT_EQ(started(wake(waiting)), Numbers{1});
+    now += 2 * policy.backoff_initial_ms;
+    ASSERT_EQ(started(dispatcher.poll(now)), Numbers{1});
     EXPECT_EQ(started(end(1, kDelivered)), (Numbers{2, 3, 4}));
 }
 
