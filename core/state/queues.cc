@@ -215,7 +215,11 @@ void Queues::remove(Queue& queue, std::uint64_t n, const Item& item) {
 void Queues::remove(Queue& queue, std::uint64_t n, std::uint64_t bytes) {
     --queue.messages;
     queue.bytes -= std::min(queue.bytes, bytes);
-    items_.erase(queue.id, n);
+    if (queue.kind == QueueKind::kOutbox) {  // A drained one may have filled the disk.
+        context_.kv.erase_large(key_of(Table::kItem, queue.id, n), bytes);
+    } else {
+        items_.erase(queue.id, n);
+    }
     queue.front += n == queue.front + 1 ? 1 : 0;
     mark(queue);
 }

@@ -6,8 +6,10 @@ The full disk is a small tmpfs, which only root may mount; without that its test
 Usage: faults_test.py PATH_OF_CAUSEWAY [TEST...]
 """
 import collections
+import base64
 import contextlib
 import json
+import os
 import pathlib
 import shutil
 import socket
@@ -249,6 +251,34 @@ def test_full_disk_refuses_and_recovers_without_restart():
             assert not broken, broken
             refused = {payload for payload, _ in publisher.refused}
             assert not refused & set(subscriber.delivered), "a refused message was delivered"
+
+
+def test_outboxes_that_have_filled_the_disk_give_it_back():
+    hook = Hook()
+    sinks = ("one", "two")
+    with small_disk("300m") as disk:
+        if disk is None:
+            return
+        hub = Hub(PROGRAM, [*({"sink": sink, "url": hook.url} for sink in sinks),
+                            {"id": "all", "sql": "SELECT VALUE raw_payload() FROM 'owed'",
+                             "actions": [{"http": {"sink": sink}} for sink in sinks]}],
+                  config={"store": {"disk_reserve_bytes": 64 << 20, "flush_interval_s": 1}})
+        hub.data = disk / "data"
+        hub.config["node"]["data_dir"] = str(hub.data)
+
+        def publish():
+            return hub.post("/v1/publish", {"topic": "owed", "payload": base64.b85encode(os.urandom(80_000)).decode()})[0]
+
+        with hub:
+            wait_until("the pauses", lambda: all(hub.post(f"/v1/sinks/{sink}/pause", {})[0] == 200 for sink in sinks))
+            taken = 0
+            while publish() == 200:
+                taken += 1
+            assert disk_is_low(hub)
+            assert all(hub.post(f"/v1/sinks/{sink}/resume", {})[0] == 200 for sink in sinks)
+            wait_until("the deliveries", lambda: len(hook.calls) >= 2 * taken, 120)
+            wait_until("the space", lambda: shutil.disk_usage(disk).free > 190 << 20, 120)
+            wait_until("a publish", lambda: publish() == 200)
 
 
 def test_a_refusal_that_the_client_missed_does_not_change_the_order():
