@@ -554,6 +554,10 @@ void SetReplica::propose_limits() {
         // Records from other sets are never refused, so the set counts as full and tells them.
         wanted.streams_bytes_max = 1;
     }
+    if (view_.disk_low) {
+        // Events and timers are not refused, and must not fill large outboxes from the reserve.
+        wanted.outbox_bytes_max = std::min(wanted.outbox_bytes_max, StateLimits{}.outbox_bytes_max);
+    }
     if (wanted == proposed_limits_.value_or(applied_limits_)) {
         return;
     }

@@ -113,7 +113,7 @@ std::string read_limits(const Json& json, Config& out) {
     section.number("queue_messages_max", state.queue_messages_max, 1, 1'000'000'000'000);
     section.number("queue_bytes_max", state.queue_bytes_max, 1024, 1024 * kTiB);
     section.number("outbox_messages_max", state.outbox_messages_max, 1, 1'000'000'000'000);
-    section.number("outbox_bytes_max", state.outbox_bytes_max, 1024, 1024 * kTiB);
+    section.number("outbox_bytes_max", state.outbox_bytes_max, 0, 1024 * kTiB);
     section.number("records_max", state.records_max, 0, 1'000'000'000);
     section.number("records_bytes_max", state.records_bytes_max, 0, 1024 * kTiB);
     client.waiting_bytes_max = shard.output_bytes_max;
@@ -445,6 +445,9 @@ Config::Config() {
     node.limits.inbox_messages_max = 1'000'000'000;
     node.limits.inbox_bytes_max = 256U << 20;
     node.limits.all_inboxes_bytes_max = 0;  // by the disk: state_limits_on()
+    // So is an outbox, which may have to bear a day without its receiver.
+    node.limits.outbox_messages_max = 1'000'000'000'000;
+    node.limits.outbox_bytes_max = 0;
     node.lanes = 0;
     gateway.loops = 0;
     gateway.shard.auth.flapping.out_ms = 300'000;
@@ -484,9 +487,15 @@ StateLimits state_limits_on(std::uint64_t disk_bytes, const Config& config) {
     // A start reads all that waits in inboxes.
     constexpr std::uint64_t kMost = 32ULL << 30;
     StateLimits limits = config.node.limits;
+    const std::uint64_t sets = std::max<std::uint32_t>(config.node.sets, 1);
+    if (limits.outbox_bytes_max == 0) {
+        // One publisher's deliveries are all in one set, so many sets do not shrink it further.
+        const std::uint64_t share = disk_bytes / 8 / std::min<std::uint64_t>(sets, 8);
+        limits.outbox_bytes_max = std::max(share, StateLimits{}.outbox_bytes_max);
+    }
     if (limits.all_inboxes_bytes_max == 0) {
         const std::uint64_t all = disk_bytes == 0 ? kMost : std::min(disk_bytes / 4, kMost);
-        limits.all_inboxes_bytes_max = all / std::max<std::uint32_t>(config.node.sets, 1);
+        limits.all_inboxes_bytes_max = all / sets;
     }
     return limits;
 }

@@ -186,5 +186,24 @@ TEST(Config, LimitsOfTheInboxesKeepTheirMeaning) {
     EXPECT_EQ(limits.all_inboxes_bytes_max, 1ULL << 30) << "a quarter of the disk for four sets";
 }
 
+TEST(Config, OutboxesFollowTheDiskUnlessTheyAreConfigured) {
+    constexpr std::uint64_t kDisk = 250'000'000'000;
+    Config config;
+    for (const std::uint32_t sets : {1U, 4U, 8U, 64U}) {
+        config.node.sets = sets;
+        const StateLimits limits = state_limits_on(kDisk, config);
+        // A delivery has its topic, key, id and more beside a body of 200 bytes.
+        EXPECT_GE(std::min(limits.outbox_messages_max, limits.outbox_bytes_max / 700), 5'000'000U);
+        EXPECT_LE(limits.outbox_bytes_max * std::min(sets, 8U), kDisk / 8);
+    }
+    EXPECT_EQ(state_limits_on(0, config).outbox_bytes_max, 256U << 20);
+    const auto given = parse_config("f", R"({
+        "listeners": [{"bind": "127.0.0.1:0", "anonymous": true}],
+        "limits": {"outbox_messages_max": 1000, "outbox_bytes_max": 4096}})");
+    ASSERT_TRUE(given) << given.error().message;
+    EXPECT_EQ(state_limits_on(kDisk, *given).outbox_messages_max, 1000U);
+    EXPECT_EQ(state_limits_on(kDisk, *given).outbox_bytes_max, 4096U);
+}
+
 }  // namespace
 }  // namespace causeway::root
