@@ -1,6 +1,7 @@
 // What the leader, the API and the operator read of a set's state.
 #include "core/state/item.h"
 #include "core/state/machine_parts.h"
+#include "core/state/queue_survey.h"
 
 namespace causeway::state {
 
@@ -128,7 +129,19 @@ Memory& Memory::operator+=(const Memory& other) {
     return *this;
 }
 
-void Machine::survey_queues(QueueSurvey& survey) const { parts_->queue_service.survey(survey); }
+void Machine::survey_queues(QueueSurvey& survey) const {
+    if (survey.after.empty()) {
+        const auto percent = [](std::uint64_t used, std::uint64_t max) {
+            return used >= max ? 100 : used * 100 / max;
+        };
+        for (const QueueStatus& outbox : parts_->queues.status(QueueKind::kOutbox)) {
+            std::uint64_t& full = survey.outboxes_full_percent[outbox.name];
+            full = std::max({full, percent(outbox.messages, limits().outbox_messages_max),
+                             percent(outbox.bytes, limits().outbox_bytes_max)});
+        }
+    }
+    parts_->queue_service.survey(survey);
+}
 
 Statistics Machine::statistics() const {
     const Parts& p = *parts_;

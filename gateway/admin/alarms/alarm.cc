@@ -97,6 +97,9 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
      "Nothing is lost, but subscribers and ordered queues may have got newer messages first.",
      "Each has the user property or attribute causeway-late. The alarm ends ten minutes after "
      "the last one."},
+    {"outbox_full", "A full outbox refuses the publishes that rules route to its sink.",
+     "`causeway sink show NAME` says why deliveries wait. Mend or resume the sink, or raise "
+     "limits.outbox_bytes_max."},
 }};
 
 const Meaning& meaning_of(Kind kind) { return kMeanings.at(static_cast<std::size_t>(kind)); }

@@ -38,8 +38,9 @@ enum class Kind : std::uint8_t {
     kCampusLag,
     kCampusSealed,
     kLateMessages,
+    kOutboxFull,
 };
-inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kLateMessages) + 1;
+inline constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kOutboxFull) + 1;
 
 enum class Severity : std::uint8_t { kNone, kWarning, kCritical };
 

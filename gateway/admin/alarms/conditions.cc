@@ -135,6 +135,11 @@ struct Examination {
                     StrCat("Deliveries to ", sink.sink, " fail: ", sink.trouble));
             }
         }
+        for (const auto& [sink, percent] : facts.outboxes_full_percent) {
+            add(grade(percent, options.queue_full_percent, percent >= kAsGoodAsFullPercent),
+                Kind::kOutboxFull, {}, sink,
+                StrCat("The outbox of ", sink, " is at ", percent, " % of its limit."));
+        }
     }
 
     void queue(const std::string& name, const state::QueueFigures& figures) {

@@ -26,6 +26,7 @@ struct Facts {
     std::vector<std::string> suspended_rules;
     std::vector<SinkState> sinks;
     std::map<std::string, state::QueueFigures> queues;
+    std::map<std::string, std::uint64_t> outboxes_full_percent;
     StreamsState streams;
     GrowthFacts growth;
     CampusState campus;

@@ -11,7 +11,7 @@ bool is_out_of_sight(const Finding& alarm, const Round& round) {
                             alarm.kind == Kind::kQueueFull || alarm.kind == Kind::kDeadLetters ||
                             alarm.kind == Kind::kSinkFailing || alarm.kind == Kind::kGroupLag ||
                             alarm.kind == Kind::kStreamsFull || alarm.kind == Kind::kNeedsSets ||
-                            alarm.kind == Kind::kSetLimit;
+                            alarm.kind == Kind::kSetLimit || alarm.kind == Kind::kOutboxFull;
     return round.silent.contains(alarm.node) || (of_leaders && !round.all_sets);
 }
 

@@ -151,6 +151,11 @@ TEST_F(Conditions, RefusalsAndSuspendedRules) {
     EXPECT_EQ(found(), "rule_suspended/n1/greedy!");
 }
 
+TEST_F(Conditions, OutboxesThatFill) {
+    facts.outboxes_full_percent = {{"a", 59}, {"b", 79}, {"c", 80}, {"d", 98}};
+    EXPECT_EQ(found(), "outbox_full/b? outbox_full/c outbox_full/d!");
+}
+
 TEST_F(Conditions, SinksThatFailOrAreBehind) {
     facts.sinks = {{"good", "", 1'000}, {"bad", "status 503", 0}, {"slow", "", 7'200'000}};
     EXPECT_EQ(found(), "sink_failing/bad sink_failing/slow");
