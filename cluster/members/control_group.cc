@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/control/paused_sinks.h"
 #include "cluster/members/sealed_control.h"
 #include "core/base/seeded_bug.h"
 #include "core/replica/snapshot_install.h"
@@ -130,7 +131,7 @@ void ControlGroup::drain() {
     // At once who the nodes are and where. The log does not do: a node that starts again needs them
     // to find a leader, and a leader to learn how much of its log is committed. Likewise which
     // rules are active: what waits in its sets must not be given to earlier ones. And which keys
-    // a start needs.
+    // a start needs, and which sinks are paused.
     if (save_at_once_ && !saving_ && !to_install_) {
         save("");
     }
@@ -146,6 +147,7 @@ bool ControlGroup::apply_committed() {
     const keyring::Agreement keys = agreement_in(machine_.model());
     const control::Growth growth = machine_.model().growth;
     const control::CampusRole role = machine_.model().campus.role;
+    const std::set<std::string> paused = control::paused_sinks(machine_.model().documents);
     for (const raft::Entry& entry : std::exchange(committed_, {})) {
         if (entry.kind == raft::EntryKind::kCommand) {
             answer(entry, machine_.apply(entry.index, entry.payload.view()));
@@ -156,7 +158,9 @@ bool ControlGroup::apply_committed() {
     replica_->on_applied(machine_.model().applied);
     save_at_once_ = save_at_once_ || addresses != addresses_in(machine_.model()) ||
                     rules != machine_.model().active_rules || growth != machine_.model().growth ||
-                    keys != agreement_in(machine_.model()) || role != machine_.model().campus.role;
+                    keys != agreement_in(machine_.model()) ||
+                    role != machine_.model().campus.role ||
+                    paused != control::paused_sinks(machine_.model().documents);
     changed_at_ = changed_at_ == 0 ? clock_.mono_ms() : changed_at_;
     publish(machine_);
     return true;

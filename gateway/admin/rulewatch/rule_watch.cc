@@ -1,11 +1,15 @@
 #include "gateway/admin/rulewatch/rule_watch.h"
 
+#include <algorithm>
 #include <atomic>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "cluster/control/paused_sinks.h"
 #include "cluster/node/node.h"
+#include "core/message/level.h"
+#include "gateway/admin/api/documents_api.h"
 #include "gateway/admin/rulewatch/canary_keeper.h"
 #include "gateway/admin/rulewatch/failures.h"
 #include "gateway/admin/rulewatch/sink_kinds.h"
@@ -64,12 +68,17 @@ struct RuleWatch::Parts {
     std::atomic<std::uint32_t> posted{0};
     std::optional<CanaryKeeper> canary{};
     std::optional<StateApi> state{};
+    node::Node::SharedDocuments documents = std::make_shared<control::Documents>();
+    std::uint32_t level = 0;
 
     void say_failures(std::string_view details, Reply reply) const;
     void say_sinks(Reply reply);
     void answer_failures(api::Call& call) const;
     void show_sinks(api::Call& call);
     void retry_sink(api::Call& call) const;
+    void pause_sink(api::Call& call);
+    void resume_sink(api::Call& call);
+    void change_sink(api::Call& call, control::Command command);
     void add_routes(api::Routes& routes);
 };
 
@@ -119,7 +128,7 @@ void RuleWatch::Parts::show_sinks(api::Call& call) {
     questions->ask_all("sinks", "",
                        [this, id = call.names.empty() ? "" : call.names[0],
                         to = std::move(call.responder)](const AllSay& said) mutable {
-                           const Json whole = whole_sinks(said, node->sets());
+                           const Json whole = whole_sinks(said, node->sets(), *documents);
                            to.respond(id.empty() ? api::ok(whole) : one_sink(id, whole));
                        });
 }
@@ -128,6 +137,46 @@ void RuleWatch::Parts::retry_sink(api::Call& call) const {
     questions->ask_all("sink-retry", call.names[0],
                        [id = call.names[0], to = std::move(call.responder)](
                            const AllSay& said) mutable { to.respond(retried(id, said)); });
+}
+
+void RuleWatch::Parts::pause_sink(api::Call& call) {
+    const Json pause{{"by", call.who.id}, {"at_ms", node->clock().wall_ms()}};
+    change_sink(call, control::PutDocument{control::kPauseDocuments, call.names[0], 0,
+                                           api::compact_json(pause)});
+}
+
+void RuleWatch::Parts::resume_sink(api::Call& call) {
+    change_sink(call, control::DeleteDocument{control::kPauseDocuments, call.names[0]});
+}
+
+// The control group answers when the nodes that it hears know of the change.
+void RuleWatch::Parts::change_sink(api::Call& call, control::Command command) {
+    if (level < kLevelOfDestinations) {
+        return call.responder.respond(
+            api::error(409,
+                       "sinks can be paused once the upgrade to version 1.11 is finished: "
+                       "`causeway cluster upgrade finish`"));
+    }
+    questions->ask_all(
+        "sinks", "",
+        [this, id = call.names[0], command = std::move(command),
+         to = std::move(call.responder)](const AllSay& said) mutable {
+            const Json whole = whole_sinks(said, node->sets(), *documents);
+            if (std::ranges::none_of(whole["sinks"],
+                                     [&](const Json& sink) { return sink["id"] == id; })) {
+                return to.respond(unknown_sink(id, whole["missing_nodes"]));
+            }
+            const Json answer{{"id", id},
+                              {"paused", std::holds_alternative<control::PutDocument>(command)},
+                              {"missing_nodes", whole["missing_nodes"]}};
+            node->propose(loop, std::move(command),
+                          [answer, to = std::move(to)](const node::Answer& done) mutable {
+                              // A sink that is paused already keeps by whom and since when.
+                              const bool good =
+                                  done.ok || done.outcome.code == control::Code::kStale;
+                              to.respond(good ? api::ok(answer) : api::refusal_of(done));
+                          });
+        });
 }
 
 void RuleWatch::Parts::add_routes(api::Routes& routes) {
@@ -151,6 +200,10 @@ void RuleWatch::Parts::add_routes(api::Routes& routes) {
         {"GET /v1/sinks", kReader, by(this, &Parts::show_sinks), "List sinks", "{sinks!:[{id!}]}"},
         {"GET /v1/sinks/{id}", kReader, by(this, &Parts::show_sinks), "Show a sink"},
         {"POST /v1/sinks/{id}/retry", kEdit, by(this, &Parts::retry_sink), "Retry a sink", "{id!}"},
+        {"POST /v1/sinks/{id}/pause", kEdit, by(this, &Parts::pause_sink), "Pause a sink",
+         "{id! paused!:bool}"},
+        {"POST /v1/sinks/{id}/resume", kEdit, by(this, &Parts::resume_sink), "Resume a sink",
+         "{id! paused!:bool}"},
     });
     // clang-format on
 }  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it misses the end of the list of rows
@@ -189,6 +242,10 @@ void RuleWatch::attach(node::Node& node, api::Routes& routes, api::Questions& qu
     parts->canary.emplace(CanaryKeeper::Uses{parts->loop, node, parts->router, questions,
                                              std::move(try_canary), parts->warn});
     parts->state.emplace(parts->loop, node, parts->router);
+    node.watch_level(parts->loop, [parts](std::uint32_t level) { parts->level = level; });
+    node.watch_documents(parts->loop, [parts](node::Node::SharedDocuments documents) {
+        parts->documents = std::move(documents);
+    });
     parts->add_routes(routes);
     questions.add("rule-failures", [parts](std::string_view details, Reply reply) {
         parts->say_failures(details, std::move(reply));

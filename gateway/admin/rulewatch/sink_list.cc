@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "cluster/control/paused_sinks.h"
 #include "core/curl/url.h"
 
 namespace causeway::rulewatch {
@@ -20,6 +21,8 @@ constexpr std::array kTexts = {"kind", "target", "dead_letter", "problem"};
 using Grades = std::array<const char*, 3>;
 constexpr Grades kStates = {"ok", "failing", "not_configured"};
 constexpr Grades kBreakers = {"closed", "half_open", "open"};
+// From the least that a node has to do with the connection to the most.
+constexpr Grades kIncomingStates = {"idle", "connecting", "connected"};
 
 std::string target_of(const rules::SinkConfig& config) {
     if (const rules::SinkKind* kind = rules::kind_of(config.type)) {
@@ -49,6 +52,14 @@ void put_health(const rules::SinkHealth& health, std::uint64_t wall_ms, Json& si
     sink["oldest_age_s"] = health.oldest_age_ms / 1000;
     sink["failing_for_s"] = health.failing_for_ms / 1000;
     sink["problem"] = health.problem;
+    if (const auto& in = health.incoming) {
+        sink["incoming"] = {{"state", kIncomingStates.at(in->connected ? 2
+                                                         : in->wanted  ? 1
+                                                                       : 0)},
+                            {"taken", in->taken},
+                            {"dropped", in->dropped},
+                            {"returned", in->returned}};
+    }
     if (!health.last_error.empty()) {
         sink["last_error"] = {{"at_ms", wall_ms - health.last_error_ago_ms},
                               {"error", health.last_error}};
@@ -63,6 +74,17 @@ void keep_worse(const char* key, const Grades& grades, const Json& part, Json& s
         }
     }
     sink[key] = worst;
+}
+
+void add_incoming(const std::string& node, const Json& part, Json& incoming) {
+    constexpr std::uint64_t kNone = 0;
+    keep_worse("state", kIncomingStates, part, incoming);
+    if (incoming["state"] == part.value("state", "")) {
+        incoming["node"] = incoming["state"] == "idle" ? "" : node;
+    }
+    for (const char* key : {"taken", "dropped", "returned"}) {
+        incoming[key] = incoming.value(key, kNone) + part.value(key, kNone);
+    }
 }
 
 void add_part(const std::string& node, const Json& part, Json& sink) {
@@ -80,11 +102,33 @@ void add_part(const std::string& node, const Json& part, Json& sink) {
     }
     keep_worse("state", kStates, part, sink);
     keep_worse("breaker", kBreakers, part, sink);
+    if (part.contains("incoming")) {
+        add_incoming(node, part["incoming"], sink["incoming"]);
+    }
     Json error = part.value("last_error", Json());
     Json& last = sink["last_error"];
     if (error.is_object() && (last.is_null() || last["at_ms"] < error["at_ms"])) {
         last = std::move(error);
         last["node"] = node;
+    }
+}
+
+void put_pause(const control::Document& pause, Json& sink) {
+    if (!sink.contains("id")) {
+        sink["id"] = pause.name;
+        add_part("", Json::object(), sink);
+    }
+    const Json said = api::parse_json(pause.text);
+    sink["paused"] = said.is_object() ? said : Json::object();
+    if (sink["kind"] == "" && sink["state"] != "not_configured") {
+        sink["state"] = "not_configured";
+        sink["problem"] =
+            "the active rules have no such sink, but its id is still paused; "
+            "`causeway sink resume " +
+            pause.name + "` ends that";
+    } else if (sink["state"] != "not_configured") {
+        sink["state"] = "paused";
+        sink["failing_for_s"] = 0U;
     }
 }
 
@@ -117,7 +161,8 @@ Json own_sinks(std::span<const rules::SinkConfig> configs,
     return sinks;
 }
 
-Json whole_sinks(const std::vector<api::NodeSays>& said, std::span<const GroupId> sets) {
+Json whole_sinks(const std::vector<api::NodeSays>& said, std::span<const GroupId> sets,
+                 const control::Documents& documents) {
     std::map<std::string, Json> sinks;
     std::set<Json> led;
     Json whole{{"sinks", Json::array()},
@@ -136,8 +181,12 @@ Json whole_sinks(const std::vector<api::NodeSays>& said, std::span<const GroupId
             add_part(node.node, one.value(), sink);
         }
     }
+    for (const std::string& id : control::paused_sinks(documents)) {
+        put_pause(documents.at({control::kPauseDocuments, id}), sinks[id]);
+    }
     for (auto& [id, sink] : sinks) {
-        if (!sink.value("kind", "").empty() || sink["backlog"] != 0) {
+        const bool paused = !sink["paused"].is_null();  // so every sink has the member
+        if (paused || !sink.value("kind", "").empty() || sink["backlog"] != 0) {
             whole["sinks"].push_back(std::move(sink));
         }
     }

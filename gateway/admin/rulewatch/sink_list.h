@@ -5,6 +5,7 @@
 #include <span>
 #include <vector>
 
+#include "cluster/control/model.h"
 #include "core/message/output.h"
 #include "gateway/admin/api/questions.h"
 #include "gateway/clients/http/json_body.h"
@@ -20,8 +21,8 @@ using api::Json;
                              std::span<const QueueStatus> outboxes, std::uint64_t wall_ms);
 
 // Each node says {"sinks": own_sinks(), "leads": [sets]}. A sink that no rule file has any more is
-// listed while it is owed something.
+// listed while it is owed something, or is paused by one of the `documents`.
 [[nodiscard]] Json whole_sinks(const std::vector<api::NodeSays>& said,
-                               std::span<const GroupId> sets);
+                               std::span<const GroupId> sets, const control::Documents& documents);
 
 }  // namespace causeway::rulewatch
