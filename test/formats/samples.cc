@@ -122,6 +122,7 @@ void add_commands(Samples& all) {
     command(all, "command/queue_receive", QueueReceive{"q", 10, 300});
     command(all, "command/queue_ack", QueueAck{"q", {{1, 2}, {300, 400}}});
     command(all, "command/outbox_done", OutboxDone{"sink", 300, true, "why", "dead"});
+    command(all, "command/outbox_done_range", OutboxDone{"sink", 300, true, "", "", 1'023});
     command(all, "command/refused", Refused{ResultCode::kStale});
     command(all, "command/refused_publish", Refused{ResultCode::kQuotaExceeded, 300, 513, kNonce});
     command(all, "command/refused_marked",

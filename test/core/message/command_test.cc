@@ -314,6 +314,10 @@ TEST(Command, Queues) {
     EXPECT_FALSE(done.delivered);
     EXPECT_EQ(done.reason, "why");
     EXPECT_EQ(done.dead_letter, "dead");
+    EXPECT_EQ(done.following, 0U);
+    const std::string range = encoded(OutboxDone{"s", 9, true, "", "", 300});
+    EXPECT_EQ(decoded<OutboxDone>(range, CommandKind::kOutboxDone).following, 300U);
+    EXPECT_EQ(range, encoded(OutboxDone{"s", 9, true, "", ""}) + "\xac\x02");
     const SelfPublish self =
         decoded<SelfPublish>(encoded(SelfPublish{11, "o", 12}), CommandKind::kSelfPublish);
     EXPECT_EQ(self.n, 11U);

@@ -303,6 +303,23 @@ TEST_P(QueueSplit, ASinkThatIsDownHoldsUpNoSplitAndThenGetsAllInOrder) {
     EXPECT_THAT(woken, ElementsAre(4, 5, 6));
 }
 
+TEST_P(QueueSplit, ARangeClearsAChildOnlyWithAllThatCameBeforeTheSplit) {
+    owe(1, "a");
+    owe(1, "b");
+    owe(1, "c");
+    split(1);
+    owe(3, "y");
+    owe(1, "d");
+    owe(1, "e");
+    const std::uint64_t first = outbox(1).front().n;
+    sets.lead(1, OutboxDone{name_in(kMoves), first + 2, true, "", "", 2});
+    sets.pump();
+    EXPECT_EQ(callable(), "ab");
+    sets.lead(1, OutboxDone{name_in(kMoves), first, true, "", "", 4});
+    sets.pump();
+    EXPECT_EQ(callable(), "y");
+}
+
 TEST_P(QueueSplit, TheWordOfAGrandparentClearsNoOutbox) {
     owe(1, "a");
     split(1);

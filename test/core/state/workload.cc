@@ -294,7 +294,8 @@ void Workload::outbox_done(std::string& out) {
     const std::string sink(any(kQueues));
     const auto owed = machine_->read_outbox(sink, 0, 100);
     const std::uint64_t n = owed.empty() ? 1 : owed[random_.below(owed.size())].n;
-    encode(header(0), OutboxDone{sink, n, random_.chance(1, 2), "why", any(kQueues)}, out);
+    const CommandHeader head = header(0);
+    encode(head, OutboxDone{sink, n, random_.chance(1, 2), "why", any(kQueues), head.seq % 3}, out);
 }
 
 void Workload::self_publish(std::string& out) {
