@@ -1,0 +1,2 @@
+causeway_test(rules_destination_web_test SOURCES line_protocol_test.cc s3_protocol_test.cc
+  DEPS rules_destination_web)
