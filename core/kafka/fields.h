@@ -40,7 +40,7 @@ void fields(auto& a, flat::Is<SaslAuthenticateRequest> auto& v) { a.bytes(v.byte
 void fields(auto& a, flat::Is<SaslAuthenticateResponse> auto& v) {
     a(v.error, v.message);
     a.bytes(v.bytes);
-    a.since(1, Unused<std::int64_t>{0});  // the lifetime of the login
+    a.since(1, v.lifetime_ms);
 }
 
 void fields(auto& a, flat::Is<MetadataRequest> auto& v) {
@@ -87,15 +87,16 @@ void fields(auto& a, flat::Is<ProduceRequest> auto& v) {
     a.since(3, v.transactional_id);
     a(v.acks, timeout(), v.topics);
 }
+void fields(auto& a, flat::Is<ProduceResponse::RecordError> auto& v) { a(v.index, v.message); }
 void fields(auto& a, flat::Is<ProduceResponse::Partition> auto& v) {
     a(v.index, v.error, v.base_offset);
     a.since(2, Unused<std::int64_t>{-1});  // the log's append time
     a.since(5, v.start_offset);
-    a.since(8, empty_list(), v.message);  // no errors of single records
+    a.since(8, v.record_errors, v.message);
 }
 void fields(auto& a, flat::Is<ProduceResponse> auto& v) {
     a(v.topics);
-    a.since(1, throttle_time());
+    a.since(1, v.throttle_ms);
 }
 
 void fields(auto& a, flat::Is<FetchRequest::Partition> auto& v) {

@@ -1,6 +1,6 @@
 // The messages by which clients log in, find partitions, produce and fetch. A member that a version
-// lacks keeps its default. Fields that are constant here, such as throttle times and leader epochs,
-// have no member. Pure; any thread.
+// lacks keeps its default. Fields that are constant here, such as leader epochs and most throttle
+// times, have no member. Pure; any thread.
 #pragma once
 
 #include <string_view>
@@ -53,6 +53,7 @@ struct SaslAuthenticateResponse {
     Error error{};
     NullableString message{};
     std::string bytes{};
+    std::int64_t lifetime_ms = 0;  // of the login; 0: it does not end
 };
 
 struct Node {
@@ -109,14 +110,20 @@ struct ProduceRequest {
     Topics<Partition> topics{};
 };
 struct ProduceResponse {
+    struct RecordError {
+        std::int32_t index = 0;  // in the batch
+        NullableString message{};
+    };
     struct Partition {
         std::int32_t index = 0;
         Error error{};
         std::int64_t base_offset = -1;
         std::int64_t start_offset = -1;
         NullableString message{};
+        std::vector<RecordError> record_errors{};
     };
     Topics<Partition> topics{};
+    std::int32_t throttle_ms = 0;
 };
 
 struct FetchRequest {

@@ -286,6 +286,19 @@ std::string BatchBuilder::finish(const ProducerStamp& stamp) {
     return std::exchange(bytes_, {});
 }
 
+std::string compressed_batch(Compression how, std::string batch) {
+    auto head = head_of(batch);
+    CW_CHECK(head.has_value());
+    if (how != Compression::kNone) {
+        head->compression = how;
+        const std::string records =
+            compressed(how, std::string_view(batch).substr(kBatchHeadBytes));
+        batch.resize(kBatchHeadBytes);
+        write_head(*head, batch.append(records));
+    }
+    return batch;
+}
+
 tl::expected<CheckedBatch, BatchError> check_batch(std::string_view batch, bool needs_keys,
                                                    std::size_t inflated_bytes_max) {
     const auto head = check_head(batch);

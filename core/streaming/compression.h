@@ -17,5 +17,7 @@ namespace causeway::streaming {
                                                              std::size_t bytes_max);
 // The result is in a form that all of Kafka's clients read.
 [[nodiscard]] std::string compressed(Compression how, std::string_view in);
+// Precondition: `batch` is what a BatchBuilder has made. Defined in batch.cc, beside the head.
+[[nodiscard]] std::string compressed_batch(Compression how, std::string batch);
 
 }  // namespace causeway::streaming
