@@ -129,6 +129,13 @@ causeway_e2e(queue_api clients 30 3 THREADS)
 causeway_e2e(topics clients 40 2)
 causeway_e2e(public_clients clients 35 2)
 causeway_e2e(bridge clients 20 2)
+causeway_e2e(bridge_sink_first quick 8 2 THREADS SCRIPT bridge_sink test_the_manuals_example)
+causeway_e2e(bridge_sink sinks 50 2 THREADS test_a_ring_of_hubs test_version_3_1_1 test_changed_maps
+             test_what_the_other_broker_does_not_take test_what_the_hub_does_not_take test_the_names_that_tls_gives
+             test_tls_and_a_changed_certificate test_one_of_three_nodes_holds_the_connection
+             test_a_second_campus_takes_nothing_in)
+causeway_e2e(bridge_sink_kills sinks 120 6 SCRIPT bridge_sink test_outgoing_through_kills test_incoming_through_kills)
+causeway_e2e(bridge_backlog heavy 240 8 5000000)
 causeway_e2e(small_devices clients 40 3)
 causeway_e2e(node_clients clients 35 3 ${downloads}/node)
 causeway_e2e(spec clients 15 2)
@@ -177,6 +184,11 @@ foreach(part console connect word_count)
   causeway_e2e(kafka_${part} streams 40 6 SCRIPT kafka_tools ${part})
 endforeach()
 
+causeway_e2e(sink_kafka_hub quick 6 2 THREADS SCRIPT sink_kafka hub)
+causeway_e2e(sink_kafka sinks 80 4 broker)
+causeway_e2e(sink_kafka_kills sinks 80 6 SCRIPT sink_kafka kills)
+causeway_e2e(sink_kafka_cluster sinks 50 6 SCRIPT sink_kafka cluster)
+
 causeway_e2e(init moving 150 3)
 causeway_e2e(tutorial moving 30 3)
 causeway_e2e(migrate moving 240 4)
@@ -218,3 +230,5 @@ causeway_e2e(sink_postgres_first quick 15 3 THREADS SCRIPT sql_sinks postgres te
              test_text_stays_text test_a_bad_row_is_given_up_alone_and_comes_back test_fields_that_come_and_go)
 causeway_e2e(sink_postgres sinks 120 6 SCRIPT sql_sinks postgres)
 causeway_e2e(sink_mysql sinks 70 4 SCRIPT sql_sinks mysql)
+causeway_e2e(sink_influxdb sinks 90 4)
+causeway_e2e(sink_s3 sinks 180 3)
