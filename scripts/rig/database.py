@@ -14,7 +14,7 @@ from rig.process import require, wait_until
 
 
 class Database(abc.ABC):
-    """`with Postgres() as server`: it serves on loopback in the block, with a user `causeway` and a database `plant`."""
+    """`with Postgres() as server`: it serves on loopback meanwhile, with a user `causeway` and a database `plant`."""
     kind: str  # the type of a sink for it
     last_signal: int  # ends it quickly, and frees what it has outside its folder
     password = "the s3cret 'word\" \\ of plant"

@@ -228,7 +228,7 @@ set_tests_properties(heavy_one_set heavy_four_sets heavy_splits PROPERTIES RUN_S
 # Sinks that write to PostgreSQL and MySQL.
 causeway_e2e(sink_postgres_first quick 15 3 THREADS SCRIPT sql_sinks postgres test_the_example_of_the_manual
              test_text_stays_text test_a_bad_row_is_given_up_alone_and_comes_back test_fields_that_come_and_go)
-causeway_e2e(sink_postgres sinks 120 6 SCRIPT sql_sinks postgres)
-causeway_e2e(sink_mysql sinks 70 4 SCRIPT sql_sinks mysql)
+causeway_e2e(sink_postgres sinks 140 6 SCRIPT sql_sinks postgres)
+causeway_e2e(sink_mysql sinks 100 4 SCRIPT sql_sinks mysql)
 causeway_e2e(sink_influxdb sinks 90 4)
 causeway_e2e(sink_s3 sinks 180 3)

@@ -73,7 +73,7 @@ def waits(hub, sink, words):
 
 
 def reasons(hub, count):
-    letters = wait_until(f"{count} dead letters", lambda: len(some := dead_letters(hub, "bad")) >= count and some, 60, 1.2)
+    letters = wait_until("dead letters", lambda: len(some := dead_letters(hub, "bad")) >= count and some, 60, 1.2)
     assert len(letters) == count, letters
     return [letter["reason"] for letter in letters]
 
@@ -95,7 +95,8 @@ def as_hex(column):
 
 
 def test_the_example_of_the_manual():
-    rules = manual_example("PostgreSQL" if POSTGRES else "MySQL and MariaDB", host="localhost", port=SERVER.port, tls=None)
+    heading = "PostgreSQL" if POSTGRES else "MySQL and MariaDB"
+    rules = manual_example(heading, host="localhost", port=SERVER.port, tls=None)
     rules[0]["retry"] = SOON["retry"]
     trial(rules, 1, "ok login", "FAILED table", "sink schema")
     trial(rules, 1, "FAILED login", environment={"CAUSEWAY_SINK_DB": "a wrong s3cret"})
@@ -149,7 +150,7 @@ def test_a_bad_row_is_given_up_alone_and_comes_back():
            ({"n": 101, "code": "abc "}, "too long"), ({"n": 102, "price": 1.005}, "rounded"),
            ({"n": 103, "price": 1000}, "overflow" if POSTGRES else "range"), ({"n": 104, "at": "now"}, "no time")]
     bad += [({"n": 105, "code": "\0"}, "NUL"), ({"n": 106, "doc": "\0"}, "Unicode")] if POSTGRES else []
-    sql("ALTER TABLE strict ALTER doc TYPE jsonb" if POSTGRES else "SELECT 1")
+    sql("ALTER TABLE strict ALTER doc TYPE jsonb" if POSTGRES else "SET GLOBAL sql_mode = ''")
     good = {"code": "żó🌡", "price": "12.50", "at": "2026-03-01T13:00:00.25+01:00", "doc": [1]}
     rules = into("strict", "payload.n, payload.code, payload.price, payload.at, payload.doc", batch={"wait_ms": 500})
     with hub_for(rules) as hub:
@@ -202,10 +203,10 @@ def test_a_large_batch_and_one_of_bad_rows():
     columns = [f"c{i}" for i in range(70)]
     sql(f"CREATE TABLE wide ({ID}, {', '.join(name + ' smallint' for name in columns)})")
     slow = ("CREATE FUNCTION slowly() RETURNS trigger LANGUAGE plpgsql AS "
-            "$$BEGIN PERFORM pg_sleep(0.05); RAISE 'unwanted'; END$$;"
+            "$$BEGIN PERFORM pg_sleep(0.05); RAISE 'unwanted' USING ERRCODE = 'U0001'; END$$;"
             "CREATE TRIGGER picky BEFORE INSERT ON wide FOR EACH ROW WHEN (NEW.c0 < 0) EXECUTE FUNCTION slowly()"
             if POSTGRES else "DELIMITER |\nCREATE TRIGGER picky BEFORE INSERT ON wide FOR EACH ROW IF NEW.c0 < 0 THEN "
-            "DO SLEEP(0.05); SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'unwanted'; END IF|")
+            "DO SLEEP(0.05); SIGNAL SQLSTATE 'U0001' SET MESSAGE_TEXT = 'unwanted'; END IF|")
     sql(slow)
     rules = into("wide", ", ".join(f"payload.n AS {name}" for name in columns), timeout_ms=5000,
                  batch={"wait_ms": 3_600_000, "max_items": 1120, "max_bytes": 8 << 20})
@@ -218,29 +219,45 @@ def test_a_large_batch_and_one_of_bad_rows():
 
 def test_exactly_once_through_kills():
     plain_table("killed")
+    if POSTGRES:  # which would lose what it has confirmed, if the sink let it
+        sql("ALTER USER causeway SET synchronous_commit = off")
+        SERVER.restart(wal_writer_delay="10s")
     published = publish_through_kills(PROGRAM, into("killed"), SERVER, SERVER.environment(), nodes=3 if POSTGRES else 1)
     assert_arrived(published, arrivals("killed"), once=True)
 
 
 def test_tls_and_another_certificate():
     def serve(certificates):
-        for file in certificates.server:
+        for file in (*certificates.server, first.ca):
             SERVER.give(pathlib.Path(shutil.copy(file, SERVER.folder)))
-        crt, key = SERVER.folder / "server.crt", SERVER.folder / "server.key"
-        SERVER.restart(**{"ssl": "on", "ssl_cert_file": crt, "ssl_key_file": key} if POSTGRES else
-                       {"ssl_cert": crt, "ssl_key": key})
+        names = ("ssl_cert_file", "ssl_key_file", "ssl_ca_file") if POSTGRES else ("ssl_cert", "ssl_key", "ssl_ca")
+        files = (SERVER.folder / name for name in ("server.crt", "server.key", "ca.crt"))
+        SERVER.restart(ssl="on", **dict(zip(names, files)))
+
+    def secure(tls, **settings):
+        return into("secure", **{"host": "localhost", "tls": tls, **settings})
     plain_table("secure")
     with tempfile.TemporaryDirectory() as one, tempfile.TemporaryDirectory() as two:
         first, second = Certificates(PROGRAM, one), Certificates(PROGRAM, two)
+        run("cert", "issue-server", "--name", "localhost", "--dir", first.dir, "--force")
         trusted = {"ca_file": first.ca}
-        trial(into("secure", tls=trusted), 1, "FAILED TLS")
-        trial(into("secure", tls={"verify": False}), 1, "FAILED TLS")
+        trial(secure(trusted), 1, "FAILED TLS")
+        trial(secure({"verify": False}), 1, "FAILED TLS")
+        if POSTGRES:
+            logins = SERVER.folder / "data/pg_hba.conf"
+            logins.write_text("hostssl all dev7 all cert\n" + logins.read_text())
+        sql("CREATE USER dev7 IN ROLE causeway" if POSTGRES else
+            "CREATE USER dev7 REQUIRE X509; GRANT INSERT, SELECT ON plant.* TO dev7")
         serve(first)
-        trial(into("secure", tls=trusted, host="localhost"), 0, "ok TLS", "ok table")
-        trial(into("secure", tls=trusted, host="127.1"), 1, "FAILED TLS")  # the same address by a name that it lacks
-        trial(into("secure", tls={}), 1, "FAILED TLS")
-        trial(into("secure", tls={"verify": False}), 0, "not verified")
-        with hub_for(into("secure", tls=trusted, timeout_ms=600_000)) as hub:
+        trial(secure(trusted, host="127.0.0.1"), 1, "FAILED TLS")
+        trial(secure({}), 1, "FAILED TLS")
+        trial(secure({"verify": False}), 0, "not verified")
+        for tls, code, words in ((trusted, 1, "FAILED login"),
+                                 ({**trusted, "cert_file": first.device[0], "key_file": first.device[1]}, 0, "ok TLS")):
+            rules = secure(tls, user="dev7")
+            del rules[0]["password"]
+            trial(rules, code, words)
+        with hub_for(secure(trusted, timeout_ms=600_000)) as hub:
             published = count_up(hub, range(10))
             drained(hub, "secure")
             serve(second)
@@ -335,12 +352,31 @@ def test_a_slow_server_holds_up_nobody_else():
             assert_arrived(published, arrivals(table), once=True)
 
 
+def test_mysql_with_other_settings():
+    sql(f"CREATE TABLE other ({ID}, up bit(8), at timestamp(3) NULL, note text CHARACTER SET latin1)")
+    rules = into("other", "payload.up, payload.at, payload.note")
+    SERVER.restart(max_allowed_packet=16384, default_time_zone="+05:00", innodb_flush_log_at_trx_commit=2)
+    try:
+        trial(rules, 0, "warning: innodb_flush_log_at_trx_commit")
+        with hub_for(rules) as hub:
+            publish(hub, [("plant/7/up", one) for one in
+                          ({"note": "x" * 20_000}, {"note": "🌡"}, {"up": True, "at": 1772366400250, "note": "é"})])
+            drained(hub, "other")
+            large, foreign = reasons(hub, 2)
+            assert "larger than" in large and "row: " in foreign, (large, foreign)
+        assert sql("SELECT up + 0, unix_timestamp(at), note FROM other") == [["1", "1772366400.250", "é"]]
+    finally:
+        SERVER.restart(max_allowed_packet="16M", default_time_zone="SYSTEM", innodb_flush_log_at_trx_commit=1)
+
+
 def test_postgres_types_and_partitions():
     sql("CREATE DOMAIN short AS varchar(3) DEFAULT 'dom'; CREATE DOMAIN shorter AS short; CREATE SCHEMA \"Other\";"
         'GRANT USAGE ON SCHEMA "Other" TO causeway; SET search_path = "Other", public;'
         "CREATE TABLE parted (delivery_id text, time timestamptz DEFAULT now(), n integer GENERATED BY DEFAULT AS "
         "IDENTITY (START 70), code shorter, list float8[], id uuid, up boolean, day date, UNIQUE (time, delivery_id)) "
-        "PARTITION BY RANGE (time); CREATE TABLE recent PARTITION OF parted FOR VALUES FROM ('2020-01-01') TO (MAXVALUE)")
+        "PARTITION BY RANGE (time);"
+        "CREATE TABLE recent PARTITION OF parted FOR VALUES FROM ('2020-01-01') TO (MAXVALUE);"
+        "ALTER TABLE parted ENABLE ROW LEVEL SECURITY; CREATE POLICY lucky ON parted USING (n <> 13)")
     rules = into("parted", ", ".join("payload." + name for name in "time n code list id up day".split()),
                  schema="Other", batch={"wait_ms": 200})
     uuid = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"
@@ -348,11 +384,11 @@ def test_postgres_types_and_partitions():
         SERVER.kill()
         publish(hub, [("plant/7/up", one) for one in (
             {"n": 1, "code": "abc", "list": [1.5, None], "id": uuid, "up": True, "day": "2026-03-01"}, {},
-            {"n": 2, "code": "abcd"}, {"n": 3, "time": 5}, {"n": 4, "time": None}, {"n": 5, "id": "x"})])
+            {"n": 2, "code": "abcd"}, {"n": 3, "time": 5}, {"n": 4, "time": None}, {"n": 5, "id": "x"}, {"n": 13})])
         create(hub, folder)
         SERVER.start()
         drained(hub, "parted")
-        for reason, words in zip(reasons(hub, 4), ("too long", "no partition", "unique index", "uuid")):
+        for reason, words in zip(reasons(hub, 5), ("too long", "no partition", "unique index", "uuid", "policy")):
             assert words in reason, reason
         again = hub_for(rules)
         restore(folder, again)
@@ -396,6 +432,6 @@ def test_postgres_two_restores_and_two_hubs():
 
 if __name__ == "__main__":
     tests = {name: test for name, test in globals().items()
-             if name.startswith("test_") and (POSTGRES or not name.startswith("test_postgres"))}
+             if name.startswith("test_") and not name.startswith("test_mysql" if POSTGRES else "test_postgres")}
     with SERVER:
         assert run_tests([tests[name] for name in sys.argv[3:] or tests]) == 0

@@ -195,37 +195,44 @@ private:
             sizes.push_back(static_cast<int>(parameter.size()));
         }
         const std::vector<int> formats(values.size(), binary ? 1 : 0);
-        tl::expected<SqlAnswer, SqlFault> answer;
-        const auto lost = [&] {
-            const bool told = !answer && !answer.error().of_rows;
-            return tl::unexpected(
-                told ? answer.error()
-                     : postgres_fault("", "", first_line(PQerrorMessage(connection))));
-        };
         if (PQsendQueryParams(connection, sql, static_cast<int>(values.size()), nullptr,
                               values.data(), sizes.data(), formats.data(), 0) == 0) {
-            return lost();
+            return tl::unexpected(lost());
         }
         // The commit is behind the statement's result, and may fail too. So all is read.
-        while (true) {
-            const int unsent = PQflush(connection);
-            if (unsent != 0 || PQisBusy(connection) != 0) {
-                if (unsent >= 0 &&
-                    !deadline.wait(socket(), unsent > 0 ? POLLIN | POLLOUT : POLLIN)) {
-                    return tl::unexpected(no_answer_in_time());
-                }
-                if (unsent < 0 || PQconsumeInput(connection) == 0) {
-                    return lost();
-                }
-                continue;
-            }
+        tl::expected<SqlAnswer, SqlFault> answer;
+        std::optional<SqlFault> fault;
+        while (!(fault = await_result(deadline))) {
             const std::unique_ptr<PGresult, decltype(&PQclear)> result(PQgetResult(connection),
                                                                        PQclear);
             if (result == nullptr) {
-                return PQstatus(connection) == CONNECTION_OK ? answer : lost();
+                return answer;
             }
             answer = answer ? read(result.get()) : answer;
         }
+        // A server that ends the session has said why.
+        return answer || answer.error().of_rows ? tl::unexpected(*fault) : answer;
+    }
+
+    std::optional<SqlFault> await_result(const Deadline& deadline) {
+        PGconn* connection = connection_.get();
+        for (int unsent = 0;
+             (unsent = PQflush(connection)) >= 0 && PQstatus(connection) == CONNECTION_OK;) {
+            if (unsent == 0 && PQisBusy(connection) == 0) {
+                return std::nullopt;
+            }
+            if (!deadline.wait(socket(), unsent > 0 ? POLLIN | POLLOUT : POLLIN)) {
+                return no_answer_in_time();
+            }
+            if (PQconsumeInput(connection) == 0) {
+                break;
+            }
+        }
+        return lost();
+    }
+
+    [[nodiscard]] SqlFault lost() const {
+        return postgres_fault("", "", first_line(PQerrorMessage(connection_.get())));
     }
 
     static tl::expected<SqlAnswer, SqlFault> read(const PGresult* result) {

@@ -186,14 +186,16 @@ SqlTable described_table(SqlDialect dialect, SqlAnswer columns, SqlAnswer indexe
     return table;
 }
 
-// «PostgreSQL, Appendix A». Types such as tsvector call bad input a syntax error, and a policy for
-// rows refuses one with the code of a missing right.
+// «PostgreSQL, Appendix A». Types such as tsvector call bad input a syntax error. A policy for
+// rows, a trigger's RAISE and PostGIS refuse with codes that do not tell, so their functions do.
 SqlFault postgres_fault(std::string_view state, std::string_view function,
                         const std::string& message) {
     const std::string said = message + (state.empty() ? "" : " (" + std::string(state) + ")");
+    constexpr std::string_view kRefusers =
+        ",ExecWithCheckOptions,exec_stmt_raise,pg_error,pg_parser_errhint,";
     const bool sequence_used_up = state == "2200H";
     if ((listed_in(",21,22,23,27,44,54,P0,", state.substr(0, 2)) && !sequence_used_up) ||
-        state == "42601" || function == "ExecWithCheckOptions") {
+        state == "42601" || listed_in(kRefusers, function)) {
         return refusal_of_row(said);
     }
     if (state == "42501") {
@@ -210,8 +212,9 @@ SqlFault mysql_fault(unsigned code, std::string_view state, const std::string& m
     const std::string number = std::to_string(code);
     const std::string said = message + " (" + number + ")";
     // Faults of a row whose state does not tell: too large, cut, no text of that character set, no
-    // default, no partition, a failed CHECK.
-    constexpr std::string_view kOfRows = ",1118,1265,1300,1364,1366,1411,1526,1748,3819,3854,3988,";
+    // default, no partition, a SIGNAL, a failed CHECK.
+    constexpr std::string_view kOfRows =
+        ",1118,1265,1300,1364,1366,1411,1526,1644,1748,3819,3854,3988,";
     const bool counter_used_up = code == 167;
     if ((listed_in(",22,23,45,", state.substr(0, 2)) && !counter_used_up) ||
         listed_in(kOfRows, number)) {

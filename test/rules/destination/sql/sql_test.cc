@@ -35,7 +35,7 @@ std::string bound(const std::string& type, const std::string& size, const std::s
         EXPECT_TRUE(fault->of_rows);
         EXPECT_EQ(rows.size(), 0U);
         const std::size_t from =
-            fault->reason.find("v") + std::string_view("value for \"v\" ").size();
+            fault->reason.find('v') + std::string_view("value for \"v\" ").size();
         return "! " + fault->reason.substr(from, fault->reason.find(':', from) - from);
     }
     return std::string(rows.value(rows.cell(0, 1)));
