@@ -92,7 +92,10 @@ private:
             }
         }
         for (std::size_t i = 0; i < set_.sinks.size(); ++i) {
-            if (!used.contains(set_.sinks[i].id)) {
+            const SinkConfig& sink = set_.sinks[i];
+            const bool takes_in =
+                sink.type == ActionKind::kMqtt && !sink.settings.topic_maps("in").empty();
+            if (!takes_in && !used.contains(sink.id)) {
                 report_.unused_sinks.push_back(set_.sinks[i].id);
                 hint(HintKind::kUnusedSink, set_.sink_where[i],
                      "no rule uses sink '" + set_.sinks[i].id + "'");

@@ -10,6 +10,7 @@
 #include "core/message/own_topic.h"
 #include "core/message/topic.h"
 #include "core/streaming/mqtt_record.h"
+#include "rules/engine/bridges.h"
 #include "rules/engine/codecs/births.h"
 #include "rules/engine/definitions.h"
 #include "rules/engine/machine.h"
@@ -189,6 +190,7 @@ void Evaluator::Impl::follow_republishes(const MessageView& first, std::uint64_t
         view.content_type.reset();
         view.response_topic.reset();
         view.correlation_data.reset();
+        view.payload_is_utf8.reset();
         view.birth.reset();
         view.hops = next.hops;
         view.trail = next.trail;
@@ -390,9 +392,10 @@ void Evaluator::Impl::rule(std::uint32_t index, const MessageView& message,
     }
 }
 
-// A republish that would be the hop too many.
+// A republish that would be the hop too many, or a message for the bridge that it came by.
 bool Evaluator::Impl::is_cut(const Action& action, const MessageView& message) {
-    return action.kind == ActionKind::kRepublish && message.hops >= context->hops_max;
+    return action.kind == ActionKind::kRepublish ? message.hops >= context->hops_max
+                                                 : has_passed_bridge(action, message);
 }
 
 void Evaluator::Impl::run_actions(std::uint32_t index, const MessageView& message,
@@ -476,6 +479,9 @@ std::optional<RenderError> Evaluator::Impl::make(const Action& action,
     }
     if (action.kind == ActionKind::kShadow) {
         return make_shadow_update(action, context->level, made);
+    }
+    if (action.kind == ActionKind::kMqtt) {
+        return make_bridged(action, machine.message(), made);
     }
     return action.kind == ActionKind::kStream ? make_record(machine, made) : std::nullopt;
 }

@@ -81,6 +81,8 @@ struct MessageView {
 
     // What the Sparkplug birth of its topic says about its metrics, once that has been asked.
     std::optional<std::string_view> birth;
+
+    std::optional<bool> payload_is_utf8;  // only a bridge passes it on
 };
 
 inline constexpr std::uint8_t kHopsMax = 8;

@@ -17,6 +17,7 @@
 #include "rules/engine/program.h"
 #include "rules/engine/rule_set.h"
 #include "rules/engine/template.h"
+#include "rules/kinds/bridge.h"
 #include "rules/sql/ast.h"
 
 namespace causeway::rules {
@@ -39,6 +40,9 @@ struct Action {
     bool missing_is_error = false;
     bool body_is_json = false;  // certainly
     Diagnostic where;           // message empty
+
+    std::string bridge;              // mqtt: the name of its sink's bridge
+    std::vector<TopicWay> forwards;  // mqtt: the message goes on as it is, by these
 };
 
 // A case of a rule's "tests".
@@ -59,6 +63,7 @@ struct Rule {
     std::string description;
     std::uint64_t id_hash = 0;
     bool enabled = true;
+    bool implied = false;     // by the `out` maps of a bridge
     std::string written_sql;  // the JSON string as it stands in the file, with its quotes
     Diagnostic sql_where;
     sql::Query query;

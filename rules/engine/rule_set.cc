@@ -13,6 +13,7 @@
 
 #include "core/base/hash.h"
 #include "core/message/level.h"
+#include "rules/engine/bridges.h"
 #include "rules/engine/codecs/births.h"
 #include "rules/engine/definitions.h"
 #include "rules/engine/loops.h"
@@ -201,6 +202,7 @@ private:
         if (object.find("sink") != nullptr) {
             SinkConfig sink = read_sink(file, object);
             if (is_new(file, object, "sink", sink.id)) {
+                add_bridge(file, object, sink);
                 set_->sink_index[sink.id] = static_cast<std::uint32_t>(set_->sinks.size());
                 set_->sink_where.push_back(file.at(object.offset));
                 set_->sinks.push_back(std::move(sink));
@@ -230,6 +232,16 @@ private:
                 object.offset,
                 "this is no rule ('id', 'sql'), and has none of the keys 'sink', 'queue', 'table', "
                 "'schema', 'product' and 'stream'");
+        }
+    }
+
+    void add_bridge(const FileReader& file, const JsonNode& object, const SinkConfig& sink) {
+        auto rule = sink.type == ActionKind::kMqtt ? read_bridge(file, object, sink, set_->sinks)
+                                                   : std::nullopt;
+        if (rule && seen_.emplace("id/" + rule->id, rule->where).second) {
+            set_->rules.push_back(std::move(*rule));
+        } else if (rule) {
+            file.report(object.offset, "the 'out' maps need the rule id '" + rule->id + "'");
         }
     }
 
@@ -320,10 +332,10 @@ private:
                 }
             }
             for (Action& action : rule.actions) {
-                set_method(action);
+                take_from_sink(action);
             }
             for (Action& action : rule.error_actions) {
-                set_method(action);
+                take_from_sink(action);
             }
         }
     }
@@ -375,9 +387,11 @@ private:
         }
     }
 
-    void set_method(Action& action) {
+    void take_from_sink(Action& action) {
         if (action.kind == ActionKind::kHttp && action.method.empty()) {
             action.method = set_->sinks[set_->sink_index.at(action.target)].method;
+        } else if (action.kind == ActionKind::kMqtt) {
+            action.bridge = bridge_name(set_->sinks[set_->sink_index.at(action.target)].settings);
         }
     }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/message/topic.h"
+#include "rules/engine/bridges.h"
 #include "rules/engine/evaluator.h"
 #include "rules/engine/failure_place.h"
 #include "rules/engine/machine.h"
@@ -86,6 +87,11 @@ void Witness::after(std::uint32_t rule, const MessageView& message, const RuleCo
     } else if (counters.passed != counters_.passed) {
         account.verdict = Verdict::kFired;
         account.reason = outputs_in_words(std::span(evaluation.outputs).subspan(outputs_));
+        for (const Action& action : set_->impl().rules[rule].actions) {
+            if (has_passed_bridge(action, message)) {
+                account.reason += "; it has passed the bridge " + action.target + " before";
+            }
+        }
     } else if (counters.remembered != counters_.remembered) {
         account.reason = "not in this run, which only gives the message to the rule's memory";
     } else if (counters.recalled != counters_.recalled) {

@@ -1,4 +1,4 @@
 causeway_library(rules_kinds
-  SOURCES kinds.cc settings.cc
-  HEADERS kinds.h settings.h
-  DEPS core_base)
+  SOURCES bridge.cc kinds.cc settings.cc
+  HEADERS bridge.h kinds.h settings.h
+  DEPS core_base core_message)

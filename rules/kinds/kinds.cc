@@ -103,8 +103,15 @@ constexpr std::array kMqttSettings{
     SettingKey{"user", kText, "The user to log in as."},
     kPassword,
     SettingKey{"keep_alive_s", kNumber, "The keep alive, in seconds.", false, "60", {}, 5, 65'535},
+    SettingKey{"server_name", kText, "The name in the broker's certificate, if not the host."},
+    SettingKey{"alpn", kText, "The protocol to name in TLS, such as x-amzn-mqtt-ca."},
     SettingKey{"out", kTopicMaps, "The topics that go to the other broker."},
     SettingKey{"in", kTopicMaps, "The topics that come from the other broker."},
+    SettingKey{"in_client_id", kText, "The client id that receives, if not client_id and -in."},
+    SettingKey{"session_expiry_s", kNumber, "How long the broker keeps what is to come in, in 5.0.",
+               false, "604800", "", 1, UINT32_MAX},
+    SettingKey{"bridge_flag", kFlag, "In 3.1.1, ask as mosquitto does that RETAIN comes in too.",
+               false, "true"},
 };
 constexpr std::array kMqttActionKeys{
     ActionKey{"topic", "${$.topic:levels}", true},

@@ -333,6 +333,7 @@ std::uint64_t LaneRouter::evaluate(rules::MessageView& message, std::string_view
     message.content_type = properties.forward.content_type;
     message.response_topic = properties.forward.response_topic;
     message.correlation_data = properties.forward.correlation_data;
+    message.payload_is_utf8 = properties.forward.payload_is_utf8;
     message.mark = wire_body.substr(0, wire_body.size() - unmarked(wire_body).size());
     return run(in_charge_of(message), message, nullptr, {now, random_}, outputs);
 }
