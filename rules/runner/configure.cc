@@ -131,6 +131,7 @@ MakeSink all_sinks(io::Loop& loop, HttpSinkDefaults defaults, ConsoleWrite conso
                 return fail(options ? "there are no destinations here" : options.error().message);
             }
             options->connection = static_cast<std::uint32_t>(to.set.value() % config.connections);
+            options->node_number = to.node_number;
             return to.pool->sink_for(loop, *options);
         }
         if (config.type == ActionKind::kConsole) {

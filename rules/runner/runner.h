@@ -47,6 +47,7 @@ struct Destinations {
     DestinationPool* pool = nullptr;  // outlives the sinks; null: such sinks cannot be made
     std::string node{};
     GroupId set{};
+    std::uint32_t node_number = 1;
 };
 // MakeSink for every type of sink. `loop` is the sink loop.
 [[nodiscard]] MakeSink all_sinks(io::Loop& loop, HttpSinkDefaults defaults, ConsoleWrite console,

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -12,6 +13,15 @@
 #include "rules/runner/runner.h"
 
 namespace causeway::rules {
+
+// Of a bridge with `in` maps. The counts are those since this node started.
+struct IncomingHealth {
+    bool wanted = false;  // this node is to hold the connection
+    bool connected = false;
+    std::uint64_t taken = 0;
+    std::uint64_t dropped = 0;
+    std::uint64_t returned = 0;
+};
 
 struct SinkHealth {
     std::string sink;
@@ -26,6 +36,7 @@ struct SinkHealth {
     std::string last_error;    // empty: there was none
     std::uint64_t last_error_ago_ms = 0;
     std::string problem;  // why it cannot be made as configured
+    std::optional<IncomingHealth> incoming{};
 };
 
 // Of one sink, from what each set says; without the problem. Pure.

@@ -10,7 +10,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include "certs/context.h"
 #include "cluster/backup/backup_cut.h"
 #include "cluster/backup/backup_origin.h"
 #include "cluster/node/node.h"
@@ -362,6 +361,7 @@ Result<> Hub::open_node(const std::string& restored_from) {
         return fail(damage ? line + "; " + remedy : line);
     }
     node_ = std::move(*node);
+    sinks_.bridges().attach(*node_, config_, router_.features_of(), &ring_);
     sinks_.attach(*node_, seed_, &ring_);
     return {};
 }
@@ -486,7 +486,7 @@ std::string Hub::more_metrics() {
            router::untaken_metric(router_.untaken_recalls()) + standing_metrics(standings()) +
            tracing_->metrics() + alarms_->metrics() + process_metrics(config_.node.data_dir) +
            (sealing_ ? sealing_->metrics() : "") + (kafka_ ? kafka_->metrics() : "") +
-           api_->stream_watch().metrics() + campus_->metrics();
+           api_->stream_watch().metrics() + campus_->metrics() + sinks_.metrics();
 }
 
 std::vector<Standing> Hub::standings() const {

@@ -10,6 +10,7 @@
 #include <spdlog/spdlog.h>
 
 #include "certs/watch.h"
+#include "cluster/control/paused_sinks.h"
 #include "core/io/thread_name.h"
 #include "gateway/program/serve/destinations.h"
 
@@ -37,7 +38,9 @@ void Sinks::attach(node::Node& node, std::uint64_t seed, trace::Recorder* record
     options_.recorder = recorder;
     add_sets(node.sets());
     node.watch_sets(admin_, [this](const std::vector<GroupId>& sets) { add_sets(sets); });
-    refresh(true);  // the rules may have come first
+    node.watch_documents(admin_, [this](const node::Node::SharedDocuments& documents) {
+        pause(control::paused_sinks(*documents));
+    });
 }
 
 // What a set has owed before it had a runner is told by its outbox.
@@ -48,14 +51,16 @@ void Sinks::add_sets(const std::vector<GroupId>& sets) {
         }
         Lane& lane = lanes_[node_->lane_of(set)];
         options_.set = set;
+        const auto number = static_cast<std::uint32_t>(node_->self().value());
         lane.loop.post([&lane, outbox = node_->outbox(lane.loop, set), options = options_,
-                        to = rules::Destinations{&pool_, node_name_, set}, configs = configs_,
-                        reach = reach_]() mutable {
+                        to = rules::Destinations{&pool_, node_name_, set, number},
+                        configs = configs_, reach = reach_, paused = paused_]() mutable {
             lane.outboxes.push_back(std::move(outbox));
             lane.runners.push_back(std::make_unique<rules::Runner>(
                 lane.loop, *lane.outboxes.back(), rules::all_sinks(lane.loop, {}, print_line, to),
                 options));
-            if (configs) {
+            lane.runners.back()->pause(paused.value_or(std::set<std::string>()));
+            if (configs && paused) {
                 lane.runners.back()->apply(*configs,
                                            reach);  // The other sets have told the problems.
             }
@@ -99,6 +104,7 @@ void Sinks::use(const std::shared_ptr<const rules::RuleSet>& set, rules::SinkRea
             canary->sinks(), std::back_inserter(*configs_),
             [&](const rules::SinkConfig& sink) { return set->find_sink(sink.id) == nullptr; });
     }
+    bridges_.use(set, reach);
     reach_ = std::move(reach);
     files_.clear();
     for (const rules::SinkConfig& sink : *configs_) {
@@ -111,11 +117,41 @@ void Sinks::use(const std::shared_ptr<const rules::RuleSet>& set, rules::SinkRea
 void Sinks::refresh(bool always) {
     if (configs_ && (always || certs::stamps_of(files_) != stamps_)) {
         make();
+        bridges_.refresh();
     }
+}
+
+void Sinks::pause(std::set<std::string> sinks) {
+    if (paused_ == sinks) {
+        return;
+    }
+    const auto before = std::exchange(paused_, sinks);
+    for (const std::string& sink : sinks) {
+        if (!before || !before->contains(sink)) {
+            spdlog::warn("sink {} is paused until `causeway sink resume {}`", sink, sink);
+        }
+    }
+    for (const std::string& sink : before.value_or(sinks)) {
+        if (!sinks.contains(sink)) {
+            spdlog::info("sink {} is resumed", sink);
+        }
+    }
+    for (auto& [index, lane] : lanes_) {
+        lane.loop.post([on = &lane, sinks] {
+            for (const auto& runner : on->runners) {
+                runner->pause(sinks);
+            }
+        });
+    }
+    bridges_.pause(std::move(sinks));
+    refresh(!before);
 }
 
 // The stamps are taken first: a change in between shows up the next time.
 void Sinks::make() {
+    if (!paused_) {
+        return;
+    }
     stamps_ = certs::stamps_of(files_);
     gather<rules::SinkProblem>(
         [configs = *configs_, reach = reach_](Lane& lane, Take<rules::SinkProblem> answer) {
@@ -155,11 +191,14 @@ void Sinks::health(rules::TakeHealth take) {
             rules::survey_sinks(lane.runners, std::move(answer));
         },
         [this, take = std::move(take)](const std::vector<rules::SinkStatus>& sets) mutable {
-            take(rules::health_by_sink(sets, problems_, admin_.now_ms()));
+            auto all = rules::health_by_sink(sets, problems_, admin_.now_ms());
+            bridges_.add_health(all, admin_.now_ms());
+            take(std::move(all));
         });
 }
 
 void Sinks::retry_now(const std::string& sink) {
+    bridges_.retry_now(sink);
     for (auto& [index, lane] : lanes_) {
         lane.loop.post([on = &lane, sink] {
             for (const auto& runner : on->runners) {
@@ -171,6 +210,7 @@ void Sinks::retry_now(const std::string& sink) {
 
 void Sinks::start() {
     started_ = true;
+    bridges_.start();
     for (auto& [index, lane] : lanes_) {
         if (!lane.thread.joinable()) {
             const std::string name =
@@ -184,6 +224,7 @@ void Sinks::start() {
 }
 
 void Sinks::stop() {
+    bridges_.stop();
     started_ = false;
     node_ = nullptr;
     for (auto& [index, lane] : lanes_) {
@@ -197,10 +238,21 @@ void Sinks::stop() {
 
 // The loops stay: the node may still post to them.
 void Sinks::close() {
+    bridges_.close();
     for (auto& [index, lane] : lanes_) {
         lane.runners.clear();
         lane.outboxes.clear();
     }
+}
+
+std::string Sinks::metrics() const {
+    std::string text =
+        "# HELP causeway_sink_paused An operator has paused this sink\n"
+        "# TYPE causeway_sink_paused gauge\n";
+    for (const std::string& sink : paused_.value_or(std::set<std::string>())) {
+        text += "causeway_sink_paused{sink=\"" + sink + "\"} 1\n";
+    }
+    return text + bridges_.metrics();
 }
 
 Standing Sinks::standing() const {

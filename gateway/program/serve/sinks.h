@@ -16,6 +16,7 @@
 
 #include "cluster/node/node.h"
 #include "core/io/loop.h"
+#include "gateway/program/serve/bridges.h"
 #include "gateway/program/serve/standing.h"
 #include "rules/runner/runner.h"
 #include "rules/runner/sink_health.h"
@@ -45,6 +46,11 @@ public:
     // Effect: what waits for the sink is tried at once.
     void retry_now(const std::string& sink);
 
+    // Whether an operator has paused the sink. All count as paused until the documents are read.
+    [[nodiscard]] bool paused(const std::string& sink) const {
+        return !paused_ || paused_->contains(sink);
+    }
+
     void start();
     // Effect: what is in flight is cut and still owed; the threads have ended.
     void stop();
@@ -52,6 +58,9 @@ public:
     void close();
 
     [[nodiscard]] Standing standing() const;
+    // They follow the sinks in all but attach().
+    [[nodiscard]] Bridges& bridges() { return bridges_; }
+    [[nodiscard]] std::string metrics() const;
 
 private:
     struct Lane {
@@ -68,12 +77,14 @@ private:
     template <typename T, typename Ask>
     void gather(const Ask& ask, Take<T> take);
     void add_sets(const std::vector<GroupId>& sets);
+    void pause(std::set<std::string> sinks);
     void make();
     void note(std::vector<rules::SinkProblem> problems);
 
     io::Loop& admin_;
     rules::SinkLog log_;
     rules::DestinationPool pool_;
+    Bridges bridges_;
     std::string node_name_;
     node::Node* node_ = nullptr;  // from attach() to stop()
     rules::RunnerOptions options_;
@@ -82,6 +93,7 @@ private:
     std::map<std::size_t, Lane> lanes_;
     std::vector<rules::SinkProblem> problems_;
     std::optional<std::vector<rules::SinkConfig>> configs_;  // nothing: there are no rules yet
+    std::optional<std::set<std::string>> paused_;  // nothing: not known yet, so no sink is made
     rules::SinkReach reach_;
     std::vector<std::string> files_;
     std::string stamps_;

@@ -1,0 +1,34 @@
+// The filters that each bridge's session at the other broker may have, in the file
+// DATA/bridges.json. MQTT has no way to ask for them, and the rules may change while the hub is
+// stopped. Every node keeps the file, since any may hold the connection next. One thread.
+#pragma once
+
+#include <map>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "rules/kinds/bridge.h"
+
+namespace causeway::root {
+
+class BridgeFilters {
+public:
+    static constexpr const char* kFile = "/bridges.json";
+
+    // A file that is missing or damaged counts as empty.
+    explicit BridgeFilters(const std::string& data_dir);
+
+    // Effect: notes the filters of `ways`. Returns the others that the sink has had.
+    std::vector<std::string> note(const std::string& sink, std::span<const rules::TopicWay> ways);
+    // Effect: the sink has only those of `ways`.
+    void settle(const std::string& sink, std::span<const rules::TopicWay> ways);
+
+private:
+    void store(const std::string& sink, std::vector<std::string> filters);
+
+    std::string path_;
+    std::map<std::string, std::vector<std::string>> by_sink_;  // the newest first
+};
+
+}  // namespace causeway::root

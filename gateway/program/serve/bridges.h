@@ -1,0 +1,60 @@
+// The incoming halves of this node's MQTT bridges. They share a thread, which is made when the
+// rules first need it. Admin loop's thread.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "cluster/node/node.h"
+#include "core/shadow/topics.h"
+#include "gateway/program/config/config.h"
+#include "rules/runner/sink_health.h"
+
+namespace causeway::root {
+
+class Bridges {
+public:
+    Bridges();
+    ~Bridges();
+    Bridges(const Bridges&) = delete;
+    Bridges& operator=(const Bridges&) = delete;
+
+    // All of them outlive close().
+    void attach(node::Node& node, const Config& config, shadow::FeaturesOf features_of,
+                trace::Recorder* recorder);
+    // Effect: the bridges are those of `set`. One that has not changed keeps its connection.
+    void use(std::shared_ptr<const rules::RuleSet> set, rules::SinkReach reach);
+    // Effect: their secrets are read again.
+    void refresh();
+    // Effect: these sinks take nothing in, and all others do. None does before the first call.
+    void pause(std::set<std::string> sinks);
+    void retry_now(const std::string& sink);
+
+    // Effect: each of `sinks` that has `in` maps gets what there is to say about them.
+    void add_health(std::vector<rules::SinkHealth>& sinks, MonoMs now) const;
+    [[nodiscard]] std::string metrics() const;
+
+    void start();
+    // Effect: the connections are closed, and the thread has ended.
+    void stop();
+    // Effect: the node may go. After it has stopped.
+    void close();
+
+private:
+    class Worker;
+
+    node::Node* node_ = nullptr;
+    const Config* config_ = nullptr;
+    shadow::FeaturesOf features_of_;
+    trace::Recorder* recorder_ = nullptr;
+    std::shared_ptr<const rules::RuleSet> set_;
+    rules::SinkReach reach_;
+    std::optional<std::set<std::string>> paused_;  // nothing: not known yet
+    bool running_ = false;
+    std::unique_ptr<Worker> worker_;
+};
+
+}  // namespace causeway::root
