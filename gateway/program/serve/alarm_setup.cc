@@ -8,9 +8,13 @@
 namespace causeway::root {
 namespace {
 
-std::vector<alarms::SinkState> sink_states(const std::vector<rules::SinkHealth>& sinks) {
+std::vector<alarms::SinkState> sink_states(const Sinks& own,
+                                           const std::vector<rules::SinkHealth>& sinks) {
     std::vector<alarms::SinkState> states;
     for (const rules::SinkHealth& sink : sinks) {
+        if (sink.configured && own.paused(sink.sink)) {
+            continue;  // Its deliveries are meant to wait.
+        }
         std::string trouble;
         if (!sink.configured && sink.oldest_age_ms != 0) {
             trouble = "the rules have no such sink, or it cannot be made";
@@ -50,8 +54,8 @@ std::unique_ptr<alarms::Alarms> open_alarms(const alarms::Parts& parts,
         return queues;
     };
     sources.sinks = [&sinks = of.sinks](alarms::Sources::TakeSinks take) {
-        sinks.health([take = std::move(take)](const std::vector<rules::SinkHealth>& health) {
-            take(sink_states(health));
+        sinks.health([&sinks, take = std::move(take)](const std::vector<rules::SinkHealth>& all) {
+            take(sink_states(sinks, all));
         });
     };
     sources.streams = [&server = of.server](bool in_charge) {
