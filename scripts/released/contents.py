@@ -2,7 +2,7 @@
 from typing import Callable
 
 from released import (access, device_time, exchanges, insight, load, pages, queue_service, queues, registry, retained,
-                      rule_state, rules, runs, sessions, shadows, splits, streams, users)
+                      rule_state, rules, runs, sessions, shadows, sinks, splits, streams, users)
 from released.deployment import Deployment
 from released.mqtt import DAY_S
 from released.report import Json, Report
@@ -15,17 +15,17 @@ FILLS = {"rules": rules.fill, "users": users.fill, "shadows": shadows.fill,
          "exchanges": exchanges.fill, "retained": retained.fill, "queues": queues.fill,
          "queue_service": queue_service.fill, "insight": insight.fill, "rule_state": rule_state.fill,
          "device_time": device_time.fill, "runs": runs.fill, "pages": pages.fill, "streams": streams.fill,
-         "splits": splits.fill, "access": access.fill}
+         "sinks": sinks.fill, "splits": splits.fill, "access": access.fill}
 CHECKS: dict[str, Check] = {
     "rules": rules.check, "registry": registry.check, "sessions": sessions.check, "shared": sessions.check_shared,
     "exchanges": exchanges.check, "retained": retained.check, "queues": queues.check, "access": access.check,
     "load": load.check, "queue_service": queue_service.check, "insight": insight.check,
     "rule_state": rule_state.check, "device_time": device_time.check, "runs": runs.check,
     "users": users.check, "pages": pages.check, "streams": streams.check, "splits": splits.check,
-    "shadows": shadows.check}
+    "shadows": shadows.check, "sinks": sinks.check}
 LATER_CHECKS: dict[str, Check] = {"retained": retained.check_later, "queues": queues.check_later,
                                   "rule_state": rule_state.check_later, "device_time": device_time.check_later,
-                                  "shadows": shadows.check_later}
+                                  "shadows": shadows.check_later, "sinks": sinks.check_later}
 
 
 def fill(hub: Deployment) -> Json:

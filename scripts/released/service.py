@@ -1,5 +1,6 @@
-"""The operator's HTTP service: it vouches for one device, and is the endpoint of the sink."""
+"""The operator's HTTP service: it vouches for one device, and is the endpoint of the sinks."""
 import contextlib
+import gzip
 import http.server
 import json
 import threading
@@ -16,6 +17,7 @@ class Service(http.server.ThreadingHTTPServer):
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.accepts = False
         self.accepted: dict[str, str] = {}  # bodies by path
+        self.lines: list[str] = []  # of InfluxDB's protocol
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
 
 
@@ -31,6 +33,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         status, answer = 200, b""
         if self.path == "/auth":
             answer = json.dumps({"result": "allow", "device": "meter/http"}).encode()
+        elif self.path.startswith("/write?"):
+            plain = gzip.decompress(body) if self.headers.get("Content-Encoding") == "gzip" else body
+            self.server.lines += [line for line in plain.decode().splitlines() if " " in line]
+            status = 204
         elif self.server.accepts:
             self.server.accepted[self.path] = shown(body)
         else:

@@ -148,6 +148,13 @@ def expect_no_memory_and_no_canary(node):
         assert status == 409 and "upgrade finish" in answer["error"], answer
 
 
+def answers_to_new_sinks(node):
+    """To rules with a sink of version 1.11, and to a pause of that sink."""
+    sink = {"sink": "db", "type": "postgres", "host": "127.0.0.1", "database": "d", "user": "u", "table": "t"}
+    files = [{"name": "rules.json", "text": json.dumps(sink)}]
+    return node.send("PUT", "/v1/rules", {"files": files}), node.post("/v1/sinks/db/pause", {})
+
+
 def expect_bursts_answered(wire):
     """Below level 7 no set may be sent a run, and from there on each is."""
     messages = [(f"burst/{number // 10}", number, False) for number in range(100)]
@@ -168,6 +175,9 @@ def test_node_by_node_and_back_under_load():
         before = view(first)["level"]
         if before < 5:
             expect_no_memory_and_no_canary(first)
+        if before < 12:
+            for status, answer in answers_to_new_sinks(first):
+                assert status == 409 and "1.11" in answer["error"], answer
         assert len(list(replace_all(cluster, load, options.older))) == 3
         assert len(list(replace_all(cluster, load, options.newer))) == 3
         assert "can still come back" in run(options.newer, "cluster", "status", "--api", first.api).stdout

@@ -9,7 +9,7 @@ from pathlib import Path
 from folders_test import current_level
 from auth_clients import connect_code
 from hub import run_tests, wait_until
-from released import access, contents, runs, splits
+from released import access, contents, runs, sinks, splits
 from released.archive import BACKUP, copy_of, read_manifest
 from released.registry import PASSWORD, password_hash
 from released.report import Report
@@ -234,6 +234,21 @@ def test_shadows_wait_for_level_11():
             "reported": {"topic": "new"}}, 60)
 
 
+def test_destinations_and_pauses_wait_for_level_12():
+    def send(method, path, body):
+        return wait_until("an answer", lambda: (got := hub.nodes[0].send(method, path, body))[0] != 503 and got, 60)
+
+    def tries():
+        return [send("POST", "/v1/sinks/service/pause", {}), send("POST", "/v1/sinks/service/resume", {}),
+                send("PUT", "/v1/rules", {"files": [{"name": "new.json", "text": json.dumps(sinks.METRICS)}]})]
+    with copy_of(ARCHIVE, PROGRAM) as (hub, _):
+        hub.start()
+        for status, answer in tries():
+            assert status == 409 and "cluster upgrade finish" in answer["error"], answer
+        finish(hub)
+        assert [status for status, _ in tries()] == [200, 200, 200]
+
+
 def test_after_the_upgrade():
     with copy_of(ARCHIVE, PROGRAM) as (hub, expected):
         hub.start()
@@ -284,6 +299,8 @@ if __name__ == "__main__":
         tests.append(test_streams_wait_for_level_8)
     if STORED_LEVEL == 10 and ARCHIVE.name == "one-node.tar.xz":
         tests.append(test_shadows_wait_for_level_11)
+    if STORED_LEVEL == 11 and ARCHIVE.name == "one-node.tar.xz":
+        tests.append(test_destinations_and_pauses_wait_for_level_12)
     if STORED_LEVEL != current_level():
         tests.append(test_after_the_upgrade)
         if ARCHIVE.name not in ("one-node.tar.xz", BACKUP):  # the other two cover a node alone and a flushed store
