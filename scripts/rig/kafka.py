@@ -21,6 +21,7 @@ SHORT_JAVA = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m")
 # What Kafka's own start script gives a broker. For measurements.
 SERVER_JAVA = ("-Xms1G", "-Xmx1G", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35")
 PLAIN_LOGIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
+SCRAM_LOGIN = "org.apache.kafka.common.security.scram.ScramLoginModule required;"
 FILE_CONNECTOR_VERSION = "4.3.1"  # that of connect-file in kafka-pom.xml, which runs only with its own release
 USER = "token"
 PORT = 9092
@@ -188,7 +189,8 @@ class Brokers:
         self.folder.mkdir(parents=True, exist_ok=True)
         self.hosts = [own_hosts().format(101 + index) for index in range(nodes)]
         self.access = Access([(host, PORT) for host in self.hosts])
-        self.processes: list[subprocess.Popen[bytes]] = []
+        self.processes: dict[int, subprocess.Popen[bytes]] = {}  # by the broker's number
+        self.format_words: list[str] = []
         if certificates_by:
             certs = issue_certificate(certificates_by, self.folder, self.hosts)
             (certs / "server.pem").write_text((certs / "server.key").read_text() + (certs / "server.crt").read_text())
@@ -218,30 +220,74 @@ class Brokers:
 
     def _serves(self, number: int) -> bool:
         log = (self.folder / f"log{number}").read_text()
-        require(self.processes[number - 1].poll() is None, f"Kafka's broker {number} ended: {log[-2000:]}")
+        require(self.processes[number].poll() is None, f"Kafka's broker {number} ended: {log[-2000:]}")
         return "Kafka Server started" in log
 
-    def __enter__(self) -> Self:
-        files = {number: self._properties(number) for number in range(1, len(self.hosts) + 1)}
-        for file in files.values():
-            output_of(*java("storage", "format", "--ignore-formatted", "-t", "Y2F1c2V3YXkta2Fma2EtMQ", "-c", file))
+    def start(self, *numbers: int) -> None:
+        """These brokers, or all, on the data that they have."""
+        numbers = numbers or tuple(range(1, len(self.hosts) + 1))
         jvm = [*self.jvm, "-Dorg.slf4j.simpleLogger.log.kafka.server.KafkaRaftServer=info"]
+        for number in numbers:
+            with open(self.folder / f"log{number}", "w") as log:
+                command = java("kafka.Kafka", self._properties(number), jvm=jvm)
+                self.processes[number] = subprocess.Popen(command, stdout=log, stderr=log)
+        wait_until("Kafka's brokers", lambda: all(map(self._serves, numbers)), 300, 0.2)
+
+    def kill(self, *numbers: int) -> None:
+        """These brokers, or all that run."""
+        for number in numbers or list(self.processes):
+            process = self.processes.pop(number)
+            process.kill()
+            process.wait()
+
+    def __enter__(self) -> Self:
+        for number in range(1, len(self.hosts) + 1):
+            output_of(*java("storage", "format", "--ignore-formatted", "-t", "Y2F1c2V3YXkta2Fma2EtMQ",
+                            "-c", self._properties(number), *self.format_words))
         try:
-            for number, file in files.items():
-                with open(self.folder / f"log{number}", "w") as log:
-                    self.processes.append(subprocess.Popen(java("kafka.Kafka", file, jvm=jvm), stdout=log, stderr=log))
-            wait_until("Kafka's brokers", lambda: all(map(self._serves, files)), 300, 0.2)
+            self.start()
         except BaseException:
-            self.__exit__()
+            self.kill()
             raise
         return self
 
     def __exit__(self, *_: object) -> None:
-        for process in self.processes:
-            process.kill()
-            process.wait()
-        self.processes = []
+        self.kill()
 
     @property
     def pids(self) -> list[int]:
-        return [process.pid for process in self.processes]
+        return [process.pid for process in self.processes.values()]
+
+
+class BrokerWithLogins(Brokers):
+    """One broker that has two listeners with TLS beside the open one of `access`.
+
+    At `sasl`, USER logs in with `password` by PLAIN or either SCRAM. At `mutual`, a client shows a certificate of the
+    CA in `certs`. `program` is the hub's, which makes the certificates.
+    """
+
+    def __init__(self, folder: str | Path, program: str, settings: Mapping[str, object] | None = None) -> None:
+        super().__init__(folder)
+        host, self.program, self.password = self.hosts[0], program, os.urandom(16).hex()
+        self.sasl, self.mutual = f"{host}:{PORT + 2}", f"{host}:{PORT + 3}"
+        self.new_certificates()
+        self.format_words = [f"--add-scram=SCRAM-SHA-{bits}=[name={USER},password={self.password}]"
+                             for bits in (256, 512)]
+        self.settings = {
+            "listeners": f"CLIENTS://{host}:{PORT},CONTROLLER://{host}:{PORT + 1},LOGINS://{self.sasl},"
+                         f"MUTUAL://{self.mutual}",
+            "listener.security.protocol.map": "CLIENTS:PLAINTEXT,CONTROLLER:PLAINTEXT,LOGINS:SASL_SSL,MUTUAL:SSL",
+            "ssl.keystore.type": "PEM", "ssl.keystore.location": self.certs / "server.pem",
+            "ssl.truststore.type": "PEM", "ssl.truststore.location": self.certs / "ca.crt",
+            "listener.name.mutual.ssl.client.auth": "required",
+            "listener.name.logins.sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
+            "listener.name.logins.plain.sasl.jaas.config": f'{PLAIN_LOGIN} user_{USER}="{self.password}";',
+            "listener.name.logins.scram-sha-256.sasl.jaas.config": SCRAM_LOGIN,
+            "listener.name.logins.scram-sha-512.sasl.jaas.config": SCRAM_LOGIN, **(settings or {})}
+
+    def new_certificates(self) -> None:
+        """Of a new CA. The broker has them from its next start on."""
+        shutil.rmtree(self.folder / "kafka-certs", ignore_errors=True)
+        self.certs = issue_certificate(self.program, self.folder, self.hosts)
+        key, certificate = ((self.certs / name).read_text() for name in ("server.key", "server.crt"))
+        (self.certs / "server.pem").write_text(key + certificate)

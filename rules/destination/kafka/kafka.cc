@@ -288,8 +288,10 @@ private:
             }
             const KafkaTopic& topic = routes_.topics.at(name);
             if (topic.error == kafka::Error::kNone) {
-                std::string said = concat(name, " has ", topic.leaders.size(),
-                                          " partitions, and the brokers advertise");
+                const std::size_t count = topic.leaders.size();
+                std::string said =
+                    concat(name, " has ", count, count == 1 ? " partition" : " partitions",
+                           ", and the brokers advertise");
                 for (const auto& [id, broker] : routes_.brokers) {
                     append_all(said, " ", place_of(broker));
                 }

@@ -54,7 +54,7 @@ void KafkaSession::send(const Request& request, kafka::Version version, Stage aw
 template <typename Response>
 bool KafkaSession::decode(Response& response) {
     const std::string frame = std::exchange(input_, {});
-    kafka::Reader reader(std::string_view(frame).substr(kFrameLengthBytes),
+    kafka::Reader reader(std::string_view{frame}.substr(kFrameLengthBytes),
                          {asked_version_, false});
     std::int32_t correlation_id = 0;
     reader(correlation_id, response);

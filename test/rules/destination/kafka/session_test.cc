@@ -5,6 +5,7 @@
 
 #include "core/base/random.h"
 #include "rules/destination/kafka/shipment.h"
+#include "rules/kinds/kinds.h"
 #include "test/core/kafka/frames.h"
 
 namespace causeway::rules {
@@ -48,6 +49,26 @@ struct Talk {
     std::string request;
     kafka::RequestHeader head;
 };
+
+TEST(KafkaSettings, AreCheckedWhenTheyAreRead) {
+    const auto faulty = [](const std::string& broker, const std::string& topic = "t",
+                           const std::string& sasl = "none", const std::string& user = "") {
+        const SinkSettings settings{
+            {{"topic", topic}, {"sasl", sasl}, {"user", user}, {"password", user}},
+            {{"brokers", {"a:1", broker}}},
+            {}};
+        return find_sink_kind("kafka")->check(settings).value_or(SettingFault{}).key;
+    };
+    for (const char* odd : {"a", "9092", "a:", ":1", "a:0", "a:65536", "a:1x", "::1:1", "[]:1",
+                            "a:1,b:1", "ssl://a:1"}) {
+        EXPECT_EQ(faulty(odd), "brokers") << odd;
+    }
+    EXPECT_EQ(faulty("[::1]:65535", std::string(249, 't'), "plain", "u"), "");
+    EXPECT_EQ(faulty("a:1", std::string(250, 't')), "topic");
+    EXPECT_EQ(faulty("a:1", "${x}"), "topic");
+    EXPECT_EQ(faulty("a:1", "t", "plain"), "sasl");
+    EXPECT_EQ(faulty("a:1", "t", "none", "u"), "sasl");
+}
 
 TEST(KafkaSession, LogsInAsTheRfcShows) {
     Talk talk("SCRAM-SHA-256");
