@@ -1,13 +1,16 @@
 #include "rules/convert/actions.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
+#include <absl/strings/ascii.h>
 #include <re2/re2.h>
 
+#include "rules/convert/foreign_sinks.h"
 #include "rules/convert/http_actions.h"
-#include "rules/engine/fields.h"
-#include "rules/engine/value.h"
+#include "rules/convert/sink_actions.h"
+#include "rules/convert/templates.h"
 
 namespace causeway::rules {
 namespace {
@@ -20,40 +23,6 @@ constexpr std::string_view kStreamActionKeys =
     "regionName projectName type compression required_acks max_batch_bytes max_inflight buffer "
     "query_mode sync_query_timeout partition_count_refresh_interval resource_opts";
 
-// A JSON object, member by member.
-class Members {
-public:
-    Members& raw(std::string_view key, std::string_view json) {
-        text_.append(text_.empty() ? "" : ", ").append(json_string(key)).append(": ").append(json);
-        return *this;
-    }
-    // An empty one is left out.
-    Members& text(std::string_view key, std::string_view value) {
-        return value.empty() ? *this : raw(key, json_string(value));
-    }
-    Members& object(std::string_view key, const Members& value) {
-        return value.text_.empty() ? *this : raw(key, value.json());
-    }
-    [[nodiscard]] std::string json() const { return "{" + text_ + "}"; }
-
-private:
-    std::string text_;
-};
-
-struct NativeAction {
-    std::string kind;
-    Members members;
-    std::string body{};  // empty: the output
-    bool whole = true;   // the other product sends all of its output
-};
-
-std::string upper_case(std::string text) {
-    std::transform(text.begin(), text.end(), text.begin(), [](char c) {
-        return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-    });
-    return text;
-}
-
 class ActionConverter {
 public:
     ActionConverter(Dialect dialect, const Export& from, std::string id, Statement& statement,
@@ -62,14 +31,15 @@ public:
           from_(from),
           id_(std::move(id)),
           statement_(statement),
-          notes_(notes) {}
+          notes_(notes),
+          templates_(dialect, from.tool, statement, notes) {}
 
     NativeActions run(const ForeignRule& rule) {
         std::vector<NativeAction> actions;
         actions.reserve(rule.actions.size());
         for (const ForeignAction& theirs : rule.actions) {
             if (!switched_off(theirs)) {
-                actions.push_back(action(theirs));
+                std::ranges::move(actions_for(theirs), std::back_inserter(actions));
             }
         }
         if (rule.actions.empty()) {
@@ -83,23 +53,31 @@ public:
                 notes_.add(received ? Note::Kind::kDiffers : Note::Kind::kCheck,
                            statement_.difference());
             }
-            made_.actions.push_back(json_of(one, statement_.carries() ? "${body}" : ""));
+            const std::string output = statement_.carries() ? "${body}" : "";
+            if (one.kind == "s3" && one.whole && !statement_.outputs_object()) {
+                one.fields.text("content", output.empty() ? "${.}" : output);  // it takes only JSON
+            }
+            made_.actions.push_back(json_of(one, output));
         }
-        on_error_ = true;
+        templates_.begin_error_actions();
         for (const ForeignAction& theirs : rule.error_actions) {
             if (switched_off(theirs)) {
                 continue;
             }
             notes_.check("an error action gets the envelope of docs/formats/rule-file.md");
-            NativeAction one = action(theirs);
-            made_.error_actions.push_back(json_of(one, ""));
+            for (NativeAction& one : actions_for(theirs)) {
+                made_.error_actions.push_back(json_of(one, ""));
+            }
         }
         return std::move(made_);
     }
 
 private:
     static std::string json_of(NativeAction& action, std::string_view output) {
-        action.members.text("body", action.body.empty() ? output : action.body);
+        if (action.fields.empty()) {
+            action.members.text("body", action.body.empty() ? output : action.body);
+        }
+        action.members.object("body", action.fields);
         return Members().raw(action.kind, action.members.json()).json();
     }
 
@@ -116,7 +94,39 @@ private:
         return off;
     }
 
-    NativeAction action(const ForeignAction& theirs) {
+    std::vector<NativeAction> actions_for(const ForeignAction& theirs) {
+        const std::string type = sink_type_of(theirs.kind);
+        if (dialect_ == Dialect::kTencent &&
+            re2::RE2::FullMatch(lower_case(theirs.kind), "forward|cmqqueue|ckafka")) {
+            notes_.differs("the output is sent as it is, without Tencent's envelope");
+        }
+        if (type.empty()) {
+            return {action(theirs, "the hub has no " + theirs.kind + " action")};
+        }
+        const std::string id = sink_id(theirs, type);
+        auto made = convert_sink_action(from_.whole, theirs, id, templates_, notes_);
+        if (!made) {
+            return {action(theirs, made.error().message)};
+        }
+        made_.sinks[id] = made->sink;
+        return std::move(made->actions);
+    }
+
+    // In EMQX, actions of different kinds may have one name.
+    [[nodiscard]] std::string sink_id(const ForeignAction& theirs, const std::string& type) const {
+        if (theirs.name.empty()) {
+            return id_ + "-" + type + "-" + std::to_string(made_.sinks.size() + 1);
+        }
+        const auto taken = [&](const Block& kind) {
+            return !kind.is(theirs.kind) && !kind.named(theirs.name).empty();
+        };
+        const bool shared = std::ranges::any_of(from_.whole["actions"].children, taken) ||
+                            std::ranges::any_of(from_.whole["bridges"].children, taken);
+        return identifier_of(theirs.name + (shared ? "-" + theirs.kind : ""));
+    }
+
+    // `why_not` is said if only a queue is left for it.
+    NativeAction action(const ForeignAction& theirs, const std::string& why_not) {
         const Block& settings = theirs.settings;
         const std::string kind = lower_case(theirs.kind);
         if (kind == "republish") {
@@ -127,17 +137,13 @@ private:
             made_.sinks["console"] = R"({"sink": "console", "type": "console"})";
             return {"console", Members().text("sink", "console")};
         }
-        if (dialect_ == Dialect::kTencent && (kind == "forward" || kind == "cmqqueue")) {
-            notes_.differs("the output is sent as it is, without Tencent's envelope");
-        }
         if (kind == "http" || kind == "webhook" || kind == "forward" ||
             kind == "data_to_webserver") {
             return http(theirs);
         }
-        if (re2::RE2::FullMatch(kind,
-                                "(data_to_)?(c?kafka|confluent|kinesis|pulsar|azure_event_hub|"
-                                "datahub)(_producer)?")) {
-            return stream(theirs, kind);
+        if (sink_type_of(kind) == "kafka" ||
+            re2::RE2::FullMatch(kind, "(data_to_)?(kinesis|pulsar|datahub)(_producer)?")) {
+            return stream(theirs);
         }
         const Block& target = settings.child({"queueUrl", "queueName", "targetArn", "streamName",
                                               "deliveryStreamName", "functionArn", "tableName",
@@ -145,8 +151,7 @@ private:
         const std::string given = target.children.empty() ? target.text : target["name"].text;
         const std::string name = last_name(given.empty() ? theirs.name : given, theirs.kind);
         if (kind != "sqs" && kind != "cmqqueue") {
-            notes_.cannot("the hub has no " + theirs.kind +
-                          " action, so the output waits in the queue '" + name +
+            notes_.cannot(why_not + ", so the output waits in the queue '" + name +
                           "' for an app to take it there");
             return queue(name);
         }
@@ -179,11 +184,11 @@ private:
         if (!own["local_topic"].empty()) {
             notes_.cannot("the local_topic; add it to the captures of the stream");
         }
-        const Block& inner = own.child({"parameters", "kafka"});
+        const Block& inner = own["parameters"];
         return inner.empty() ? own : inner;
     }
 
-    NativeAction stream(const ForeignAction& theirs, const std::string& kind) {
+    NativeAction stream(const ForeignAction& theirs) {
         const Block& settings = record_settings(theirs);
         const Block& message = settings["message"];
         report_other_keys(settings, kStreamActionKeys, "the " + theirs.kind + " action", notes_);
@@ -198,19 +203,14 @@ private:
         }
         notes_.differs("the output stays in the hub's stream '" + name + "' and is not sent to " +
                        theirs.kind + ": let its consumers read it there with a client of Kafka");
-        if (dialect_ == Dialect::kTencent) {
-            notes_.differs("the output is sent as it is, without Tencent's envelope");
-        }
-        std::string key = message["key"].text + settings.child({"key", "partitionKey"}).text;
-        if (kind == "data_to_kafka" && key.find("${") == std::string::npos) {
-            key = key.empty() || key == "none" ? "" : "${" + key + "}";  // it names a field
-        }
+        const std::string key = message["key"].text + settings.child({"key", "partitionKey"}).text;
         if (key.empty()) {
             notes_.check("the action names no key, so a record's key is its message's topic");
         }
-        NativeAction made{"stream", Members().text("name", name).text("key", text(key, false))};
-        set_body(message["value"].text + settings.child({"payload_template", "payload_tmpl"}).text,
-                 made);
+        NativeAction made{"stream", Members().text("name", name).text("key", templates_.text(key))};
+        templates_.set_body(
+            message["value"].text + settings.child({"payload_template", "payload_tmpl"}).text,
+            made);
         return made;
     }
 
@@ -241,11 +241,6 @@ private:
         return statement_.selects(root) || (field && statement_.passes_fields()) ? path : "";
     }
 
-    void set_body(const std::string& theirs, NativeAction& made) {
-        made.body = text(theirs, false);
-        made.whole = theirs.empty() || theirs.find("${.}") != std::string::npos;
-    }
-
     // An empty one is EMQX's default, "${qos}".
     void set_qos(const Block& given, NativeAction& made) {
         const bool emqx = dialect_ == Dialect::kEmqx;
@@ -261,7 +256,7 @@ private:
         } else if (emqx && qos.starts_with("${") && name_in_output(qos).empty()) {
             notes_.changed("the rule does not select " + qos + ", so the republish has QoS 0");
         } else if (qos.starts_with("${")) {
-            made.members.text("qos", text(qos, false));
+            made.members.text("qos", templates_.text(qos));
         } else if (qos != "0" && !given.empty()) {
             notes_.cannot("the QoS of the republish is not written as 0, 1 or 2, so it is 0");
         }
@@ -288,7 +283,7 @@ private:
                           "the republish", notes_);
         std::string topic = theirs.child({"topic", "target_topic"}).text;
         topic.erase(0, dialect_ == Dialect::kAws && topic.starts_with("$$") ? 1 : 0);
-        NativeAction made{"republish", Members().text("topic", text(topic, true))};
+        NativeAction made{"republish", Members().text("topic", templates_.text(topic, true))};
         if (topic.starts_with("$aws/")) {
             notes_.differs("no service of the hub reads " + topic + ", so an app must");
         }
@@ -305,7 +300,7 @@ private:
         }
         if (dialect_ == Dialect::kEmqx) {
             const Block& payload = theirs.child({"payload", "payload_tmpl"});
-            set_body(payload.key.empty() ? "${payload}" : payload.text, made);
+            templates_.set_body(payload.key.empty() ? "${payload}" : payload.text, made);
         }
         return made;
     }
@@ -328,21 +323,11 @@ private:
             notes_.add(levels ? Note::Kind::kDiffers : Note::Kind::kCheck,
                        "a value in the path is percent-encoded here, and so are its slashes");
         }
-        NativeAction made{"http", Members().text("sink", sink).text("path", text(path, false))};
-        made.members.text("method", upper_case(settings.method));
-        set_body(settings.body, made);
+        NativeAction made{"http", Members().text("sink", sink).text("path", templates_.text(path))};
+        made.members.text("method", absl::AsciiStrToUpper(settings.method));
+        templates_.set_body(settings.body, made);
         add_sink(sink, url.substr(0, fixed), settings, made);
         return made;
-    }
-
-    // A secret stays out of the rule file.
-    std::string from_environment(const std::string& sink, const std::string& what) {
-        std::string variable = upper_case(identifier_of("CAUSEWAY_SINK_" + sink + "_" + what));
-        std::replace_if(
-            variable.begin(), variable.end(), [](char c) { return c == '-' || c == '.'; }, '_');
-        notes_.check("the sink '" + sink + "' reads its " + what + " from the hub's variable " +
-                     variable);
-        return Members().text("env", variable).json();
     }
 
     void add_sink(const std::string& sink, const std::string& url, const HttpSettings& settings,
@@ -354,95 +339,22 @@ private:
             const bool hidden = value.find(kUnresolved) != std::string::npos ||
                                 value.find("get_secret(") != std::string::npos;
             if (!hidden && value.find("${") != std::string::npos) {
-                computed.text(name, text(value, false));
+                computed.text(name, templates_.text(value));
             } else if (hidden || secret) {
-                fixed.raw(name, from_environment(sink, name));
+                fixed.raw(name, from_environment(sink, name, notes_));
             } else if (lower_case(name) == "host") {
                 notes_.cannot("the header Host, which is always that of the URL here");
             } else if (!re2::RE2::FullMatch(name, "(?i)connection|keep-alive")) {
                 fixed.raw(name, json_string(value));
             }
         }
-        Members tls;
-        tls.text("ca_file", settings.ca_file);
-        tls.text("cert_file", settings.cert_file).text("key_file", settings.key_file);
-        if (settings.verify == false) {
-            tls.raw("verify", "false");
-        }
         const bool known = re2::RE2::FullMatch(url, "https?://[^@‹]+");
         Members made;
         made.text("sink", sink)
-            .raw("url", known ? json_string(url) : from_environment(sink, "URL"));
-        made_.sinks[sink] = made.object("headers", fixed).object("tls", tls).json();
+            .raw("url", known ? json_string(url) : from_environment(sink, "URL", notes_));
+        made_.sinks[sink] =
+            made.object("headers", fixed).object("tls", settings.tls.members()).json();
         action.members.object("headers", computed);
-    }
-
-    // Their template as ours. In a topic their values may hold several levels.
-    std::string text(std::string_view theirs, bool topic) {
-        if (theirs.find(kUnresolved) != std::string_view::npos) {
-            notes_.refuse(from_.tool + " computes a part of an action: write its value in");
-        } else if (theirs.find("$${") != std::string_view::npos) {
-            notes_.refuse("an action has a $ just before ${…}, which a template here cannot say");
-        }
-        std::string ours;
-        while (!theirs.empty()) {
-            const std::size_t open = theirs.find("${");
-            const std::size_t close = theirs.find('}', open);
-            if (close == std::string_view::npos) {
-                return ours.append(theirs);
-            }
-            const std::string inside(theirs.substr(open + 2, close - open - 2));
-            ours.append(theirs.substr(0, open)).append("${");
-            ours += dialect_ == Dialect::kEmqx ? emqx_value(inside) : cloud_value(inside);
-            ours += topic ? ":levels}" : "}";
-            theirs.remove_prefix(close + 1);
-        }
-        return ours;
-    }
-
-    // "$.payload.t" if the expression is a field of the message or a path in it; else empty.
-    static std::string message_path(const std::string& ours) {
-        std::string root;
-        std::string rest;
-        const bool path = re2::RE2::FullMatch(
-            ours, R"((\w+)(?:\(\))?((?:\.\w+|\[-?\d+\]|\['[^'\]}]*'\])*))", &root, &rest);
-        root = root == "raw_payload" ? "payload" : root;
-        return path && find_field(root) ? "$." + root + rest : "";
-    }
-
-    std::string emqx_value(const std::string& theirs) {
-        std::string path = theirs.substr(theirs.size() > 1 && theirs[0] == '.' ? 1 : 0);
-        const std::string root = path.substr(0, path.find_first_of(".["));
-        if (statement_.selects_payload_as(root)) {
-            return "$.payload" + path.substr(root.size());
-        }
-        if (statement_.outputs_element(root) && path[root.size()] != '[') {
-            return path == root ? "." : path.substr(root.size() + 1);
-        }
-        if (path == "." || statement_.selects(root)) {
-            return path;
-        }
-        std::string ours = message_path(statement_.expression(path));
-        if (ours.empty()) {
-            notes_.refuse("an action has ${" + theirs + "}: select that value under a name");
-        } else if (!statement_.passes_fields()) {
-            notes_.differs("the rule does not select ${" + theirs +
-                           "}, so EMQX writes 'undefined'; here it is that of the message");
-        }
-        return ours;
-    }
-
-    std::string cloud_value(const std::string& theirs) {
-        const std::string function = lower_case(theirs);
-        const bool is_call = function == "productid" || function == "devicename";
-        const std::string ours = dialect_ != Dialect::kAws && statement_.selects(theirs)
-                                     ? statement_.value_of(theirs)
-                                     : statement_.expression(is_call ? theirs + "()" : theirs);
-        std::string path = message_path(ours);
-        if (path.empty() && on_error_) {
-            notes_.refuse("an error action cannot compute ${" + theirs + "}");
-        }
-        return path.empty() ? statement_.carry(ours) : path;
     }
 
     Dialect dialect_;
@@ -450,17 +362,11 @@ private:
     std::string id_;
     Statement& statement_;
     Notes& notes_;
+    ForeignTemplates templates_;
     NativeActions made_;
-    bool on_error_ = false;
 };
 
 }  // namespace
-
-std::string identifier_of(std::string_view name) {
-    std::string id(name.substr(0, 100));
-    re2::RE2::GlobalReplace(&id, R"([^\w.-]+)", "-");
-    return id;
-}
 
 NativeActions convert_actions(Dialect dialect, const Export& from, const ForeignRule& rule,
                               const std::string& id, Statement& statement, Notes& notes) {

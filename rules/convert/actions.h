@@ -3,23 +3,20 @@
 
 #include <map>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "rules/convert/exports.h"
+#include "rules/convert/native.h"
 #include "rules/convert/notes.h"
 #include "rules/convert/statement.h"
 
 namespace causeway::rules {
 
-// What is no letter, digit, '_', '.' or '-' becomes '-'.
-[[nodiscard]] std::string identifier_of(std::string_view name);
-
 // Each is a JSON object.
 struct NativeActions {
     std::vector<std::string> actions;
     std::vector<std::string> error_actions;
-    std::map<std::string, std::string> sinks;        // by id
+    NativeSinks sinks;
     std::multimap<std::string, std::string> queues;  // by name: the URLs or names that became it
 };
 

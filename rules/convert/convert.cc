@@ -10,6 +10,7 @@
 #include "core/message/topic.h"
 #include "rules/convert/actions.h"
 #include "rules/convert/exports.h"
+#include "rules/convert/foreign_sinks.h"
 #include "rules/convert/samples.h"
 #include "rules/convert/statement.h"
 #include "rules/engine/json_text.h"
@@ -120,12 +121,15 @@ private:
         if (!theirs.name.empty() && ours.id != theirs.name) {
             notes.changed("its name was " + theirs.name);
         }
+        BridgedSql bridged = bridge_sources(from_.whole, theirs.sql, notes);
         if (theirs.sql.empty()) {
             notes.refuse("the input does not have its SQL");
         } else if (theirs.sql.find(kUnresolved) != std::string::npos) {
             notes.refuse(from_.tool + " computes the SQL or a part of it: write its value in");
-        } else if (Statement statement(dialect_, theirs.sql, notes); !notes.refused()) {
+        } else if (Statement statement(dialect_, bridged.sql, notes, bridged.prefix);
+                   !notes.refused()) {
             ours.actions = convert_actions(dialect_, from_, theirs, ours.id, statement, notes);
+            ours.actions.sinks.merge(bridged.sinks);
             ours.sql = statement.text();
             for (const auto& [name, given] : ours.actions.queues) {
                 if (const auto first = queues_.emplace(name, given).first; first->second != given) {

@@ -8,6 +8,7 @@
 #include <re2/re2.h>
 
 #include "rules/convert/cloudformation.h"
+#include "rules/convert/foreign_sinks.h"
 #include "rules/engine/value.h"
 #include "rules/sql/lexer.h"
 
@@ -293,7 +294,7 @@ void report_sections_of_emqx(const Block& whole, Notes& notes) {
             notes.cannot(section.key + " changes or drops messages before the rules see them");
         } else if (!section.key.empty() && has_value(section) && !section.is_among(kRuleKeys) &&
                    !section.is_among("rule_engine rules data meta code version date bridges "
-                                     "connectors resources schema_registry")) {
+                                     "connectors sources resources schema_registry")) {
             others.append(others.empty() ? "" : ", ").append(section.key);
         }
     }
@@ -309,7 +310,47 @@ void report_sections_of_emqx(const Block& whole, Notes& notes) {
     }
 }
 
+// A bridge of EMQX can take the messages of a local topic, or publish to one, without a rule.
+void add_rules_of_bridge(const std::string& kind, const Block& bridge, Export& found) {
+    const std::string topic = bridge["local_topic"].text + bridge["egress"]["local"]["topic"].text;
+    const auto add = [&](const std::string& name, const std::string& source, ForeignAction action) {
+        ForeignRule& rule = found.rules.emplace_back();
+        rule.name = name;
+        rule.sql = "SELECT * FROM \"" + source + "\"";
+        rule.actions.push_back(std::move(action));
+        rule.notes.changed("the bridge " + bridge.key + " has a local topic, which is a rule here");
+    };
+    if (!topic.empty()) {
+        add(bridge.key, topic, {kind, {}, bridge.key});
+    }
+    if (const Block& local = bridge["ingress"]["local"]; !local["topic"].empty()) {
+        add(bridge.key + "-in", "$bridges/" + kind + ":" + bridge.key, {"republish", local});
+    }
+}
+
+void add_rules_of_bridges(Export& found) {
+    for (const Block* section : {&found.whole["actions"], &found.whole["bridges"]}) {
+        for (const Block& kind : section->children) {
+            for (const Block& bridge : kind.children) {
+                if (!sink_type_of(kind.key).empty()) {
+                    add_rules_of_bridge(kind.key, bridge, found);
+                }
+            }
+        }
+    }
+}
+
 void report_actions_without_rule(Export& found) {
+    for (const Block& kind : found.whole["sources"].children) {
+        for (const Block& source : kind.children) {
+            const std::string topic = "$bridges/" + kind.key + ":" + source.key;
+            if (std::ranges::none_of(found.rules, [&](const ForeignRule& rule) {
+                    return rule.sql.find(topic) != std::string::npos;
+                })) {
+                found.notes.check("no rule reads " + topic + ", so it is not converted");
+            }
+        }
+    }
     std::set<std::string> called;
     for (const ForeignRule& rule : found.rules) {
         for (const ForeignAction& action : rule.actions) {
@@ -319,11 +360,11 @@ void report_actions_without_rule(Export& found) {
     for (const Block* section : {&found.whole["actions"], &found.whole["bridges"]}) {
         for (const Block& kind : section->children) {
             for (const Block& action : kind.children) {
-                if (!action.search({"local_topic"}).empty() ||
-                    !action.search({"local", "topic"}).empty()) {
+                if (sink_type_of(kind.key).empty() && !action.search({"local_topic"}).empty()) {
                     found.notes.cannot("the action " + action.key + " moves the messages of a " +
                                        "local topic without a rule: write one for them");
-                } else if (!kind.key.empty() && !called.contains(action.key)) {
+                } else if (!kind.key.empty() && !called.contains(action.key) &&
+                           action["ingress"].empty()) {
                     found.notes.check("no rule calls the action " + action.key +
                                       ", so it is not converted");
                 }
@@ -378,6 +419,9 @@ Result<Export> read_export(Dialect dialect, std::string_view input) {
         report_sections_of_emqx(found.whole, found.notes);
     }
     RuleFinder(dialect, found).run();
+    if (emqx) {
+        add_rules_of_bridges(found);
+    }
     if (found.rules.empty()) {
         return fail("nothing in it has the key 'sql'" + std::string(kWanted));
     }

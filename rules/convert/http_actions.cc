@@ -42,7 +42,7 @@ void read_http_headers(const Block& block, HttpSettings& made, Notes& notes) {
     }
 }
 
-void read_tls_files(const Block& block, HttpSettings& made, Notes& notes) {
+void read_tls_files(const Block& block, ForeignTls& made, Notes& notes) {
     for (const auto& [key, path] :
          {std::pair("cacertfile", &made.ca_file), std::pair("certfile", &made.cert_file),
           std::pair("keyfile", &made.key_file)}) {
@@ -78,9 +78,7 @@ void read_http_part(const Block& part, HttpSettings& made, Notes& notes) {
         }
     }
     if (made.url.starts_with("https:")) {
-        report_other_keys(part["ssl"], kTlsKeys, "the HTTP action's ssl", notes);
-        read_tls_files(part["ssl"], made, notes);
-        read_tls_files(part, made, notes);
+        read_tls(part, "the HTTP action's ssl", made.tls, notes);
     }
     if (!part["auth"].empty() || !part["token"].empty()) {
         notes.cannot("the signature of the requests; a sink has a signature of its own");
@@ -92,6 +90,28 @@ void read_http_part(const Block& part, HttpSettings& made, Notes& notes) {
 }
 
 }  // namespace
+
+Members ForeignTls::members() const {
+    Members made;
+    made.text("ca_file", ca_file).text("cert_file", cert_file).text("key_file", key_file);
+    return verify == false ? made.raw("verify", "false") : made;
+}
+
+void read_tls(const Block& holder, const std::string& owner, ForeignTls& made, Notes& notes) {
+    if (!holder["ssl"].flag()) {  // version 4 has a switch there
+        report_other_keys(holder["ssl"], kTlsKeys, owner, notes);
+    }
+    read_tls_files(holder["ssl"], made, notes);
+    read_tls_files(holder, made, notes);
+}
+
+void report_verification(const ForeignTls& tls, bool of_emqx, Notes& notes) {
+    if (tls.verify == false) {
+        notes.check("the sink does not verify the receiver's certificate, as it was set there");
+    } else if (!tls.verify && of_emqx) {
+        notes.check("the sink verifies the receiver's certificate, which EMQX by default does not");
+    }
+}
 
 std::vector<const Block*> parts_of_action(const Block& whole, const ForeignAction& action) {
     const auto find = [&](std::string_view section, const std::string& name) {
@@ -124,11 +144,7 @@ HttpSettings read_http_settings(const Block& whole, const ForeignAction& action,
     for (const Block* part : parts) {
         read_http_part(*part, made, notes);
     }
-    if (made.verify == false) {
-        notes.check("the sink does not verify the receiver's certificate, as it was set there");
-    } else if (!made.verify && parts.size() > 1 && made.url.starts_with("https:")) {
-        notes.check("the sink verifies the receiver's certificate, which EMQX by default does not");
-    }
+    report_verification(made.tls, parts.size() > 1 && made.url.starts_with("https:"), notes);
     return made;
 }
 

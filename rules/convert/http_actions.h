@@ -8,9 +8,25 @@
 #include <vector>
 
 #include "rules/convert/exports.h"
+#include "rules/convert/native.h"
 #include "rules/convert/notes.h"
 
 namespace causeway::rules {
+
+struct ForeignTls {
+    std::string ca_file;
+    std::string cert_file;
+    std::string key_file;
+    std::optional<bool> verify;
+
+    // As the "tls" of a sink.
+    [[nodiscard]] Members members() const;
+};
+
+// Effect: what `holder` or its "ssl" sets replaces what `made` had. `owner` names that for notes.
+void read_tls(const Block& holder, const std::string& owner, ForeignTls& made, Notes& notes);
+// Effect: a note if the sink does not verify, or if it does and EMQX did not.
+void report_verification(const ForeignTls& tls, bool of_emqx, Notes& notes);
 
 // Templates are still theirs. What the input lacks is empty.
 struct HttpSettings {
@@ -19,10 +35,7 @@ struct HttpSettings {
     std::string method;
     std::string body;
     std::vector<std::pair<std::string, std::string>> headers;
-    std::string ca_file;
-    std::string cert_file;
-    std::string key_file;
-    std::optional<bool> verify;
+    ForeignTls tls;
 };
 
 // Effect: every key that is not in the result has a note.

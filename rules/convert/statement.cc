@@ -98,7 +98,7 @@ void spell_out_aws_events(std::vector<sql::Source>& sources) {
 
 }  // namespace
 
-Statement::Statement(Dialect dialect, std::string_view text, Notes& notes)
+Statement::Statement(Dialect dialect, std::string_view text, Notes& notes, std::string_view prefix)
     : dialect_(dialect), notes_(notes) {
     auto parsed = sql::parse(text, grammar_of(dialect));
     if (!parsed) {
@@ -110,6 +110,9 @@ Statement::Statement(Dialect dialect, std::string_view text, Notes& notes)
     query_ = std::move(*parsed);
     spell_out_aws_events(query_.sources);
     Rewriter rewriter(dialect, query_, notes);
+    if (!prefix.empty()) {
+        hide_prefix(rewriter, prefix);
+    }
     if (query_.loop) {
         rewrite_loop(rewriter);
     }
@@ -134,6 +137,20 @@ Statement::Statement(Dialect dialect, std::string_view text, Notes& notes)
                        return find_field(column.name[0]).has_value();
                    });
     schemas_ = rewriter.schemas();
+}
+
+void Statement::hide_prefix(Rewriter& rewriter, std::string_view prefix) {
+    if (query_.sources.size() > 1) {
+        return notes_.differs("the topic of a bridge's message begins with bridges/ and its name");
+    }
+    const Sql topic{"substr(topic(), " + std::to_string(prefix.size()) + ")", StaticType::kText};
+    rewriter.substitute("topic", topic);
+    const auto named_so = [](const sql::Item& item) {
+        return !item.alias.empty() && item.alias[0] == "topic";
+    };
+    if (query_.star && std::ranges::none_of(query_.items, named_so)) {
+        columns_.push_back({{"topic"}, topic, UINT32_MAX});
+    }
 }
 
 void Statement::rewrite_loop(Rewriter& rewriter) {
@@ -323,6 +340,24 @@ std::string Statement::carry(const std::string& ours) {
         found = carried_.insert(found, ours);
     }
     return "v" + std::to_string(found - carried_.begin() + 1);
+}
+
+std::string Statement::add_item(const std::string& ours) {
+    if (query_.loop && query_.items.empty() && !query_.star) {
+        return {};
+    }
+    for (const Column& column : columns_) {
+        if (column.name.size() == 1 && column.value.text == ours) {
+            return column.name[0];
+        }
+    }
+    std::string name = "v" + std::to_string(columns_.size() + 1);
+    while (selects(name)) {
+        name += '_';
+    }
+    columns_.push_back({{name}, {ours}, UINT32_MAX});
+    difference_ += (difference_.empty() ? "the output also has " : ", and it also has ") + name;
+    return name;
 }
 
 // With the fewest parentheses. What does not parse is left for the compiler to refuse.

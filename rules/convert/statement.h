@@ -13,8 +13,9 @@ namespace causeway::rules {
 
 class Statement {
 public:
-    // If `notes` is refused afterwards, nothing else may be asked.
-    Statement(Dialect dialect, std::string_view text, Notes& notes);
+    // If `notes` is refused afterwards, nothing else may be asked. `prefix` stands before
+    // the topics here, and did not in the other product.
+    Statement(Dialect dialect, std::string_view text, Notes& notes, std::string_view prefix = {});
 
     // Whether the output has this member for certain, and whether it is the payload as text.
     [[nodiscard]] bool selects(std::string_view name) const;
@@ -27,6 +28,10 @@ public:
     [[nodiscard]] bool outputs_element(std::string_view name) const {
         return query_.loop && query_.loop->name == name && query_.items.empty() && !query_.star;
     }
+    // Whether it is an object for certain, and all that the rule puts out.
+    [[nodiscard]] bool outputs_object() const {
+        return !carries() && !query_.value && star_.empty() && !hides_field_;
+    }
     // Whether any source, or with `all` each of them, has a QoS.
     [[nodiscard]] bool has_qos(bool all) const;
     // How the output as a whole is not the other product's; empty if it is.
@@ -38,6 +43,9 @@ public:
     // Effect: the output becomes {"body": what it was, NAME: `ours`, …}, so that a template can
     // read what only an expression can say. Result: that NAME. Not for EMQX.
     std::string carry(const std::string& ours);
+    // For EMQX. Effect: the output has a member with this value. Result: its name; empty if the
+    // output is an element, which cannot get one.
+    std::string add_item(const std::string& ours);
     [[nodiscard]] bool carries() const { return !carried_.empty(); }
 
     [[nodiscard]] const std::vector<std::string>& schemas() const { return schemas_; }
@@ -56,6 +64,7 @@ private:
         std::uint32_t offset = 0;
     };
 
+    void hide_prefix(Rewriter& rewriter, std::string_view prefix);
     void rewrite_loop(Rewriter& rewriter);
     void rewrite_items(Rewriter& rewriter);
     void rewrite_star(Rewriter& rewriter);

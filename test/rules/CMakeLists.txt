@@ -20,5 +20,7 @@ endif()
 causeway_fuzz(rule_parser SOURCE rule_parser_fuzz.cc DEPS rules_engine)
 causeway_fuzz(rule_evaluator SOURCE rule_evaluator_fuzz.cc DEPS rules_engine)
 causeway_fuzz(payload_codecs SOURCE payload_codecs_fuzz.cc DEPS rules_engine)
-causeway_test(rules_convert_test SOURCES convert/convert_test.cc DEPS rules_convert rules_engine)
+causeway_test(rules_convert_test SOURCES convert/convert_test.cc convert/sink_actions_test.cc DEPS rules_convert rules_engine)
 causeway_fuzz(rule_convert SOURCE convert/convert_fuzz.cc DEPS rules_convert rules_engine)
+causeway_test(rules_destination_kafka_test SOURCES destination/kafka/session_test.cc destination/kafka/shipment_test.cc
+  DEPS rules_destination_kafka)

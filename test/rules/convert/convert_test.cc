@@ -13,10 +13,8 @@
 
 #include "rules/convert/known_calls.h"
 #include "rules/engine/json_text.h"
-#include "rules/engine/replay.h"
-#include "rules/engine/run_tests.h"
 #include "rules/sql/parser.h"
-#include "test/rules/engine/fixture.h"
+#include "test/rules/convert/converted.h"
 
 namespace causeway::rules {
 namespace {
@@ -25,42 +23,6 @@ using enum Dialect;
 using testing::AllOf;
 using testing::HasSubstr;
 using testing::Not;
-
-struct Converted {
-    Converted(Dialect dialect, const std::string& input) {
-        auto result = convert(dialect, input, "r");
-        EXPECT_TRUE(result) << result.error().message;
-        made = result.value_or(Conversion{"[]", {}});
-        set = compile_or_fail(made.file);
-        tests = run_tests(*set);
-        EXPECT_EQ(tests.failed, 0U) << made.file;
-        std::vector<Note> all = made.notes;
-        for (const ConvertedRule& rule : made.rules) {
-            all.insert(all.end(), rule.notes.begin(), rule.notes.end());
-        }
-        for (const Note& note : all) {
-            notes.append(name(note.kind)).append(": ").append(note.text).append("\n");
-        }
-    }
-
-    // The bodies or, if `whole`, the outputs and failures, between " ; ".
-    [[nodiscard]] std::string run(const std::string& message, bool whole = false) const {
-        Replay replay(set);
-        const Evaluation& evaluation = replay.run(read_captured("", 1, message).value(), 1);
-        const std::vector<std::string> lines = replay.lines();
-        std::string all;
-        for (std::size_t i = 0; i < lines.size(); ++i) {
-            const bool body = !whole && i < evaluation.outputs.size();
-            all.append(i == 0 ? "" : " ; ").append(body ? evaluation.outputs[i].body : lines[i]);
-        }
-        return all;
-    }
-
-    Conversion made;
-    std::shared_ptr<const RuleSet> set;
-    TestReport tests;
-    std::string notes;
-};
 
 struct Case {
     std::string sql;
@@ -336,18 +298,6 @@ std::string emqx_hook(const std::string& connector, const std::string& action) {
            R"(rule_engine.rules.r { sql = "SELECT qos FROM 't'", actions = ["http:hook"] })";
 }
 
-// An input, and a part of the note that it must get.
-using Reported = std::tuple<Dialect, std::string, const char*>;
-
-void expect_reported(std::initializer_list<Reported> cases) {
-    for (const auto& [dialect, input, note] : cases) {
-        const Converted converted(dialect, input);
-        EXPECT_FALSE(converted.made.complete()) << input;
-        EXPECT_THAT(converted.notes, HasSubstr(note)) << input;
-        EXPECT_THAT(converted.made.file + converted.notes, Not(HasSubstr("hush")));
-    }
-}
-
 TEST(Convert, ReportsWhatOfEmqxIsLostOrMeansSomethingElse) {
     const std::string gone = R"( FROM "$events/client_disconnected")";
     expect_reported({
@@ -378,7 +328,6 @@ TEST(Convert, ReportsWhatOfEmqxIsLostOrMeansSomethingElse) {
         {kEmqx, emqx_republish("*", "") + "schema_validation.validations = [{name = a}]",
          "schema_validation changes"},
         {kEmqx, emqx_republish("*", "") + "bridges.webhook.a.local_topic = t", "local topic"},
-        {kEmqx, emqx_republish("*", "") + "bridges.mqtt.a.egress.local.topic = t", "local topic"},
         {kEmqx, emqx_hook("", "fallback_actions = [{kind = republish}]"), "the fallback_actions"},
         {kEmqx, emqx_hook("ssl.password = hush", ""), "'password' of the HTTP action's ssl"},
         {kEmqx, emqx_hook(R"(ssl.keyfile = "-----BEGIN hush")", ""), "keyfile is no path"},
@@ -694,26 +643,19 @@ TEST(Convert, ReadsTheConfigurationOfEmqx) {
 TEST(Convert, ActionsThatFillALogFillAStream) {
     const std::string message = R"({"topic": "t/1", "payload": {"t": 5}})";
     const Converted emqx(kEmqx, R"(
-      actions.kafka_producer.out.parameters { topic = plant, required_acks = all_isr
-        kafka_headers = "${pub_props}", message { key = "${.clientid}", value = "${.payload.t}" } }
-      rule_engine.rules.r { sql = "SELECT * FROM \"t/#\"", actions = ["kafka_producer:out"] })");
+      actions.pulsar.out.parameters { pulsar_topic = plant, sync_query_timeout = 3s
+        strategy = roundrobin, message { key = "${.clientid}", value = "${.payload.t}" } }
+      rule_engine.rules.r { sql = "SELECT * FROM \"t/#\"", actions = ["pulsar:out"] })");
     EXPECT_THAT(emqx.run(message, true),
                 HasSubstr(R"("action":"stream","name":"plant","key":"test-client","body":5})"));
     EXPECT_THAT(emqx.notes, AllOf(HasSubstr("differs: the output stays in the hub's stream"),
-                                  HasSubstr("kafka_headers"), Not(HasSubstr("required_acks"))));
+                                  HasSubstr("strategy"), Not(HasSubstr("sync_query_timeout"))));
     const Converted aws(kAws, R"j({"sql": "SELECT t FROM 't/#'", "actions": [
       {"kinesis": {"streamName": "a", "partitionKey": "${topic(2)}", "roleArn": "r"}},
-      {"kafka": {"topic": "b", "clientProperties": {"sasl.plain.password": "hush"}}},
       {"firehose": {"deliveryStreamName": "c"}}]})j");
     EXPECT_THAT(aws.run(message, true),
                 AllOf(HasSubstr(R"("stream","name":"a","key":"1","body":{"t":5}})"),
-                      HasSubstr(R"("stream","name":"b","body":{"t":5}})"),
                       HasSubstr(R"("queue","name":"c")")));
-    EXPECT_THAT(aws.made.file, Not(HasSubstr("hush")));
-    const Converted tencent(kTencent, R"({"Sql": "SELECT t FROM 't/#'", "Actions": [
-      {"ckafka": {"instance": {"id": "i"}, "topic": {"id": "x", "name": "d"}, "region": "gz"}}]})");
-    EXPECT_THAT(tencent.run(message, true), HasSubstr(R"("stream","name":"d")"));
-    EXPECT_THAT(tencent.notes, HasSubstr("without Tencent's envelope"));
 }
 
 TEST(Convert, ReadsARuleOfAwsAsJsonAndAsTerraform) {
