@@ -15,11 +15,17 @@ import node_clients
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 WEB = ROOT / "gateway/admin/console/web"
-GZIP_BYTES_MAX = 85_000
+GZIP_BYTES_MAX = 80_000
 
 
 def files_in(folder):
     return {file.name: file.read_bytes() for file in pathlib.Path(folder).iterdir()}
+
+
+def with_imports(name, built):
+    """The script, and those that the browser fetches before it runs it."""
+    imported = re.findall(r'(?:from|import)\s*"\./([^"]+)"', built[name].decode())
+    return {name}.union(*(with_imports(other, built) for other in imported))
 
 
 def main():
@@ -34,8 +40,12 @@ def main():
     stale = [name for name in built | committed if built.get(name) != committed.get(name)]
     assert not stale, f"{stale} differ from what the sources make: run `npm ci && npm run build` in {WEB}"
 
-    size = sum(len(gzip.compress(data)) for name, data in built.items() if name != "editor.js")
-    print(f"{size} bytes with gzip, and {len(gzip.compress(built['editor.js']))} for the editor")
+    sizes = {name: len(gzip.compress(data)) for name, data in built.items()}
+    page = with_imports("app.js", built) | {name for name in built if not name.endswith(".js")}
+    later = {name: size for name, size in sizes.items() if name not in page}
+    size = sum(sizes[name] for name in page)
+    print(f"{size} bytes with gzip, and fetched when needed: {later}")
+    assert sorted(name.split("-")[0] for name in later) == ["editor", "later"]
     assert size <= GZIP_BYTES_MAX
 
     credits = (ROOT / "scripts/packaging/copyright").read_text()

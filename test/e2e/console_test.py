@@ -4,6 +4,7 @@ import contextlib
 import gzip
 import http.client
 import json
+import os
 import pathlib
 import re
 import socket
@@ -17,6 +18,7 @@ import chromium
 import console_fleet_walks
 import console_form_walks
 import console_rule_walks
+import console_sink_walks
 import console_stream_walks
 import node_clients
 from client import Client
@@ -154,6 +156,23 @@ def test_an_old_browser_is_told(walk, page):
     page.fresh("delete window.HTMLDialogElement")
     page.do("open", walk.node.api)
     page.see("console needs JavaScript, and at least")
+
+
+def test_views_are_fetched_when_they_are_opened(walk, page):
+    def fetched():
+        names = page.do("evaluate", "performance.getEntriesByType('resource').map(one => one.name)")
+        return re.findall(r"/console/(later|editor)-", " ".join(names))
+    walk.role = None
+    walk.open("overview")
+    page.see("Control group")
+    assert fetched() == []
+    page.do("withhold", "**/console/later-*", True)  # as a node of another version would
+    page.click("Sinks")
+    page.inspect("not-fetched", "could not be fetched")
+    page.do("withhold", "**/console/later-*", False)
+    page.click("Load the page again")
+    page.see("billing")
+    assert fetched() == ["later"]
 
 
 def test_planted_faults_are_found(walk, page):
@@ -577,6 +596,9 @@ def make_cluster(program):
         config = json.loads((node.folder / "config.json").read_text())
         config["api"]["auth"] = "required"
         config["alarms"] = {"raise_after_s": 0}
+        config["rules_secrets_dir"] = "secrets"
+        (node.folder / "secrets").mkdir()
+        (node.folder / "secrets/walk").write_text(console_sink_walks.SECRET)
         config["listeners"].append({"type": "tcp", "bind": f"{node.host}:{DEVICE_PORT}", "plaintext": True,
                                     "auth": ["password", "hmac"], "product": "people"})
         (node.folder / "config.json").write_text(json.dumps(config))
@@ -610,7 +632,8 @@ def main():
     parser.add_argument("program")
     parser.add_argument("folder", help="where the packages of npm are installed")
     parser.add_argument("tests", nargs="*", help="parts of their names; default: all")
-    parser.add_argument("--without", metavar="PART", help="leaves out the tests that have it in their names")
+    parser.add_argument("--without", metavar="PART", action="append", default=[],
+                        help="leaves out the tests that have it in their names")
     parser.add_argument("--screenshots", metavar="DIR", help="saves each view: wide and on a phone, light and dark")
     parser.add_argument("--limit", type=int, default=120, metavar="SECONDS", help="how long a step may take")
     options = parser.parse_args()
@@ -618,10 +641,11 @@ def main():
     # The last two change the sets and kill a node.
     *first, grows, fatal = [test for name, test in globals().items() if name.startswith("test_")]
     walks = (*first, *console_stream_walks.TESTS, *console_rule_walks.TESTS, *console_form_walks.TESTS,
-             *console_fleet_walks.TESTS, grows, fatal)
+             *console_sink_walks.TESTS, *console_fleet_walks.TESTS, grows, fatal)
     tests = [test for test in walks if any(part in test.__name__ for part in options.tests or [""])]
-    tests = [test for test in tests if not options.without or options.without not in test.__name__]
+    tests = [test for test in tests if not any(part in test.__name__ for part in options.without)]
     assert tests, "no test has such a name"
+    os.environ[console_sink_walks.VARIABLE] = console_sink_walks.SECRET
     for may_repeat in True, True, False:
         with chromium.Browser(folder, options.limit, options.screenshots) as page:
             with make_cluster(options.program) as cluster, contextlib.ExitStack() as stack:

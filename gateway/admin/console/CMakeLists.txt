@@ -1,6 +1,6 @@
 # bundle/ is built from web/ and committed, so that building the program needs no npm.
-set(names index.html app.js app.css editor.js icon.svg licenses.txt)
-list(TRANSFORM names PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/bundle/ OUTPUT_VARIABLE files)
+# Some of its files have their hash in their names.
+file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/bundle/*)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc)
 add_custom_command(OUTPUT ${embedded}
   COMMAND ${CMAKE_COMMAND} "-DFILES=${files}" -DOUTPUT=${embedded} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake

@@ -32,6 +32,7 @@ nlohmann::json sink_kinds_json() {
                            {"title", kind.title},
                            {"action_keys", nlohmann::json::array()},
                            {"action_map", kind.action_map},
+                           {"json_only", kind.json_only},
                            {"batch",
                             {{"max_items", kind.batch.items_max},
                              {"wait_ms", kind.batch.wait_ms},

@@ -10,12 +10,14 @@ let browser;
 let page;
 
 // An open dialog is all that a person can reach. `row` narrows it to the row of a table with that text, or to the
-// group of fields with that name.
+// group of fields or the card with that name.
 async function scope(row) {
   const dialog = page.locator("dialog[open]");
   const reach = (await dialog.count()) ? dialog : page;
   if (!row) return reach;
-  return reach.locator("tr", { hasText: row }).or(reach.getByRole("group", { name: row, exact: true }));
+  const named = { name: row, exact: true };
+  const card = reach.locator(".card", { has: page.getByRole("heading", named) });
+  return reach.locator("tr", { hasText: row }).or(reach.getByRole("group", named)).or(card);
 }
 
 const painted = () =>
@@ -80,6 +82,7 @@ const commands = {
     if (await field.evaluate((control) => control.tagName === "SELECT")) await field.selectOption({ label: text });
     else await field.fill(text);
   },
+  withhold: (url, on) => (on ? page.route(url, (route) => route.fulfill({ status: 404 })) : page.unroute(url)).then(() => {}),
   focus: (label) => page.getByLabel(label, { exact: true }).focus(),
   press: (key) => page.keyboard.press(key),
   type: (text) => page.keyboard.insertText(text),

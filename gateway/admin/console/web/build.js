@@ -1,6 +1,7 @@
 // node build.js FOLDER: writes the bundle there. The same sources and lock file give the same bytes.
 import { build } from "esbuild";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { basename } from "node:path";
 
 const outdir = process.argv[2];
 const banner = "/* Built from gateway/admin/console/web. licenses.txt credits the libraries in it. */";
@@ -17,7 +18,6 @@ const { metafile } = await build({
   entryPoints: [
     { in: "src/main.tsx", out: "app" },
     { in: "src/style/app.css", out: "app" },
-    { in: "src/editor/editor.ts", out: "editor" },
     { in: "src/index.html", out: "index" },
     { in: "src/icon.svg", out: "icon" },
   ],
@@ -27,12 +27,18 @@ const { metafile } = await build({
   target: ["chrome111", "firefox115", "safari16.4"],
   format: "esm",
   bundle: true,
+  splitting: true, // What import() names becomes a file with its hash in its name.
   minify: true,
   legalComments: "none",
   lineLimit: 2000, // Each line break costs about two bytes with gzip.
   metafile: true,
   outdir,
 });
+
+const written = Object.keys(metafile.outputs).map((path) => basename(path));
+for (const name of readdirSync(outdir)) {
+  if (/-\w{8}\.js$/.test(name) && !written.includes(name)) rmSync(`${outdir}/${name}`);
+}
 
 const packages = Object.keys(metafile.inputs).flatMap(
   (file) => /(?<=node_modules\/)(?:@[^/]+\/)?[^/]+/.exec(file) ?? [],

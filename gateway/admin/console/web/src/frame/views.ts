@@ -4,17 +4,13 @@ import { may } from "../hub/session";
 import { Alarms } from "../views/alarms";
 import { Audit } from "../views/audit";
 import { Clients } from "../views/clients/clients";
-import { Devices } from "../views/devices/devices";
-import { Jobs } from "../views/devices/jobs";
 import { Log } from "../views/log";
 import { Messages } from "../views/messages";
 import { Overview } from "../views/overview/overview";
 import { Queues } from "../views/queues/queues";
-import { Rules } from "../views/rules/rules";
-import { Sinks } from "../views/sinks/sinks";
-import { Streams } from "../views/streams/streams";
 import { Topics } from "../views/topics";
 import { Trace } from "../views/trace/trace";
+import { fetched } from "./fetched";
 
 export interface Entry {
   label: string;
@@ -34,8 +30,8 @@ const GROUPS: Record<string, Entry[]> = {
   ],
   Fleet: [
     { label: "Clients", roots: ["clients", "refusals", "bans"], Component: Clients },
-    { label: "Devices", roots: ["devices", "products"], Component: Devices },
-    { label: "Jobs", roots: ["jobs"], Component: Jobs },
+    { label: "Devices", roots: ["devices", "products"], Component: fetched("Devices") },
+    { label: "Jobs", roots: ["jobs"], Component: fetched("Jobs") },
   ],
   Messages: [
     { label: "Topics", roots: ["retained", "subscribers"], Component: Topics },
@@ -43,11 +39,11 @@ const GROUPS: Record<string, Entry[]> = {
     {
       label: "Streams",
       roots: ["streams", "groups", "backfills"],
-      Component: Streams,
+      Component: fetched("Streams"),
       offered: () => may("read") || may("streams"),
     },
-    { label: "Rules", roots: ["rules"], Component: Rules },
-    { label: "Sinks", roots: ["sinks"], Component: Sinks },
+    { label: "Rules", roots: ["rules"], Component: fetched("Rules") },
+    { label: "Sinks", roots: ["sinks"], Component: fetched("Sinks") },
     { label: "Trace", roots: ["trace"], Component: Trace },
     {
       label: "Publish & subscribe",

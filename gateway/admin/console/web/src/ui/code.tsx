@@ -1,6 +1,6 @@
 // The editor as a component, and the checking of its text.
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Editor, Options, Place, mount } from "../editor/editor";
+import type { Editor, Options, Place } from "../editor/editor";
 import type { Answer } from "../hub/hooks";
 import type { Refusal } from "../hub/request";
 import { Notice } from "./layout";
@@ -16,8 +16,8 @@ export function Code(props: Options & { faults: Place[]; cursor?: Place }) {
   const [failed, setFailed] = useState(false);
   useEffect(() => {
     let made: Editor | undefined;
-    import(new URL("editor.js", import.meta.url).href).then(
-      (bundle: { mount: typeof mount }) => {
+    import("../editor/editor").then(
+      (bundle) => {
         if (!host.current) return;
         made = bundle.mount(host.current, { ...latest.current, onChange: (text) => latest.current.onChange(text) });
         setEditor(made);

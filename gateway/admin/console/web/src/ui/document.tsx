@@ -50,9 +50,9 @@ export function Document(props: { text: string; onChange?(text: string): void; c
     get: (path) => root && spanAt(root, path)?.value,
     set(path, value) {
       const next = withValue(latest.current, path, value);
-      // An empty "signature" or "batch" is not the same as none.
+      // An empty "signature" or "batch" is not the same as none, and is not meant. An empty "tls" still requires TLS.
       const group = path.slice(0, 1);
-      const emptied = path.length === 2 && spanAt(parse(next), group)?.members?.length === 0;
+      const emptied = path.length === 2 && path[0] !== "tls" && spanAt(parse(next), group)?.members?.length === 0;
       change(emptied ? withText(next, group) : next);
     },
     reshape(how) {

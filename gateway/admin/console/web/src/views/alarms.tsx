@@ -29,6 +29,7 @@ function placeOf({ kind, subject, node }: Alarm): string {
   const places: Record<string, string> = {
     refusals: "#/refusals",
     sink_failing: "#/sinks",
+    outbox_full: "#/sinks",
     group_lag: "#/groups",
     streams_full: "#/streams",
     rule_suspended: "#/rules",

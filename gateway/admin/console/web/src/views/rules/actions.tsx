@@ -3,7 +3,14 @@ import { words } from "../../text/format";
 import { type Path, withValue } from "../../text/json";
 import { Action, Bound, Input, Repeat, useDocument } from "../../ui";
 import { addSink } from "../sinks/form";
+import { type SinkKind, labelOf } from "../sinks/kinds";
 import type { Entry } from "./entries";
+
+/** The sinks in force, and the kinds that the hub describes. */
+export interface Known {
+  sinks: Entry[];
+  kinds: SinkKind[];
+}
 
 const KINDS: [string, string][] = [
   ["queue", "Put into a queue"],
@@ -20,6 +27,21 @@ const PARTS: [string, string][] = [
   ["desired", "Desired"],
   ["reported", "Reported"],
 ];
+
+function Templates({ at, of }: { at: Path; of: SinkKind }) {
+  const map = of.action_map;
+  return (
+    <>
+      {of.action_keys.map((key) => (
+        <Bound at={[...at, key]} label={labelOf(key)} />
+      ))}
+      <Bound at={[...at, "key"]} label="Key" example="${device}" />
+      {map && (
+        <Bound at={[...at, map]} label={`${labelOf(map)}, one on each line`} kind="pairs" example="site: ${site}" />
+      )}
+    </>
+  );
+}
 
 function Target({ at, kind, sinks }: { at: Path; kind: string; sinks: Entry[] }) {
   if (kind === "queue" || kind === "stream")
@@ -65,24 +87,36 @@ function Target({ at, kind, sinks }: { at: Path; kind: string; sinks: Entry[] })
   );
 }
 
-function OneAction({ at, sinks }: { at: Path; sinks: Entry[] }) {
+function OneAction({ at, known: { sinks, kinds } }: { at: Path; known: Known }) {
   const { get, reshape } = useDocument();
-  const kind = KINDS.find(([key]) => get([...at, key]))?.[0];
+  const options = [...KINDS, ...kinds.map(({ type, title }): [string, string] => [type, `Send to ${title}`])];
+  const kind = options.find(([key]) => get([...at, key]))?.[0];
+  const described = kinds.find(({ type }) => type === kind);
   if (!kind) return <p>Only the JSON shows this action.</p>;
   const become = (key: string) => reshape((text) => withValue(text, at, { [key]: {} }));
   return (
     <>
-      <Input name="" label="Action" options={KINDS} value={kind} onInput={become} />
+      <Input name="" label="Action" options={options} value={kind} onInput={become} />
       <Target at={[...at, kind]} kind={kind} sinks={sinks} />
-      <Bound at={[...at, kind, "body"]} label="Body" kind="lines" example="the whole output, as JSON" />
+      {described && <Templates at={[...at, kind]} of={described} />}
+      {described?.json_only ? (
+        <Bound
+          at={[...at, kind, "body"]}
+          label="Fields, one on each line"
+          kind="pairs"
+          example="all of the output, or temp: ${t}"
+        />
+      ) : (
+        <Bound at={[...at, kind, "body"]} label="Body" kind="lines" example="the whole output, as JSON" />
+      )}
     </>
   );
 }
 
-export function Actions({ list, label, noun, sinks }: { list: string; label: string; noun: string; sinks: Entry[] }) {
+export function Actions({ list, label, noun, known }: { list: string; label: string; noun: string; known: Known }) {
   return (
     <Repeat at={[list]} label={label} noun={noun} fresh={{ queue: {} }}>
-      {(at) => <OneAction at={at} sinks={sinks} />}
+      {(at) => <OneAction at={at} known={known} />}
     </Repeat>
   );
 }

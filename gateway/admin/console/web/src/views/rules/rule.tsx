@@ -1,13 +1,15 @@
 // The form of one rule, beside the trials of what it holds.
 import { useMemo, useState } from "preact/hooks";
+import { useRead } from "../../hub/hooks";
 import { messageOf } from "../../hub/request";
 import { go, withQuery } from "../../route";
 import { useStore } from "../../store";
 import { placeOf, pretty, spanAt } from "../../text/json";
 import { type Question, type Values, Action, Bound, Card, Document, Form, More, Notice, Switch } from "../../ui";
-import { show, useDocument } from "../../ui";
+import { Loaded, show, useDocument } from "../../ui";
 import { Code, useChecked } from "../../ui/code";
-import { Actions } from "./actions";
+import { type SinkKinds, KINDS_PATH } from "../sinks/kinds";
+import { type Known, Actions } from "./actions";
 import { check, typed } from "./draft";
 import { Findings } from "./edit";
 import { type Entry, activateEntry, checkedEntry, entriesOf, entryText, findEntry } from "./entries";
@@ -42,7 +44,7 @@ function placeInSql({ file, span }: Entry, fault: Diagnostic): Diagnostic | [] {
   return { ...fault, ...placeOf(before, before.length) };
 }
 
-function RuleFields({ faults, sinks }: { faults: Diagnostic[]; sinks: Entry[] }) {
+function RuleFields({ faults, known }: { faults: Diagnostic[]; known: Known }) {
   const { get, set } = useDocument();
   const enabled = get(["enabled"]) !== false;
   return (
@@ -63,9 +65,9 @@ function RuleFields({ faults, sinks }: { faults: Diagnostic[]; sinks: Entry[] })
         />
         <Notice tone="bad">{faults[0]?.message}</Notice>
       </fieldset>
-      <Actions list="actions" label="Actions" noun="action" sinks={sinks} />
+      <Actions list="actions" label="Actions" noun="action" known={known} />
       <More label="When the rule fails" keys={["error_actions"]}>
-        <Actions list="error_actions" label="Error actions" noun="error action" sinks={sinks} />
+        <Actions list="error_actions" label="Error actions" noun="error action" known={known} />
       </More>
     </>
   );
@@ -87,6 +89,7 @@ export function Rule({ sets, id }: { sets: RuleSets; id?: string }) {
   const stored = useMemo(() => activeFiles(sets), [sets]);
   const old = useMemo(() => findEntry(stored, "id", id), [stored]);
   const sinks = useMemo(() => entriesOf(stored, "sink"), [stored]);
+  const kinds = useRead<SinkKinds>(KINDS_PATH);
   const [discards, setDiscards] = useState(0);
   const edits = useStore(typed).get(id);
   const before = edits ? edits.before : entryText(old);
@@ -94,6 +97,8 @@ export function Rule({ sets, id }: { sets: RuleSets; id?: string }) {
   const { files, name, entry, problem } = useMemo(() => preview(stored, old, text), [stored, text]);
   const { data, error } = useChecked(files, check);
   if (id && !old) return <p class="empty">{sets.evaluated?.files_withheld ?? "No rule in force has this name."}</p>;
+  if (!kinds.data) return <Loaded from={kinds}>{() => null}</Loaded>;
+  const known = { sinks, kinds: kinds.data.kinds };
 
   function done() {
     forget(id);
@@ -125,7 +130,7 @@ export function Rule({ sets, id }: { sets: RuleSets; id?: string }) {
         text={text}
         onChange={(next) => typed.set(new Map(typed.value).set(id, { before, text: next }))}
       >
-        <RuleFields sinks={sinks} faults={(entry && data?.errors.flatMap((one) => placeInSql(entry, one))) ?? []} />
+        <RuleFields known={known} faults={(entry && data?.errors.flatMap((one) => placeInSql(entry, one))) ?? []} />
       </Document>
       {data && !problem ? (
         <Findings of={data} />

@@ -5,6 +5,7 @@ import { withQuery } from "../../route";
 import { Badge, Card, Loaded, Name, Table, Text, Time, alarming } from "../../ui";
 import { clientLink } from "../clients/model";
 import { CanaryCard, useCanary } from "./canary";
+import { findEntry } from "./entries";
 import { Memories, memoryLink } from "./memory";
 import { type RuleSets, activeFiles } from "./model";
 import { RuleSwitch } from "./switch";
@@ -78,9 +79,12 @@ export function Status({ sets }: { sets: RuleSets }) {
   const canary = useCanary();
   // One that later versions have overtaken is history, and goes to the end.
   const topical = [canary.data?.base, canary.data?.version].includes(sets.active);
+  // A bridge's topic maps run as a rule that stands in no file.
+  const ofSink = (id: string) =>
+    id.endsWith(".out") && !!findEntry(activeFiles(sets), "sink", id.slice(0, -4))?.value.out;
   const describe = ({ id }: Counters) => (
     <>
-      <Name of={id} to={may("rules") && `#/rules/rule/${encodeURIComponent(id)}`} />{" "}
+      <Name of={id} to={may("rules") && (ofSink(id) ? "#/sinks" : `#/rules/rule/${encodeURIComponent(id)}`)} />{" "}
       {!may("rules") && known.get(id)?.enabled === false && <Badge>disabled</Badge>}
       {failed.data?.suspended.some(({ rule }) => rule === id) && <Badge tone="bad">suspended</Badge>}
       {known.get(id)?.has_memory && (
@@ -110,7 +114,7 @@ export function Status({ sets }: { sets: RuleSets }) {
                 ["Rule", describe, "wide"],
                 may("rules") && [
                   "Enabled",
-                  ({ id }) => <RuleSwitch id={id} enabled={known.get(id)?.enabled !== false} />,
+                  ({ id }) => !ofSink(id) && <RuleSwitch id={id} enabled={known.get(id)?.enabled !== false} />,
                 ],
                 ["Matched", (rule) => rule.matched, "number"],
                 remembers && ["State updates", (rule) => rule.remembered, "number"],

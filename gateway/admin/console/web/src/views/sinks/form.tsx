@@ -1,9 +1,11 @@
-// The form of a sink (docs/formats/rule-file.md, "Sink"). Saving it activates a version of the rules.
+// The form of a sink (docs/formats/rule-file.md, "Sink", and docs/sinks.md). Saving it activates a version of the rules.
 import { request } from "../../hub/request";
 import { pretty, withText, withValue } from "../../text/json";
-import { type Question, Bound, Document, Input, More, useDocument } from "../../ui";
+import { type Question, Bound, Document, Input, More, objectOf, useDocument } from "../../ui";
 import { activateEntry, checkedEntry, entryText, findEntry, insteadOf } from "../rules/entries";
 import { type RuleSets, activeFiles } from "../rules/model";
+import { type SinkKind, type SinkKinds, KINDS_PATH } from "./kinds";
+import { Batches, Settings } from "./settings";
 
 const TYPES: [string, string][] = [
   ["http", "HTTP endpoint"],
@@ -13,18 +15,46 @@ const TYPES: [string, string][] = [
 
 const METHODS = ["PUT", "PATCH", "GET", "DELETE", "POST"].map((method): [string, string] => [method, method]);
 
-/** What the form sets for some types only. The others refuse it. */
-const OF_A_TYPE = ["url", "method", "headers", "timeout_ms", "signature", "gzip", "path", "retry"];
+/** What outlasts a change of the type. Other keys are refused by some types, or mean something else there. */
+const OF_ALL_TYPES = ["sink", "type", "description", "dead_letter"];
 
-function SinkFields({ fresh }: { fresh?: boolean }) {
+function withType(text: string, type: string): string {
+  const others = Object.keys(objectOf(text)).filter((key) => !OF_ALL_TYPES.includes(key));
+  return others.reduce((rest, key) => withText(rest, [key]), withValue(text, ["type"], type));
+}
+
+function Options({ type }: { type: string }) {
+  return (
+    <More label="Retries and options" keys={["retry", "method", "timeout_ms", "signature", "gzip", "max_in_flight"]}>
+      {type !== "console" && (
+        <>
+          <Bound at={["retry", "max_attempts"]} label="Attempts at most" kind="number" example="no limit" />
+          <Bound at={["retry", "max_age_s"]} label="Give up after, in seconds" kind="number" example="86400" />
+        </>
+      )}
+      <Bound at={["max_in_flight"]} label="In flight at most" kind="number" example="32" />
+      {type === "http" && (
+        <>
+          <Bound at={["method"]} label="Method" options={[["", "POST, the default"], ...METHODS]} />
+          <Bound at={["timeout_ms"]} label="Timeout in ms" kind="number" example="10000" />
+          <Bound at={["signature", "key"]} label="Sign requests with the key" example="none" />
+          <Bound at={["gzip"]} label="Compress with gzip" kind="flag" />
+        </>
+      )}
+    </More>
+  );
+}
+
+function SinkFields({ fresh, kinds }: { fresh?: boolean; kinds: SinkKind[] }) {
   const { get, reshape } = useDocument();
   const type = String(get(["type"]) ?? "http");
-  const become = (next: string) =>
-    reshape((text) => OF_A_TYPE.reduce((rest, key) => withText(rest, [key]), withValue(text, ["type"], next)));
+  const kind = kinds.find((one) => one.type === type);
+  const types = [...TYPES, ...kinds.map((one): [string, string] => [one.type, one.title])];
+  const become = (next: string) => reshape((text) => withType(text, next));
   return (
     <>
       <Bound at={["sink"]} label="Name" required disabled={!fresh} />
-      <Input name="" label="Type" options={TYPES} value={type} disabled={!fresh} onInput={become} />
+      <Input name="" label="Type" options={types} value={type} disabled={!fresh} onInput={become} />
       {type === "file" && (
         <Bound at={["path"]} label="File" hint="A path below the rules_output_dir of the nodes." required />
       )}
@@ -36,37 +66,23 @@ function SinkFields({ fresh }: { fresh?: boolean }) {
           <Bound at={["headers"]} label="Headers, one on each line" kind="pairs" example="Authorization: Bearer …" />
         </>
       )}
+      {kind && <Settings kind={kind} />}
       <Bound at={["description"]} label="Description" />
       <Bound at={["dead_letter"]} label="Dead-letter queue" example="none" hint="It takes what is given up." />
-      <More label="Retries and options" keys={["retry", "method", "timeout_ms", "signature", "gzip", "max_in_flight"]}>
-        {type !== "console" && (
-          <>
-            <Bound at={["retry", "max_attempts"]} label="Attempts at most" kind="number" example="no limit" />
-            <Bound at={["retry", "max_age_s"]} label="Give up after, in seconds" kind="number" example="86400" />
-          </>
-        )}
-        <Bound at={["max_in_flight"]} label="In flight at most" kind="number" example="32" />
-        {type === "http" && (
-          <>
-            <Bound at={["method"]} label="Method" options={[["", "POST, the default"], ...METHODS]} />
-            <Bound at={["timeout_ms"]} label="Timeout in ms" kind="number" example="10000" />
-            <Bound at={["signature", "key"]} label="Sign requests with the key" example="none" />
-            <Bound at={["gzip"]} label="Compress with gzip" kind="flag" />
-          </>
-        )}
-      </More>
+      {kind ? <Batches kind={kind} /> : <Options type={type} />}
     </>
   );
 }
 
-function sinkForm(text: string, name?: string): Question {
+async function sinkForm(text: string, name?: string): Promise<Question> {
+  const { kinds } = await request<SinkKinds>("GET", KINDS_PATH);
   return {
     title: name ? `Edit ${name}` : "New sink",
     submit: name ? "Save" : "Create",
     wide: true,
     parts: (
       <Document text={text}>
-        <SinkFields fresh={!name} />
+        <SinkFields fresh={!name} kinds={kinds} />
       </Document>
     ),
     async run({ document }) {

@@ -2,7 +2,7 @@ import { useWatch } from "../../hub/hooks";
 import { change } from "../../hub/request";
 import { may } from "../../hub/session";
 import { encode } from "../../route";
-import { bytes, count, duration, time, words } from "../../text/format";
+import { bytes, count, duration, number, time, words } from "../../text/format";
 import { Action, Badge, Card, Facts, Loaded, Notice, View } from "../../ui";
 import { queueLink } from "../queues/model";
 import { addSink, editSink, removeSink } from "./form";
@@ -11,7 +11,7 @@ export interface Sink {
   id: string;
   kind: string;
   target: string;
-  state: "ok" | "failing" | "not_configured";
+  state: "ok" | "paused" | "failing" | "not_configured";
   breaker: string;
   backlog: number;
   backlog_bytes: number;
@@ -24,22 +24,40 @@ export interface Sink {
   failing_for_s: number;
   problem: string;
   last_error: { at_ms: number; node: string; error: string } | null;
+  paused: { by: string; at_ms: number } | null;
+  /** Of a bridge that takes messages in. */
+  incoming?: { state: string; node: string; taken: number; dropped: number };
 }
 
 function SinkCard({ sink }: { sink: Sink }) {
-  const last = sink.last_error;
+  const { last_error: last, paused, incoming } = sink;
+  const path = `/v1/sinks/${encode(sink.id)}`;
   const retry = () => ({
     title: `Retry ${sink.id} now?`,
     body: "What waits for its next attempt is tried at once, even if the receiver has asked for a pause.",
-    run: () => change("POST", `/v1/sinks/${encode(sink.id)}/retry`).then(() => "The sink tries again."),
+    run: () => change("POST", `${path}/retry`).then(() => "The sink tries again."),
+  });
+  const pause = () => ({
+    title: `Pause ${sink.id}?`,
+    body: "It delivers nothing until you resume it. What the rules make for it waits, as far as its outbox has room.",
+    run: () => change("POST", `${path}/pause`).then(() => "The sink is paused."),
+  });
+  const resume = () => ({
+    title: `Resume ${sink.id}?`,
+    body: "It delivers again, and begins with what has waited.",
+    run: () => change("POST", `${path}/resume`).then(() => "The sink delivers again."),
   });
   return (
     <Card
       title={sink.id}
       actions={
         <>
-          <Badge tone={sink.state === "ok" ? "good" : "bad"}>{sink.state.replace("_", " ")}</Badge>
+          <Badge tone={sink.state === "ok" ? "good" : sink.state === "paused" ? "warn" : "bad"}>
+            {sink.state.replace("_", " ")}
+          </Badge>
           {may("rules") && sink.state === "failing" && <Action label="Retry now" ask={retry} />}
+          {may("rules") && paused && <Action label="Resume" look="primary" ask={resume} />}
+          {may("rules") && !paused && sink.kind && <Action label="Pause" ask={pause} />}
           {may("rules") && sink.kind && (
             <>
               <Action label="Edit" ask={() => editSink(sink.id)} />
@@ -56,6 +74,10 @@ function SinkCard({ sink }: { sink: Sink }) {
             Kind: sink.kind,
             Target: sink.target,
             Breaker: words(sink.breaker),
+            "Paused since": paused && `${time(paused.at_ms)}, by ${paused.by}`,
+            "Coming in":
+              incoming &&
+              `${words(incoming.state)}${incoming.node && ` on ${incoming.node}`}, ${number(incoming.taken)} taken, ${number(incoming.dropped)} dropped`,
             "Failing for": sink.failing_for_s > 0 && duration(sink.failing_for_s),
             "Last error": last && `${last.error} (${time(last.at_ms)} on ${last.node})`,
             "Dead letters go to": queueLink(sink.dead_letter),
@@ -86,7 +108,9 @@ export function Sinks() {
             sinks.map((sink) => <SinkCard key={sink.id} sink={sink} />)
           ) : (
             <Card>
-              <p class="empty">A sink is an HTTP endpoint or a file to which rules deliver. There is none yet.</p>
+              <p class="empty">
+                Rules deliver to sinks: databases, brokers, HTTP endpoints, buckets and files. There is none yet.
+              </p>
             </Card>
           )
         }

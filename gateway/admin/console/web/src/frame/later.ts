@@ -1,0 +1,6 @@
+// The views that are not part of the page. They are one bundle, which is fetched when the first of them is opened.
+export { Devices } from "../views/devices/devices";
+export { Jobs } from "../views/devices/jobs";
+export { Rules } from "../views/rules/rules";
+export { Sinks } from "../views/sinks/sinks";
+export { Streams } from "../views/streams/streams";
