@@ -130,11 +130,12 @@ causeway_e2e(topics clients 40 2)
 causeway_e2e(public_clients clients 35 2)
 causeway_e2e(bridge clients 20 2)
 causeway_e2e(bridge_sink_first quick 8 2 THREADS SCRIPT bridge_sink test_the_manuals_example)
-causeway_e2e(bridge_sink sinks 50 2 THREADS test_a_ring_of_hubs test_version_3_1_1 test_changed_maps
+causeway_e2e(bridge_sink sinks 60 2 THREADS test_a_ring_of_hubs test_version_3_1_1 test_changed_maps
              test_what_the_other_broker_does_not_take test_what_the_hub_does_not_take test_the_names_that_tls_gives
              test_tls_and_a_changed_certificate test_one_of_three_nodes_holds_the_connection
-             test_a_second_campus_takes_nothing_in)
-causeway_e2e(bridge_sink_kills sinks 120 6 SCRIPT bridge_sink test_outgoing_through_kills test_incoming_through_kills)
+             test_a_second_campus_takes_nothing_in test_another_hub_that_is_full_and_refuses_a_filter
+             test_a_broker_that_falls_silent)
+causeway_e2e(bridge_sink_kills sinks 100 6 SCRIPT bridge_sink test_outgoing_through_kills test_incoming_through_kills)
 causeway_e2e(bridge_backlog heavy 240 8 5000000)
 causeway_e2e(small_devices clients 40 3)
 causeway_e2e(node_clients clients 35 3 ${downloads}/node)
@@ -157,6 +158,7 @@ causeway_e2e(births rules 30 4)
 causeway_e2e(canary rules 20 5)
 causeway_e2e(rule_watch rules 30 4)
 causeway_e2e(sink_pause rules 25 4)
+causeway_e2e(sink_trial quick 3 3)
 
 causeway_e2e(alarms operating 35 2)
 causeway_e2e(observe operating 25 3)
