@@ -122,6 +122,12 @@ def test_the_hub_counts_what_devices_of_each_protocol_count():
     assert list(figures["rounds"][0]) == ["mqtt", "http", "coap", "shadow"], figures
 
 
+def test_a_backlog_and_the_plain_program_fill_the_same_table():
+    said, figures = measured("sinks", "--kinds=postgres", "--count=2500", "--warmups=0", "--rounds=1")
+    sink, plain = figures["postgres"][0]
+    assert sink["count"] >= plain["count"] == 2500 and "the plain program" in said, said
+
+
 def test_idle_shadows_are_counted_after_a_restart():
     said, figures = measured("shadows", "--shadows=640", "--settle=0")
     assert figures["moments"]["restarted_all"]["shadows"] == 640 and "| bytes a shadow |" in said, said
