@@ -409,6 +409,10 @@ void Evaluator::Impl::run_actions(std::uint32_t index, const MessageView& messag
             ++out->loops_cut;
             continue;
         }
+        if (rule.implied) {
+            make_room_to_forward(message.payload.size(), bytes_left,
+                                 {&error_bytes_left, &kept_bytes_left});
+        }
         Output made;
         made.kind = action.kind;
         made.rule = index;

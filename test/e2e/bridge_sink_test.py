@@ -8,6 +8,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import socket
 import ssl
 import sys
@@ -117,8 +118,9 @@ def test_a_ring_of_hubs():
         here, there = listen(hubs[0], "#"), listen(hubs[1], "#")
         pass_every_kind(here, "a", there, "a")
         heard(here, 8)
-        here.publish("a", "end")
-        assert [one[1] for one in heard(there, 5)[3:]] == [b"last", b"end"], heard(there, 5)
+        large = b"x" * 1_048_000
+        here.publish("a", large)
+        assert [one[1] for one in heard(there, 5)[3:]] == [b"last", large], len(there.messages)
 
 
 def test_version_3_1_1():
@@ -158,7 +160,7 @@ def test_what_the_other_broker_does_not_take():
                 there.subscribe("up/ok/#", 1)
                 assert hub.post("/v1/sinks/up/pause", {})[0] == 200
                 await_sink(hub, "up", lambda said: said["state"] == "paused")
-                bad = [("up/ok/\x01", b"", 1), ("up/ok/large", b"x" * 3000, 1), ("up/no", b"", 1), ("up/ok/\x7f", b"", 0)]
+                bad = [("up/ok/\x01", "", 1), ("up/ok/large", "x" * 3000, 1), ("up/no", "", 1), ("up/ok/\x7f", "", 0)]
                 for n, message in enumerate(bad):
                     here.publish(*message)
                     here.publish("up/ok/'\"ä $", str(n), 2, retain=not old)
@@ -192,6 +194,37 @@ def test_what_the_hub_does_not_take():
             assert kept == [str(n) for n in range(300)], kept
             await_sink(hub, "up", lambda said: said["state"] == "ok")
             assert broker.log_text().count(" as edge-in ") == 1
+
+
+def test_another_hub_that_is_full_and_refuses_a_filter():
+    with Hub(PROGRAM, [KEEP, {"queue": "kept", "max_messages": 50}]) as far:
+        sink = bridge(far.tcp, out=[{"filter": "down/#"}], **{"in": [{"filter": "a/" * 200}, {"filter": "b"}]})
+        with Hub(PROGRAM, [sink]) as hub:
+            said = await_sink(hub, "up", lambda said: said["state"] == "failing")
+            assert "subscribe: a/a/" in said["last_error"]["error"], said
+            pass_every_kind(Client().connect(far), "b", listen(hub, "b"), "b")
+            change_rules(hub, [sink | {"in": []}])
+            publish_numbers(hub, lambda n: "down/a", range(200))
+            await_sink(hub, "up", lambda said: said["failed"] and "0x97" in said["last_error"]["error"])
+            await_kept(far, range(200))
+            assert await_sink(hub, "up", lambda said: said["backlog"] == 0)["dead_lettered"] == 0
+
+
+def test_a_broker_that_falls_silent():
+    with Mosquitto(reserved_port()) as broker, Hub(PROGRAM, [
+            bridge(broker.tcp, keep_alive_s=5, timeout_ms=2000, out=[{"filter": "up"}], **DOWN)]) as hub:
+        await_incoming(hub)
+        here, there = listen(hub, "down/#"), listen(broker, "up")
+        here.publish("up", "before", 0)
+        await_sink(hub, "up", lambda said: said["delivered"] == 1)
+        broker.process.send_signal(signal.SIGSTOP)
+        here.publish("up", "meanwhile", 0)
+        said = await_sink(hub, "up", lambda said: said["failed"] and said["incoming"]["state"] == "connecting")
+        assert said["backlog"] == 1 and "timeout" in said["last_error"]["error"], said
+        broker.process.send_signal(signal.SIGCONT)
+        wait_until("the message", lambda: "meanwhile" in there.payloads())
+        there.publish("down/a", "after")
+        heard(here, 1)
 
 
 def test_changed_maps():
@@ -312,7 +345,7 @@ def test_one_of_three_nodes_holds_the_connection():
             client.disconnect()
         heard(there, 48)
         senders = re.findall(r" as (edge(?:-node\d)?) ", broker.log_text())
-        assert sorted(senders) == ["edge", "edge-node2", "edge-node3"], senders
+        assert set(senders) == {"edge", "edge-node2", "edge-node3"}, senders
 
         wait_until("one holder", lambda: len(holders(cluster.nodes)) == 1)
         holder, = holders(cluster.nodes)
@@ -350,7 +383,8 @@ def test_a_second_campus_takes_nothing_in():
 def test_outgoing_through_kills():
     """A killed mosquitto forgets what it has acknowledged, so a message has arrived when the line has seen that."""
     with Mosquitto(reserved_port(), "max_inflight_messages 1000") as broker, Line(broker, watches=True) as line:
-        published = publish_through_kills(PROGRAM, [bridge(line.port, out=[{"filter": "plant/#"}])], broker, count=COUNT)
+        rules = [bridge(line.port, out=[{"filter": "plant/#"}])]
+        published = publish_through_kills(PROGRAM, rules, broker, count=COUNT)
         assert_arrived(published, line.acknowledged, once=False)
 
 

@@ -256,7 +256,7 @@ TEST(HeadOfPublish, IsKnownAsSoonAsItsPacketIdIsThere) {
         mqtt::Publish{.topic = "\xff#", .packet_id = 258, .qos = 2, .payload = payload},
         mqtt::Version::k5, bytes));
     for (std::size_t size = 1; size <= bytes.size(); ++size) {
-        const auto over = head_of_publish(std::string_view(bytes).substr(0, size));
+        const auto over = head_of_publish({bytes.data(), size});
         ASSERT_EQ(over.has_value(), size >= 9) << size;
         if (over) {
             EXPECT_EQ(std::tuple(over->size, over->head.topic, over->head.packet_id),

@@ -63,6 +63,13 @@ TEST(BridgeRules, NoActionSendsAMessageByABridgeThatItHasPassed) {
     EXPECT_EQ(bench.counters(0).actions[0].cut + bench.counters(1).actions[0].cut, 2U);
 }
 
+TEST(BridgeRules, ALargePayloadIsForwardedAndLeavesOtherRulesTheirBudget) {
+    Bench bench(bridge_with(R"("out": [{"filter": "a"}])", R"(, {"id": "r",
+        "sql": "SELECT topic FROM 'a'", "actions": [{"queue": {"name": "q"}}]})"));
+    EXPECT_EQ(bench.run("a", std::string(1U << 20U, 'x')).outputs.size(), 2U);
+    EXPECT_EQ(bench.run("a", std::string(5U << 18U, 'x')).failures.size(), 1U);
+}
+
 TEST(BridgeRules, ASinkThatOnlyReceivesIsInUse) {
     EXPECT_TRUE(check(*compile_or_fail(bridge_with(R"("in": [{"filter": "a"}])"))).hints.empty());
 }
