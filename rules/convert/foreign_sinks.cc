@@ -198,8 +198,9 @@ void SinkDraft::kafka(const std::string& kind, std::string_view more) {
         more);
     std::vector<std::string> brokers;
     const Block& hosts = theirs_.child({"bootstrap_hosts", "servers", "bootstrap.servers"});
-    for (const auto one : absl::StrSplit(hosts.text, ',')) {
-        if (const ForeignAddress address{std::string(one)}; !address.host.empty()) {
+    const std::vector<std::string> listed = absl::StrSplit(hosts.text, ',');
+    for (const std::string& one : listed) {
+        if (const ForeignAddress address(one); !address.host.empty()) {
             brokers.push_back(
                 json_string(address.host + ":" + (address.port.empty() ? "9092" : address.port)));
         }
