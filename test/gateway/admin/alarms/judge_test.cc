@@ -116,6 +116,9 @@ TEST_F(Judging, TheLargestBookFitsItsDocument) {
     const std::set<Kind> single{Kind::kClocks,    Kind::kSetLeaderless, Kind::kSetStuck,
                                 Kind::kSetWeak,   Kind::kSetLimit,      Kind::kGrowthStuck,
                                 Kind::kCampusLag, Kind::kCampusSealed,  Kind::kLateMessages};
+    // These have only a node, whose name has at most 64 bytes.
+    const std::set<Kind> of_nodes{Kind::kDisk, Kind::kFsyncSlow, Kind::kRefusals, Kind::kNodeAway,
+                                  Kind::kLag};
     const auto flood = [&](char letter) {
         round.findings.clear();
         for (std::size_t i = 0; i < 12 * kKinds; ++i) {
@@ -127,6 +130,9 @@ TEST_F(Judging, TheLargestBookFitsItsDocument) {
             round.findings.push_back({kind, std::string(kind == Kind::kRuleSuspended ? 64 : 0, 'n'),
                                       std::string(kSubjectBytesMax - 3, letter) + std::to_string(i),
                                       Severity::kWarning, std::string(kCauseBytesMax, 'c')});
+            if (Finding& made = round.findings.back(); of_nodes.contains(kind)) {
+                made.node = std::exchange(made.subject, "").substr(kSubjectBytesMax - 64);
+            }
         }
         for (int i = 0; i < 14; ++i) {
             round.wall_ms = round.now += 60'000;
