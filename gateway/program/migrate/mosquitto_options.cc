@@ -102,8 +102,8 @@ struct Untaken {
 };
 
 constexpr const char* kBridgeText =
-    "The hub does not connect to other brokers. Let the other broker's bridge connect to the hub, "
-    "or keep a mosquitto for this bridge.";
+    "A bridge is a sink of type mqtt in a rule file, with its topics as \"in\" and \"out\" "
+    "(docs/sinks.md).";
 constexpr const char* kPluginText =
     "The hub loads no plugins, so it lacks the users and rules of this one. Import them as "
     "devices, "
