@@ -98,7 +98,8 @@ void Dispatcher::start(MonoMs now, std::vector<StartDelivery>& out) {
     // A log that takes no ends would let settled_ grow: then nothing begins, and nothing ends by
     // age.
     // An end may offer the next of a line, whose time may have come long ago: hence promote().
-    for (held_.promote(now); held_.has_startable() && settled_.size() < limits_.settled_hard;
+    for (held_.promote(now);
+         held_.has_startable() && settled_beyond_batches() < limits_.settled_hard;
          held_.promote(now)) {
         const auto at = held_.first_startable();
         auto& [n, item] = *at;

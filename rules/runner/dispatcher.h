@@ -183,6 +183,7 @@ private:
     void plan_sweep(MonoMs now);
     void reconcile(const std::vector<OwedDelivery>& owed, MonoMs now);
     [[nodiscard]] bool has_room(unsigned share) const;
+    [[nodiscard]] std::size_t settled_beyond_batches() const;
     void read_from_front();
 
     DispatchLimits limits_;

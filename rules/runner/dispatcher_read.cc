@@ -31,7 +31,7 @@ void Dispatcher::plan_sweep(MonoMs now) {
     if (!sweep_at_ && (more_ || held_.count() != 0 || !settled_.empty())) {
         sweep_at_ = now + limits_.sweep_ms;
     }
-    if (sweep_at_ && settled_.size() >= limits_.settled_soft) {
+    if (sweep_at_ && settled_beyond_batches() >= limits_.settled_soft) {
         sweep_at_ = std::min(*sweep_at_, std::max(now, last_sweep_ + limits_.quick_sweep_ms));
     }
 }
@@ -79,6 +79,12 @@ void Dispatcher::taken(std::uint64_t id, std::vector<OwedDelivery> owed, SetMs s
         }
         high_ = std::max(high_, cursor_);
     }
+}
+
+// Whole batches end at once, and the next reads show that the outbox has passed them.
+std::size_t Dispatcher::settled_beyond_batches() const {
+    const std::size_t usual = policy_->in_order ? 2 * std::size_t{policy_->max_in_flight} : 0;
+    return settled_.size() - std::min(settled_.size(), usual);
 }
 
 void Dispatcher::passed(std::uint64_t front) {
