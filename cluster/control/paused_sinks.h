@@ -1,21 +1,43 @@
-// Which sinks an operator has paused: each has a document with its id as the name
-// (docs/formats/control.md). Pure.
+// Which sinks an operator has paused: each has a document (docs/formats/control.md). Pure.
 #pragma once
 
 #include <set>
 #include <string>
+#include <string_view>
 
+#include "cluster/control/command.h"
 #include "cluster/control/model.h"
+#include "core/base/hash.h"
 
 namespace causeway::control {
 
 inline constexpr const char* kPauseDocuments = "paused-sink";
 
+// An id can be longer than a document's name. It then stands in the text, before the note.
+[[nodiscard]] inline std::string pause_name(const std::string& sink) {
+    return sink.size() <= kNameBytesMax ? sink : "#" + std::to_string(hash64(sink));
+}
+
+// It is refused as stale if the sink is paused already. `note` is one line.
+[[nodiscard]] inline PutDocument put_pause(const std::string& sink, const std::string& note) {
+    const std::string name = pause_name(sink);
+    return {kPauseDocuments, name, 0, name == sink ? note : sink + "\n" + note};
+}
+
+// Precondition: the sink is paused.
+[[nodiscard]] inline std::string_view pause_note(const Documents& documents,
+                                                 const std::string& sink) {
+    const std::string_view text = documents.at({kPauseDocuments, pause_name(sink)}).text;
+    return text.substr(text.find('\n') + 1);
+}
+
 [[nodiscard]] inline std::set<std::string> paused_sinks(const Documents& documents) {
     std::set<std::string> ids;
     for (auto at = documents.lower_bound({kPauseDocuments, ""});
          at != documents.end() && at->second.kind == kPauseDocuments; ++at) {
-        ids.insert(at->second.name);
+        const Document& pause = at->second;
+        ids.insert(pause.name.starts_with('#') ? pause.text.substr(0, pause.text.find('\n'))
+                                               : pause.name);
     }
     return ids;
 }

@@ -91,8 +91,11 @@ with LocalCluster.fresh(PROGRAM, 3, SETS, overrides=CONFIG) as cluster:
     await_sink(first, "held", lambda one: (one["state"], one["paused"], one["delivered"]) == ("ok", None, 4 * SETS))
     assert len({headers["Causeway-Delivery"] for _, _, headers in held.calls}) == 4 * SETS
 
-    change(first, "POST", "/v1/sinks/held/pause")
+    longest = "x" * 128
+    apply(first, [{"sink": longest, "type": "console"}])
+    change(first, "POST", f"/v1/sinks/{longest}/pause")
+    await_sink(second, longest, lambda one: one["state"] == "paused" and one["paused"]["at_ms"])
     apply(first, OTHER)
-    await_sink(second, "held", lambda one: one["state"] == "not_configured" and "still paused" in one["problem"])
-    change(second, "POST", "/v1/sinks/held/resume")
-    wait_until("the end of the pause", lambda: third.get("/v1/sinks/held")[0] == 404, 120)
+    await_sink(second, longest, lambda one: one["state"] == "not_configured" and "still paused" in one["problem"])
+    change(second, "POST", f"/v1/sinks/{longest}/resume")
+    wait_until("the end of the pause", lambda: third.get(f"/v1/sinks/{longest}")[0] == 404, 120)

@@ -141,12 +141,12 @@ void RuleWatch::Parts::retry_sink(api::Call& call) const {
 
 void RuleWatch::Parts::pause_sink(api::Call& call) {
     const Json pause{{"by", call.who.id}, {"at_ms", node->clock().wall_ms()}};
-    change_sink(call, control::PutDocument{control::kPauseDocuments, call.names[0], 0,
-                                           api::compact_json(pause)});
+    change_sink(call, control::put_pause(call.names[0], api::compact_json(pause)));
 }
 
 void RuleWatch::Parts::resume_sink(api::Call& call) {
-    change_sink(call, control::DeleteDocument{control::kPauseDocuments, call.names[0]});
+    change_sink(call, control::DeleteDocument{control::kPauseDocuments,
+                                              control::pause_name(call.names[0])});
 }
 
 // The control group answers when the nodes that it hears know of the change.

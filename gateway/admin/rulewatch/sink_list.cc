@@ -113,19 +113,19 @@ void add_part(const std::string& node, const Json& part, Json& sink) {
     }
 }
 
-void put_pause(const control::Document& pause, Json& sink) {
+void mark_paused(const std::string& id, std::string_view note, Json& sink) {
     if (!sink.contains("id")) {
-        sink["id"] = pause.name;
+        sink["id"] = id;
         add_part("", Json::object(), sink);
     }
-    const Json said = api::parse_json(pause.text);
+    const Json said = api::parse_json(note);
     sink["paused"] = said.is_object() ? said : Json::object();
     if (sink["kind"] == "" && sink["state"] != "not_configured") {
         sink["state"] = "not_configured";
         sink["problem"] =
             "the active rules have no such sink, but its id is still paused; "
             "`causeway sink resume " +
-            pause.name + "` ends that";
+            id + "` ends that";
     } else if (sink["state"] != "not_configured") {
         sink["state"] = "paused";
         sink["failing_for_s"] = 0U;
@@ -182,7 +182,7 @@ Json whole_sinks(const std::vector<api::NodeSays>& said, std::span<const GroupId
         }
     }
     for (const std::string& id : control::paused_sinks(documents)) {
-        put_pause(documents.at({control::kPauseDocuments, id}), sinks[id]);
+        mark_paused(id, control::pause_note(documents, id), sinks[id]);
     }
     for (auto& [id, sink] : sinks) {
         const bool paused = !sink["paused"].is_null();  // so every sink has the member
