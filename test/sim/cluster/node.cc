@@ -319,9 +319,14 @@ void SimNode::end_deliveries(GroupId set, std::string_view sink,
     if (led.replica().has_waiting()) {
         return;
     }
-    for (const state::OutboxItem& item : items) {
+    const std::uint64_t most = led.level() >= kLevelOfDestinations ? kOutboxFollowingMax : 0;
+    for (std::size_t at = 0; at < items.size();) {
+        OutboxDone done{sink, items[at].n, true, {}, {}};
+        while (++at < items.size() && items[at].n == items[at - 1].n + 1 && done.following < most) {
+            ++done.following;
+        }
         std::string command;
-        encode(CommandHeader{}, OutboxDone{sink, item.n, true, {}, {}}, command);
+        encode(CommandHeader{}, done, command);
         led.propose(command);
     }
     turn();
