@@ -27,6 +27,25 @@ void tell_owed(LaneHost& host, GroupId set) {
     });
 }
 
+// One block has all requests, since allocating each costs more than reading it.
+std::vector<OwedDelivery> read_owed(state::Machine& machine, std::string_view sink,
+                                    std::uint64_t after, std::uint64_t bytes_max) {
+    std::vector<OwedDelivery> owed;
+    std::vector<std::size_t> sizes;
+    std::string requests;
+    owed.reserve(1024);
+    machine.read_outbox(sink, after, bytes_max, [&](std::uint64_t n, const state::Item& item) {
+        owed.push_back({n, item.sent_at, std::string(item.key), {}});
+        sizes.push_back(item.message.body.size());
+        requests.append(item.message.body);
+    });
+    const SharedBytes block = SharedBytes::copy(requests);
+    for (std::size_t i = 0, at = 0; i < owed.size(); at += sizes[i++]) {
+        owed[i].request = block.slice(at, sizes[i]);
+    }
+    return owed;
+}
+
 }  // namespace
 
 // By way of the leader, who knows the time: that of the last entry stands still while nothing
@@ -40,17 +59,13 @@ void LaneOutbox::read(std::string_view sink, std::uint64_t after, std::uint64_t 
             answer(std::vector<OwedDelivery>(), SetMs{0}, std::uint64_t{0});  // the leader delivers
             return;
         }
-        host.apply_thread().ask(set, [name = std::move(name), after, bytes_max, now = held->now(),
-                                      answer =
-                                          std::move(answer)](replica::SetState& state) mutable {
-            std::vector<OwedDelivery> owed;
-            for (state::OutboxItem& item : state.machine().read_outbox(name, after, bytes_max)) {
-                owed.push_back(OwedDelivery{item.n, item.sent_at, std::move(item.key),
-                                            std::move(item.request)});
-            }
-            answer(std::move(owed), std::max(now, state.machine().time()),
-                   state.machine().outbox_front(name));
-        });
+        host.apply_thread().ask(set,
+                                [name = std::move(name), after, bytes_max, now = held->now(),
+                                 answer = std::move(answer)](replica::SetState& state) mutable {
+                                    auto owed = read_owed(state.machine(), name, after, bytes_max);
+                                    answer(std::move(owed), std::max(now, state.machine().time()),
+                                           state.machine().outbox_front(name));
+                                });
     });
 }
 

@@ -9,6 +9,7 @@
 
 #include <absl/functional/any_invocable.h>
 
+#include "core/base/bytes.h"
 #include "core/base/time.h"
 
 namespace causeway {
@@ -17,7 +18,7 @@ struct OwedDelivery {
     std::uint64_t n = 0;  // its number in the sink's outbox; ascending
     SetMs sent_at = 0;    // set time when the rule made it
     std::string key;      // ordering key, may be empty
-    std::string request;  // as the rule encoded it
+    SharedBytes request;  // as the rule encoded it; it may keep all of its read alive
 };
 
 class Outbox {

@@ -41,8 +41,8 @@ public:
     virtual void erase(std::string_view key) = 0;
     // The same for a value of about `bytes` bytes whose space should come back soon.
     virtual void erase_large(std::string_view key, std::size_t /*bytes*/) { erase(key); }
-    // Effect: erases the rows in [from, to). The store does so without looking at them, and only at
-    // the commit, so nobody may read or write there again.
+    // Effect: erases the rows in [from, to). The store does so without looking at them, but every
+    // read pays a little for each range until the next flush. Ranges that adjoin count as one.
     virtual void drop(std::string_view from, std::string_view to) {
         std::vector<std::string> keys;
         scan(from, to, [&keys](std::string_view key, std::string_view) {

@@ -147,6 +147,10 @@ public:
     // bytes, one item at least when there is one.
     [[nodiscard]] std::vector<OutboxItem> read_outbox(std::string_view sink, std::uint64_t after,
                                                       std::uint64_t bytes_max);
+    // The same without copies. The views live only during the call.
+    using OutboxVisitor = absl::FunctionRef<void(std::uint64_t n, const Item& item)>;
+    void read_outbox(std::string_view sink, std::uint64_t after, std::uint64_t bytes_max,
+                     OutboxVisitor visit);
     // No delivery up to this number is owed any more. It may lag.
     [[nodiscard]] std::uint64_t outbox_front(std::string_view sink) const;
     [[nodiscard]] std::vector<SelfItem> read_self(std::uint64_t after, std::uint64_t bytes_max);

@@ -47,13 +47,18 @@ std::vector<LiveStream> Machine::live_streams() const { return parts_->streams.l
 std::vector<OutboxItem> Machine::read_outbox(std::string_view sink, std::uint64_t after,
                                              std::uint64_t bytes_max) {
     std::vector<OutboxItem> items;
-    if (Queue* queue = parts_->queues.find(QueueKind::kOutbox, sink)) {
-        parts_->queues.read(*queue, after, bytes_max, [&](std::uint64_t n, const Item& item) {
-            items.push_back(
-                OutboxItem{n, item.sent_at, std::string(item.key), std::string(item.message.body)});
-        });
-    }
+    read_outbox(sink, after, bytes_max, [&](std::uint64_t n, const Item& item) {
+        items.push_back(
+            OutboxItem{n, item.sent_at, std::string(item.key), std::string(item.message.body)});
+    });
     return items;
+}
+
+void Machine::read_outbox(std::string_view sink, std::uint64_t after, std::uint64_t bytes_max,
+                          OutboxVisitor visit) {
+    if (Queue* queue = parts_->queues.find(QueueKind::kOutbox, sink)) {
+        parts_->queues.read(*queue, after, bytes_max, visit);
+    }
 }
 
 std::uint64_t Machine::outbox_front(std::string_view sink) const {

@@ -14,6 +14,10 @@ constexpr std::uint32_t kReceiveMax = 256;
 constexpr std::uint32_t kVisitMax = 4096;
 // A receive answers at most so much, so that one result stays a fraction of a log entry.
 constexpr std::size_t kReceiveBytesMax = 1U << 20;
+// Every read of the store pays for each dropped range until the next flush, so few are dropped.
+constexpr std::uint64_t kBacklogItems = 16'384;
+constexpr std::uint64_t kDroppedItemsMin = 64;
+constexpr std::size_t kReadBytesKept = 131'072;  // more than a dispatcher holds
 
 std::string name_key(QueueKind kind, std::string_view name) {
     std::string key(1, static_cast<char>(kind));
@@ -24,6 +28,23 @@ std::string due_key(const Queue& queue) { return key_of(Table::kDue, queue.id); 
 
 bool handed_over(const Context& context, QueueKind kind) {
     return kind == QueueKind::kOperator && context.since(kLevelOfQueues);
+}
+
+void note_read(Queue& outbox, std::uint64_t n, std::uint64_t bytes) {
+    if (outbox.read_bytes.empty()) {
+        outbox.read_first = n;
+    }
+    if (n == outbox.read_first + outbox.read_bytes.size() &&
+        outbox.read_bytes.size() < kReadBytesKept) {
+        outbox.read_bytes.push_back(static_cast<std::uint32_t>(bytes));
+    }
+}
+
+// Those before it go too, since what is kept has no gap.
+void forget_read(Queue& outbox, std::uint64_t n) {
+    for (; !outbox.read_bytes.empty() && outbox.read_first <= n; ++outbox.read_first) {
+        outbox.read_bytes.pop_front();
+    }
 }
 
 // A rule puts many in a row into one queue.
@@ -216,6 +237,7 @@ void Queues::remove(Queue& queue, std::uint64_t n, std::uint64_t bytes) {
     --queue.messages;
     queue.bytes -= std::min(queue.bytes, bytes);
     if (queue.kind == QueueKind::kOutbox) {  // A drained one may have filled the disk.
+        forget_read(queue, n);
         context_.kv.erase_large(key_of(Table::kItem, queue.id, n), bytes);
     } else {
         items_.erase(queue.id, n);
@@ -438,23 +460,47 @@ ResultCode Queues::outbox_done(const OutboxDone& command) {
     return ResultCode::kOk;
 }
 
-// One scan, where looking each up would cost several times as much.
+// The leader knows the sizes from its reads, and the others find them in one scan.
 ResultCode Queues::outbox_delivered(Queue& outbox, std::uint64_t first, std::uint64_t following) {
-    std::vector<std::pair<std::uint64_t, std::uint64_t>> found;  // with their bytes
-    if (first <= outbox.tail) {
-        items_.scan(outbox.id, first, std::min(first + following, outbox.tail),
-                    [&](std::uint64_t n, std::string_view record) {
-                        if (Item item; decode(record, item)) {
-                            found.emplace_back(n, item.bytes());
-                        }
-                        return true;
-                    });
+    if (first > outbox.tail) {
+        return ResultCode::kNotFound;
     }
+    const std::uint64_t last = std::min(first + following, outbox.tail);
+    const bool backlog = outbox.messages >= kBacklogItems && following >= kDroppedItemsMin;
+    if (backlog && first > outbox.front + 1) {
+        scan(outbox, 0, [](std::uint64_t, std::string_view) { return false; });  // It finds front.
+    }
+    first = std::max(first, outbox.front + 1);
+    std::vector<std::pair<std::uint64_t, std::uint64_t>> found;  // with their bytes
+    std::uint64_t next = first;
+    for (; next <= last && next - outbox.read_first < outbox.read_bytes.size(); ++next) {
+        found.emplace_back(next, outbox.read_bytes[next - outbox.read_first]);
+    }
+    items_.scan(outbox.id, next, last, [&](std::uint64_t n, std::string_view record) {
+        if (Item item; decode(record, item)) {
+            found.emplace_back(n, item.bytes());
+        }
+        return true;
+    });
     if (found.empty()) {
         return ResultCode::kNotFound;
     }
+    // The front of a backlog goes without a tombstone for each row.
+    const bool dropped = backlog && first == outbox.front + 1;
+    if (dropped) {
+        context_.kv.drop(key_of(Table::kItem, outbox.id, first),
+                         key_of(Table::kItem, outbox.id, last + 1));
+        outbox.front = last;
+        forget_read(outbox, last);
+        mark(outbox);
+    }
     for (const auto& [n, bytes] : found) {
-        remove(outbox, n, bytes);
+        if (dropped) {
+            --outbox.messages;
+            outbox.bytes -= std::min(outbox.bytes, bytes);
+        } else {
+            remove(outbox, n, bytes);
+        }
         for (OutboxHeir& heir : outbox.heirs) {
             heir.left -= n <= heir.upto ? 1 : 0;
         }
@@ -540,6 +586,9 @@ void Queues::read(Queue& queue, std::uint64_t after, std::uint64_t bytes_max,
     scan(queue, after, [&](std::uint64_t n, std::string_view record) {
         Item item;
         if (decode(record, item)) {
+            if (queue.kind == QueueKind::kOutbox) {
+                note_read(queue, n, item.bytes());
+            }
             visit(n, item);
             bytes += record.size();
         }

@@ -77,6 +77,10 @@ public:
         while (true) {
             require(stored->status(), "a scan");
             impl_.beats.fetch_add(1, std::memory_order_relaxed);
+            if (const std::string* end = stored->Valid() ? dropped_until(stored->key()) : nullptr) {
+                stored->Seek(*end);
+                continue;
+            }
             const std::string_view key =
                 stored->Valid() ? stored->key().ToStringView().substr(prefix_.size()) : to;
             if (!visit_pending(key) || !stored->Valid()) {
@@ -108,7 +112,10 @@ public:
 
     void drop(std::string_view from, std::string_view to) override {
         pending_.erase(pending_.lower_bound(from), pending_.lower_bound(to));
-        dropped_.emplace_back(prefix_ + std::string(from), prefix_ + std::string(to));
+        if (dropped_.empty() || dropped_.back().second != full(from)) {
+            dropped_.emplace_back(full(from), std::string());
+        }
+        dropped_.back().second = full(to);
         erased_large_ = true;
     }
 
@@ -163,7 +170,20 @@ private:
         }
     }
 
+    // The end of the range that has this stored row and goes at the next commit. Null: it stays.
+    [[nodiscard]] const std::string* dropped_until(const rocksdb::Slice& key) const {
+        for (const auto& [from, to] : dropped_) {
+            if (key.compare(from) >= 0 && key.compare(to) < 0) {
+                return &to;
+            }
+        }
+        return nullptr;
+    }
+
     bool get_stored(std::string_view key, std::string& row) {
+        if (!dropped_.empty() && dropped_until(full(key)) != nullptr) {
+            return false;
+        }
         const auto status = impl_.db->Get({}, full(key), &row);
         if (status.IsNotFound()) {
             return false;

@@ -1,6 +1,7 @@
 #include "rules/destination/batch_writer.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "core/base/check.h"
@@ -171,16 +172,17 @@ std::vector<DeliveryOutcome> BatchWriter::write(const std::vector<Waiting>& batc
 }
 
 void BatchWriter::tell(const std::vector<Waiting>& batch, std::vector<DeliveryOutcome> outcomes) {
-    std::vector<DeliveryOutcome> of_feed;
+    auto first = std::make_move_iterator(outcomes.begin());
     for (std::size_t i = 0; i < batch.size(); ++i) {
         Feed& feed = *batch[i].feed;
         feed.halted = feed.halted || outcomes[i].kind == OutcomeKind::kRetry;
-        of_feed.push_back(std::move(outcomes[i]));
         if (i + 1 == batch.size() || batch[i + 1].feed != batch[i].feed) {
+            const auto end =
+                std::make_move_iterator(outcomes.begin() + static_cast<std::ptrdiff_t>(i + 1));
             if (feed.tell) {
-                feed.tell(std::move(of_feed));
+                feed.tell({first, end});
             }
-            of_feed = {};
+            first = end;
         }
     }
 }

@@ -40,6 +40,7 @@ struct DestinationOptions {
     std::uint32_t items_max = 1'000;  // of a batch
     std::uint32_t bytes_max = 1U << 20U;
     std::uint32_t wait_ms = 0;
+    bool has_dead_letter = false;   // else what is refused is lost
     std::uint32_t node_number = 1;  // in the cluster
 
     friend bool operator==(const DestinationOptions&, const DestinationOptions&) = default;

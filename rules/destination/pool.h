@@ -4,6 +4,7 @@
 //
 // What one set hands over is written in that order. When a delivery is to be retried, all that the
 // set has handed over behind it comes back as kUntried, until none of it is in flight any more.
+// retire() has the same effect, and the sink can be used again after it.
 #pragma once
 
 #include <memory>

@@ -85,6 +85,10 @@ private:
             if (std::ranges::count(choices, value) == 0) {
                 fault(node, key.name, "must be one of: " + std::string(key.choices));
             }
+        } else if (key.name == "host" && (value.find_first_of(" /@[") != std::string::npos ||
+                                          std::ranges::count(value, ':') == 1)) {
+            fault(node, key.name,
+                  "must be only a name or an address; 'port' and the login have keys of their own");
         } else if (key.type == SettingType::kUrl &&
                    ((!value.starts_with("http://") && !value.starts_with("https://")) ||
                     value.find_first_of(" @?#") != std::string::npos)) {

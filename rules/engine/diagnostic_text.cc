@@ -1,4 +1,8 @@
 // A diagnostic as people read it.
+#include <array>
+
+#include <re2/re2.h>
+
 #include "rules/engine/rule_reader.h"
 #include "rules/engine/rule_set.h"
 
@@ -21,6 +25,22 @@ std::string_view line_of(std::string_view text, std::uint32_t line) {
     }
     text = text.substr(0, text.find('\n'));
     return text.substr(0, text.find('\r'));
+}
+
+// The line with stars in place of what looks like a secret.
+std::string without_written_secrets(std::string_view line) {
+    static const re2::RE2 kSecret(
+        R"re((?i)"(?:password|\w*token|\w+_key|authorization)"\s*:\s*"((?:[^"\\]|\\.)*)|://([^/@"]*)@)re");
+    std::string shown(line);
+    std::array<re2::StringPiece, 3> found;
+    const re2::StringPiece text(line.data(), line.size());
+    for (std::size_t at = 0; kSecret.Match(text, at, text.size(), RE2::UNANCHORED, found.data(), 3);
+         at = static_cast<std::size_t>(found[0].data() - text.data()) + found[0].size()) {
+        const re2::StringPiece secret = found[1].data() != nullptr ? found[1] : found[2];
+        shown.replace(static_cast<std::size_t>(secret.data() - text.data()), secret.size(),
+                      secret.size(), '*');
+    }
+    return shown;
 }
 
 // Two lines: characters of `line` around `column` (from 1), and the caret.
@@ -50,7 +70,9 @@ std::string to_string(const Diagnostic& diagnostic, std::span<const SourceFile> 
     std::string out = to_string(diagnostic);
     for (const SourceFile& file : files) {
         if (file.path == diagnostic.file) {
-            return out + "\n" + excerpt(line_of(file.text, diagnostic.line), diagnostic.column);
+            return out + "\n" +
+                   excerpt(without_written_secrets(line_of(file.text, diagnostic.line)),
+                           diagnostic.column);
         }
     }
     return out;

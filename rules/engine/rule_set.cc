@@ -19,6 +19,7 @@
 #include "rules/engine/loops.h"
 #include "rules/engine/rule.h"
 #include "rules/engine/rule_reader.h"
+#include "rules/engine/sink_fields.h"
 #include "rules/sql/printer.h"
 
 namespace causeway::rules {
@@ -94,6 +95,7 @@ public:
         if (diagnostics_.empty()) {
             index();
             index_memory();
+            note_fields(*set_);
             check_loops();
         }
         if (!diagnostics_.empty()) {

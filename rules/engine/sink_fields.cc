@@ -154,7 +154,7 @@ SinkFields fields_of_body(const Template& body, const SinkFields& output) {
     return fields;
 }
 
-SinkFields fields_by_sql(const RuleSet& set, std::string_view sink) {
+SinkFields fields_by_sql(const RuleSetImpl& set, std::string_view sink) {
     const SinkFields envelope{{"rule", FieldType::kText},           {"topic", FieldType::kText},
                               {"clientid", FieldType::kText},       {"trace_id", FieldType::kText},
                               {"payload_base64", FieldType::kText}, {"failures", FieldType::kJson}};
@@ -169,8 +169,10 @@ SinkFields fields_by_sql(const RuleSet& set, std::string_view sink) {
             }
         }
     };
-    for (const Rule& rule : set.impl().rules) {
-        add(rule.actions, fields_of_output(rule));
+    for (const Rule& rule : set.rules) {
+        if (std::ranges::count(rule.actions, sink, &Action::target) != 0) {
+            add(rule.actions, fields_of_output(rule));
+        }
         add(rule.error_actions, envelope);
     }
     return fields;
@@ -178,8 +180,19 @@ SinkFields fields_by_sql(const RuleSet& set, std::string_view sink) {
 
 }  // namespace
 
+void note_fields(RuleSetImpl& set) {
+    for (SinkConfig& sink : set.sinks) {
+        if (sink.type == ActionKind::kPostgres || sink.type == ActionKind::kMysql) {
+            std::vector<std::string>& names = sink.settings.lists[std::string(kFieldsSetting)];
+            for (SinkField& field : fields_by_sql(set, sink.id)) {
+                names.push_back(std::move(field.name));
+            }
+        }
+    }
+}
+
 std::vector<SinkField> fields_sent_to(const RuleSet& set, std::string_view sink) {
-    const SinkFields by_sql = fields_by_sql(set, sink);
+    const SinkFields by_sql = fields_by_sql(set.impl(), sink);
     SinkFields fields = by_sql;
     for (const Output& sample : run_tests(set).sink_samples) {
         if (sample.target != sink) {

@@ -11,6 +11,9 @@
 
 namespace causeway::rules {
 
+// A list that the rule set gives to each sink for a database: the fields that its rules send.
+inline constexpr std::string_view kFieldsSetting = "fields";
+
 // Of a bridge. A topic here is `local_prefix` + X and at the other broker `remote_prefix` + X,
 // where X matches `filter`.
 struct TopicMap {

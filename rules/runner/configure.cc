@@ -103,7 +103,8 @@ Result<DestinationOptions> destination_options(const SinkConfig& config, const s
         .timeout_ms = config.timeout_ms,
         .items_max = config.batch.items_max,
         .bytes_max = config.batch.bytes_max,
-        .wait_ms = config.batch.wait_ms};
+        .wait_ms = config.batch.wait_ms,
+        .has_dead_letter = !config.dead_letter.empty()};
     for (const auto& [key, named] : config.secrets) {
         auto value = resolve(source_of(named));
         if (!value) {

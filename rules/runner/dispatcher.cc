@@ -119,6 +119,9 @@ void Dispatcher::start(MonoMs now, std::vector<StartDelivery>& out) {
         ++item.attempts;
         ++counters_.sent;
         breaker_.begin(n);
+        if (out.empty() && policy_->in_order) {
+            out.reserve(held_.count() - held_.in_flight() + 1);
+        }
         out.push_back(StartDelivery{n, item.attempts, item.request, item.key});
     }
 }
@@ -223,9 +226,14 @@ void Dispatcher::end(At at, bool delivered, std::string reason, MonoMs now,
     const std::uint64_t n = at->first;
     EndDelivery end{n, delivered, std::move(reason), delivered ? std::string() : dead_letter_};
     if (leading_) {
-        settled_.insert_or_assign(n, Settled{end, now});
+        settled_.insert_or_assign(
+            settled_.end(), n,
+            Settled{delivered ? nullptr : std::make_unique<EndDelivery>(end), now});
     }
     end.detail = detail;
+    if (ends_.empty() && policy_ && policy_->in_order) {  // Its batch follows.
+        ends_.reserve(held_.in_flight() + 1);
+    }
     ends_.push_back(std::move(end));
     held_.release(at);
 }

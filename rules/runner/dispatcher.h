@@ -27,6 +27,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -162,7 +163,7 @@ public:
 
 private:
     struct Settled {
-        EndDelivery end;
+        std::unique_ptr<EndDelivery> given_up;  // null: it was delivered
         MonoMs at = 0;
     };
     using At = HeldDeliveries::At;

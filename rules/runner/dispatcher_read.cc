@@ -72,6 +72,9 @@ void Dispatcher::taken(std::uint64_t id, std::vector<OwedDelivery> owed, SetMs s
                 return;
             }
             const std::uint64_t n = one.n;
+            if (!policy_ || !policy_->in_order) {  // It may stay long after the others of its read.
+                one.request = SharedBytes::copy(one.request.view());
+            }
             held_.hold(std::move(one), set_now, now, policy_ && policy_->ordered_by_key);
             cursor_ = n;
         } else {
@@ -110,7 +113,8 @@ void Dispatcher::reconcile(const std::vector<OwedDelivery>& owed, MonoMs now) {
         if (now - at->second.at >= limits_.resend_ms) {
             at->second.at = now;
             ++counters_.ends_repeated;
-            ends_.push_back(at->second.end);
+            const auto& given_up = at->second.given_up;
+            ends_.push_back(given_up ? *given_up : EndDelivery{at->first, true, {}, {}});
             ends_.back().repeated = true;
         }
         ++at;

@@ -8,9 +8,9 @@ namespace causeway::rules {
 void HeldDeliveries::hold(OwedDelivery owed, SetMs set_now, MonoMs now, bool by_key) {
     const auto age = static_cast<std::int64_t>(set_now > owed.sent_at ? set_now - owed.sent_at : 0);
     const std::uint64_t n = owed.n;
-    HeldDelivery& item = items_[n];
+    HeldDelivery& item = items_.try_emplace(items_.end(), n)->second;
     item.key = std::move(owed.key);
-    item.request = SharedBytes::take(std::move(owed.request));
+    item.request = std::move(owed.request);
     item.born = static_cast<std::int64_t>(now) - age;
     bytes_ += item.bytes();
     join_line(n, item, by_key);
@@ -29,7 +29,7 @@ void HeldDeliveries::promote(MonoMs now) {
     while (!delayed_.empty() && delayed_.begin()->first <= now) {
         const std::uint64_t n = delayed_.begin()->second;
         delayed_.erase(delayed_.begin());
-        items_.find(n)->second.not_before = 0;
+        find(n)->second.not_before = 0;
         startable_.insert(n);
     }
 }
@@ -131,9 +131,9 @@ void HeldDeliveries::update_head(Line& line) {
 }
 
 void HeldDeliveries::offer(std::uint64_t n) {
-    const MonoMs not_before = items_.find(n)->second.not_before;
+    const MonoMs not_before = find(n)->second.not_before;
     if (not_before == 0) {
-        startable_.insert(n);
+        startable_.insert(startable_.end(), n);
     } else {
         delayed_.emplace(not_before, n);
     }
@@ -141,7 +141,7 @@ void HeldDeliveries::offer(std::uint64_t n) {
 
 void HeldDeliveries::withdraw(std::uint64_t n) {
     startable_.erase(n);
-    if (const MonoMs not_before = items_.find(n)->second.not_before; not_before != 0) {
+    if (const MonoMs not_before = find(n)->second.not_before; not_before != 0) {
         delayed_.erase({not_before, n});
     }
 }

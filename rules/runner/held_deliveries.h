@@ -6,11 +6,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
 
-#include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
 #include <absl/container/flat_hash_map.h>
 
@@ -34,7 +34,7 @@ struct HeldDelivery {
 
 class HeldDeliveries {
 public:
-    using Items = absl::btree_map<std::uint64_t, HeldDelivery>;
+    using Items = std::map<std::uint64_t, HeldDelivery>;  // A B-tree would move them all the time.
     using At = Items::iterator;
 
     // Effect: it waits. `by_key`: in the line of its key, if it has one.
@@ -52,7 +52,16 @@ public:
     At release(At at);
     void release_waiting();
 
-    [[nodiscard]] At find(std::uint64_t n) { return items_.find(n); }
+    // It is mostly the oldest that ends, and the newest or none that is read.
+    [[nodiscard]] At find(std::uint64_t n) {
+        if (items_.empty() || n > items_.rbegin()->first) {
+            return items_.end();
+        }
+        if (n == items_.rbegin()->first) {
+            return std::prev(items_.end());
+        }
+        return n == items_.begin()->first ? items_.begin() : items_.find(n);
+    }
     [[nodiscard]] At after(std::uint64_t n) { return items_.upper_bound(n); }
     [[nodiscard]] At end() { return items_.end(); }
     [[nodiscard]] bool has_startable() const { return !startable_.empty(); }

@@ -34,7 +34,8 @@ void note_attempt(const trace::Mark& mark, std::string_view sink, std::uint32_t 
 
 struct Runner::Impl : std::enable_shared_from_this<Runner::Impl> {
     struct One {
-        One(std::uint64_t seed, const DispatchLimits& limits) : dispatcher(seed, limits) {}
+        One(Impl& of, std::uint64_t seed) : runner(of), dispatcher(seed, of.options.limits) {}
+        Impl& runner;
         Dispatcher dispatcher;
         std::shared_ptr<Sink> sink;                   // null: not configured
         std::vector<std::shared_ptr<Sink>> replaced;  // until what is in flight on them has ended
@@ -91,7 +92,7 @@ Runner::Impl::One* Runner::Impl::find_or_add(std::string_view name) {
         if (sinks.size() >= kSinksMax) {
             return nullptr;
         }
-        at = sinks.try_emplace(std::string(name), hash64(name, options.seed), options.limits).first;
+        at = sinks.try_emplace(std::string(name), *this, hash64(name, options.seed)).first;
         at->second.dispatcher.lead(leading);
         at->second.dispatcher.suspend(paused.contains(at->first));
     }
@@ -156,18 +157,23 @@ void Runner::Impl::start(Sinks::value_type& entry, StartDelivery what) {
     if (!entry.second.to_destination) {
         id = std::to_string(options.set.value()) + "/" + entry.first + "/" + std::to_string(what.n);
     }
-    const auto traced = trace::mark_in(what.request.view());
-    entry.second.sink->deliver(
-        {std::move(id), std::move(what.request), std::move(what.key)},
-        [this, &entry, n = what.n, attempt = what.attempt, traced](const DeliveryOutcome& outcome) {
-            entry.second.dispatcher.ended(n, outcome, loop.now_ms());
-            tell(entry.first, entry.second, outcome);
-            if (traced) {
-                note_attempt(*traced, entry.first, attempt, outcome, steps);
-                steps.give_to(options.recorder);
-            }
-            mark(entry);
-        });
+    // So small a completion needs no allocation.
+    Sink::Completion ended = [&entry, n = what.n](const DeliveryOutcome& outcome) {
+        Impl& runner = entry.second.runner;
+        entry.second.dispatcher.ended(n, outcome, runner.loop.now_ms());
+        runner.tell(entry.first, entry.second, outcome);
+        runner.mark(entry);
+    };
+    if (const auto traced = trace::mark_in(what.request.view())) {
+        ended = [this, &entry, mark = *traced, attempt = what.attempt,
+                 then = std::move(ended)](const DeliveryOutcome& outcome) mutable {
+            then(outcome);
+            note_attempt(mark, entry.first, attempt, outcome, steps);
+            steps.give_to(options.recorder);
+        };
+    }
+    entry.second.sink->deliver({std::move(id), std::move(what.request), std::move(what.key)},
+                               std::move(ended));
 }
 
 void Runner::Impl::tell(const std::string& name, const One& one, const DeliveryOutcome& outcome) {
@@ -286,6 +292,10 @@ std::vector<SinkProblem> Runner::apply(std::span<const SinkConfig> sinks, const 
         auto sink = impl_->make_sink(*resolved);
         if (!sink) {
             problems.push_back({config.id, sink.error().message});
+            const auto former = impl_->sinks.find(config.id);
+            if (former != impl_->sinks.end() && former->second.settings != config.settings) {
+                allowed.pop_back();  // Its rows would go into the former table.
+            }
             continue;
         }
         if (Impl::One* one = impl_->find_or_add(config.id)) {
@@ -328,7 +338,12 @@ void Runner::lead(bool leading) { impl_->lead(leading); }
 void Runner::pause(std::set<std::string> sinks) {
     impl_->paused = std::move(sinks);
     for (auto& entry : impl_->sinks) {
-        entry.second.dispatcher.suspend(impl_->paused.contains(entry.first));
+        Impl::One& one = entry.second;
+        const bool paused = impl_->paused.contains(entry.first);
+        one.dispatcher.suspend(paused);
+        if (paused && one.to_destination && one.sink != nullptr) {
+            one.sink->retire();  // A batch may else wait for an hour, and then be written.
+        }
         impl_->mark(entry);
     }
 }

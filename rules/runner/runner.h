@@ -69,8 +69,9 @@ struct RunnerOptions {
     trace::Recorder* recorder = nullptr;  // the same for the attempts of traced messages
 };
 
-// One sink whose configuration cannot be used. If it names what it may not, it is not configured
-// any more; else it is as it was before, or, if it is new, not configured.
+// One sink whose configuration cannot be used. If it names what it may not, or has other settings
+// of a destination, it is not configured any more; else it is as it was before, or, if it is new,
+// not configured.
 struct SinkProblem {
     std::string sink;
     std::string message;

@@ -10,9 +10,8 @@ std::string text_of(const EndDelivery& end) {
     if (!end.detail.empty()) {
         text.append("; ").append(end.detail);
     }
-    return end.dead_letter.empty()
-               ? text + "; lost: the sink's \"dead_letter\" names a queue for such"
-               : text + "; now in the queue " + end.dead_letter;
+    return end.dead_letter.empty() ? text + "; lost, because the sink has no \"dead_letter\" queue"
+                                   : text + "; now in the queue " + end.dead_letter;
 }
 
 }  // namespace

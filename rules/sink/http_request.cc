@@ -69,6 +69,7 @@ std::optional<HttpRequestView> parse_http_request(std::string_view bytes) {
     }
     HttpRequestView request;
     request.body = whole.rest();
+    request.headers.reserve(in.at_end() ? 0 : 4);
     while (!in.at_end()) {
         if (in.u8() != kUserProperty) {
             return std::nullopt;

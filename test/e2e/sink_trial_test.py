@@ -46,6 +46,15 @@ def test_a_closed_port_a_missing_secret_and_an_unknown_sink_are_named():
     assert code == 2 and "has no sink other" in said, said
 
 
+def test_a_secret_that_is_written_into_the_file_is_refused_and_not_repeated():
+    database = {"type": "postgres", "host": "h", "database": "d", "user": "u", "table": "t"}
+    for sink, words in ((database | {"password": "hunter2"}, "is a secret"),
+                        (database | {"host": "postgres://u:hunter2@h/d"}, "only a name or an address"),
+                        ({"type": "influxdb", "database": "d", "url": "http://u:hunter2@h"}, "have no user")):
+        code, said = sink_test(PROGRAM, rules_for(sink))
+        assert code == 1 and words in said and "*******" in said and "hunter2" not in said, said
+
+
 def test_a_destination_has_no_rights_at_the_hubs_own_api():
     port = reserved_port()
     sink = {"type": "influxdb", "url": f"http://127.0.0.1:{port}/v1/tokens", "database": "d"}

@@ -94,6 +94,24 @@ def as_hex(column):
     return f"encode(convert_to({column}::text, 'UTF8'), 'hex')" if POSTGRES else f"lower(hex({column}))"
 
 
+def test_a_mended_rule_frees_the_rows_behind_a_mistyped_field():
+    plain_table("typo")
+    mistyped, mended = into("typo", "payload.device, payload.n AS m"), into("typo")
+    trial(mistyped, 1, "no column for the field")
+
+    def use(rules):
+        (hub.rules / "rules.json").write_text(json.dumps(rules))
+    with hub_for(mistyped) as hub:
+        count_up(hub, range(3))
+        waits(hub, "typo", "add the column")
+        use([{key: value for key, value in mended[0].items() if key != "dead_letter"}, mended[1]])
+        waits(hub, "typo", "earlier rules made these rows")
+        good = count_up(hub, range(2), ["d1"])
+        use(mended)
+        assert drained(hub, "typo")["dead_lettered"] == 3
+    assert_arrived(good, arrivals("typo"), once=True)
+
+
 def test_the_example_of_the_manual():
     heading = "PostgreSQL" if POSTGRES else "MySQL and MariaDB"
     rules = manual_example(heading, host="localhost", port=SERVER.port, tls=None)

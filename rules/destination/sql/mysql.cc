@@ -182,7 +182,7 @@ private:
         }
         never_block(socket());
         if (options_.tls.on && mysql_get_ssl_cipher(connection) == nullptr) {
-            return SqlFault{"tls: the server does not offer it", "give the server a certificate"};
+            return SqlFault{"tls: the server does not offer it"};
         }
         return std::nullopt;
     }

@@ -173,7 +173,7 @@ private:
         }
         cause = first_line(cause);
         if (reached == CONNECTION_SSL_STARTUP) {
-            return SqlFault{"tls: " + cause, "check the sink's tls and the server's certificate"};
+            return SqlFault{"tls: " + cause};
         }
         const bool busy =
             cause.find(" 57P") != std::string::npos || cause.find(" 53300") != std::string::npos;

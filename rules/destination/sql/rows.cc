@@ -61,6 +61,18 @@ std::optional<SqlFault> SqlRows::add(const Record& record) {
     return std::nullopt;
 }
 
+SqlFault SqlRows::no_column_for(std::string_view field) {
+    unplaced_ = field;
+    return {"table: it has no column for the field " + quoted_name(dialect_, field),
+            "add the column; `causeway sink schema` shows a type for it"};
+}
+
+std::optional<SqlFault> SqlRows::check_fields(std::span<const std::string> fields) {
+    const auto lacking =
+        std::ranges::find_if(fields, [this](const auto& field) { return !column_for(field); });
+    return lacking == fields.end() ? std::nullopt : std::optional(no_column_for(*lacking));
+}
+
 std::optional<SqlFault> SqlRows::read_fields(std::string_view body) {
     const auto no_object = [] {
         return fault_of_row("the body is no JSON object", "its fields must be the columns");
@@ -83,8 +95,7 @@ std::optional<SqlFault> SqlRows::read_fields(std::string_view body) {
         }
         const auto column = column_for(name);
         if (!column || row_[*column].state != SqlCell::State::kMissing) {
-            return SqlFault{"table: it has no column for the field " + quoted_name(dialect_, name),
-                            "add the column; `causeway sink schema` shows a type for it"};
+            return no_column_for(name);
         }
         const auto value = field_value(json);
         if (auto fault = value ? put(*column, *value) : no_object()) {

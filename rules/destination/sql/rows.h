@@ -35,6 +35,12 @@ public:
     // Effect: makes a row of the record's id and the fields of its body. With a fault there is no
     // new row. A field without a column is no fault of the row, as only a rule can name a field.
     [[nodiscard]] std::optional<SqlFault> add(const Record& record);
+    // The fault that add() would have with a record that has all these fields.
+    [[nodiscard]] std::optional<SqlFault> check_fields(std::span<const std::string> fields);
+    // Effect: takes the name of the field for which the last fault found no column; else nothing.
+    [[nodiscard]] std::optional<std::string> take_unplaced() {
+        return std::exchange(unplaced_, {});
+    }
 
     [[nodiscard]] std::size_t size() const { return starts_.size() - 1; }
     // Those that some record has named. The first key_size() are SqlTable::key(), so the id is
@@ -51,6 +57,7 @@ public:
 private:
     struct Parser;
 
+    SqlFault no_column_for(std::string_view field);
     std::optional<SqlFault> read_fields(std::string_view body);
     std::optional<std::size_t> column_for(std::string_view field);
     std::optional<SqlFault> put(std::size_t column, SqlValue value);
@@ -66,6 +73,7 @@ private:
     std::vector<SqlCell> cells_;
     std::vector<std::size_t> starts_{0};  // of each row's cells, and the end of the last
     std::string values_;
+    std::optional<std::string> unplaced_;
     std::unique_ptr<Parser> parser_;
 };
 

@@ -42,8 +42,11 @@ std::optional<SqlFault> unfit(const SqlTable& table, SqlDialect dialect, const s
     const std::string id = quoted_name(dialect, id_column);
     const SqlColumn* column = table.find(id_column);
     if (table.columns.empty()) {
-        return SqlFault{"table: " + name + " does not exist, or the user may not see it",
-                        "`causeway sink schema` prints the statement that creates it"};
+        return SqlFault{
+            "table: " + name + " does not exist, or the user may not see it",
+            name.find('.') != std::string::npos && name.find("\".\"") == std::string::npos
+                ? R"(a schema or database does not go into "table", but has a key of its own)"
+                : "`causeway sink schema` prints the statement that creates it"};
     }
     if (!table.unsafe.empty()) {
         return SqlFault{"table: " + name + " " + table.unsafe + ", so a crash could lose rows",

@@ -114,8 +114,13 @@ public:
         steps.push_back({"login", true,
                          options_.settings.text("user") + " at " + greeting_.server +
                              (greeting_.warning.empty() ? "" : "; warning: " + greeting_.warning)});
-        if (const auto fault = describe(deadline)) {
-            steps.push_back(failed_step("table", *fault));
+        auto unfitting = describe(deadline);
+        if (!unfitting) {
+            unfitting = SqlRows(table_, dialect_, id_column())
+                            .check_fields(options_.settings.list(kFieldsSetting));
+        }
+        if (unfitting) {
+            steps.push_back(failed_step("table", *unfitting));
             return steps;
         }
         std::string key;
@@ -140,6 +145,11 @@ private:
         return options_.settings.text("id_column");
     }
 
+    // Rows with a field that was mistyped must not hold up those of the mended rule.
+    [[nodiscard]] bool is_outdated(const std::optional<std::string>& field) const {
+        return field && std::ranges::count(options_.settings.list(kFieldsSetting), *field) == 0;
+    }
+
     std::optional<SqlFault> connect(Deadline& deadline) {
         described_at_ = Clock::now() - kDescriptionLasts;
         database_ = make_(options_);
@@ -148,7 +158,13 @@ private:
                                 return database_->connect(addresses, deadline);
                             });
         if (!greeting) {
-            return greeting.error();
+            SqlFault& fault = greeting.error();
+            if (fault.reason.starts_with("tls: ")) {
+                fault.remedy = R"(check that the server has TLS, and "ca_file" in "tls" its CA)";
+            } else if (fault.remedy.empty()) {
+                fault.remedy = R"(check "host" and "port", and that the server runs)";
+            }
+            return fault;
         }
         greeting_ = std::move(*greeting);
         deadline.renew();
@@ -182,8 +198,15 @@ private:
                 outcomes.push_back(delivered());
             } else if (fault->of_rows) {
                 outcomes.push_back(outcome_of(*fault));
-            } else {
+            } else if (!is_outdated(rows.take_unplaced())) {
                 retry_from(outcomes.size(), *fault);
+            } else if (options_.has_dead_letter) {
+                outcomes.push_back(refused(fault->reason, "no rule sends this field any more"));
+            } else {
+                retry_from(outcomes.size(),
+                           {fault->reason,
+                            "earlier rules made these rows; add the column, or give "
+                            "the sink a \"dead_letter\" queue for them"});
             }
         }
         std::vector<std::size_t> all(rows.size());

@@ -23,7 +23,7 @@ curl::Reply unanswered(curl::Fault fault, std::string why) {
 std::string_view remedy_of(curl::Fault fault) {
     switch (fault) {
         case curl::Fault::kTls:
-            return R"(check "url", and that "ca_file" in "tls" has the CA of the server)";
+            return R"(check that the server speaks https, and that "ca_file" in "tls" has its CA)";
         case curl::Fault::kOwnCertificate:
             return R"(check "cert_file" and "key_file" in "tls")";
         case curl::Fault::kTimeout:
@@ -122,8 +122,10 @@ TrialStep step_of(std::string name, const DeliveryOutcome& outcome, std::string 
     if (outcome.kind == OutcomeKind::kDelivered) {
         return {std::move(name), true, std::move(done)};
     }
+    const std::size_t repeated = outcome.reason.starts_with(name + ": ") ? name.size() + 2 : 0;
     return {std::move(name), false,
-            concat(outcome.reason, outcome.detail.empty() ? "" : "; ", outcome.detail)};
+            concat(outcome.reason.substr(repeated), outcome.detail.empty() ? "" : "; ",
+                   outcome.detail)};
 }
 
 }  // namespace causeway::rules

@@ -179,7 +179,7 @@ TEST_F(NodeTest, RulesSeeAWillBeforeTheFirstWordOfTheNextConnection) {
     expected.pop_back();
     std::vector<std::string> got;
     for (const OwedDelivery& delivery : owed().deliveries) {
-        got.push_back(delivery.request);
+        got.emplace_back(delivery.request.view());
     }
     EXPECT_EQ(got, expected);
 }

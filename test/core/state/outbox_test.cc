@@ -70,6 +70,28 @@ TEST_P(OutboxRange, IsBounded) {
     EXPECT_EQ(owed(), "bc");
 }
 
+// From 16,384 deliveries on, the front is dropped as a range of rows.
+TEST_P(OutboxRange, CountsTheFrontOfABacklogOnce) {
+    rig.rise();
+    for (int i = 0; i < 17; ++i) {
+        owe(std::string(1'000, 'a'));
+    }
+    const std::uint64_t each = rig.statistics().outboxes.at(0).bytes / 17'000;
+    ASSERT_GT(rig.machine().read_outbox("db", 0, 2'000).size(), 50U) << "some sizes are known";
+    EXPECT_EQ(delivered(1, 0), ResultCode::kOk);
+    EXPECT_EQ(delivered(50, 0), ResultCode::kOk);
+    EXPECT_EQ(delivered(201, 99), ResultCode::kOk) << "it is not at the front";
+    EXPECT_EQ(delivered(1, 99), ResultCode::kOk);
+    EXPECT_EQ(delivered(1, 99), ResultCode::kNotFound);
+    EXPECT_EQ(delivered(70, 0), ResultCode::kNotFound);
+    EXPECT_EQ(delivered(91, 309), ResultCode::kOk);
+    EXPECT_EQ(rig.machine().outbox_front("db"), 400U);
+    EXPECT_EQ(rig.machine().read_outbox("db", 0, 1).at(0).n, 401U);
+    const QueueStatus left = rig.statistics().outboxes.at(0);
+    EXPECT_EQ(std::tuple(left.messages, left.bytes, left.acknowledged),
+              std::tuple(16'600U, 16'600 * each, 400U));
+}
+
 TEST_P(OutboxRange, GivesUpOnlyTheFirst) {
     rig.rise();
     owe("abc");

@@ -59,6 +59,20 @@ void expect_contract(state::Kv& kv) {
     kv.drop("b", "c");
     kv.commit(Index(10));
     EXPECT_EQ(scan(kv, "a", "z"), (Pairs{{"c", ""}}));
+
+    for (const char* key : {"d", "e", "f", "g"}) {
+        kv.put(key, "stored");
+    }
+    kv.commit(Index(11));
+    kv.drop("d", "e");
+    kv.drop("e", "g");
+    kv.put("e", "again");
+    for (const Index next : {Index(12), Index(13)}) {  // before and after the commit
+        std::string found;
+        EXPECT_FALSE(kv.get("f", found));
+        EXPECT_EQ(scan(kv, "a", "z"), (Pairs{{"c", ""}, {"e", "again"}, {"g", "stored"}}));
+        kv.commit(next);
+    }
 }
 
 TEST(Kv, RocksKeepsTheContract) {

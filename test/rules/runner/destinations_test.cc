@@ -75,8 +75,9 @@ public:
             request.headers = {{kIdProperty, ids_.next()}, {kMadeAtProperty, "1700000000000"}};
         }
         ++last_;
-        OwedDelivery& one = owed[sink][last_] = {last_, 1, {}, {}};
-        append_http_request(request, one.request);
+        std::string bytes;
+        append_http_request(request, bytes);
+        owed[sink][last_] = {last_, 1, {}, SharedBytes::copy(bytes)};
         loop_.post([this, sink] { ready_(sink); });
     }
     void read(std::string_view sink, std::uint64_t after, std::uint64_t bytes_max,
@@ -248,6 +249,29 @@ TEST_F(DestinationsTest, APausedSinkKeepsWhatItIsOwed) {
     set.runner().pause({});
     ASSERT_TRUE(drained("db"));
     EXPECT_EQ(seen.written, (std::vector<std::string>{"passes", "held"}));
+}
+
+TEST_F(DestinationsTest, APauseTakesBackABatchThatIsNotWrittenYet) {
+    sinks[0].batch = {2, 3'600'000, 1U << 20U};
+    Set& set = add_set();
+    set.add("db", "one");
+    ASSERT_TRUE(io::run_until(loop, [&] { return set.runner().status()[0].in_flight == 1; }));
+    set.runner().pause({"db"});
+    ASSERT_TRUE(io::run_until(loop, [&] { return set.runner().status()[0].in_flight == 0; }));
+    set.runner().pause({});
+    set.add("db", "two");
+    ASSERT_TRUE(drained("db"));
+    EXPECT_EQ(seen.written, (std::vector<std::string>{"one", "two"}));
+}
+
+TEST_F(DestinationsTest, WithoutItsSecretASinkGoesOnOnlyWhereItWas) {
+    Set& set = add_set();
+    sinks[0].secrets = {{"password", {SecretText::From::kEnv, "CAUSEWAY_SINK_NOT_SET"}}};
+    EXPECT_EQ(set.runner().apply(sinks).size(), 1U);
+    EXPECT_TRUE(set.runner().status()[0].configured);
+    sinks[0].settings.values["table"] = "another";
+    EXPECT_EQ(set.runner().apply(sinks).size(), 1U);
+    EXPECT_FALSE(set.runner().status()[0].configured);
 }
 
 TEST(DeliveryIdsTest, TheyAscendAndBeginWithTheIncarnation) {

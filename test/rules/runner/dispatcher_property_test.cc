@@ -133,7 +133,8 @@ private:
         for (auto at = leading_ ? owed_.upper_bound(read_->after) : owed_.end();
              at != owed_.end() && (answer.empty() || bytes < read_->bytes_max); ++at) {
             const Item& item = all_[*at];
-            answer.push_back({*at, item.sent_at, item.key, std::string(item.size, 'r')});
+            answer.push_back(
+                {*at, item.sent_at, item.key, SharedBytes::take(std::string(item.size, 'r'))});
             bytes += item.size;
         }
         const ReadOutbox read = *read_;

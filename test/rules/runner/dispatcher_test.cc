@@ -9,7 +9,7 @@ namespace {
 constexpr SetMs kSetNow = 1'700'000'000'000;
 
 OwedDelivery owed(std::uint64_t n, std::string key = {}, SetMs sent_at = kSetNow) {
-    return {n, sent_at, std::move(key), "request " + std::to_string(n)};
+    return {n, sent_at, std::move(key), SharedBytes::copy("request " + std::to_string(n))};
 }
 DeliveryOutcome retry(std::uint64_t after_ms = 0) {
     return {OutcomeKind::kRetry, after_ms, "http 503"};

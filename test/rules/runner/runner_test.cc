@@ -22,7 +22,7 @@ public:
 
     void add(const std::string& sink, std::uint64_t n, std::string key = {},
              std::string request = "r") {
-        owed[sink][n] = {n, kSetNow, std::move(key), std::move(request)};
+        owed[sink][n] = {n, kSetNow, std::move(key), SharedBytes::take(std::move(request))};
         if (ready_) {
             loop_.post([this, sink] { ready_(sink); });
         }

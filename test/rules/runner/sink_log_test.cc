@@ -32,8 +32,8 @@ TEST_F(SinkLogTest, TheFirstIsSaidAtOnceOfEachSink) {
     log.gave_up("store", refused("too old", "undelivered"));
     EXPECT_EQ(lines,
               (std::vector<std::string>{
-                  "sink ops: gave up a delivery: http 401; http://h/in said \"no\"; lost: the "
-                  "sink's \"dead_letter\" names a queue for such",
+                  "sink ops: gave up a delivery: http 401; http://h/in said \"no\"; lost, because "
+                  "the sink has no \"dead_letter\" queue",
                   "sink store: gave up a delivery: too old; http://h/in said \"no\"; now in the "
                   "queue undelivered"}));
 }
