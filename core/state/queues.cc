@@ -17,7 +17,6 @@ constexpr std::size_t kReceiveBytesMax = 1U << 20;
 // Every read of the store pays for each dropped range until the next flush, so few are dropped.
 constexpr std::uint64_t kBacklogItems = 16'384;
 constexpr std::uint64_t kDroppedItemsMin = 64;
-constexpr std::size_t kReadBytesKept = 131'072;  // more than a dispatcher holds
 
 std::string name_key(QueueKind kind, std::string_view name) {
     std::string key(1, static_cast<char>(kind));
@@ -28,23 +27,6 @@ std::string due_key(const Queue& queue) { return key_of(Table::kDue, queue.id); 
 
 bool handed_over(const Context& context, QueueKind kind) {
     return kind == QueueKind::kOperator && context.since(kLevelOfQueues);
-}
-
-void note_read(Queue& outbox, std::uint64_t n, std::uint64_t bytes) {
-    if (outbox.read_bytes.empty()) {
-        outbox.read_first = n;
-    }
-    if (n == outbox.read_first + outbox.read_bytes.size() &&
-        outbox.read_bytes.size() < kReadBytesKept) {
-        outbox.read_bytes.push_back(static_cast<std::uint32_t>(bytes));
-    }
-}
-
-// Those before it go too, since what is kept has no gap.
-void forget_read(Queue& outbox, std::uint64_t n) {
-    for (; !outbox.read_bytes.empty() && outbox.read_first <= n; ++outbox.read_first) {
-        outbox.read_bytes.pop_front();
-    }
 }
 
 // A rule puts many in a row into one queue.
@@ -237,7 +219,7 @@ void Queues::remove(Queue& queue, std::uint64_t n, std::uint64_t bytes) {
     --queue.messages;
     queue.bytes -= std::min(queue.bytes, bytes);
     if (queue.kind == QueueKind::kOutbox) {  // A drained one may have filled the disk.
-        forget_read(queue, n);
+        queue.read.forget(n);
         context_.kv.erase_large(key_of(Table::kItem, queue.id, n), bytes);
     } else {
         items_.erase(queue.id, n);
@@ -473,8 +455,8 @@ ResultCode Queues::outbox_delivered(Queue& outbox, std::uint64_t first, std::uin
     first = std::max(first, outbox.front + 1);
     std::vector<std::pair<std::uint64_t, std::uint64_t>> found;  // with their bytes
     std::uint64_t next = first;
-    for (; next <= last && next - outbox.read_first < outbox.read_bytes.size(); ++next) {
-        found.emplace_back(next, outbox.read_bytes[next - outbox.read_first]);
+    for (; next <= last && outbox.read.has(next); ++next) {
+        found.emplace_back(next, outbox.read.of(next));
     }
     items_.scan(outbox.id, next, last, [&](std::uint64_t n, std::string_view record) {
         if (Item item; decode(record, item)) {
@@ -491,7 +473,7 @@ ResultCode Queues::outbox_delivered(Queue& outbox, std::uint64_t first, std::uin
         context_.kv.drop(key_of(Table::kItem, outbox.id, first),
                          key_of(Table::kItem, outbox.id, last + 1));
         outbox.front = last;
-        forget_read(outbox, last);
+        outbox.read.forget(last);
         mark(outbox);
     }
     for (const auto& [n, bytes] : found) {
@@ -587,7 +569,7 @@ void Queues::read(Queue& queue, std::uint64_t after, std::uint64_t bytes_max,
         Item item;
         if (decode(record, item)) {
             if (queue.kind == QueueKind::kOutbox) {
-                note_read(queue, n, item.bytes());
+                queue.read.note(n, item.bytes());
             }
             visit(n, item);
             bytes += record.size();

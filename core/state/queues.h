@@ -14,7 +14,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -25,6 +24,7 @@
 
 #include "core/state/due.h"
 #include "core/state/item.h"
+#include "core/state/read_sizes.h"
 
 namespace causeway::state {
 
@@ -63,9 +63,7 @@ struct Queue {
     SetMs timer_at = 0;  // of the retention; 0: not armed
     GroupId awaits{};    // an outbox is not read before this set's kOutboxClear; 0: it is
     std::vector<OutboxHeir> heirs{};  // at most ten, since each split halves the slots
-    // Only in memory: Item::bytes() of the deliveries that were read, from number read_first on.
-    std::uint64_t read_first = 0;
-    std::deque<std::uint32_t> read_bytes{};
+    ReadSizes read{};
     bool dirty = false;
     // In memory only; both spare the store what was taken out lately.
     std::uint64_t front = 0;  // no item up to here

@@ -33,7 +33,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--kinds", type=arguments.some_of("postgres", "kafka"), default="postgres,kafka", help="sinks")
     parser.add_argument("--count", type=arguments.count, default=1_000_000, help="deliveries of a turn, at least")
     parser.add_argument("--sets", type=arguments.count, default=1, help="of the hub")
-    parser.add_argument("--warmups", type=int, default=1, help="rounds that are not counted")
+    parser.add_argument("--warmups", type=int, default=2, help="rounds that are not counted")
     parser.add_argument("--rounds", type=arguments.count, default=5, help="in each, both sides have a turn")
     arguments.add_work_dir(parser)
     arguments.add_output(parser)
