@@ -233,4 +233,6 @@ causeway_e2e(sink_postgres_first quick 15 3 THREADS SCRIPT sql_sinks postgres te
 causeway_e2e(sink_postgres sinks 140 6 SCRIPT sql_sinks postgres)
 causeway_e2e(sink_mysql sinks 100 4 SCRIPT sql_sinks mysql)
 causeway_e2e(sink_influxdb sinks 90 4)
-causeway_e2e(sink_s3 sinks 180 3)
+causeway_e2e(sink_s3 sinks 80 3 test_the_example_and_its_trial test_text_stays_text test_objects_are_closed_by_size
+  test_faults_of_the_operator_lose_nothing test_tls_and_a_frozen_server test_each_folder_has_the_whole_timeout)
+causeway_e2e(sink_s3_kills sinks 130 3 SCRIPT sink_s3 test_through_kills)

@@ -268,8 +268,8 @@ void add_rows(Samples& all) {
     plain(all, "row/stream",
           state::Stream{0, 1, 2, 3, 4, 70'000, kTime, {{300, ResultCode::kStale, kNonce}}});
     plain(all, "row/queue",
-          state::Queue{1,  {}, "", 70'000, 3,  4,      5,     6,  7,  8,     9, 10,
-                       11, 12, 13, 14,     15, "dead", kTime, {}, {}, false, 0, {}});
+          state::Queue{1,  {}, "", 70'000, 3,      4,     5,  6,  7,  8,     9, 10, 11,
+                       12, 13, 14, 15,     "dead", kTime, {}, {}, {}, false, 0, {}});
     state::Queue outbox;
     outbox.awaits = GroupId(2);
     outbox.heirs = {{GroupId(300), 70'000, 5}};

@@ -85,8 +85,8 @@ TEST_P(OutboxRange, CountsTheFrontOfABacklogOnce) {
     EXPECT_EQ(delivered(1, 99), ResultCode::kNotFound);
     EXPECT_EQ(delivered(70, 0), ResultCode::kNotFound);
     EXPECT_EQ(delivered(91, 309), ResultCode::kOk);
-    EXPECT_EQ(rig.machine().outbox_front("db"), 400U);
     EXPECT_EQ(rig.machine().read_outbox("db", 0, 1).at(0).n, 401U);
+    EXPECT_EQ(rig.machine().outbox_front("db"), 400U);
     const QueueStatus left = rig.statistics().outboxes.at(0);
     EXPECT_EQ(std::tuple(left.messages, left.bytes, left.acknowledged),
               std::tuple(16'600U, 16'600 * each, 400U));
