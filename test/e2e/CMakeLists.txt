@@ -88,7 +88,7 @@ if(CAUSEWAY_FAULTS)
 endif()
 
 causeway_e2e(crash_page-cache faults 35 4 SCRIPT crash --disk page-cache --kills 20)
-causeway_e2e(faults faults 55 2)
+causeway_e2e(faults faults 90 2)
 causeway_e2e(backup faults 75 3 THREADS)
 causeway_e2e(backup_faults faults 85 3)
 causeway_e2e(resources faults 50 3)

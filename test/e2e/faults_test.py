@@ -281,6 +281,32 @@ def test_outboxes_that_have_filled_the_disk_give_it_back():
             wait_until("a publish", lambda: publish() == 200)
 
 
+def test_a_backlog_that_is_dropped_in_ranges_gives_the_disk_back():
+    with small_disk("300m") as disk:
+        if disk is None:
+            return
+        hub = Hub(PROGRAM, [], config={"store": {"disk_reserve_bytes": 64 << 20, "flush_interval_s": 1}})
+        (hub.rules / "rules.json").write_text(json.dumps([
+            {"sink": "lines", "type": "file", "path": str(hub.folder / "lines"), "max_in_flight": 1000, "keep": 1},
+            {"id": "each", "sql": "FOREACH payload.all AS one DO one AS text FROM 'owed'",
+             "actions": [{"file": {"sink": "lines"}}]}]))
+        hub.data = disk / "data"
+        hub.config["node"]["data_dir"] = str(hub.data)
+
+        def publish():
+            texts = [base64.b64encode(os.urandom(1_200)).decode() for _ in range(60)]
+            return hub.post("/v1/publish", {"topic": "owed", "payload": json.dumps({"all": texts})})[0]
+
+        with hub:
+            wait_until("the pause", lambda: hub.post("/v1/sinks/lines/pause", {})[0] == 200)
+            while publish() == 200:
+                assert hub.read("/v1/sinks/lines")["backlog"] > 0
+            assert disk_is_low(hub) and hub.read("/v1/sinks/lines")["backlog"] > 50_000
+            assert hub.post("/v1/sinks/lines/resume", {})[0] == 200
+            wait_until("the deliveries", lambda: hub.read("/v1/sinks/lines")["backlog"] == 0, 120, 0.1)
+            wait_until("the space", lambda: shutil.disk_usage(disk).free > 190 << 20, 120)
+
+
 def test_a_refusal_that_the_client_missed_does_not_change_the_order():
     with small_disk("80m") as disk:
         if disk is None:
