@@ -29,12 +29,12 @@ std::string_view line_of(std::string_view text, std::uint32_t line) {
 
 // The line with stars in place of what looks like a secret.
 std::string without_written_secrets(std::string_view line) {
-    static const re2::RE2 kSecret(
+    static const re2::RE2 written(
         R"re((?i)"(?:password|\w*token|\w+_key|authorization)"\s*:\s*"((?:[^"\\]|\\.)*)|://([^/@"]*)@)re");
     std::string shown(line);
     std::array<re2::StringPiece, 3> found;
     const re2::StringPiece text(line.data(), line.size());
-    for (std::size_t at = 0; kSecret.Match(text, at, text.size(), RE2::UNANCHORED, found.data(), 3);
+    for (std::size_t at = 0; written.Match(text, at, text.size(), RE2::UNANCHORED, found.data(), 3);
          at = static_cast<std::size_t>(found[0].data() - text.data()) + found[0].size()) {
         const re2::StringPiece secret = found[1].data() != nullptr ? found[1] : found[2];
         shown.replace(static_cast<std::size_t>(secret.data() - text.data()), secret.size(),
