@@ -291,8 +291,8 @@ std::string compressed_batch(Compression how, std::string batch) {
     CW_CHECK(head.has_value());
     if (how != Compression::kNone) {
         head->compression = how;
-        const std::string records =
-            compressed(how, std::string_view(batch).substr(kBatchHeadBytes));
+        const std::string_view whole = batch;
+        const std::string records = compressed(how, whole.substr(kBatchHeadBytes));
         batch.resize(kBatchHeadBytes);
         write_head(*head, batch.append(records));
     }
