@@ -123,6 +123,14 @@ enum class SeededBug : std::uint8_t {
     kCursorBeforeCommands,       // core/state: a job passes a device whose command has no room.
     kForgedAnswerDelivered,      // gateway: a device may publish what only the hub may.
     kRepeatPublishedTwice,       // gateway: a repeated CoAP message counts as a new one.
+    // In the ways between sets and their brake, for the simulation of a fleet.
+    kFullWayEvictsCopy,       // core/state: a copy for another set is dropped at a full way.
+    kFullWayDropsWill,        // core/state: a will is dropped at a full way.
+    kReceiverWaitsForWay,     // cluster/sets: a set takes no items while its own way is long.
+    kBrakePassedOn,           // cluster/sets: a set says it is behind because another one is.
+    kBrakeShutForDeadTarget,  // cluster/sets: publishers wait for a set that is away.
+    kQos0PassesLostFrame,     // cluster/sets: QoS 0 overtakes the items of a lost frame.
+    kReceiveMaximumExceeded,  // gateway: all that the core has pushed ahead is sent at once.
 };
 
 #if defined(CAUSEWAY_SEEDED_BUGS)

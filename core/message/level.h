@@ -52,7 +52,10 @@ inline constexpr std::uint32_t kLevelOfShadows = 11;
 // From this level on sinks write to destinations and can be paused, and one command ends many
 // deliveries.
 inline constexpr std::uint32_t kLevelOfDestinations = 12;
+// From this level on nothing that was acknowledged makes way between sets or at a full target, and
+// publishers are braked or refused instead.
+inline constexpr std::uint32_t kLevelOfBackpressure = 13;
 // The highest level of these sources. They perform every level below it, too.
-inline constexpr std::uint32_t kLevel = 12;
+inline constexpr std::uint32_t kLevel = 13;
 
 }  // namespace causeway
