@@ -183,6 +183,7 @@ struct NodeStatus {
     std::uint64_t unlogged = 0;
     std::uint64_t unlogged_dropped = 0;  // between sets, without room or leader
     std::uint64_t refused_disk = 0;
+    std::uint64_t braked_ms = 0;
     wal::WriterStatus log;
     LatencyCounts apply_latency;
     store::StoreStatus store;

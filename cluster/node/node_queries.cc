@@ -157,6 +157,7 @@ NodeStatus NodeQueries::status_of(const std::vector<LaneStatus>& lanes) const {
     status.unlogged = counters.unlogged;
     status.unlogged_dropped = counters.unlogged_dropped + loops_.unlogged_cut();
     status.refused_disk = counters.refused_disk;
+    status.braked_ms = counters.braked_ms;
     status.gateways_down = counters.gateways_down;
     for (const auto& lane : lanes_.hosts()) {
         status.apply_latency.add(lane->apply_thread().latency());

@@ -418,6 +418,8 @@ void SetReplica::propose_in_order() {
     while (serving_ && items < kTurn && !in_order_.empty()) {
         if (auto* behind = std::get_if<Behind>(&in_order_.front())) {
             perform(behind->from, behind->commands);
+        } else if (const auto* sent = std::get_if<ItemsBehind>(&in_order_.front())) {
+            propose_items(sent->from, sent->items);
         } else {
             items += propose_self(std::get<state::SelfItem>(in_order_.front())) ? kEvaluated : 1;
         }
@@ -542,6 +544,7 @@ void SetReplica::propose_limits() {
         wanted.level = in_force;
     }
     wanted.wills_skip_rules = wanted.level >= kLevelOfStorms && !router().reads_messages();
+    wanted.disk_low = wanted.level >= kLevelOfBackpressure && view_.disk_low;
     if (wanted.level == 0) {
         wanted.all_inboxes_bytes_max = StateLimits{}.all_inboxes_bytes_max;
     }

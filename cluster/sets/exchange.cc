@@ -1,22 +1,17 @@
-// The stream of this set to each other one, as its leader moves it: read what is owed, send it to
-// whoever leads there, and when that set has applied it, have it deleted here. The two state
-// machines number and deduplicate; here anything may be lost or sent twice.
+// What the leader of a set takes from other sets, and the QoS 0 that it sends them. Ways sends its
+// numbered items.
 #include <algorithm>
 #include <utility>
 
 #include "cluster/sets/set_replica.h"
+#include "core/base/seeded_bug.h"
 #include "core/message/peer.h"
 
 namespace causeway::node {
 namespace {
 
-constexpr MonoMs kRetryMs = 300;
-// What came too early for the mark of a split is sent again after so long.
-constexpr MonoMs kMarkMs = 30;
 // A hand-back waits so long for a set that takes nothing, which may be returning too.
 constexpr MonoMs kStandsStillMs = 5'000;
-// And while so many items wait for the rules.
-constexpr std::size_t kForRulesMax = 8'192;
 
 }  // namespace
 
@@ -29,75 +24,13 @@ void SetReplica::propose_layout() {
     propose(command);
 }
 
-void SetReplica::pump(GroupId set) {
-    Exchange& exchange = exchanges_[set];
-    if (!serving_ || exchange.reading || !exchange.more || exchange.sent > exchange.acked) {
-        return;
-    }
-    exchange.reading = true;
-    exchange.more = false;
-    view_.ports.apply(id(), replica::ReadPeer{set, exchange.acked, view_.exchange.batch_bytes});
-}
-
-void SetReplica::send_items(replica::PeerRead& read) {
-    Exchange& exchange = exchanges_[read.set];
-    exchange.reading = false;
-    exchange.more = exchange.more || read.batch.last != 0;  // there may be more behind a batch
-    // It has nothing, or only what was acknowledged during the read: no answer would follow it.
-    if (read.batch.last <= exchange.acked) {
-        pump(read.set);
-        return;
-    }
-    exchange.sent = read.batch.last;
-    exchange.sent_at = view_.clock.mono_ms();
-    const auto leader = view_.leaders.find(read.set);
-    if (leader != view_.leaders.end() && leader->second.node) {
-        view_.ports.send(
-            leader->second.node,
-            wire::PeerItems{id(), read.set, read.batch.first, std::move(read.batch.items),
-                            replica_.term(), fence_.held_for(read.set)});
-    }
-}
-
-void SetReplica::retry_exchanges(MonoMs now_ms) {
-    if (!serving_) {
-        return;
-    }
-    for (auto& [set, exchange] : exchanges_) {
-        if (exchange.sent > exchange.acked && now_ms - exchange.sent_at >= kRetryMs) {
-            retry_exchange(set);
-        }
-    }
-}
-
-void SetReplica::retry_exchange(GroupId set) {
-    const auto found = exchanges_.find(set);
-    if (found != exchanges_.end() && found->second.sent > found->second.acked) {
-        found->second.sent = found->second.acked;
-        found->second.more = true;
-        pump(set);
-    }
-}
-
 void SetReplica::take(const wire::PeerItemsAck& ack) {
-    if (!serving_) {
-        return;
+    const SplitStage stage = split().stage;
+    if (serving_ && ways_.take(ack, stage == SplitStage::kHalf || stage == SplitStage::kWitness)) {
+        std::string command;
+        encode(CommandHeader{}, PeerAcked{ack.to, ack.accepted}, command);
+        propose(command);
     }
-    Exchange& exchange = exchanges_[ack.to];
-    if (ack.accepted <= exchange.acked) {
-        if (split().stage == SplitStage::kHalf || split().stage == SplitStage::kWitness) {
-            const MonoMs now_ms = view_.clock.mono_ms();
-            exchange.sent_at =
-                std::min(exchange.sent_at, now_ms - std::min(now_ms, kRetryMs - kMarkMs));
-        }
-        return;
-    }
-    exchange.acked = ack.accepted;
-    exchange.acked_at = view_.clock.mono_ms();
-    std::string command;
-    encode(CommandHeader{}, PeerAcked{ack.to, ack.accepted}, command);
-    propose(command);
-    pump(ack.to);
 }
 
 bool SetReplica::meets_cover(const wire::PeerItems& items) {
@@ -116,16 +49,13 @@ bool SetReplica::meets_cover(const wire::PeerItems& items) {
 // The node's view may be a ping old when that set has already taken a cover back.
 bool SetReplica::is_leaderless(GroupId set) const {
     constexpr MonoMs kHeardMs = 1'000;
-    const auto found = exchanges_.find(set);
     return view_.leaderless.contains(set) &&
-           (found == exchanges_.end() ||
-            view_.clock.mono_ms() - found->second.acked_at >= kHeardMs);
+           view_.clock.mono_ms() - ways_.acked_at(set) >= kHeardMs;
 }
 
 bool SetReplica::hand_back_waits() const {
     const auto moves = [this](GroupId set) {
-        const auto found = exchanges_.find(set);
-        const MonoMs acked_at = found == exchanges_.end() ? 0 : found->second.acked_at;
+        const MonoMs acked_at = ways_.acked_at(set);
         return view_.clock.mono_ms() - std::max(acked_at, serving_since_) < kStandsStillMs;
     };
     return in_order_.size() > kForRulesMax || std::ranges::any_of(fence_.status().crowded, moves);
@@ -153,12 +83,26 @@ void SetReplica::take(const Sender& from, wire::PeerItems& items) {
         counters_.unlogged_dropped += arrivals_.take_unlogged(items);
         return;
     }
+    if (CAUSEWAY_BUG(kReceiverWaitsForWay) && ways_.has_backlog()) {
+        return;
+    }
+    // Items can make work for the rules, which wait for nothing. So the sender's window bounds it.
+    if (!in_order_.empty() && level() >= kLevelOfBackpressure) {
+        in_order_.emplace_back(ItemsBehind{from.node, std::move(items)});
+    } else {
+        propose_items(from.node, items);
+    }
+}
+
+void SetReplica::propose_items(NodeId from, const wire::PeerItems& items) {
+    if (!arrivals_.is_due(items)) {
+        return;
+    }
     const std::uint64_t seq = next_seq_++;
-    waiting_[seq] = [this, node = from.node, set = items.from](const CommandResult& result) {
-        const std::uint64_t accepted = ByteReader(result.detail).varint();
-        view_.ports.send(node, wire::PeerItemsAck{set, id(), accepted});
+    const bool feed = arrivals_.take_items(items, seq, now());
+    waiting_[seq] = [this, from, set = items.from, feed](const CommandResult& result) {
+        ways_.acknowledge(from, set, ByteReader(result.detail).varint(), feed);
     };
-    arrivals_.take_items(items, seq, now());
 }
 
 // In frames of about ExchangeLimits::batch_bytes. What a link has no room for is dropped: a full

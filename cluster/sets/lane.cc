@@ -13,6 +13,7 @@ void add_counters(SetCounters& sum, const SetCounters& one) {
     sum.unlogged += one.unlogged;
     sum.unlogged_dropped += one.unlogged_dropped;
     sum.refused_disk += one.refused_disk;
+    sum.braked_ms += one.braked_ms;
     sum.detached_commands += one.detached_commands;
     sum.gateways_down += one.gateways_down;
 }

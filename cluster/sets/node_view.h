@@ -28,6 +28,13 @@ struct ExchangeLimits {
     std::uint64_t batch_bytes = 256U << 10;  // of one frame; a single item may exceed it
     // QoS 0 of other sets that apply has not handed out: nothing holds those sets back.
     std::size_t from_peers_bytes_max = 16U << 20;
+    // So much is sent ahead of the acknowledgements.
+    std::size_t window_frames = 32;
+    std::uint64_t window_bytes = 4U << 20;
+    // A stream that is longer brakes the set's publishers.
+    std::uint64_t mark_items = 32'768;
+    std::uint64_t mark_bytes = 16U << 20;
+    MonoMs away_ms = 2'000;  // a receiver that acknowledges nothing for so long brakes nobody
 };
 
 // What the sets of a lane share. It belongs to the Lane, and Core keeps it true.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/seeded_bug.h"
 #include "core/message/command_parts.h"
 #include "core/message/peer.h"
 
@@ -79,9 +80,21 @@ void PeerArrivals::release(Sender& sender, std::uint64_t n) {
     }
 }
 
+bool PeerArrivals::is_due(const wire::PeerItems& items) {
+    if (!items.ahead || CAUSEWAY_BUG(kQos0PassesLostFrame)) {
+        return true;
+    }
+    const std::uint64_t proposed = senders_[items.from].proposed;
+    ByteReader in(items.items);
+    std::uint64_t n = 0;
+    for (std::string_view item; n <= proposed && next_peer_item(in, n, item);) {
+    }
+    return items.first <= proposed + 1 && n > proposed;
+}
+
 // Nothing else is put into the entry meanwhile, so a part can be added to it after its items were
 // noted.
-void PeerArrivals::take_items(const wire::PeerItems& items, std::uint64_t seq, SetMs now) {
+bool PeerArrivals::take_items(const wire::PeerItems& items, std::uint64_t seq, SetMs now) {
     Sender& sender = senders_[items.from];
     std::string* entry = &replica_.open_entry(now);
     PeerItems part{items.from, items.first, items.items};
@@ -95,6 +108,7 @@ void PeerArrivals::take_items(const wire::PeerItems& items, std::uint64_t seq, S
     ByteReader in(items.items);
     std::uint64_t n = 0;
     std::uint64_t next = items.first;
+    bool feed = false;
     std::string_view bytes;
     for (std::size_t left = in.rest().size(); next_peer_item(in, n, bytes);
          left = in.rest().size()) {
@@ -108,11 +122,14 @@ void PeerArrivals::take_items(const wire::PeerItems& items, std::uint64_t seq, S
                 entry = &replica_.open_entry(now);
             }
             order_.note_logged(client);
+            feed = feed || item.kind == PeerItemKind::kPublish ||
+                   item.kind == PeerItemKind::kObservation || item.kind == PeerItemKind::kShadow;
         }
         release(sender, n);
         next = n + 1;
     }
     add_part(part.items.size(), seq);
+    return feed;
 }
 
 }  // namespace causeway::node

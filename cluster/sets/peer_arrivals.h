@@ -27,8 +27,12 @@ public:
 
     // Returns how many publishes were dropped.
     std::uint64_t take_unlogged(wire::PeerItems& publishes);
-    // Effect: proposes them. The result for the last of them has the number `seq`.
-    void take_items(const wire::PeerItems& items, std::uint64_t seq, SetMs now);
+    // False: the frame was sent ahead, and comes behind a lost one or has nothing new. It needs no
+    // answer, since a sender that hears nothing goes back to a single frame.
+    [[nodiscard]] bool is_due(const wire::PeerItems& items);
+    // Effect: proposes them. The result for the last of them has the number `seq`. Returns whether
+    // any of them may lead to items for further sets.
+    bool take_items(const wire::PeerItems& items, std::uint64_t seq, SetMs now);
 
     [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
 

@@ -66,7 +66,7 @@ void SetReplica::tick(MonoMs now_ms) {
         handed_over_at_ = now_ms;
         replica_.hand_over();
     }
-    retry_exchanges(now_ms);
+    counters_.braked_ms += ways_.tick(now_ms);
     snapshots_.tick(now_ms, is_mirror() ? view_.copy_bytes_per_s : 0);
     if (serving_ && step_at_ != 0 && step_at_ <= now()) {
         propose_step();
@@ -219,7 +219,7 @@ void SetReplica::on_role(GroupId group, bool leads) {
     fence_.on_lead(serving_since_);
     attached_.clear();
     waiting_.clear();
-    exchanges_.clear();
+    ways_.reset();
     order_.reset();
     arrivals_.reset();
     in_order_.clear();  // who leads next reads the items anew, and is sent the commands
@@ -291,13 +291,7 @@ void SetReplica::on_applied(replica::Applied& applied) {
         view_.ports.sinks_ready(id(), std::move(applied.ready_sinks));
     }
     send_unlogged(applied.unlogged_peers);  // in front of the items that came behind it
-    for (replica::PeerRead& read : applied.peer_reads) {
-        send_items(read);
-    }
-    for (const GroupId set : applied.ready_peers) {
-        exchanges_[set].more = true;
-        pump(set);
-    }
+    ways_.on_applied(applied);
     note_changed(applied.changed_records);
     step_at_ = applied.next_timer;
     if (!applied.has_work) {
@@ -319,7 +313,7 @@ void SetReplica::go_on_with_work() {
 // reset: all behind it would come back, and ask for the same again.
 bool SetReplica::sending_waits() const {
     return work_since_ != 0 && view_.clock.mono_ms() - work_since_ < kCrowdedMs &&
-           (view_.ports.links_crowded() ||
+           (view_.ports.links_crowded() || in_order_.size() > kForRulesMax ||
             view_.ports.loops_backlog(id()) > NewsBacklog::kTurnBytes);
 }
 
@@ -361,6 +355,7 @@ void SetReplica::beat() {
         return;
     }
     view_.ports.apply(id(), replica::Beat{});
+    ways_.beat();
     // Whichever replica of a covered set leads next must know before a gateway reaches it.
     for (const auto& [set, cover] : fence_.status().held) {
         const wire::Frame frame = wire::PeerItems{id(), set, 0, {}, replica_.term(), cover};

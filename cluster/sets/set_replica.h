@@ -29,6 +29,7 @@
 #include "cluster/sets/peer_arrivals.h"
 #include "cluster/sets/snapshot_exchange.h"
 #include "cluster/sets/unlogged_order.h"
+#include "cluster/sets/ways.h"
 #include "core/message/router.h"
 #include "core/message/run.h"
 #include "core/replica/replica.h"
@@ -48,6 +49,7 @@ struct SetCounters {
     std::uint64_t unlogged = 0;
     std::uint64_t unlogged_dropped = 0;  // for other sets, or from them
     std::uint64_t refused_disk = 0;
+    std::uint64_t braked_ms = 0;
     std::uint64_t detached_commands = 0;  // of an attachment that a newer one replaced
     std::uint64_t gateways_down = 0;
 };
@@ -101,7 +103,8 @@ public:
     void take(const Sender& from, wire::PeerItems& items);
     void take(const wire::PeerItemsAck& ack);
     // That set has another leader. Effect: what it has not acknowledged is sent again now.
-    void retry_exchange(GroupId set);
+    void retry_exchange(GroupId set) { ways_.retry(set); }
+    [[nodiscard]] bool braked() const { return ways_.braked(); }
     [[nodiscard]] const CoverStatus& covers() const { return fence_.status(); }
 
     // Splits (docs/decisions/0051-splits.md). The status is the one applied here.
@@ -161,6 +164,8 @@ public:
     void on_role(GroupId group, bool leads) override;
 
 private:
+    // Hand-backs and long work wait while more items than this wait for the rules.
+    static constexpr std::size_t kForRulesMax = 8'192;
     using Done = absl::AnyInvocable<void(const CommandResult&)>;
     struct Attached {
         // Of the process that attached: attachments of one are numbered upwards.
@@ -174,25 +179,19 @@ private:
                    (boot > from.boot || (boot == from.boot && attachment > other));
         }
     };
-    // The stream of this set to another one, as far as this leader has got.
-    struct Exchange {
-        std::uint64_t acked = 0;  // applied there up to here
-        std::uint64_t sent = 0;
-        MonoMs sent_at = 0;
-        MonoMs acked_at = 0;
-        bool reading = false;
-        bool more = false;  // there was something new meanwhile
-    };
     // Commands of a gateway that wait for what was born before they were asked for.
     struct Behind {
         Sender from;
         wire::Commands commands;
     };
+    // The same for the items of another set.
+    struct ItemsBehind {
+        NodeId from;
+        wire::PeerItems items;
+    };
     // exchange.cc
-    void pump(GroupId set);
-    void send_items(replica::PeerRead& read);
+    void propose_items(NodeId from, const wire::PeerItems& items);
     void send_unlogged(std::vector<state::UnloggedPeers>& all);
-    void retry_exchanges(MonoMs now);
     void propose_layout();
     // True: the frame is done with, or its sender is to send it again later.
     bool meets_cover(const wire::PeerItems& items);
@@ -257,7 +256,6 @@ private:
     absl::flat_hash_map<std::pair<NodeId, wire::LoopId>, Attached> attached_;
     absl::flat_hash_map<std::uint64_t, Done> waiting_;  // of the leader's own commands
     std::uint64_t next_seq_ = 1;
-    std::map<GroupId, Exchange> exchanges_;
     std::size_t from_peers_bytes_ = 0;  // QoS 0 given to apply, not handed out
     MonoMs handed_over_at_ = 0;         // because the log stalls or there is no time
     MonoMs had_time_at_ = 0;            // see Replica::lacks_time()
@@ -268,9 +266,10 @@ private:
     MonoMs work_since_ = 0;    // long work waits for the links; 0: none does
     bool quiet_work_ = false;  // some of it sends gateways nothing
     StateLimits applied_limits_;
+    Ways ways_{options_.group, view_, replica_, fence_, applied_limits_};
     // To be proposed in this order: items of the set's stream to itself, as many as the state has,
-    // and what gateways asked for behind them, as much as their windows let.
-    std::deque<std::variant<state::SelfItem, Behind>> in_order_;
+    // and what gateways and other sets sent behind them, as much as their windows let.
+    std::deque<std::variant<state::SelfItem, Behind, ItemsBehind>> in_order_;
     std::uint64_t reign_ = 0;                     // counts how often the role changed
     std::optional<StateLimits> proposed_limits_;  // by this leader
     std::uint32_t proposed_level_ = 0;            // in this term; it may not be applied yet

@@ -46,11 +46,16 @@ struct LoopStream {
     mutable bool blocked = false;  // somebody was told that there is no room
     bool newborn = false;          // it was made by a split, and has not been open since
     bool owes_crossed = false;
+    bool braked = false;
     // The connections, by slot, of which a standby publish was refused while the commands below
     // `refused_upto` were under way. Only this set knows to refuse theirs too (INV-refusal-order).
     absl::flat_hash_set<std::uint32_t> refused;
     std::uint64_t refused_upto = 0;
 
+    void set_brake(bool shut) {
+        blocked = blocked || (braked && !shut);  // so that those who wait are told of room
+        braked = shut;
+    }
     void note_refusal(const CommandTag& tag) {
         if (commands.first() >= std::exchange(refused_upto, commands.next())) {
             refused.clear();

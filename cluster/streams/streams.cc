@@ -296,6 +296,7 @@ void Streams::detach(Stream& stream) {
     stir();
     stream.open = false;
     stream.closed_at = now_;
+    stream.set_brake(false);
     // QoS 0 that was under way is gone; everything else is sent again.
     stream.unlogged = Uncredited(options_.window_bytes);
     stream.commands.send_again();
@@ -416,6 +417,9 @@ void Streams::take_news(GroupId set, wire::Attachment attachment, Index upto,
         return;
     }
     stream->level = std::max(stream->level, outputs->level);
+    if (outputs->brake != Brake::kUnchanged) {
+        stream->set_brake(outputs->brake == Brake::kShut);
+    }
     stream->unlogged.credit(outputs->unlogged_bytes_done, now_);
     for (const CommandResult& result : outputs->results) {
         if (result.code != ResultCode::kResync || !outputs->child) {  // a split sends all again

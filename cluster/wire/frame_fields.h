@@ -131,10 +131,14 @@ void fields(auto& a, flat::Is<StreamOutputs> auto& v) {
     });
     a.list("takeovers", v.takeovers, flat::kAnyCount);
     a.list("late answers", v.settled, flat::kAnyCount);
-    a.trailing("it is told, from level 7", v.level != 0 || v.child, [&] {
+    const bool brakes = v.brake != Brake::kUnchanged;
+    a.trailing("it is told, from level 7", v.level != 0 || v.child || brakes, [&] {
         a.varint("level of the set", v.level);
-        a.trailing("the set has split, from level 9", v.child.value() != 0,
-                   [&] { a.varint("child", v.child); });
+        a.trailing("the set has split or more follows, from level 9", v.child || brakes, [&] {
+            a.varint("child", v.child);
+            a.trailing("it has changed, from level 13", brakes,
+                       [&] { a.fixed("brake (1 open, 2 shut)", v.brake); });
+        });
     });
 }
 
@@ -244,13 +248,19 @@ void fields(auto& a, flat::Is<PeerItems> auto& v) {
     a.varint("first", v.first);
     a.string("items", v.items);
     a.varint("term", v.term);
-    a.trailing("there is one, from level 10", v.cover != 0, [&] { a.varint("cover", v.cover); });
+    a.trailing("there is one or more follows, from level 10", v.cover != 0 || v.ahead, [&] {
+        a.varint("cover", v.cover);
+        a.trailing("it is so, from level 13", v.ahead,
+                   [&] { a.boolean("earlier frames are in flight", v.ahead); });
+    });
 }
 
 void fields(auto& a, flat::Is<PeerItemsAck> auto& v) {
     a.varint("from", v.from);
     a.varint("to", v.to);
     a.varint("accepted", v.accepted);
+    a.trailing("it is so, from level 13", v.behind,
+               [&] { a.boolean("the sender is to brake", v.behind); });
 }
 
 void fields(auto& a, flat::Is<Call> auto& v) {

@@ -174,12 +174,14 @@ struct PeerItems {
     // `from` has this cover of `to`, whose mark is not acknowledged (core/message/cover.h). Without
     // items the frame says only that, and goes to every node.
     std::uint64_t cover = 0;
+    bool ahead = false;  // earlier frames are not acknowledged yet, and may be lost
 };
 // `accepted`: every item up to here was applied by `to`.
 struct PeerItemsAck {
     GroupId from;
     GroupId to;
     std::uint64_t accepted = 0;
+    bool behind = false;  // `from` is to brake, because it feeds ways of `to` that are long
 };
 
 // Queues of sets the sender leads that got something to receive: a hint, which may be lost.

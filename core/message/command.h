@@ -124,6 +124,7 @@ struct Opener {
     std::uint32_t sessions_max = 0;  // of a user in one set; 0: no limit
     bool user = false;               // nobody else may take the session
     bool own_id = false;             // the device's record gives it this client id
+    bool refuse_when_full = false;   // its full inbox refuses publishers, and drops nothing
 
     [[nodiscard]] bool known() const { return !device.empty() || !readable.empty(); }
 };
@@ -382,8 +383,8 @@ struct StateLimits {
     std::uint64_t outbox_messages_max = 100'000;
     std::uint64_t outbox_bytes_max = 256U << 20;
     std::uint64_t peer_messages_max = 100'000;  // of the stream to one other set
-    std::uint64_t peer_bytes_max = 256U << 20;
-    std::uint64_t fences_max = 65'536;  // clients of other sets whose epoch is remembered
+    std::uint64_t peer_bytes_max = 256U << 20;  // from kLevelOfBackpressure on, of all together
+    std::uint64_t fences_max = 65'536;          // clients of other sets whose epoch is remembered
     std::uint64_t waiting_subscribes_max = 16'384;
     std::uint64_t records_max = 10'000'000;
     std::uint64_t records_bytes_max = 8ULL << 30;
@@ -396,6 +397,8 @@ struct StateLimits {
     std::uint64_t streams_bytes_max = 32ULL << 30;
     // That it holds for one set without a leader. Only from kLevelOfCovers on.
     std::uint64_t cover_bytes_max = 1U << 30;
+    // The leader's disk is nearly full. Only from kLevelOfBackpressure on.
+    bool disk_low = false;
 
     friend bool operator==(const StateLimits&, const StateLimits&) = default;
 };

@@ -91,6 +91,7 @@ void fields(auto& a, flat::Is<StateLimits> auto& v) {
     a.since(7, [&] { a.boolean("wills skip the rules", v.wills_skip_rules); });
     a.since(8, [&] { a.varint("streams bytes max", v.streams_bytes_max); });
     a.since(10, [&] { a.varint("cover bytes max", v.cover_bytes_max); });
+    a.since(13, [&] { a.boolean("the leader's disk is nearly full", v.disk_low); });
 }
 
 // --- sessions -----------------------------------------------------------------------------------
@@ -120,7 +121,9 @@ void fields(auto& a, flat::Is<Open> auto& v) {
         a.trailing("it is a device or has a read filter", v.opener.known(), [&] {
             a.string("key of the device", v.opener.device);
             a.packed(flat::bits<0x01>("it is a user", v.opener.user),
-                     flat::bits<0x02>("the client id is its own", v.opener.own_id));
+                     flat::bits<0x02>("the client id is its own", v.opener.own_id),
+                     flat::bits<0x04>("its full inbox refuses, from level 13",
+                                      v.opener.refuse_when_full));
             a.varint("sessions max of the user (0: no limit)", v.opener.sessions_max);
             a.string("read filter", v.opener.readable);
         });

@@ -121,7 +121,9 @@ void fields_from_level_6(auto& a, flat::Is<PeerItem> auto& v) {
 void fields(auto& a, flat::Is<PeerItem> auto& v) {
     using Kind = PeerItemKind;
     a.fixed("kind", v.kind);
-    a.check("1 to 22", v.kind >= Kind::kMessage && v.kind <= Kind::kShadow);
+    a.check("1 to 23", v.kind >= Kind::kMessage && v.kind <= Kind::kShortage);
+    a.when("kind 23", v.kind == Kind::kShortage,
+           [&] { a.string("shortage (see state.md)", v.body); });
     a.when("kind 22", v.kind == Kind::kShadow, [&] {
         a.boolean("made by a rule of an event", v.from_event);
         a.string("request (see shadows.md)", v.body);
@@ -158,6 +160,10 @@ void fields(auto& a, flat::Is<PeerItem> auto& v) {
         a.string("body", v.body);
     });
     fields_from_level_6(a, v);
+    a.when("kind 3", v.kind == Kind::kInterestAdd, [&] {
+        a.trailing("it is so, from level 13", v.qos0_only,
+                   [&] { a.boolean("only at QoS 0", v.qos0_only); });
+    });
     a.when("kind 7", v.kind == Kind::kGroup, [&] {
         a.trailing("there are any, from level 6", !v.passed.empty(),
                    [&] { a.string("sets that have passed it on (a varint each)", v.passed); });

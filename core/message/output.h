@@ -58,6 +58,9 @@ struct Settled {
     std::string detail;     // kSubscribe: one byte a filter; kOpen: its answer once more
 };
 
+// Whether the loop takes messages for the set. Each attachment begins with an open brake.
+enum class Brake : std::uint8_t { kUnchanged, kOpen, kShut };
+
 struct StreamOutputs {
     StreamId stream = 0;
     SetMs time =
@@ -72,10 +75,11 @@ struct StreamOutputs {
     std::uint32_t level = 0;  // of the set, from kLevelOfRuns on; 0: it is not told
     // Behind all of the above the set has split, and this is its child (split.h); 0: it has not.
     GroupId child{};
+    Brake brake = Brake::kUnchanged;
 
     [[nodiscard]] bool empty() const {
         return results.empty() && deliveries.empty() && takeovers.empty() && settled.empty() &&
-               unlogged_bytes_done == 0 && !dead && !child;
+               unlogged_bytes_done == 0 && !dead && !child && brake == Brake::kUnchanged;
     }
 };
 

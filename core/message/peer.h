@@ -69,6 +69,7 @@ enum class PeerItemKind : std::uint8_t {
     kCovered,   // `body` is a Covered
     kCoverEnd,  // the mark behind all of the cover `session`
     kShadow,    // from level 11 on: `body` is a shadow::Request
+    kShortage,  // from level 13 on: `body` is a state::Shortage
 };
 
 // How many members of a shared subscription one set has.
@@ -105,6 +106,7 @@ struct PeerItem {
     // Groups, { varint set }. A set is named once if none of its connected members may read the
     // message, and twice if none of those that are away may either.
     std::string_view passed{};
+    bool qos0_only = false;  // an interest: no subscription has asked for more than QoS 0
 };
 
 void encode(const CommandHeader& header, const SetLayout& command, std::string& out);

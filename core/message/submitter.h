@@ -121,6 +121,12 @@ public:
 
     // False: 4,096 commands or 4 MiB for that set are unanswered. Stop reading until on_room().
     [[nodiscard]] virtual bool has_room(GroupId set) const = 0;
+    // True: the set takes no publish, send or Produce until on_room(), because other sets must
+    // first catch up with it. Acknowledgements and all other commands go on.
+    [[nodiscard]] virtual bool is_braked(GroupId /*set*/) const { return false; }
+    [[nodiscard]] bool takes_messages(GroupId set) const {
+        return has_room(set) && !is_braked(set);
+    }
 
     // How many messages a run (run.h) for that set may have now. 0: the set is not known to take
     // runs. Else at least 1, also without room.

@@ -119,7 +119,6 @@ void SetState::hand_out_outputs(Index index, std::string_view entry) {
     move_to_end(outputs_.leader, news_.leader);
     move_to_end(outputs_.ready_queues, news_.ready_queues);
     move_to_end(outputs_.ready_sinks, news_.ready_sinks);
-    move_to_end(outputs_.ready_peers, news_.ready_peers);
     move_to_end(outputs_.changed_records, news_.changed_records);
     if (!outputs_.inbox_losses.empty()) {
         news_.inbox_losses.add(std::exchange(outputs_.inbox_losses, {}));
@@ -312,9 +311,32 @@ void SetState::hand_out_unlogged() {
 }
 
 void SetState::perform(ReadPeer& work) {
-    news_.peer_reads.push_back(
-        PeerRead{work.set, machine_->read_peer(work.set, work.after, work.bytes_max)});
+    PeerRead& read = news_.peer_reads.emplace_back(PeerRead{work.set, work.after});
+    for (std::uint64_t bytes = 0;
+         read.batches.size() < work.batches_max && bytes <= work.bytes_max;) {
+        state::PeerBatch batch = machine_->read_peer(work.set, work.after, work.batch_bytes);
+        if (batch.last == 0) {
+            break;
+        }
+        work.after = batch.last;
+        bytes += batch.items.size();
+        read.batches.push_back(std::move(batch));
+    }
     touched_ = true;
+}
+
+void SetState::perform(SetBrake& work) {
+    braked_ = work.shut;
+    for (const auto& [stream, route] : routes_) {
+        tell_brake(stream, route);
+    }
+}
+
+void SetState::tell_brake(StreamId stream, const Route& route) {
+    auto outputs = std::make_shared<StreamOutputs>();
+    outputs->stream = stream;
+    outputs->brake = braked_ ? Brake::kShut : Brake::kOpen;
+    sink_.on_news(group_, route, machine_->applied(), std::move(outputs));
 }
 
 void SetState::perform(ReadRecords& work) {
@@ -334,6 +356,7 @@ void SetState::perform(ReadRecords& work) {
 
 void SetState::perform(Serve& work) {
     serving_ = work.serving;
+    braked_ = false;
     reign_ = work.reign;
     routes_.clear();
     drop_unlogged();  // of those who were attached
@@ -350,7 +373,7 @@ void SetState::perform(Serve& work) {
         for (const state::PeerStatus& peer : machine_->peers()) {
             news_.accepted->emplace(peer.set, peer.accepted);
             if (peer.messages != 0) {
-                news_.ready_peers.push_back(peer.set);
+                outputs_.ready_peers.push_back(peer.set);
             }
         }
         touched_ = true;
@@ -370,6 +393,9 @@ void SetState::perform(OpenRoute& work) {
         encode(CommandHeader{}, *layout, opened.layout);
     }
     sink_.on_opened(group_, work.route, opened);
+    if (braked_) {
+        tell_brake(work.stream, work.route);
+    }
 }
 
 void SetState::perform(AttachRoute& work) {
@@ -396,6 +422,9 @@ void SetState::perform(AttachRoute& work) {
         }
     }
     sink_.on_news(group_, work.route, machine_->applied(), nullptr);
+    if (braked_) {
+        tell_brake(work.stream, work.route);
+    }
 }
 
 void SetState::perform(Beat&) {
@@ -456,6 +485,12 @@ void SetState::report() {
     news_.has_quiet_work = machine_->has_quiet_work();
     news_.limits = machine_->limits();
     news_.captures = reported_captures_ = machine_->captures();
+    for (const GroupId set : outputs_.ready_peers) {
+        if (serving_) {
+            news_.ready_peers.push_back(machine_->peer(set));
+        }
+    }
+    outputs_.ready_peers.clear();
     news_.urgent =
         serving_ && (news_.has_work || !news_.leader.empty() || !news_.self_items.empty() ||
                      !news_.ready_sinks.empty() || !news_.ready_peers.empty() ||

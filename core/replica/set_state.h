@@ -48,7 +48,8 @@ struct Route {
 // The answer to ReadPeer.
 struct PeerRead {
     GroupId set;
-    state::PeerBatch batch;
+    std::uint64_t after = 0;
+    std::vector<state::PeerBatch> batches{};  // none of them is empty
 };
 
 // What apply tells the loop that drives the replica.
@@ -72,7 +73,7 @@ struct Applied {
     std::vector<state::SelfItem> self_items;
     std::vector<std::string> ready_queues;
     std::vector<std::string> ready_sinks;
-    std::vector<GroupId> ready_peers;  // sets there are new items for
+    std::vector<state::PeerStatus> ready_peers;  // sets there are new items for
     std::vector<state::UnloggedPeers> unlogged_peers;
     std::uint64_t unlogged_dropped = 0;  // QoS 0 without room for other sets, or late for a split
     std::size_t from_peers_done = 0;     // bytes of UnloggedFromPeer, handed out or dropped
@@ -168,7 +169,13 @@ struct AttachRoute {
 struct ReadPeer {
     GroupId set;
     std::uint64_t after = 0;
-    std::uint64_t bytes_max = 0;
+    std::uint64_t batch_bytes = 0;
+    std::uint64_t batches_max = 1;
+    std::uint64_t bytes_max = 0;  // no further batch is begun beyond this
+};
+// Tells every gateway loop, also those that attach later, whether it may take messages.
+struct SetBrake {
+    bool shut = false;
 };
 // A gateway loop reads records of the set it is attached to.
 struct ReadRecords {
@@ -185,7 +192,7 @@ struct UnloggedFromPeer {
 // Says to every attached gateway that nothing is missing, so that it knows its leader lives.
 struct Beat {};
 using Work = std::variant<ApplyEntries, ApplyUnlogged, Serve, OpenRoute, AttachRoute, ReadPeer,
-                          ReadRecords, UnloggedFromPeer, UnloggedFirst, Beat>;
+                          ReadRecords, UnloggedFromPeer, UnloggedFirst, Beat, SetBrake>;
 
 struct RingLimits {
     std::size_t bytes_max = 16U << 20;  // 0: only a new child keeps any, until loops have attached
@@ -261,6 +268,8 @@ private:
     void perform(UnloggedFromPeer& work);
     void perform(UnloggedFirst& work);
     void perform(Beat&);
+    void perform(SetBrake& work);
+    void tell_brake(StreamId stream, const Route& route);
     // False: it has stopped, because it is `polite` and the sink says that QoS 0 waits.
     bool hand_out_first(UnloggedFirst& work, bool polite);
     // QoS 0 publishes that were taken and not handed out yet, as many as the gateways' windows let.
@@ -305,6 +314,7 @@ private:
     bool touched_ = false;  // since the last report
     SetMs stored_at_ = 0;
     bool serving_ = false;
+    bool braked_ = false;
     std::uint64_t reign_ = 0;
     std::map<StreamId, Route> routes_;  // in order: what is sent must not hang on chance
     std::deque<Kept> ring_;

@@ -19,6 +19,7 @@
 #include "core/state/kv.h"
 #include "core/state/layout.h"
 #include "core/state/losses.h"
+#include "core/state/shortage_rows.h"
 #include "core/state/split_row.h"
 
 namespace causeway::state {
@@ -188,10 +189,17 @@ struct Context {
     SplitRow split{};
     Half half{};
     GraceRow grace{};
-    bool repeated = false;  // the publish at hand was accepted before
-    SetMs held_since = 0;   // when a partner took the message at hand; 0: none did
-    bool late = false;      // and it may have been overtaken
+    bool repeated = false;                   // the publish at hand was accepted before
+    SetMs held_since = 0;                    // when a partner took the message at hand; 0: none did
+    bool late = false;                       // and it may have been overtaken
     absl::btree_set<GroupId> with_covers{};  // the peers whose rows have a PeerCover
+    ShortageRow shortages{};
+    absl::btree_set<std::uint64_t> filled_inboxes{};  // by this entry, of sessions that refuse then
+
+    // What nobody can refuse any more is kept beyond the limit of its target.
+    [[nodiscard]] bool may_exceed_limits() const {
+        return since(kLevelOfBackpressure) && !meta.limits.disk_low;
+    }
 
     // The stream was one of the other campus, whose clients still have time to come over.
     [[nodiscard]] bool is_in_grace(StreamId stream) const { return stream < grace.streams_end; }

@@ -12,6 +12,8 @@ namespace {
 
 // Acknowledged items removed with the command itself; the rest goes to the work list.
 constexpr std::uint32_t kTrimAtOnce = 1024;
+// From kLevelOfBackpressure on, a whole window of the sender is removed besides.
+constexpr std::uint64_t kWindowItems = 32 * kBatchItemsMax;
 
 }  // namespace
 
@@ -72,7 +74,9 @@ void Exchange::apply(GroupId from, std::string_view bytes) {
     }
     ++counters.peer_done;
     splitting_.arrives(from, item.kind);
-    if (!is_for_other_half(item)) {
+    if (item.kind == PeerItemKind::kShortage) {
+        shortages_.hear(from, item.body);
+    } else if (!is_for_other_half(item)) {
         steps::arrived(context_, item.body, from);
         perform(from, item);
     }
@@ -100,7 +104,7 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
             publisher_.peer_publish(message, item.retain_only);
             break;
         case PeerItemKind::kInterestAdd:
-            index_.add_interest(from, item.filter);
+            index_.add_interest(from, item.filter, item.qos0_only);
             break;
         case PeerItemKind::kInterestDrop:
             index_.drop_interest(from, item.filter);
@@ -147,8 +151,6 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
         case PeerItemKind::kSplitReady:
             witness_.take_ready(from);
             break;
-        case PeerItemKind::kSplitKnown:
-            break;
         case PeerItemKind::kOutboxClear:
             outboxes_.take_clear(from, item.body);
             break;
@@ -157,6 +159,8 @@ void Exchange::perform(GroupId from, const PeerItem& item) {
             break;
         case PeerItemKind::kCoverEnd:
             hand_back_.take_mark(from, item.session);
+            break;
+        default:  // apply() has done all that there is to do
             break;
     }
 }
@@ -184,12 +188,15 @@ void Exchange::advance(Peer& peer, std::uint64_t upto) {
         return;
     }
     const bool trimming = peer.trimmed < peer.acked;
+    const auto newly = static_cast<std::uint32_t>(std::min(upto - peer.acked, kWindowItems));
     peers_.acknowledge(peer, upto);
     bool more = false;
-    if (!trimming) {
+    if (context_.since(kLevelOfBackpressure)) {
+        peers_.trim(peer, kTrimAtOnce + newly, more);
+    } else if (!trimming) {
         peers_.trim(peer, kTrimAtOnce, more);
     }
-    if (more) {
+    if (more && !trimming) {
         WorkItem trim;
         trim.kind = WorkItem::Kind::kTrim;
         trim.set = peer.set;

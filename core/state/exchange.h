@@ -48,6 +48,7 @@ public:
         Witness& witness;
         HandBack& hand_back;
         ShadowService& shadows;
+        Shortages& shortages;
     };
     Exchange(Context& context, const Uses& uses)
         : context_(context),
@@ -68,7 +69,8 @@ public:
           splitting_(uses.splitting),
           witness_(uses.witness),
           hand_back_(uses.hand_back),
-          shadows_(uses.shadows) {}
+          shadows_(uses.shadows),
+          shortages_(uses.shortages) {}
 
     ResultCode set_layout(const SetLayout& command);
     // Effect: long work tells the other sets what they lack of this set's subscriptions.
@@ -107,6 +109,7 @@ private:
     Witness& witness_;
     HandBack& hand_back_;
     ShadowService& shadows_;
+    Shortages& shortages_;
 };
 
 }  // namespace causeway::state

@@ -89,6 +89,42 @@ void Fanout::merge_targets() {
     }
 }
 
+bool Fanout::is_owed(const Target& target, GroupId set) const {
+    if (target.shared || target.qos == 0) {
+        return false;
+    }
+    if (target.session != nullptr) {
+        return set == context_.half.other && context_.is_ghost(target.session->client_id);
+    }
+    const GroupId holder(target.identifier);
+    return holder == set || (set == context_.split.child && context_.split.witnesses(holder));
+}
+
+bool Fanout::gives_way(const Outgoing& message, GroupId set) {
+    if (!context_.since(kLevelOfBackpressure) || !peers_.busy(set)) {
+        return false;
+    }
+    bool owed = false;
+    index_.match(message.topic, [&](const Target& target) { owed = owed || is_owed(target, set); });
+    return !owed || message.qos == 0;
+}
+
+GroupId Fanout::full_way(std::string_view topic) {
+    for (const GroupId set : context_.layout.others()) {
+        bool owed = false;
+        if (!peers_.has_room(set, 1, 0)) {
+            index_.match(topic, [&](const Target& target) {
+                owed = owed || is_owed(target, set) ||
+                       (target.shared && sharing_.has_member_in(target.identifier, set));
+            });
+        }
+        if (owed) {
+            return set;
+        }
+    }
+    return {};
+}
+
 std::size_t Fanout::deliver(const Outgoing& message) {
     collect(message, ToGroups::kLogged);
     const std::size_t subscribers = recipients_.size();  // also those that may not read it
@@ -96,7 +132,14 @@ std::size_t Fanout::deliver(const Outgoing& message) {
     if (!sets_.empty()) {
         const PeerItem item = peer_item_of(message, PeerItemKind::kMessage);
         for (const GroupId set : sets_) {
-            peers_.append(set, item);
+            if (gives_way(message, set)) {
+                ++context_.out->unlogged_dropped;
+                steps::dropped(
+                    context_, message.body, {},
+                    "it is wanted only at QoS 0, and the way to its subscribers' set is busy");
+            } else {
+                peers_.append(set, item);
+            }
         }
     }
     std::size_t groups = 0;

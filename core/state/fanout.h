@@ -48,12 +48,19 @@ public:
     void deliver_unlogged_here(const Outgoing& message);
     // False: a message of this topic would go to nobody.
     [[nodiscard]] bool is_wanted(std::string_view topic);
+    // A set that may get a copy above QoS 0 of a message of this topic, and to which the way has no
+    // room; 0: there is none.
+    [[nodiscard]] GroupId full_way(std::string_view topic);
 
 private:
     enum class ToGroups : std::uint8_t { kNone, kLogged, kUnlogged };
     void collect(const Outgoing& message, ToGroups to_groups);
     void collect_group(std::uint32_t slot, const Outgoing& message, ToGroups to_groups);
     void merge_targets();
+    // The copy for that set is dropped, since it would be delivered at QoS 0 and the way is busy.
+    [[nodiscard]] bool gives_way(const Outgoing& message, GroupId set);
+    // Whether the target stands for subscriptions above QoS 0 in that set.
+    [[nodiscard]] bool is_owed(const Target& target, GroupId set) const;
     void deliver_collected(const Outgoing& message, bool attached_only);
 
     Context& context_;

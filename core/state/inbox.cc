@@ -195,7 +195,11 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
     encode(item, record);
     const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
     ++context_.counters().inbox_made;
-    if (!make_room(session, bytes, item.from_event)) {
+    if (session.refuses_when_full) {
+        if (const auto room = store_.room(session); room.messages <= 1 || room.bytes <= bytes) {
+            context_.filled_inboxes.insert(session.id);
+        }
+    } else if (!make_room(session, bytes, item.from_event)) {
         events_.copy(EventKind::kMessageDropped, session, item, message_of(message), kInboxFull);
         steps::dropped(context_, message.body, steps::subscriber(session.client_id),
                        "its inbox is full");

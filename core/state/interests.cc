@@ -48,10 +48,30 @@ bool Interests::has_room(std::string_view filter) const {
                        [&](GroupId set) { return peers_.has_room_for_control(set); });
 }
 
+bool Interests::is_qos0_only(std::string_view filter) const {
+    std::string row;
+    return context_.since(kLevelOfBackpressure) && has_wildcard(filter) &&
+           context_.kv.get(key_of(Table::kAskedQos0, filter), row);
+}
+
+void Interests::add(std::string_view filter, std::uint8_t qos, bool alone) {
+    const bool known = asked_.contains(filter);
+    if (qos == 0 && alone && !known && context_.since(kLevelOfBackpressure) &&
+        has_wildcard(filter) && !is_shared_filter(filter)) {
+        context_.kv.put(key_of(Table::kAskedQos0, filter), {});
+    }
+    fit(filter);
+    if (qos != 0 && known && is_qos0_only(filter)) {
+        keep(filter, {});  // so that every set is told again
+        fit(filter);
+    }
+}
+
 void Interests::tell(GroupId set, std::string_view filter, PeerItemKind kind, AskedSets& told) {
     PeerItem item;
     item.kind = kind;
     item.filter = filter;
+    item.qos0_only = kind == PeerItemKind::kInterestAdd && is_qos0_only(filter);
     const std::uint64_t n = peers_.append(set, item);
     if (kind == PeerItemKind::kInterestAdd) {
         told.push_back(Asked{set, n});
@@ -61,6 +81,9 @@ void Interests::tell(GroupId set, std::string_view filter, PeerItemKind kind, As
 void Interests::keep(std::string_view filter, AskedSets told) {
     const std::string key = key_of(Table::kAsked, filter);
     if (told.empty()) {
+        if (is_qos0_only(filter)) {
+            context_.kv.erase(key_of(Table::kAskedQos0, filter));
+        }
         asked_.erase(std::string(filter));
         context_.kv.erase(key);
         return;

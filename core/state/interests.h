@@ -56,6 +56,9 @@ public:
     // Effect: tells every set the filter reaches that was not told yet, and those it does not reach
     // any more (another layout) that it is over.
     void fit(std::string_view filter);
+    // The same for a new subscription. A plain filter with a wildcard is told as wanted only at
+    // QoS 0 until a subscription asks for more. `alone`: no other session here has the filter.
+    void add(std::string_view filter, std::uint8_t qos, bool alone);
     // Effect: tells every set that was told that it is over.
     void drop(std::string_view filter);
     // Effect: fit() for some of the filters behind `after`, which moves on. True: it was the rest.
@@ -83,6 +86,7 @@ public:
     [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
 
 private:
+    [[nodiscard]] bool is_qos0_only(std::string_view filter) const;
     void tell(GroupId set, std::string_view filter, PeerItemKind kind, AskedSets& told);
     void keep(std::string_view filter, AskedSets told);
     // Into memory: the record is written or was read.

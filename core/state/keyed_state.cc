@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::uint32_t kKeyedStep = 256;
 // Of what waits for the rules. Timers stop far below the bound of events, so they crowd none out.
-// Publishes are refused at the second bound. What nobody can refuse is dropped at twice that.
+// Publishes are refused at the second bound. Older levels drop the rest at twice that.
 constexpr std::uint64_t kTimersPauseItems = 4'096;
 constexpr std::uint64_t kTimersPauseBytes = 16U << 20;
 constexpr std::uint64_t kRecallsMax = 262'144;
@@ -162,7 +162,8 @@ void KeyedState::keep(KeptRuleRow& rule, std::string_view key, KeptKeyRow before
 }
 
 void KeyedState::recall(KeptRuleRow& rule, const keyed::Recall& recall) {
-    if (!waits_less(queues_, 2 * kRecallsMax, 2 * kRecallBytesMax)) {
+    if (!waits_less(queues_, 2 * kRecallsMax, 2 * kRecallBytesMax) &&
+        !queues_.keeps_more_for_rules()) {
         ++rule.totals.dropped;
         return;
     }
@@ -211,7 +212,7 @@ ResultCode KeyedState::forget(const Forget& command, std::string& detail) {
 void KeyedState::step() {
     for (std::uint32_t done = 0; done < kKeyedStep; ++done) {
         const DueRows::Row timer = timers_.next(context_.kv, timer_prefix());
-        if (timer.at == 0 || timer.at > context_.now() ||
+        if (timer.at == 0 || timer.at > context_.now() || context_.meta.limits.disk_low ||
             !waits_less(queues_, kTimersPauseItems, kTimersPauseBytes)) {
             break;
         }
@@ -298,6 +299,9 @@ void KeyedState::end_entry() {
 }
 
 SetMs KeyedState::next_timer() const {
+    if (context_.meta.limits.disk_low) {  // an output that found its target full would be dropped
+        return 0;
+    }
     return next_timer_ != 0 && waits_less(queues_, kTimersPauseItems, kTimersPauseBytes)
                ? next_timer_
                : 0;

@@ -43,7 +43,7 @@ bool Machine::Parts::load() {
     return placed && streams.load() && queues.load() && work.load() && peers.load() &&
            interests.load() && fences.load() && sessions.load() && records.load() &&
            refusals.load() && queue_service.load() && keys.load() && stream_service.load() &&
-           shadows.load();
+           shadows.load() && shortages.load();
 }
 
 // A table that is replaced has rows where earlier ones were dropped, and appends where they were
@@ -93,6 +93,7 @@ void Machine::Parts::apply(const SharedBytes& entry, Outputs& out) {
             shadows.end_entry();
             stream_service.end_entry();
             sessions.sharing.end_entry();
+            shortages.end_entry();
         } while (splitting.end_entry(applied));
     }
     for (StreamOutputs& stream : out.streams) {

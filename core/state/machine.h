@@ -159,6 +159,7 @@ public:
                                       std::uint64_t bytes_max) const;
     // Every other set there was ever something for, or from; ascending.
     [[nodiscard]] std::vector<PeerStatus> peers() const;
+    [[nodiscard]] PeerStatus peer(GroupId set) const;
     // At most kRecordScanMax records and about kRecordScanBytes.
     [[nodiscard]] RecordsFound read_records(const RecordQuery& query) const;
     // The same without the batches of a fetch, which the plan only names.

@@ -43,13 +43,13 @@ struct Machine::Parts {
                   {sessions.table, work, peers, retained, sessions.store, sessions.inboxes}),
           records(context),
           keys(context, queues, peers),
-          publisher(context,
-                    {queues, peers, fences, retained, sessions.table, sessions.incoming,
-                     sessions.sharing, sessions.fanout, keys, stream_service, covering, shadows}),
-          exchange(context,
-                   {peers, work, publisher, sessions.table, sessions.index, sessions.inboxes,
-                    sessions.sharing, sessions.fanout, sessions.late_answers, queue_service, keys,
-                    replays, stream_service, queues, splitting, witness, hand_back, shadows}) {}
+          publisher(context, {queues, peers, fences, retained, sessions.table, sessions.incoming,
+                              sessions.sharing, sessions.fanout, keys, stream_service, covering,
+                              shadows, shortages}),
+          exchange(context, {peers, work, publisher, sessions.table, sessions.index,
+                             sessions.inboxes, sessions.sharing, sessions.fanout,
+                             sessions.late_answers, queue_service, keys, replays, stream_service,
+                             queues, splitting, witness, hand_back, shadows, shortages}) {}
 
     Context context;
     Items items;
@@ -69,6 +69,8 @@ struct Machine::Parts {
     StreamService stream_service{context, peers};
     Covering covering{context, peers};
     ShadowService shadows{context, {items, queues, peers, retained, sessions}};
+    Shortages shortages{
+        context, {peers, queues, stream_service, sessions.table, sessions.store, sessions.users}};
     Publisher publisher;
     HandBack hand_back{
         context, {peers, covering, publisher, queue_service, sessions.table, fences, retained}};

@@ -117,11 +117,19 @@ ReadPlan Machine::plan_read(const RecordQuery& query) const {
     return plan;
 }
 
+PeerStatus Machine::peer(GroupId set) const {
+    const Peer* peer = parts_->peers.find(set);
+    if (peer == nullptr) {
+        return {set};
+    }
+    return {set,         peer->tail,        peer->acked,        peer->accepted, peer->messages,
+            peer->bytes, peer->cover.bytes, peer->cover.is_on()};
+}
+
 std::vector<PeerStatus> Machine::peers() const {
     std::vector<PeerStatus> all;
-    for (const auto& [set, peer] : parts_->peers.all()) {
-        all.push_back(PeerStatus{set, peer.tail, peer.acked, peer.accepted, peer.messages,
-                                 peer.bytes, peer.cover.bytes, peer.cover.is_on()});
+    for (const auto& known : parts_->peers.all()) {
+        all.push_back(peer(known.first));
     }
     return all;
 }

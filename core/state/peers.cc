@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/hash.h"
+#include "core/base/seeded_bug.h"
 #include "core/state/rows.h"
 #include "core/state/steps.h"
 #include "core/state/tables.h"
@@ -11,7 +12,11 @@
 namespace causeway::state {
 namespace {
 
-constexpr std::uint64_t kBatchItemsMax = 1024;
+// These lie below and above the mark of the brake (ExchangeLimits in cluster/sets/node_view.h).
+constexpr std::uint64_t kBusyItems = 24'576;
+constexpr std::uint64_t kBusyBytes = 12U << 20;
+constexpr std::uint64_t kCrowdedItems = 65'536;
+constexpr std::uint64_t kCrowdedBytes = 128U << 20;
 constexpr std::size_t kClientHashes = 2048;
 
 bool evictable(std::string_view item) {
@@ -33,6 +38,37 @@ bool control(PeerItemKind kind) {
 // As it counts against the limit, given the size of the encoded item.
 constexpr std::uint64_t kItemBytes = 32;
 
+// Each way has a part of the share for itself, so that a set which is away cannot use up the room
+// of the ways to those that are alive. The rest goes to whichever way needs it.
+bool way_fits(const Context& context, const Peers& peers, GroupId set, std::uint64_t messages,
+              std::uint64_t bytes) {
+    const StateLimits& limits = context.meta.limits;
+    bytes += messages * kItemBytes;
+    if (const Peer* peer = peers.find(set)) {
+        messages += peer->own_messages();
+        bytes += peer->own_bytes();
+    }
+    const std::vector<GroupId>& others = context.layout.others();
+    const std::uint64_t reserved =
+        std::min(kCrowdedBytes, limits.peer_bytes_max / (4 * others.size() + 1));
+    if (bytes > reserved && context.since(kLevelOfBackpressure)) {
+        for (const GroupId other : others) {
+            const Peer* peer = peers.find(other);
+            bytes += other == set ? 0 : std::max(reserved, peer == nullptr ? 0 : peer->own_bytes());
+        }
+    }
+    return messages <= limits.peer_messages_max && bytes <= limits.peer_bytes_max;
+}
+
+bool is_above(const Context& context, const Peer* peer, std::uint64_t messages,
+              std::uint64_t bytes) {
+    const StateLimits& limits = context.meta.limits;
+    return peer != nullptr && (peer->own_messages() > limits.peer_messages_max / 2 ||
+                               peer->own_bytes() > limits.peer_bytes_max / 2 ||
+                               (context.since(kLevelOfBackpressure) &&
+                                (peer->own_messages() > messages || peer->own_bytes() > bytes)));
+}
+
 }  // namespace
 
 bool Peers::load() {
@@ -47,7 +83,7 @@ bool Peers::load() {
             return ok;
         });
     for (auto& [set, peer] : peers_) {
-        load_items(peer);
+        wills_.load(peer, items_);
         if (peer.cover != PeerCover{}) {
             context_.with_covers.insert(set);
         }
@@ -55,38 +91,10 @@ bool Peers::load() {
     return ok;
 }
 
-void Peers::load_items(Peer& peer) {
-    items_.scan(peer.queue, peer.acked + 1, peer.tail,
-                [&](std::uint64_t n, std::string_view record) {
-                    Item stored;
-                    PeerItem item;
-                    peer.loaded = n;
-                    if (decode(record, stored) && decode(stored.message.body, item) && item.will) {
-                        note_will(peer.set, n, item.client_id);
-                    }
-                    return true;
-                });
-}
-
-void Peers::note_will(GroupId set, std::uint64_t n, std::string_view client_id) {
-    wills_.emplace(std::pair(set, n), client_id);
-    AskedSets& of_client = wills_by_client_[std::string(client_id)];
-    // As load() finds them: what waits for them is in the table with this list.
-    const auto at = std::upper_bound(of_client.begin(), of_client.end(), std::pair(set, n),
-                                     [](const std::pair<GroupId, std::uint64_t>& a,
-                                        const Asked& b) { return a < std::pair(b.set, b.n); });
-    of_client.insert(at, Asked{set, n});
-}
-
-AskedSets Peers::wills_of(std::string_view client_id) const {
-    const auto found = wills_by_client_.find(client_id);
-    return found == wills_by_client_.end() ? AskedSets{} : found->second;
-}
-
 void Peers::acknowledge(Peer& peer, std::uint64_t upto) {
     peer.acked = upto;
     mark(peer);
-    forget_wills(peer.set, 0, upto);
+    wills_.forget(peer.set, 0, upto);
 }
 
 std::uint64_t Peers::under_way(GroupId set, std::string_view client_id) const {
@@ -98,23 +106,6 @@ std::uint64_t Peers::under_way(GroupId set, std::string_view client_id) const {
     const std::uint64_t n =
         std::max(peer->loaded, last.empty() ? 0 : last[hash64(client_id) % kClientHashes]);
     return n > peer->acked ? n : 0;
-}
-
-void Peers::forget_wills(GroupId set, std::uint64_t first, std::uint64_t last) {
-    auto at = wills_.lower_bound(std::pair(set, first));
-    while (at != wills_.end() && at->first.first == set && at->first.second <= last) {
-        const auto by_client = wills_by_client_.find(at->second);
-        AskedSets& left = by_client->second;  // of this will, and perhaps of the next one here
-        left.erase(std::remove_if(left.begin(), left.end(),
-                                  [&](const Asked& one) {
-                                      return one.set == set && one.n == at->first.second;
-                                  }),
-                   left.end());
-        if (left.empty()) {
-            wills_by_client_.erase(by_client);
-        }
-        at = wills_.erase(at);
-    }
 }
 
 void Peers::flush() {
@@ -157,27 +148,44 @@ const Peer* Peers::find(GroupId set) const {
 }
 
 bool Peers::has_room(GroupId set, std::uint64_t messages, std::uint64_t bytes) const {
-    const StateLimits& limits = context_.meta.limits;
-    static const Peer empty;
-    const Peer* peer = find(set);
-    if (peer == nullptr) {
-        peer = &empty;
-    }
-    return peer->own_messages() + messages <= limits.peer_messages_max &&
-           peer->own_bytes() + bytes + messages * kItemBytes <= limits.peer_bytes_max;
+    return way_fits(context_, *this, set, messages, bytes) && !context_.shortages.of(set).disk;
+}
+
+bool Peers::any_is_full(bool nearly) const {
+    return std::ranges::any_of(peers_, [&](const auto& known) {
+        const Peer& peer = known.second;
+        // A single item may be the notice that the ways have room again.
+        return peer.own_messages() > 1 && !way_fits(context_, *this, peer.set, nearly ? 1 : 0,
+                                                    nearly ? peer.own_bytes() / 16 : 0);
+    });
 }
 
 bool Peers::has_room_for_control(GroupId set) const {
     const Peer* peer = find(set);
-    return peer == nullptr ||
-           peer->own_messages() - peer->evictable < context_.meta.limits.peer_messages_max;
+    const std::uint64_t items = peer == nullptr ? 0 : peer->own_messages() - peer->evictable;
+    if (context_.since(kLevelOfBackpressure) && items >= kCrowdedItems) {
+        return way_fits(context_, *this, set, 1, 0);
+    }
+    return peer == nullptr || items < context_.meta.limits.peer_messages_max;
 }
 
+bool Peers::busy(GroupId set) const {
+    return is_above(context_, find(set), kBusyItems, kBusyBytes);
+}
 bool Peers::crowded(GroupId set) const {
-    const StateLimits& limits = context_.meta.limits;
-    const Peer* peer = find(set);
-    return peer != nullptr && (peer->own_messages() > limits.peer_messages_max / 2 ||
-                               peer->own_bytes() > limits.peer_bytes_max / 2);
+    return is_above(context_, find(set), kCrowdedItems, kCrowdedBytes);
+}
+
+bool Peers::evicts(Peer& peer, const PeerItem& item, std::uint64_t bytes) {
+    if (context_.since(kLevelOfBackpressure)) {
+        const bool planted = item.will ? CAUSEWAY_BUG(kFullWayDropsWill)
+                                       : CAUSEWAY_BUG(kFullWayEvictsCopy) && evictable(scratch_);
+        return planted && !way_fits(context_, *this, peer.set, 1, 0);
+    }
+    // QoS 0 was promised to nobody, so it pushes out nothing that was.
+    const bool gives_way = item.kind == PeerItemKind::kMessage && item.qos == 0 &&
+                           context_.since(kLevelOfOneBroker) && crowded(peer.set);
+    return gives_way || (!control(item.kind) && !make_room(peer, bytes));
 }
 
 std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
@@ -193,10 +201,10 @@ std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
     ++counters.peer_made;
     mark(*peer);
     const std::uint64_t n = ++peer->tail;
-    // QoS 0 was promised to nobody, so it pushes out nothing that was.
-    const bool gives_way = item.kind == PeerItemKind::kMessage && item.qos == 0 &&
-                           context_.since(kLevelOfOneBroker) && crowded(set);
-    if (gives_way || (!control(item.kind) && !make_room(*peer, stored.bytes()))) {
+    if (peer->indexed_from == 0 && context_.since(kLevelOfBackpressure)) {
+        peer->indexed_from = n;
+    }
+    if (evicts(*peer, item, stored.bytes())) {
         ++counters.peer_evicted;
         steps::evicted_on_the_way(context_, scratch_, set);
         return n;
@@ -215,7 +223,7 @@ std::uint64_t Peers::append(GroupId set, const PeerItem& item) {
         peer->last_by_client[hash64(item.client_id) % kClientHashes] = n;
     }
     if (item.will) {
-        note_will(set, n, item.client_id);
+        wills_.add(*peer, n, item.client_id);
     }
     auto& ready = context_.out->ready_peers;
     if (std::find(ready.begin(), ready.end(), set) == ready.end()) {
@@ -261,7 +269,7 @@ void Peers::release(Peer& peer, std::uint64_t first, std::uint64_t last) {
     for (const auto& [n, record] : done) {
         if (Item item; decode(record, item)) {
             remove(peer, n, item);
-            forget_wills(peer.set, n, n);
+            wills_.forget(peer.set, n, n);
             ++context_.counters().peer_acknowledged;
         }
     }
@@ -311,7 +319,7 @@ bool Peers::make_room(Peer& peer, std::uint64_t bytes) {
         }
         steps::evicted_on_the_way(context_, item.message.body, peer.set);
         remove(peer, oldest, item);
-        forget_wills(peer.set, oldest, oldest);
+        wills_.forget(peer.set, oldest, oldest);
         ++context_.counters().peer_evicted;
     }
     return true;

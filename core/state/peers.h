@@ -2,10 +2,11 @@
 // numbered and kept until they have applied it, and how far their streams to this set were applied
 // here. Together with the number that rides in each item that is "exactly once".
 //
-// Bounds (StateLimits::peer_*): a message to subscribers evicts the oldest such message when the
-// stream is full; what is owed (publishes) is refused before it is accepted, see has_room(); what
-// keeps sets agreed about interests is always taken, and its makers ask has_room_for_control().
-// What a cover holds counts against none of these (covering.h). Evicted numbers stay holes.
+// A stream is also called a way. From kLevelOfBackpressure on, append() keeps every item
+// (INV-nothing-evicted), and whoever can still refuse a message asks has_room() first. Below that
+// level a full stream evicts its oldest messages for subscribers, and their numbers stay holes.
+// The makers of interests ask has_room_for_control(). What a cover holds counts against none of
+// these bounds (covering.h).
 // Apply thread only.
 #pragma once
 
@@ -17,14 +18,14 @@
 #include <utility>
 #include <vector>
 
-#include <absl/container/btree_map.h>
-#include <absl/container/inlined_vector.h>
-
 #include "core/message/cover.h"
 #include "core/message/peer.h"
 #include "core/state/item.h"
+#include "core/state/peer_wills.h"
 
 namespace causeway::state {
+
+inline constexpr std::uint64_t kBatchItemsMax = 1024;
 
 struct PeerCover {
     // This set as the partner of that one.
@@ -62,6 +63,7 @@ struct Peer {
     std::uint64_t loaded = 0;
     std::vector<std::uint64_t> last_by_client{};
     PeerCover cover{};
+    std::uint64_t indexed_from = 0;  // wills from this item on are in Table::kPeerWill; 0: none
 
     // What counts against the limits of the stream.
     [[nodiscard]] std::uint64_t own_messages() const { return messages - cover.messages; }
@@ -75,13 +77,6 @@ struct PeerBatch {
     std::string items;
 };
 
-// Item n of the stream to a set.
-struct Asked {
-    GroupId set;
-    std::uint64_t n = 0;
-};
-using AskedSets = absl::InlinedVector<Asked, 2>;
-
 class Peers {
 public:
     Peers(Context& context, Items& items) : context_(context), items_(items) {}
@@ -92,14 +87,18 @@ public:
     Peer* open(GroupId set);
     [[nodiscard]] const Peer* find(GroupId set) const;
 
-    // Whether so many more items of so many bytes (peer_item_bytes_max) fit without evicting.
+    // Whether so many more items of so many bytes (peer_item_bytes_max) fit, and that set has room
+    // on its disk.
     [[nodiscard]] bool has_room(GroupId set, std::uint64_t messages, std::uint64_t bytes) const;
     [[nodiscard]] bool has_room_for_control(GroupId set) const;
-    // The stream to `set` is so full that what can wait should.
+    // Some stream is beyond its bound. With `nearly`, that holds until a 16th of it is free.
+    [[nodiscard]] bool any_is_full(bool nearly) const;
+    // The stream to `set` will soon brake publishers, so bulk work waits and QoS 0 gives way.
+    [[nodiscard]] bool busy(GroupId set) const;
+    // It is longer than the brake lets it get while that set is alive.
     [[nodiscard]] bool crowded(GroupId set) const;
 
-    // Effect: appends the item; an item that may be evicted, or that meets a full stream, is
-    // counted as evicted if nothing makes way. Returns its number.
+    // Effect: appends the item, and returns its number.
     std::uint64_t append(GroupId set, const PeerItem& item);
 
     // The same for an item that has at most a number. A kMark without one says nothing.
@@ -141,12 +140,13 @@ public:
     // For QoS 0 only: nothing that is replicated may depend on it.
     [[nodiscard]] std::uint64_t under_way(GroupId set, std::string_view client_id) const;
     // The wills of a client that other sets have not applied yet.
-    [[nodiscard]] AskedSets wills_of(std::string_view client_id) const;
+    [[nodiscard]] AskedSets wills_of(std::string_view client_id) const {
+        return wills_.of(client_id);
+    }
 
 private:
-    void note_will(GroupId set, std::uint64_t n, std::string_view client_id);
-    void forget_wills(GroupId set, std::uint64_t first, std::uint64_t last);
-    void load_items(Peer& peer);
+    // True: the item finds no room, even after older ones have made way for it.
+    bool evicts(Peer& peer, const PeerItem& item, std::uint64_t bytes);
     bool make_room(Peer& peer, std::uint64_t bytes);
     void remove(Peer& peer, std::uint64_t n, const Item& item);
 
@@ -154,9 +154,7 @@ private:
     Items& items_;
     std::map<GroupId, Peer> peers_;
     std::vector<GroupId> dirty_;
-    // Those not acknowledged: whose each is, and the same by client.
-    absl::btree_map<std::pair<GroupId, std::uint64_t>, std::string> wills_;
-    absl::btree_map<std::string, AskedSets, std::less<>> wills_by_client_;
+    PeerWills wills_{context_};
     std::string scratch_;
 };
 

@@ -51,7 +51,37 @@ streaming::MqttRecord Publisher::record_of(const RouteOutput& output, const Orig
             output.kind == RouteKind::kCapture ? origin.body : output.body, context_.now()};
 }
 
+std::string Publisher::shortage_for(const Publish& command) const {
+    const auto lack = [this](const Outgoing& message) {
+        const bool copied = message.qos != 0 && context_.layout.owns(message.topic);
+        const GroupId full = copied ? fanout_.full_way(message.topic) : GroupId();
+        return full ? "the way to set " + std::to_string(full.value()) : shortages_.lack(message);
+    };
+    Outgoing message = qos0_message_of(command, 0);
+    message.qos = command.outputs_only ? 0 : command.qos;
+    std::string full = command.cover == 0 ? lack(message) : "";
+    ByteReader in(command.outputs);
+    for (RouteOutput output; full.empty() && next_route_output(in, output);) {
+        if (output.kind == RouteKind::kRepublish) {
+            message.topic = output.target;
+            message.body = output.body;
+            message.qos = output.qos;
+            message.retain = output.retain;
+            full = lack(message);
+        } else if (output.kind == RouteKind::kObservation) {
+            full = shortages_.lack(output, command.rule_version);
+        }
+    }
+    return full;
+}
+
 ResultCode Publisher::check(const Publish& command, const Origin& origin) const {
+    if (context_.shortages.any()) {
+        if (const std::string full = shortage_for(command); !full.empty()) {
+            steps::refused(context_, command.body, full + " is full");
+            return ResultCode::kQuotaExceeded;
+        }
+    }
     Needs needs(context_, retained_);
     if (!context_.layout.owns(command.topic)) {
         if (command.cover == 0) {
@@ -107,7 +137,7 @@ void Publisher::forward(const Outgoing& message, bool retain_only) {
 void Publisher::keep(const Outgoing& message) {
     RetainedNeed need;
     retained_.add_need(message.topic, message.body, need);
-    if (retained_.has_room(need)) {
+    if (retained_.has_room(need) || context_.may_exceed_limits()) {
         retained_.put(message);
     } else {
         ++context_.counters().retained_evicted;
@@ -145,7 +175,8 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
             continue;
         }
         if (is_for_stream(output)) {
-            streams_.take(output, record_of(output, origin), origin.checked);
+            streams_.take(output, record_of(output, origin),
+                          origin.checked || context_.may_exceed_limits());
             continue;
         }
         Item item = item_of(output, origin);
@@ -153,7 +184,8 @@ void Publisher::perform_outputs(std::string_view outputs, const Origin& origin) 
         const QueueKind kind = queue_kind(output.kind);
         // The copies of a republish may have filled the way to the queue's home since the check.
         // What a partner has acknowledged goes into a queue that is full, too.
-        if (context_.held_since == 0 && !queues_.has_room(kind, output.target, 1, item.bytes()) &&
+        if (context_.held_since == 0 && !context_.may_exceed_limits() &&
+            !queues_.has_room(kind, output.target, 1, item.bytes()) &&
             !(origin.checked && queues_.forwards(kind, output.target))) {
             auto& counters = context_.counters();
             ++(kind == QueueKind::kOutbox ? counters.sink_made : counters.queue_made);
@@ -241,7 +273,8 @@ ResultCode Publisher::publish_logged(const Publish& command, StreamId stream, Kn
     if (command.cover != 0 && !ours) {
         return publish_covered(command, origin);
     }
-    const bool takes_room = !ours || command.retain || !command.outputs.empty();
+    const bool takes_room =
+        !ours || command.retain || !command.outputs.empty() || context_.shortages.any();
     const ResultCode checked = takes_room ? check(command, origin) : ResultCode::kOk;
     if (checked != ResultCode::kOk) {
         ++context_.counters().publishes_refused;
@@ -517,6 +550,9 @@ ResultCode Publisher::self_publish(const SelfPublish& command) {
     ++context_.counters().self_done;
     if (!item.event.empty()) {
         perform_event_outputs(command.outputs, item);
+        if (context_.since(kLevelOfBackpressure) && keyed::is_recall(item.event)) {
+            shortages_.note_outputs(item.event, command);
+        }
         return ResultCode::kOk;
     }
     if (!item.published) {

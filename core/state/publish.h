@@ -20,6 +20,7 @@
 #include "core/state/session_table.h"
 #include "core/state/shadow/service.h"
 #include "core/state/share.h"
+#include "core/state/shortages.h"
 
 namespace causeway::state {
 
@@ -39,6 +40,7 @@ public:
         StreamService& streams;
         Covering& covering;
         ShadowService& shadows;
+        Shortages& shortages;
     };
     Publisher(Context& context, const Uses& uses)
         : context_(context),
@@ -53,7 +55,8 @@ public:
           keys_(uses.keys),
           streams_(uses.streams),
           covering_(uses.covering),
-          shadows_(uses.shadows) {}
+          shadows_(uses.shadows),
+          shortages_(uses.shortages) {}
 
     // What one message of a run has found out for the next.
     struct Known {
@@ -64,8 +67,7 @@ public:
     // A publish the leader could not take. kOk for one of QoS 2 whose packet id is known: it was
     // accepted when it was sent first, and a refusal would give the id to another message.
     ResultCode refuse(const Refused& command, StreamId stream);
-    // Effect: publishes a will, which is an encoded Item. Never refused: what does not fit is
-    // evicted and counted.
+    // Effect: publishes a will, which is an encoded Item. It is never refused.
     void publish_will(std::string record);
     // The rules have seen an item of the set's stream to itself: what they made of it, never
     // refused either.
@@ -96,6 +98,9 @@ private:
     // kOk, kQuotaExceeded or kInvalid (bytes that are no outputs). The message, unless it goes to
     // subscribers only, and all outputs must fit together, before anything is done.
     [[nodiscard]] ResultCode check(const Publish& command, const Origin& origin) const;
+    // What this set or another is known to have no room for, in words; empty: nothing that the
+    // publish needs.
+    [[nodiscard]] std::string shortage_for(const Publish& command) const;
     ResultCode publish_logged(const Publish& command, StreamId stream, Known& known);
     // As a partner. Effect: sinks and queues without order get their outputs, and the rest is held.
     ResultCode publish_covered(const Publish& command, const Origin& origin);
@@ -126,6 +131,7 @@ private:
     StreamService& streams_;
     Covering& covering_;
     ShadowService& shadows_;
+    Shortages& shortages_;
 };
 
 }  // namespace causeway::state

@@ -228,7 +228,7 @@ void Queues::remove(Queue& queue, std::uint64_t n, std::uint64_t bytes) {
     mark(queue);
 }
 
-// Bounds of the events that wait for the rules: what is made beyond them is dropped and counted.
+// Bounds of the events that wait for the rules, below kLevelOfBackpressure.
 constexpr std::uint64_t kEventsMax = 65'536;
 constexpr std::uint64_t kEventBytesMax = 64U << 20;
 
@@ -244,7 +244,8 @@ void Queues::emit(const Event& event) {
     item.message.body = unmarked(event.body);
     item.message.client_id = event.client_id;
     item.event = encoded;
-    if (self.messages >= kEventsMax || self.bytes + item.bytes() > kEventBytesMax) {
+    if ((self.messages >= kEventsMax || self.bytes + item.bytes() > kEventBytesMax) &&
+        !keeps_more_for_rules()) {
         ++context_.counters().events_dropped;
         return;
     }

@@ -165,6 +165,15 @@ public:
     // For a recovery, which may have lost a kOutboxClear. Effect: take_clear() of all that `set`,
     // whose queues are `theirs`, has no longer to tell.
     void catch_up(GroupId set, Queues& theirs);
+    // One more event or run of a rule can wait, though the bounds of older levels are reached.
+    // Commands and the items of other sets wait behind what the rules have yet to see, so only
+    // entries that are already proposed can add to it. This protects the leader's memory from
+    // those.
+    [[nodiscard]] bool keeps_more_for_rules() {
+        const Queue& self = open(QueueKind::kSelf, "self");
+        return context_.since(kLevelOfBackpressure) && self.messages < (2U << 20) &&
+               self.bytes < (1U << 30);
+    }
 
 private:
     void divide_self(Queue& self);

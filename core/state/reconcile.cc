@@ -98,6 +98,7 @@ private:
         parts.sessions.presences.retell();  // another set may have lost who is present here
         // The control group numbers the alarms, and it may be behind this set.
         parts.context.kv.erase(key_of(Table::kAnnounced));
+        parts.shortages.begin_anew();
         parts.queue_service.end_entry();
         parts.stream_service.ask_again();
         parts.stream_service.end_entry();
@@ -163,12 +164,12 @@ private:
             });
         const std::string held = key_of(Table::kInterest, from.id.value());
         for (Set& to : sets_) {
-            std::set<std::string>& lacking = asked[to.id];
+            const std::set<std::string>& wanted = asked[to.id];
             std::vector<std::string> surplus;
             to.parts.context.kv.scan(held, after_prefix(held),
                                      [&](std::string_view key, std::string_view) {
                                          std::string filter(key.substr(held.size()));
-                                         if (lacking.erase(filter) == 0) {
+                                         if (!wanted.contains(filter)) {
                                              surplus.push_back(std::move(filter));
                                          }
                                          return true;
@@ -176,7 +177,8 @@ private:
             for (const std::string& filter : surplus) {
                 to.parts.sessions.index.drop_interest(from.id, filter);
             }
-            for (const std::string& filter : lacking) {
+            // An interest that is held only at QoS 0 may have missed that more is wanted.
+            for (const std::string& filter : wanted) {
                 to.parts.sessions.index.add_interest(from.id, filter);
             }
         }

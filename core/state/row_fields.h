@@ -157,11 +157,14 @@ void fields(auto& a, flat::Is<Session> auto& v) {
            [&](auto& id) { a.fixed("", id); });
     a.when("has begun a page", has_page, [&] { a.varint("bytes of the page", v.page_bytes); });
     a.when("has inbox", has_inbox, [&] {
-        a.trailing("any were dropped", v.inbox->dropped != 0, [&] {
-            a.varint("messages dropped for want of room", v.inbox->dropped);
-            a.varint("of them told", v.inbox->told);
-            a.varint("told before which n (its lower half)", v.inbox->told_before);
-        });
+        a.trailing(
+            "any were dropped, or more follows", v.inbox->dropped != 0 || v.refuses_when_full, [&] {
+                a.varint("messages dropped for want of room", v.inbox->dropped);
+                a.varint("of them told", v.inbox->told);
+                a.varint("told before which n (its lower half)", v.inbox->told_before);
+                a.trailing("it is so, from level 13", v.refuses_when_full,
+                           [&] { a.boolean("its full inbox refuses", v.refuses_when_full); });
+            });
     });
 }
 
@@ -304,7 +307,8 @@ void fields(auto& a, flat::Is<Peer> auto& v) {
     a.varint("no evictable item up to", v.passed);
     a.varint("no item up to", v.trimmed);
     a.varint("accepted (the position of the stream from that set)", v.accepted);
-    a.trailing("either has covered the other, from level 10", v.cover != PeerCover{}, [&] {
+    const bool more = v.cover != PeerCover{} || v.indexed_from != 0;
+    a.trailing("either has covered the other or more follows, from level 10", more, [&] {
         a.varint("last cover of that set", v.cover.number);
         a.varint("n of its mark (0: it is on)", v.cover.mark);
         a.varint("covered messages", v.cover.messages);
@@ -314,6 +318,8 @@ void fields(auto& a, flat::Is<Peer> auto& v) {
         a.varint("last cover by that set of which a message has come", v.cover.taken);
         a.varint("last one whose mark has come", v.cover.closed);
         a.varint("last one that was not awaited", v.cover.passed);
+        a.trailing("not 0, from level 13", v.indexed_from != 0,
+                   [&] { a.varint("first n from which wills have rows", v.indexed_from); });
     });
 }
 

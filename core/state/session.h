@@ -6,7 +6,7 @@
 // and every message a lookup. Any part may read a field, but only one changes it, and that part's
 // header has the invariants:
 //   SessionTable   id, client_id, epoch, stream, nonce, attached, dirty, in_backlog, in_dropped
-//   Sessions       expiry_s, expires_at, receive_maximum, present
+//   Sessions       expiry_s, expires_at, receive_maximum, present, refuses_when_full
 //   Users          of_device, has_user, filtered
 //   Wills          will, will_at
 //   Subscriptions  subscriptions
@@ -107,8 +107,9 @@ struct Session {
     bool present = false;  // what the last OPEN was answered
     bool direct = false;   // it was sent something at QoS 1 or 2 past an inbox
     bool dirty = false;
-    bool has_user = false;  // these two: by its row in Table::kUser
-    bool filtered = false;
+    bool refuses_when_full = false;  // as Opener has it; such a session has an inbox
+    bool has_user : 1 = false;       // these two: by its row in Table::kUser
+    bool filtered : 1 = false;
     std::uint32_t page_bytes = 0;  // of paced deliveries since its client last asked for more
     SetMs expires_at = 0;          // when detached; 0: not at all
     SetMs will_at = 0;             // 0: no will waits

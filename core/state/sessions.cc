@@ -122,7 +122,9 @@ void Sessions::attach(Session& session, const Open& command, StreamId stream) {
     session.expiry_s = std::min(command.session_expiry_interval_s, expiry_max);
     session.receive_maximum = std::max<std::uint16_t>(command.receive_maximum, 1);
     wills_.attached(session, command);
-    if (session.expiry_s != 0) {
+    session.refuses_when_full =
+        command.opener.refuse_when_full && context_.since(kLevelOfBackpressure);
+    if (session.expiry_s != 0 || session.refuses_when_full) {
         store_.provide(session);
     }
     sharing_.attached(session);

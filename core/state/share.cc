@@ -53,8 +53,8 @@ Sharing::Standing Sharing::standing(const Member& member, const GroupChoice& cho
         }
         const Presence& there = *member.presence;
         if (there.connected != 0) {
-            return there.ready != 0 && !peers_.crowded(member.set) ? Standing{3, there.ready}
-                                                                   : Standing{2, there.connected};
+            return there.ready != 0 && !peers_.busy(member.set) ? Standing{3, there.ready}
+                                                                : Standing{2, there.connected};
         }
         return {choice.keep && there.keeping != 0 ? 1 : 0, there.keeping};
     }
@@ -70,7 +70,7 @@ Sharing::Standing Sharing::standing(const Member& member, const GroupChoice& cho
 
 bool Sharing::lacks_room(const Member& member) const {
     if (member.session == nullptr) {
-        return peers_.crowded(member.set) || (member.presence && member.presence->ready == 0);
+        return peers_.busy(member.set) || (member.presence && member.presence->ready == 0);
     }
     const Session& session = *member.session;
     return member.qos == 0 || !session.inbox ? page_is_full(session) : store_.crowded(session);
@@ -207,6 +207,11 @@ std::optional<Sharing::Chosen> Sharing::choose_for(std::uint32_t slot, const Out
         return std::nullopt;
     }
     return Chosen{*member, group.filter};
+}
+
+bool Sharing::has_member_in(std::uint32_t slot, GroupId set) const {
+    return std::ranges::binary_search(groups_.at(slot).members, Member{nullptr, set}.order(), {},
+                                      &Member::order);
 }
 
 Recipient Sharing::recipient_of(const Member& member, std::string_view filter) {
@@ -402,7 +407,7 @@ const Member* Sharing::awaited(const Group& group) const {
     for (const Member& member : group.members) {
         if (is_connected(member) && lacks_room(member)) {
             slow = &member;
-            if (member.session == nullptr && peers_.crowded(member.set)) {
+            if (member.session == nullptr && peers_.busy(member.set)) {
                 break;
             }
         }
@@ -522,7 +527,7 @@ std::uint32_t Sharing::regroup_slice(WorkItem& work, std::uint32_t budget, bool&
                 continue;
             }
             // A member that has room again wakes the group, but a stream only what is parked.
-            more = slow->session == nullptr && peers_.crowded(slow->set);
+            more = slow->session == nullptr && peers_.busy(slow->set);
             work.after = n - 1;
             work.set = slow->set;
             break;

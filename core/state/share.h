@@ -109,6 +109,8 @@ public:
     std::uint32_t regroup_slice(WorkItem& work, std::uint32_t budget, bool& more);
     // Purges the inbox of a session that has ended. What it had from groups goes to other members.
     std::uint32_t purge_slice(WorkItem& work, std::uint32_t budget, bool& more);
+    // Whether the group in this slot has members in that other set.
+    [[nodiscard]] bool has_member_in(std::uint32_t slot, GroupId set) const;
 
 private:
     struct GroupChoice {

@@ -122,10 +122,11 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
     if (shared && request.qos != 0 && !session.direct) {
         store_.provide(session);  // so that others get what it leaves behind
     }
+    const bool alone = across && !index_.has_own_subscription(request.filter);
     // In one step with index_.unlink(), so that no message falls between [MQTT-3.8.4-4].
     index_.link(session, subscription);
     if (across) {
-        interests_.fit(request.filter);
+        interests_.add(request.filter, request.qos, alone);
         AskedSets on = interests_.outstanding(request.filter);
         for (const Asked& told : shared ? sharing_.joined(request.filter) : AskedSets{}) {
             on.push_back(told);

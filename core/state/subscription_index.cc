@@ -10,6 +10,9 @@
 namespace causeway::state {
 namespace {
 
+// The row of a plain interest that is wanted only at QoS 0. That of any other is empty.
+constexpr std::string_view kQos0OnlyRow = "0";
+
 bool is_set(const Target& target) { return target.session == nullptr && !target.shared; }
 
 Member member_of(Session& session, const Subscription& subscription) {
@@ -27,7 +30,7 @@ void SubscriptionIndex::load_interests() {
     const std::string prefix = key_of(Table::kInterest);
     context_.kv.scan(prefix, after_prefix(prefix), [&](std::string_view key, std::string_view row) {
         const GroupId set(static_cast<std::uint32_t>(ByteReader(key.substr(1)).key_u64()));
-        link_set(set, key.substr(9));
+        link_set(set, key.substr(9), row == kQos0OnlyRow);
         Member* member = groups_.find_member(key.substr(9), Member{nullptr, set}.order());
         if (Presence presence; member != nullptr && !row.empty() && decode(row, presence)) {
             member->presence = presence;
@@ -100,7 +103,7 @@ bool SubscriptionIndex::has_own_subscription(std::string_view filter) {
     return group != nullptr && group->members.front().session != nullptr;  // sessions come first
 }
 
-bool SubscriptionIndex::link_set(GroupId set, std::string_view filter) {
+bool SubscriptionIndex::link_set(GroupId set, std::string_view filter, bool qos0_only) {
     if (parse_shared_filter(filter)) {
         Member member;
         member.set = set;
@@ -115,10 +118,11 @@ bool SubscriptionIndex::link_set(GroupId set, std::string_view filter) {
         const auto same = [&](const Target& target) {
             return is_set(target) && target.identifier == set.value();
         };
-        if (trie_.find(filter, same) != nullptr) {
-            return false;
-        }
         Target target;
+        target.qos = qos0_only ? 0 : 2;
+        if (Target* held = changing().find(filter, same)) {
+            return std::exchange(held->qos, target.qos) != target.qos;
+        }
         target.identifier = set.value();
         changing().insert(filter, target);
     }
@@ -126,11 +130,11 @@ bool SubscriptionIndex::link_set(GroupId set, std::string_view filter) {
     return true;
 }
 
-void SubscriptionIndex::add_interest(GroupId set, std::string_view filter) {
-    if (!link_set(set, filter)) {
+void SubscriptionIndex::add_interest(GroupId set, std::string_view filter, bool qos0_only) {
+    if (!link_set(set, filter, qos0_only)) {
         return;
     }
-    context_.kv.put(key_of(Table::kInterest, set.value(), filter), {});
+    context_.kv.put(key_of(Table::kInterest, set.value(), filter), qos0_only ? kQos0OnlyRow : "");
 }
 
 bool SubscriptionIndex::set_presence(GroupId set, std::string_view filter,

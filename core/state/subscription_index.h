@@ -24,7 +24,7 @@ namespace causeway::state {
 struct Target {
     Session* session = nullptr;    // null: another set, or a group
     std::uint32_t identifier = 0;  // of the subscription; the other set; the group's slot
-    std::uint8_t qos = 0;
+    std::uint8_t qos = 0;          // of another set: 0 or 2
     bool no_local = false;
     bool retain_as_published = false;
     bool shared = false;  // a group
@@ -42,7 +42,7 @@ public:
     // Precondition: it is, and still has that subscription.
     void unlink(Session& session, std::string_view filter);
     // Another set has subscriptions to the filter, or none any more.
-    void add_interest(GroupId set, std::string_view filter);
+    void add_interest(GroupId set, std::string_view filter, bool qos0_only = false);
     void drop_interest(GroupId set, std::string_view filter);
     // Effect: the row of the interest keeps it. True: that set has ready members now, and was
     // not known to have any.
@@ -85,8 +85,8 @@ private:
         matched_topic_.clear();
         return trie_;
     }
-    // False: the interest is held already.
-    bool link_set(GroupId set, std::string_view filter);
+    // False: the interest is held already, at that QoS.
+    bool link_set(GroupId set, std::string_view filter, bool qos0_only);
     void join(std::string_view filter, const Member& member);
     // False: it was no member.
     bool leave(std::string_view filter, std::uint64_t order);

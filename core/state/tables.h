@@ -83,6 +83,10 @@ enum class Table : char {
     kShadowTotals = '#',
     kShadow = '$',        // kind, subject, name: a shadow, a command, a job or one of its devices
     kCommandTimer = '%',  // due at, number: the key of that command
+    // From level 13 on.
+    kShortage = '(',   // what this set and the others have no room for (shortages.h)
+    kPeerWill = ')',   // set, n: the client whose will that item is
+    kAskedQos0 = '*',  // filter: the other sets were told that it is wanted only at QoS 0
 };
 
 inline std::string key_of(Table table) { return {static_cast<char>(table)}; }

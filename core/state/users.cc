@@ -65,9 +65,12 @@ std::string_view Users::user_of(const Session& session) const {
     return session.has_user ? std::string_view{rows_.at(session.id).user} : std::string_view{};
 }
 
+std::string_view Users::readable_by(const Session& session) const {
+    return session.filtered ? std::string_view{rows_.at(session.id).readable} : std::string_view{};
+}
+
 void Users::change(Session& session, std::string_view user, std::string_view filter) {
-    const std::string_view before =
-        session.filtered ? std::string_view{rows_.at(session.id).readable} : std::string_view{};
+    const std::string_view before = readable_by(session);
     if (user == user_of(session) && filter == before) {
         return;
     }

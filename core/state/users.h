@@ -52,6 +52,8 @@ public:
     [[nodiscard]] std::uint64_t doubtful_upto(const Session& session) const {
         return session.filtered ? rows_.at(session.id).changed_at : 0;
     }
+    // Its read filter; empty: it has none.
+    [[nodiscard]] std::string_view readable_by(const Session& session) const;
 
 private:
     void add(Session& session, UserRow row);

@@ -10,19 +10,6 @@
 namespace causeway::formats {
 namespace {
 
-template <typename Row>
-Sample campus_row(const std::string& name, const Row& row) {
-    return {"campus/" + name, [row](std::string& out) { flat::write(row, out); },
-            [](const SharedBytes& bytes, std::string* again) {
-                Row read;
-                const bool sound = flat::read_exactly(bytes.view(), read);
-                if (sound && again != nullptr) {
-                    flat::write(read, *again);
-                }
-                return sound;
-            }};
-}
-
 template <typename Record>
 Sample campus_word(const std::string& name, const Record& record) {
     return {"campus/" + name, [record](std::string& out) { out += encode(record); },
@@ -70,10 +57,11 @@ void add_campus_samples(std::vector<Sample>& all) {
     all.push_back(command_sample(
         "campus/order",
         CampusOrder{CampusOrder::Action::kEntries, {1, 2}, at, 3, {4, Index(5)}, "bytes"}));
-    all.push_back(campus_row("row", state::CampusRow{status, 12, 13, 14, true,
-                                                     state::CampusRow::Swap::kErasing, "key", 15}));
-    all.push_back(campus_row("grace", state::GraceRow{1, 300}));
-    all.push_back(campus_row("undone", state::Undone{1, 300, {2, 3}}));
+    all.push_back(flat_sample(
+        "campus/row",
+        state::CampusRow{status, 12, 13, 14, true, state::CampusRow::Swap::kErasing, "key", 15}));
+    all.push_back(flat_sample("campus/grace", state::GraceRow{1, 300}));
+    all.push_back(flat_sample("campus/undone", state::Undone{1, 300, {2, 3}}));
     all.push_back(
         campus_word("request", campus::Request{campus::Step::kChunk, NodeId(1), GroupId(2), 3,
                                                Index(4), Index(300), 5, true, true, "bytes"}));

@@ -94,6 +94,8 @@ std::string state_rows() {
         row<state::AnnouncedRow>("announced"),
         row<state::SplitRow>("split"),
         row<state::MirrorRow>("mirror"),
+        row<state::Shortage>("shortage, in an item for another set"),
+        row<state::ShortageRow>("shortages"),
     });
 }
 

@@ -429,6 +429,9 @@ void add_frames(Samples& all) {
     frame(all, "frame/ping", wire::Ping{kTime, {{set, Term(2), Index(300)}}});
     frame(all, "frame/peer_items", wire::PeerItems{set, GroupId(2), 300, "items", Term(3)});
     frame(all, "frame/peer_items_cover", wire::PeerItems{set, GroupId(2), 0, {}, Term(3), 300});
+    frame(all, "frame/peer_items_ahead",
+          wire::PeerItems{set, GroupId(2), 1, "items", Term(3), 0, true});
+    frame(all, "frame/peer_items_ack_behind", wire::PeerItemsAck{set, GroupId(2), 300, true});
     frame(all, "frame/peer_items_ack", wire::PeerItemsAck{set, GroupId(2), 300});
     frame(all, "frame/call", wire::Call{300, "method", "body"});
     frame(all, "frame/reply", wire::Reply{300, true, "body"});
@@ -633,6 +636,7 @@ std::vector<Sample> samples() {
     add_user_samples(all);
     add_campus_samples(all);
     add_cover_samples(all);
+    add_backpressure_samples(all);
     add_shadow_samples(all);
     return all;
 }

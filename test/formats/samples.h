@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/flat_reader.h"
+#include "core/base/flat_writer.h"
 #include "core/message/command.h"
 
 namespace causeway::formats {
@@ -65,9 +67,25 @@ void add_cursor_samples(std::vector<Sample>& all);
 void add_user_samples(std::vector<Sample>& all);
 // And in campus_samples.cc.
 void add_campus_samples(std::vector<Sample>& all);
+// And in backpressure_samples.cc.
+void add_backpressure_samples(std::vector<Sample>& all);
 // And in cover_samples.cc.
 void add_cover_samples(std::vector<Sample>& all);
 // And in shadow_samples.cc.
 void add_shadow_samples(std::vector<Sample>& all);
+
+// For a row that has only its description.
+template <typename Row>
+Sample flat_sample(const std::string& name, const Row& row) {
+    return {name, [row](std::string& out) { flat::write(row, out); },
+            [](const SharedBytes& bytes, std::string* again) {
+                Row read;
+                const bool sound = flat::read_exactly(bytes.view(), read);
+                if (sound && again != nullptr) {
+                    flat::write(read, *again);
+                }
+                return sound;
+            }};
+}
 
 }  // namespace causeway::formats

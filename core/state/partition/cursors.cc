@@ -197,14 +197,14 @@ cursor::Answer Cursors::advance(const cursor::Advance& command, Publisher& publi
     return {job.waits ? streaming::Fault::kFull : streaming::Fault::kNone, at.next};
 }
 
-// A record can wait where it is, so it leaves half of each way to another set to those who cannot.
+// A record can wait where it is, so it leaves a busy way to those who cannot.
 streaming::Offset Cursors::take_effects(const cursor::Advance& command, Publisher& publisher,
                                         cursor::Counts& counts) {
     using cursor::Outcome;
     const auto performs = [&](const cursor::Effect& effect) {
         Publisher::Known known;
         return std::none_of(peers_.all().begin(), peers_.all().end(),
-                            [&](const auto& peer) { return peers_.crowded(peer.first); }) &&
+                            [&](const auto& peer) { return peers_.busy(peer.first); }) &&
                publisher.publish(publish_of(command, effect), 0, known) !=
                    ResultCode::kQuotaExceeded;
     };

@@ -59,8 +59,21 @@ std::string Intake::lack(std::string_view stream, const streaming::MqttRecord& r
     if (is_full(set)) {
         return "the room of the stream " + known->name;
     }
-    // Records take only half of the way, or they would push out the copies for subscribers.
-    return peers_.crowded(set) ? absl::StrCat("the way to set ", set.value()) : "";
+    // Where ways evict, records take only half, or they would push out the copies for subscribers.
+    const bool full =
+        context_.since(kLevelOfBackpressure) ? !peers_.has_room(set, 1, 0) : peers_.crowded(set);
+    return full ? absl::StrCat("the way to set ", set.value()) : "";
+}
+
+bool Intake::has_room(std::string_view stream) const {
+    const streaming::Definition* known = definitions_.find(stream);
+    if (known == nullptr) {
+        return lack(stream, {}).empty();
+    }
+    return std::ranges::all_of(known->slots, [this](Slot slot) {
+        const GroupId set = context_.layout.owner(slot);
+        return !is_full(set) && peers_.has_room(set, 1, 0);
+    });
 }
 
 void Intake::add(const streaming::Definition& stream, const streaming::MqttRecord& record) {

@@ -35,6 +35,8 @@ public:
     // What has no room for the record, in words. Empty: it fits.
     [[nodiscard]] std::string lack(std::string_view stream,
                                    const streaming::MqttRecord& record) const;
+    // A record would fit into any partition of the stream.
+    [[nodiscard]] bool has_room(std::string_view stream) const;
     [[nodiscard]] bool is_full(GroupId set) const;
     void add(const streaming::Definition& stream, const streaming::MqttRecord& record);
     // Effect: the record waits for release(). True: it is the first of that stream to do so.

@@ -204,6 +204,10 @@ std::string StreamService::lack(const RouteOutput& output,
     return parts_->is_void(output) ? "" : parts_->intake.lack(output.target, record);
 }
 
+bool StreamService::has_room(std::string_view stream) const {
+    return parts_->intake.has_room(stream);
+}
+
 void StreamService::take(const RouteOutput& output, const streaming::MqttRecord& record,
                          bool checked) {
     Parts& p = *parts_;

@@ -40,6 +40,7 @@ public:
     // For an output of kind kStream or kCapture. What has no room for it, in words; empty: it fits.
     [[nodiscard]] std::string lack(const RouteOutput& output,
                                    const streaming::MqttRecord& record) const;
+    [[nodiscard]] bool has_room(std::string_view stream) const;
     // Without `checked` it is dropped and counted if it does not fit.
     void take(const RouteOutput& output, const streaming::MqttRecord& record, bool checked);
 

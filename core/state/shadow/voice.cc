@@ -67,7 +67,7 @@ std::optional<std::string> ShadowVoice::next() {
 }
 
 bool ShadowVoice::is_crowded(std::string_view subject) const {
-    return !context_.layout.owns(subject) && peers_.crowded(context_.layout.owner(subject));
+    return !context_.layout.owns(subject) && peers_.busy(context_.layout.owner(subject));
 }
 
 }  // namespace causeway::state

@@ -334,6 +334,8 @@ void add_core(const node::NodeStatus& node, Families& out) {
                 node.unlogged_dropped);
     out.counter("causeway_core_refused_disk_total", "Commands refused for lack of space",
                 node.refused_disk);
+    out.counter("causeway_core_braked_seconds_total", "Time for which sets have braked publishers",
+                node.braked_ms / 1000);
     out.counter("causeway_wal_syncs_total", "Batches made durable", node.log.log.batches);
     out.counter("causeway_wal_written_bytes_total", "Bytes written to the log",
                 node.log.log.bytes_written);

@@ -34,6 +34,10 @@ inline std::string product_below_level(const auth::Product& product, std::uint32
     if (product.features != shadow::Features() && level < kLevelOfShadows) {
         return std::string("shadows and commands").append(kNeedShadowLevel);
     }
+    if (product.limits.refuse_when_full && level < kLevelOfBackpressure) {
+        return "limits.refuse_when_full needs level 13: run version 1.12 on every node, then "
+               "`causeway cluster upgrade finish`";
+    }
     if (product.standby && level < kLevelOfCovers) {
         return "standby needs level 10: run version 1.9 on every node, then `causeway cluster "
                "upgrade finish`";

@@ -106,7 +106,7 @@ void MessagesApi::publish(Call& call) {
     const bool first = std::none_of(held_.begin(), held_.end(), [&](const Held& held) {
         return submitter_.home(held.topic) == set;
     });
-    if (first && submitter_.has_room(set)) {
+    if (first && submitter_.takes_messages(set)) {
         submitter_.submit(name, bytes, CommandTag{kSlot, 1, ask});
     } else {
         held_.push_back(Held{std::string(name), std::move(bytes), ask});
@@ -140,7 +140,7 @@ void MessagesApi::on_room() {
         const GroupId set = submitter_.home(held.topic);
         if (!submitter_.available(set)) {
             on_result_lost(tag, false);
-        } else if (submitter_.has_room(set)) {
+        } else if (submitter_.takes_messages(set)) {
             submitter_.submit(held.topic, held.command, tag);
         } else {
             held_.push_back(std::move(held));

@@ -49,6 +49,7 @@ std::string read_limits(const Json& json, ProductLimits& out) {
     ObjectReader reader(json, "limits");
     reader.number("connections_max", out.connections_max);
     reader.number("inflight_bytes_max", out.inflight_bytes_max);
+    reader.flag("refuse_when_full", out.refuse_when_full);
     reader.number("sessions_max", out.sessions_max);
     read_device_limits(reader, out.device);
     return reader.done();
@@ -173,6 +174,9 @@ std::string to_json(const Product& product, Secrets secrets) {
         json["limits"] = {{"connections_max", product.limits.connections_max},
                           {"publish_rate_max", product.limits.device.publish_rate_max},
                           {"publish_bytes_rate_max", product.limits.device.publish_bytes_rate_max}};
+    }
+    if (product.limits.refuse_when_full) {  // programs up to 1.11 refuse the key
+        json["limits"]["refuse_when_full"] = true;
     }
     if (product.limits.inflight_bytes_max != 0) {  // programs up to 1.4.1 refuse the key
         json["limits"]["inflight_bytes_max"] = product.limits.inflight_bytes_max;

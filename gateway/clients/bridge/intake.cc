@@ -150,7 +150,7 @@ void Intake::step(Wire* wire, MonoMs now) {
             continue;
         }
         const GroupId set = here_.submitter.home(held.topic);
-        if (!here_.submitter.available(set) || !here_.submitter.has_room(set)) {
+        if (!here_.submitter.available(set) || !here_.submitter.takes_messages(set)) {
             break;
         }
         here_.submitter.submit(held.topic, held.command, {kIntakeSlot, number_, next_});

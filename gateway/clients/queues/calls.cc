@@ -158,7 +158,7 @@ std::uint64_t Calls::begin(Call made, bool waits_for_room) {
         refuse_soon(id, mq::Fault::kBadReceipt);
     } else if (!submitter_.available(set)) {
         standby ? submit(id) : refuse_soon(id, mq::Fault::kUnavailable);
-    } else if (waits_for_room && !(held_[set].empty() && submitter_.has_room(set))) {
+    } else if (waits_for_room && !(held_[set].empty() && submitter_.takes_messages(set))) {
         held_[set].insert(id);
     } else {
         submit(id);
@@ -214,7 +214,7 @@ void Calls::withdraw(std::uint64_t call) {
 
 void Calls::on_room() {
     for (auto& [set, ids] : held_) {
-        while (!ids.empty() && (submitter_.has_room(set) || !submitter_.available(set))) {
+        while (!ids.empty() && (submitter_.takes_messages(set) || !submitter_.available(set))) {
             const std::uint64_t id = *ids.begin();
             ids.erase(ids.begin());
             if (submitter_.available(set) || calls_.at(id).standby) {

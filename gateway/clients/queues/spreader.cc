@@ -22,7 +22,7 @@ GroupId Spreader::set_for(std::string_view queue, const mq::Settings& settings, 
         const GroupId set = sets[(first + i) % sets.size()];
         if (submitter_.leader_of(set) && submitter_.available(set)) {
             chosen = set;
-            if (submitter_.has_room(set)) {
+            if (submitter_.takes_messages(set)) {
                 break;
             }
         }

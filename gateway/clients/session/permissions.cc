@@ -33,8 +33,8 @@ Opener Session::opener(std::string& readable) const {
         return {};
     }
     readable = access()->read_filter();
-    return {access()->device_key(), readable, admission_->sessions_max, admission_->user,
-            admission_->own_id};
+    return {access()->device_key(), readable,           admission_->sessions_max,
+            admission_->user,       admission_->own_id, admission_->refuse_when_full};
 }
 
 void Session::tell_readable(Effects& out) {

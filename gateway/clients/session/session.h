@@ -60,6 +60,7 @@ struct Admission {
     // As Opener has them (core/message/command.h).
     bool user = false;
     bool own_id = false;
+    bool refuse_when_full = false;
     std::uint32_t sessions_max = 0;
     std::string device{};  // core/message/device_facts.h; empty: it is no registered device
 };
@@ -197,7 +198,8 @@ public:
         }
     }
     // With several sets, before on_packet(). False: the packet could take effect before an earlier
-    // one of this client. Perform the effects, keep it, and offer it again when takes_packets().
+    // one of this client, or is a PUBLISH for a set that brakes. Perform the effects, keep it, and
+    // offer it again when takes_packets() and finds_room().
     [[nodiscard]] bool has_its_turn(const mqtt::Packet& packet, const Submitter& core,
                                     Effects& out);
     // The core sends no more retained messages until the client has taken those that it was sent.
@@ -552,6 +554,7 @@ private:
     std::uint16_t client_alias_maximum_ = 0;
     MonoMs held_until_ = 0;         // the client is above its publish rate
     MonoMs unread_since_ = 0;       // it leaves so much unread that it is not read; 0: it is
+    GroupId braked_by_;             // the set for which its next packet, a PUBLISH, waits; 0: none
     std::uint32_t unanswered_ = 0;  // its publishes without PUBACK or PUBREC
     std::uint16_t client_receive_maximum_ = 65'535;
     std::uint16_t unflushed_acks_ = 0;

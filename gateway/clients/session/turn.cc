@@ -1,5 +1,6 @@
 // Which packets wait for earlier ones when there are several sets (INV-in-turn) or for a set that
-// is covered, and when the next page of retained messages is asked for (INV-paced-replay).
+// is covered or brakes (INV-brake), and when the next page of retained messages is asked for
+// (INV-paced-replay).
 #include <algorithm>
 
 #include "core/base/seeded_bug.h"
@@ -38,6 +39,13 @@ bool Session::has_its_turn(const mqtt::Packet& packet, const Submitter& core, Ef
     const auto* publish = std::get_if<mqtt::Publish>(&packet);
     if (publish != nullptr && repeats(*publish, topic_of(*publish), out.run)) {
         return true;
+    }
+    if (publish != nullptr) {
+        const GroupId set = core.home(publish->qos == 2 ? client_id_ : topic_of(*publish));
+        braked_by_ = core.is_braked(standby_ ? core.taker_of(set) : set) ? set : GroupId();
+        if (braked_by_) {
+            return false;
+        }
     }
     // What it would wait for may take as long as the outage, and a client whose pings go unread
     // leaves.
@@ -169,6 +177,9 @@ bool Session::settle_standby(Submitter& core) {
 }
 
 bool Session::finds_room(const Submitter& core) const {
+    if (braked_by_ && core.is_braked(standby_ ? core.taker_of(braked_by_) : braked_by_)) {
+        return false;
+    }
     const GroupId home = core.home(client_id_);
     if (!standby_) {
         return core.has_room(home);

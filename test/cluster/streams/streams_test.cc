@@ -157,6 +157,25 @@ protected:
     std::optional<Streams> streams;
 };
 
+TEST_F(StreamsTest, ABrakeStopsOnlyMessagesAndEndsWithItsLeader) {
+    open();
+    const auto brake = [this](Brake state) {
+        wire::StreamNews news{kSet, 0, 1, Index(10), {}, 0};
+        news.outputs.brake = state;
+        tell(news);
+    };
+    brake(Brake::kShut);
+    brake(Brake::kUnchanged);
+    EXPECT_FALSE(streams->takes_messages(kSet));
+    EXPECT_TRUE(streams->has_room(kSet));
+    brake(Brake::kOpen);
+    EXPECT_THAT(events.take(), ElementsAre("room"));
+    brake(Brake::kShut);
+    tell(LeaderIs{kSet, kSecond, Term(2)});
+    EXPECT_THAT(events.take(), ElementsAre("room"));
+    EXPECT_TRUE(streams->takes_messages(kSet));
+}
+
 TEST_F(StreamsTest, AsksWhoeverLeadsForAStreamAndSendsWhatWaited) {
     EXPECT_TRUE(submit(1));
     streams->flush();

@@ -17,6 +17,7 @@ causeway_test(core_state_peers_test SECONDS 15
   DEPS core_state state_rig)
 causeway_test(core_state_partitions_test SECONDS 5 SOURCES partitions_test.cc DEPS core_state state_rig)
 causeway_test(core_state_groups_test SECONDS 12 SOURCES consumer_groups_test.cc DEPS core_state state_rig)
+causeway_test(core_state_backpressure_test SECONDS 10 SOURCES backpressure_test.cc DEPS core_state state_rig)
 causeway_test(core_state_runs_test SOURCES runs_test.cc DEPS core_state state_rig)
 causeway_test(core_state_queue_split_test SOURCES queue_split_test.cc DEPS core_state state_rig)
 causeway_test(core_state_split_test SECONDS 5 SOURCES split_test.cc DEPS core_state state_rig)

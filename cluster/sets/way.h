@@ -1,0 +1,74 @@
+// The stream of a set to one other set, as its leader sends it: the window of unacknowledged
+// frames, and the mark above which the stream brakes publishers
+// (docs/decisions/0059-backpressure.md). Nothing here is durable. Pure; the lane's loop only.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+
+#include "cluster/sets/node_view.h"
+
+namespace causeway::node {
+
+class Way {
+public:
+    Way(GroupId to, const ExchangeLimits& limits) : to_(to), limits_(limits) {}
+
+    // Apply has appended items. The first status sets the mark, so that a backlog which a new
+    // leader finds does not stop publishers until it is gone.
+    void on_appended(const state::PeerStatus& status);
+
+    // What to read from the state now, if anything. Without `pipelined`, and until the receiver has
+    // acknowledged a frame, one frame is in flight at a time.
+    std::optional<replica::ReadPeer> next_read(bool pipelined);
+    // Effect: the batches that are to be sent count as in flight, and the others are removed.
+    // Returns whether earlier frames are still in flight.
+    bool on_read(replica::PeerRead& read, MonoMs now);
+    // True: more items are acknowledged than before.
+    bool on_ack(const wire::PeerItemsAck& ack, MonoMs now);
+
+    // Effect: goes back if nothing was acknowledged for a while, and moves the mark while the
+    // receiver is away.
+    void tick(MonoMs now);
+    // Effect: all that is not acknowledged is read and sent again.
+    void go_back();
+    // Effect: tick() does so within a moment.
+    void retry_soon(MonoMs now);
+
+    [[nodiscard]] bool has_backlog() const { return length() > lowest_mark(); }
+    // It is above its mark, and the receiver is alive.
+    [[nodiscard]] bool is_long(MonoMs now) const;
+    // The receiver has said that what it gets from here adds to ways of its own that are long.
+    [[nodiscard]] bool feeds_long_way(MonoMs now) const { return now < behind_until_; }
+    [[nodiscard]] MonoMs acked_at() const { return acked_at_; }
+
+private:
+    struct Frame {
+        std::uint64_t last = 0;
+        std::uint64_t bytes = 0;
+    };
+    [[nodiscard]] std::uint64_t items_after(std::uint64_t n) const;
+    [[nodiscard]] std::uint64_t length() const { return items_after(acked_); }
+    [[nodiscard]] std::uint64_t item_bytes() const;
+    [[nodiscard]] std::uint64_t lowest_mark() const;
+    [[nodiscard]] bool is_away(MonoMs now) const;
+
+    GroupId to_;
+    const ExchangeLimits& limits_;
+    state::PeerStatus status_;
+    std::deque<Frame> in_flight_;
+    std::uint64_t acked_ = 0;
+    std::uint64_t sent_ = 0;
+    std::uint64_t raised_mark_ = 0;  // in items; it counts only above lowest_mark()
+    MonoMs acked_at_ = 0;
+    MonoMs retry_at_ = 0;
+    MonoMs behind_until_ = 0;
+    std::optional<MonoMs> unanswered_since_;
+    bool timed_out_ = false;  // since the last progress
+    bool answered_ = false;   // a frame was acknowledged since it last went back
+    bool reading_ = false;
+    bool more_ = false;  // there may be items behind `sent_`
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,65 @@
+// The streams of a set to all other sets, as its leader moves them. It reads what is owed, sends it
+// to whoever leads there, and brakes the set's publishers while a stream is long (INV-brake). The
+// state machines number and deduplicate, so any frame may be lost or sent twice.
+// Deterministic; the lane's loop only.
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "cluster/sets/cover_fence.h"
+#include "cluster/sets/way.h"
+#include "core/replica/replica.h"
+
+namespace causeway::node {
+
+class Ways {
+public:
+    // `limits` are those that the set has applied.
+    Ways(GroupId set, NodeView& view, const replica::Replica& replica, const CoverFence& fence,
+         const StateLimits& limits)
+        : set_(set), view_(view), replica_(replica), fence_(fence), limits_(limits) {}
+
+    // Effect: forgets everything, because the replica has begun or ceased to lead.
+    void reset();
+    // Effect: sends what apply has read, and asks it for what is new.
+    void on_applied(replica::Applied& applied);
+    // True: it acknowledges more than before, which the caller logs. While a split is under way,
+    // items that came too early for its mark are sent again soon.
+    bool take(const wire::PeerItemsAck& ack, bool splitting);
+    // That set has another leader. Effect: what it has not acknowledged is sent again now.
+    void retry(GroupId set);
+    // Returns for how long publishers were braked since the last tick.
+    MonoMs tick(MonoMs now);
+    // Effect: the sets that brake for this one hear that they still must.
+    void beat();
+    // Effect: tells the leader of `from` how far its items are applied here. If they `feed` this
+    // set's ways and one of those is long, that set brakes too.
+    void acknowledge(NodeId leader, GroupId from, std::uint64_t accepted, bool feed);
+
+    // When that set last acknowledged something; 0: never.
+    [[nodiscard]] MonoMs acked_at(GroupId set) const;
+    [[nodiscard]] bool braked() const { return braked_; }
+    // Some way is longer than the lowest mark, whether its receiver is alive or not.
+    [[nodiscard]] bool has_backlog() const;
+
+private:
+    [[nodiscard]] bool has_backpressure() const { return limits_.level >= kLevelOfBackpressure; }
+    Way& way_to(GroupId set) { return ways_.try_emplace(set, set, view_.exchange).first->second; }
+    void pump(GroupId set);
+    void send(replica::PeerRead& read);
+    void adjust_brake();
+
+    GroupId set_;
+    NodeView& view_;
+    const replica::Replica& replica_;
+    const CoverFence& fence_;
+    const StateLimits& limits_;
+    std::map<GroupId, Way> ways_;
+    std::map<GroupId, NodeId> feeders_;  // the sets that were told to brake, and their leaders
+    MonoMs ticked_at_ = 0;
+    bool behind_ = false;  // one of the ways is long
+    bool braked_ = false;
+};
+
+}  // namespace causeway::node

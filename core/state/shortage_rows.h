@@ -1,0 +1,93 @@
+// What a set has no room for, as it stores that and tells the other sets (shortages.h). Plain data.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/base/flat.h"
+#include "core/base/tagged.h"
+#include "core/message/command.h"
+
+namespace causeway::state {
+
+// A queue, outbox or stream that a rule with memory has filled beyond its limit.
+struct FullTarget {
+    std::string rule;
+    std::uint64_t rule_version = 0;
+    RouteKind kind{};
+    std::string name;
+
+    friend bool operator==(const FullTarget&, const FullTarget&) = default;
+};
+
+// The full inbox of a session whose product has `refuse_when_full`.
+struct FullInbox {
+    std::uint64_t session = 0;
+    std::string filters;   // { string }, of its subscriptions above QoS 0
+    std::string readable;  // core/message/read_filter.h
+
+    friend bool operator==(const FullInbox&, const FullInbox&) = default;
+};
+
+struct Shortage {
+    bool disk = false;      // its leader's disk is nearly full
+    bool ways = false;      // a way to another set is beyond its share
+    bool retained = false;  // the table of retained messages is beyond its limit
+    std::vector<FullTarget> targets;
+    std::vector<FullInbox> inboxes;
+
+    [[nodiscard]] bool empty() const {
+        return !disk && !ways && !retained && targets.empty() && inboxes.empty();
+    }
+};
+
+struct ShortageRow {
+    struct Heard {
+        GroupId set;
+        Shortage shortage;
+    };
+    Shortage own;
+    std::uint64_t sets_told = 0;  // how many other sets there were when they were told
+    std::vector<Heard> heard;     // none of them is empty
+
+    [[nodiscard]] bool any() const { return !heard.empty() || !own.empty(); }
+    // What another set has told last.
+    [[nodiscard]] const Shortage& of(GroupId set) const {
+        static const Shortage none;
+        for (const Heard& one : heard) {
+            if (one.set == set) {
+                return one.shortage;
+            }
+        }
+        return none;
+    }
+};
+
+void fields(auto& a, flat::Is<Shortage> auto& v) {
+    a.packed(flat::bits<0x01>("the disk is nearly full", v.disk),
+             flat::bits<0x02>("a way is full", v.ways),
+             flat::bits<0x04>("the table of retained messages is full", v.retained));
+    a.list("full targets of rules with memory", v.targets, flat::kAnyCount, [&](auto& target) {
+        a.string("rule", target.rule);
+        a.varint("version of the rules", target.rule_version);
+        a.fixed("kind of output", target.kind);
+        a.string("name", target.name);
+    });
+    a.list("full inboxes that refuse", v.inboxes, flat::kAnyCount, [&](auto& inbox) {
+        a.varint("session", inbox.session);
+        a.string("filters (a string each)", inbox.filters);
+        a.string("read filter", inbox.readable);
+    });
+}
+
+void fields(auto& a, flat::Is<ShortageRow> auto& v) {
+    fields(a, v.own);
+    a.varint("sets that were told", v.sets_told);
+    a.list("other sets", v.heard, flat::kAnyCount, [&](auto& one) {
+        a.varint("set", one.set);
+        fields(a, one.shortage);
+    });
+}
+
+}  // namespace causeway::state

@@ -1,0 +1,198 @@
+#include "core/state/shortages.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/base/flat_reader.h"
+#include "core/base/flat_writer.h"
+#include "core/keyed/model.h"
+#include "core/message/body.h"
+#include "core/state/needs.h"
+#include "core/state/tables.h"
+
+namespace causeway::state {
+namespace {
+
+// A notice names at most so much. What it leaves out grows until it gets a place.
+constexpr std::size_t kFullTargetsMax = 256;
+constexpr std::size_t kFullInboxesMax = 64;
+constexpr std::size_t kFullInboxFilterBytesMax = 16U << 10;
+
+bool would_receive(const FullInbox& inbox, std::string_view topic) {
+    for (ByteReader in(inbox.filters); !in.at_end() && !in.failed();) {
+        if (topic_matches(in.string(), topic)) {
+            return read_filter_passes(inbox.readable, topic, 1);
+        }
+    }
+    return false;
+}
+
+}  // namespace
+
+bool Shortages::load() {
+    std::string bytes;
+    return !context_.kv.get(key_of(Table::kShortage), bytes) || flat::read_exactly(bytes, row_);
+}
+
+void Shortages::store() {
+    if (!row_.any()) {
+        row_ = {};
+        context_.kv.erase(key_of(Table::kShortage));
+        return;
+    }
+    std::string bytes;
+    flat::write(row_, bytes);
+    context_.kv.put(key_of(Table::kShortage), bytes);
+}
+
+void Shortages::hear(GroupId set, std::string_view bytes) {
+    std::erase_if(row_.heard, [set](const ShortageRow::Heard& one) { return one.set == set; });
+    if (Shortage told; flat::read_exactly(bytes, told) && !told.empty()) {
+        row_.heard.push_back({set, std::move(told)});
+    }
+    store();
+}
+
+void Shortages::begin_anew() {
+    row_.heard.clear();
+    row_.sets_told = 0;
+    store();
+}
+
+bool Shortages::has_room(RouteKind kind, std::string_view name) const {
+    if (kind == RouteKind::kStream) {
+        return uses_.streams.has_room(name);
+    }
+    return (kind != RouteKind::kQueue && kind != RouteKind::kSink) ||
+           uses_.queues.has_room(queue_kind(kind), name, 1, 1);
+}
+
+void Shortages::note_outputs(std::string_view recall, const SelfPublish& command) {
+    std::vector<FullTarget>& targets = row_.own.targets;
+    ByteReader in(command.outputs);
+    for (RouteOutput output; next_route_output(in, output);) {
+        keyed::Recall read;
+        if (has_room(output.kind, output.target) || !decode(recall, read)) {
+            continue;
+        }
+        FullTarget full{read.name.rule, command.rule_version, output.kind,
+                        std::string(output.target)};
+        if (std::ranges::find(targets, full) == targets.end()) {
+            if (targets.size() == kFullTargetsMax) {
+                targets.erase(targets.begin());
+            }
+            targets.push_back(std::move(full));
+            changed_ = true;
+        }
+    }
+}
+
+FullInbox Shortages::describe(const Session& session) const {
+    FullInbox full{session.id, {}, std::string(uses_.users.readable_by(session))};
+    for (const Subscription& held : session.subscriptions) {
+        if (full.filters.size() >= kFullInboxFilterBytesMax) {
+            break;
+        }
+        if (const auto shared = parse_shared_filter(held.filter); held.qos != 0) {
+            ByteWriter(full.filters).string(shared ? shared->filter : held.filter);
+        }
+    }
+    return full;
+}
+
+// An inbox counts as full until a tenth of it is free, or every message would make two notices.
+void Shortages::review_inboxes() {
+    for (const FullInbox& inbox : row_.own.inboxes) {
+        context_.filled_inboxes.insert(inbox.session);
+    }
+    std::vector<FullInbox> inboxes;
+    for (const std::uint64_t id : std::exchange(context_.filled_inboxes, {})) {
+        const Session* session = uses_.table.find(id);
+        if (session == nullptr || !session->refuses_when_full ||
+            context_.is_ghost(session->client_id) || inboxes.size() == kFullInboxesMax) {
+            continue;
+        }
+        const InboxStore::Room room = uses_.inboxes.room(*session);
+        if (room.messages <= session->inbox->messages / 10 ||
+            room.bytes <= session->inbox->bytes / 10) {
+            inboxes.push_back(describe(*session));
+        }
+    }
+    changed_ = changed_ || inboxes != row_.own.inboxes;
+    row_.own.inboxes = std::move(inboxes);
+}
+
+void Shortages::end_entry() {
+    if (!context_.since(kLevelOfBackpressure)) {
+        return;
+    }
+    Shortage& own = row_.own;
+    const Meta& meta = context_.meta;
+    const auto set_flag = [this](bool& flag, bool value) {
+        changed_ = std::exchange(flag, value) != value || changed_;
+    };
+    set_flag(own.disk, meta.limits.disk_low);
+    set_flag(own.ways, uses_.peers.any_is_full(own.ways));
+    set_flag(own.retained, meta.retained_messages > meta.limits.retained_messages_max ||
+                               meta.retained_bytes > meta.limits.retained_bytes_max);
+    const auto is_over = [this](const FullTarget& one) { return has_room(one.kind, one.name); };
+    changed_ = std::erase_if(own.targets, is_over) != 0 || changed_;
+    if (!own.inboxes.empty() || !context_.filled_inboxes.empty()) {
+        review_inboxes();
+    }
+    const std::vector<GroupId>& others = context_.layout.others();
+    if (!std::exchange(changed_, false) && (own.empty() || row_.sets_told == others.size())) {
+        return;
+    }
+    std::string bytes;
+    flat::write(own, bytes);
+    PeerItem item;
+    item.kind = PeerItemKind::kShortage;
+    item.body = bytes;
+    for (const GroupId set : others) {
+        uses_.peers.append(set, item);
+    }
+    row_.sets_told = others.size();
+    store();
+}
+
+std::string Shortages::lack(const Outgoing& message) const {
+    if (!context_.layout.owns(message.topic)) {
+        const GroupId owner = context_.layout.owner(message.topic);
+        if (row_.of(owner).ways && message.qos != 0) {
+            return "a way from set " + std::to_string(owner.value());
+        }
+        if (row_.of(owner).retained && message.retain &&
+            !parse_body(message.body).payload.empty()) {
+            return "the table of retained messages";
+        }
+    }
+    const auto refuses = [&](const Shortage& shortage) {
+        return std::ranges::any_of(shortage.inboxes, [&](const FullInbox& inbox) {
+            return message.qos != 0 && would_receive(inbox, message.topic);
+        });
+    };
+    const bool full = refuses(row_.own) ||
+                      std::ranges::any_of(row_.heard, refuses, &ShortageRow::Heard::shortage);
+    return full ? "the inbox of a subscriber" : "";
+}
+
+// Another version of the rules may have mended the rule, so it gets its own try.
+std::string Shortages::lack(const RouteOutput& observation, std::uint64_t rule_version) const {
+    const Shortage& there = context_.layout.owns(observation.target)
+                                ? row_.own
+                                : row_.of(context_.layout.owner(observation.target));
+    keyed::Observation read;
+    if (there.targets.empty() || !decode(observation.body, read)) {
+        return {};
+    }
+    for (const FullTarget& full : there.targets) {
+        if (full.rule == read.name.rule && full.rule_version == rule_version) {
+            return "the target " + full.name + " of the rule " + full.rule;
+        }
+    }
+    return {};
+}
+
+}  // namespace causeway::state
