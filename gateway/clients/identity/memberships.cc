@@ -101,6 +101,7 @@ Denial Memberships::admit_as(Attempt& attempt, const auth::Presented& presented,
         return Denial::kNotBound;
     }
     verdict.grant.user = proof.user;
+    verdict.grant.refuse_when_full = product->limits.refuse_when_full;
     verdict.grant.own_id = auth::is_own_client_id(proof.client_id, device);
     verdict.grant.sessions_max = proof.user ? product->limits.sessions_max : 0;
     // Else a device could leave any number of sessions behind, each under a name of its own.

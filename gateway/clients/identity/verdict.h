@@ -118,6 +118,7 @@ struct Grant {
     // As Opener has them (core/message/command.h).
     bool user = false;
     bool own_id = false;
+    bool refuse_when_full = false;
     std::uint32_t sessions_max = 0;
     std::string device{};  // core/message/device_facts.h; empty: it is none
 };

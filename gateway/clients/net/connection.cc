@@ -31,7 +31,7 @@ session::Admission admission_of(identity::Grant grant, identity::Authenticator& 
     admission.ends_with_connection = grant.ends_with_connection;
     admission.user = grant.user;
     admission.own_id = grant.own_id;
-    admission.refuse_when_full = grant.limits.refuse_when_full;
+    admission.refuse_when_full = grant.refuse_when_full;
     admission.sessions_max = grant.sessions_max;
     return admission;
 }
