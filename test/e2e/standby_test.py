@@ -353,4 +353,4 @@ def test_a_long_outage_fills_the_partner():
 
 
 if __name__ == "__main__":
-    run_tests(chosen_tests(sys.modules[__name__]))
+    sys.exit(run_tests(chosen_tests(sys.modules[__name__])))
