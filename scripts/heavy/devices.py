@@ -7,10 +7,11 @@ import random
 import struct
 from typing import Callable, Sequence
 
-from fleet import History, Publisher, Subscriber, names_in_each_set
+from fleet import Device, History, Publisher, Subscriber, far_from, names_in_each_set
 from heavy.bulk import PAYLOAD_BYTES_MAX, TOPIC
 from heavy.nodes import Nodes
 from queue_workload import QueueApps
+from site_workload import Site
 
 CORRELATION = struct.Struct(">BHQ")
 NOISE = random.Random(0).randbytes(2 << 20)
@@ -63,10 +64,11 @@ class Devices:
             self._subscriber(SizedSubscriber, "sized-s2", 3, "sized/#", 2): sized,
             self._subscriber(Subscriber, "plain-s2", 1, "plain/#", 2): plain}
         self.owed_to_sleeper = plain
-        # The hoarder never returns. Its inbox fills up to the limit, which gives snapshots a real size. Its id puts it
-        # into the set of its topic, because a flood between two sets would evict judged messages there.
+        # The hoarder never returns. Its inbox fills up to the limit, which gives snapshots a real size. It is at home
+        # in another set than its topic, so bulk and judged messages share a way between two sets.
         topic = TOPIC.replace("%i", "0")
-        self.hoarder = Subscriber(f"{topic}/hoarder", addresses(1), History(), topic, 1)
+        self.hoarder = Subscriber(far_from(topic, "hoarder-{}"), addresses(1), History(), topic, 1)
+        self.site = Site(nodes.cluster, self.history, rate / 4, silence_s=SILENCE_S)
         self.apps = QueueApps(nodes.all, self.history, seed)
 
     def _subscriber(self, kind: type[Subscriber], name: str, first: int, topics: str, qos: int) -> Subscriber:
@@ -74,16 +76,24 @@ class Devices:
 
     def start(self) -> None:
         self.apps.define()
-        subscribers = [one.start() for one in (*self.owed, self.sleeper, self.hoarder)]
+        subscribers = [one.start() for one in (*self.owed, self.sleeper)]
         self.nodes.wait("the subscribers are in", lambda: all(one.subscribed for one in subscribers), 30)
         self.sleeper.finish()
-        self.hoarder.finish()
+        self.site.start()
         for publisher in self.publishers:
             publisher.start()
         self.apps.start()
 
+    def start_hoarding(self) -> None:
+        self.hoarder.start()
+        self.nodes.wait("the hoarder is in", lambda: self.hoarder.subscribed, 30)
+        self.hoarder.finish()
+
+    def _all(self) -> list[Device]:
+        return [*self.publishers, *self.owed, *self.site.devices()]
+
     def problem(self) -> str | None:
-        problems = [f"{one.name}: {one.problem}" for one in (*self.publishers, *self.owed) if one.problem]
+        problems = [f"{one.name}: {one.problem}" for one in self._all() if one.problem]
         return problems[0] if problems else self.apps.problem
 
     def acknowledged(self) -> int:
@@ -125,5 +135,5 @@ class Devices:
 
     def abandon(self) -> None:
         self.apps.running = False
-        for device in (*self.publishers, *self.owed):
+        for device in self._all():
             device.running = False

@@ -1,28 +1,44 @@
 """The faults of the heavy nemesis, its rolling restart and its upgrade. Each leaves all nodes running."""
 import collections
 import contextlib
+import itertools
 import random
 import signal
+import time
 from typing import Callable, Iterator
 
+from flood import plan_outage
 from heavy import damage
 from heavy.bulk import Bulk
 from heavy.devices import Devices
+from heavy.floods import Floods
 from heavy.growth import STAGES, Growth
 from heavy.nodes import Nodes, serves
-from heavy.recovery import Recovery, sets_of
+from heavy.recovery import REPLICAS, Recovery, sets_of
 from rig.cluster import Node
+from rig.losses import require_no_eviction
 from rig.network_namespaces import Network
-from rig.process import require
+from rig.process import output_of, require
 
 # How often each kind is in the deck. The deck is shuffled and played to its end, so that a long run has every kind.
 DECK = {"short_outage": 4, "long_outage": 2, "outage_beyond_log": 1, "broken_refill": 1, "rolling_restart": 1,
         "kill_all": 1, "full_disk": 2, "flip_last_batch": 2, "flip_log": 1, "flip_table": 1, "missing_volume": 1,
-        "missing_majority": 1, "lost_volume": 1}
+        "missing_majority": 1, "lost_volume": 1, "flood": 1, "outage_in_flood": 1, "target_away": 1, "cut_link": 1,
+        "cut_link_one_way": 1}
+TARGET_AWAY_S = 60
 BEYOND_LOG_LIMIT_S = 400
 # What strikes a split, and in which stage. The child has no node while the parent prepares.
 AIMS = [*(("parent", stage) for stage in STAGES), *(("child", stage) for stage in STAGES[1:]),
         *(("cancel", stage) for stage in STAGES[::2])]
+
+
+def possible_kinds(nodes: int, sets: int) -> list[str]:
+    """One set can be away while another goes on only if they are not on the same nodes."""
+    return [kind for kind in DECK if kind != "target_away" or (nodes > REPLICAS and sets > 1)]
+
+
+def version_of(program: str) -> list[int]:
+    return [int(number) for number in output_of(program, "--version").split()[1].split(".")]
 
 
 class Faults:
@@ -33,6 +49,7 @@ class Faults:
         self.recovery = Recovery(nodes, devices)
         self.counts: collections.Counter[str] = collections.Counter()
         self.growth = Growth(nodes, say)
+        self.floods = Floods(nodes, self.growth.moves.owners, seed, say)
         self.hits: collections.Counter[str] = collections.Counter()  # of aimed faults, by the stage that they met
         self._aims: list[tuple[str, str]] = []
 
@@ -51,6 +68,7 @@ class Faults:
         if getattr(self, kind)(*arguments) is not False:
             self.counts[kind] += 1
         self._recover()
+        require_no_eviction(self.nodes.all)
 
     def play_in_split(self, kind: str) -> None:
         self.say("a split is asked for")
@@ -97,11 +115,15 @@ class Faults:
         return self.random.choice(leaders if leaders and self.random.random() < 0.5 else self.nodes.all)
 
     def _leaders(self) -> list[Node]:
+        leading = self._leader_by_set().values()
+        return [node for node in self.nodes.all if node in leading]
+
+    def _leader_by_set(self) -> dict[int, Node]:
         """A node that was repaired has another number, so leaders are found by their names."""
         view = self.nodes.well()[0].get("/v1/cluster")[1]
-        leading = {one["leader"] for one in view.get("sets", []) if one["set"] != 0}
-        names = {one["name"] for one in view.get("nodes", []) if one["id"] in leading}
-        return [node for node in self.nodes.all if f"n{node.number}" in names]
+        names = {one["id"]: one["name"] for one in view.get("nodes", [])}
+        return {one["set"]: node for one in view.get("sets", []) for node in self.nodes.all
+                if one["set"] != 0 and names.get(one["leader"]) == f"n{node.number}"}
 
     def _others_go_on(self) -> None:
         unanswered = self.devices.watch_answers()
@@ -135,6 +157,61 @@ class Faults:
         with self._away(self._victim()):
             self._pause(8, 30)
             self._others_go_on()
+
+    def _without(self, *nodes: Node) -> list[Node]:
+        return [node for node in self.nodes.all if node not in nodes]
+
+    def flood(self) -> None:
+        with self.floods.connected(self.floods.both_ways(), self.nodes.all, self.limit_s) as flood:
+            flood.publish()
+
+    def outage_in_flood(self) -> None:
+        """The leader of one of the two sets goes away while the ways between them are long."""
+        ways = self.floods.both_ways()
+        node = self._leader_by_set().get(next(iter(ways))) or self._victim()
+        with self.floods.connected(ways, self._without(node), self.limit_s, share=0.5) as flood:
+            flood.publish(flood.messages() * 0.6)
+            with self._away(node):
+                flood.publish()
+
+    def target_away(self) -> bool:
+        """The set of the apps has no majority for a minute, while that of the topics takes a flood for it."""
+        if not (outage := plan_outage(self.nodes.all[0].read("/v1/cluster"))):
+            return False
+        victims = [self.nodes.cluster.node(number) for number in outage.victims]
+        with self.floods.connected({self.random.choice(outage.living): outage.target}, self._without(*victims),
+                                   self.limit_s, homes=outage.living) as flood:
+            flood.publish(1)
+            with contextlib.ExitStack() as away:
+                for node in victims:
+                    away.enter_context(self._away(node, "kill"))
+                until = time.monotonic() + TARGET_AWAY_S
+                flood.publish()
+                flood.pause(until - time.monotonic())
+            self.nodes.wait("the nodes serve again", lambda: all(map(serves, victims)), self.limit_s)
+        return True
+
+    def cut_link(self, both_ways: bool = True) -> None:
+        """Two nodes that lead sets lose their link. The clients of the others must reach each other meanwhile."""
+        leaders = {number: node for number, node in self._leader_by_set().items() if number in self.floods.owners}
+        apart = [(a, b) for a, b in itertools.permutations(leaders, 2) if leaders[a] != leaders[b]]
+        if apart:
+            a, b = self.random.choice(apart)
+            ways, one, other = {a: b, b: a}, leaders[a], leaders[b]
+        else:
+            ways, one = self.floods.both_ways(), self.random.choice([*leaders.values()] or self.nodes.all)
+            other = self.random.choice(self._without(one))
+        with self.nodes.trouble(one, other):
+            with self.floods.connected(ways, self._without(one, other), self.limit_s, share=0.25) as flood:
+                self.say(f"  nothing goes from node {one.number} to node {other.number}" + both_ways * ", or back")
+                self.network.drop(one.number, other.number)
+                if both_ways:
+                    self.network.drop(other.number, one.number)
+                flood.publish()
+            self.network.heal()
+
+    def cut_link_one_way(self) -> None:
+        self.cut_link(both_ways=False)
 
     def _outrun(self, node: Node) -> bool:
         """Keeps the node away until the others have dropped entries that it lacks. False: they never did."""
@@ -195,8 +272,22 @@ class Faults:
             self._recover()
 
     def upgrade(self, program: str) -> None:
-        """The steps of "From 1.3.2 or earlier" in docs/operating.md. No older leader sees a node return."""
+        """The steps of "Upgrade" in docs/operating.md."""
         first = self.nodes.all[0]
+        if version_of(self.nodes.program) <= [1, 3, 2]:
+            self._replace_all(program)
+        else:
+            self.nodes.program = program
+            self.rolling_restart()
+        self.nodes.command(first, "upgrade", "finish", "--api", first.api, "--wait", self.limit_s)
+
+        def has_risen() -> bool:
+            view = first.get("/v1/cluster")[1]
+            return "sets" in view and len({one.get("level") for one in view["nodes"] + view["sets"][1:]}) == 1
+        self.nodes.wait("every set has the format level of the newer program", has_risen, self.limit_s)
+
+    def _replace_all(self, program: str) -> None:
+        """The steps of "From 1.3.2 or earlier" in docs/operating.md. No older leader sees a node return."""
         for node in self.nodes.all:
             self.say(f"  stop node {node.number}")
             self.nodes.stop(node)
@@ -207,7 +298,6 @@ class Faults:
             self.nodes.start(node)
             self._pause(0, 2)
         self._recover()
-        self.nodes.command(first, "upgrade", "finish", "--api", first.api, "--wait", self.limit_s)
 
     def kill_all(self) -> None:
         for node in self.nodes.all:

@@ -1,4 +1,4 @@
-"""The processes and volumes of a cluster with default limits. Only the main thread starts, ends and watches them."""
+"""The processes and volumes of the cluster. Only the main thread starts, ends and watches them."""
 import contextlib
 import signal
 import subprocess
@@ -11,8 +11,11 @@ from rig.network_namespaces import Network
 from rig.process import Failed, require, resident_bytes
 from rig.small_disk import SmallDisk
 
-# This holds the log of 1 GiB, a full inbox, a snapshot beside it, and twice the store's reserve.
-DISK_MB = 3584
+# The shares of inboxes and of the ways between sets follow from this, and must hold a flood beside a full inbox.
+DISK_MB = 6144
+# This is the only limit that is not the default. The inbox of the subscriber that never returns would else grow to its
+# share of the disk, and the size of a snapshot with it.
+LIMITS = {"limits": {"inbox_bytes_max": 256 << 20}}
 STOP_LIMIT_S = 30  # TimeoutStopSec of scripts/packaging/causeway.service
 DAMAGED = 3  # the exit status
 
@@ -22,7 +25,7 @@ class Nodes:
 
     def __init__(self, folder: Path, network: Network, sets: int, program: str) -> None:
         self.cluster = Cluster.make(folder / "c", len(network.nodes), sets, program, hosts=network.hosts,
-                                    prefix=network.prefix)
+                                    prefix=network.prefix, overrides=LIMITS)
         self.all, self.program = self.cluster.nodes, program
         self.disks: dict[Node, SmallDisk] = {}
         self.processes: dict[Node, subprocess.Popen[bytes]] = {}

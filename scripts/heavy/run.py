@@ -8,9 +8,10 @@ from typing import Iterator
 
 from heavy.bulk import Bulk
 from heavy.devices import Devices
-from heavy.faults import DECK, Faults
+from heavy.faults import DECK, Faults, possible_kinds
 from heavy.nodes import Nodes
 from heavy.records import Records
+from rig.losses import require_no_eviction
 from rig.network_namespaces import Network, Unsupported
 from rig.process import Failed, require
 from rig.report import Json
@@ -22,6 +23,7 @@ SPLITS_LOAD = 0.3
 SPLITS_RECOVERY_S = 120
 OVERTIME_S = 900  # for the splits that are missing at the end
 BREACHES_MAX = 5
+PLANNED_AT_REST = ("rolling_restart", "target_away")  # These faults need replicas that stay where they are.
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -52,6 +54,7 @@ class Run:
         self.bulk = Bulk(self.nodes, options.program, options.seed)
         self.faults = Faults(self.nodes, network, self.devices, self.bulk, options.seed, self.say)
         self.records = Records(self.nodes.all, self.nodes.well, options.records)
+        self.kinds: list[str] = options.faults or possible_kinds(options.nodes, options.sets + options.splits)
         self.breaches: list[str] = []  # that did not end the run
         self.collected = False
         self.seconds = 0.0
@@ -69,6 +72,8 @@ class Run:
         if self.records.count:
             self.records.define()
         self.devices.start()
+        if not self.options.upgrade_from:
+            self.devices.start_hoarding()
         self.bulk.measure()
         self.say("the cluster takes, in messages a second: "
                  + ", ".join(f"{rate:.0f} of {size} bytes" for size, rate in self.bulk.capacity.items()))
@@ -81,6 +86,9 @@ class Run:
                 self._between_calms("rolling_restart", self.options.rolling)
             elif self.options.upgrade_from:
                 self._between_calms("upgrade", self.options.program)
+                # Below format level 13 a busy way between two sets evicts, so these loads wait for the finish.
+                self.devices.start_hoarding()
+                self.faults.play("flood")
             elif self.options.splits:
                 self._torment_with_splits()
             else:
@@ -90,11 +98,13 @@ class Run:
         self.bulk.stop()
         self.say("the faults are over, and subscribers and apps collect")
         self.devices.finish()
+        self.breaches += self.devices.site.finish()
         self.collected = True
         if self.records.count:
             self.breaches += self.records.finish()
         if self.options.splits:
             self.breaches += self.faults.growth.judge_balance()
+        require_no_eviction(self.nodes.all)
         for node in self.nodes.all:
             self.nodes.stop(node)
 
@@ -104,7 +114,7 @@ class Run:
         self.nodes.sleep(WARM_UP_S)
 
     def _torment(self) -> None:
-        kinds = self.options.faults or list(DECK)
+        kinds = self.kinds
         deck = self.faults.deal(kinds)
         until, accepted = self.began + self.options.duration, -1
         # Faults go on while records are left, unless those stand still.
@@ -124,7 +134,7 @@ class Run:
     def _torment_with_splits(self) -> None:
         """A breach fails the run, but ends it only if the cluster does not recover from it."""
         growth, wanted = self.faults.growth, self.options.splits
-        deck = self.faults.deal(self.options.faults or list(DECK))
+        deck = self.faults.deal(self.kinds)
         self.faults.recovery.limit_s = SPLITS_RECOVERY_S
         until = self.began + self.options.duration
         while time.monotonic() < until + (OVERTIME_S if growth.completed() < wanted else 0):
@@ -146,7 +156,7 @@ class Run:
         behind = share * self.options.splits - growth.completed()
         if behind > 0 and (behind > 2 or share == 1 or growth.completed() % 2 == 0):
             self.faults.play("aimed_at_split")
-        elif (kind := next(deck)) != "rolling_restart" and behind > 0:  # Its plan waits for a cluster at rest.
+        elif (kind := next(deck)) not in PLANNED_AT_REST and behind > 0:
             self.faults.play_in_split(kind)
         else:
             self.faults.play(kind)
@@ -193,6 +203,7 @@ def run(options: argparse.Namespace, folder: Path, network: Network) -> Json:
             "snapshots": one.faults.recovery.snapshots, "slowest_recovery_s": round(one.faults.recovery.slowest_s, 1),
             "acknowledged": one.devices.acknowledged(), "acknowledged_bytes": one.devices.acknowledged_bytes(),
             "bulk_acknowledged": one.bulk.acknowledged, "bulk_bytes": one.bulk.acknowledged_bytes,
+            "floods": {"count": one.faults.floods.count, "acknowledged": one.faults.floods.acknowledged},
             "capacity": one.bulk.capacity, "resident_bytes_max": one.nodes.resident_bytes_max,
             "records": {"accepted": one.records.accepted(), "read_meanwhile": one.records.follower.count,
                         "stored": one.records.final.count},
@@ -208,6 +219,7 @@ def show(summary: Json) -> None:
           f"{summary['slowest_recovery_s']} s; the largest node had {summary['resident_bytes_max'] >> 20} MiB")
     print(f"acknowledged: {summary['acknowledged']} judged messages with {summary['acknowledged_bytes'] >> 20} MiB, "
           f"and {summary['bulk_acknowledged']} others with {summary['bulk_bytes'] >> 20} MiB")
+    print("floods: {count}, with {acknowledged} judged messages more".format(**summary["floods"]))
     if (splits := summary["splits"])["completed"]:
         print(f"splits: {splits['completed']} complete, {splits['given_up']} given up; aimed faults: "
               + ", ".join(f"{hit} {count}" for hit, count in splits["hits"].items()))

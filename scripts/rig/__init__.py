@@ -5,5 +5,6 @@ hub      one hub, its certificates and its HTTP API
 cluster  several nodes, which may outlive the script that started them
 kafka    Apache Kafka's tools and brokers, and a hub's listener for its clients
 load     the load generator, `causeway bench`
+losses   the counters of what a hub has evicted
 report   the order of turns, statistics and tables; it does no I/O
 """

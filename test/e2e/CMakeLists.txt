@@ -43,6 +43,9 @@ causeway_e2e(standby_full standby 200 8 SCRIPT standby test_a_long_outage_fills_
 causeway_e2e(grow_commands_first quick 12 2 THREADS SCRIPT grow_commands test_a_hub_alone_grows_and_keeps_its_balance)
 causeway_e2e(storm quick 5 3)
 causeway_e2e(bursts quick 15 3)
+causeway_e2e(flood_first quick 40 6 SCRIPT flood --messages 60000 --devices 500 --patience 90)
+causeway_e2e(flood floods 200 8)
+causeway_e2e(flood_outage floods 100 8 SCRIPT flood --nodes 5 --sets 4 --messages 200000 --outage 20)
 causeway_e2e(kafka_bad_input quick 15 3)
 causeway_e2e(stream_upkeep quick 12 3 test_what_is_produced_reaches_rules_and_subscribers
              test_a_backfill_runs_one_rule_on_its_range test_a_backfill_pauses_when_its_rule_changes)

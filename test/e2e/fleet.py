@@ -5,6 +5,7 @@ QoS 2 as MQTT 5.0 §4.3.3: PUBLISH (again with DUP) until PUBREC, then PUBREL un
 accepted once its PUBREC is here. Ids are numbers, unique for ever, and are the payload.
 """
 import ctypes
+import functools
 import json
 import socket
 import struct
@@ -18,12 +19,17 @@ ANSWER_LIMIT_S = 4.0  # a CONNACK comes, or a refusal after two seconds without 
 PING_S = 1.0
 
 
+@functools.cache
+def hash_function():
+    function = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
+    function.restype = ctypes.c_uint64
+    return function
+
+
 def set_of(key, sets):
     """The set that a topic or client id belongs to (core/message/slots.h)."""
-    xxhash = ctypes.CDLL("libxxhash.so.0")
-    xxhash.XXH3_64bits.restype = ctypes.c_uint64
     device = "/".join(key.split("/")[:2]).encode()
-    return 1 + xxhash.XXH3_64bits(device, ctypes.c_size_t(len(device))) % 1024 * sets // 1024
+    return 1 + hash_function()(device, ctypes.c_size_t(len(device))) % 1024 * sets // 1024
 
 
 def names_in_each_set(pattern, sets):
@@ -35,6 +41,12 @@ def names_in_each_set(pattern, sets):
         if len(found) == sets:
             return [found[one] for one in sorted(found)]
     raise AssertionError(f"{pattern} does not reach {sets} sets")
+
+
+def far_from(key, pattern):
+    """A name half of all slots away from `key`, which is in another set however many more than one there are."""
+    opposite = (set_of(key, 1024) + 511) % 1024 + 1
+    return next(name for name in map(pattern.format, range(100_000)) if set_of(name, 1024) == opposite)
 
 
 class QueuePlan:
@@ -86,7 +98,7 @@ class Device:
     def __init__(self, name, addresses, history, version=5, silence_s=3.0):
         self.name, self.addresses, self.history = name, list(addresses), history
         self.version, self.silence_s = version, silence_s
-        self.running, self.began = True, False
+        self.running, self.began, self.persistent = True, False, True
         self.connects = self.resumed = self.address = 0
         self.refusals, self.endings = [], []  # CONNACK codes; [when, where, why] connections ended
         self.begins = []  # [when, where] it was let in
@@ -135,8 +147,8 @@ class Device:
                     self._watch()
 
     def _connect(self):
-        expiry = b"\x05\x11" + struct.pack(">I", 3600) if self.version == 5 else b""
-        head = text("MQTT") + bytes([self.version, 0]) + struct.pack(">H", 60)
+        expiry = b"\x05\x11" + struct.pack(">I", 3600 if self.persistent else 0) if self.version == 5 else b""
+        head = text("MQTT") + bytes([self.version, 0 if self.persistent else 2]) + struct.pack(">H", 60)
         self.connection = self.history.next_connection()
         self.socket.sendall(packet(0x10, head + expiry + text(self.name)))
         until = time.monotonic() + ANSWER_LIMIT_S
