@@ -128,6 +128,12 @@ def test_a_backlog_and_the_plain_program_fill_the_same_table():
     assert sink["count"] >= plain["count"] == 2500 and "the plain program" in said, said
 
 
+def test_an_app_gets_all_in_each_of_its_places():
+    said, figures = measured("apps", "--devices=10", "--messages=400", "--rounds=1")
+    counts = {side: one["messages"] for side, one in figures["rounds"][0].items()}
+    assert counts == {"same": 400, "other": 400, "backlog": 400} and "`backlog` against `other`" in said, said
+
+
 def test_idle_shadows_are_counted_after_a_restart():
     said, figures = measured("shadows", "--shadows=640", "--settle=0")
     assert figures["moments"]["restarted_all"]["shadows"] == 640 and "| bytes a shadow |" in said, said
