@@ -22,6 +22,15 @@ void release(const std::vector<std::pair<replica::Replica*, Index>>& kept, const
     }
 }
 
+SetsOnDisk sets_on_disk(Lane& lane) {
+    SetsOnDisk sets;
+    for (const auto& [id, held] : lane.sets()) {
+        sets[id] = held->on_disk();
+        sets[id].copied = held->is_mirror() || held->split().stage == SplitStage::kHalf;
+    }
+    return sets;
+}
+
 }  // namespace
 
 DiskKeeper::DiskKeeper(DataDirectory& data, ControlHost& host, Lanes& lanes,
@@ -36,6 +45,7 @@ DiskKeeper::DiskKeeper(DataDirectory& data, ControlHost& host, Lanes& lanes,
 void DiskKeeper::on_tick() {
     const MonoMs now = host_.core().clock().mono_ms();
     watch_space(now);
+    share_space();
     watch_departures();
     release_kept_logs(now);
     flush(now);
@@ -70,6 +80,30 @@ void DiskKeeper::watch_space(MonoMs now) {
     if (line) {
         data_.note(*line);
     }
+}
+
+void DiskKeeper::share_space() {
+    if (!data_.options().core || std::exchange(sharing_, true)) {
+        return;
+    }
+    host_.core().ask_lanes(&sets_on_disk, [this](std::vector<SetsOnDisk> of_lanes) {
+        sharing_ = false;
+        SetsOnDisk all;
+        for (SetsOnDisk& some : of_lanes) {
+            all.merge(some);
+        }
+        const SetsOnDisk before = all;
+        divide_disk(data_.options().disk_plan, all);
+        for (const auto& [id, set] : all) {
+            if (set.allowed != before.at(id).allowed) {
+                host_.core().tell_lane(id, [id = id, allowed = set.allowed](Lane& lane) {
+                    if (SetReplica* held = lane.find_set(id)) {
+                        held->on_disk().allowed = allowed;
+                    }
+                });
+            }
+        }
+    });
 }
 
 void DiskKeeper::watch_departures() {

@@ -1,6 +1,6 @@
-// Keeps a node's disk from filling: it watches the free space, has the store flushed and the log
-// compacted behind it, and has replicas erased that were moved away. Core loop; what concerns a set
-// it has that set's lane do.
+// Keeps a node's disk from filling: it watches the free space, divides the disk among the sets, has
+// the store flushed and the log compacted behind it, and has replicas erased that were moved away.
+// Core loop; what concerns a set it has that set's lane do.
 #pragma once
 
 #include <cstdint>
@@ -27,6 +27,7 @@ private:
     using KeptLogs = std::vector<std::pair<replica::Replica*, Index>>;
 
     void watch_space(MonoMs now);
+    void share_space();
     void watch_departures();
     void measure_sets(MonoMs now);
     void flush(MonoMs now);
@@ -45,6 +46,7 @@ private:
     MonoMs flushed_at_;
     std::uint64_t flushed_bytes_ = 0;  // what had been logged then
     MonoMs released_at_ = 0;
+    bool sharing_ = false;  // The lanes are being asked what their sets use.
     std::weak_ptr<void> measuring_;
     MonoMs measured_at_ = 0;
     std::uint64_t measured_work_ = 0;  // what the log and the store had done by then

@@ -34,6 +34,7 @@ LaneHost::LaneHost(const LaneShare& share, const CoreOptions& options, std::size
       departures_(lane_, *this),
       tick_(loop_, [this] { on_tick(); }) {
     lane_.view().limits = share.data.options().limits;
+    lane_.view().disk = share.data.options().disk_plan;
 }
 
 BatchReader::Calls LaneHost::batch_calls() {

@@ -18,6 +18,7 @@
 #include <absl/functional/any_invocable.h>
 
 #include "cluster/members/cluster_view.h"
+#include "cluster/sets/disk_shares.h"
 #include "cluster/sets/queue_declaration.h"
 #include "core/base/latency.h"
 #include "core/base/result.h"
@@ -115,6 +116,7 @@ struct NodeOptions {
     wal::LogOptions log;
     wal::WriterOptions writer;
     StateLimits limits;
+    DiskPlan disk_plan;
     std::uint64_t store_cache_bytes = 32U << 20;
     std::uint64_t store_write_buffer_bytes = 32U << 20;
     int store_files_max = 256;  // that are open at once

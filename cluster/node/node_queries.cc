@@ -336,6 +336,11 @@ void NodeQueries::survey_on(const std::shared_ptr<Surveying>& all) {
         lanes_.host_of(id).apply_thread().ask(id, [this, all, id](replica::SetState& state) {
             state.machine().survey_queues(all->survey);
             if (all->survey.after.empty()) {
+                // The limit 1 stands for a low disk, which has an alarm of its own.
+                if (const auto limit = state.machine().limits().streams_bytes_max; limit > 1) {
+                    all->survey.streams_full_percent[id.value()] =
+                        state.machine().disk_use().streams * 100 / limit;
+                }
                 all->done.push_back(id);
                 ++all->at;
             }

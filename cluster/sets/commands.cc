@@ -270,6 +270,7 @@ void SetReplica::add_publish(std::string_view command, ByteReader fields, SetMs 
         const bool has_more = outputs_.size() != publish.outputs.size();
         append_routed_publish(command, has_more ? outputs_ : std::string_view(), rule_version, out);
     });
+    replica_.add_cost(costs_.of(publish.topic, outputs_));
     if (const auto mark = trace::mark_in(publish.body)) {
         replica_.steps().add(*mark);
     }
@@ -285,7 +286,7 @@ void SetReplica::add_run(const CommandHeader& header, const PublishRun& run, Set
         }
         return;
     }
-    RunRouter parts(router(), header, run);
+    RunRouter parts(router(), costs_, header, run);
     while (!parts.done()) {
         const std::size_t count = parts.route_part(now(), outputs_);
         if (count == 0) {
@@ -296,6 +297,7 @@ void SetReplica::add_run(const CommandHeader& header, const PublishRun& run, Set
         counters_.publishes += count;
         frame_in_place(order_.open_entry(UnloggedOrder::key_of(run.client_id), arrived),
                        [&](std::string& out) { parts.append_part(out); });
+        replica_.add_cost(parts.part_cost());
     }
 }
 
@@ -376,6 +378,7 @@ void SetReplica::route_unlogged(std::string_view command) {
     publish.device = {};
     frame_in_place(publish.live ? order_.open_entry(client[0], now()) : replica_.open_entry(now()),
                    [&](std::string& out) { encode(CommandHeader{}, publish, out); });
+    replica_.add_cost(costs_.of(publish.live ? publish.topic : std::string_view(), outputs_));
     if (publish.live) {
         order_.was_logged(command);
     }
@@ -437,6 +440,7 @@ bool SetReplica::propose_self(const state::SelfItem& item) {
     scratch_.clear();
     encode(CommandHeader{}, command, scratch_);
     propose(scratch_);
+    replica_.add_cost(costs_.of({}, outputs_));
     return command.rule_version != 0 || !item.event.empty();
 }
 
@@ -543,6 +547,8 @@ void SetReplica::propose_limits() {
     if (wanted.level < in_force && (needed || all_know(in_force))) {
         wanted.level = in_force;
     }
+    wanted =
+        limits_by_disk(wanted, proposed_limits_.value_or(applied_limits_), view_.disk, on_disk_);
     wanted.wills_skip_rules = wanted.level >= kLevelOfStorms && !router().reads_messages();
     wanted.disk_low = wanted.level >= kLevelOfBackpressure && view_.disk_low;
     if (wanted.level == 0) {

@@ -9,6 +9,7 @@
 
 #include <absl/container/btree_set.h>
 
+#include "cluster/sets/disk_shares.h"
 #include "cluster/sets/ports.h"
 #include "cluster/sets/queue_declaration.h"
 #include "core/message/router.h"
@@ -47,7 +48,8 @@ struct NodeView {
     // Wall clock less boot clock, of the node in the middle; 0: no majority was within 10 s of it
     // for a day.
     std::uint64_t wall_at_boot_ms = 0;
-    StateLimits limits{};
+    StateLimits limits{};  // as configured, so some may be kByDisk
+    DiskPlan disk{};
     std::vector<QueueDeclaration> queues{};
     SlotMap slots{};                              // as the cluster was founded
     std::map<GroupId, LeaderIs> leaders{};        // of every set, as far as known

@@ -115,7 +115,7 @@ bool PeerArrivals::take_items(const wire::PeerItems& items, std::uint64_t seq, S
         release(sender, n - 1);  // those between were evicted
         if (PeerItem item; n > sender.proposed && decode(bytes, item)) {
             const UnloggedOrder::Key client = UnloggedOrder::key_of(item.client_id);
-            if (order_.waits_for_last_entry(client)) {
+            if (order_.waits_for_last_entry(client) || replica_.entry_is_costly()) {
                 add_part(part.items.size() - left, 0);
                 part.first = next;
                 replica_.close_entry();
@@ -124,6 +124,7 @@ bool PeerArrivals::take_items(const wire::PeerItems& items, std::uint64_t seq, S
             order_.note_logged(client);
             feed = feed || item.kind == PeerItemKind::kPublish ||
                    item.kind == PeerItemKind::kObservation || item.kind == PeerItemKind::kShadow;
+            replica_.add_cost(costs_.of(item.topic));
         }
         release(sender, n);
         next = n + 1;

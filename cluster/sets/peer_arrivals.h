@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "cluster/sets/publish_costs.h"
 #include "cluster/sets/unlogged_order.h"
 #include "cluster/wire/frames.h"
 
@@ -17,8 +18,8 @@ namespace causeway::node {
 
 class PeerArrivals {
 public:
-    PeerArrivals(replica::Replica& replica, UnloggedOrder& order)
-        : replica_(replica), order_(order) {}
+    PeerArrivals(replica::Replica& replica, UnloggedOrder& order, const PublishCosts& costs)
+        : replica_(replica), order_(order), costs_(costs) {}
 
     // Effect: what waits is dropped, because the replica has begun or ceased to lead.
     void reset();
@@ -47,6 +48,7 @@ private:
 
     replica::Replica& replica_;
     UnloggedOrder& order_;
+    const PublishCosts& costs_;
     std::map<GroupId, Sender> senders_;
     std::size_t waiting_bytes_ = 0;
     bool begun_ = false;

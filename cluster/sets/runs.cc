@@ -7,12 +7,15 @@ std::size_t RunRouter::route_part(SetMs now, std::string& outputs) {
     std::size_t count = 0;
     std::size_t noted = 0;  // in routed_
     routed_.clear();
-    while (routed_.size() < kRunBytesMax && reader_.next()) {
+    part_cost_ = 0;
+    while (routed_.size() < kRunBytesMax && part_cost_ < state::kSliceCost && reader_.next()) {
         const Publish& publish = reader_.publish();
         if (count++ == 0) {
             header_ = reader_.header();
             part_.topic = publish.topic;
         }
+        topic_cost_ = reader_.repeats_topic() ? topic_cost_ : costs_.of(publish.topic);
+        part_cost_ += topic_cost_;
         interested_ = reader_.repeats_topic() ? interested_ : router_.interested(publish.topic);
         if (!interested_) {
             continue;
@@ -23,6 +26,7 @@ std::size_t RunRouter::route_part(SetMs now, std::string& outputs) {
         outputs.clear();
         const std::uint64_t rule_version = router_.route(publish, now, outputs);
         append_run_routed({outputs, rule_version}, routed_);
+        part_cost_ += costs_.of({}, outputs);
     }
     part_.epoch = run_.epoch;
     part_.client_id = run_.client_id;

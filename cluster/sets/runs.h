@@ -3,20 +3,23 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
+#include "cluster/sets/publish_costs.h"
 #include "core/message/router.h"
 #include "core/message/run.h"
 
 namespace causeway::node {
 
 // Cuts a run into the commands for the log: without the router's context, and with the outputs of
-// the rules. That is one command, unless the outputs are large.
+// the rules. That is one command, unless the outputs are large or the messages costly.
 class RunRouter {
 public:
-    // `router` and the bytes that `run` views outlive it.
-    RunRouter(Router& router, const CommandHeader& header, const PublishRun& run)
-        : router_(router), run_(run), reader_(header, run) {}
+    // `router`, `costs` and the bytes that `run` views outlive it.
+    RunRouter(Router& router, const PublishCosts& costs, const CommandHeader& header,
+              const PublishRun& run)
+        : router_(router), costs_(costs), run_(run), reader_(header, run) {}
 
     [[nodiscard]] bool done() const { return reader_.rest().empty(); }
     // Effect: evaluates the rules for the next part. Returns how many messages it has; 0: the rest
@@ -25,9 +28,13 @@ public:
     std::size_t route_part(SetMs now, std::string& outputs);
     // Effect: appends the command of that part.
     void append_part(std::string& out) const { encode(header_, part_, out); }
+    [[nodiscard]] std::uint64_t part_cost() const { return part_cost_; }
 
 private:
     Router& router_;
+    const PublishCosts& costs_;
+    std::uint64_t part_cost_ = 0;
+    std::uint64_t topic_cost_ = 0;  // of the last message
     PublishRun run_;
     RunReader reader_;
     CommandHeader header_;

@@ -31,7 +31,8 @@ SetReplica::SetReplica(const replica::ReplicaOptions& options, const raft::Start
       split_(machine.split()),
       campus_(replica_, order_, machine.campus()),
       fence_(machine.covers()),
-      applied_limits_(machine.limits()) {
+      applied_limits_(machine.limits()),
+      on_disk_{.used = machine.disk_use(), .allowed = shares_of(view.disk)} {
     replica_.observe_time(machine.time(), view_.clock.mono_ms());
     had_time_at_ = started_at_ = awake_at_ = view_.clock.mono_ms();
 }
@@ -250,6 +251,7 @@ void SetReplica::on_role(GroupId group, bool leads) {
 
 void SetReplica::on_applied(replica::Applied& applied) {
     applied_limits_ = applied.limits;
+    on_disk_.used = applied.disk_use;
     const bool other_captures = capturing_.use(applied.captures);
     replica_.observe_time(applied.time, view_.clock.mono_ms());
     replica_.on_applied(applied.index);
@@ -277,6 +279,7 @@ void SetReplica::on_applied(replica::Applied& applied) {
         notice_new_rules();
     }
     if (applied.reign == reign_) {
+        costs_.update(applied.widths, applied.accepted.has_value());
         std::move(applied.self_items.begin(), applied.self_items.end(),
                   std::back_inserter(in_order_));
         if (applied.accepted) {

@@ -78,6 +78,8 @@ public:
     [[nodiscard]] LeaderIs leader() const;
     [[nodiscard]] MonoMs serving_since() const { return serving_since_; }
     [[nodiscard]] std::uint32_t level() const { return applied_limits_.level; }
+    // The set keeps its use of the disk true, and the node tells it what it is allowed.
+    SetOnDisk& on_disk() { return on_disk_; }
     // The set's time at this moment, which may be long after its last entry. Leader only.
     [[nodiscard]] SetMs now();
 
@@ -240,7 +242,8 @@ private:
     replica::Replica replica_;
     SnapshotExchange snapshots_;
     UnloggedOrder order_{replica_, [this](replica::Work work) { give_to_apply(std::move(work)); }};
-    PeerArrivals arrivals_{replica_, order_};
+    PublishCosts costs_;
+    PeerArrivals arrivals_{replica_, order_, costs_};
     SplitStatus split_;
     CampusSide campus_;
     CoverFence fence_;
@@ -267,6 +270,7 @@ private:
     bool quiet_work_ = false;  // some of it sends gateways nothing
     StateLimits applied_limits_;
     Ways ways_{options_.group, view_, replica_, fence_, applied_limits_};
+    SetOnDisk on_disk_;
     // To be proposed in this order: items of the set's stream to itself, as many as the state has,
     // and what gateways and other sets sent behind them, as much as their windows let.
     std::deque<std::variant<state::SelfItem, Behind, ItemsBehind>> in_order_;

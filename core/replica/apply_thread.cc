@@ -16,6 +16,10 @@ constexpr auto kFollowAtOnce = std::chrono::milliseconds(20);
 ApplyThread::~ApplyThread() { stop(); }
 
 void ApplyThread::add(GroupId group, std::unique_ptr<SetState> state) {
+    state->on_long_work([this] {
+        steps_.fetch_add(1, std::memory_order_relaxed);
+        take_beats();
+    });
     states_[group] = std::move(state);
 }
 
@@ -156,7 +160,7 @@ void ApplyThread::take(Item& item) {
         return;
     }
     if (auto* state = std::get_if<std::unique_ptr<SetState>>(&item.what)) {
-        states_[item.group] = std::move(*state);
+        add(item.group, std::move(*state));
         if (auto waited = lent_.extract(item.group)) {
             for (Item& next : waited.mapped()) {
                 take_for_set(next);
@@ -205,6 +209,7 @@ bool ApplyThread::perform(Item& item) {
     if (auto* borrow = std::get_if<Borrow>(&item.what)) {
         state.finish();
         state.store();
+        state.on_long_work(nullptr);
         (*borrow)(std::move(states_.extract(found).mapped()));
     } else if (work == nullptr) {
         std::get<Query>(item.what)(state);
@@ -214,7 +219,9 @@ bool ApplyThread::perform(Item& item) {
                entries != nullptr && !state.serving() && states_.size() > 1) {
         return follow(item.group, state, *entries);
     } else {
-        return state.try_take(*work);
+        const bool done = state.try_take(*work);
+        yielded_ = yielded_ || (!done && state.has_had_its_turn());
+        return done;
     }
     return true;
 }

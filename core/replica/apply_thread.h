@@ -2,7 +2,8 @@
 // RocksDB. Work and questions come in one queue and are taken in order; after each batch the state
 // machines report. A set whose entries have to wait for a gateway loop is parked, with
 // all that follows for it, and the other sets go on. Only run_there() waits for those sets.
-// A replica that does not lead is also parked for a moment when it has much to catch up with.
+// A set is also parked for a moment between costly entries, and when it does not lead and has much
+// to catch up with.
 //
 // Bounded by what feeds it: committed entries by the raft machine's unapplied_bytes_max, QoS 0
 // publishes by the window of each gateway stream.

@@ -83,13 +83,14 @@ void Replica::close_entry() {
 
 std::string& Replica::open_entry(SetMs now) {
     if (entry_.size() >= options_.entry_bytes_max ||
-        entry_commands_ >= options_.entry_commands_max) {
+        entry_commands_ >= options_.entry_commands_max || entry_is_costly()) {
         close_entry();
     }
     if (entry_.empty()) {
         begin_entry(now, entry_);
         ++last_entry_;
         entry_commands_ = 0;
+        entry_cost_ = 0;
     }
     ++entry_commands_;
     return entry_;

@@ -24,6 +24,7 @@
 #include "core/raft/raft.h"
 #include "core/replica/entry_steps.h"
 #include "core/replica/snapshot_transfer.h"
+#include "core/state/cost.h"
 #include "core/wal/types.h"
 
 namespace causeway::replica {
@@ -59,7 +60,7 @@ struct ReplicaOptions {
     // An entry is closed when it holds so much; until then it collects what arrives while an append
     // is under way.
     std::size_t entry_bytes_max = 256U << 10;
-    // Small commands such as CLOSE are dear, and apply sends no beat within an entry.
+    // Small commands such as CLOSE are dear, and apply counts no cost for them.
     std::size_t entry_commands_max = 1024;
     // Appends under way before further commands wait for the next entry.
     std::uint32_t appends_max = 1;
@@ -98,6 +99,10 @@ public:
     // is the first of an entry. Ask again for each command: a full entry is closed. Precondition:
     // serving().
     std::string& open_entry(SetMs now);
+    // Effect: the open entry is expected to cost apply so much more (core/state/cost.h).
+    void add_cost(std::uint64_t cost) { entry_cost_ += cost; }
+    // The open entry is full by its cost.
+    [[nodiscard]] bool entry_is_costly() const { return entry_cost_ >= state::kSliceCost; }
     EntrySteps& steps() { return steps_; }
     // The entries of open_entry() are numbered from 1 as they are begun. This is the newest.
     [[nodiscard]] std::uint64_t last_entry() const { return last_entry_; }
@@ -210,6 +215,7 @@ private:
     std::string entry_;                // being filled
     std::vector<SharedBytes> closed_;  // full ones, oldest first
     std::size_t entry_commands_ = 0;   // in entry_
+    std::uint64_t entry_cost_ = 0;     // of entry_
     std::uint64_t last_entry_ = 0;
     std::deque<std::pair<Index, std::uint64_t>> numbers_;  // proposed and not committed
     EntrySteps steps_{options_.recorder, options_.group};

@@ -52,7 +52,9 @@ SetState::SetState(GroupId group, std::unique_ptr<state::Machine> machine, SetSi
       sink_(sink),
       limits_(limits),
       unlogged_slice_(unlogged_slice),
-      ring_from_(machine_->applied()) {}
+      ring_from_(machine_->applied()) {
+    outputs_.meter = &meter_;
+}
 
 void SetState::take(Work& work) {
     std::visit([this](auto& what) { perform(what); }, work);
@@ -69,7 +71,7 @@ bool SetState::try_take(Work& work) {
     }
     std::vector<raft::Entry>& entries = committed->entries;
     for (auto next = entries.begin(); next != entries.end(); ++next) {
-        if (sink_.entries_wait(group_)) {
+        if (sink_.entries_wait(group_) || has_had_its_turn()) {
             entries.erase(entries.begin(), next);
             return false;
         }
@@ -87,13 +89,19 @@ void SetState::perform(ApplyEntries& work) {
 void SetState::apply(const raft::Entry& entry) {
     const bool command = entry.kind == raft::EntryKind::kCommand;
     const SetMs before = machine_->time();
+    before_entry_ = machine_->applied();
     machine_->apply(entry.index, command ? entry.payload : SharedBytes{}, outputs_);
+    before_entry_.reset();
     if (std::exchange(new_leader_, entry.kind == raft::EntryKind::kEmpty) && before != 0) {
         leaderless_ms_ += machine_->time() - before;
     }
     touched_ = true;
     hand_out_steps(entry.index);
     hand_out_outputs(entry.index, entry.payload.view());
+    // The entries of a burst all have the same time, so by time their rows would pile up in memory.
+    if (meter_.spent - stored_at_cost_ >= state::kSliceCost && !machine_->has_small_batch()) {
+        store();
+    }
 }
 
 void SetState::hand_out_steps(Index index) {
@@ -235,12 +243,12 @@ void SetState::end_first_unlogged() {
 void SetState::perform_unlogged_slice() {
     std::size_t publishes = 0;
     std::size_t bytes = 0;
-    const auto full = [this, &publishes, &bytes] {
+    const auto full = [this, &publishes, &bytes, began = meter_.spent] {
         std::size_t cost = bytes < kUnloggedSliceBytes ? publishes : unlogged_slice_;
         for (const StreamOutputs& stream : outputs_.streams) {
             cost += stream.deliveries.size();
         }
-        return cost >= unlogged_slice_;
+        return cost >= unlogged_slice_ || meter_.spent - began >= state::kSliceCost;
     };
     while (!unlogged_.empty() && !full()) {
         Unlogged& next = unlogged_.front();
@@ -428,15 +436,18 @@ void SetState::perform(AttachRoute& work) {
 }
 
 void SetState::perform(Beat&) {
-    trim();
+    if (!before_entry_) {
+        trim();
+    }
     for (const auto& [stream, route] : routes_) {
-        sink_.on_news(group_, route, machine_->applied(), nullptr);
+        sink_.on_news(group_, route, before_entry_.value_or(machine_->applied()), nullptr);
     }
 }
 
 void SetState::replace(std::unique_ptr<state::Machine> machine) {
     machine_ = std::move(machine);
     outputs_.clear();
+    outputs_.meter = &meter_;
     ring_.clear();
     ring_bytes_ = 0;
     leaderless_ms_ = 0;
@@ -455,6 +466,7 @@ bool SetState::finish() {
         store();
     }
     report();
+    finished_at_cost_ = meter_.spent;
     return slice && !unlogged_.empty();
 }
 
@@ -468,6 +480,7 @@ void SetState::store() {
     if (machine_ != nullptr) {
         machine_->commit();
         stored_at_ = machine_->time();
+        stored_at_cost_ = meter_.spent;
     }
 }
 
@@ -484,6 +497,8 @@ void SetState::report() {
     news_.has_work = machine_->has_work();
     news_.has_quiet_work = machine_->has_quiet_work();
     news_.limits = machine_->limits();
+    news_.disk_use = machine_->disk_use();
+    news_.widths = machine_->take_width_changes(news_.accepted.has_value());
     news_.captures = reported_captures_ = machine_->captures();
     for (const GroupId set : outputs_.ready_peers) {
         if (serving_) {
@@ -495,7 +510,7 @@ void SetState::report() {
         serving_ && (news_.has_work || !news_.leader.empty() || !news_.self_items.empty() ||
                      !news_.ready_sinks.empty() || !news_.ready_peers.empty() ||
                      !news_.unlogged_peers.empty() || !news_.peer_reads.empty() || news_.accepted ||
-                     !news_.changed_records.empty());
+                     !news_.changed_records.empty() || !news_.widths.empty());
     news_.split = machine_->split();
     if (news_.split.stage != reported_split_.stage || news_.split.child != reported_split_.child) {
         store();  // who is told of a prepare may copy the table

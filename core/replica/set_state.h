@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -65,6 +66,8 @@ struct Applied {
     bool has_work = false;
     bool has_quiet_work = false;  // Machine::has_quiet_work()
     StateLimits limits;
+    state::DiskBytes disk_use;
+    state::WidthChanges widths;  // They count from nothing if `accepted` is set.
     SplitStatus split;
     CampusStatus campus;
     CoverStatus covers;
@@ -227,6 +230,14 @@ public:
         replayed_ = replayed;
     }
 
+    // Effect: `call` runs now and then within costly entries. It may give any set a Beat, and
+    // nothing else.
+    void on_long_work(std::function<void()> call) { meter_.on_slice = std::move(call); }
+    // The set has had its turn on the thread, and try_take() applies nothing until finish().
+    [[nodiscard]] bool has_had_its_turn() const {
+        return meter_.spent - finished_at_cost_ >= state::kSliceCost;
+    }
+
     void take(Work& work);
     // Effect: the same, but stops before an entry or a slice when the sink says that those wait.
     // False: it has, and `work` holds the rest.
@@ -302,6 +313,10 @@ private:
     SetSink& sink_;
     RingLimits limits_;
     state::Outputs outputs_;
+    state::CostMeter meter_;
+    std::uint64_t finished_at_cost_ = 0;
+    std::uint64_t stored_at_cost_ = 0;
+    std::optional<Index> before_entry_;  // While an entry is applied, this is the one before it.
     trace::Recorder* recorder_ = nullptr;
     Index replayed_;
     Applied news_;

@@ -4,7 +4,7 @@ causeway_library(core_state
           machine_parts.h machine_reads.cc peer_wills.cc peers.cc presences.cc publish.cc queues.cc queues_split.cc records.cc replays.cc retained.cc rows.cc
           session_table.cc sessions.cc share.cc shortages.cc snapshot.cc streams.cc subscribe.cc subscription_index.cc wills.cc
           splitting.cc standby.cc machine_campus.cc witness.cc work.cc refused_publishes.cc reconcile.cc broken_split.cc
-          keyed_state.cc machine_publishes.cc steering.cc steering_reads.cc users.cc
+          keyed_state.cc machine_publishes.cc steering.cc steering_reads.cc users.cc narrowed_index.cc
           queue/blocks.cc queue/consuming.cc queue/definitions.cc queue/jobs.cc queue/lanes.cc
           queue/messages.cc queue/model.cc queue/parts.cc queue/reads.cc queue/recollections.cc queue/survey.cc
           queue/sending.cc queue/service.cc queue/topics.cc queue/transactions.cc queue/trash.cc steps.cc
@@ -19,6 +19,7 @@ causeway_library(core_state
           session.h session_parts.h session_table.h sessions.h share.h shortage_rows.h shortages.h snapshot.h streams.h subscribe.h
           subscription_index.h tables.h wills.h work.h refused_publishes.h reconcile.h broken_split.h
           campus_rows.h split_row.h splitting.h standby.h witness.h ghost_rows.h keyed_state.h session_lists.h steering.h users.h
+          cost.h disk_use.h narrowed_index.h wide_filters.h
           queue/blocks.h queue/consuming.h queue/definitions.h queue/jobs.h queue/lanes.h
           queue/messages.h queue/model.h queue/parts.h queue/reads.h queue/recollections.h queue/survey.h queue_survey.h
           queue/sending.h queue/service.h queue/topics.h queue/transactions.h queue/trash.h queue/fields.h

@@ -16,6 +16,7 @@
 #include "core/message/topic.h"
 #include "core/message/trace_notes.h"
 #include "core/state/campus_rows.h"
+#include "core/state/cost.h"
 #include "core/state/kv.h"
 #include "core/state/layout.h"
 #include "core/state/losses.h"
@@ -136,6 +137,7 @@ struct Outputs {
     std::vector<LiveStream> opened;
     std::vector<StreamId> closed;  // declared dead
     trace::Notes steps;
+    CostMeter* meter = nullptr;  // The caller may set it to learn what applying costs.
 
     StreamOutputs& stream(StreamId id) {
         for (StreamOutputs& stream : streams) {
@@ -214,6 +216,11 @@ struct Context {
         return since(kLevelOfSplits) && !layout.owns(key);
     }
 
+    void spend(std::uint64_t cost) const {
+        if (out != nullptr && out->meter != nullptr) {
+            out->meter->spend(cost);
+        }
+    }
     void count_replay(std::uint64_t bytes) { replay_left -= std::min(replay_left, bytes); }
     void begin_entry(const SharedBytes& bytes, Outputs& outputs) {
         out = &outputs;

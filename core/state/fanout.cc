@@ -18,7 +18,7 @@ void Fanout::collect(const Outgoing& message, ToGroups to_groups) {
     recipients_.clear();
     sets_.clear();
     chosen_.clear();
-    index_.match(message.topic, [&](const Target& target) {
+    const auto add = [&](const Target& target) {
         if (target.shared) {
             collect_group(target.identifier, message, to_groups);
             return;
@@ -41,7 +41,9 @@ void Fanout::collect(const Outgoing& message, ToGroups to_groups) {
         if (!(target.no_local && own)) {  // [MQTT-3.8.3-3]
             targets_.push_back(target);   // [MQTT-3.3.2-3]
         }
-    });
+    };
+    // A trace also names the subscribers that may not read the message.
+    index_.match(message.topic, add, is_marked(message.body));
     std::sort(sets_.begin(), sets_.end());
     sets_.erase(std::unique(sets_.begin(), sets_.end()), sets_.end());
     if (!targets_.empty()) {
@@ -127,7 +129,7 @@ GroupId Fanout::full_way(std::string_view topic) {
 
 std::size_t Fanout::deliver(const Outgoing& message) {
     collect(message, ToGroups::kLogged);
-    const std::size_t subscribers = recipients_.size();  // also those that may not read it
+    const std::size_t subscribers = recipients_.size();  // also some that may not read it
     deliver_collected(message, false);                   // [MQTT-4.5.0-1]
     if (!sets_.empty()) {
         const PeerItem item = peer_item_of(message, PeerItemKind::kMessage);

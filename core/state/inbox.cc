@@ -236,7 +236,7 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
 bool Inboxes::make_room(Session& session, std::uint64_t bytes, bool for_event) {
     Inbox& inbox = *session.inbox;
     const std::uint64_t messages_max = context_.meta.limits.inbox_messages_max;
-    const std::uint64_t bytes_max = store_.bytes_allowed();
+    const std::uint64_t bytes_max = store_.bytes_allowed(inbox);
     // What is in flight stays. Nothing makes way for a message that has no room beside it.
     if (inbox.in_flight.size() >= messages_max || inbox.in_flight_bytes + bytes > bytes_max) {
         return false;

@@ -221,13 +221,17 @@ void InboxStore::scan(const Session& session, std::uint64_t after, Items::Visito
     }
 }
 
-// All inboxes of the set share a bound: none may hold more than what is left of it, so that there
-// is always room for those who have little, and the fullest make way.
-std::uint64_t InboxStore::bytes_allowed() const {
+// All inboxes of the set share a bound. Each leaves a 16th of what the others have left, so that
+// there is always room for those who have little, and the fullest make way. Below
+// kLevelOfBackpressure each leaves as much as it holds.
+std::uint64_t InboxStore::bytes_allowed(const Inbox& inbox) const {
     const StateLimits& limits = context_.meta.limits;
     const std::uint64_t all = limits.all_inboxes_bytes_max;
-    const std::uint64_t left = all - std::min(all, inboxes_bytes_);
-    return std::min(limits.inbox_bytes_max, std::max(left, kAlwaysBytes));
+    const std::uint64_t beside_others = all - std::min(all, inboxes_bytes_ - inbox.bytes);
+    const std::uint64_t left_free = context_.since(kLevelOfBackpressure)
+                                        ? beside_others / 16
+                                        : std::min(beside_others, inbox.bytes);
+    return std::min(limits.inbox_bytes_max, std::max(beside_others - left_free, kAlwaysBytes));
 }
 
 InboxStore::Room InboxStore::room(const Session& session) const {
@@ -236,7 +240,7 @@ InboxStore::Room InboxStore::room(const Session& session) const {
         return {kAny, kAny};
     }
     const std::uint64_t messages_max = context_.meta.limits.inbox_messages_max;
-    const std::uint64_t bytes_max = bytes_allowed();
+    const std::uint64_t bytes_max = bytes_allowed(*session.inbox);
     const Inbox& inbox = *session.inbox;
     return {messages_max - std::min<std::uint64_t>(messages_max, inbox.messages),
             bytes_max - std::min(bytes_max, inbox.bytes)};

@@ -52,8 +52,8 @@ public:
     // The number before the first item it may hold.
     [[nodiscard]] std::uint64_t before_first(const Inbox& inbox) const;
 
-    // What one inbox may hold now.
-    [[nodiscard]] std::uint64_t bytes_allowed() const;
+    // What this inbox may hold now.
+    [[nodiscard]] std::uint64_t bytes_allowed(const Inbox& inbox) const;
     struct Room {
         std::uint64_t messages = 0;
         std::uint64_t bytes = 0;

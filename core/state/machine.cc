@@ -65,6 +65,7 @@ void Machine::Parts::follow(const SharedBytes& entry, Outputs& out) {
         if (Follow next; decode_header(in, header) && header.kind == CommandKind::kFollow &&
                          decode(in, next) && splitting.follow(next.index)) {
             Outputs of_parent;
+            of_parent.meter = out.meter;
             apply(next.entry.empty() ? SharedBytes{} : entry.slice_of(next.entry), of_parent);
         }
         if (header.stream == 0 && header.seq != 0) {

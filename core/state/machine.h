@@ -21,6 +21,7 @@
 #include "core/message/split.h"
 #include "core/shadow/model.h"
 #include "core/state/context.h"
+#include "core/state/disk_use.h"
 #include "core/state/peers.h"
 #include "core/state/queues.h"
 #include "core/state/read_plan.h"
@@ -167,6 +168,9 @@ public:
     // The pointer is another one whenever they have changed.
     [[nodiscard]] const streaming::Captures& captures() const;
     [[nodiscard]] Statistics statistics() const;
+    [[nodiscard]] DiskBytes disk_use() const;
+    // Returns how the wide filters have changed since the last call, or with `all` from nothing.
+    [[nodiscard]] WidthChanges take_width_changes(bool all);
     // Effect: takes the survey one slice further.
     void survey_queues(QueueSurvey& survey) const;
 

@@ -156,6 +156,24 @@ void Machine::survey_queues(QueueSurvey& survey) const {
     parts_->queue_service.survey(survey);
 }
 
+DiskBytes Machine::disk_use() const {
+    DiskBytes used;
+    used.inboxes = parts_->sessions.store.total_bytes();
+    for (const QueueStatus& outbox : parts_->queues.status(QueueKind::kOutbox)) {
+        used.outboxes += outbox.bytes;
+    }
+    used.streams = parts_->stream_service.totals().records.bytes;
+    for (const auto& [set, peer] : parts_->peers.all()) {
+        used.covers += peer.cover.bytes;
+        used.ways += peer.own_bytes();
+    }
+    return used;
+}
+
+WidthChanges Machine::take_width_changes(bool all) {
+    return parts_->sessions.index.take_width_changes(all);
+}
+
 Statistics Machine::statistics() const {
     const Parts& p = *parts_;
     Statistics all;

@@ -28,7 +28,8 @@ struct QueueSurvey {
     std::map<std::string, QueueFigures> found;
     QueueFigures found_for;  // how many were found for each figure
     std::uint64_t looked_at = 0;
-    std::map<std::string, std::uint64_t> outboxes_full_percent;  // by sink, in the fullest set
+    std::map<std::string, std::uint64_t> outboxes_full_percent;   // by sink, in the fullest set
+    std::map<std::uint64_t, std::uint64_t> streams_full_percent;  // by set
 
     // Of the set at hand.
     SetMs now = 0;

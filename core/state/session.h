@@ -39,7 +39,7 @@ struct Subscription {
     bool retain_as_published = false;
     // The last SUBSCRIBE for it that waits for other sets; 0: none. It has no part in the order.
     mutable std::uint64_t waiting = 0;
-    std::uint32_t place = 0;  // in the trie of SubscriptionIndex; in memory only
+    mutable std::uint32_t place = 0;  // in the trie of SubscriptionIndex; in memory only
 };
 
 struct ByFilter {

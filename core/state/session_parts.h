@@ -45,7 +45,7 @@ struct SessionParts {
           notices(context, table),
           inboxes(context, {table, uses.items, uses.work, uses.streams, former_owners, events,
                             store, notices, users}),
-          index(context, groups),
+          index(context, groups, users),
           presences(context, groups, uses.peers, uses.work, uses.streams),
           sharing(context, {table, uses.items, uses.work, uses.streams, uses.peers, groups, store,
                             inboxes, presences, users}),

@@ -116,7 +116,9 @@ ResultCode Sessions::open(const Open& command, StreamId stream, std::string& ans
 void Sessions::attach(Session& session, const Open& command, StreamId stream) {
     table_.attach(session, stream, command.nonce);
     events_.keep_login(session, command);
-    users_.opened(session, command.opener);
+    if (users_.opened(session, command.opener)) {
+        subscriptions_.reindex(session);
+    }
     disarm(session);  // [MQTT-4.1.0-1]
     const std::uint32_t expiry_max = context_.meta.limits.session_expiry_max_s;
     session.expiry_s = std::min(command.session_expiry_interval_s, expiry_max);
@@ -211,7 +213,9 @@ ResultCode Sessions::set_readable(const Readable& command, StreamId stream) {
     if (session == nullptr) {
         return ResultCode::kStale;
     }
-    users_.set_readable(*session, command.filter);
+    if (users_.set_readable(*session, command.filter)) {
+        subscriptions_.reindex(*session);
+    }
     sharing_.attached(*session);  // it may now read what waits for members that are away
     return ResultCode::kOk;
 }

@@ -89,6 +89,7 @@ const Member* Sharing::draw(const Group& group, const GroupChoice& choice) {
                                    ? ++unlogged_draws_
                                    : counters.publishes + counters.inbox_made + counters.peer_made +
                                          counters.peer_accepted + counters.inbox_handed_over;
+    context_.spend(group.members.size());
     std::vector<const Member*> readiest;
     int best_readiness = choice.readiness_min;
     for (const Member& member : group.members) {
@@ -123,6 +124,7 @@ const Member* Sharing::choose(Group& group, const GroupChoice& choice) {
     int best_readiness = choice.readiness_min - 1;
     for (std::size_t i = 0; i < members.size() && best_readiness < 3; ++i) {
         const Member& member = members[(first + i) % members.size()];
+        context_.spend(1);
         if (const int ready = standing(member, choice).readiness; ready > best_readiness) {
             best = &member;
             best_readiness = ready;
@@ -155,6 +157,7 @@ void Sharing::note_passing(const Group& group, const Outgoing& message, std::str
     GroupChoice choice(message);
     choice.own_sessions_only = true;
     choice.keep = message.qos != 0;
+    context_.spend(group.members.size());
     bool any_denied = false;
     int readiness = 0;
     for (const Member& member : group.members) {

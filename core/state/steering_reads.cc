@@ -193,14 +193,15 @@ steer::View Steering::list_subscribers(const steer::Query& query) const {
             first.erase(std::prev(first.end()));
         }
     };
-    sessions_.index.match(query.text, [&](const Target& target) {
+    const auto offer_all = [&](const Target& target) {
         offer(target.session);
         if (target.shared) {
             for (const Member& member : sessions_.groups.at(target.identifier).members) {
                 offer(member.session);
             }
         }
-    });
+    };
+    sessions_.index.match(query.text, offer_all, true);
     steer::View view;
     PageBudget budget(query.max);
     for (const Session* session : first) {

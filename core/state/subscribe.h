@@ -74,6 +74,8 @@ public:
     void tell_queues(Session& session, std::string& answer) const;
     // For a session that ends. It makes no events.
     void unsubscribe_all(Session& session);
+    // Call it when the session's read filter has changed.
+    void reindex(Session& session) { index_.reindex(session); }
 
     // The SUBSCRIBE with the id `waiting` waits no more, and the subscription stays or goes.
     // Neither touches a subscription that a newer SUBSCRIBE has replaced.

@@ -39,10 +39,12 @@ void SubscriptionIndex::load_interests() {
     });
 }
 
-void SubscriptionIndex::look_up(std::string_view topic) {
+void SubscriptionIndex::look_up(std::string_view topic, bool also_denied) {
+    matched_denied_ = also_denied;
     matched_topic_ = topic;
     matched_.clear();
     trie_.match(topic, [this](const Target& target) { matched_.push_back(target); });
+    narrowed_.match(topic, also_denied, matched_);
 }
 
 void SubscriptionIndex::link(Session& session, Subscription& subscription) {
@@ -54,10 +56,7 @@ void SubscriptionIndex::link(Session& session, Subscription& subscription) {
         }
         return;
     }
-    subscription.place =
-        changing().insert(subscription.filter,
-                          Target{&session, subscription.identifier, subscription.qos,
-                                 subscription.no_local, subscription.retain_as_published, false});
+    link_plain(session, subscription);
 }
 
 void SubscriptionIndex::unlink(Session& session, std::string_view filter) {
@@ -67,7 +66,55 @@ void SubscriptionIndex::unlink(Session& session, std::string_view filter) {
         leave(filter, session.id);
         return;
     }
-    changing().erase_at(filter, subscription_of(session, filter)->place);
+    unlink_plain(session, *subscription_of(session, filter));
+}
+
+void SubscriptionIndex::reindex(Session& session) {
+    for (const Subscription& subscription : session.subscriptions) {
+        if (!parse_shared_filter(subscription.filter)) {
+            unlink_plain(session, subscription);
+            link_plain(session, subscription);
+        }
+    }
+}
+
+void SubscriptionIndex::link_plain(Session& session, const Subscription& subscription) {
+    const Target target{&session,
+                        subscription.identifier,
+                        subscription.qos,
+                        subscription.no_local,
+                        subscription.retain_as_published,
+                        false};
+    matched_topic_.clear();
+    if (!session.filtered ||
+        !narrowed_.add(subscription.filter, target, users_.readable_by(session))) {
+        subscription.place = insert(subscription.filter, target);
+    }
+}
+
+void SubscriptionIndex::unlink_plain(const Session& session, const Subscription& subscription) {
+    matched_topic_.clear();
+    if (!narrowed_.remove(subscription.filter, session)) {
+        erase(subscription.filter, subscription.place);
+    }
+}
+
+std::uint32_t SubscriptionIndex::insert(std::string_view filter, const Target& target) {
+    const std::uint32_t place = changing().insert(filter, target);
+    wide_.added(trie_, filter, [](const Target& other) { return !is_set(other); });
+    return place;
+}
+
+void SubscriptionIndex::erase(std::string_view filter, std::uint32_t place) {
+    changing().erase_at(filter, place);
+    wide_.removed(filter);
+}
+
+WidthChanges SubscriptionIndex::take_width_changes(bool all) {
+    WidthChanges changes;
+    wide_.take_changes(all, changes);
+    narrowed_.wide_filters().take_changes(all, changes);
+    return changes;
 }
 
 void SubscriptionIndex::join(std::string_view filter, const Member& member) {
@@ -76,8 +123,7 @@ void SubscriptionIndex::join(std::string_view filter, const Member& member) {
         target.identifier = groups_.slot_of(filter);
         target.shared = true;
         group_places_.resize(std::max<std::size_t>(group_places_.size(), target.identifier + 1));
-        group_places_[target.identifier] =
-            changing().insert(parse_shared_filter(filter)->filter, target);
+        group_places_[target.identifier] = insert(parse_shared_filter(filter)->filter, target);
     }
 }
 
@@ -89,15 +135,16 @@ bool SubscriptionIndex::leave(std::string_view filter, std::uint64_t order) {
     }
     const std::uint32_t slot = groups_.slot_of(filter);
     if (groups_.leave(filter, order)) {
-        changing().erase_at(parse_shared_filter(filter)->filter, group_places_[slot]);
+        erase(parse_shared_filter(filter)->filter, group_places_[slot]);
     }
     return true;
 }
 
 bool SubscriptionIndex::has_own_subscription(std::string_view filter) {
     if (!parse_shared_filter(filter)) {
-        return trie_.find(filter, [](const Target& target) { return target.session != nullptr; }) !=
-               nullptr;
+        return narrowed_.contains(filter) || trie_.find(filter, [](const Target& target) {
+            return target.session != nullptr;
+        }) != nullptr;
     }
     const Group* group = groups_.find(filter);
     return group != nullptr && group->members.front().session != nullptr;  // sessions come first

@@ -47,16 +47,17 @@ Users::Claim Users::judge(const Session* session, const Opener& opener) const {
     return claim;
 }
 
-void Users::opened(Session& session, const Opener& opener) {
-    if (context_.since(kLevelOfUsers)) {
-        session.of_device =
-            session.of_device || opener.own_id || (!opener.device.empty() && !opener.user);
-        change(session, opener.user ? opener.device : user_of(session), opener.readable);
+bool Users::opened(Session& session, const Opener& opener) {
+    if (!context_.since(kLevelOfUsers)) {
+        return false;
     }
+    session.of_device =
+        session.of_device || opener.own_id || (!opener.device.empty() && !opener.user);
+    return change(session, opener.user ? opener.device : user_of(session), opener.readable);
 }
 
-void Users::set_readable(Session& session, std::string_view filter) {
-    change(session, user_of(session), filter);
+bool Users::set_readable(Session& session, std::string_view filter) {
+    return change(session, user_of(session), filter);
 }
 
 void Users::forget(Session& session) { change(session, {}, {}); }
@@ -69,10 +70,10 @@ std::string_view Users::readable_by(const Session& session) const {
     return session.filtered ? std::string_view{rows_.at(session.id).readable} : std::string_view{};
 }
 
-void Users::change(Session& session, std::string_view user, std::string_view filter) {
-    const std::string_view before = readable_by(session);
-    if (user == user_of(session) && filter == before) {
-        return;
+bool Users::change(Session& session, std::string_view user, std::string_view filter) {
+    const bool other_filter = filter != readable_by(session);
+    if (user == user_of(session) && !other_filter) {
+        return false;
     }
     const std::uint64_t tail = session.inbox ? session.inbox->tail : 0;
     UserRow row{std::string(user), std::string(filter), tail};  // `user` may view the old row
@@ -80,12 +81,13 @@ void Users::change(Session& session, std::string_view user, std::string_view fil
     const std::string key = key_of(Table::kUser, session.id);
     if (row.user.empty() && row.readable.empty()) {
         context_.kv.erase(key);
-        return;
+        return other_filter;
     }
     std::string value;
     encode(row, value);
     context_.kv.put(key, value);
     add(session, std::move(row));
+    return other_filter;
 }
 
 void Users::add(Session& session, UserRow row) {

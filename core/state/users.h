@@ -37,8 +37,9 @@ public:
     // `session`: the one of the client id; null: there is none.
     [[nodiscard]] Claim judge(const Session* session, const Opener& opener) const;
     // Precondition: the claim was granted, and the session is marked as changed.
-    void opened(Session& session, const Opener& opener);
-    void set_readable(Session& session, std::string_view filter);
+    // Both return whether the session's read filter has changed.
+    bool opened(Session& session, const Opener& opener);
+    bool set_readable(Session& session, std::string_view filter);
     void forget(Session& session);
 
     // Empty: it has none.
@@ -58,7 +59,7 @@ public:
 private:
     void add(Session& session, UserRow row);
     void remove(Session& session);
-    void change(Session& session, std::string_view user, std::string_view filter);
+    bool change(Session& session, std::string_view user, std::string_view filter);
 
     Context& context_;
     SessionTable& table_;

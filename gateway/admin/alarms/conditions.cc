@@ -163,9 +163,7 @@ struct Examination {
                 StrCat("The consumer group ", first_words(group, kSubjectBytesMax), " is ", records,
                        " records behind."));
         }
-        for (const auto& [set, bytes] : facts.streams.bytes_of_sets) {
-            const std::uint64_t percent =
-                bytes * 100 / std::max<std::uint64_t>(facts.streams.set_bytes_max, 1);
+        for (const auto& [set, percent] : facts.streams_full_percent) {
             add(grade(percent, options.streams_full_percent, percent >= kAsGoodAsFullPercent),
                 Kind::kStreamsFull, {}, StrCat(set),
                 StrCat("The streams in set ", set, " are at ", percent, " % of their limit."));

@@ -28,6 +28,7 @@ struct Facts {
     std::map<std::string, state::QueueFigures> queues;
     std::map<std::string, std::uint64_t> outboxes_full_percent;
     StreamsState streams;
+    std::map<std::uint64_t, std::uint64_t> streams_full_percent;  // of the sets that are led here
     GrowthFacts growth;
     CampusState campus;
 };

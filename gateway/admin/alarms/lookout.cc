@@ -70,6 +70,7 @@ void Lookout::ask_queues(const std::vector<std::string>& watched) {
             next_survey_at_ = parts_.loop.now_ms() + survey.looked_at / kQueuesPerMs;
             facts_.queues = survey.found;
             facts_.outboxes_full_percent = survey.outboxes_full_percent;
+            facts_.streams_full_percent = survey.streams_full_percent;
             surveyed_.clear();
             for (const GroupId set : sets) {
                 surveyed_.push_back(set.value());

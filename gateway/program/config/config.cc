@@ -103,10 +103,11 @@ std::string read_limits(const Json& json, Config& out) {
                    1'000'000);
     section.number("session_expiry_max_s", state.session_expiry_max_s, 0, kU32);
     section.number("inbox_messages_max", state.inbox_messages_max, 1, 1'000'000'000);
-    section.number("inbox_bytes_max", state.inbox_bytes_max, 1024, kTiB);
+    section.number("inbox_bytes_max", state.inbox_bytes_max, 0, kTiB);
     section.number("all_inboxes_bytes_max", state.all_inboxes_bytes_max, 0, 1024 * kTiB);
-    section.number("streams_bytes_max", state.streams_bytes_max, 1024, 1024 * kTiB);
-    section.number("standby_bytes_max", state.cover_bytes_max, 1024, 1024 * kTiB);
+    section.number("streams_bytes_max", state.streams_bytes_max, 0, 1024 * kTiB);
+    section.number("standby_bytes_max", state.cover_bytes_max, 0, 1024 * kTiB);
+    section.number("ways_bytes_max", out.node.disk_plan.ways_bytes_max, 0, 1024 * kTiB);
     section.number("kafka_idle_timeout_s", out.kafka_idle_timeout_s, 1, 86'400);
     section.number("retained_messages_max", state.retained_messages_max, 0, 1'000'000'000);
     section.number("retained_bytes_max", state.retained_bytes_max, 0, kTiB);
@@ -443,11 +444,15 @@ Config::Config() {
     // An inbox is bound by its bytes: an app may be away for minutes, and comes back to every
     // message.
     node.limits.inbox_messages_max = 1'000'000'000;
-    node.limits.inbox_bytes_max = 256U << 20;
-    node.limits.all_inboxes_bytes_max = 0;  // by the disk: state_limits_on()
+    node.limits.inbox_bytes_max = node::kByDisk;
+    node.limits.all_inboxes_bytes_max = node::kByDisk;
     // So is an outbox, which may have to bear a day without its receiver.
     node.limits.outbox_messages_max = 1'000'000'000'000;
-    node.limits.outbox_bytes_max = 0;
+    node.limits.outbox_bytes_max = node::kByDisk;
+    node.limits.streams_bytes_max = node::kByDisk;
+    node.limits.cover_bytes_max = node::kByDisk;
+    node.limits.peer_bytes_max = node::kByDisk;
+    node.limits.peer_messages_max = node::kByDisk;
     node.lanes = 0;
     gateway.loops = 0;
     gateway.shard.auth.flapping.out_ms = 300'000;
@@ -483,21 +488,14 @@ Result<Endpoint> parse_endpoint(const std::string& text) {
     return endpoint;
 }
 
-StateLimits state_limits_on(std::uint64_t disk_bytes, const Config& config) {
-    // A start reads all that waits in inboxes.
-    constexpr std::uint64_t kMost = 32ULL << 30;
-    StateLimits limits = config.node.limits;
-    const std::uint64_t sets = std::max<std::uint32_t>(config.node.sets, 1);
-    if (limits.outbox_bytes_max == 0) {
-        // One publisher's deliveries are all in one set, so many sets do not shrink it further.
-        const std::uint64_t share = disk_bytes / 8 / std::min<std::uint64_t>(sets, 8);
-        limits.outbox_bytes_max = std::max(share, StateLimits{}.outbox_bytes_max);
-    }
-    if (limits.all_inboxes_bytes_max == 0) {
-        const std::uint64_t all = disk_bytes == 0 ? kMost : std::min(disk_bytes / 4, kMost);
-        limits.all_inboxes_bytes_max = all / sets;
-    }
-    return limits;
+node::DiskPlan disk_plan_of(const Config& config) {
+    std::error_code unknown;
+    const std::filesystem::space_info space = std::filesystem::space(config.node.data_dir, unknown);
+    node::DiskPlan plan = config.node.disk_plan;
+    plan.disk_bytes = unknown ? 0 : space.capacity;
+    plan.kept_bytes = config.node.log.bytes_max + config.node.disk_reserve_bytes;
+    plan.founding_sets = config.node.sets;
+    return plan;
 }
 
 Config default_config(const std::string& data_dir) {

@@ -150,8 +150,8 @@ struct Config {
 // a server certificate, TLS, both on loopback and open to everyone on this machine.
 Config default_config(const std::string& data_dir);
 
-// The limits of each set where the data directory's file system has so many bytes in all.
-StateLimits state_limits_on(std::uint64_t disk_bytes, const Config& config);
+// What the node divides among its sets. It asks for the size of the data directory's file system.
+node::DiskPlan disk_plan_of(const Config& config);
 
 // The lanes that fit a machine, and so the fewest sets with which a hub makes full use of it.
 [[nodiscard]] std::uint32_t lanes_for(unsigned processors);

@@ -64,7 +64,8 @@ tl::expected<std::unique_ptr<ApiServer>, audit::OpenError> ApiServer::open(
     }
     server->api_ = std::move(*api);
     server->stream_watch_ = std::make_unique<streamwatch::Watch>(
-        server->api_->submitter(), server->api_->streams(), config.node.limits.streams_bytes_max);
+        server->api_->submitter(), server->api_->streams(),
+        node::highest_limits(config.node.limits, disk_plan_of(config)).streams_bytes_max);
     if (config.bootstrap) {
         server->bootstrap_ =
             std::make_unique<Bootstrap>(loop, *server->api_, parts, *config.bootstrap);

@@ -334,9 +334,7 @@ Result<> Hub::open_node(const std::string& restored_from) {
     router_.set_features(std::bind_front(&registry::Directory::features_of, &directory_));
     options.version = program_version();
     options.level = program_level();
-    std::error_code unknown;
-    const std::filesystem::space_info space = std::filesystem::space(options.data_dir, unknown);
-    options.limits = state_limits_on(unknown ? 0 : space.capacity, config_);
+    options.disk_plan = disk_plan_of(config_);
     options.note = [](const std::string& line) { spdlog::warn("{}", line); };
     options.cut_off = end_cut_off_gateway;
     options.too_old = [](const std::string& line) {

@@ -31,7 +31,8 @@ public:
 
 // A line for each part, and in it "number-behind topic=payload:outputs" for each message.
 std::vector<std::string> logged(Router& rules, std::string_view messages) {
-    RunRouter router(rules, {CommandKind::kRun, 7, 10, 2},
+    const PublishCosts costs;
+    RunRouter router(rules, costs, {CommandKind::kRun, 7, 10, 2},
                      PublishRun{1, "c", true, "t", "ann", "host", "facts", {}, messages});
     std::vector<std::string> parts;
     std::string scratch;

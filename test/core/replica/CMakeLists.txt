@@ -2,4 +2,4 @@ causeway_test(core_replica_test THREADS SOURCES apply_thread_test.cc replica_tes
 causeway_test(core_replica_snapshot_test
   SOURCES snapshot_install_test.cc snapshot_property_test.cc snapshot_transfer_test.cc
   DEPS core_replica sim_disk)
-causeway_test(core_replica_set_state_test SOURCES set_state_test.cc DEPS core_replica state_rig)
+causeway_test(core_replica_set_state_test SOURCES costly_entries_test.cc set_state_test.cc DEPS core_replica state_rig)

@@ -23,7 +23,7 @@ causeway_test(core_state_queue_split_test SOURCES queue_split_test.cc DEPS core_
 causeway_test(core_state_split_test SECONDS 5 SOURCES split_test.cc DEPS core_state state_rig)
 causeway_test(core_state_standby_test SECONDS 8 SOURCES standby_test.cc DEPS core_state state_rig)
 causeway_test(core_state_covers_test SOURCES covers_test.cc DEPS core_state state_rig)
-causeway_test(core_state_users_test SOURCES users_test.cc DEPS core_state state_rig)
+causeway_test(core_state_users_test SOURCES narrowed_index_test.cc users_test.cc DEPS core_state state_rig)
 causeway_test(core_state_queue_test
   SOURCES queue_model.cc queue_model_test.cc queue_operations_test.cc queue_storage_test.cc
   DEPS core_state state_rig)

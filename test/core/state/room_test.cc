@@ -61,9 +61,26 @@ TEST_P(Room, ALoweredLimitIsReachedInBoundedParts) {
 }
 
 // Who has little keeps it, whatever others have left behind.
-TEST_P(Room, AllInboxesShareABound) {
+TEST_P(Room, OneInboxTakesNearlyAllOfTheBoundAndMakesWayForOthers) {
     StateLimits limits;
     limits.level = kLevel;
+    limits.inbox_bytes_max = 100 * kMiB;
+    limits.all_inboxes_bytes_max = 24 * kMiB;
+    rig.limits(limits);
+    away("greedy", "a");
+    away("late", "b");
+    const std::string payload(kMiB, 'x');
+    rig.entry(std::vector(22, rig.publish_command("a", payload, 1)));
+    rig.entry(std::vector(4, rig.publish_command("b", payload, 1)));
+    EXPECT_EQ(rig.counters().inbox_evicted, 0U);
+    rig.publish("a", payload);
+    EXPECT_EQ(rig.statistics().inbox_messages, 18U + 4U);
+    EXPECT_EQ(rig.machine().disk_use().inboxes / kMiB, 18U + 4U);
+}
+
+TEST_P(Room, AtOlderLevelsAnInboxTakesHalfOfTheBound) {
+    StateLimits limits;
+    limits.level = kLevelOfBackpressure - 1;
     limits.inbox_bytes_max = 100 * kMiB;
     limits.all_inboxes_bytes_max = 60 * kMiB;
     rig.limits(limits);

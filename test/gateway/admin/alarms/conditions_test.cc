@@ -111,9 +111,8 @@ TEST_F(Conditions, StreamsAndTheirGroups) {
     EXPECT_EQ(with(lag, 100'000), "group_lag/a%2F%23");
     EXPECT_EQ(with(lag, 75'000), "group_lag/a%2F%23?");
     EXPECT_EQ(with(lag, 74'999), "");
-    facts.streams.set_bytes_max = 1'000;
-    EXPECT_EQ(with(facts.streams.bytes_of_sets[2], 800), "streams_full/2");
-    EXPECT_EQ(with(facts.streams.bytes_of_sets[2], 980), "streams_full/2!");
+    EXPECT_EQ(with(facts.streams_full_percent[2], 80), "streams_full/2");
+    EXPECT_EQ(with(facts.streams_full_percent[2], 98), "streams_full/2!");
 }
 
 TEST_F(Conditions, SlowAndStalledFsync) {

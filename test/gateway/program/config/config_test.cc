@@ -152,6 +152,12 @@ TEST(Config, OnlyALoopbackAddressIsLoopback) {
     EXPECT_NE(api("10.0.0.1:0"), "");
 }
 
+StateLimits state_limits_on(std::uint64_t disk_bytes, const Config& config) {
+    node::DiskPlan plan = disk_plan_of(config);
+    plan.disk_bytes = disk_bytes;
+    return node::highest_limits(config.node.limits, plan);
+}
+
 // An app that is away for a minute at 1,000 messages a second comes back to all of them.
 TEST(Config, ByDefaultAnAppMayBeAwayForAMinute) {
     const auto config =
@@ -183,26 +189,26 @@ TEST(Config, LimitsOfTheInboxesKeepTheirMeaning) {
     const StateLimits limits = state_limits_on(16ULL << 30, *config);
     EXPECT_EQ(limits.inbox_messages_max, 1000U);
     EXPECT_EQ(limits.inbox_bytes_max, 16U << 20);
-    EXPECT_EQ(limits.all_inboxes_bytes_max, 1ULL << 30) << "a quarter of the disk for four sets";
+    EXPECT_EQ(disk_plan_of(*config).founding_sets, 4U);
 }
 
-TEST(Config, OutboxesFollowTheDiskUnlessTheyAreConfigured) {
-    constexpr std::uint64_t kDisk = 250'000'000'000;
-    Config config;
-    for (const std::uint32_t sets : {1U, 4U, 8U, 64U}) {
-        config.node.sets = sets;
-        const StateLimits limits = state_limits_on(kDisk, config);
-        // A delivery has its topic, key, id and more beside a body of 200 bytes.
-        EXPECT_GE(std::min(limits.outbox_messages_max, limits.outbox_bytes_max / 700), 5'000'000U);
-        EXPECT_LE(limits.outbox_bytes_max * std::min(sets, 8U), kDisk / 8);
-    }
-    EXPECT_EQ(state_limits_on(0, config).outbox_bytes_max, 256U << 20);
+TEST(Config, SharesFollowTheDiskUnlessTheyAreConfigured) {
+    constexpr std::uint64_t kDisk = 16ULL << 30;
+    // The log, the reserve and the ways leave 14,080 MiB.
+    const StateLimits limits = state_limits_on(kDisk, Config());
+    EXPECT_EQ(limits.peer_bytes_max, kDisk / 16);
+    EXPECT_EQ(limits.all_inboxes_bytes_max >> 20U, 3'520U);
+    EXPECT_EQ(limits.streams_bytes_max >> 20U, 3'520U);
+    EXPECT_EQ(limits.outbox_bytes_max >> 20U, 1'760U);
+    EXPECT_EQ(limits.cover_bytes_max >> 20U, 440U);
+    EXPECT_GT(std::min(limits.inbox_bytes_max, limits.peer_messages_max), kDisk);
     const auto given = parse_config("f", R"({
         "listeners": [{"bind": "127.0.0.1:0", "anonymous": true}],
-        "limits": {"outbox_messages_max": 1000, "outbox_bytes_max": 4096}})");
+        "limits": {"outbox_messages_max": 1000, "outbox_bytes_max": 4096, "ways_bytes_max": 8192}})");
     ASSERT_TRUE(given) << given.error().message;
     EXPECT_EQ(state_limits_on(kDisk, *given).outbox_messages_max, 1000U);
     EXPECT_EQ(state_limits_on(kDisk, *given).outbox_bytes_max, 4096U);
+    EXPECT_EQ(state_limits_on(kDisk, *given).peer_bytes_max, 8192U);
 }
 
 }  // namespace

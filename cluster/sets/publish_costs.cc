@@ -1,0 +1,40 @@
+#include "cluster/sets/publish_costs.h"
+
+#include "core/message/command.h"
+
+namespace causeway::node {
+
+void PublishCosts::update(const state::WidthChanges& changes, bool anew) {
+    if (anew) {
+        widths_.reset();
+    }
+    const auto any = [](std::int64_t) { return true; };
+    for (const auto& [filter, change] : changes) {
+        if (widths_ == nullptr) {
+            widths_ = std::make_unique<TopicTrie<std::int64_t>>();
+        }
+        const std::int64_t* before = widths_->find(filter, any);
+        const std::int64_t width = (before == nullptr ? 0 : *before) + change;
+        widths_->erase(filter, any);
+        if (width > 0) {
+            widths_->insert(filter, width);
+        }
+    }
+}
+
+std::uint64_t PublishCosts::look_up(std::string_view topic, std::string_view outputs) const {
+    std::uint64_t cost = 0;
+    const auto add = [&cost](std::int64_t width) { cost += static_cast<std::uint64_t>(width); };
+    if (!topic.empty()) {
+        widths_->match(topic, add);
+    }
+    ByteReader in(outputs);
+    for (RouteOutput output; next_route_output(in, output);) {
+        if (output.kind == RouteKind::kRepublish) {
+            widths_->match(output.target, add);
+        }
+    }
+    return cost;
+}
+
+}  // namespace causeway::node

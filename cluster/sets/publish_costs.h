@@ -1,0 +1,30 @@
+// What a leader expects a publish to cost in apply (core/state/cost.h), by the filters that have
+// many subscriptions. Deterministic; a lane's loop only.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+#include "core/message/trie.h"
+#include "core/state/cost.h"
+
+namespace causeway::node {
+
+class PublishCosts {
+public:
+    // With `anew`, the changes count from nothing.
+    void update(const state::WidthChanges& changes, bool anew);
+
+    // `outputs` are those of the rules, whose republishes count too.
+    [[nodiscard]] std::uint64_t of(std::string_view topic, std::string_view outputs = {}) const {
+        return widths_ == nullptr ? 0 : look_up(topic, outputs);
+    }
+
+private:
+    [[nodiscard]] std::uint64_t look_up(std::string_view topic, std::string_view outputs) const;
+
+    std::unique_ptr<TopicTrie<std::int64_t>> widths_;  // It is null until a filter is wide.
+};
+
+}  // namespace causeway::node

@@ -1,0 +1,19 @@
+// What a set holds of each kind of data that has a share of the disk (cluster/sets/disk_shares.h).
+#pragma once
+
+#include <cstdint>
+
+namespace causeway::state {
+
+// The bytes are counted as the limits count them, before the store compresses them.
+struct DiskBytes {
+    std::uint64_t inboxes = 0;
+    std::uint64_t outboxes = 0;
+    std::uint64_t streams = 0;
+    std::uint64_t covers = 0;
+    std::uint64_t ways = 0;
+
+    friend bool operator==(const DiskBytes&, const DiskBytes&) = default;
+};
+
+}  // namespace causeway::state

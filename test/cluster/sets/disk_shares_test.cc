@@ -1,0 +1,154 @@
+// The shares of the disk fit it together, however the sets use them.
+#include "cluster/sets/disk_shares.h"
+
+#include <gtest/gtest.h>
+
+#include "core/message/level.h"
+#include "test/cluster/sets/core_world.h"
+
+namespace causeway::node::disk_shares_test {
+
+constexpr std::uint64_t kMiB = 1U << 20;
+constexpr std::uint64_t kGiB = 1U << 30;
+
+StateLimits by_default(std::uint32_t level = kLevel) {
+    StateLimits limits;
+    limits.level = level;
+    limits.inbox_bytes_max = limits.all_inboxes_bytes_max = limits.outbox_bytes_max = kByDisk;
+    limits.streams_bytes_max = limits.cover_bytes_max = kByDisk;
+    limits.peer_bytes_max = limits.peer_messages_max = kByDisk;
+    return limits;
+}
+
+struct Disk {
+    Disk(std::uint64_t bytes, std::uint32_t count)
+        : plan{.disk_bytes = bytes, .kept_bytes = kGiB + 256 * kMiB, .founding_sets = count} {
+        for (std::uint32_t set = 1; set <= count; ++set) {
+            used(set) = {};
+        }
+    }
+    state::DiskBytes& used(std::uint32_t set) { return sets[GroupId(set)].used; }
+    const StateLimits& log(std::uint32_t set, const StateLimits& wanted = by_default()) {
+        divide_disk(plan, sets);
+        return logged[set] = limits_by_disk(wanted, logged[set], plan, sets.at(GroupId(set)));
+    }
+    // Effect: each kind, and each of three sinks and covers, grows by a step if its limit allows.
+    bool grow(std::uint32_t set) {
+        const std::uint64_t before = total;
+        const std::uint64_t step = plan.disk_bytes / 2'000;
+        const auto add = [&](std::uint64_t& bytes, std::uint64_t limit) {
+            const std::uint64_t more = bytes + step <= limit ? step : 0;
+            bytes += more;
+            total += more;
+            return more;
+        };
+        const StateLimits& limits = log(set);
+        add(used(set).inboxes, limits.all_inboxes_bytes_max);
+        add(used(set).streams, limits.streams_bytes_max);
+        add(used(set).ways, limits.peer_bytes_max);
+        for (const int n : {1, 2, 3}) {
+            used(set).outboxes += add(each[{set, n}].outboxes, limits.outbox_bytes_max);
+            used(set).covers += add(each[{set, n}].covers, limits.cover_bytes_max);
+        }
+        return total != before;
+    }
+
+    DiskPlan plan;
+    SetsOnDisk sets;
+    std::map<std::uint32_t, StateLimits> logged;
+    std::map<std::pair<std::uint32_t, int>, state::DiskBytes> each;
+    std::uint64_t total = 0;
+};
+
+TEST(DiskShares, AllFitTogetherWhetherTheSetsFillAtOnceOrInTurn) {
+    for (const std::uint64_t bytes : {10 * kGiB, 100 * kGiB}) {
+        for (const std::uint32_t sets : {1U, 3U, 16U}) {
+            for (const bool in_turn : {false, true}) {
+                Disk disk(bytes, sets);
+                disk.plan.founding_sets = 1;  // The others come from splits.
+                for (std::uint32_t set = 1, idle = 0; idle < sets;) {
+                    idle = disk.grow(set) ? 0 : idle + 1;
+                    set = in_turn && idle == 0 ? set : set % sets + 1;
+                }
+                EXPECT_LE(disk.total + disk.plan.kept_bytes, bytes) << sets << " " << in_turn;
+                EXPECT_GE(disk.total, bytes / 2) << sets << " " << in_turn;
+            }
+        }
+    }
+}
+
+TEST(DiskShares, OneOfManySetsUsesWhatTheOthersLeaveAndStarvesNone) {
+    Disk disk(256 * kGiB, 16);
+    EXPECT_GE(disk.log(1).all_inboxes_bytes_max, 24 * kGiB);
+    EXPECT_GE(disk.log(1).peer_bytes_max, 12 * kGiB);
+    disk.used(1).inboxes = disk.used(1).ways = 40 * kGiB;
+    EXPECT_EQ(disk.log(2).all_inboxes_bytes_max, 512 * kMiB);
+    EXPECT_EQ(disk.log(2).peer_bytes_max, 256 * kMiB);
+}
+
+TEST(DiskShares, AFullOutboxLeavesRoomForTheOtherSinks) {
+    Disk disk(256 * kGiB, 1);
+    disk.used(1).outboxes = disk.log(1).outbox_bytes_max;
+    EXPECT_GE(disk.log(1).outbox_bytes_max, 29 * kGiB);
+}
+
+TEST(DiskShares, BelowTheLevelTheLimitsAreThoseOfTheOlderProgram) {
+    Disk disk(64 * kGiB, 16);
+    disk.plan.ways_bytes_max = kMiB;
+    const StateLimits& limits = disk.log(1, by_default(kLevelOfBackpressure - 1));
+    EXPECT_EQ(limits.inbox_bytes_max, 256 * kMiB);
+    EXPECT_EQ(limits.all_inboxes_bytes_max, kGiB);
+    EXPECT_EQ(limits.outbox_bytes_max, kGiB);
+    EXPECT_EQ(limits.streams_bytes_max, 32 * kGiB);
+    EXPECT_EQ(limits.cover_bytes_max, kGiB);
+    EXPECT_EQ(limits.peer_bytes_max, 256 * kMiB);
+    EXPECT_EQ(limits.peer_messages_max, 100'000U);
+}
+
+TEST(DiskShares, AnUpgradeLeavesRoomAboveWhatIsOverItsShareUntilThatDrains) {
+    Disk disk(64 * kGiB, 4);
+    disk.plan.founding_sets = 1;
+    disk.log(1, by_default(kLevelOfBackpressure - 1));
+    disk.used(2).inboxes = 15 * kGiB;
+    disk.used(1) = {.inboxes = 8 * kGiB, .streams = 24 * kGiB};
+    EXPECT_EQ(disk.log(1).all_inboxes_bytes_max, 9 * kGiB);
+    EXPECT_EQ(disk.log(1).streams_bytes_max, 27 * kGiB);
+    disk.used(1).inboxes = 9 * kGiB;
+    EXPECT_EQ(disk.log(1).all_inboxes_bytes_max, 9 * kGiB);
+    disk.used(1).inboxes = 0;
+    EXPECT_LT(disk.log(1).all_inboxes_bytes_max, kGiB);
+}
+
+TEST(DiskShares, TheCopyThatASplitMakesTakesNothingFromTheParent) {
+    Disk disk(256 * kGiB, 1);
+    disk.used(1).inboxes = 20 * kGiB;
+    disk.sets[GroupId(2)] = {.used = disk.used(1), .copied = true};
+    EXPECT_EQ(disk.log(1).all_inboxes_bytes_max, 28 * kGiB);
+}
+
+TEST(DiskShares, WhatIsConfiguredStays) {
+    Disk disk(kGiB, 4);
+    const StateLimits given{.level = kLevel};
+    EXPECT_EQ(disk.log(1, given), given);
+}
+
+using LoggedShares = CoreTest;
+TEST_F(LoggedShares, TheLeaderLogsThemFromTheLevelOnAndWhenTheyChange) {
+    lane->view().limits = by_default(0);
+    lane->view().disk.disk_bytes = 64 * kGiB;
+    lane->view().level = kLevelOfBackpressure - 1;
+    lead_beside_another();
+    EXPECT_EQ(state_->machine().limits().peer_bytes_max, 256 * kMiB);
+    lane->view().level = kLevel;
+    run(100);
+    EXPECT_EQ(state_->machine().limits().peer_bytes_max, 4 * kGiB);
+    applied_.clear();
+    for (std::uint64_t more = 0; more < 10; ++more) {
+        lane->find_set(kSet)->on_disk().allowed.ways = kGiB + more * kMiB;
+        run(100);
+    }
+    EXPECT_EQ(state_->machine().limits().peer_bytes_max, kGiB);
+    EXPECT_EQ(applied_, std::vector{CommandKind::kSetLimits});
+}
+
+}  // namespace causeway::node::disk_shares_test

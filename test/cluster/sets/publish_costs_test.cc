@@ -1,0 +1,130 @@
+// A leader cuts a burst into entries by what its publishes will cost, whichever way they come.
+#include "cluster/sets/publish_costs.h"
+
+#include <algorithm>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "core/message/body.h"
+#include "core/message/peer.h"
+#include "test/cluster/sets/core_world.h"
+
+namespace causeway::node::publish_costs_test {
+
+constexpr std::uint64_t kSessions = 1'024;
+constexpr std::uint16_t kMessages = 200;
+
+class WideTopic : public CoreTest {
+protected:
+    void SetUp() override {
+        lead_beside_another();
+        attach();
+        std::string frames;
+        for (std::uint64_t epoch = 1; epoch <= kSessions; ++epoch) {
+            const std::string id = topic + std::to_string(epoch);
+            Open open;
+            open.client_id = id;
+            open.nonce = epoch;
+            add(open, frames);
+            Subscribe subscribe;
+            subscribe.epoch = epoch;
+            subscribe.filters.emplace_back().filter = topic;
+            add(subscribe, frames);
+        }
+        send(frames);
+        run(100);
+    }
+    [[nodiscard]] std::string own_topic() const {
+        std::string key = "p/t";
+        while (options_.slots.set_of(key) != kSet) {
+            key += "t";
+        }
+        return key + "/up";
+    }
+    void on_news(GroupId, const replica::Route&, Index,
+                 std::shared_ptr<const StreamOutputs> outputs) override {
+        if (outputs != nullptr) {
+            delivered += outputs->deliveries.size();
+            most_in_entry = std::max<std::uint64_t>(most_in_entry, outputs->deliveries.size());
+        }
+    }
+    void publish_all(const std::string& to) {
+        Publish publish;
+        publish.topic = to;
+        publish.body = body;
+        std::string frames;
+        for (int i = 0; i < kMessages; ++i) {
+            add(publish, frames);
+        }
+        send(frames);
+    }
+    void expect_bounded_entries() {
+        run(100);
+        EXPECT_EQ(delivered, kSessions * kMessages);
+        EXPECT_EQ(most_in_entry, state::kSliceCost);
+    }
+
+    std::string topic = own_topic();
+    std::string body = make_body({}, "x");
+    std::uint64_t delivered = 0;
+    std::uint64_t most_in_entry = 0;
+};
+
+TEST_F(WideTopic, SinglePublishes) {
+    publish_all(topic);
+    expect_bounded_entries();
+}
+
+TEST_F(WideTopic, ARunAtALeaderThatWasElectedAgain) {
+    lane->find_set(kSet)->on_role(kSet, true);
+    ask(wire::AttachStream{kSet, 0, 1, stream_, state_->machine().applied()});
+    run(10);
+    std::string messages;
+    for (std::uint16_t id = 1; id <= kMessages; ++id) {
+        append_run_message({{}, body, 0, id, false, false}, messages);
+    }
+    const std::string client = topic + "1";
+    std::string frames;
+    add(PublishRun{1, client, true, topic, {}, {}, {}, {}, messages}, frames);
+    send(frames);
+    expect_bounded_entries();
+}
+
+TEST_F(WideTopic, ItemsOfAnotherSet) {
+    PeerItem item;
+    item.kind = PeerItemKind::kMessage;
+    item.topic = topic;
+    item.body = body;
+    std::string bytes;
+    encode(item, bytes);
+    std::string items;
+    for (std::uint64_t n = 1; n <= kMessages; ++n) {
+        append_peer_item(n, bytes, items);
+    }
+    wire::Frame frame = wire::PeerItems{kOther, kSet, 1, items, Term(5)};
+    core->on_frame(NodeId(2), frame);
+    expect_bounded_entries();
+}
+
+TEST_F(WideTopic, OtherTopicsStillShareOneEntry) {
+    const Index before = state_->machine().applied();
+    publish_all(topic + "/other");
+    run(100);
+    EXPECT_EQ(state_->machine().applied(), before.next());
+}
+
+TEST(PublishCosts, AddUpOverFiltersAndRepublishes) {
+    PublishCosts costs;
+    costs.update({{"a/#", 100}, {"+/b", 40}}, true);
+    RouteOutput republish;
+    republish.kind = RouteKind::kRepublish;
+    republish.target = "c/b";
+    std::string outputs;
+    append_route_output(republish, outputs);
+    EXPECT_EQ(costs.of("a/b", outputs), 180U);
+    costs.update({{"a/#", -100}, {"+/b", 1}}, false);
+    EXPECT_EQ(costs.of("a/b"), 41U);
+}
+
+}  // namespace causeway::node::publish_costs_test
