@@ -36,6 +36,7 @@ public:
     virtual void write(SharedBytes piece) = 0;
     // Nothing but the destructor may follow.
     virtual void close_after_flush() = 0;
+    virtual void set_reading(bool reading) = 0;
     [[nodiscard]] virtual std::size_t queued_bytes() const = 0;
 };
 
@@ -52,7 +53,7 @@ public:
     [[nodiscard]] std::size_t queued_bytes() const override {
         return stream_ != nullptr ? stream_->queued_bytes() : 0;
     }
-    void set_reading(bool reading) {
+    void set_reading(bool reading) override {
         reading ? stream_->resume_reading() : stream_->pause_reading();
     }
 

@@ -1,5 +1,7 @@
 #include "cluster/link/handshake.h"
 
+#include <algorithm>
+
 #include "core/base/node_name.h"
 #include "core/io/tls.h"
 
@@ -77,13 +79,19 @@ tl::expected<Remote, Refusal> check_hello(const LinkOptions& ours, std::string_v
         return refuse("it belongs to another cluster" +
                       (namesake ? of_namesake(ours, *hello) : ""));
     }
-    return Remote{
-        NodeId(hello->node_id),     std::move(hello->name), hello->node_uuid, hello->boot, *version,
-        std::move(hello->features), place_of(*hello)};
+    return Remote{NodeId(hello->node_id),
+                  std::move(hello->name),
+                  hello->node_uuid,
+                  hello->boot,
+                  *version,
+                  std::move(hello->features),
+                  place_of(*hello),
+                  NodeId(hello->relay_to)};
 }
 
-std::string hello_of(const LinkOptions& ours, std::uint16_t port) {
+std::string hello_of(const LinkOptions& ours, std::uint16_t port, NodeId relay_to) {
     wire::Hello hello;
+    hello.relay_to = relay_to.value();
     hello.cluster_id = ours.cluster_id;
     hello.node_uuid = ours.node_uuid;
     hello.node_id = ours.self.value();
@@ -98,6 +106,11 @@ std::string hello_of(const LinkOptions& ours, std::uint16_t port) {
     std::string frame;
     append(hello, frame);
     return frame;
+}
+
+bool both_relay(const LinkOptions& ours, const Remote& theirs) {
+    return std::ranges::count(ours.features, kRelayFeature) != 0 &&
+           std::ranges::count(theirs.features, kRelayFeature) != 0;
 }
 
 bool is_about_certificate(std::string_view tls_error) {

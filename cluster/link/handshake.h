@@ -30,7 +30,10 @@ tl::expected<Remote, Refusal> check_hello(const LinkOptions& ours, std::string_v
                                           std::string_view body);
 
 // Our own, as a frame; `port`: that we listen on.
-std::string hello_of(const LinkOptions& ours, std::uint16_t port);
+std::string hello_of(const LinkOptions& ours, std::uint16_t port, NodeId relay_to = {});
+
+// Whether both nodes have named kRelayFeature.
+bool both_relay(const LinkOptions& ours, const Remote& theirs);
 
 // Whether the reason of a failed TLS handshake, ours or the peer's alert, is a certificate.
 [[nodiscard]] bool is_about_certificate(std::string_view tls_error);

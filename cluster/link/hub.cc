@@ -1,10 +1,12 @@
 #include "cluster/link/hub.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "cluster/link/incoming.h"
 #include "cluster/link/outgoing.h"
 #include "core/base/check.h"
+#include "core/io/beat.h"
 
 namespace causeway::link {
 namespace {
@@ -161,7 +163,7 @@ void Hub::begin_again() {
 }
 
 void Hub::drop(std::unique_ptr<Peer> peer) {
-    const bool was_open = peer->outgoing->is_open();
+    const bool was_open = peer->outgoing->in_use().is_open();
     peer->outgoing.reset();
     if (was_open) {
         events.on_disconnected(peer->address.id);
@@ -181,12 +183,44 @@ const Hub::Peer* Hub::find(NodeId id) const { return const_cast<Hub*>(this)->fin
 
 Outgoing* Hub::outgoing(NodeId peer) {
     Peer* found = find(peer);
-    return found != nullptr ? found->outgoing.get() : nullptr;
+    return found != nullptr ? &found->outgoing->in_use() : nullptr;
 }
 
 Incoming* Hub::incoming(ConnectionId connection) {
     const auto found = incoming_.find(connection);
     return found != incoming_.end() ? found->second.get() : nullptr;
+}
+
+std::unique_ptr<Conduit> Hub::connect(const Place& place, std::shared_ptr<ssl_ctx_st> tls,
+                                      Conduit::Owner& owner) {
+    io::ConnectOptions to;
+    to.host = place.host;
+    to.port = place.port;
+    to.tls = std::move(tls);
+    to.any_server_name = true;  // Who it is: certified_name().
+    return loops.connect({to, static_cast<unsigned>(options.silence_ms)}, owner);
+}
+
+MonoMs Hub::until_tick(MonoMs silence_ms) const {
+    return io::until_beat(loop.now_ms(), std::max<MonoMs>(silence_ms / kSilentTicksMax, 1));
+}
+
+std::optional<Neighbour> Hub::neighbour(NodeId peer) const {
+    const Peer* found = find(peer);
+    if (found == nullptr || found->address.name.empty() || !found->outgoing->is_open()) {
+        return std::nullopt;
+    }
+    return found->outgoing->first_hop();
+}
+
+std::vector<Neighbour> Hub::relays() const {
+    std::vector<Neighbour> all;
+    for (const auto& peer : peers_) {
+        if (peer->outgoing->can_relay()) {
+            all.push_back(peer->outgoing->first_hop());
+        }
+    }
+    return all;
 }
 
 bool Hub::knows(NodeId id, std::string_view name) const {

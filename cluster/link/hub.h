@@ -13,6 +13,7 @@
 
 #include "cluster/link/link_loops.h"
 #include "cluster/link/links.h"
+#include "cluster/link/tunnel.h"
 #include "core/base/random.h"
 #include "core/io/loop.h"
 #include "core/io/tcp_listener.h"
@@ -21,6 +22,10 @@ namespace causeway::link {
 
 class Incoming;
 class Outgoing;
+
+// Silence is counted in ticks of our own, so that a stop of this process is not taken for silence
+// of the peers: after it there is one tick, and then their words are read.
+inline constexpr unsigned kSilentTicksMax = 6;
 
 class Hub {
 public:
@@ -41,6 +46,15 @@ public:
 
     // --- for the connections -------------------------------------------------------------------
 
+    // Effect: dials an IP address. Without `tls` the connection is plain TCP.
+    std::unique_ptr<Conduit> connect(const Place& place, std::shared_ptr<ssl_ctx_st> tls,
+                                     Conduit::Owner& owner);
+    // The time until the next of the ticks in which `silence_ms` is counted.
+    [[nodiscard]] MonoMs until_tick(MonoMs silence_ms) const;
+    // Nothing, unless our direct way to the peer is open.
+    [[nodiscard]] std::optional<Neighbour> neighbour(NodeId peer) const;
+    // The neighbours that may be asked to relay.
+    [[nodiscard]] std::vector<Neighbour> relays() const;
     // The line of the table that a node may connect by.
     [[nodiscard]] bool knows(NodeId id, std::string_view name) const;
     // Effect: the peer's older connection is closed; events; our way there is tried at once.

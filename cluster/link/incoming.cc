@@ -1,21 +1,12 @@
 #include "cluster/link/incoming.h"
 
-#include <algorithm>
 #include <utility>
 #include <variant>
 
 #include "cluster/link/handshake.h"
 #include "cluster/link/hub.h"
-#include "core/io/beat.h"
 
 namespace causeway::link {
-namespace {
-
-// Silence is counted in ticks of our own, so that a stop of this process is not taken for silence
-// of the peers: after it there is one tick, and then their words are read.
-constexpr unsigned kSilentTicksMax = 6;
-
-}  // namespace
 
 using wire::FrameType;
 
@@ -40,6 +31,9 @@ void Incoming::on_timer() {
         close();
     } else {
         tick_later();
+        if (both_relay(hub_.options, remote_) && stream_->queued_bytes() == 0) {
+            stream_->write(wire::alive_frame());
+        }
         if (++ticks_ == kSilentTicksMax) {
             hub_.stays(*this);
         }
@@ -47,9 +41,9 @@ void Incoming::on_timer() {
 }
 
 void Incoming::tick_later() {
-    const MonoMs silence = remote_.id ? hub_.options.silence_ms : hub_.options.caller_silence_ms;
-    const MonoMs tick = std::max<MonoMs>(silence / kSilentTicksMax, 1);
-    timer_.start(io::until_beat(hub_.loop.now_ms(), tick));
+    const MonoMs silence =
+        remote_.id || splice_ ? hub_.options.silence_ms : hub_.options.caller_silence_ms;
+    timer_.start(hub_.until_tick(silence));
 }
 
 void Incoming::on_open(Conduit::Name name) {
@@ -61,11 +55,17 @@ void Incoming::on_open(Conduit::Name name) {
 
 void Incoming::on_bytes(std::string_view bytes) {
     silent_ticks_ = 0;
+    if (splice_) {
+        if (!splice_->forward(bytes)) {
+            close();
+        }
+        return;
+    }
     bytes_received += bytes.size();
     const bool good = reader_.feed(bytes, [this](std::uint8_t type, SharedBytes body) {
         return on_frame(type, std::move(body));
     });
-    if (good || state_ == State::kClosed) {
+    if (good || splice_ || state_ == State::kClosed) {
         return;
     }
     if (state_ == State::kShaking) {
@@ -75,7 +75,7 @@ void Incoming::on_bytes(std::string_view bytes) {
     }
 }
 
-// False: the connection is closed, or is to be.
+// False: the connection is closed, is to be closed, or carries no more frames for this node.
 bool Incoming::on_frame(std::uint8_t type, SharedBytes body) {
     if (state_ == State::kShaking) {
         return type == static_cast<std::uint8_t>(FrameType::kHello) && on_hello(body);
@@ -105,6 +105,10 @@ bool Incoming::on_hello(const SharedBytes& body) {
         refuse(false, "it is not a member as node " + std::to_string(remote->id.value()));
         return false;
     }
+    if (remote->relay_to) {
+        relay_for(*remote);
+        return false;
+    }
     remote_ = std::move(*remote);
     state_ = State::kUp;
     reader_.set_limit(wire::kFrameBytesMax);
@@ -112,6 +116,18 @@ bool Incoming::on_hello(const SharedBytes& body) {
     stream_->write(hello_of(hub_.options, hub_.port()));
     hub_.came_up(*this);
     return state_ == State::kUp;
+}
+
+// The dialer names a member and never an address, so it reaches only what this node has a link to.
+// A request for a node that is down is usual, and is worth no line in the log.
+void Incoming::relay_for(const Remote& dialer) {
+    const auto peer = hub_.neighbour(dialer.relay_to);
+    if (!dialer.id || !peer || hub_.accepted.relayed >= hub_.options.relayed_max) {
+        return close();
+    }
+    state_ = State::kRelaying;
+    splice_ = std::make_unique<Splice>(hub_, *stream_, peer->place, [this] { close(); });
+    tick_later();
 }
 
 bool Incoming::on_call(std::uint8_t type, const SharedBytes& body) {
@@ -175,6 +191,7 @@ void Incoming::close() {
         return;
     }
     state_ = State::kClosed;
+    splice_.reset();
     stream_.reset();
     timer_.stop();
     hub_.retire(*this);

@@ -1,5 +1,5 @@
-// One accepted connection: a peer's way to us, or a joining node's. Internal to cluster/link; one
-// loop. Closed at once, destroyed by the hub at the end of the turn.
+// One accepted connection: a peer's way to us, a joining node's, or one that we relay. Internal to
+// cluster/link; one loop. Closed at once, destroyed by the hub at the end of the turn.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +9,7 @@
 
 #include "cluster/link/conduit.h"
 #include "cluster/link/links.h"
+#include "cluster/link/tunnel.h"
 #include "cluster/wire/frame_reader.h"
 #include "core/io/timer.h"
 
@@ -22,7 +23,7 @@ public:
     Incoming(Hub& hub, ConnectionId id, io::StreamPtr stream);
 
     [[nodiscard]] ConnectionId id() const { return id_; }
-    // Empty until the handshake is accepted.
+    // Empty until the handshake is accepted, and for a connection that we relay.
     [[nodiscard]] const Remote& remote() const { return remote_; }
     bool reply(const wire::Reply& reply);
     // Effect: closes the stream and leaves the hub; `malformed`: the peer has broken the protocol.
@@ -33,7 +34,7 @@ public:
     std::uint64_t frames_received = 0;
 
 private:
-    enum class State : std::uint8_t { kShaking, kUp, kClosed };
+    enum class State : std::uint8_t { kShaking, kUp, kRelaying, kClosed };
 
     void on_open(Conduit::Name name) override;
     void on_bytes(std::string_view bytes) override;
@@ -43,6 +44,7 @@ private:
     void tick_later();
     bool on_frame(std::uint8_t type, SharedBytes body);
     bool on_hello(const SharedBytes& body);
+    void relay_for(const Remote& dialer);
     bool on_call(std::uint8_t type, const SharedBytes& body);
     // Effect: says why to the peer, if it can hear it, and closes.
     void refuse(bool certificate, std::string_view why);
@@ -55,6 +57,7 @@ private:
     std::string certified_name_;
     Remote remote_;
     std::unique_ptr<Conduit> stream_;
+    std::unique_ptr<Splice> splice_;
     wire::FrameReader reader_;
     unsigned silent_ticks_ = 0;
     std::uint64_t ticks_ = 0;

@@ -21,7 +21,7 @@ LinkLoops::LinkLoops(io::Loop& own, std::size_t count) : own_(own) {
 
 LinkLoops::~LinkLoops() {
     for (const auto& one : loops_) {
-        one->post([&loop = *one] { loop.stop(); });  // behind the ends of its relays
+        one->post([&loop = *one] { loop.stop(); });  // behind the ends of its conduits
     }
     for (std::thread& thread : threads_) {
         thread.join();
@@ -32,7 +32,7 @@ std::unique_ptr<Conduit> LinkLoops::connect(const Conduit::Dial& dial, Conduit::
     const auto make = [dial](io::Loop& loop, Conduit::Owner& told) {
         return std::make_unique<DirectConduit>(loop, dial, told);
     };
-    return loops_.empty() ? make(own_, owner) : relay(make, owner);
+    return loops_.empty() ? make(own_, owner) : on_other_loop(make, owner);
 }
 
 std::unique_ptr<Conduit> LinkLoops::accept(io::StreamPtr stream, std::shared_ptr<ssl_ctx_st> server,
@@ -47,12 +47,12 @@ std::unique_ptr<Conduit> LinkLoops::accept(io::StreamPtr stream, std::shared_ptr
         return std::make_unique<DirectConduit>(io::TcpStream::adopt(loop, *loose), server.get(),
                                                told);
     };
-    return relay(std::move(make), owner);
+    return on_other_loop(std::move(make), owner);
 }
 
-std::unique_ptr<Conduit> LinkLoops::relay(Relay::Make make, Conduit::Owner& owner) {
+std::unique_ptr<Conduit> LinkLoops::on_other_loop(RemoteConduit::Make make, Conduit::Owner& owner) {
     const auto least = std::ranges::min_element(loops_, {}, &std::shared_ptr<io::Loop>::use_count);
-    return std::make_unique<Relay>(own_, *least, std::move(make), owner);
+    return std::make_unique<RemoteConduit>(own_, *least, std::move(make), owner);
 }
 
 void LinkLoops::ping(io::Task done) {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cluster/link/conduit.h"
-#include "cluster/link/relay.h"
+#include "cluster/link/remote_conduit.h"
 
 namespace causeway::link {
 
@@ -28,10 +28,11 @@ public:
     void ping(io::Task done);
 
 private:
-    std::unique_ptr<Conduit> relay(Relay::Make make, Conduit::Owner& owner);
+    std::unique_ptr<Conduit> on_other_loop(RemoteConduit::Make make, Conduit::Owner& owner);
 
     io::Loop& own_;
-    std::vector<std::shared_ptr<io::Loop>> loops_;  // Each relay holds its loop, and so is counted.
+    std::vector<std::shared_ptr<io::Loop>>
+        loops_;  // Each conduit holds its loop, and so is counted.
     std::vector<std::thread> threads_;
 };
 

@@ -5,6 +5,8 @@
 // This node dials its peers and sends on that connection only; what peers say arrives on the
 // connections they made. So a network that is cut in one direction shows in that direction only,
 // and a lost connection always means: what was queued or under way to that peer is gone.
+// While a peer cannot be dialed, a third node relays the connection. The owner sees each change of
+// route as a lost connection and a new one.
 //
 // A node is who its certificate says: the CN is «node:<name>», the CA the cluster's; its handshake
 // must give that name and the node id that the table of peers has for it. A node that is not in the
@@ -38,6 +40,9 @@ namespace causeway::link {
 
 class Hub;
 
+// A node with this word in LinkOptions::features relays connections and has its own relayed.
+inline constexpr std::string_view kRelayFeature = "relay";
+
 struct Place {
     std::string host;
     std::uint16_t port = 0;  // 0: none
@@ -61,10 +66,12 @@ struct PeerAddress {
     // may not know the latest, and is dialed for as long as it stays beyond
     // LinkOptions::silence_ms.
     bool dialed = true;
+    bool relays = false;  // It has links to all nodes, so it may be asked to relay.
 
     bool operator==(const PeerAddress&) const = default;
 };
 
+// Large because tests shorten each of its times and limits. It is plain data.
 struct LinkOptions {
     NodeId self;             // 0: joining.
     std::string name;        // Must be that of our certificate.
@@ -80,12 +87,14 @@ struct LinkOptions {
 
     std::size_t queue_bytes_max = std::size_t{64} * 1024 * 1024;  // Per connection, to send.
     std::size_t accepted_max = 1024;
+    std::size_t relayed_max = 64;  // Connections that this node relays for others.
     std::size_t loops = 0;         // Threads for the sockets and their TLS; 0: the owner's loop.
     std::uint64_t seed = 1;        // Of the jitter.
     MonoMs backoff_min_ms = 50;    // Before a connection is tried again; doubles up to the max.
     MonoMs backoff_max_ms = 1000;  // Jitter: between half of it and all.
     MonoMs handshake_ms = 2000;    // For connecting, TLS and hello together.
     MonoMs silence_ms = 3000;      // Without a word of a peer, or an acknowledgement of its TCP.
+    MonoMs relay_after_ms = 400;   // The head start of a direct try, and the pause between relays.
     MonoMs caller_silence_ms = 30'000;  // The same for a joining node.
 };
 
@@ -97,7 +106,8 @@ struct Remote {
     std::uint64_t boot = 0;
     std::uint32_t version = 0;  // The lower of both nodes' versions of the frames.
     std::vector<std::string> features;
-    Place place;  // where it listens, as it says
+    Place place;        // where it listens, as it says
+    NodeId relay_to{};  // It wants its connection passed on to this node.
 };
 
 // An accepted connection; never used twice by one Links.
@@ -127,7 +137,7 @@ public:
     // peers does not have it.
     virtual void on_unknown(const Remote&) {}
     // Someone was refused, by us or us by a peer; one line for the log. At most one per try. Or a
-    // peer's name does not resolve, once a minute.
+    // peer's name does not resolve, once a minute. Or a link begins or ceases to be relayed.
     virtual void on_refused(std::string_view line) = 0;
 };
 

@@ -14,13 +14,20 @@ namespace causeway::link {
 using wire::FrameType;
 
 constexpr MonoMs kTellUnresolvedMs = 60'000;
+// A peer that so many relays in a row do not reach is probably down, and is asked for less often.
+constexpr std::size_t kQuickRelayTries = 8;
+constexpr MonoMs kSlowRelayFactor = 10;
 
-Outgoing::Outgoing(Hub& hub, const PeerAddress& address)
+Outgoing::Outgoing(Hub& hub, const PeerAddress& address, Route route)
     : hub_(hub),
       address_(address),
-      wanted_(address.dialed),
+      route_(route),
+      wanted_(address.dialed && route == Route::kDirect),
       backoff_ms_(hub.options.backoff_min_ms),
       timer_(hub.loop, [this] { on_timer(); }) {
+    if (route == Route::kDirect && !address.name.empty()) {
+        detour_ = std::make_unique<Outgoing>(hub, address, Route::kRelayed);
+    }
     dial();
 }
 
@@ -43,6 +50,10 @@ void Outgoing::dial() {
     if (!wanted_) {
         return;
     }
+    if (route_ == Route::kRelayed) {
+        return dial_relay();
+    }
+    want_detour(true);
     const auto all = places();
     if (all.empty()) {
         return wait();
@@ -62,6 +73,23 @@ void Outgoing::dial() {
     }
     state_ = State::kResolving;
     timer_.start(hub_.options.handshake_ms);
+}
+
+// Each pair of nodes begins with another relay, which spreads the load.
+void Outgoing::dial_relay() {
+    const std::vector<Neighbour> relays = hub_.relays();
+    const std::size_t turn = hub_.options.self.value() + address_.id.value() + relays_tried_++;
+    if (relays.empty()) {
+        return wait();
+    }
+    first_hop_ = relays[turn % relays.size()];
+    await_handshake(std::make_unique<Tunnel>(hub_, first_hop_, address_.id, *this));
+}
+
+void Outgoing::want_detour(bool wanted) {
+    if (detour_) {
+        detour_->want(wanted);
+    }
 }
 
 // A resolver that fails or is slow must not part nodes that have not moved, so the addresses of
@@ -99,16 +127,16 @@ void Outgoing::connect(std::vector<std::string> addresses) {
 }
 
 void Outgoing::connect_next() {
+    first_hop_ = {address_.name, {std::move(untried_.front()), place_.port}};
+    untried_.erase(untried_.begin());
+    await_handshake(hub_.connect(first_hop_.place, hub_.client, *this));
+}
+
+void Outgoing::await_handshake(std::unique_ptr<Conduit> stream) {
     state_ = State::kConnecting;
     // Until it is open the peer sends its hello, or a refusal in words.
     reader_ = wire::FrameReader(wire::kHelloBytesMax + 1);
-    io::ConnectOptions options;
-    options.host = std::move(untried_.front());
-    untried_.erase(untried_.begin());
-    options.port = place_.port;
-    options.tls = hub_.client;
-    options.any_server_name = true;  // Who it is: certified_name().
-    stream_ = hub_.loops.connect({options, static_cast<unsigned>(hub_.options.silence_ms)}, *this);
+    stream_ = std::move(stream);
     timer_.start(hub_.options.handshake_ms);
 }
 
@@ -120,10 +148,18 @@ void Outgoing::on_timer() {
     } else if (state_ == State::kConnecting) {
         ++counters_.timeouts;
         close("no answer within " + std::to_string(hub_.options.handshake_ms) + " ms");
+    } else if (is_open() && ++silent_ticks_ >= kSilentTicksMax) {
+        close_and_tell("no sign of life for " + std::to_string(hub_.options.silence_ms) + " ms");
+    } else if (is_open()) {
+        timer_.start(hub_.until_tick(hub_.options.silence_ms));
     }
 }
 
 void Outgoing::hurry(const Place& place) {
+    if (detour_ && detour_->wanted_ && detour_->state_ == State::kWaiting &&
+        detour_->relays_tried_ >= kQuickRelayTries) {
+        detour_->try_again_now();
+    }
     if (place.port != 0 && place != told_) {
         told_ = place;
         next_ = 0;
@@ -149,6 +185,7 @@ void Outgoing::want(bool wanted) {
     if (wanted) {
         return try_again_now();
     }
+    want_detour(false);
     const bool was_open = is_open();
     stream_.reset();
     untried_.clear();
@@ -163,7 +200,8 @@ void Outgoing::try_again_now() {
     stream_.reset();
     untried_.clear();
     backoff_ms_ = hub_.options.backoff_min_ms;
-    dial();
+    relays_tried_ = 0;
+    route_ == Route::kDirect ? dial() : wait();
 }
 
 void Outgoing::on_open(Conduit::Name name) {
@@ -173,11 +211,16 @@ void Outgoing::on_open(Conduit::Name name) {
     if (!address_.name.empty() && !certifies_node(*name, address_.name)) {
         return refuse(true, "its certificate is " + *name + "'s");
     }
+    if (is_relayed()) {
+        hub_.refused("node " + address_.name + " is reached directly again");
+    }
+    want_detour(false);
     certified_name_ = std::move(*name);
     stream_->write(hello_of(hub_.options, hub_.port()));
 }
 
 void Outgoing::on_bytes(std::string_view bytes) {
+    silent_ticks_ = 0;
     const bool good = reader_.feed(
         bytes, [this](std::uint8_t type, const SharedBytes& body) { return on_frame(type, body); });
     if (good || stream_ == nullptr) {
@@ -228,6 +271,16 @@ bool Outgoing::on_hello(const SharedBytes& body) {
     state_ = State::kOpen;
     opened_ms_ = hub_.loop.now_ms();
     timer_.stop();
+    both_relay_ = both_relay(hub_.options, *remote);
+    if (both_relay_) {
+        timer_.start(hub_.until_tick(hub_.options.silence_ms));
+    }
+    if (route_ == Route::kRelayed) {
+        relays_tried_ = 0;
+        hub_.refused("node " + address_.name + " is not reached directly, so " + first_hop_.name +
+                     " relays; if this lasts, check the network between this node and " +
+                     address_.name);
+    }
     reader_.set_limit(wire::kFrameBytesMax);
     ++counters_.connects;
     hub_.events.on_connected(*remote);
@@ -303,6 +356,7 @@ void Outgoing::close_and_tell(std::string_view why) {
 }
 
 void Outgoing::begin_again() {
+    want_detour(false);
     if (state_ != State::kWaiting) {
         close_and_tell("this node reads its certificates again");
     }
@@ -310,16 +364,18 @@ void Outgoing::begin_again() {
 }
 
 void Outgoing::note_error(std::string_view why) {
-    counters_.last_error = "node " +
-                           (address_.name.empty() ? std::string("(seed)") : address_.name) +
-                           " at " + place_.host + ":" + std::to_string(place_.port) + ": ";
+    const std::string where = route_ == Route::kRelayed
+                                  ? " by way of " + first_hop_.name
+                                  : " at " + place_.host + ":" + std::to_string(place_.port);
+    counters_.last_error =
+        "node " + (address_.name.empty() ? std::string("(seed)") : address_.name) + where + ": ";
     counters_.last_error += why;
 }
 
 void Outgoing::close(std::string_view why) {
     note_error(why);
     stream_.reset();
-    if (state_ == State::kResolving || state_ == State::kConnecting) {
+    if (route_ == Route::kDirect && (state_ == State::kResolving || state_ == State::kConnecting)) {
         if (!untried_.empty() || ++next_ < places().size()) {
             state_ = State::kWaiting;
             timer_.start(0);
@@ -339,6 +395,10 @@ void Outgoing::close(std::string_view why) {
 
 void Outgoing::wait() {
     state_ = State::kWaiting;
+    if (route_ == Route::kRelayed) {
+        const MonoMs factor = relays_tried_ < kQuickRelayTries ? 1 : kSlowRelayFactor;
+        return timer_.start(hub_.options.relay_after_ms * factor);
+    }
     timer_.start(backoff_ms_ - hub_.random.below(backoff_ms_ / 2 + 1));
     backoff_ms_ = std::min(backoff_ms_ * 2, hub_.options.backoff_max_ms);
 }
@@ -347,8 +407,15 @@ void Outgoing::fill(PeerStatus& status) const {
     status = counters_;
     status.id = address_.id;
     status.name = address_.name;
-    status.open = is_open();
-    status.queued_bytes = queued_bytes();
+    status.open = is_open() || is_relayed();
+    status.relay = is_relayed() ? detour_->first_hop_.name : "";
+    status.queued_bytes = is_relayed() ? detour_->queued_bytes() : queued_bytes();
+    if (detour_) {
+        status.connects += detour_->counters_.connects;
+        status.disconnects += detour_->counters_.disconnects;
+        status.overflows += detour_->counters_.overflows;
+        status.bytes_sent += detour_->counters_.bytes_sent;
+    }
 }
 
 }  // namespace causeway::link

@@ -1,6 +1,10 @@
 // Our way to one peer: waits, looks up its name, connects, shakes hands, is open, and begins again.
 // Internal to cluster/link; one loop. Destroyed at the end of a turn only, never from its own
 // callbacks.
+//
+// A direct way owns a second Outgoing, its detour, which dials through relays while the direct one
+// finds nobody. The detour is closed before the direct way sends its hello. So at most one of them
+// is open, and frames never overtake each other.
 #pragma once
 
 #include <cstddef>
@@ -14,6 +18,7 @@
 
 #include "cluster/link/conduit.h"
 #include "cluster/link/links.h"
+#include "cluster/link/tunnel.h"
 #include "cluster/wire/frame_reader.h"
 #include "core/io/name_lookup.h"
 #include "core/io/timer.h"
@@ -22,10 +27,20 @@ namespace causeway::link {
 
 class Hub;
 
+// Large because looking up, dialing, the handshake and silence are states of one machine with one
+// timer, and any of them can end in the next try.
 class Outgoing final : public Conduit::Owner {
 public:
+    enum class Route : std::uint8_t { kDirect, kRelayed };
+
     // Effect: dials, if the address says so.
-    Outgoing(Hub& hub, const PeerAddress& address);
+    Outgoing(Hub& hub, const PeerAddress& address, Route route = Route::kDirect);
+
+    // The detour if that is open, and else this way.
+    [[nodiscard]] Outgoing& in_use() { return is_relayed() ? *detour_ : *this; }
+    // Whom it has dialed last, which is the peer or a relay.
+    [[nodiscard]] const Neighbour& first_hop() const { return first_hop_; }
+    [[nodiscard]] bool can_relay() const { return is_open() && address_.relays && both_relay_; }
 
     bool send(std::string_view frames);
     bool send(absl::Span<const SharedBytes> pieces);
@@ -51,7 +66,11 @@ private:
     void on_end(io::StreamEnd end, const std::string& why) override;
 
     [[nodiscard]] std::vector<Place> places() const;
+    [[nodiscard]] bool is_relayed() const { return detour_ && detour_->is_open(); }
     void dial();
+    void dial_relay();
+    void want_detour(bool wanted);
+    void await_handshake(std::unique_ptr<Conduit> stream);
     void on_resolved(Result<std::vector<std::string>> found);
     void connect(std::vector<std::string> addresses);
     void connect_next();
@@ -70,7 +89,13 @@ private:
 
     Hub& hub_;
     PeerAddress address_;
+    Route route_;
     bool wanted_;
+    std::unique_ptr<Outgoing> detour_;  // A seed and a detour have none.
+    std::size_t relays_tried_ = 0;      // since the peer was last known to be alive
+    Neighbour first_hop_;
+    bool both_relay_ = false;  // Such a peer also sends signs of life on this connection.
+    unsigned silent_ticks_ = 0;
     Place told_;                          // by itself
     std::size_t next_ = 0;                // in places(): where it is looked for, or was found
     Place place_;                         // of the last try
@@ -86,7 +111,7 @@ private:
     MonoMs backoff_ms_;
     MonoMs opened_ms_ = 0;
     PeerStatus counters_;  // Of it: the counts and last_error.
-    io::Timer timer_;      // The next try, or the end of our patience with this one.
+    io::Timer timer_;      // The next try, the end of our patience, or a tick of silence.
 };
 
 }  // namespace causeway::link

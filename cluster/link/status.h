@@ -16,6 +16,7 @@ struct PeerStatus {
     std::string name;
     bool open = false;  // Our way to it.
     bool up = false;    // Its way to us.
+    std::string relay;  // The node through which our way leads; empty if it is direct or closed.
     std::size_t queued_bytes = 0;
     std::uint64_t connects = 0;
     std::uint64_t disconnects = 0;           // Of connections that were open.
@@ -33,6 +34,7 @@ struct PeerStatus {
 // Of connections that others make. Until its handshake is accepted nobody knows whose it is.
 struct AcceptedStatus {
     std::size_t connections = 0;  // Now, with those still in their handshake.
+    std::size_t relayed = 0;      // Those of them that this node passes on to another.
     std::uint64_t accepted = 0;
     std::uint64_t certificates_refused = 0;
     std::uint64_t handshakes_refused = 0;

@@ -19,6 +19,8 @@ struct Vitals {
         bool heard = false;  // true of this node
         // By its last ping, so less the time that this took; nullopt: there was none lately.
         std::optional<std::int64_t> clock_ahead_ms;
+        bool unreached = false;  // This node has no direct link to it.
+        std::string relay{};     // The node that relays that link, if one does.
     };
     struct Group {
         NodeId leader;  // 0: none is known, or it is not heard

@@ -255,6 +255,15 @@ void take_standby_leaders(const Core& core, Vitals& vitals) {
     }
 }
 
+void take_links(const link::Status& links, Vitals& vitals) {
+    for (const link::PeerStatus& peer : links.peers) {
+        if (const auto member = vitals.members.find(peer.id); member != vitals.members.end()) {
+            member->second.unreached = !peer.open || !peer.relay.empty();
+            member->second.relay = peer.relay;
+        }
+    }
+}
+
 }  // namespace
 
 void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
@@ -270,6 +279,9 @@ void NodeQueries::vitals(absl::AnyInvocable<void(Vitals)> take) {
                 vitals.members[id] = {node.name, core.hears(id), core.clock_ahead_ms(id)};
             }
             cores += node.roles.core && !node.draining ? 1 : 0;
+        }
+        if (const link::Links* links = host_.peers().links()) {
+            take_links(links->status(), vitals);
         }
         vitals.voters_wanted = std::min(model.voters_per_set, cores);
         const auto if_heard = [&core](NodeId id) { return core.hears(id) ? id : NodeId{}; };

@@ -58,6 +58,7 @@ Result<> PeerLinks::open(io::Loop& loop) {
     options.port = apart ? options_.bind_port : options_.port;
     options.announced = {options_.host, options_.port};
     options.features = level_features(options_.level);
+    options.features.emplace_back(link::kRelayFeature);
     if (!options_.restored_from.empty()) {
         options.features.push_back(std::string(kRestoredWord) + options_.restored_from);
     }
@@ -85,6 +86,7 @@ void PeerLinks::dial() {
         auto [host, port] = split_address(node.address);
         peers.push_back(link::PeerAddress{id, node.name, std::move(host), port});
         peers.back().dialed = control_.links_to(id);
+        peers.back().relays = node.roles.core;
         if (const auto said = moved_to_.find(id); said != moved_to_.end()) {
             peers.back().others.push_back(said->second);
         }

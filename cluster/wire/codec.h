@@ -44,6 +44,7 @@ enum class FrameType : std::uint8_t {
     kRecordsChanged = 20,
     kFetchEntries = 21,
     kParentEntries = 22,
+    kAlive = 23,  // It has no fields, and only cluster/link sees it.
 };
 
 // Effect: appends the whole frame. One above kFrameBytesMax resets the link that it is given to.

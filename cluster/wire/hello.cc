@@ -20,11 +20,18 @@ void append(const Hello& hello, std::string& out) {
     message.mutable_features()->Assign(hello.features.begin(), hello.features.end());
     message.set_host(hello.host);
     message.set_port(hello.port);
+    message.set_relay_to(hello.relay_to);
     // Concatenated encodings of a message are the encoding of both («Protocol Buffers, Encoding»).
     const std::string body = message.SerializeAsString() + hello.unknown_fields;
     CW_CHECK(body.size() <= kHelloBytesMax);
     const OpenFrame frame(FrameType::kHello, out);
     out += body;
+}
+
+std::string alive_frame() {
+    std::string out;
+    { const OpenFrame frame(FrameType::kAlive, out); }
+    return out;
 }
 
 std::optional<Hello> decode_hello(std::string_view body) {
@@ -43,6 +50,7 @@ std::optional<Hello> decode_hello(std::string_view body) {
     hello.features.assign(message.features().begin(), message.features().end());
     hello.host = message.host();
     hello.port = message.port();
+    hello.relay_to = message.relay_to();
     const auto& unknown = message.GetReflection()->GetUnknownFields(message);
     if (!unknown.SerializeToString(&hello.unknown_fields)) {
         return std::nullopt;

@@ -28,12 +28,16 @@ struct Hello {
     std::string host{};  // where it listens; empty: it does not say
     std::uint32_t port = 0;
     std::string unknown_fields{};  // protobuf, as received; goes back out with append()
+    std::uint64_t relay_to = 0;    // Asks the receiver to pass the connection on to this node.
 
     bool operator==(const Hello&) const = default;
 };
 
 // Effect: appends the frame. Precondition: it stays within kHelloBytesMax.
 void append(const Hello& hello, std::string& out);
+
+// The whole frame by which an accepter shows the dialer that their connection still works.
+std::string alive_frame();
 
 // `body`: of a frame of type FrameType::kHello. Nothing if it is malformed or too large.
 std::optional<Hello> decode_hello(std::string_view body);

@@ -100,6 +100,7 @@ causeway_e2e(start faults 40 2)
 
 causeway_e2e(cluster cluster 45 3 THREADS)
 causeway_e2e(cluster_faults cluster 60 4 THREADS)
+causeway_e2e(broken_link cluster 25 3 THREADS)
 causeway_e2e(membership cluster 90 3)
 causeway_e2e(gateways cluster 25 3 THREADS)
 causeway_e2e(moving cluster 45 3)

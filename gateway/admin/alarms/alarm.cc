@@ -41,6 +41,11 @@ constexpr std::array<Meaning, kKinds> kMeanings{{
     {"node_away", "Its clients must use other nodes, and its replicas fall behind.",
      "Start the node or mend the network; `causeway cluster status` says where it is looked for. "
      "If it is gone for good, remove it from the cluster."},
+    {"link_broken",
+     "While a third node relays, all clients are served. Without one, messages between these two "
+     "nodes wait, and each refuses the clients of the sets that the other leads.",
+     "Mend the route or the firewall from this node to the cluster port of NAME, and stop no other "
+     "node until then."},
     {"clocks",
      "Nodes disagree on when tokens and certificates end. Unless most clocks agree to within "
      "10 s, expiry and delays may come late.",

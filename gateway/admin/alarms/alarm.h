@@ -21,6 +21,7 @@ enum class Kind : std::uint8_t {
     kRefusals,
     kRuleSuspended,
     kNodeAway,
+    kLinkBroken,
     kClocks,
     kSetLeaderless,
     kSetStuck,

@@ -229,6 +229,17 @@ struct Examination {
                    " ahead of that of ", earliest.second, "."));
     }
 
+    // A member that is neither heard nor reached is away, which has an alarm of its own.
+    void links() {
+        for (const auto& [id, member] : facts.vitals.members) {
+            if (member.unreached && (member.heard || !member.relay.empty())) {
+                add(Severity::kWarning, Kind::kLinkBroken, facts.node, member.name,
+                    StrCat(facts.node, " has no direct link to ", member.name, ", and ",
+                           member.relay.empty() ? "no node" : member.relay, " is relaying."));
+            }
+        }
+    }
+
     [[nodiscard]] bool hears(NodeId id) const {
         const auto member = facts.vitals.members.find(id);
         return member != facts.vitals.members.end() && member->second.heard;
@@ -334,6 +345,7 @@ std::vector<Finding> findings_of(const Facts& facts, const Options& options) {
     examine.growth();
     examine.campus();
     examine.members();
+    examine.links();
     examine.groups();
     examine.late();
     examine.stuck();

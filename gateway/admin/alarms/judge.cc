@@ -18,7 +18,7 @@ bool is_out_of_sight(const Finding& alarm, const Round& round) {
 // The other causes hold figures that differ with every look, and stay as they were.
 bool cause_is_kept_fresh(Kind kind) {
     return kind == Kind::kSetLeaderless || kind == Kind::kSetStuck || kind == Kind::kSetWeak ||
-           kind == Kind::kCertificate || kind == Kind::kFileRefused;
+           kind == Kind::kCertificate || kind == Kind::kFileRefused || kind == Kind::kLinkBroken;
 }
 
 bool has_room(const Book& book, const Finding& finding) {

@@ -8,9 +8,9 @@ namespace causeway::link {
 namespace link_loops_test {
 
 // Each has an owner's loop of its own, so that one of them can stand still.
-class Relayed : public testing::Test {
+class OnLinkLoops : public testing::Test {
 protected:
-    Relayed() { a_.options.loops = b_.options.loops = 2; }
+    OnLinkLoops() { a_.options.loops = b_.options.loops = 2; }
 
     void connect() {
         a_.open();
@@ -46,7 +46,7 @@ protected:
     Node b_{loop_of_b_, "b", 2};
 };
 
-TEST_F(Relayed, AnOwnerThatStoodStillGetsEverythingInOrder) {
+TEST_F(OnLinkLoops, AnOwnerThatStoodStillGetsEverythingInOrder) {
     constexpr std::uint64_t kMebibytes = 48;
     connect();
     send(kMebibytes);
@@ -62,14 +62,14 @@ TEST_F(Relayed, AnOwnerThatStoodStillGetsEverythingInOrder) {
 }
 
 // The sender's TCP gives up only if the socket is not read.
-TEST_F(Relayed, NothingPilesUpForAnOwnerThatStandsStill) {
+TEST_F(OnLinkLoops, NothingPilesUpForAnOwnerThatStandsStill) {
     a_.options.silence_ms = 500;
     connect();
     send(56);
     EXPECT_TRUE(run_until(loop_of_a_, [&] { return a_.has_seen("disconnected 2"); }));
 }
 
-TEST_F(Relayed, ARefusalReachesThePeerBeforeTheSocketIsClosed) {
+TEST_F(OnLinkLoops, ARefusalReachesThePeerBeforeTheSocketIsClosed) {
     a_.open();
     Stranger stranger(loop_of_a_, a_, Certs::get().unchecked("nodes/b"));
     stranger.say(Stranger::frame_of(Stranger::hello()));
@@ -77,14 +77,14 @@ TEST_F(Relayed, ARefusalReachesThePeerBeforeTheSocketIsClosed) {
     EXPECT_THAT(stranger.refusal(), HasSubstr("it is not a member"));
 }
 
-TEST_F(Relayed, TheEndOfAPeerIsTold) {
+TEST_F(OnLinkLoops, TheEndOfAPeerIsTold) {
     connect();
     b_.links.reset();
     EXPECT_TRUE(run_until(loop_of_a_,
                           [&] { return a_.has_seen("disconnected 2") && a_.has_seen("down 2"); }));
 }
 
-TEST_F(Relayed, APingIsAnsweredOnce) {
+TEST_F(OnLinkLoops, APingIsAnsweredOnce) {
     std::atomic<int> answers = 0;
     a_.open().links->ping([&answers] { ++answers; });
     a_.links.reset();

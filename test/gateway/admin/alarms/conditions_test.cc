@@ -200,6 +200,18 @@ TEST_F(Conditions, NodesAndSets) {
     EXPECT_EQ(cause(2), "Fewer than 3 voters are there for the control group and sets 1, 2.");
 }
 
+TEST_F(Conditions, ABrokenLinkIsNamedUnlessItsPeerIsAway) {
+    node::Vitals::Member& peer = vitals.members[NodeId(2)];
+    peer.unreached = true;
+    peer.relay = "n3";
+    EXPECT_EQ(found(), "link_broken/n1/n2");
+    EXPECT_EQ(cause(), "n1 has no direct link to n2, and n3 is relaying.");
+    peer.relay.clear();
+    EXPECT_EQ(cause(), "n1 has no direct link to n2, and no node is relaying.");
+    peer.heard = false;
+    EXPECT_EQ(found(), "node_away/n2 set_weak");
+}
+
 TEST_F(Conditions, OneEntryIsLagIfItStaysMissing) {
     node::GroupReport& set = vitals.replicas.emplace_back();
     set.commit = set.applied = Index(100);

@@ -1,4 +1,4 @@
-#include "cluster/link/relay.h"
+#include "cluster/link/remote_conduit.h"
 
 #include <atomic>
 #include <mutex>
@@ -10,7 +10,7 @@
 namespace causeway::link {
 
 // What both threads share. A task that is posted to either loop keeps it alive.
-class Relay::Passage final : public Owner, public std::enable_shared_from_this<Passage> {
+class RemoteConduit::Passage final : public Owner, public std::enable_shared_from_this<Passage> {
 public:
     Passage(io::Loop& owner_loop, io::Loop& socket_loop, Owner& owner)
         : owner_loop_(owner_loop), socket_loop_(socket_loop), owner_(&owner) {}
@@ -34,6 +34,11 @@ public:
         }
     }
     [[nodiscard]] std::size_t queued_bytes() const { return queued_bytes_; }
+    void set_reading(bool reading) {
+        if (!std::exchange(reading_, reading) && reading) {
+            owner_loop_.post([self = shared_from_this()] { self->deliver(); });
+        }
+    }
     void leave() { owner_ = nullptr; }
 
     // --- the socket's loop ---------------------------------------------------------------------
@@ -91,8 +96,11 @@ private:
         }
     }
 
-    // The owner's loop. Each event may end the relay.
+    // The owner's loop. Each event may end the conduit.
     void deliver() {
+        if (!reading_) {
+            return;
+        }
         Input input;
         {
             const std::lock_guard lock(mutex_);
@@ -139,7 +147,8 @@ private:
 
     io::Loop& owner_loop_;
     io::Loop& socket_loop_;
-    Owner* owner_;  // The owner's loop. Null: the relay has ended.
+    Owner* owner_;         // The owner's loop. Null: the conduit has ended.
+    bool reading_ = true;  // The owner's loop.
 
     std::atomic<std::size_t> queued_bytes_{0};
     std::mutex mutex_;  // Guards the next two.
@@ -153,22 +162,25 @@ private:
     bool unflushed_ = false;
 };
 
-Relay::Relay(io::Loop& owner_loop, std::shared_ptr<io::Loop> socket_loop, Make make, Owner& owner)
+RemoteConduit::RemoteConduit(io::Loop& owner_loop, std::shared_ptr<io::Loop> socket_loop, Make make,
+                             Owner& owner)
     : socket_loop_(std::move(socket_loop)),
       passage_(std::make_shared<Passage>(owner_loop, *socket_loop_, owner)) {
     socket_loop_->post(
         [passage = passage_, make = std::move(make)]() mutable { passage->open(make); });
 }
 
-Relay::~Relay() {
+RemoteConduit::~RemoteConduit() {
     passage_->leave();
     socket_loop_->post([passage = passage_, flush = flushes_] { passage->close(flush); });
 }
 
-void Relay::write(std::string_view bytes) { passage_->write(bytes, {}); }
+void RemoteConduit::write(std::string_view bytes) { passage_->write(bytes, {}); }
 
-void Relay::write(SharedBytes piece) { passage_->write({}, std::move(piece)); }
+void RemoteConduit::write(SharedBytes piece) { passage_->write({}, std::move(piece)); }
 
-std::size_t Relay::queued_bytes() const { return passage_->queued_bytes(); }
+void RemoteConduit::set_reading(bool reading) { passage_->set_reading(reading); }
+
+std::size_t RemoteConduit::queued_bytes() const { return passage_->queued_bytes(); }
 
 }  // namespace causeway::link

@@ -13,7 +13,7 @@
 
 namespace causeway::link {
 
-class Relay final : public Conduit {
+class RemoteConduit final : public Conduit {
 public:
     // The socket is not read while so many bytes wait for the owner's loop.
     static constexpr std::size_t kUnreadBytesMax = std::size_t{1} << 20;
@@ -22,14 +22,16 @@ public:
     using Make = absl::AnyInvocable<std::unique_ptr<DirectConduit>(io::Loop&, Owner&)>;
 
     // `socket_loop` must run until it has done what the destructor posts.
-    Relay(io::Loop& owner_loop, std::shared_ptr<io::Loop> socket_loop, Make make, Owner& owner);
-    ~Relay() override;
-    Relay(const Relay&) = delete;
-    Relay& operator=(const Relay&) = delete;
+    RemoteConduit(io::Loop& owner_loop, std::shared_ptr<io::Loop> socket_loop, Make make,
+                  Owner& owner);
+    ~RemoteConduit() override;
+    RemoteConduit(const RemoteConduit&) = delete;
+    RemoteConduit& operator=(const RemoteConduit&) = delete;
 
     void write(std::string_view bytes) override;
     void write(SharedBytes piece) override;
     void close_after_flush() override { flushes_ = true; }
+    void set_reading(bool reading) override;
     [[nodiscard]] std::size_t queued_bytes() const override;
 
 private:
