@@ -5,6 +5,9 @@
 // acknowledged, of which half is forgotten every kHalfLifeMs. So it doubles with each round trip of
 // a fast client, and holds at most a second's more for a slow one. It also doubles for each
 // kPatienceMs without an acknowledgement, because some clients acknowledge only whole batches.
+//
+// A client that pauses and then acknowledges much at once has waited for itself, not for its link.
+// Such a batch counts kBatchWeight times, so the window outgrows what each pause makes it forget.
 #pragma once
 
 #include <algorithm>
@@ -22,10 +25,16 @@ public:
     static constexpr std::uint32_t kStartBytes = 16U << 10U;
     static constexpr MonoMs kHalfLifeMs = 500;
     static constexpr MonoMs kPatienceMs = 3'000;
+    // A batch is what is acknowledged within kBatchMs after a pause that was at least as long. It
+    // has kBatchBytesMin beside its first message, which a slow link does not carry in that time.
+    static constexpr std::uint32_t kBatchMs = 250;
+    static constexpr std::uint32_t kBatchBytesMin = kStartBytes / 2;
+    static constexpr std::uint64_t kBatchWeight = 4;
 
     // Effect: the window is `bytes_max`, or adapts. At first it is kWidest.
     void set(std::uint32_t bytes_max) { fixed_ = bytes_max; }
     [[nodiscard]] bool adapts() const { return fixed_ == kAdapting; }
+    [[nodiscard]] std::uint64_t in_flight() const { return in_flight_; }
 
     // A message that is larger than the window goes alone.
     [[nodiscard]] bool takes(std::uint32_t bytes, MonoMs now) const {
@@ -47,19 +56,38 @@ public:
     }
     // `bytes`: as they were given to sent().
     void acknowledged(std::uint32_t bytes, MonoMs now) {
+        const bool paused = now >= waiting_since_ + kBatchMs;
         wait_from(now);
         in_flight_ -= bytes;
-        earned_ += std::min(bytes, UINT32_MAX - earned_);
+        earn(bytes);
+        if (paused) {
+            batch_left_ms_ = kBatchMs;
+            batch_bytes_ = 0;
+        } else if (batch_left_ms_ != 0) {
+            add_to_batch(bytes);
+        }
     }
 
 private:
     [[nodiscard]] std::uint64_t size() const {
         return adapts() ? std::uint64_t{kStartBytes} + earned_ : fixed_;
     }
+    void earn(std::uint64_t bytes) {
+        earned_ = static_cast<std::uint32_t>(std::min<std::uint64_t>(earned_ + bytes, UINT32_MAX));
+    }
+    void add_to_batch(std::uint32_t bytes) {
+        batch_bytes_ += bytes;
+        if (batch_bytes_ >= kBatchBytesMin) {
+            earn((kBatchWeight - 1) * batch_bytes_);
+            batch_bytes_ = 0;
+        }
+    }
     void wait_from(MonoMs now) {
         if (now > waiting_since_) {
             const MonoMs halvings = now / kHalfLifeMs - waiting_since_ / kHalfLifeMs;
             earned_ = halvings < 32 ? earned_ >> halvings : 0;
+            batch_left_ms_ -=
+                static_cast<std::uint32_t>(std::min<MonoMs>(batch_left_ms_, now - waiting_since_));
             waiting_since_ = now;
         }
     }
@@ -68,6 +96,8 @@ private:
     MonoMs waiting_since_ = 0;  // for an acknowledgement
     std::uint32_t fixed_ = kWidest;
     std::uint32_t earned_ = 0;
+    std::uint32_t batch_left_ms_ = 0;  // from waiting_since_ on
+    std::uint32_t batch_bytes_ = 0;    // that have counted only once so far
 };
 
 }  // namespace causeway::session

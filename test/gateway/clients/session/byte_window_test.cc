@@ -99,6 +99,35 @@ TEST_F(BytesInFlight, AClientThatAcknowledgesWholeBatchesGetsThem) {
     }
 }
 
+TEST_F(BytesInFlight, AClientThatAcknowledgesEveryTwoSecondsSoonGetsWholeWindows) {
+    online(Version::k311, 0);
+    deliver(4'000, 1, 510);
+    for (int round = 1; round <= 6; ++round) {
+        device.advance(2'000);
+        const std::size_t count = receive();
+        EXPECT_EQ(count == 1'024, round >= 4) << count << " in round " << round;
+        acknowledge(count);
+    }
+}
+
+TEST_F(BytesInFlight, NeitherPausesNorLargeMessagesMakeABatchOnASlowLink) {
+    online(Version::k311, 0);
+    deliver(20, 1, 10'000);
+    deliver(500);
+    for (int i = 0; i < 20; ++i) {
+        receive();
+        ASSERT_TRUE(i >= 15 || unacknowledged.size() <= 2) << unacknowledged.size();
+        device.advance(2'000);
+        acknowledge(1);
+    }
+    for (int i = 0; i < 300; ++i) {
+        device.advance(i % 50 == 0 ? 2'000 : 100);
+        acknowledge(1);
+        receive();
+        ASSERT_LE(unacknowledged.size(), 27U);
+    }
+}
+
 TEST_F(BytesInFlight, AnEarlyPubrecDoesNotReleaseWhatIsStillToBeSent) {
     device.online(Version::k311, {}, false);
     device.session.limit_inflight(1'000);
