@@ -23,7 +23,7 @@ causeway_library(core_state
           queue/blocks.h queue/consuming.h queue/definitions.h queue/jobs.h queue/lanes.h
           queue/messages.h queue/model.h queue/parts.h queue/reads.h queue/recollections.h queue/survey.h queue_survey.h
           queue/sending.h queue/service.h queue/topics.h queue/transactions.h queue/trash.h queue/fields.h
-          steps.h queue/steps.h read_plan.h read_sizes.h row_codec.h partition/fields.h
+          push_window.h steps.h queue/steps.h read_plan.h read_sizes.h row_codec.h partition/fields.h
           partition/cursors.h partition/decisions.h partition/definitions.h partition/intake.h partition/model.h
           partition/partitions.h partition/producers.h partition/reads.h partition/service.h
           partition/consumer_groups.h partition/group_fields.h partition/membership.h

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <absl/container/btree_set.h>
+#include <absl/container/flat_hash_map.h>
 
 #include "core/base/bytes.h"
 #include "core/message/command.h"
@@ -188,6 +189,9 @@ struct Context {
     Layout layout;
     std::uint64_t replay_left = 0;  // bytes; above 0 one message more may be taken, of any size
     std::uint64_t pushed = 0;       // bytes that the entry's deliveries take on a link, about
+    std::uint64_t refill_left = 0;  // as replay_left, for the places that acknowledgements free
+    // What the entry has sent above QoS 0 to each session without an inbox, by its id.
+    absl::flat_hash_map<std::uint64_t, std::uint64_t> direct_bytes{};
     SplitRow split{};
     Half half{};
     GraceRow grace{};
@@ -227,6 +231,8 @@ struct Context {
         entry = &bytes;
         logged = true;
         replay_left = kReplayAtOnceBytes;
+        refill_left = kReplayStepBytes;
+        direct_bytes.clear();
         pushed = 0;
     }
 

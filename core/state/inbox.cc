@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "core/state/push_window.h"
 #include "core/state/steps.h"
 
 namespace causeway::state {
@@ -23,6 +24,11 @@ constexpr std::uint64_t kInFlightBytesMax = 2U << 20;
 constexpr std::uint64_t kPushedBytesMax = 32U << 20;
 constexpr std::uint64_t kDeliveryBytes = 24;  // on a link, about; a subscription id: 5 at most
 constexpr std::uint64_t kHeldBytes = 160;     // a delivery that waits in a gateway, about
+// A session gets an inbox when one entry has sent it so much. Its gateway would ask too late.
+constexpr std::uint64_t kBurstBytes = 128U << 10;
+// So much may wait for a session that ends with its connection, however low the limits of an inbox
+// are. By default a gateway holds as much for a session without one.
+constexpr std::uint64_t kConnectionBytes = 8U << 20;
 // Messages that make way for one: a lowered limit leaves thousands, and one command does no
 // unbounded work.
 constexpr std::size_t kEvictedMax = 256;
@@ -38,21 +44,6 @@ std::uint64_t pushed_bytes(const Delivery& delivery) {
     return kDeliveryBytes + 5 * delivery.subscription_ids.size();
 }
 
-// The index of the message in the stream's list; added unless it is the last one there.
-std::uint32_t message_index(Context& context, StreamId stream, const Outgoing& message) {
-    auto& messages = context.out->stream(stream).messages;
-    const bool same = !messages.empty() &&
-                      messages.back().body.view().data() == message.body.data() &&
-                      messages.back().topic.view().data() == message.topic.data() &&
-                      messages.back().expires_at == message.expires_at;
-    if (!same) {
-        context.pushed += message.topic.size() + message.body.size();
-        messages.push_back(
-            Message{context.share(message.topic), context.share(message.body), message.expires_at});
-    }
-    return static_cast<std::uint32_t>(messages.size() - 1);
-}
-
 // Without its message.
 Item item_of(const Outgoing& message, const Recipient& to) {
     Item item;
@@ -62,12 +53,6 @@ Item item_of(const Outgoing& message, const Recipient& to) {
     item.group = to.group;
     item.from_event = message.from_event;
     return item;
-}
-
-std::vector<InFlight>::iterator in_flight_at(Session& session, std::uint64_t n) {
-    auto& in_flight = session.inbox->in_flight;
-    return std::lower_bound(in_flight.begin(), in_flight.end(), n,
-                            [](const InFlight& a, std::uint64_t other) { return a.n < other; });
 }
 
 }  // namespace
@@ -97,7 +82,21 @@ void Inboxes::deliver(const Outgoing& message, const Recipient& to, std::uint64_
     }
 }
 
+void Inboxes::watch_burst(const Outgoing& message, const Recipient& to) {
+    if (to.qos == 0 || to.session->inbox || !context_.since(kLevelOfBackpressure)) {
+        return;
+    }
+    std::uint64_t& bytes = context_.direct_bytes[to.session->id];
+    if (bytes >= kBurstBytes) {
+        store_.provide(*to.session);
+    }
+    bytes += kHeldBytes + message.topic.size() + message.body.size();
+}
+
 void Inboxes::deliver_all(const Outgoing& message, const std::vector<Recipient>& recipients) {
+    for (const Recipient& to : recipients) {  // This comes first, as a session may be named twice.
+        watch_burst(message, to);
+    }
     std::uint32_t copies = 0;
     for (const Recipient& to : recipients) {
         copies += to.durable() ? 1 : 0;
@@ -174,7 +173,7 @@ void Inboxes::push_direct(Session& session, const Outgoing& message, const Recip
 bool Inboxes::window_open(const Session& session) const {
     const Inbox& inbox = *session.inbox;
     return session.attached && !former_owners_.awaited(session.id) &&
-           inbox.in_flight.size() < session.receive_maximum &&
+           inbox.in_flight.size() < push_window::size(context_, session) &&
            (inbox.in_flight.empty() || (inbox.in_flight_bytes < kInFlightBytesMax &&
                                         inbox.cursor < inbox.in_flight.front().n + kSpanMax)) &&
            streams_.alive(session.stream);  // on a dead stream it counts as detached
@@ -195,11 +194,13 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
     encode(item, record);
     const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
     ++context_.counters().inbox_made;
+    const bool always_fits = session.expiry_s == 0 && inbox.bytes + bytes <= kConnectionBytes &&
+                             context_.since(kLevelOfBackpressure);
     if (session.refuses_when_full) {
         if (const auto room = store_.room(session); room.messages <= 1 || room.bytes <= bytes) {
             context_.filled_inboxes.insert(session.id);
         }
-    } else if (!make_room(session, bytes, item.from_event)) {
+    } else if (!always_fits && !make_room(session, bytes, item.from_event)) {
         events_.copy(EventKind::kMessageDropped, session, item, message_of(message), kInboxFull);
         steps::dropped(context_, message.body, steps::subscriber(session.client_id),
                        "its inbox is full");
@@ -210,7 +211,8 @@ void Inboxes::append(Session& session, const Outgoing& message, const Recipient&
     const std::uint64_t n = store_.append(session, record, bytes);
     steps::note(context_, message.body, steps::Kind::kStored, steps::subscriber(session.client_id),
                 to.group);
-    if (inbox.cursor + 1 != n || !window_open(session)) {
+    if (inbox.cursor + 1 != n || !window_open(session) ||
+        !push_window::admit(session, to.qos, message.expires_at)) {
         return;
     }
     if (context_.pushed >= kPushedBytesMax) {
@@ -300,6 +302,7 @@ void Inboxes::resume(Session& session) {
     }
     std::erase_if(inbox.in_flight, [](const InFlight& item) { return !item.received; });
     inbox.in_flight_bytes = 0;
+    session.pace = {};
     DropNotices::resumed(inbox);
     for (const InFlight& item : inbox.in_flight) {
         inbox.in_flight_bytes += item.bytes;
@@ -318,6 +321,13 @@ void Inboxes::pump_or_queue(Session& session) {
     if (!session.inbox->pumping && pump(session, budget)) {
         pump_later(session);
     }
+}
+
+// It needs no step to pace it, because the link has carried as many before.
+void Inboxes::refill(Session& session, std::uint32_t count) {
+    std::swap(context_.replay_left, context_.refill_left);
+    pump(session, count);
+    std::swap(context_.replay_left, context_.refill_left);
 }
 
 void Inboxes::pump_later(Session& session) {
@@ -341,6 +351,9 @@ bool Inboxes::pump(Session& session, std::uint32_t& budget) {
         if (!pump_some(session, budget)) {
             return false;
         }
+        if (inbox.replay_waits && context_.since(kLevelOfBackpressure)) {
+            store_.wake_replay(session);
+        }
     }
     if (had_backlog && inbox.cursor == inbox.tail) {
         caught_up_.push_back(session.id);
@@ -357,8 +370,8 @@ bool Inboxes::pump_some(Session& session, std::uint32_t& budget) {
         bool received;
     };
     std::vector<Waiting> waiting;
-    const std::size_t want =
-        std::min<std::size_t>(budget, session.receive_maximum - inbox.in_flight.size());
+    const std::size_t want = std::min<std::size_t>(
+        budget, push_window::size(context_, session) - inbox.in_flight.size());
     const std::uint64_t room = std::min(
         kInFlightBytesMax - std::min<std::uint64_t>(kInFlightBytesMax, inbox.in_flight_bytes),
         context_.replay_left);
@@ -385,10 +398,10 @@ bool Inboxes::pump_some(Session& session, std::uint32_t& budget) {
         if (!inbox.in_flight.empty() && next.n > inbox.in_flight.front().n + kSpanMax) {
             return false;
         }
-        inbox.cursor = next.n;
-        if (!next.received) {  // [MQTT-4.3.3-6]
-            push_waiting(session, next.n, next.record);
+        if (!next.received && !push_waiting(session, next.n, next.record)) {  // [MQTT-4.3.3-6]
+            return true;
         }
+        inbox.cursor = next.n;
     }
     if (scanned_all && window_open(session)) {
         inbox.cursor = inbox.tail;
@@ -396,7 +409,7 @@ bool Inboxes::pump_some(Session& session, std::uint32_t& budget) {
     return true;
 }
 
-void Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view record) {
+bool Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view record) {
     Inbox& inbox = *session.inbox;
     Item item;
     ItemMessage message;
@@ -415,7 +428,10 @@ void Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view r
         }
         store_.erase(session, n, item.body_id, held_bytes(item, record));
         ++context_.counters().inbox_expired;
-        return;
+        return true;
+    }
+    if (!push_window::admit(session, item.qos, message.expires_at)) {
+        return false;
     }
     auto& in_flight = inbox.in_flight;
     const auto bytes = static_cast<std::uint32_t>(held_bytes(item, record));
@@ -437,6 +453,7 @@ void Inboxes::push_waiting(Session& session, std::uint64_t n, std::string_view r
         events_.copy(EventKind::kMessageDelivered, session, item, message, {});
     }
     inbox.pushed = std::max(inbox.pushed, n);
+    return true;
 }
 
 std::uint32_t Inboxes::pump_slice(const WorkItem& item, std::uint32_t budget, bool& more) {
@@ -458,29 +475,67 @@ Session* Inboxes::receiver(std::uint64_t epoch, StreamId stream) {
 }
 
 ResultCode Inboxes::acknowledge(const Ack& command, StreamId stream) {
-    for (const AckRange& range : command.ranges) {
-        Session* session = receiver(range.epoch, stream);
+    const bool refills = context_.since(kLevelOfBackpressure);
+    for (std::span<const AckRange> rest(command.ranges); !rest.empty();) {
+        // A client that acknowledges out of order makes many ranges, and one scan serves them all.
+        std::size_t count = 1;
+        while (refills && count < rest.size() && rest[count].epoch == rest.front().epoch) {
+            ++count;
+        }
+        const std::span<const AckRange> ranges = rest.first(count);
+        rest = rest.subspan(count);
+        Session* session = receiver(ranges.front().epoch, stream);
+        if (session != nullptr && refills && ranges.front().last == 0) {
+            store_.provide(*session);
+        }
         if (session == nullptr || !session->inbox) {
             continue;  // stale: the new owner gets it again
         }
         if (store_.crowded(*session)) {
             caught_up_.push_back(session->id);
         }
-        auto& in_flight = session->inbox->in_flight;
-        const auto from = in_flight_at(*session, range.first);
-        auto to = from;
-        while (to != in_flight.end() && to->n <= range.last) {
-            DropNotices::confirmed(*session->inbox, to->n);
-            events_.copy(EventKind::kMessageAcked, *session, to->n, {});
-            store_.erase(*session, to->n, to->body_id, to->bytes);
-            session->inbox->in_flight_bytes -= to->bytes;
-            ++context_.counters().inbox_acknowledged;
-            ++to;
+        const std::uint32_t freed = remove_acknowledged(*session, ranges);
+        if (refills) {
+            refill(*session, freed);
         }
-        in_flight.erase(from, to);
         pump_or_queue(*session);
     }
     return ResultCode::kOk;
+}
+
+std::uint32_t Inboxes::remove_acknowledged(Session& session, std::span<const AckRange> ranges) {
+    Inbox& inbox = *session.inbox;
+    auto& in_flight = inbox.in_flight;
+    const bool was_full = inbox.messages > session.receive_maximum;
+    std::size_t at_qos1 = 0;
+    auto end = in_flight.begin();
+    for (const AckRange& range : ranges) {
+        auto at = in_flight_at(session, range.first);
+        for (; at != in_flight.end() && at->n <= range.last; ++at) {
+            if (at->qos == 0) {
+                continue;
+            }
+            DropNotices::confirmed(inbox, at->n);
+            events_.copy(EventKind::kMessageAcked, session, at->n, {});
+            store_.erase(session, at->n, at->body_id, at->bytes);
+            inbox.in_flight_bytes -= at->bytes;
+            at_qos1 += at->qos == 1 ? 1 : 0;
+            at->qos = 0;  // This marks it, so that the rest of the list is moved only once.
+        }
+        end = std::max(end, at);
+    }
+    const auto kept =
+        std::remove_if(in_flight.begin(), end, [](const InFlight& item) { return item.qos == 0; });
+    const auto freed = static_cast<std::uint32_t>(end - kept);
+    in_flight.erase(kept, end);
+    context_.counters().inbox_acknowledged += freed;
+    if (inbox.messages == 0 && in_flight.capacity() > kPumpSlice) {
+        in_flight.shrink_to_fit();
+    }
+    if (was_full && context_.since(kLevelOfBackpressure)) {
+        push_window::widen(session, at_qos1, context_.now());
+    }
+    return freed;
 }
 
 // PUBREC: from here on the message is the client's; what is left is the number («MQTT 5.0 §4.3.3»).
@@ -511,7 +566,8 @@ ResultCode Inboxes::received(const Received& command, StreamId stream) {
 void Inboxes::withdraw(Session& session, std::uint64_t n, std::uint64_t body_id,
                        std::uint64_t bytes) {
     Inbox& inbox = *session.inbox;
-    if (std::erase_if(inbox.in_flight, [n](const InFlight& other) { return other.n == n; }) != 0) {
+    if (const auto at = in_flight_at(session, n); at != inbox.in_flight.end() && at->n == n) {
+        inbox.in_flight.erase(at);
         inbox.in_flight_bytes -= bytes;
     }
     store_.erase(session, n, body_id, bytes);

@@ -7,8 +7,9 @@
 //   to `cursor` is either gone or in `in_flight`, which is sorted by number. Beyond `cursor` only
 //   items whose PUBREC came on an earlier connection are in flight.
 // - The first and the last number in flight are less than 65,535 apart, so their packet ids differ.
-// - No item is pushed while receive_maximum items or 2 MiB are in flight. A gateway closes a
-//   connection that has too much unread, and would do so each time the client returns.
+// - No item is pushed while a whole window (push_window.h) or 2 MiB are in flight. That bounds what
+//   a gateway holds for the connection.
+// - Once a session has an inbox, nothing above QoS 0 passes it.
 // - No item is pushed while the session waits for the last word of its former owner.
 // - An item that was pushed before carries DUP and does not expire.
 // - The paced delivery that fills a page says so, and no other does.
@@ -16,6 +17,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -83,7 +85,8 @@ public:
     void deliver_retained_from_peer(std::uint64_t session_id, std::string_view filter,
                                     const Outgoing& message);
 
-    // PUBACK and PUBCOMP. Ranges of a connection that may no longer speak are ignored.
+    // PUBACK and PUBCOMP. Ranges of a connection that may no longer speak are ignored. From level
+    // 13 on, the range from 0 to 0 gives the session an inbox.
     ResultCode acknowledge(const Ack& command, StreamId stream);
     // PUBREC. kStale: it is from such a connection. kNotFound: the number is not in flight.
     ResultCode received(const Received& command, StreamId stream);
@@ -107,17 +110,24 @@ private:
     // The session that this connection owns, or that waits for its last word: of what its client
     // has received both may speak.
     [[nodiscard]] Session* receiver(std::uint64_t epoch, StreamId stream);
+    // Gives the session an inbox if this entry has sent it much without one.
+    void watch_burst(const Outgoing& message, const Recipient& to);
     void push_direct(Session& session, const Outgoing& message, const Recipient& to);
     void append(Session& session, const Outgoing& message, const Recipient& to,
                 std::uint64_t body_id);
     bool make_room(Session& session, std::uint64_t bytes, bool for_event);
+    // Removes the items in flight that these ranges name, and returns how many they were.
+    std::uint32_t remove_acknowledged(Session& session, std::span<const AckRange> ranges);
+    // Pushes so many waiting items at once, whether or not long work is pushing too.
+    void refill(Session& session, std::uint32_t count);
     // Pushes waiting items while the window is open; counts those it looks at off `budget`. True:
     // more could go at once.
     bool pump(Session& session, std::uint32_t& budget);
     bool pump_some(Session& session, std::uint32_t& budget);
     void pump_or_queue(Session& session);
     void pump_later(Session& session);
-    void push_waiting(Session& session, std::uint64_t n, std::string_view record);
+    // False: the item must wait, and the window is closed.
+    bool push_waiting(Session& session, std::uint64_t n, std::string_view record);
 
     Context& context_;
     SessionTable& table_;

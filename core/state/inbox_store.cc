@@ -45,6 +45,13 @@ void note_gap(Inbox& inbox, std::uint64_t before, std::uint64_t next) {
     }
 }
 
+// A session that ends with its connection gets retained messages only as fast as it takes them.
+// Else each onlooker would copy the whole table into its inbox.
+bool is_behind(const Context& context, const Session& session) {
+    return context.since(kLevelOfBackpressure) && session.expiry_s == 0 && session.inbox &&
+           session.inbox->bytes >= session.inbox->in_flight_bytes + kPageBytes / 8;
+}
+
 }  // namespace
 
 void InboxStore::loaded(Inbox& inbox, std::uint64_t body_id, std::uint64_t bytes) {
@@ -252,7 +259,8 @@ bool InboxStore::crowded(const Session& session) const {
 }
 
 bool InboxStore::replay_waits(Session& session, bool durable) const {
-    const bool waits = page_is_full(session) || (durable && crowded(session));
+    const bool waits =
+        page_is_full(session) || (durable && (crowded(session) || is_behind(context_, session)));
     if (session.inbox) {
         session.inbox->replay_waits |= waits;  // others of its replays may wait already
     }
@@ -263,7 +271,7 @@ void InboxStore::wake_replay(const Session& session) {
     Inbox& inbox = *session.inbox;
     const Room left = room(session);
     if (left.messages >= inbox.messages && left.bytes / 2 >= inbox.bytes &&
-        !page_is_full(session)) {
+        !page_is_full(session) && !is_behind(context_, session)) {
         inbox.replay_waits = false;
         work_.wake_replay(session.id);
     }

@@ -65,6 +65,8 @@ public:
     // Whether they must wait for that, if they are `durable`, or for the next page. If so the work
     // item that asks is to be parked. It is woken when half of what waits in the inbox is gone.
     [[nodiscard]] bool replay_waits(Session& session, bool durable) const;
+    // Effect: the retained messages that wait for its inbox go on, if that has room by now.
+    void wake_replay(const Session& session);
 
     [[nodiscard]] std::uint64_t total_messages() const { return inboxes_messages_; }
     [[nodiscard]] std::uint64_t total_bytes() const { return inboxes_bytes_; }
@@ -73,7 +75,6 @@ private:
     void add_bytes(Inbox& inbox, std::uint64_t bytes);
     void take_bytes(Inbox& inbox, std::uint64_t bytes);
     void add_item(Inbox& inbox, std::uint64_t bytes);
-    void wake_replay(const Session& session);
 
     Context& context_;
     SessionTable& table_;

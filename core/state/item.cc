@@ -43,6 +43,10 @@ std::uint64_t Items::put_body(const ItemMessage& message, std::uint32_t referenc
     if (references_.size() >= bodies_max_ && context_.since(1)) {
         return 0;
     }
+    if (references_.size() >= kSmallBodiesMax && context_.since(kLevelOfBackpressure) &&
+        message.bytes() * references <= kSmallCopiesBytes) {
+        return 0;
+    }
     const std::uint64_t id =
         context_.meta.next_body++ | (is_marked(message.body) ? kTracedBody : 0);
     scratch_.clear();

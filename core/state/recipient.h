@@ -7,6 +7,7 @@
 #include <absl/container/inlined_vector.h>
 
 #include "core/state/context.h"
+#include "core/state/outgoing.h"
 #include "core/state/session.h"
 
 namespace causeway::state {
@@ -22,6 +23,21 @@ struct Recipient {
     // Whether the copy goes through the inbox.
     [[nodiscard]] bool durable() const { return qos != 0 && session->inbox; }
 };
+
+// The index of the message in the stream's list; added unless it is the last one there.
+inline std::uint32_t message_index(Context& context, StreamId stream, const Outgoing& message) {
+    auto& messages = context.out->stream(stream).messages;
+    const bool same = !messages.empty() &&
+                      messages.back().body.view().data() == message.body.data() &&
+                      messages.back().topic.view().data() == message.topic.data() &&
+                      messages.back().expires_at == message.expires_at;
+    if (!same) {
+        context.pushed += message.topic.size() + message.body.size();
+        messages.push_back(
+            Message{context.share(message.topic), context.share(message.body), message.expires_at});
+    }
+    return static_cast<std::uint32_t>(messages.size() - 1);
+}
 
 // A new delivery to the session's connection. `message` is an index into its stream's messages.
 inline Delivery& add_delivery(Outputs& out, const Session& session, std::uint32_t message) {

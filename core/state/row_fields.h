@@ -157,14 +157,19 @@ void fields(auto& a, flat::Is<Session> auto& v) {
            [&](auto& id) { a.fixed("", id); });
     a.when("has begun a page", has_page, [&] { a.varint("bytes of the page", v.page_bytes); });
     a.when("has inbox", has_inbox, [&] {
-        a.trailing(
-            "any were dropped, or more follows", v.inbox->dropped != 0 || v.refuses_when_full, [&] {
-                a.varint("messages dropped for want of room", v.inbox->dropped);
-                a.varint("of them told", v.inbox->told);
-                a.varint("told before which n (its lower half)", v.inbox->told_before);
-                a.trailing("it is so, from level 13", v.refuses_when_full,
-                           [&] { a.boolean("its full inbox refuses", v.refuses_when_full); });
+        const bool more = v.refuses_when_full || v.pace.credit != 0;
+        a.trailing("any were dropped, or more follows", v.inbox->dropped != 0 || more, [&] {
+            a.varint("messages dropped for want of room", v.inbox->dropped);
+            a.varint("of them told", v.inbox->told);
+            a.varint("told before which n (its lower half)", v.inbox->told_before);
+            a.trailing("it refuses or has a pace, from level 13", more, [&] {
+                a.boolean("its full inbox refuses", v.refuses_when_full);
+                a.trailing("it has a pace", v.pace.credit != 0, [&] {
+                    a.varint("credit, in eighths of an item ahead", v.pace.credit);
+                    a.fixed("its set time, in units of 250 ms (the lower half)", v.pace.period);
+                });
             });
+        });
     });
 }
 

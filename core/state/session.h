@@ -13,7 +13,7 @@
 //   Incoming       incoming
 //   InboxStore     inbox, and in it tail, messages, bytes, gap, gap_end, replay_waits
 //   Replays        page_bytes, to which Inboxes adds
-//   Inboxes        direct, and in the inbox cursor, pushed, in_flight, in_flight_bytes, pumping
+//   Inboxes        direct, pace; in the inbox cursor, pushed, in_flight, in_flight_bytes, pumping
 //   DropNotices    in the inbox dropped, told, told_before
 #pragma once
 
@@ -81,6 +81,12 @@ struct Inbox {
 // A million idle sessions have one each: with malloc's own, 96 bytes.
 static_assert(sizeof(Inbox) <= 88);
 
+// How fast a client has acknowledged lately, as push_window.h counts it.
+struct Pace {
+    std::uint32_t credit = 0;
+    std::uint32_t period = 0;  // the set time of `credit`, in half-lives
+};
+
 struct Will {
     std::string topic;
     std::string body;
@@ -113,8 +119,9 @@ struct Session {
     std::uint32_t page_bytes = 0;  // of paced deliveries since its client last asked for more
     SetMs expires_at = 0;          // when detached; 0: not at all
     SetMs will_at = 0;             // 0: no will waits
+    Pace pace;
     std::unique_ptr<Will> will;
-    std::unique_ptr<Inbox> inbox;  // null: it ends with its connection, and is in no group
+    std::unique_ptr<Inbox> inbox;  // null: it ends with its connection, and has needed none
     SubscriptionSet subscriptions;
     std::vector<std::uint16_t> incoming;  // QoS 2 packet ids received and not released, sorted
 };
@@ -123,6 +130,19 @@ struct Session {
 inline const Subscription* subscription_of(const Session& session, std::string_view filter) {
     const auto at = session.subscriptions.find(filter);
     return at == session.subscriptions.end() ? nullptr : &*at;  // [MQTT-3.10.4-1]
+}
+
+// The first item in flight from number n on. Precondition: the session has an inbox.
+inline std::vector<InFlight>::iterator in_flight_at(Session& session, std::uint64_t n) {
+    auto& in_flight = session.inbox->in_flight;
+    return std::lower_bound(in_flight.begin(), in_flight.end(), n,
+                            [](const InFlight& a, std::uint64_t other) { return a.n < other; });
+}
+
+// How many of the pushed items its client can have been sent. The rest wait in its gateway.
+// Precondition: the session has an inbox.
+inline std::size_t sent_count(const Session& session) {
+    return std::min<std::size_t>(session.inbox->in_flight.size(), session.receive_maximum);
 }
 
 // Retained messages and backlogs that pass the inbox go in pages of about this size.

@@ -32,7 +32,7 @@ struct SessionLists {
     // Effect: the session is in the lists that its inbox calls for.
     void update(Session& session) {
         if (const Inbox* inbox = session.inbox.get()) {
-            const bool waits = inbox->messages > (session.attached ? inbox->in_flight.size() : 0);
+            const bool waits = inbox->messages > (session.attached ? sent_count(session) : 0);
             place(session, backlog, session.in_backlog, waits);
             place(session, dropped, session.in_dropped, inbox->dropped != 0);
         }

@@ -119,7 +119,7 @@ steer::SessionView Steering::summary(const Session& session) const {
         view.inbox_messages = inbox->messages;
         view.inbox_bytes = inbox->bytes;
         view.inbox_tail = inbox->tail;
-        view.in_flight = inbox->in_flight.size();
+        view.in_flight = sent_count(session);
         view.dropped = inbox->dropped;
     }
     return view;
@@ -146,7 +146,8 @@ steer::SessionView Steering::whole(const Session& session, std::uint32_t message
         }
         auto& shown = view.inbox.emplace_back(shown_message(message, item.qos, item.retain));
         shown.n = n;
-        shown.in_flight = n <= session.inbox->cursor || item.received;
+        shown.in_flight =
+            item.received || (n <= session.inbox->cursor && view.inbox.size() <= view.in_flight);
         shown.received = item.received;
         budget.look(message.bytes());
         budget.show(message.topic.size() + message.client_id.size());

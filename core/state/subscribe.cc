@@ -119,8 +119,12 @@ char Subscriptions::subscribe_one(Session& session, const SubscriptionRequest& r
                               request.retain_as_published,
                               0};
     const bool shared = is_shared_filter(request.filter);
-    if (shared && request.qos != 0 && !session.direct) {
-        store_.provide(session);  // so that others get what it leaves behind
+    // Others get what a member leaves behind, and a wildcard may match more than memory holds.
+    const bool needs_inbox = context_.since(kLevelOfBackpressure)
+                                 ? shared || has_wildcard(request.filter)
+                                 : shared && !session.direct;
+    if (needs_inbox && request.qos != 0) {
+        store_.provide(session);
     }
     const bool alone = across && !index_.has_own_subscription(request.filter);
     // In one step with index_.unlink(), so that no message falls between [MQTT-3.8.4-4].

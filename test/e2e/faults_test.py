@@ -586,7 +586,7 @@ def test_slow_subscriber_is_bounded_and_nobody_else_notices():
         witness.subscribe("other/#")
         slow = [Wire(hub.tcp, 4096).connect(5, f"slow{qos}") for qos in (0, 1)]
         for qos, wire in enumerate(slow):
-            wire.send(packet(SUBSCRIBE << 4 | 2, b"\0\1\0" + text("flood") + bytes([qos])))
+            wire.send(packet(SUBSCRIBE << 4 | 2, b"\0\1\0" + text("flood") + b"\0" + text("last") + bytes([qos])))
             kind, body = wire.read()
             assert body[-1] == qos, (kind, body)
         flooder = Wire(hub.tcp).connect(5, "flooder")
@@ -617,8 +617,9 @@ def test_slow_subscriber_is_bounded_and_nobody_else_notices():
               f"the slowest {worst * 1000:.0f} ms")
         assert grown < 48, grown
         assert dropped > 5000, dropped
-        assert closed_total(hub)["slow_client"] == 1, closed_total(hub)
+        witness.publish("last", "It has neither room nor an inbox.", qos=1)
         hub.await_logged("(slow1): it did not read what it was sent")
+        assert closed_total(hub)["slow_client"] == 1, closed_total(hub)
         assert witness.payloads() == [str(i) for i in range(echoed)] and echoed >= 5
         assert worst < 5, worst
 

@@ -4,6 +4,7 @@ of an answer.
 Usage: small_devices_test.py PATH_OF_CAUSEWAY [TEST…]
 """
 import contextlib
+import select
 import socket
 import ssl
 import struct
@@ -231,6 +232,37 @@ def test_a_client_that_acknowledges_only_whole_batches():
             device = Device(stream, "batches")
             while len(device.payloads) < 30:
                 device.read()
+
+
+def test_an_app_that_acknowledges_every_two_seconds_gets_whole_windows():
+    with hub_with(PROGRAM, "tcp") as hub:
+        leave_waiting(hub, "rounds", numbered(5000, 500))
+        with open_stream(hub) as stream:
+            app, counts = Device(stream, "rounds"), []
+            while len(counts) < 10 and 1024 not in counts:
+                while app.buffer or select.select([stream], [], [], 2)[0]:
+                    app.read()
+                counts.append(len(app.unacknowledged))
+                app.receive(app.payloads)
+            assert max(counts) == 1024, counts
+
+
+def test_a_clean_app_that_is_far_behind_gets_everything():
+    payloads = numbered(1200, 10_000)
+    hub = hub_with(PROGRAM, "tcp")
+    hub.config.setdefault("limits", {})["inflight_max"] = 20
+    with hub:
+        # With ten at a time no entry is a burst, and it is the gateway that asks for the inbox.
+        for name, suffix, at_once in (("wildcard", "/#", 1200), ("burst", "", 1200), ("steady", "", 10)):
+            with open_stream(hub) as stream:
+                app = Device(stream, name, clean=True)
+                app.subscribe(f"fleet/{name}{suffix}")
+                for first in range(0, len(payloads), at_once):
+                    publish(hub, f"fleet/{name}", payloads[first:first + at_once])
+                app.receive(payloads[:600])
+                shown = hub.read(f"/v1/clients/{name}")
+                assert shown["in_flight"] <= 20 < shown["inbox_messages"], shown
+                app.receive(payloads)
 
 
 def test_answers_pass_what_a_slow_link_has_not_taken():

@@ -434,7 +434,8 @@ void Connection::refuse_queued() {
     session_.on_refused(queued_connect(), mqtt::ReasonCode::kServerBusy, away_s, shared_.effects);
 }
 
-// What is delivered stops at output_bytes_max: only answers and pongs come to half as much again.
+// Only answers, pongs and the window of an inbox go beyond output_bytes_max. All three end when the
+// client is not read, which is at half as much again.
 // Below it the client is read on, and not only far below: deliveries may keep it there for ever.
 bool Connection::enforce_output_limit() {
     const std::size_t limit = shared_.options.output_bytes_max;

@@ -1,6 +1,7 @@
 // What the client is sent, and its acknowledgements. Packet ids follow from the number of the
 // delivery (packet_id_of), so that every gateway uses the same ones: the core's number for a
-// session with an inbox, the connection's own for one without.
+// session with an inbox, the connection's own for one without. If a session gets its inbox later,
+// the inbox's numbers continue the connection's own. No other gateway will see such a session.
 #include <algorithm>
 
 #include "core/base/seeded_bug.h"
@@ -59,11 +60,14 @@ void Session::on_delivery(const Delivery& delivery, const Message& message, cons
         deliver_qos0(delivery, message, arrival, out);
         return;
     }
-    if (arrival.output_full) {
+    if (arrival.output_full && delivery.n == 0) {
         ++counters_->slow_closed;
         fail(ReasonCode::kQuotaExceeded, "the client does not read what it is sent", out,
              Cause::kNotReading);
         return;
+    }
+    if (delivery.n == 0 && !delivery.paced) {
+        ask_for_inbox(message, out);
     }
     if ((!extras_ || extras_->held == nullptr) && may_send(delivery) &&
         byte_window_.takes(window_bytes(message), arrival.now)) {
@@ -79,6 +83,17 @@ void Session::on_delivery(const Delivery& delivery, const Message& message, cons
         ++counters_->slow_closed;
         fail(ReasonCode::kQuotaExceeded, "the client does not acknowledge what it is sent", out,
              Cause::kNotAcknowledging);
+    }
+}
+
+// A client that falls behind needs an inbox before memory runs out. It is asked for at each 16th of
+// the limit, by an acknowledgement of number 0, which a set below level 13 ignores.
+void Session::ask_for_inbox(const Message& message, Effects& out) const {
+    const std::uint64_t behind =
+        byte_window_.in_flight() + (extras_ && extras_->held ? extras_->held->bytes : 0);
+    const std::uint64_t step = limits_->waiting_bytes_max / 16 + 1;
+    if (behind != 0 && behind % step + sizeof(Held) + window_bytes(message) >= step) {
+        out.acknowledged.push_back(Effects::Acknowledged{AckRange{epoch_, 0, 0}, true});
     }
 }
 
@@ -125,12 +140,16 @@ MonoMs Session::held_deadline() const {
 }
 
 bool Session::may_send(const Delivery& delivery) const {
-    if (delivery.n == 0 && !window_open()) {
+    // [MQTT-3.3.4-9] [MQTT-4.9.0-2]
+    if (outstanding() >= window() && !CAUSEWAY_BUG(kReceiveMaximumExceeded)) {
         return false;
     }
+    const std::uint64_t n = direct_count_ + std::max<std::uint64_t>(delivery.n, 1);
+    if (outstanding() != 0 && n >= oldest_outstanding() + kPacketIds) {
+        return false;  // The oldest one must keep its packet id to itself.
+    }
     return consumer() == nullptr ||
-           (shared_window_left() != 0 &&
-            !is_queue_message(packet_id_of(delivery.n != 0 ? delivery.n : next_local_n_)));
+           (shared_window_left() != 0 && !is_queue_message(packet_id_of(n)));
 }
 
 void Session::hold(Held one) {
@@ -144,13 +163,13 @@ void Session::hold(Held one) {
 
 void Session::send_numbered(const Delivery& delivery, const Message& message, const Arrival& at,
                             Effects& out) {
-    const std::uint64_t n = delivery.n != 0 ? delivery.n : next_local_n_++;
+    const std::uint64_t n = delivery.n != 0 ? direct_count_ + delivery.n : ++direct_count_;
     if (write_publish(delivery, packet_id_of(n), message, at.set_now, out)) {
         const std::uint32_t bytes = window_bytes(message);
         add_outstanding(n, delivery.qos).bytes = bytes;
         byte_window_.sent(bytes, at.now);
     } else if (delivery.n != 0) {
-        acknowledge(n, out);
+        acknowledge(delivery.n, out);
     }
     if (Consumer* own = consumer()) {
         own->flight.passed(n);
@@ -248,7 +267,9 @@ Session::Outstanding* Session::find_outstanding(std::uint16_t packet_id) {
 }
 
 void Session::acknowledge(std::uint64_t n, Effects& out) {
-    const bool urgent = ++unflushed_acks_ >= (window() + 1) / 2;
+    // While the core has pushed far ahead, fewer and larger commands keep the client as busy.
+    const std::size_t held = extras_ && extras_->held ? extras_->held->deliveries.size() : 0;
+    const bool urgent = ++unflushed_acks_ >= std::max<std::size_t>((window() + 1U) / 2, held / 4);
     if (urgent) {
         unflushed_acks_ = 0;
     }
@@ -256,8 +277,8 @@ void Session::acknowledge(std::uint64_t n, Effects& out) {
 }
 
 void Session::complete(Outstanding& item, Effects& out) {
-    if (numbered_by_core()) {
-        acknowledge(item.n, out);
+    if (const std::uint64_t n = inbox_number(item.n); n != 0) {
+        acknowledge(n, out);
     }
     // This is called while a packet is handled, so last_packet_at_ is now.
     byte_window_.acknowledged(item.bytes, last_packet_at_);
@@ -343,15 +364,6 @@ std::size_t Session::Held::bytes() const {
            delivery.subscription_ids.size() * sizeof(std::uint32_t);
 }
 
-bool Session::window_open() const {
-    if (outstanding() == 0) {
-        return true;
-    }
-    // Not only as many as the client takes: the oldest one must keep its packet id to itself.
-    return outstanding() < window() &&  // [MQTT-3.3.4-9] [MQTT-4.9.0-2]
-           next_local_n_ - outstanding_[outstanding_head_].n < kPacketIds;
-}
-
 void Session::handle(const mqtt::Puback& packet, Effects& out) {
     Outstanding* item = find_outstanding(packet.packet_id);
     if (item == nullptr) {
@@ -371,7 +383,7 @@ void Session::handle(const mqtt::Pubrec& packet, Effects& out) {
     if (item == nullptr && !is_queue_message(packet.packet_id)) {
         // The client may have it from its last connection while it waits here to be sent again.
         // After a PUBREL it would take that copy for a new message.
-        const bool may_follow = numbered_by_core() && extras_ && extras_->held;
+        const bool may_follow = direct_count_ == 0 && extras_ && extras_->held;
         if (!mqtt::is_error(packet.reason_code) && !may_follow) {  // else nothing to release
             send_pubrel(packet.packet_id, ReasonCode::kPacketIdentifierNotFound, out);
         }
@@ -393,7 +405,7 @@ void Session::handle(const mqtt::Pubrec& packet, Effects& out) {
         return;
     }
     item->received = true;
-    if (!numbered_by_core()) {
+    if (inbox_number(item->n) == 0) {
         item->released = true;
         send_pubrel(packet.packet_id, ReasonCode::kSuccess, out);
         return;
@@ -404,7 +416,7 @@ void Session::handle(const mqtt::Pubrec& packet, Effects& out) {
     }
     causeway::Received received;
     received.epoch = epoch_;
-    received.n = item->n;
+    received.n = inbox_number(item->n);
     submit(make_token(Ticket::kReceived, item->n), received, {}, out);
 }
 

@@ -113,7 +113,7 @@ Session::Consumer& Session::provide_consumer() {
     std::unique_ptr<Consumer>& own = extras().consumer;
     if (own == nullptr) {
         own = std::make_unique<Consumer>(random_);
-        own->flight.passed(next_local_n_ - 1);
+        own->flight.passed(direct_count_);
         if (queue_use_ != QueueUse::kOfSession && outstanding() != 0) {  // else the core tells
             own->flight.passed(outstanding_.back().n);
         }

@@ -253,8 +253,7 @@ private:
         std::uint32_t bytes = 0;  // in byte_window_
     };
     // Waits until the client's Receive Maximum and the window of bytes allow it, and its packet id
-    // is free. What comes from an inbox waits only for that window and for messages of queues,
-    // which the core does not count.
+    // is free.
     struct Held {
         Delivery delivery;
         Message message;
@@ -428,8 +427,7 @@ private:
     [[nodiscard]] std::uint64_t oldest_outstanding() const {
         return outstanding() == 0 ? 0 : outstanding_[outstanding_head_].n;
     }
-    // The next number of this connection's own may be sent.
-    [[nodiscard]] bool window_open() const;
+    void ask_for_inbox(const Message& message, Effects& out) const;
 
     // subscribe.cc
     void handle(const mqtt::Subscribe& packet, Effects& out);
@@ -524,8 +522,10 @@ private:
     void submit_encoded(std::uint64_t token, std::string_view command, Effects& out);
     Extras& extras();
     void drop_idle_extras();
-    // Deliveries carry the core's numbers (the session has an inbox), not this connection's own.
-    [[nodiscard]] bool numbered_by_core() const { return next_local_n_ == 1; }
+    // The inbox's number for the delivery that this connection has sent as `n`; 0: it has none.
+    [[nodiscard]] std::uint64_t inbox_number(std::uint64_t n) const {
+        return n > direct_count_ ? n - direct_count_ : 0;
+    }
 
     const Limits* limits_;
     Counters* counters_;
@@ -539,7 +539,7 @@ private:
     std::unique_ptr<LeftWill> will_;        // null: there is none, or it may be anything
     MonoMs last_packet_at_;
     MonoMs partial_since_ = 0;        // the begin of a packet came; 0: no packet is incomplete
-    std::uint64_t next_local_n_ = 1;  // sessions without an inbox number their deliveries here
+    std::uint64_t direct_count_ = 0;  // deliveries above QoS 0 before the session had an inbox
     std::vector<Outstanding> outstanding_;  // sorted by n; those before outstanding_head_ are done
     ByteWindow byte_window_;
     std::unique_ptr<Extras> extras_;

@@ -103,7 +103,7 @@ void Session::trace_delivery(const Delivery& delivery, const Message& message, E
     step->qos = delivery.qos;
     step->detail = "QoS " + std::to_string(delivery.qos) + (delivery.dup ? ", DUP" : "");
     if (delivery.qos != 0) {
-        extras().traced.push_back({step->mark, delivery.n != 0 ? delivery.n : next_local_n_ - 1});
+        extras().traced.push_back({step->mark, direct_count_ + delivery.n});
     }
 }
 
@@ -133,7 +133,7 @@ void Session::trace_end(std::string_view why, Effects& out) {
         if (one.n == 0) {
             out.steps.add(one.mark, StepKind::kAnswered, {{}, client_id_}, detail,
                           Outcome::kSkipped);
-        } else if (!numbered_by_core()) {
+        } else if (inbox_number(one.n) == 0) {
             out.steps.add(one.mark, StepKind::kDropped, {Branch::kSubscriber, client_id_}, detail,
                           Outcome::kFailed);
         }

@@ -125,7 +125,7 @@ TEST_P(Room, RetainedMessagesWaitForIt) {
     EXPECT_FALSE(rig.machine().has_work()) << "nothing to do before it acknowledges";
     for (std::uint64_t n = 1; n <= 50; ++n) {
         if (n == 20) {
-            got.resize(got.size() - 4);  // sent again
+            got.resize(n - 1);  // The rest is sent again.
             rig.close(s, epoch);
             command.nonce = 2;
             epoch = rig.open(s, command).epoch;

@@ -247,7 +247,7 @@ TEST_P(DeliverEachVersion, WhatIsForAnotherEpochIsNotSent) {
 TEST_P(DeliverEachVersion, ALargeBodyIsSentWhole) {
     for (const std::size_t size : {1'023U, 1'024U, 1'025U, 100'000U}) {
         const std::string payload(size, 'p');
-        device.deliver("a", 1, size, payload);
+        device.deliver("a", 1, 0, payload);
         EXPECT_EQ(device.take<mqtt::Publish>().payload, payload);
     }
 }
@@ -260,9 +260,67 @@ TEST_P(DeliverEachVersion, ASlowClientLosesQos0WithACount) {
     EXPECT_EQ(device.end, End::kNone);
 }
 
-TEST_P(DeliverEachVersion, ASlowClientIsClosedAtQos1) {
+TEST_P(DeliverEachVersion, ASlowClientWithAnInboxStays) {
     device.output_full = true;
     device.deliver("a", 1, 4);
+    EXPECT_EQ(taken_id(), 4);
+    EXPECT_EQ(device.end, End::kNone);
+}
+
+TEST_P(DeliverEachVersion, WhatIsPushedAheadWaitsForTheWindow) {  // [MQTT-3.3.4-9]
+    device.limits.inflight_max = 2;
+    for (std::uint64_t n = 1; n <= 100; ++n) {
+        device.deliver("a", 1, n);
+    }
+    for (std::uint16_t id = 1; id < 100; ++id) {
+        ASSERT_EQ(device.sent.size(), 2U);
+        ASSERT_EQ(taken_id(), id);
+        puback(id);
+    }
+    EXPECT_FALSE(device.acknowledged.front().urgent);
+    EXPECT_TRUE(device.acknowledged.back().urgent);
+}
+
+TEST_P(DeliverEachVersion, TheNumbersOfALateInboxFollowTheConnectionsOwn) {
+    device.limits.inflight_max = 2;
+    for (const std::uint64_t n : {0, 0, 0, 1}) {
+        device.deliver("a", 1, n);
+    }
+    device.deliver("a", 2, 2);
+    EXPECT_EQ(taken_id(), 1);
+    for (std::uint16_t id = 2; id <= 4; ++id) {
+        EXPECT_EQ(taken_id(), id);
+        puback(id);
+    }
+    EXPECT_EQ(taken_id(), 5);
+    pubrec(5);
+    EXPECT_EQ(device.asked.front().as<Received>().n, 2U);
+    device.answer();
+    EXPECT_EQ(device.take<mqtt::Pubrel>().packet_id, 5);
+    pubcomp(5);
+    device.deliver("a", 1, 65'533);
+    EXPECT_TRUE(device.quiet()) << "packet id 1 is still in use";
+    puback(1);
+    EXPECT_EQ(taken_id(), 1);
+    EXPECT_THAT(device.take_acknowledged(), ElementsAre(1, 2));
+}
+
+TEST_P(DeliverEachVersion, OnlyAClientThatFallsBehindAsksForAnInbox) {
+    const std::string payload(100'000, 'x');
+    for (int i = 0; i < 8; ++i) {
+        device.deliver("a", 1, 0, payload);
+        puback(taken_id());
+    }
+    EXPECT_THAT(device.take_acknowledged(), IsEmpty());
+    for (int i = 0; i < 8; ++i) {
+        device.deliver("a", 1, 0, payload);
+    }
+    EXPECT_THAT(device.take_acknowledged(), ElementsAre(0));
+}
+
+TEST_P(DeliverEachVersion, ASlowClientIsClosedAtQos1) {
+    device.output_full = true;
+    device.deliver("a", 1);
     expect_failed(ReasonCode::kQuotaExceeded);
     EXPECT_EQ(device.counters.slow_closed, 1U);
     EXPECT_EQ(device.asked.front().as<Close>().reason, CloseReason::kLost);

@@ -452,6 +452,10 @@ void Events::check() {
     CW_CHECK(unfinished_.size() <= window(), "Receive Maximum");
     const bool dropped = device_->counters.deliveries_dropped_too_large != dropped_before_;
     for (const std::uint64_t n : device_->take_acknowledged()) {
+        if (n == 0) {
+            CW_CHECK(!inbox_, "it asks for the inbox that it has");
+            continue;
+        }
         CW_CHECK(done_.erase(n) == 1 || (dropped && n == delivered_), "acknowledged too early");
         CW_CHECK(in_flight_.erase(n) == 1, "acknowledged twice");
     }
