@@ -12,6 +12,7 @@ import subprocess
 import sys
 
 from backups import run
+from faults_test import small_disk
 from hub import Api, Hub, wait_until
 from local_cluster import STEADY_LEADERS, LocalCluster, chosen_tests, run_tests
 from rig import kafka
@@ -266,6 +267,26 @@ def test_a_full_set_raises_an_alarm_and_a_stop_ends_polls():
             hub.read("/v1/streams/s")  # it goes the same way behind the poll
             assert hub.stop()[0] == 0
             assert json.load(poll.getresponse())["records"] == []
+
+
+def test_a_set_gets_what_another_leaves_of_the_share_of_streams():
+    with small_disk("120m") as disk:
+        if disk is None:
+            return
+        hub = Hub(PROGRAM, config=SMALL | {"alarms": ALARMS, "cluster": {"sets": 2}})
+        hub.data = disk / "data"
+        hub.config["node"]["data_dir"] = str(hub.data)
+        with hub:
+            await_level(hub)
+            create(hub, "s", partitions=2)
+            late = hub.read("/v1/streams/s")["offsets"][1]["set"]
+            # The share is 12.4 MB. The first set takes most of it, so the second is nearly full with a sixth.
+            for partition, count in (0, 40), (1, 8):
+                for _ in range(count):
+                    append(hub, "s", [{"value": "x" * 255_000, "partition": partition}])
+            wait_until("the alarm", lambda: f"streams_full/{late}" in raised(hub), 60)
+            done(hub.post("/v1/streams/s/truncate", {"confirm": True}))
+            wait_until("it clears", lambda: f"streams_full/{late}" not in raised(hub), 60)
 
 
 def test_the_command_line():
